@@ -17,7 +17,7 @@ const TIMEOUT: Duration = Duration::from_secs(60);
 const POLL_INTERVAL: Duration = Duration::from_millis(5);
 
 pub(crate) fn run(args: &BenchArgs, sextant: &Path) -> Result<ResultTable, BenchError> {
-    let mut table = ResultTable::new("Clones and restores: from the command to the first row");
+    let mut table = ResultTable::new("Clones and restores: time from the command to the first row");
     let (rounds, seconds) = args.rounds();
     let load = Pgbench::new(Script::TpcB, args)?;
     let reads = Pgbench::new(Script::SelectOnly, args)?;

@@ -13,8 +13,9 @@ use crate::workload::pgbench::{Pgbench, Script};
 use crate::workload::{Workload, percentile_ms};
 use crate::{BenchArgs, BenchError, sql};
 
-/// Command-line options of the fixed-size engine. `FOLLOWS` has those of the autoscaling engine.
+/// Command-line options of the fixed-size engine.
 const FIXED: [&str; 2] = ["--cache-bytes", "268435456"];
+/// Command-line options of the autoscaling engine.
 const FOLLOWS: [&str; 6] =
     ["--cache-bytes", "268435456", "--cache-bytes-min", "16777216", "--processors-min", "0.25"];
 /// Seconds that an autoscaling engine is given to adapt to a change in load.

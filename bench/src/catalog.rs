@@ -111,7 +111,8 @@ pub(crate) fn run(args: &BenchArgs, sextant: &Path) -> Result<ResultTable, Bench
             })?;
         }
         created = size;
-        // PostgreSQL plans catalog queries with statistics, which autovacuum may not have collected yet.
+        // Run ANALYZE, because PostgreSQL plans catalog queries with statistics that autovacuum may not have
+        // collected yet.
         postgres.run_sql(
             "analyze pg_class, pg_attribute, pg_attrdef, pg_constraint, pg_index, pg_type, pg_namespace, pg_depend",
         )?;
@@ -209,7 +210,7 @@ fn time_dump(pg_dump: &Path, target: &ConnectionParams, tables: u32) -> Result<f
     }
 }
 
-/// Adds the row and the figures of one measurement, and returns Sextant's median.
+/// Adds one measurement to the report, as a table row and as `result` lines, and returns Sextant's median.
 fn report(table: &mut ResultTable, size: u32, (name, title): (&str, &str), [ours, theirs]: &Times) -> f64 {
     let (median, ratio) = (ours.median(), paired_ratio(ours, theirs));
     table.row(format!(

@@ -24,7 +24,7 @@ const USUAL: f64 = 0.7;
 const START_LIMIT: Duration = Duration::from_secs(60);
 
 pub(crate) fn run(args: &BenchArgs, sextant: &Path) -> Result<ResultTable, BenchError> {
-    let mut table = ResultTable::new("From commit to visible on a replica, under pgbench's TPC-B");
+    let mut table = ResultTable::new("Replica lag (commit to visibility) under pgbench's TPC-B");
     let load = Pgbench::new(Script::TpcB, args)?;
     table.configuration.push(load.title());
     for replicas in if args.quick { &[1][..] } else { &[1, 4, 15] } {

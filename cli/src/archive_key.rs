@@ -36,7 +36,7 @@ pub(crate) enum ArchiveKeyError {
     #[error(transparent)]
     File(#[from] ConfigError),
     #[error(
-        "archive_key_file and archive_key_command name two keys; set only one. To use several keys, list them in one file, one a line"
+        "archive_key_file and archive_key_command name two keys; set only one. To use several keys, list them in one file, one per line"
     )]
     Both,
 }

@@ -95,7 +95,8 @@ impl Display for Shows {
             };
             let what = match record.text.as_str() {
                 "" => record.what.clone(),
-                // One command can change a setting on many processes, with a record for each.
+                // Name the process, because one command can change a setting on many processes and leaves a
+                // record for each.
                 text if record.what == "config set" => format!("config set on {}: {text}", record.by),
                 text if text.starts_with(&record.what) => text.to_owned(),
                 text => format!("{}: {text}", record.what),

@@ -1,10 +1,11 @@
 //! Maintains volumes that no engine has open. Runs in the metadata leader's process.
 //!
-//! Only a volume's writer fills a new copy and reports it complete, and only the writer reports the durable LSN to storage nodes.
-//! For a volume without an engine the caretaker does both, so that the volume is repaired, drained and archived like any other.
+//! Only a volume's writer brings a new segment up to date and reports it as complete, and only the writer
+//! reports the durable LSN to storage nodes. For a volume without an engine the caretaker does both, so that
+//! the volume is repaired, drained and archived like any other.
 //!
-//! Invariants: the caretaker writes no log. It opens a volume only while a copy is missing or being replaced and no engine is
-//! waiting for the volume, and closes it as soon as one is.
+//! Invariants: the caretaker writes no log. It opens a volume only while a copy is missing or being replaced
+//! and no engine is waiting for the volume, and closes it as soon as an engine asks for it.
 
 use std::collections::BTreeMap;
 use std::convert::Infallible;
@@ -22,15 +23,16 @@ use tokio::time::{Instant, sleep};
 
 /// Placeholder address: the caretaker serves neither SQL nor HTTP.
 const NOWHERE: &str = "-";
-/// Interval between polls of the cluster on the leader; `FOLLOWER_POLL_INTERVAL` applies on other members.
+/// The interval between polls of the cluster while this member is the metadata leader.
 const POLL_INTERVAL: Duration = Duration::from_secs(1);
+/// The interval between polls of the cluster while this member is not the metadata leader.
 const FOLLOWER_POLL_INTERVAL: Duration = Duration::from_secs(5);
 /// Polling interval while the caretaker has a volume open.
 const WATCH: Duration = Duration::from_millis(200);
 /// Timeout for opening a volume, and the delay after a failed attempt.
 const OPENING: Duration = Duration::from_secs(5);
-/// An unresponsive engine that has not renewed its lease for this long is considered dead. A replica would have taken over ten
-/// times sooner.
+/// An unresponsive engine that has not renewed its lease for this long is considered dead. A failover to a
+/// replica takes a tenth of this time.
 const ABANDONED_MS: u64 = 10_000;
 
 /// Opens an existing volume without serving it. Any engine waiting for the volume takes priority.
@@ -92,7 +94,8 @@ fn is_unopened(volume: &VolumeInfo) -> bool {
     volume.pgs.iter().flat_map(|pg| &pg.members).all(|member| !member.created)
 }
 
-/// Whether a copy is being replaced, or was not created because its node, which is now alive, was down at the last opening.
+/// Whether a segment of the volume is being replaced, or still has to be created on a live node that was down
+/// when the volume was last opened.
 fn needs_repair(view: &ClusterView, volume: &VolumeInfo) -> bool {
     let can_create = |member: &Member| {
         !member.created && view.nodes.iter().any(|node| node.id == member.node && node.alive)
@@ -110,7 +113,7 @@ async fn repair(client: MetaClient, info: VolumeInfo, instance: String) {
     {
         return sleep(OPENING).await;
     }
-    // The cluster may have changed during the health check.
+    // Check the volume's state again, because it may have changed during the writer's health check.
     let is_still_so =
         |view: ClusterView| view.volumes.iter().any(|now| now.id == info.id && is_unattended(&view, now));
     if !client.cluster().await.is_ok_and(is_still_so) {

@@ -319,7 +319,7 @@ fn main() -> ExitCode {
     }
 }
 
-/// The cluster under measurement is run by this same binary.
+/// Runs `sextant bench`. The benchmarked cluster runs this same binary.
 fn bench(arguments: &sextant_bench::BenchArgs) -> Result<(), Box<dyn std::error::Error>> {
     Ok(sextant_bench::run(arguments, &std::env::current_exe()?)?)
 }

@@ -1,4 +1,5 @@
-//! Checks that every command and flag of a release still exists. A flag takes its name from its field, so a rename can change it.
+//! Checks that every command and flag of a release still exists. A flag takes its name from its field, so
+//! renaming the field can rename the flag.
 
 use clap::{Command, CommandFactory};
 
@@ -15,7 +16,7 @@ fn has_flag(command: &Command, name: &str) -> bool {
 #[test]
 fn every_released_command_and_flag_exists() {
     let mut program = Cli::command();
-    // This copies the global flags to the subcommands.
+    // `build` copies the global flags to the subcommands.
     program.build();
     let lines: Vec<&str> = RELEASED.lines().filter(|line| !line.starts_with('#')).collect();
     assert!(lines.len() > 50, "the list is incomplete");

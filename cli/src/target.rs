@@ -126,7 +126,8 @@ impl Target {
         (self.meta.is_empty() && folder.is_dir()).then(|| folder.display().to_string())
     }
 
-    /// Enables TLS with the given certificate, if any. This suffices to contact a process by address.
+    /// Enables TLS with the given certificate, if any. No further setup is needed to contact a process by its
+    /// address.
     pub(crate) fn certificate(&self) -> Result<(), TargetError> {
         let given = || std::env::var_os("SEXTANT_TLS_DIR").filter(|dir| !dir.is_empty()).map(PathBuf::from);
         match self.tls_dir.clone().or_else(given) {

@@ -37,7 +37,7 @@ fn with_table(page: &str, role: &str) -> String {
     )
 }
 
-/// One row for each option of the role.
+/// Returns the documentation table, with one row for each option of the role.
 fn keys(role: &str) -> Vec<String> {
     let output = Command::new(env!("CARGO_BIN_EXE_sextant")).args([role, "--help"]).output().expect("help");
     let help = String::from_utf8(output.stdout).expect("UTF-8");

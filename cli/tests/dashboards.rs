@@ -8,7 +8,7 @@ fn root() -> PathBuf {
     Path::new(env!("CARGO_MANIFEST_DIR")).join("..")
 }
 
-/// The dashboards: paths and texts.
+/// Returns the path and contents of each dashboard.
 fn boards() -> Vec<(PathBuf, String)> {
     let files = std::fs::read_dir(root().join("dashboards/grafana")).expect("a folder");
     let paths = files.map(|entry| entry.expect("an entry").path());

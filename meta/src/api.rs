@@ -63,7 +63,7 @@ pub enum Request {
     /// Reports that a storage node is alive: [`crate::MetaClient::heartbeat`].
     Heartbeat {
         node: NodeId,
-        /// The sender's process ID, and the address that it registered.
+        /// The sender's random process ID (not its PID), and the address that it registered.
         #[serde(default, skip_serializing_if = "Option::is_none")]
         process: Option<(u64, SocketAddr)>,
     },
@@ -577,7 +577,7 @@ pub struct MemberStatus {
     pub has_history: bool,
     /// The data folder UUID that the responder has recorded for the member that sent the request.
     pub your_uuid: Option<String>,
-    /// The responding process's ID; omitted by builds without [`Feature::NodeProcess`].
+    /// The responding process's random ID (not its PID); omitted by builds without [`Feature::NodeProcess`].
     #[serde(default)]
     pub process: Option<u64>,
     /// The requesting member's address according to the responding member's configuration.
@@ -586,7 +586,7 @@ pub struct MemberStatus {
     /// The member that the responder believes to be the leader.
     #[serde(default)]
     pub leader: Option<u64>,
-    /// The reason why the responding member is running but not participating in the group, if so.
+    /// Why the responding member is not participating in the Raft group; `None` if it has no such problem.
     #[serde(default)]
     pub problem: Option<String>,
     /// The responding member's data folder UUID; omitted by builds without [`Feature::MetaMembers`].

@@ -244,7 +244,7 @@ impl MetaClient {
         self.volume_reply(&request).await.map(|volume| self.named(volume))
     }
 
-    /// Remembers the name under which a volume was looked up.
+    /// Remembers the name under which a volume was looked up, so that `accept` can detect a later rename.
     fn named(&self, volume: VolumeInfo) -> VolumeInfo {
         self.pool.names().insert(volume.id, volume.name.clone());
         volume
@@ -462,11 +462,12 @@ impl MetaClient {
             Reply::State(copy) => copy.state,
             other => return Err(unexpected(&other)),
         };
-        // Any member answers this request. A swap raises the epoch, so the epoch shows whether the member knows the last one.
+        // Any member answers this request, so its state may be stale. A name swap raises the volume epoch, so
+        // comparing epochs shows whether the member has applied the latest swap.
         match state.volumes.get(&volume.id).filter(|record| record.epoch >= volume.epoch) {
             Some(record) => Ok(record.exchange.as_ref().map(|swap| swap.with)),
             None => Err(MetaError::unavailable(
-                "the member that answered does not have the volume's current state",
+                "the metadata member that answered has not yet applied the volume's latest changes",
             )),
         }
     }

@@ -1,9 +1,10 @@
-//! Detects two live processes with one node id, which happens when a copy of a storage node's data folder is started. The serving
-//! process stays, the other is rejected, and both log the conflict. A pure core.
+//! Detects two live processes with one node id, which happens when a copy of a storage node's data folder is
+//! started. The serving process stays, the other is rejected, and both log the conflict. This module does no
+//! I/O.
 //!
-//! At first, a node that restarted at another address looks the same. A process that registers a known node from a new address
-//! therefore waits until the registered process has been silent for [`GONE`], and is rejected if that process keeps sending
-//! heartbeats.
+//! At first, a node that restarted at another address is indistinguishable from a duplicate. A process that
+//! registers a known node from a new address therefore waits until the registered process has been silent for
+//! [`GONE`], and is rejected if that process keeps sending heartbeats.
 
 #![deny(clippy::disallowed_methods, clippy::disallowed_types)]
 
@@ -26,7 +27,7 @@ const PROOF: u32 = 2;
 /// waiting process retries much sooner.
 const AGAIN: Duration = Duration::from_secs(1);
 /// How long after a duplicate's last registration attempt the heartbeat replies keep warning the registered
-/// process about it.
+/// process about the duplicate.
 const TOLD: Duration = Duration::from_secs(60);
 
 /// The processes that tried to register as a node that is already running, by node.

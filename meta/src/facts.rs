@@ -79,8 +79,8 @@ pub fn recent_failover_counts<'e>(
     counts
 }
 
-/// Returns the names that a volume received through name swaps, oldest first, as far as the events record them. Each has the
-/// swap's volume epoch and its Unix time in microseconds.
+/// Returns the names that a volume received through name swaps, oldest first, as far as the events record
+/// them. Each name comes with the swap's volume epoch and Unix time in microseconds.
 #[must_use]
 pub fn name_swaps_of(events: &[Event], volume: VolumeId) -> Vec<(String, VolumeEpoch, u64)> {
     let before_epoch = format!("; volume {volume} since epoch ");

@@ -1,4 +1,4 @@
-//! Writer leases as tracked by the metadata leader: a pure core, held in memory only.
+//! Writer leases as tracked by the metadata leader. The state is in memory only, and this module does no I/O.
 //!
 //! A lease only delays the next *grant* of a volume; it fences nothing. A writer whose lease has expired continues until a newer
 //! epoch reaches storage, and an expired lease can be renewed as long as no other instance was granted the volume. Lease state may

@@ -10,7 +10,7 @@
 //! | a storage node sees the writer's durable point rise ([`WriterRecord::record_commit_report`]) | the writer keeps the volume without a renewal |
 //! | a renewal came late, or after the lease had expired ([`WriterRecord::record_renewal`]) | the next failover waits longer |
 //!
-//! Safety does not depend on any of this, and no delay exceeds [`DELAY_MAX`].
+//! Safety does not depend on these delays, and no delay exceeds [`DELAY_MAX`].
 
 #![deny(clippy::disallowed_methods, clippy::disallowed_types)]
 
@@ -93,8 +93,8 @@ impl SchedulingDelay {
 pub(crate) struct WriterRecord {
     /// The epoch and arrival time of the last renewal.
     renewed: Option<(VolumeEpoch, MonotonicTime)>,
-    /// The epoch of the last writer that a storage node saw committing, and the time until which failover is
-    /// postponed because of that.
+    /// The epoch of the last writer that a storage node saw committing, and the time until which that writer
+    /// is protected from failover.
     protected: Option<(VolumeEpoch, MonotonicTime)>,
     /// The extra failover delay, and when it was set.
     back_off: (Duration, MonotonicTime),

@@ -1,5 +1,6 @@
-//! Tracks which processes are alive, and the feature level of each: storage nodes by their heartbeats, engines by their requests.
-//! A pure core, held in the leader's memory only, so a new leader starts from scratch.
+//! Tracks which processes are alive, and the feature level of each: storage nodes by their heartbeats,
+//! engines by their requests. This module does no I/O. Its state is in the leader's memory only, so a new
+//! leader starts from scratch.
 //!
 //! Raising the cluster's feature level ([`Presence::approve_level`]) is irreversible. Invariants:
 //! - An unresponsive process is assumed to support no new features.
@@ -100,7 +101,7 @@ impl Presence {
         if let Some((_, addr)) = process.filter(|(_, addr)| *addr != record.addr) {
             return Err(MetaError::refused(format!(
                 "storage node {node} is now registered at {}: another process with this data folder took over while this one, at \
-                 {addr}, was silent. This one must stop; its copies are brought up to date by the other process",
+                 {addr}, was silent. This process must stop; its copies are brought up to date by the other process",
                 record.addr
             )));
         }

@@ -1,4 +1,5 @@
-//! Chooses a volume's next writer in a failover or switchover: a pure core, held in the leader's memory only.
+//! Chooses a volume's next writer in a failover or switchover. This module does no I/O, and its state is in
+//! the leader's memory only.
 //!
 //! Engines that want to write a volume are candidates. Each keeps a long-poll request open at the metadata leader and reports its
 //! status ([`CandidateStatus`]). Once the writer's lease has expired or was released, each request checks whether its candidate is
@@ -41,7 +42,8 @@ const POLL_PRESENCE_TIMEOUT: Duration = Duration::from_secs(1);
 const NEXT_POLL_TIMEOUT: Duration = Duration::from_millis(100);
 /// How long an engine of an older build, which polls instead of long-polling, has to send its next request.
 const LEGACY_POLL_TIMEOUT: Duration = Duration::from_millis(300);
-/// A candidate does not take over until this long after it last heard from a writer that can still commit.
+/// The minimum time between a candidate's last contact with a writer that can commit and that candidate's
+/// promotion.
 const WRITER_SILENCE_MIN: Duration = Duration::from_millis(150);
 /// How long the target of a switchover has priority over the other candidates.
 const SUCCESSOR_PRIORITY_PERIOD: Duration = Duration::from_secs(1);
@@ -129,7 +131,7 @@ struct WriterElection {
     resumed: Option<MonotonicTime>,
     /// A description of the last change of writer.
     takeover: Option<String>,
-    /// The epoch that the last takeover ended.
+    /// The volume epoch of the writer that was replaced most recently.
     takeover_ended: Option<VolumeEpoch>,
     writers: WriterRecord,
     /// No failover starts before this time, because the leader itself was overloaded and may have missed a
@@ -492,7 +494,7 @@ impl PromotionCoordinator {
         self.volumes.get(&volume)?.takeover.as_deref()
     }
 
-    /// Returns the epoch that the volume's last takeover ended.
+    /// Returns the volume epoch of the writer that was replaced most recently.
     pub(crate) fn last_takeover_epoch(&self, volume: VolumeId) -> Option<VolumeEpoch> {
         self.volumes.get(&volume)?.takeover_ended
     }

@@ -15,7 +15,8 @@ pub struct RegionState {
     /// The upstream volume that this volume replicated until it was promoted.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub left: Option<FormerUpstream>,
-    /// The recovery point objective in milliseconds. Commits are acknowledged only while some follower lags by no more than this.
+    /// The recovery point objective in milliseconds. Commits are acknowledged only while some follower lags
+    /// by no more than this time.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub rpo_ms: Option<u64>,
 }
@@ -42,9 +43,9 @@ pub struct Upstream {
     pub meta: Vec<SocketAddr>,
     /// The address of the upstream cluster's archive.
     pub archive: String,
-    /// The LSN at which replication starts. Up to it, the follower already has the upstream's data. `None`
-    /// while a former primary is becoming a follower, until its engine has verified that the upstream has all
-    /// of its log.
+    /// The LSN at which replication starts. The follower already has the upstream's data up to this LSN.
+    /// `None` while a former primary is becoming a follower, until its engine has verified that the upstream
+    /// has all of its log.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub begins: Option<Lsn>,
     /// Whether the follower is being promoted, so that its engine accepts no more log.
@@ -68,7 +69,8 @@ pub struct FormerUpstream {
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub enum RegionChange {
-    /// Turns a writable volume into a follower of this upstream. Its writer hands the volume over.
+    /// Turns a writable volume into a follower of this upstream. The volume's current writer hands the volume
+    /// over.
     Follow(Upstream),
     /// Reports that the following engine has verified that the upstream has all of this volume's log.
     Begins {

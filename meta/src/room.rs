@@ -1,9 +1,10 @@
-//! Ranks storage nodes for the placement of new segments, preferring nodes with free space and few segments for their size. This
-//! is a pure decision of the leader, which alone receives disk usage reports. It passes its choice to the state machine as the set
-//! of live nodes ([`crate::state::Command::AddPg`]), so disk usage never enters the log.
+//! Ranks storage nodes for the placement of new segments, preferring nodes with free space and few segments
+//! for their size. This module does no I/O. Only the leader receives disk usage reports, and it passes its
+//! choice to the state machine as the set of live nodes ([`crate::state::Command::AddPg`]), so disk usage
+//! never enters the log.
 //!
-//! Invariant: the ranking only orders nodes. A zone whose nodes are all nearly full still gets segments, because a volume must be
-//! able to grow.
+//! Invariant: the ranking orders nodes but excludes none. A zone whose nodes are all nearly full still gets
+//! segments, because a volume must be able to grow.
 
 #![deny(clippy::disallowed_methods, clippy::disallowed_types)]
 
@@ -17,7 +18,7 @@ use crate::state::{AZ_COUNT, COPIES_PER_AZ, MetaState};
 /// A node counts as nearly full if its free space is less than its disk size divided by this number.
 const NEARLY_FULL_DIVISOR: u64 = 10;
 /// The maximum number of candidate node sets in one `AddGroups` command. It keeps the command small, because
-/// Raft sends many in one message.
+/// Raft sends many commands in one message.
 const OFFERS_MAX: usize = 128;
 
 /// The size and free space of the file system that holds a storage node's data folder.

@@ -121,7 +121,7 @@ struct Member {
     /// A client of the metadata group, including this member.
     client: MetaClient,
     leases: Mutex<Leases>,
-    /// The candidate writers of each volume. Lock order: `leases` first, then this.
+    /// The candidate writers of each volume. Lock order: `leases` first, then `promotions`.
     promotions: Mutex<PromotionCoordinator>,
     /// Wakes all long-polling candidates when a candidate arrives or leaves, a lease is released, or the leader changes.
     attending: Notify,

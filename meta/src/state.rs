@@ -193,8 +193,8 @@ impl MetaState {
     }
 
     /// Like [`MetaState::apply`], but commands that grow a volume return [`Applied::Done`] instead of a
-    /// `VolumeInfo`. Building that takes time proportional to the number of protection groups, and each new
-    /// group needs seven such commands.
+    /// `VolumeInfo`. Building a `VolumeInfo` takes time proportional to the number of protection groups, and
+    /// each new group needs seven such commands.
     pub(crate) fn apply_without_volume_info(&mut self, index: u64, command: &Command) -> CommandResult {
         CommandResult(self.try_apply(index, command))
     }

@@ -58,7 +58,7 @@ pub struct Member {
 /// A protection group and the nodes that hold its segments.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct PgInfo {
-    /// The group's number within the volume.
+    /// The protection group's number within the volume.
     pub pg: PgId,
     /// The membership epoch, incremented by each step of a membership change.
     pub membership: MembershipEpoch,

@@ -129,7 +129,8 @@ mutants! {
     CountOldListNumber = "count-old-list-number",
     /// A clone's branch point is not marked for retention in the archive.
     OriginNotKept = "origin-not-kept",
-    /// A follower volume is not reopened when its source's LSNs skip ahead after a recovery.
+    /// A follower volume is not reopened when a recovery of its source volume makes the source's LSNs skip
+    /// ahead.
     FollowOverAJump = "follow-over-a-jump",
     /// A restored volume releases its origin before it has copied all pages.
     EndOriginEarly = "end-origin-early",

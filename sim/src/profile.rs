@@ -13,8 +13,9 @@ use crate::schedule::{MS, SECOND, Time};
 
 /// XORed with the seed to derive the random stream that decides on tail segments.
 const TAILS: u64 = 0x7461_696c_7461_696c;
-/// XORed with the seed to derive the random streams for replicas and for the archive.
+/// XORed with the seed to derive the random stream for replicas.
 pub(crate) const REPLICAS: u64 = 0x7265_706c_6963_6173;
+/// XORed with the seed to derive the random stream for the archive.
 pub(crate) const ARCHIVES: u64 = 0x6172_6368_6976_6573;
 
 /// A kind of fault that is injected at a point in time.

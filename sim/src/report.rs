@@ -121,7 +121,8 @@ impl Progress {
     }
 }
 
-/// Runs a seed, twice if it is among the first of the range. The flag is false if the two runs differed.
+/// Runs a seed, twice if it is among the first of the range. The returned flag is false if the two runs
+/// differed.
 fn run_seed(seed: u64, from: u64, mutant: Option<Mutant>) -> (RunResult, bool) {
     let found = run(seed, mutant, false);
     let again = (seed < from + TWICE).then(|| run(seed, mutant, false));

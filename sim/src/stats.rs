@@ -108,7 +108,7 @@ impl fmt::Display for Stats {
         )?;
         writeln!(
             f,
-            "writers started {}, openings completed {}, storage recoveries {}",
+            "writers started {}, volume recoveries {}, storage recoveries {}",
             self.writers, self.openings, self.restarts
         )?;
         writeln!(
@@ -128,7 +128,7 @@ impl fmt::Display for Stats {
         )?;
         writeln!(
             f,
-            "longest stall under faults {} ms; after healing: first commit {} ms, equal copies {} ms at most",
+            "longest stall under faults {} ms; after the faults: first commit within {} ms, copies equal within {} ms",
             ms(self.stall),
             ms(self.first_commit),
             ms(self.converged)

@@ -52,8 +52,9 @@ struct Case {
     p99: Series,
     payload: Series,
     group: Series,
-    /// CPU time of the node per MiB of log, in microseconds. `senders_us` is the equivalent for the senders.
+    /// CPU time of the node per MiB of log, in microseconds.
     node_us: Series,
+    /// CPU time of the senders per MiB of log, in microseconds.
     senders_us: Series,
     /// Bytes written to the device for each byte of log.
     amplification: Series,

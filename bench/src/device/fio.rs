@@ -76,7 +76,7 @@ impl Fio {
 
     /// Deletes the test file, so that the next run recreates it.
     pub(super) fn forget_file(&self) {
-        // The file may not exist.
+        // Ignore the error: the file may not exist.
         let _ = std::fs::remove_file(&self.file);
     }
 }

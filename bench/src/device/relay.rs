@@ -93,7 +93,7 @@ impl Relay {
 impl Drop for Relay {
     fn drop(&mut self) {
         drop(self.stop.take());
-        // If the relay failed, the senders have already seen an error.
+        // Ignore the thread's result: if the relay failed, the senders have already seen an error.
         let _ = self.thread.take().map(JoinHandle::join);
     }
 }

@@ -73,7 +73,7 @@ impl FailoverCause {
 
 pub(crate) fn run(args: &BenchArgs, sextant: &Path) -> Result<ResultTable, BenchError> {
     let rounds = args.rounds.unwrap_or(if args.quick { 2 } else { 20 }).max(1);
-    let mut table = ResultTable::new("Another engine takes over");
+    let mut table = ResultTable::new("Failover time under load");
     table.configuration.push(format!(
         "{REPLICAS} replicas, 1 router; {} clients connected through the router, each committing one row at a time; {rounds} rounds",
         args.clients
@@ -129,7 +129,7 @@ impl Series {
             self.failed,
             self.lost
         ));
-        table.row(format!("{:57} pages found in the cache: {before:.2} % before, {after:.2} % after", ""));
+        table.row(format!("{:57} cache hit ratio: {before:.2} % before, {after:.2} % after", ""));
         let figures = [("p50_ms", p50, "ms"), ("p99_ms", p99, "ms"), ("cache_hits", after, "%")];
         for (name, value, unit) in figures {
             table.figure(format!("failover_{}_{name}", change.name()), value, unit);

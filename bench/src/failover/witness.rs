@@ -17,7 +17,7 @@ use crate::{BenchError, sql};
 pub(super) const TABLE: &str = "create table witnessed (n int8 not null); insert into witnessed values (0)";
 const PAUSE: Duration = Duration::from_millis(10);
 
-/// A handle to the running witness clients, one per engine.
+/// A handle to the running clients that watch for split brain, one per engine.
 pub(super) struct Witnesses {
     runtime: Runtime,
     seen: Arc<Mutex<Seen>>,
@@ -25,8 +25,9 @@ pub(super) struct Witnesses {
 
 #[derive(Default)]
 struct Seen {
-    /// All counter values that were acknowledged. `highest` is their maximum.
+    /// All counter values that were acknowledged.
     counted: HashSet<i64>,
+    /// The highest counter value that was acknowledged.
     highest: i64,
     faults: Vec<String>,
 }

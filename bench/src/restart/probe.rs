@@ -38,7 +38,7 @@ pub(crate) async fn first(
     work: impl AsyncFn(Client) -> Result<(), Error>,
 ) -> Result<Instant, BenchError> {
     let started = Instant::now();
-    let mut last = "no answer".to_owned();
+    let mut last = "the server did not respond".to_owned();
     while started.elapsed() < limit {
         match timeout(ATTEMPT, async { work(sql::connect(target).await?).await }).await {
             Ok(Ok(())) => return Ok(Instant::now()),
@@ -47,5 +47,5 @@ pub(crate) async fn first(
         }
         sleep(AGAIN_AFTER).await;
     }
-    Err(BenchError::Peer(format!("nothing succeeded within {limit:?} after the kill; last error: {last}")))
+    Err(BenchError::Peer(format!("no statement succeeded within {limit:?} after the kill; last error: {last}")))
 }

@@ -22,8 +22,9 @@ const RECENT: i64 = 1000;
 const WIDTH: usize = 1000;
 /// A description of the transaction, for the report.
 pub(super) const TRANSACTION: &str = "10 inserts of rows of 1 KB and 50 updates of recent ones";
-/// The statement that the probe commits. `READ` is the probe's query.
+/// The statement that the probe commits.
 pub(super) const WRITE: &str = "update restart_probe set n = n + 1";
+/// The query that the probe runs.
 pub(super) const READ: &str = "select n from restart_probe";
 
 /// Interval at which the commit counters are polled to detect stalls.
@@ -165,7 +166,7 @@ impl AcknowledgedCounts {
         let rows = sql::block_on(async { counted.await.map_err(sql::failed("cannot count the rows")) })?;
         let mut found = vec![0i64; self.0.len()];
         for row in rows {
-            let get = |error| sql::failed("cannot read the counts")(error);
+            let get = |error| sql::failed("cannot read the row counts")(error);
             let (client, count): (i32, i64) = (row.try_get(0).map_err(get)?, row.try_get(1).map_err(get)?);
             if let Some(found) = found.get_mut(client as usize) {
                 *found = count;

@@ -70,7 +70,8 @@ fn parse(output: &Output) -> Result<Measurements, BenchError> {
     Ok(Measurements {
         tps: word("transactions per second", "transactions:", 1)?,
         latency_ms: word("mean latency", "avg:", 0)?,
-        // sysbench rolls back and retries on the errors that it ignores, and exits on any other error.
+        // Report no failed transactions: sysbench retries after the errors that it ignores, and exits on any
+        // other error.
         failed: 0,
         by_second: lines().filter_map(interval).collect(),
         latencies: lines().filter_map(bucket).collect(),

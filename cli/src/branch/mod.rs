@@ -414,7 +414,8 @@ async fn undo(
     yes: bool,
     how: &How,
 ) -> Result<(), BranchError> {
-    // The names alone are not enough: a volume of an earlier or an interrupted rewind has the same prefix.
+    // Do not find the replaced volume by its name: volumes left by earlier or interrupted rewinds have the
+    // same name prefix.
     let not_rewound = || BranchError::NotRewound { name: name.to_owned() };
     let id = client.last_name_swap_partner(source::find(view, name)?).await?.ok_or_else(not_rewound)?;
     let left = view.volumes.iter().find(|volume| volume.id == id);

@@ -25,7 +25,8 @@ use crate::caretaker;
 const TIMEOUT: Duration = Duration::from_secs(20);
 /// Interval between progress messages while waiting for the archive.
 const REPORT: Duration = Duration::from_secs(5);
-/// Retention in hours if the archive records none. This is the storage nodes' default; they correct it later.
+/// The archive retention in hours that is assumed if the archive records none. It equals the storage nodes'
+/// default; the nodes later record their configured value.
 pub(super) const WINDOW_H: u32 = 168;
 
 /// Returns the current Unix time in seconds.

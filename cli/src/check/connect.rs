@@ -14,13 +14,13 @@ use crate::target::Target;
 
 const CONNECT_TIMEOUT: Duration = Duration::from_secs(10);
 
-/// Session settings that override those of the role and the database, which could otherwise abort the check or change how its
-/// names resolve.
+/// Session settings that override those of the role and the database, which could otherwise abort the check
+/// or change how the names in its queries resolve.
 const SESSION: &str =
     "SET search_path = pg_catalog; SET statement_timeout = 0; SET default_transaction_read_only = on;
     SET default_transaction_isolation = 'read committed'";
 
-/// The engine to connect to, and the role.
+/// Options that select the engine to connect to and the SQL role to log in as.
 #[derive(Debug, Args)]
 pub(super) struct Server {
     /// Volume to check; the command connects to its writer
@@ -74,7 +74,8 @@ impl Engine {
     pub(super) async fn connect(&self, database: &str) -> Result<Client, CheckError> {
         let mut config = self.config.clone();
         config.dbname(database);
-        // The client reports a broken connection, so the task's outcome is not needed.
+        // Ignore the result of the connection task, because the client's next call reports a broken
+        // connection.
         let client = match self.tls.clone() {
             Some(tls) => config.connect(tls).await.map(|(client, io)| (client, tokio::spawn(io))),
             None => config.connect(NoTls).await.map(|(client, io)| (client, tokio::spawn(io))),

@@ -74,7 +74,7 @@ pub(crate) enum CheckError {
     OldEngine,
     #[error("the check stopped, and nothing was changed: {}", describe(.0))]
     Sql(#[from] tokio_postgres::Error),
-    #[error("the engine's findings cannot be read: {0}")]
+    #[error("cannot parse the check results that the engine returned: {0}")]
     Answer(#[from] serde_json::Error),
     #[error(transparent)]
     Print(#[from] std::io::Error),
@@ -92,7 +92,8 @@ fn describe(error: &tokio_postgres::Error) -> String {
     }
 }
 
-/// Checks and prints. Returns whether everything was checked and nothing was found.
+/// Runs `sextant check` and prints its report. Returns true if everything was checked and no problem was
+/// found.
 pub(crate) async fn run(check: Check) -> Result<bool, CheckError> {
     let engine = Engine::find(&check.server, &check.ask.target).await?;
     let databases = match check.database.is_empty() {

@@ -8,7 +8,7 @@ use crate::table::{counted, printable};
 
 #[derive(Debug, Default, Serialize)]
 pub(super) struct Report {
-    /// Everything was checked, and nothing was found.
+    /// Whether everything was checked and no problem was found.
     pub(super) ok: bool,
     pub(super) databases: u64,
     pub(super) definitions: i64,
@@ -26,7 +26,7 @@ pub(super) struct Finding {
     database: String,
     kind: String,
     object: String,
-    /// The `ctid` of the row; null for a problem of a definition.
+    /// The `ctid` of the row; null for a problem in an object's definition.
     row: Option<String>,
     problem: String,
     repair: String,

@@ -73,7 +73,7 @@ impl Child {
         self.started = Instant::now();
         tokio::spawn(async move {
             let status = process.wait().await;
-            // The channel is closed only after the supervisor has exited.
+            // Ignore a send error, which only means that the supervisor has exited.
             let _ = exits.send(Exited { index, status }).await;
         });
         Ok(())

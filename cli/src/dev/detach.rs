@@ -65,8 +65,8 @@ fn command(log: &File) -> std::io::Result<Command> {
         .stdin(Stdio::null())
         .stdout(log.try_clone()?)
         .stderr(log.try_clone()?);
-    // SAFETY: setsid is async-signal-safe and allocates nothing. It detaches from the terminal, so closing that does not stop the
-    // cluster.
+    // SAFETY: setsid is async-signal-safe and allocates nothing. It detaches from the terminal, so closing
+    // the terminal does not stop the cluster.
     unsafe {
         command.pre_exec(|| match libc::setsid() {
             -1 => Err(std::io::Error::last_os_error()),
@@ -92,7 +92,8 @@ pub(crate) async fn stop(dir: &Path) -> Result<(), DevError> {
         print_line(&format!("no cluster runs in {}", dir.display()));
         return Ok(());
     };
-    // SAFETY: kill touches no memory. The folder's lock is held, so the process named in it is the supervisor.
+    // SAFETY: kill touches no memory. The folder's lock is held, so the process recorded in the folder is the
+    // supervisor.
     unsafe { libc::kill(target, libc::SIGTERM) };
     let deadline = Instant::now() + STOP_TIMEOUT;
     while is_running(dir) {

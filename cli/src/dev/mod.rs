@@ -248,7 +248,7 @@ async fn start(start: Start, logs: Logs) -> Result<(), DevError> {
         None => None,
     };
     if let Some((archive, key)) = layout.archive.as_ref().zip(layout.archive_key.as_ref())
-        // Likewise, never generate a key for an existing archive.
+        // Never generate a key for an existing archive: a new key could not decrypt it.
         && !archive.exists()
     {
         key::make_for_archive(key, follow.as_deref())?;

@@ -42,7 +42,7 @@ pub(crate) fn write_replicas<'a>(
 ) -> Result<(), DevError> {
     let path = dir.join("prometheus").join(REPLICAS);
     let text: String = replicas.into_iter().map(|child| format!("- {}\n", target(child))).collect();
-    // An empty file would be an error to Prometheus.
+    // Prometheus rejects an empty file, so write an empty list.
     let text = if text.is_empty() { "[]\n".to_owned() } else { text };
     std::fs::write(&path, text).map_err(|source| DevError::Io { what: "write", path, source })
 }

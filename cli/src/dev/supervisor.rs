@@ -150,7 +150,7 @@ impl Supervisor<'_> {
                 }
                 sleep(FOLLOW_EVERY).await;
             }
-            // The channel is closed only when the supervisor is stopping.
+            // Ignore a send error, which only means that the supervisor is stopping.
             let _ = events.send(Event::Follows).await;
         };
         // An archive must be read on the thread that opened it, so use a dedicated thread with a single-threaded runtime.
@@ -269,7 +269,7 @@ impl Supervisor<'_> {
         let events = self.events.clone();
         tokio::spawn(async move {
             sleep(pause).await;
-            // The channel is closed only when the supervisor is stopping.
+            // Ignore a send error, which only means that the supervisor is stopping.
             let _ = events.send(Event::Restart(index)).await;
         });
     }
@@ -280,7 +280,7 @@ impl Supervisor<'_> {
         let watch = tokio::spawn(async move {
             while !events.is_closed() {
                 if sql_port::probe(sql, Duration::from_secs(1)).await.is_ok() {
-                    // The channel is closed only when the supervisor is stopping.
+                    // Ignore a send error, which only means that the supervisor is stopping.
                     let _ = events.send(Event::Ready).await;
                     return;
                 }

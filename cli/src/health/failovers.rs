@@ -13,7 +13,7 @@ pub(super) fn find(events: &[Event], now_ms: u64) -> Vec<Problem> {
             [
                 "Each failover ends all sessions and open transactions",
                 "Nothing that was acknowledged is lost",
-                "`sextant events` shows them. Find out why engines die or stall: their logs, memory, the load of their hosts. On hosts \
+                "`sextant events` lists the failovers. To find out why engines die or stall, check their logs, memory and host load. On hosts \
                  that stall, raise lease_ms",
             ],
         )

@@ -67,7 +67,7 @@ pub(crate) async fn run(health: Health) -> Result<bool, StatusError> {
             let mut problems = report.problems.clone();
             problems.extend(rules::find(&report, limits));
             problems.extend(archive::find(&report));
-            // A metadata leader that runs an older build stores no events.
+            // Treat an error as an empty history: a metadata leader of an older build stores no events.
             let events = MetaClient::new(meta).events().await.unwrap_or_default();
             problems.extend(failovers::find(&events, now_micros() / 1000));
             problems.extend(certificates::find(&report).await);

@@ -158,7 +158,8 @@ pub(crate) async fn run(verb: Verb) -> Result<bool, HistoryError> {
     };
     let archive = options.open().await?;
     let volumes = list_volumes(&archive).await?;
-    // A cluster's folder, with the marker, exists as soon as its storage nodes have started.
+    // Storage nodes create their cluster's folder at startup, so an archive without folders is not in use and
+    // must not pass verification.
     if matches!(verb, Verb::Verify(_)) && archive.list("").await?.folders.is_empty() {
         return Err(HistoryError::Empty { address: options.address() });
     }

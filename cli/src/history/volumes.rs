@@ -20,8 +20,9 @@ pub(super) struct Summary {
     earlier_names: Vec<[String; 2]>,
     /// The volume that this one was created from, which holds the earlier history.
     origin: Option<VolumeId>,
-    /// The earliest restorable time (UTC) in the volume's own log. `restorable_to` is the latest.
+    /// The earliest restorable time (UTC) in the volume's own log.
     restorable_from: Option<String>,
+    /// The latest restorable time (UTC).
     restorable_to: Option<String>,
 }
 

@@ -1,4 +1,4 @@
-//! Engines as a table.
+//! Formats the table of `sextant instance list`.
 
 use std::collections::BTreeMap;
 

@@ -1,4 +1,4 @@
-//! Storage nodes as a table.
+//! Formats the table of `sextant node list`.
 
 use std::collections::BTreeMap;
 

@@ -1,4 +1,4 @@
-//! Volumes as a table.
+//! Formats the table of `sextant volume list`.
 
 use crate::status::report::{PgStatus, Volume};
 use crate::table::{Table, or_dash};
@@ -35,7 +35,8 @@ pub(super) fn table(volumes: &[Volume]) -> Table {
     table
 }
 
-/// Returns the state of the volume's worst protection group, unless its writer is unresponsive.
+/// Describes the volume's state: an unresponsive writer if it has one, otherwise the state of its least
+/// healthy protection group.
 fn state(volume: &Volume) -> String {
     if volume.writer.as_ref().is_some_and(|writer| !writer.alive) {
         return "NO SQL: its engine is not responding".to_owned();

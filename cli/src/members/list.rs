@@ -40,7 +40,8 @@ enum Role {
     Voter,
     /// Receives the Raft log but does not vote yet.
     Joining,
-    /// Being removed; votes until its successor does or the removal is committed.
+    /// The member is being removed. It votes until its replacement becomes a voter or the removal is
+    /// committed.
     Leaving,
 }
 
@@ -58,7 +59,8 @@ impl Display for Role {
 impl Group {
     fn of(view: &ClusterView) -> Group {
         let listed = |member: &MetaMember| {
-            // An older leader does not report `silent_ms`.
+            // Treat the member as alive if `silent_ms` is missing: a leader of an older build does not report
+            // it.
             let alive = member.silent_ms.is_none_or(|ms| ms < UNRESPONSIVE_AFTER_MS);
             let role = match member {
                 MetaMember { joining: true, .. } => Role::Joining,

@@ -150,7 +150,7 @@ async fn change(wanted: MemberChange, how: How) -> Result<(), MembersError> {
     let plan = client.change_members(wanted.clone(), true).await?;
     let (before, after) = (plan.may_fail_before, plan.may_fail_after);
     let mut report = Report { plan, state: State::Planned };
-    // Text mode only: JSON mode prints a single value at the end.
+    // Print the plan only in text mode, because JSON mode prints a single value at the end.
     if output == Output::Text {
         writeln!(std::io::stdout(), "{report}")?;
     }
@@ -202,7 +202,7 @@ fn progress(view: &ClusterView) -> String {
     match joining.map(|member| (member.id, member.lacks)) {
         Some((id, Some(0))) => format!("member {id} has caught up and is about to become a voter"),
         Some((id, Some(lacks))) => format!("member {id} is {lacks} Raft log entries behind"),
-        Some((id, None)) => format!("member {id} is being sent the log"),
+        Some((id, None)) => format!("member {id} is receiving the Raft log"),
         None => "the old member is leaving".to_owned(),
     }
 }

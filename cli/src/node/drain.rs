@@ -100,7 +100,7 @@ pub(super) async fn run(which: Which) -> Result<bool, NodeError> {
     let is_empty = copies.iter().all(|copy| copy.problem.is_none());
     let state = if is_empty { State::Drained } else { State::Incomplete };
     let shown = match output {
-        // Moved copies were already reported as progress.
+        // Omit the moved copies, which the progress output has already listed.
         Output::Text => copies.into_iter().filter(|copy| copy.problem.is_some()).collect(),
         Output::Json => copies,
     };
@@ -213,7 +213,8 @@ async fn give_one(
             return Ok(Ok(None));
         }
         if let Some(coming) = group.replacements.iter().find(|replacement| replacement.new == node) {
-            // The copy is still being moved onto this node. Wait for that, then move it like any other.
+            // The copy is still being moved onto this node. Wait until that move has finished, then move the
+            // copy off the node.
             replace::wait_for_replacement(client, &copy.volume, copy.pg, (coming.old, node))
                 .await
                 .map(drop)

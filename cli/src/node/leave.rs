@@ -46,12 +46,12 @@ impl Display for Outcome {
     }
 }
 
-/// `sextant node resume`.
+/// Runs `sextant node resume`.
 pub(super) async fn resume(which: Which) -> Result<(), NodeError> {
     change(which, State::Resumed).await
 }
 
-/// `sextant node remove`.
+/// Runs `sextant node remove`.
 pub(super) async fn remove(which: Which) -> Result<(), NodeError> {
     change(which, State::Removed).await
 }

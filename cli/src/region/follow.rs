@@ -96,7 +96,7 @@ impl Display for Follows {
             Some(lsn) => writeln!(f, "replication starts with a copy of all pages as of LSN {lsn}")?,
             None => writeln!(
                 f,
-                "it resumes from its existing data, provided that the source volume has all of its log"
+                "replication resumes from the local volume's data, provided that the source volume has all of the local log"
             )?,
         }
         if let Some(left) = left {

@@ -192,7 +192,7 @@ async fn until_equal(
                 None => "The other region's engine did not hand the volume over; it has resumed writing"
                     .to_owned(),
                 Some(end) => format!(
-                    "This region has the log only up to LSN {}, but it ends at {end}; the other region has resumed writing",
+                    "This region has the log only up to LSN {}, but the log ends at {end}; the other region has resumed writing",
                     have.unwrap_or(0)
                 ),
             };

@@ -1,4 +1,4 @@
-//! Which volumes follow others or are followed, and how far behind they are.
+//! `sextant region status`: lists the primary and follower volumes with their replication lag.
 
 use std::fmt::{self, Display, Formatter};
 

@@ -65,8 +65,8 @@ pub(crate) enum ReplaceError {
     )]
     NoGroup { volume: String, pg: u32 },
     #[error(
-        "no replacement of node {node} is under way in protection group {pg}; nothing was changed. `sextant status` shows \
-         which are"
+        "no replacement of node {node} is under way in protection group {pg}; nothing was changed. `sextant status` lists \
+         the replacements in progress"
     )]
     NotUnderWay { node: NodeId, pg: PgId },
     #[error(

@@ -12,7 +12,7 @@ use sextant_redo::{MembershipEpoch, NodeId, PgId};
 pub(super) enum State {
     /// Only planned so far, as in a dry run. Nothing was changed.
     Planned,
-    /// Both nodes are members.
+    /// The replacement is in progress: both the old and the new node are members of the protection group.
     Begun,
     /// The new node is a member, the old one is not.
     Finished,

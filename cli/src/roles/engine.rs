@@ -166,7 +166,7 @@ pub(crate) struct Options {
     #[command(flatten)]
     #[serde(skip)]
     tls: Tls,
-    /// Keys of the file that [`Tls`] reads.
+    /// Accepts the configuration file's keys that [`Tls`] reads, so that they are not rejected as unknown.
     #[arg(skip)]
     #[serde(rename = "tls_dir")]
     _tls_dir: Option<PathBuf>,
@@ -176,7 +176,8 @@ pub(crate) struct Options {
     #[command(flatten)]
     #[serde(skip)]
     archive_keys: ArchiveKeys,
-    /// Keys of the file that [`ArchiveKeys`] reads.
+    /// Accepts the configuration file's keys that [`ArchiveKeys`] reads, so that they are not rejected as
+    /// unknown.
     #[arg(skip)]
     #[serde(rename = "archive_key_file")]
     _archive_key_file: Option<PathBuf>,

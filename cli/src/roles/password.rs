@@ -1,5 +1,5 @@
-//! Reads the superuser's initial password from a file or the environment. There is no flag, because all users on the host could
-//! read it.
+//! Reads the superuser's initial password from a file or the environment. There is no flag, because all users
+//! on the host can read a process's command line.
 
 use std::path::Path;
 

@@ -63,7 +63,7 @@ pub(crate) struct Options {
     #[command(flatten)]
     #[serde(skip)]
     tls: Tls,
-    /// Keys of the file that [`Tls`] reads.
+    /// Accepts the configuration file's keys that [`Tls`] reads, so that they are not rejected as unknown.
     #[arg(skip)]
     #[serde(rename = "tls_dir")]
     _tls_dir: Option<PathBuf>,

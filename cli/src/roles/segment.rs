@@ -101,7 +101,7 @@ pub(crate) struct Options {
     #[command(flatten)]
     #[serde(skip)]
     tls: Tls,
-    /// Keys of the file that [`Tls`] reads.
+    /// Accepts the configuration file's keys that [`Tls`] reads, so that they are not rejected as unknown.
     #[arg(skip)]
     #[serde(rename = "tls_dir")]
     _tls_dir: Option<PathBuf>,
@@ -111,7 +111,8 @@ pub(crate) struct Options {
     #[command(flatten)]
     #[serde(skip)]
     archive_keys: ArchiveKeys,
-    /// Keys of the file that [`ArchiveKeys`] reads.
+    /// Accepts the configuration file's keys that [`ArchiveKeys`] reads, so that they are not rejected as
+    /// unknown.
     #[arg(skip)]
     #[serde(rename = "archive_key_file")]
     _archive_key_file: Option<PathBuf>,
@@ -167,7 +168,7 @@ impl Options {
     }
 }
 
-/// Serves until SIGINT or SIGTERM, on a runtime of its own: a storage node is one thread.
+/// Serves until SIGINT or SIGTERM. The storage node runs on its own single-threaded runtime.
 pub(crate) fn run(options: Options) -> Result<(), RoleError> {
     options.tls.start(options.config.as_deref())?;
     let runtime = Builder::new_current_thread().enable_all().build()?;
@@ -175,7 +176,8 @@ pub(crate) fn run(options: Options) -> Result<(), RoleError> {
     drop(runtime);
     let file = options.config.clone();
     let config = options.resolve()?;
-    // The fields of `SegmentConfig` have the same names as the configuration keys.
+    // The fields of `SegmentConfig` have the same names as the configuration keys, so serializing it yields
+    // the effective settings.
     let used = serde_json::to_value(&config).and_then(serde_json::from_value).unwrap_or_default();
     settings::publish_all("segment", file.as_deref(), &used, None);
     live::register_numeric_setting("copy_bytes_per_s", 1, health::set_copy_rate);

@@ -28,7 +28,7 @@ pub(crate) fn record_flags(program: &Command, given: &ArgMatches) {
         Some(values.map(|value| value.to_string_lossy()).collect::<Vec<_>>().join(","))
     };
     let keys = OF_ALL.into_iter().chain(ids).map(|id| (id.to_owned(), flag(id)));
-    // `KEYS` is set only once, because a process has one command line.
+    // `set` cannot fail, because a process parses its command line only once.
     let _ = KEYS.set(keys.collect());
 }
 

@@ -113,7 +113,7 @@ fn of_volume(volume: &Volume) -> Vec<Problem> {
             "" => "Look at the engine's log: it cannot reach storage nodes that respond to this command"
                 .to_owned(),
             nodes => format!(
-                "Start these storage nodes again, with their data folders, or give them space: {nodes}"
+                "Start these storage nodes again, with their data folders, or free disk space on them: {nodes}"
             ),
         },
         who: who(pg),
@@ -148,7 +148,7 @@ fn of_volume(volume: &Volume) -> Vec<Problem> {
             for_s: None,
             writes: "Writes continue".to_owned(),
             data: "Anyone who can connect can read, change and delete everything".to_owned(),
-            todo: "Give the superuser a password (ALTER ROLE postgres PASSWORD '...'), write rules (hba_file), or listen on \
+            todo: "Give the superuser a password (ALTER ROLE postgres PASSWORD '...'), set authentication rules (hba_file), or listen on \
                    127.0.0.1"
                 .to_owned(),
         });
@@ -219,7 +219,7 @@ fn of_node(node: &Node, report: &Report) -> Option<Problem> {
             node.az
         ),
         (false, _) => format!(
-            "Start it again with its data folder. If that is lost, its copies move to a spare node in az {} by themselves",
+            "Start it again with its data folder. If the folder is lost, the node's copies move to a spare node in az {} automatically",
             node.az
         ),
         // The node's own problem text contains the specific advice.

@@ -189,7 +189,7 @@ pub(crate) struct Writer {
     pub(crate) vdl: Option<Lsn>,
     /// Number of SQL sessions; null if not reported.
     pub(crate) connections: Option<u64>,
-    /// If the engine accepts clients without authentication, the reason.
+    /// Why the engine accepts clients without authentication; null if it requires authentication.
     pub(crate) open_to_all: Option<String>,
     /// The first few stored definitions that the engine could not load.
     #[serde(skip_serializing_if = "Vec::is_empty")]
@@ -209,7 +209,7 @@ pub(crate) struct BrokenDefinition {
     pub(crate) database: String,
     /// The kind and the qualified name of the object.
     pub(crate) object: String,
-    /// Which statements fail because of it.
+    /// A description of the statements that fail because the definition is broken.
     pub(crate) effect: String,
 }
 
@@ -241,7 +241,7 @@ pub(crate) struct PgStatus {
     pub(crate) recoverable: bool,
     /// The writer's reason for being unable to write the group, although this command reached enough copies.
     pub(crate) problem: Option<String>,
-    /// Replacements in progress. Both the old and the new copy are members until one finishes.
+    /// Replacements in progress. Both the old and the new copy are members until the replacement finishes.
     pub(crate) replacements: Vec<Replacement>,
     pub(crate) segments: Vec<Segment>,
     /// The group's write and read quorums.
@@ -288,7 +288,8 @@ impl PgStatus {
         }
     }
 
-    /// Marks the group unwritable if the writer reports a problem: it may be unable to reach copies that this command can.
+    /// Marks the group unwritable if the writer reports a problem: the writer may be cut off from copies that
+    /// this command can reach.
     pub(crate) fn with_writer_problem(self, problem: Option<String>) -> PgStatus {
         let problem = problem.filter(|_| self.writable);
         PgStatus { writable: self.writable && problem.is_none(), problem, ..self }

@@ -35,8 +35,9 @@ pub(super) struct Sample {
 pub(super) struct Counts {
     pub(super) statements: f64,
     pub(super) errors: f64,
-    /// Number of commits. The next field is their total duration in seconds.
+    /// The number of commits.
     pub(super) commits: f64,
+    /// The total duration of all commits, in seconds.
     pub(super) commit_seconds: f64,
     pub(super) log_bytes: f64,
     pub(super) oldest_wait_s: f64,

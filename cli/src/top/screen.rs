@@ -1,4 +1,4 @@
-//! One screen of `sextant top`.
+//! Draws the screen of `sextant top`.
 
 use ratatui::Frame;
 use ratatui::buffer::Buffer;
@@ -15,7 +15,7 @@ use crate::table::bytes;
 /// Maximum number of screen lines for problems.
 const PROBLEM_LINES_MAX: u16 = 6;
 
-/// Draws the newest sample, or why there is none. Rates are those since `before`.
+/// Draws the newest sample, or the error from taking it. Rates are computed since the sample `before`.
 pub(super) fn draw(frame: &mut Frame<'_>, now: &Result<Sample, String>, before: Option<&Sample>) {
     paint(frame.area(), frame.buffer_mut(), now, before);
 }

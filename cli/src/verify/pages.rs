@@ -18,8 +18,9 @@ use super::snapshot::{ClusterSnapshot, Group, Nodes, groups};
 
 /// Pages compared at one read point.
 const BATCH: usize = 64;
-/// Number of read points tried per batch; `PAUSE` is the delay between attempts.
+/// The number of read points that are tried for each batch of pages.
 const ATTEMPTS: u32 = 10;
+/// The delay before trying another read point.
 const PAUSE: Duration = Duration::from_millis(100);
 /// Bytes of recent log scanned to find changed pages.
 const LOG_BYTES: u32 = 2 << 20;

@@ -52,7 +52,7 @@ const INVARIANTS: [(&str, &str, &str); 8] = [
     ("I7", "no page is newer than its read point", "page images"),
     (
         "I8",
-        "one member set per membership epoch; its quorums overlap and survive a zone",
+        "one member set per membership epoch; its quorums overlap and survive the loss of a zone",
         "protection groups",
     ),
     ("I10", "the granted volume epoch never decreases", "volumes"),

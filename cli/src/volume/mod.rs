@@ -1,8 +1,8 @@
 //! `sextant volume`: `verify`, `encrypt` and `drop`. `list` and `show` are in [`crate::inventory`].
 //!
-//! Invariants of `drop`: the plan is printed first, nothing changes without `--yes`, and a volume with a live writer is never
-//! dropped. The metadata group decides and storage nodes free their copies on their own, so interrupting this command has no
-//! effect on that.
+//! Invariants of `drop`: the plan is printed first, nothing changes without `--yes`, and a volume with a live
+//! writer is never dropped. The metadata group decides and storage nodes free their copies on their own, so
+//! interrupting this command does not cancel the drop.
 
 use std::collections::BTreeSet;
 use std::io::Write;
@@ -123,7 +123,7 @@ async fn drop_volume(drop: Drop) -> Result<(), DropError> {
         return Err(DropError::Meta(MetaError::UnknownVolume { name }));
     };
     let mut plan = Plan::of(volume);
-    // Text mode only: JSON mode prints a single value at the end.
+    // Print the plan only in text mode, because JSON mode prints a single value at the end.
     if output == Output::Text {
         writeln!(std::io::stdout(), "{plan}")?;
     }

@@ -8,7 +8,7 @@ use crate::servers::{Servers, client, output};
 /// How long one program may take.
 const SECONDS: u32 = 60;
 
-/// What psql prints for a script.
+/// Runs a script in psql and returns its output.
 fn psql(port: u16, script: &str) -> Result<String, String> {
     let mut psql = client("psql", port, SECONDS);
     psql.args(["-X", "-q", "-A", "-t", "-v", "ON_ERROR_STOP=1"]);

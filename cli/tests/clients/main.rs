@@ -55,7 +55,7 @@ fn main() -> ExitCode {
         }));
     }
     let conclusion = libtest_mimic::run(&arguments, trials);
-    // Stop the servers before exiting, which would leave them running.
+    // Stop the servers now, because exiting the process runs no destructors.
     drop(servers);
     conclusion.exit_code()
 }

@@ -23,7 +23,7 @@ pub(crate) struct Secure {
 
 impl Drop for Secure {
     fn drop(&mut self) {
-        // The engine may already have exited.
+        // Ignore the error: the engine may already have exited.
         let _ = self.engine.kill();
         let _ = self.engine.wait();
     }
@@ -35,7 +35,7 @@ fn certificates(folder: &Path) -> Result<(), Box<dyn std::error::Error>> {
     params.is_ca = IsCa::Ca(BasicConstraints::Unconstrained);
     let authority = CertifiedIssuer::self_signed(params, KeyPair::generate()?)?;
     let key = KeyPair::generate()?;
-    // With the same name as the CA, the certificate would look self-signed.
+    // Give the certificate a different name than the CA's, or it would look self-signed.
     let mut own = CertificateParams::new(["localhost".to_owned()])?;
     own.distinguished_name.push(DnType::CommonName, "localhost");
     let own = own.signed_by(&key, &authority)?;

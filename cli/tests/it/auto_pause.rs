@@ -43,7 +43,7 @@ async fn memory(cluster: &Cluster, nth: u16) -> f64 {
     bytes.expect("on Linux") / f64::from(1 << 20)
 }
 
-/// A router for the volume, and its port for clients that write.
+/// Starts a router for the volume, and returns it with its read-write port.
 fn router(cluster: &Cluster, volume: &str) -> (StandaloneProcess, u16) {
     let [writers, readers, http] = [3, 4, 53].map(|nth| cluster.port() + nth);
     let mut words = vec!["router".to_owned(), "--volume".to_owned(), volume.to_owned()];

@@ -232,7 +232,8 @@ async fn an_undo_while_the_archive_is_away_is_recorded_with_its_time() {
     sextant(&cluster, &["restore", "main", "--to", "back", "--at", &time]).expect("restored");
     assert_eq!(rows_of(&cluster, "back").await, "1,2,3");
 
-    // Two swaps during one outage leave the names as the archive knew them.
+    // Swap the volume names twice while the archive is unavailable, so that they end up as the archive last
+    // recorded them.
     std::fs::rename(&archive, &away).expect("moved");
     let client = rewind(&cluster, client, &["--undo"]).await;
     tokio::time::sleep(Duration::from_secs(1)).await;

@@ -24,7 +24,7 @@ fn run(arguments: &[&str]) -> Option<String> {
     Some(printed.into_owned())
 }
 
-/// The value of `result NAME VALUE UNIT`.
+/// Parses VALUE from the output line `result NAME VALUE UNIT`.
 fn figure(printed: &str, name: &str) -> f64 {
     let line =
         printed.lines().find_map(|line| line.strip_prefix("result ")?.strip_prefix(name)?.strip_prefix(' '));

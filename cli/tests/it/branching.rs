@@ -87,7 +87,7 @@ async fn a_volume_is_rewound_and_comes_back() {
     let has_table = "SELECT to_regclass('t') IS NOT NULL";
     let mut found = true;
     for _ in 0..100 {
-        // The engine of the volume that was set aside may still answer briefly.
+        // Retry, because the engine of the replaced volume may still answer briefly.
         if let Ok(row) = cluster.connect().await.query_one(has_table, &[]).await {
             found = row.get(0);
         }

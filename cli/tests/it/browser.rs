@@ -11,14 +11,15 @@ use tokio::net::TcpStream;
 
 /// Timeout for the page to update on a busy machine. The page polls every two seconds.
 const TIMEOUT: Duration = Duration::from_secs(20);
-/// Width and height of a screen.
+/// The width and height of a desktop screen, in pixels.
 const DESK: (u32, u32) = (1100, 860);
+/// The width and height of a phone screen, in pixels.
 const TELEPHONE: (u32, u32) = (390, 844);
 
 /// A browser window that is closed on drop.
 struct Browser {
     driver: Child,
-    /// chromedriver's stdout, held open because it would exit on a closed pipe.
+    /// chromedriver's stdout, held open because chromedriver would exit on a closed pipe.
     _said: BufReader<ChildStdout>,
     address: String,
     session: String,
@@ -47,7 +48,7 @@ impl Browser {
         Some(browser)
     }
 
-    /// A command of the WebDriver protocol.
+    /// Sends a WebDriver command and returns its result.
     async fn call(&self, command: &str, parameters: Value) -> Value {
         let (Browser { address, session, .. }, body) = (self, parameters.to_string());
         let length = body.len();

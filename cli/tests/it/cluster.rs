@@ -23,7 +23,7 @@ pub(crate) const SEXTANT: &str = env!("CARGO_BIN_EXE_sextant");
 /// Timeout for a cluster to accept SQL connections. It allows for ten processes starting on a busy two-core machine.
 pub(crate) const READY: Duration = Duration::from_secs(60);
 
-/// `cluster.json`, as far as tests read it.
+/// The fields of `cluster.json` that tests read.
 #[derive(Debug, Clone, Deserialize)]
 pub(crate) struct ClusterFile {
     pub(crate) postgres_url: String,
@@ -211,7 +211,7 @@ impl Cluster {
         (StandaloneProcess::start(&words, &self.data().join(format!("logs/{instance}.log"))), port)
     }
 
-    /// What `sextant status --output json` says.
+    /// Returns the output of `sextant status --output json`.
     pub(crate) fn status(&self) -> serde_json::Value {
         let mut command = Command::new(SEXTANT);
         command.args(["status", "--output", "json", "--data"]).arg(self.data());
@@ -246,7 +246,7 @@ impl Cluster {
         pids.iter().for_each(|pid| wait_gone(*pid));
     }
 
-    /// Kills the supervisor alone and returns the processes it had.
+    /// Kills only the supervisor, and returns its child processes.
     pub(crate) fn kill_supervisor(&mut self) -> Vec<u32> {
         let pids = self.file().children.iter().filter_map(|child| child.pid).collect();
         let mut supervisor = self.supervisor.take().expect("running");

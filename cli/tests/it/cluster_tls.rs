@@ -102,11 +102,12 @@ async fn strangers_neither_join_nor_read() {
 
 /// Number of half-open connections held to each port at a time.
 const HELD: usize = 30;
-/// Memory that a process may use per held connection, in KiB. The next constant allows for unrelated growth.
+/// Memory that a process may use per held connection, in KiB.
 const EACH_KIB: u64 = 64;
+/// The allowance for memory growth that is unrelated to the held connections, in KiB.
 const SLACK_KIB: u64 = 8 << 10;
 
-/// Files and sockets that a process has open, and its memory in KiB.
+/// Returns a process's number of open files and sockets, and its memory use in KiB.
 fn held(process: &Process) -> (usize, u64) {
     let folder = format!("/proc/{}", process.pid.expect("it runs"));
     let files = std::fs::read_dir(format!("{folder}/fd")).expect("readable").count();

@@ -35,7 +35,7 @@ fn json(cluster: &Cluster, arguments: &[&str]) -> Value {
     serde_json::from_str(&printed).unwrap_or_else(|error| panic!("{arguments:?}: {error}: {printed}"))
 }
 
-/// Names of the engines in that role.
+/// Returns the names of the engines that have the given role.
 fn engines(cluster: &Cluster, role: &str) -> Vec<String> {
     let all = json(cluster, &["instance", "list"]);
     let all = all.as_array().expect("a list").iter().filter(|engine| engine["role"] == role);

@@ -139,7 +139,8 @@ async fn a_statement_has_one_id_in_all_logs() {
     client.batch_execute("SET log_min_duration_statement = 0").await.expect("set");
     client.batch_execute("SELECT count(a) FROM t").await.expect("counted");
     client.batch_execute("UPDATE t SET a = 'y' WHERE id = 7").await.expect("changed");
-    // A statement is logged after its response but before the next statement runs.
+    // Run another statement, because a statement is logged after its response but before the next statement
+    // runs.
     client.batch_execute("SELECT 1").await.expect("answered");
 
     let logs = |role: &str| -> Vec<String> {
@@ -160,12 +161,13 @@ async fn a_statement_has_one_id_in_all_logs() {
         having("segment", &batch, "written") >= 4 && having("engine", &batch, "durable") == 1
     });
     let id = word("count(a)", "statement=");
-    // A scan requests many pages at once.
+    // Sum the `pages=` fields instead of counting log lines, because a scan requests many pages at once.
     let pages = |role: &str, text: &str| -> usize {
         let lines = logs(role).into_iter().filter(|line| line.contains(&id) && line.contains(text));
         lines.filter_map(|line| line.split_once("pages=")?.1.split(' ').next()?.parse::<usize>().ok()).sum()
     };
-    // Some pages are requested from two nodes.
+    // Storage nodes may serve more pages than the engine read, because some pages are requested from two
+    // nodes.
     wait_until(TIMEOUT, "the pages are in the logs of both sides", || {
         let asked = pages("engine", "pages read from storage");
         asked > 20 && pages("segment", "pages are served") >= asked

@@ -1,4 +1,5 @@
-//! Tests that the definitions which release 0.2.0 stored keep their meaning through later DDL, and have their dependencies.
+//! Tests that definitions stored by release 0.2.0 keep their meaning through later DDL, and that their
+//! dependencies are tracked.
 
 use tokio_postgres::Client;
 

@@ -125,7 +125,7 @@ async fn processes_tell_their_settings_and_who_may_not_know_them_learns_nothing(
     let told = sextant(&cluster, &["config", "get", instance]).1.expect("settings");
     let connections = find(&told, "connections_max");
     assert!(connections["value"].as_u64().is_some() && connections["source"] == "default", "{connections}");
-    // These processes have no configuration files.
+    // No setting can differ from a configuration file, because these processes have none.
     wait_until(TIMEOUT, "nothing differs", || sextant(&cluster, &["config", "diff"]).0);
     let (_, unknown) = sextant(&cluster, &["config", "get", "nobody"]);
     assert!(unknown.expect_err("no such process").contains("instance list"));

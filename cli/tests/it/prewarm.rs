@@ -147,7 +147,8 @@ async fn a_promoted_replica_keeps_its_pages() {
     signal(engines[1].pid.expect("it runs"), libc::SIGKILL);
     changes.await.expect("ends with its engine");
     let client = cluster.connect().await;
-    // The writer may die between sending its last log to storage and to the replica. Then the pages are read again.
+    // The writer may die after sending its last log to storage but before sending it to the replica. The
+    // replica then reloads its pages, so wait for prewarming.
     warm(engines[0].http).await;
     let after = ratio(&client, engines[0].http).await;
     println!("result killed writer: hits {before:.4} before, {after:.4} after; kept: {}", kept(&engines[0]));

@@ -205,7 +205,8 @@ async fn a_replaced_node_returns_while_the_same_engine_writes() {
     let epoch = |cluster: &Cluster| cluster.status()["volumes"][0]["epoch"].as_u64();
     let (opened, old) = (epoch(&cluster), members(&cluster)[5]);
     let new = segment(&cluster, "replace", old, &[])["new"].as_u64().expect("a node");
-    // The spare node is chosen again once it has dropped its copy and the writer has confirmed the members.
+    // The spare node can be chosen as a replacement again once it has deleted its old copy and the writer has
+    // confirmed the membership.
     let plan = || try_segment(&cluster, "replace", new, &["--dry-run"]);
     wait_until(TIMEOUT, "the old node may return", || plan().is_ok_and(|plan| plan["new"] == old));
     let done = segment(&cluster, "replace", new, &[]);

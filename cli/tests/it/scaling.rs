@@ -109,7 +109,8 @@ async fn replicas_come_and_go_and_clients_go_on() {
     stop.store(true, Ordering::Relaxed);
     println!("a busy client read {} times without an error", busy.await.expect("no error"));
 
-    // One replica is stopped and is not treated as crashed.
+    // Lowering the maximum stops one replica. The supervisor must not treat that exit as a crash and restart
+    // it.
     autoscale(&cluster, &["--min", "0", "--max", "1"]);
     wait_until(TIMEOUT, "one has stopped", || replicas(&cluster).map(|names| names.len()) == [1, 1]);
     for client in &idle {

@@ -34,7 +34,7 @@ async fn one_screen_shows_members_zones_epochs_vdl_and_quorums() {
     let mut cluster = Cluster::new();
     cluster.start(&["--no-restart"]);
     cluster.connect().await.batch_execute("CREATE TABLE t (id int)").await.expect("a commit");
-    // A commit needs only four copies, so the other two may still be being created.
+    // Wait for all six copies: a commit needs only four, so the other two may not exist yet.
     let up = || cluster.status()["volumes"][0]["pgs"][0]["up"].as_u64();
     wait_until(Duration::from_secs(30), "all six copies are there", || up() == Some(6));
     let healthy = cluster.status();

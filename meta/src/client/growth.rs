@@ -7,7 +7,7 @@ use crate::api::{Reply, Request};
 use crate::{MetaError, PgInfo, Result};
 
 /// The maximum number of protection group ranges in one request. It keeps each command small, because Raft
-/// sends many in one message.
+/// sends many commands in one message.
 const RANGES_MAX: usize = 256;
 
 impl MetaClient {

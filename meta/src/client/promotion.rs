@@ -8,7 +8,7 @@ use super::{MetaClient, unexpected};
 use crate::api::{Reply, Request};
 use crate::{Candidate, CandidateReply, Result, Switchover, VolumeEngines, WriterInfo};
 
-/// The attempt timeout for long polls. The leader answers them within half of this time.
+/// The attempt timeout for long polls. The leader answers a long poll within half of this time.
 const ATTENDED: Duration = Duration::from_secs(1);
 
 impl MetaClient {

@@ -144,7 +144,8 @@ impl Disk {
     /// Queues a write immediately, and returns a future that resolves when it is durable.
     pub(super) fn write(&self, write: Write) -> impl Future<Output = io::Result<()>> + Send + use<> {
         let (done, durable) = oneshot::channel();
-        // The receiver is gone only if the caller was cancelled. The write is still performed in order.
+        // Ignore a send error, which only means that the caller was cancelled. The write is still performed
+        // in order.
         self.submit(write, move |result| drop(done.send(result)));
         async { durable.await.map_err(|_| io::Error::other("the disk I/O thread has exited"))? }
     }

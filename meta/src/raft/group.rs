@@ -44,7 +44,8 @@ const KEEP_BEHIND: u64 = 200;
 const APPEND_MAX: u64 = 32;
 /// The timeout for committing a command or confirming a read.
 pub(super) const WAIT: Duration = Duration::from_millis(2500);
-/// A leader counts as confirmed, and may decide which processes are down, for this long after it last heard from a quorum.
+/// How long after its last contact with a quorum the leader still counts as confirmed. Only a confirmed
+/// leader decides which processes are down.
 const QUORUM_FRESH: Duration = Duration::from_millis(ELECTION_MS_MAX);
 
 /// The maximum size in bytes of a client request, since most of a request may go into one log entry.

@@ -11,7 +11,8 @@ use std::time::{Duration, Instant};
 
 use sextant_redo::FeatureLevel;
 
-/// How long a member's reported feature level is trusted. After that, it may have restarted with another build.
+/// How long a member's reported feature level is trusted. After that, the member may have restarted with
+/// another build.
 const FRESH: Duration = Duration::from_secs(2);
 
 /// The feature level and time of each member's last reply. Clones share state.

@@ -27,7 +27,7 @@ pub(super) struct Link {
     unsent: Bytes,
     /// The ID of the last request.
     requests: u64,
-    /// The time since which a reply has been outstanding with nothing received.
+    /// When the link began to wait for a reply without receiving anything; `None` if no reply is outstanding.
     waits_since: Option<Instant>,
 }
 

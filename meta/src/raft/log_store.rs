@@ -73,7 +73,7 @@ impl Cache {
                 return Err(io::Error::new(
                     io::ErrorKind::InvalidData,
                     format!(
-                        "the Raft log has entry {} at {index} where {} was expected: it is damaged. Replace this member \
+                        "the Raft log has entry {} at index {index} where {} was expected: it is damaged. Replace this member \
                          by a new one with a new id",
                         entry.log_id,
                         expected.unwrap_or_default()

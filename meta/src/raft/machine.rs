@@ -65,7 +65,7 @@ impl Machine {
         Ok(Machine { disk, current: Arc::new(RwLock::new(current)), stored, progress })
     }
 
-    /// Runs `read` on the state. It must be quick, because it blocks `apply`.
+    /// Runs `read` on the state. `read` must be quick, because it blocks `apply`.
     pub(super) fn read<T>(&self, read: impl FnOnce(&MetaState) -> T) -> T {
         read(&self.current().state)
     }
@@ -194,7 +194,7 @@ impl RaftSnapshotBuilder<Types> for Builder {
 
     async fn build_snapshot(&mut self) -> io::Result<Snapshot> {
         let stored = Stored { meta: self.copy.meta(), state: std::mem::take(&mut self.copy.state) };
-        // Encoding a large state takes long, and heartbeats must not wait for it.
+        // Encode on another thread, because encoding a large state is slow and would delay heartbeats.
         let encode = move || -> io::Result<_> {
             Ok((
                 serde_json::to_vec(&stored.state)?,

@@ -1,5 +1,6 @@
-//! Raft RPCs to other members: frames over one TCP connection per purpose (replication, heartbeats, votes, snapshots). A
-//! connection is opened on first use, survives timed-out calls ([`super::link`]), and is reused by the next client of that member.
+//! Raft RPCs to other members: frames over one TCP connection per purpose (replication, heartbeats, votes,
+//! snapshots). A connection is opened on first use, survives timed-out calls ([`super::link`]), and is reused
+//! by the next RPC client for that member.
 //!
 //! Every call has a timeout, which includes connecting. Once the cluster's feature level has been raised, a new connection starts
 //! by requesting the peer's level, so that nothing is sent to a member whose build would skip the parts that it does not
@@ -41,7 +42,8 @@ const APPEND_LIMIT: Duration = Duration::from_secs(2);
 /// The maximum number of idle connections retained per member.
 const IDLE_MAX: usize = 3;
 
-/// The idle connections, by member. openraft creates a new client for each vote and each term.
+/// The idle connections, by member. openraft creates a new client for each vote and each term, so the clients
+/// share these connections.
 type Idle = Arc<Mutex<BTreeMap<u64, Vec<Connection>>>>;
 
 /// The factory for the RPC clients of the other members.

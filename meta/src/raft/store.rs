@@ -68,8 +68,8 @@ impl Store {
     }
 
     /// Detects missing log entries between the newest snapshot and the start of the log, and returns the
-    /// index of the last one. Such a gap prevents startup. An early build could cause it by storing an older
-    /// snapshot over a newer one.
+    /// index of the last missing entry. Such a gap prevents startup. An early build could cause it by storing
+    /// an older snapshot over a newer one.
     pub(crate) fn gap(&self) -> Option<u64> {
         let purged = self.log.purged();
         (*self.machine.progress().borrow() < purged).then_some(purged)

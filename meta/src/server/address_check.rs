@@ -91,7 +91,7 @@ impl Member {
         *self.reached.lock().unwrap_or_else(PoisonError::into_inner) = self.now();
     }
 
-    /// Returns the reason why this member is running but not participating in the group, if that is so.
+    /// Returns why this member is not participating in the Raft group, or `None` if it has no such problem.
     pub(super) fn isolation_reason(&self, leads: bool) -> Option<String> {
         let last: MonotonicTime = *self.reached.lock().unwrap_or_else(PoisonError::into_inner);
         let silence = self.now().saturating_sub(last);

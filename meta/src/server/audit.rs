@@ -21,8 +21,8 @@ fn of_region(follows: &Upstream) -> String {
 }
 
 impl Member {
-    /// Writes the first audit record once a rollback to an older build is no longer expected. Other records are accepted only
-    /// after that.
+    /// Writes the first audit record once a rollback to an older build is no longer expected. Other records
+    /// are accepted only after this first one.
     pub(super) async fn begin_audit(&self, group: &Group, settled: &mut DowngradeWindow) {
         if self.store.read(|state| !state.audit.is_empty())
             || !settled.may_use(Feature::Audit, group, self.now())
@@ -85,7 +85,7 @@ impl Member {
                     let bound = rpo_ms.map_or_else(|| "none".to_owned(), |ms| format!("{ms} ms"));
                     ("bound loss", format!("volume {}: {bound}", name(volume)))
                 }
-                // Engines send these as progress reports; they are not operator actions.
+                // Engines send these changes as progress reports; they are not operator actions.
                 RegionChange::Begins { .. } | RegionChange::Leave { .. } => return None,
             },
             Request::ExchangeNames { a, b } => {
@@ -106,7 +106,7 @@ impl Member {
                 ("remove metadata member", format!("member {id}"))
             }
             Request::RequireZones { zones } => {
-                ("require zones", format!("new groups span at least {zones} zones"))
+                ("require zones", format!("new protection groups span at least {zones} zones"))
             }
             Request::Maintain { node, for_s: Some(for_s) } => {
                 ("begin maintenance", format!("storage node {node} for {} min", for_s.div_ceil(60)))

@@ -14,7 +14,8 @@ use crate::lease::MonotonicTime;
 use crate::raft::Group;
 use crate::state::{ClusterStateChange, Command};
 
-/// How long all members must have supported a feature before it is used automatically, which rules out a downgrade.
+/// How long all members must have supported a feature before the leader starts to use it. Its first use makes
+/// a downgrade impossible.
 const SETTLED: Duration = Duration::from_secs(3600);
 
 /// Decides when the leader may start using a feature that members of an older build cannot read.

@@ -83,7 +83,7 @@ impl Member {
         match uuid {
             Some(uuid) => Ok(uuid),
             None => refused(format!(
-                "the process at {addr} runs a build that cannot join a group: start it with a newer one"
+                "the process at {addr} runs a build that cannot join a group: start it with a newer build"
             )),
         }
     }

@@ -32,7 +32,7 @@ impl Member {
         };
         self.store.read(claim).inspect_err(|refused| {
             if !refused.is_retryable() {
-                tracing::warn!(uuid = node.uuid, %refused, "a copy of a storage node's data folder was started");
+                tracing::warn!(uuid = node.uuid, %refused, "a second process was started on a copy of a storage node's data folder");
             }
         })?;
         match group.propose(Command::RegisterNode { node, cluster }).await? {

@@ -30,8 +30,9 @@ pub(super) fn collect_observations(
         let silence = leases.time_since_renewal(*id, volume.epoch, now).min(listened);
         (*id, liveness_from_silence(leases.is_renewed_in_term(*id, volume.epoch), silence))
     };
-    // Takeovers are recorded by volume name. One from before a name swap belongs to the other name, and replacing the writer that
-    // the swap fenced is not a failover.
+    // Events describe takeovers under the volume's name, so skip two kinds: a takeover from before a name
+    // swap, which belongs to the other name, and the replacement of the writer that the swap fenced, which is
+    // not a failover.
     let takeover = |(id, volume): (&VolumeId, &VolumeRecord)| {
         let (promotions, swapped) = (member.promotions(), volume.exchange.as_ref().map(|swap| swap.epoch));
         let description = promotions.last_takeover_description(*id)?;

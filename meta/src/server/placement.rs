@@ -9,7 +9,8 @@ use crate::room;
 use crate::room::{DiskUsage, PlacementCandidate};
 use crate::state::Command;
 
-/// The maximum number of protection groups that one command adds. Lease renewals wait while a command is applied.
+/// The maximum number of protection groups that one command adds. The limit exists because lease renewals
+/// wait while a command is applied.
 const GROUPS_AT_ONCE: u32 = 4096;
 
 impl Member {

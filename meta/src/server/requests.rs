@@ -163,8 +163,9 @@ impl Member {
             }
             Request::MembersKnown { volume, epoch, pg, membership } => {
                 group.read_barrier().await?;
-                // The command only clears the group's list of former members (`left`). Skip it if that list
-                // is empty, because it raises the feature level, which locks out older builds.
+                // The command only clears the group's list of former members (`left`). Skip the command if
+                // that list is empty, because proposing it raises the feature level, which locks out older
+                // builds.
                 if self.store.read(|state| state.group((volume, pg)).map(|group| !group.left.is_empty()))? {
                     self.adopt(group, Feature::MembersKnown.level()).await?;
                     group.propose(Command::MembersKnown { volume, epoch, pg, membership }).await?;

@@ -15,7 +15,7 @@ impl Member {
     /// Returns this member's local view, which is not linearizable.
     pub(super) fn hello(&self, from: u64) -> MemberStatus {
         let now = self.group.get().map(Group::leadership);
-        // Compute these before locking the state, because both read the state too.
+        // Call these methods before locking the state, because both take the same lock.
         let (peers, problem) = (self.peers(), now.as_ref().and_then(|now| self.isolation_reason(now.leads)));
         self.store.read(|state| MemberStatus {
             id: self.config.id,

@@ -51,7 +51,8 @@ impl MetaState {
     pub(crate) fn branch_named(&self, name: &str, origin: &Origin) -> Result<Option<VolumeInfo>> {
         let Some(id) = self.volume_id_by_name(name) else { return Ok(None) };
         let known = self.volume_info(id)?;
-        // The existing branch may have finished copying its pages since it was created.
+        // The existing branch may have finished copying its pages since it was created, so its copy mode may
+        // differ from the requested one.
         let is_asked = |theirs: &Origin| match theirs.copying {
             BranchCopyMode::Done => *theirs == Origin { copying: BranchCopyMode::Done, ..origin.clone() },
             _ => theirs == origin,
@@ -106,7 +107,8 @@ impl MetaState {
         self.volume_info(id).map(Applied::Volume)
     }
 
-    /// Whether this name swap has already been applied to both volumes, which makes the request a retry.
+    /// Whether this name swap has already been applied to both volumes, that is, whether the request is a
+    /// retry.
     pub(crate) fn names_exchanged(&self, a: VolumeAtEpoch, b: VolumeAtEpoch) -> Result<bool> {
         let (one, other) = (self.volume(a.0)?, self.volume(b.0)?);
         let has = |volume: &VolumeRecord, before: VolumeEpoch, with: VolumeId| {

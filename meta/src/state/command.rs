@@ -188,8 +188,8 @@ pub enum Command {
     },
     /// Appends events to the cluster's history. Only the metadata members need to support this command.
     Record {
-        /// The event count on which `changes` is based. The command is rejected if more events have been
-        /// recorded since.
+        /// The number of recorded events when the leader computed `changes`. The command is rejected if more
+        /// events have been recorded since.
         after: u64,
         /// The time by the leader's clock, as Unix time in milliseconds.
         at_ms: u64,

@@ -35,7 +35,7 @@ impl DecommissionedNodes {
 }
 
 impl MetaState {
-    /// Looks up a storage node by id. For a removed node, the error tells it to stop.
+    /// Looks up a storage node by id. For a removed node, the error tells that node to stop.
     pub(crate) fn node(&self, node: NodeId) -> Result<&NodeRecord> {
         self.nodes.get(&node).ok_or_else(|| match self.leaving.removed.contains_key(&node) {
             true => was_removed(node),

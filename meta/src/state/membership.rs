@@ -124,7 +124,7 @@ impl MetaState {
         }
         if group.replacement_of(old).is_some() || group.replacements.len() == REPLACEMENTS_MAX {
             return Err(MetaError::refused(format!(
-                "{} of the members of protection group {pg} are being replaced; finish or revert that first",
+                "{} of the members of protection group {pg} are being replaced; finish or revert a replacement first",
                 group.replacements.len()
             )));
         }
@@ -197,7 +197,7 @@ impl MetaState {
             }
             Some(false) => {
                 return Err(MetaError::refused(format!(
-                    "the segment on node {new} is not hydrated: a writer must first bring it up to date and report that"
+                    "the segment on node {new} is not hydrated: a writer must first bring it up to date"
                 )));
             }
             None if group.has_member(new) && !group.has_member(old) && !group.is_successor(new) => {}

@@ -12,8 +12,9 @@ use super::{Applied, MetaState, check_epoch};
 use crate::region::{FormerUpstream, RegionChange, RegionState, Upstream};
 use crate::{MetaError, Result, VolumeInfo};
 
-/// The maximum length in bytes of an archive's address. `META_MAX` is the maximum number of upstream metadata addresses.
+/// The maximum length in bytes of an archive's address.
 const ARCHIVE_MAX: usize = 1000;
+/// The maximum number of upstream metadata addresses.
 const META_MAX: usize = 16;
 
 fn check(follows: &Upstream) -> Result<()> {

@@ -125,7 +125,7 @@ impl MetaState {
     fn check_settled(&self) -> Result<()> {
         match self.roster.describe_pending_change() {
             Some(pending) => Err(MetaError::refused(format!(
-                "{pending}, and members change one at a time; nothing was changed. `sextant meta list` shows the progress"
+                "{pending}, and only one membership change can run at a time; nothing was changed. `sextant meta list` shows the progress"
             ))),
             None => Ok(()),
         }

@@ -92,7 +92,8 @@ async fn a_port_or_folder_in_use_is_named() {
     assert!(error.contains("in use by process"), "{error}");
 }
 
-/// The other members try an address where nothing listens, while this member still believes in its last known leader.
+/// The other members send to an address where nothing listens, while this member still reports its last known
+/// leader.
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn a_member_on_another_port_than_its_entry_says_that_it_is_cut_off() {
     let mut cluster = Cluster::started(3).await;

@@ -187,7 +187,7 @@ impl Cluster {
         self.meta_links.iter().chain(&self.node_links)
     }
 
-    /// Returns all metadata, storage and engine roles.
+    /// Returns the processes of all metadata members, storage nodes and engines.
     pub fn roles(&mut self) -> impl Iterator<Item = &mut RoleProcess> {
         self.meta.iter_mut().chain(&mut self.nodes).chain(&mut self.engines)
     }

@@ -92,7 +92,7 @@ async fn refuses(storm: &FaultInjector<'_>) -> bool {
 async fn fill_log(ports: [u16; 2]) {
     let Some(client) = bank::connect_to_writer(&ports, REFUSED_LIMIT).await else { return };
     let create = "CREATE TABLE fire_bulk (id int PRIMARY KEY, filler text)";
-    // The table already exists after the first disk-full fault.
+    // Ignore the error: the table already exists after the first disk-full fault.
     let _ = client.batch_execute(create).await;
     for id in 0..200 {
         let _ = client.execute("INSERT INTO fire_bulk VALUES ($1, '')", &[&id]).await;

@@ -18,8 +18,8 @@ pub fn signal(pid: u32, signal: i32) {
     unsafe { libc::kill(pid, signal) };
 }
 
-/// Whether a process is running. A zombie is not, but a process with a thread that is still exiting is, because it still holds its
-/// files and their locks.
+/// Whether a process is running. A zombie does not count as running. A process with a thread that is still
+/// exiting does, because it still holds its files and their locks.
 #[must_use]
 pub fn is_running(pid: u32) -> bool {
     let threads = std::fs::read_dir(Path::new("/proc").join(pid.to_string()).join("task"));

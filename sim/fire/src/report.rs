@@ -96,7 +96,7 @@ impl fmt::Display for Report {
         writeln!(f, "seed {}, {:.0} s under fire", self.seed, self.lasted.as_secs_f64())?;
         writeln!(
             f,
-            "kills        {} processes, and everything at once {} times",
+            "kills        {} processes, and the whole cluster {} times",
             self.kills, self.whole_kills
         )?;
         writeln!(f, "faults       {}", list(&self.faults))?;

@@ -207,7 +207,7 @@ async fn under_fire(
     let (lasted, ()) = tokio::try_join!(faults, operate)?;
     if !load.wait_for_acks(COMMITS_AFTER.0, COMMITS_AFTER.1).await {
         let what = format!(
-            "fewer than {} commits in {:?} after everything was healed",
+            "fewer than {} commits in {:?} after all faults ended",
             COMMITS_AFTER.0, COMMITS_AFTER.1
         );
         storm.report.finding(what);
@@ -222,7 +222,7 @@ async fn under_fire(
     }
     let pages = if is_short { "100" } else { "1000" };
     verify(config, pages, &mut storm, &outcome).await?;
-    storm.print_progress("killing everything once more");
+    storm.print_progress("killing all processes once more");
     storm.kill_and_restart_all(Duration::ZERO).await?;
     storm.heal_all().await?;
     verify(config, pages, &mut storm, &outcome).await?;

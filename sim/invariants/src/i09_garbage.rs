@@ -40,7 +40,7 @@ pub fn check_tails_retain_needed_log(
         let lacking = of(SegmentKind::Full).find(|(_, full)| full.scl < theirs.log_start);
         check("I9", lacking.is_none(), || {
             format!(
-                "the tail on node {tail} has discarded its log up to {}, but the full segment {lacking:?} still needs some of it",
+                "the log-only segment on node {tail} has discarded its log up to {}, but the full segment {lacking:?} still needs some of it",
                 theirs.log_start
             )
         })?;

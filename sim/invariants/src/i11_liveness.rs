@@ -4,8 +4,9 @@
 use crate::time::{SECOND, Time};
 use crate::{CheckResult, check};
 
-/// The time allowed from the end of the faults to a commit, and between commits until a newly started one completes. Queued
-/// commits complete first, and they are slow when memory is short.
+/// The time allowed for the first commit after the faults end. It also limits each gap between commits, until
+/// a commit that started after the faults completes. Commits queued earlier complete first, and they are slow
+/// when memory is short.
 pub const COMMIT_DEADLINE: Time = 5 * SECOND;
 /// The time allowed from the end of the faults until all copies are equal.
 pub const CONVERGE_DEADLINE: Time = 60 * SECOND;

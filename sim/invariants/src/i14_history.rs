@@ -41,7 +41,7 @@ pub fn check_archived_point_readable(
 }
 
 /// Checks that an archiver that lost the race to publish a run list builds on the winner's list. `number` is
-/// the sequence number of its next list, and must exceed `newest`, that of the winner's.
+/// the sequence number of its next list, and must exceed `newest`, the number of the winner's list.
 pub fn check_archiver_continues_from_newest_list(number: u64, newest: u64) -> CheckResult {
     check("I14", number > newest, || {
         format!(

@@ -123,15 +123,15 @@ pub(crate) struct ProcessArchive {
     host: Rc<SimHost>,
     /// The number of archive operations that this process has started.
     operations: Cell<u64>,
-    /// The folders in which another archiver published a run list ahead of this process, each with its newest
-    /// list number at that time.
+    /// The folders in which this process lost the race to publish a run list, each with the number of the
+    /// newest list at that time.
     beaten: RefCell<BTreeMap<String, u64>>,
     /// The number of the run list that this process just wrote. It is cleared when the process next reads a folder's contents.
     made: Cell<Option<u64>>,
 }
 
 impl ProcessArchive {
-    /// `phase` varies the operation latencies between processes.
+    /// Creates a process's handle to the archive. `phase` varies the operation latencies between processes.
     pub(crate) fn new(shared: Rc<SimArchive>, host: Rc<SimHost>, phase: u64) -> ProcessArchive {
         ProcessArchive {
             shared,
@@ -230,7 +230,7 @@ impl Archive for ProcessArchive {
     }
 }
 
-/// A multipart upload of a merged run.
+/// A multipart upload of a merged archive run.
 struct Parts<'a> {
     archive: &'a ProcessArchive,
     object: &'a str,

@@ -18,7 +18,7 @@ use crate::mutant::Mutant;
 #[derive(Default)]
 pub(crate) struct Sabotage {
     mutant: Option<Mutant>,
-    /// The lengths of corrupted runs, keyed by the last component of their names.
+    /// The lengths of corrupted archive runs, keyed by the last component of their names.
     lengths: RefCell<BTreeMap<String, u64>>,
     /// An outdated image of each page, which the injected bug substitutes for the current one.
     images: RefCell<BTreeMap<PageId, Entry>>,
@@ -76,7 +76,7 @@ impl Sabotage {
 
     fn spoil_run(&self, name: &str, bytes: &Bytes, spoil: impl FnOnce(RunId, &mut Vec<Entry>)) -> Bytes {
         let header = RunHeader::decode(bytes).expect("an archiver writes valid run headers");
-        // The run ends with its magic number. The seal times that may follow it are kept unchanged.
+        // An archive run ends with its magic number. Keep the timestamps that may follow it unchanged.
         let magic = bytes.windows(RUN_MAGIC.len()).rposition(|window| window == RUN_MAGIC);
         let len = magic.expect("a run has a trailer") + RUN_MAGIC.len();
         let store = MemoryArchive::new();

@@ -127,7 +127,8 @@ impl Files {
         self.writes_done
     }
 
-    /// Makes the file's writes durable up to `writes`, a value of [`Files::writes_done`].
+    /// Makes the file's earlier writes durable: those that had completed when [`Files::writes_done`] returned
+    /// `writes`.
     pub(super) fn flush(&mut self, file: Inode, writes: u64) {
         let Some(content) = self.contents.get_mut(&file) else { return };
         let later = content.dirty.partition_point(|(done, _)| *done <= writes);

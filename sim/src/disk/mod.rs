@@ -96,8 +96,8 @@ struct Inner {
     reliability: DiskFaultRates,
     failed: bool,
     failed_append: Option<Vec<u8>>,
-    /// Whether the node is recovering. No read faults are injected then, because they would only prevent startup, which is
-    /// equivalent to a crash.
+    /// Whether the node is recovering. No read faults are injected during recovery, because a failed startup
+    /// would test nothing that a crash does not.
     recovering: bool,
     mutant: Option<Mutant>,
     /// The name and previous inode of the last replaced file. An injected bug reverts to that inode after a power loss.
@@ -269,7 +269,7 @@ impl SimDisk {
         Box::pin(async move {
             match done.await {
                 Ok(result) => result,
-                // The operation was dropped by a crash, which also ends this task.
+                // A crash dropped the operation. Wait forever, because the crash also drops this task.
                 Err(_) => std::future::pending().await,
             }
         })

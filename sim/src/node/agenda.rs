@@ -70,7 +70,7 @@ impl SimHost {
     /// Fires timer `number`. Returns false if this host has no such timer.
     pub(crate) fn fire(&self, number: u64) -> bool {
         let Some(timer) = self.timers.borrow_mut().remove(&number) else { return false };
-        // The task may have stopped waiting.
+        // Ignore a send error: the task may have stopped waiting.
         let _ = timer.send(());
         true
     }

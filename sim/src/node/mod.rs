@@ -58,7 +58,8 @@ const HOLD_BYTES: u64 = 1 << 40;
 type Replies = Rc<RefCell<Vec<(ReplyAddress, Reply)>>>;
 type Opened = Rc<RefCell<Option<Result<Rc<Node>, NodeError>>>>;
 
-/// A connection from a writer or another node. As on a buffered socket, replies are sent at the flush.
+/// A connection from a writer or another node. As on a buffered socket, replies are sent only when the
+/// connection is flushed.
 struct Connection {
     id: u64,
     waiting: RefCell<Vec<(ReplyAddress, Reply)>>,
@@ -257,7 +258,8 @@ impl StorageNode {
     ) {
         let Some(node) = self.node.clone() else { return };
         if let Request::Hello { cluster, node: wanted, .. } = request {
-            // In the real server the connection layer handles `Hello`.
+            // Answer `Hello` here, because the real server handles it in the connection layer, which is not
+            // simulated.
             let LogIdentity { cluster: our_cluster, node: ours } = self.identity;
             let reply = match (cluster == our_cluster, wanted == ours) {
                 (true, true) => Reply::Hello { cluster, node: ours },

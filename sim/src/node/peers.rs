@@ -95,7 +95,7 @@ impl SimPeers {
             if let Some(mutant) = self.mutant {
                 sabotage::answer(mutant, &mut reply);
             }
-            // The task may have timed out.
+            // Ignore a send error: the task may have timed out.
             let _ = waiting.send(reply);
         }
     }

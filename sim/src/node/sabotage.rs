@@ -11,8 +11,9 @@ use sextant_segment_store::log::{self, FileHeader, GroupHeader};
 use crate::disk::SimDisk;
 use crate::mutant::Mutant;
 
-/// The sizes of a log group's header and of a log file's header, in bytes.
+/// The size of the header of a group of log entries, in bytes.
 const GROUP_HEADER: usize = 40;
+/// The size of a log file's header, in bytes.
 const FILE_HEADER: usize = 4096;
 
 /// Changes a request before the node sees it.

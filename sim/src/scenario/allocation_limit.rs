@@ -10,7 +10,7 @@ use crate::schedule::{MS, SECOND};
 
 pub(super) const SCENARIO: Scenario = Scenario {
     name: "allocation-limit",
-    shows: "a writer that gets no acknowledgements stops logging at VDL + LAL",
+    shows: "a writer that gets no acknowledgements stops logging at the LSN allocation limit",
     catches: &[Mutant::NoAllocationLimit],
     profile: |profile| {
         profile.lal = 4 << 10;

@@ -22,9 +22,9 @@ pub(super) const SCENARIO: Scenario = Scenario {
     steps: || {
         vec![
             Step::new("archive runs were merged", |w| w.folded_runs() > 0, |_| ()),
-            // Wait for the second sweep (a pass that archives an image of every page) after the last merge.
-            // Earlier outdated images go undetected: a merge sorts them into their correct place, and the
-            // first run after a merge changes every page.
+            // Wait for the second sweep (a pass that archives an image of every page) after the last merge of
+            // archive runs. An outdated image injected earlier would go undetected: a merge sorts it into its
+            // correct place, and the first run after a merge changes every page.
             Step::new(
                 "new page images are in archive runs that are not merged yet",
                 |w| w.sweeps_since_fold() > 1,

@@ -1,6 +1,6 @@
-//! Nodes 0 and 1 hold log that a recovery truncated in their absence. Many more recoveries follow, each adding a truncation range.
-//! Ranges that cover no records must be forgotten, but the one that does must stay, because node 0 rereads its log at startup.
-//! Detects the mutant `forget-ranges-early`.
+//! Nodes 0 and 1 hold log that a recovery truncated in their absence. Many more recoveries follow, each
+//! adding a truncation range. Ranges that cover no records must be discarded, but the range that covers that
+//! log must stay, because node 0 rereads its log at startup. Detects the mutant `forget-ranges-early`.
 
 use sextant_redo::wire::Request;
 
@@ -62,7 +62,7 @@ pub(super) const SCENARIO: Scenario = Scenario {
             Step::new("node 0 starts", |w| w.is_down(0), |w| w.power_on()),
         ]);
         steps.extend((3..OPENINGS).flat_map(|_| an_opening()));
-        steps.push(Step::new("no copy keeps more than a few ranges", |w| w.most_ranges() <= 4, |_| ()));
+        steps.push(Step::new("no copy keeps more than a few truncation ranges", |w| w.most_ranges() <= 4, |_| ()));
         steps
     },
 };

@@ -9,7 +9,7 @@ use crate::world::{BranchPoint, BranchRequest};
 
 pub(super) const SCENARIO: Scenario = Scenario {
     name: "late-group",
-    shows: "a branch point never lies after records of a group that is not archived yet",
+    shows: "a clone waits until every protection group is archived up to its branch point",
     catches: &[],
     profile: |profile| {
         profile.archive = true;
@@ -32,7 +32,7 @@ pub(super) const SCENARIO: Scenario = Scenario {
                 |w| w.since_remembered() > SECOND,
                 |w| w.set_group_away(None),
             ),
-            Step::new("the clone is written", |w| w.branch_is_done() && w.acked_by_newest() > 10, |_| ()),
+            Step::new("the clone accepts writes", |w| w.branch_is_done() && w.acked_by_newest() > 10, |_| ()),
         ]
     },
 };

@@ -9,13 +9,13 @@ use crate::schedule::{MS, SECOND};
 
 pub(super) const SCENARIO: Scenario = Scenario {
     name: "lost-full-segments",
-    shows: "tails keep log until every full segment has it, and full segments that were down catch up from the tails",
+    shows: "log-only (tail) segments retain the log until every full segment has it; a full segment that was down catches up from them",
     catches: &[Mutant::TailFreesEarly],
     profile: small_log_with_tails,
     steps: || {
         vec![
             Step::new(
-                "the tails have discarded some log; the full segments 2 and 4 lose power",
+                "the log-only segments have discarded some log; the full segments 2 and 4 lose power",
                 |w| w.has_given_up_log(1) && w.has_given_up_log(3),
                 |w| {
                     w.power_off(&[2, 4]);

@@ -1,6 +1,6 @@
-//! The metadata leader applies a grant and dies before responding. The next leader waits for the unknown lease to expire, and the
-//! writer retries and is granted a later epoch. The skipped epoch has no writer and no recovery, and must be harmless. Detects the
-//! mutant `lease-instead-of-epoch`.
+//! The metadata leader applies a grant and dies before responding. The next leader waits for the lease of
+//! that grant to expire, and the writer retries and is granted a later epoch. The skipped epoch has no writer
+//! and no recovery, and must be harmless. Detects the mutant `lease-instead-of-epoch`.
 
 use super::{Scenario, Step};
 use crate::mutant::Mutant;

@@ -1,5 +1,5 @@
-//! The node that archives a group dies after storing a run but before writing the list that refers to it. Another copy must take
-//! over and archive the same log.
+//! The node that archives a group dies after storing an archive run but before writing the list that refers
+//! to it. Another copy must take over and archive the same log.
 
 use super::{Scenario, Step};
 use crate::schedule::{MS, SECOND};

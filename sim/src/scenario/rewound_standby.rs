@@ -7,7 +7,7 @@ use crate::world::{BranchPoint, BranchRequest};
 
 pub(super) const SCENARIO: Scenario = Scenario {
     name: "rewound-standby",
-    shows: "an engine that waited for a volume does not serve it once a rewind has taken its name",
+    shows: "a standby engine does not serve a volume whose name a rewind has given to another volume",
     catches: &[],
     profile: |profile| {
         profile.archive = true;

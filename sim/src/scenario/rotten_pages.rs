@@ -9,7 +9,7 @@ use crate::schedule::SECOND;
 
 pub(super) const SCENARIO: Scenario = Scenario {
     name: "rotten-pages",
-    shows: "page images that went bad are found by scrubbing and replaced by a peer's",
+    shows: "scrubbing finds corrupt page images and replaces them with images from a peer",
     catches: &[Mutant::ScrubBlind],
     profile: |profile| {
         profile.log_budget_files = 2;

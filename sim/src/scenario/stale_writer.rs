@@ -11,7 +11,7 @@ use crate::schedule::{MS, SECOND};
 
 pub(super) const SCENARIO: Scenario = Scenario {
     name: "stale-writer",
-    shows: "a writer whose lease has ended reads nothing before storage has confirmed that it is the newest",
+    shows: "a writer whose lease has ended serves no reads until storage confirms that its epoch is current",
     catches: &[Mutant::EndlessLease],
     profile: |profile| profile.commit_gap = 2 * MS,
     steps: || {

@@ -8,7 +8,7 @@ use crate::schedule::SECOND;
 
 pub(super) const SCENARIO: Scenario = Scenario {
     name: "stranded-tail",
-    shows: "a tail that lags beyond its peers' retained log restarts at an LSN that every full segment has reached",
+    shows: "a log-only (tail) segment that lags beyond its peers' retained log restarts its log at an LSN that every full segment has reached",
     catches: &[],
     profile: small_log_with_tails,
     steps: || {
@@ -25,7 +25,7 @@ pub(super) const SCENARIO: Scenario = Scenario {
                 },
             ),
             Step::new(
-                "the tail has not restarted its log; node 4 returns",
+                "the log-only segment has not restarted its log; node 4 returns",
                 |w| w.since_remembered() > 5 * SECOND && w.has_all_log(3) && w.is_stranded(3),
                 |w| {
                     w.power_on();

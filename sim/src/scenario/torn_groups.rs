@@ -1,5 +1,5 @@
-//! Node 0 repeatedly loses power during a log write. A torn group was never acknowledged, so recovery must discard all of it and
-//! start. Detects the mutant `ignore-torn-group`.
+//! Node 0 repeatedly loses power during a log write. A torn group of log entries was never acknowledged, so
+//! recovery must discard all of it and start. Detects the mutant `ignore-torn-group`.
 
 use super::{Scenario, Step};
 use crate::mutant::Mutant;
@@ -13,7 +13,7 @@ pub(super) const SCENARIO: Scenario = Scenario {
     catches: &[Mutant::IgnoreTornGroup],
     profile: |profile| {
         profile.sector = 512;
-        // Slow writes batch many commits each, so there is more to tear.
+        // With slow writes, each log write holds many commits, so a power loss can tear it in more ways.
         profile.write_time = 10 * MS;
         profile.mtr_pages = 6;
         profile.commit_gap = MS;

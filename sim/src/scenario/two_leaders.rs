@@ -14,7 +14,7 @@ pub(super) const SCENARIO: Scenario = Scenario {
     steps: || {
         vec![
             Step::new(
-                "the leader is replaced without noticing; the writer is paused",
+                "the metadata leader is replaced and does not notice; the writer is paused",
                 |w| w.acked_count() > 50,
                 |w| {
                     w.depose_meta_leader(6 * SECOND);

@@ -221,7 +221,7 @@ impl World {
         segments.all(|segment| self.nodes.iter().all(|node| node.copy(segment).is_none()))
     }
 
-    /// Whether the writer from before a rewind still serves the old volume under its former name.
+    /// Whether the writer from before a rewind still serves the old volume under that volume's former name.
     pub(crate) fn has_zombie(&self) -> bool {
         let mut others = self.writers.values().map(|process| &process.writer);
         let is_named = |name: &str| self.meta.info().is_some_and(|info| info.name == name);
@@ -265,7 +265,7 @@ impl World {
         let (at, Some(archive)) = (self.schedule.now(), self.archive.clone()) else { return found };
         let points = self.tested_volume().model.consistency_points();
         let history = expect_ready(VolumeHistory::open(&archive.objects, (CLUSTER, self.meta.volume)));
-        // Choose a point that has later commits after it.
+        // Choose a restore point before the last commit, so that the restore must leave some commits out.
         let (Some(point), Ok(history)) = (points.get(points.len() * 2 / 3), history) else { return found };
         let ground = match self.branch_base_at(&history, *point, BranchCopyMode::All) {
             Ok(Some(ground)) => ground,

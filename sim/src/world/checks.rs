@@ -181,7 +181,7 @@ impl World {
         };
         let changes: Vec<_> = changes.iter().map(version).collect();
         // Unlike a normal writer, a follower logs LSNs inside its own truncation range. Pass `Lsn::MAX` as
-        // the first LSN to skip the check that forbids this.
+        // the first LSN to skip the check that forbids such LSNs.
         i03_fencing::check_lsn_allocation_disjoint(&self.lines[&volume].model, epoch, Lsn::MAX, *cpl)?;
         let pages_per_pg = self.profile.pages_per_pg;
         self.line_mut(volume).model.record_mtr(epoch, *cpl, pages_per_pg, &changes);
@@ -265,8 +265,8 @@ impl World {
         Ok(())
     }
 
-    /// Checks the state of every copy: its volume and membership epochs were really issued, its truncation list agrees with its
-    /// peers', and it has collected nothing that the writer still reads.
+    /// Checks the state of every copy: its volume and membership epochs were really issued, its truncation
+    /// list agrees with its peers', and it has garbage-collected nothing that the writer still reads.
     pub(super) fn copies_are_sound(&self) -> CheckResult {
         let Some(info) = self.meta.info() else { return Ok(()) };
         for pg in &info.pgs {

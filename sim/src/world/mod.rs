@@ -78,7 +78,7 @@ pub struct Failure {
 pub struct RunResult {
     /// The run's statistics.
     pub stats: Stats,
-    /// Hash over all events.
+    /// A hash of all events, which is compared between runs to check determinism.
     pub hash: u64,
     /// The failure that ended the run, if any.
     pub failure: Option<Failure>,
@@ -176,7 +176,7 @@ pub(crate) struct World {
     /// Running writers by number; numbers are not reused.
     writers: BTreeMap<usize, Process>,
     next_writer: usize,
-    /// The writer that should be working.
+    /// The number of the writer that is expected to serve the volume under test.
     current: usize,
     network: Network,
     /// Connections of writers, by number.
@@ -214,7 +214,7 @@ pub fn run(seed: u64, mutant: Option<Mutant>, tracing: bool) -> RunResult {
     run_with_restore(World::new(seed, rng, profile, mutant, tracing, None))
 }
 
-/// The name under which a panic is reported, in place of an invariant's.
+/// The name that is reported as the violated invariant when a run panics.
 const PANIC: &str = "panic";
 
 impl RunResult {

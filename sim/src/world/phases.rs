@@ -41,7 +41,7 @@ const ARCHIVE_DEADLINE: Time = 900 * SECOND;
 const POLL_INTERVAL: Time = 50 * MS;
 
 impl World {
-    /// Starts a writer if none is running, and performs the world's other periodic work.
+    /// Starts a writer if none is running, and performs the simulator's other periodic work.
     pub(super) fn supervise(&mut self) -> CheckResult {
         self.schedule.schedule_after(50 * MS + self.rng.below(100 * MS), Event::Supervise);
         if !self.writers.contains_key(&self.current) && !self.is_dropped() {
@@ -135,7 +135,7 @@ impl World {
         }
         self.writers.values_mut().for_each(|process| process.writer.working = false);
         if self.has_zombie() {
-            let what = "exit of the writer from before a rewind";
+            let what = "exit of the writer that a rewind replaced";
             return i11_liveness::check_deadline(what, false, since, i11_liveness::CONVERGE_DEADLINE);
         }
         let idle = self.writers.get(&self.current).is_some_and(|process| process.writer.is_idle());

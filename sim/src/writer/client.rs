@@ -24,7 +24,8 @@ use crate::schedule::{MS, Time};
 const CACHE_PAGES: usize = 24;
 /// The maximum number of page reads in flight.
 const READS_MAX: usize = 8;
-/// The interval at which the minimum read point advances, as in the engine. By then, earlier reads have completed or are retried.
+/// The interval at which the minimum read point advances, as in the engine. A read that began an interval
+/// earlier has either completed or will be retried.
 const FLOOR_GAP: Time = 250 * MS;
 
 /// The purpose of a page read.
@@ -141,7 +142,7 @@ impl Client {
         }));
     }
 
-    /// Spawns a task that records the error when the volume is lost.
+    /// Spawns a task that records the error when the writer loses the volume.
     fn listen(&self) {
         let (volume, told) = (Arc::clone(&self.volume), Rc::clone(&self.told));
         self.seam.spawn(Box::pin(async move {
@@ -281,7 +282,7 @@ impl Client {
         let volume = Arc::clone(&self.volume);
         self.seam.spawn(Box::pin(async move {
             if volume.durable(volume.last()).await.is_ok() {
-                // If this fails, the next writer retries it.
+                // Ignore a failure: the next writer repeats the request.
                 let _ = volume.forget_origin().await;
             }
         }));

@@ -1,4 +1,5 @@
-//! A writer's end of a simulated connection, which converts between the driver's bytes and the world's messages.
+//! A writer's end of a simulated connection, which converts between the driver's bytes and the simulated
+//! network's messages.
 
 use std::cell::{Cell, RefCell};
 use std::io::{self, ErrorKind, IoSlice};

@@ -1,5 +1,6 @@
-//! A writer's simulated machine, which implements the driver's [`Host`] trait in virtual time. Tasks run on the process's
-//! executor, timers are scheduled events, and connections carry frames that the world delivers.
+//! A writer's simulated machine, which implements the driver's [`Host`] trait in virtual time. Tasks run on
+//! the process's executor, timers are scheduled events, and connections carry frames that the simulator's
+//! event loop delivers.
 
 use std::cell::{Cell, RefCell};
 use std::collections::BTreeMap;
@@ -121,7 +122,7 @@ impl Machine {
     /// Completes a connection attempt that a node has accepted or refused.
     pub(super) fn dialed(&self, link: u64, accepted: bool) {
         if let Some(dialing) = self.dialing.borrow_mut().remove(&link) {
-            // The driver may have timed out.
+            // Ignore a send error: the driver may have timed out.
             let _ = dialing.send(accepted);
         }
     }

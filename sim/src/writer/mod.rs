@@ -1,5 +1,6 @@
-//! A simulated writer process: the real storage driver on a simulated machine, network and metadata service, with a client that
-//! uses the volume like an engine. It consumes events and produces [`WriterOutput`]s, which the world performs.
+//! A simulated writer process: the real storage driver on a simulated machine, network and metadata service,
+//! with a client that uses the volume like an engine. It consumes events and produces [`WriterOutput`]s,
+//! which the simulator's event loop carries out.
 //!
 //! | module | purpose |
 //! | --- | --- |
@@ -359,7 +360,7 @@ impl Writer {
             replica.install_loaded_pages(out);
         }
         loop {
-            // An injected bug may have forged a reply, which wakes more tasks.
+            // Run the tasks again, because an injected bug may have forged a reply that wakes more of them.
             self.machine.run();
             let sent = self.machine.take_sent();
             if sent.is_empty() {
@@ -393,7 +394,8 @@ impl Writer {
         self.client = Some(client);
     }
 
-    /// Forwards the driver's network action to the world, unless an injected bug alters or drops it.
+    /// Forwards the driver's network action to the simulator's event loop, unless an injected bug alters or
+    /// drops it.
     fn pass_on(&mut self, sent: Sent, out: &mut Vec<WriterOutput>) {
         match sent {
             Sent::Dial { link, node } => out.push(WriterOutput::Dial { link, node }),

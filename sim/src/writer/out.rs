@@ -51,7 +51,7 @@ pub(crate) enum WriterOutput {
     Copied {
         changes: Vec<(PageId, Lsn)>,
     },
-    /// A follower volume must be reopened, with room for records up to `reach`.
+    /// The follower volume must be reopened so that its writer can append records up to the LSN `reach`.
     Reopen {
         reach: Lsn,
     },

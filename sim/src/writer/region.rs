@@ -36,7 +36,7 @@ type News = mpsc::UnboundedReceiver<ToReplica>;
 
 /// The reason why a follower stops copying log.
 enum Stop {
-    /// The volume must be reopened, with room for records up to this LSN.
+    /// The volume must be reopened so that its writer can append records up to this LSN.
     Reach(Lsn),
     Volume(VolumeError),
 }
@@ -113,7 +113,7 @@ impl Follower {
 
     /// Passes a message from the source's writer to the follower's task.
     pub(super) fn on_message(&self, news: ToReplica) {
-        // The task may have ended.
+        // Ignore a send error: the task may have ended.
         let _ = self.heard.send(news);
     }
 
@@ -161,7 +161,7 @@ impl FollowerTask {
             }
             self.volume.set_batch_timestamps(false);
             let (sender, mut pages) = mpsc::channel(self.pages);
-            // If the archive fails, the pages read so far are still valid and in order.
+            // Ignore an archive error: the pages read so far are still valid and in order.
             let _ = past::read_pages(&*self.archive, of, (self.begins, self.volume.last()), &sender).await;
             while let Ok(Ok((page, image))) = pages.try_recv() {
                 append.page(page, &image).await?;
@@ -176,7 +176,8 @@ impl FollowerTask {
             let streamed = self.stream(&mut append, news).await;
             self.listens.set(false);
             streamed?;
-            // Catch up from the archive. The time that this takes also lets the simulator notice that the connection is closed.
+            // Catch up from the archive. The delay also gives the simulator time to notice that the
+            // connection is closed.
             while let Ok(log) = past::read_log(&*self.archive, of, self.volume.last()).await
                 && !log.is_empty()
             {

@@ -63,7 +63,7 @@ impl<'a> FromSql<'a> for Decimal {
         let mut value = 0i64;
         for n in 0..digits {
             let (digit, places) = (word(4 + n as usize)?, weight - n + 1);
-            let places = u32::try_from(places).map_err(|_| "numeric has more than four places")?;
+            let places = u32::try_from(places).map_err(|_| "numeric has more than four decimal places")?;
             let worth = BASE.checked_pow(places).and_then(|unit| digit.checked_mul(unit));
             value = worth.and_then(|worth| value.checked_add(worth)).ok_or("numeric is too large")?;
         }

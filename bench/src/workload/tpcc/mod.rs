@@ -11,8 +11,8 @@
 //! | [`terminal`] | one client: chooses, retries and counts transactions |
 //! | [`consistency`] | conditions 1 to 4 of clause 3.3.2, checked at the end |
 //!
-//! Where the standard's sample programs join two tables on keys that the terminal knows, the terminal sends two statements
-//! instead, to all systems alike.
+//! Where the standard's sample programs join two tables on keys that the terminal knows, the terminal sends
+//! two statements instead, to every system under test.
 
 mod consistency;
 mod decimal;

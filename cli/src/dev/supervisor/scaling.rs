@@ -152,7 +152,7 @@ impl Supervisor<'_> {
                 let events = self.events.clone();
                 tokio::spawn(async move {
                     sleep(DRAIN_TIMEOUT).await;
-                    // The channel is closed only when the supervisor is stopping.
+                    // Ignore a send error, which only means that the supervisor is stopping.
                     let _ = events.send(Event::Kill(index, pid)).await;
                 });
             }

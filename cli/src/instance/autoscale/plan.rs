@@ -167,7 +167,7 @@ impl Plan {
 
     /// Processes the result of a poll at `now` and returns the steps to take.
     pub(crate) fn on_poll(&mut self, now: Duration, seen: Result<&EngineSnapshot, String>) -> Vec<Step> {
-        // A replica cannot start without a writer.
+        // Do not scale while the volume has no writer, because a replica cannot start without one.
         let seen = seen.and_then(|seen| match &seen.writer {
             Some(_) => Ok(seen),
             None => Err("the volume has no writer engine".to_owned()),

@@ -32,7 +32,7 @@ impl Watcher {
         let mut asking = JoinSet::new();
         let writer_is = writer.as_ref().map(|writer| writer.instance.clone());
         let waiting = standbys.into_iter().map(|standby| (standby.instance, standby.http));
-        // The metadata group may still list the writer as a standby.
+        // Leave out the writer, which the metadata group may still list as a standby.
         let waiting = waiting.filter(|(instance, _)| Some(instance) != writer_is.as_ref());
         for (instance, http) in writer.map(|writer| (writer.instance, writer.http)).into_iter().chain(waiting)
         {

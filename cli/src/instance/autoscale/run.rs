@@ -99,7 +99,7 @@ impl Scaler {
         let max_wait = self.autoscale_args.start_timeout();
         tokio::spawn(async move {
             let outcome = command.run(&task, &cluster, max_wait).await;
-            // The channel is closed only when the program is exiting.
+            // Ignore a send error, which only means that the program is exiting.
             let _ = told.send((task, outcome)).await;
         });
     }

@@ -11,8 +11,9 @@ use tokio_postgres::Client;
 
 use crate::process::RoleProcess;
 
-/// Timeouts for a command and for a SQL statement.
+/// The timeout for a `sextant` command.
 const COMMAND_LIMIT: Duration = Duration::from_secs(60);
+/// The timeout for a SQL statement.
 const STATEMENT_LIMIT: Duration = Duration::from_secs(30);
 /// The pages per protection group. The number is small, so that the ledger has several groups from the start.
 const PAGES_PER_PG: &str = "32";

@@ -63,7 +63,8 @@ impl CommitProgress {
         self.error_count.load(Ordering::SeqCst)
     }
 
-    /// Sets whether commits are expected from now on. Only then does a gap count as overdue.
+    /// Sets whether commits are expected from now on. Time without a commit counts as a stall only while
+    /// commits are expected.
     pub fn expect_commits(&self, expected: bool) {
         let mut gaps = self.gaps();
         let now = Instant::now();

@@ -1,4 +1,4 @@
-//! One proxied connection, with a pump for each direction. Both directions end together.
+//! One proxied connection, with a forwarder (`Pump`) for each direction. Both directions end together.
 
 use std::net::SocketAddr;
 use std::sync::Arc;

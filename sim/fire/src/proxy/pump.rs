@@ -34,7 +34,7 @@ pub(super) struct Pump<'a> {
 type Due = (Instant, Vec<u8>);
 
 impl Pump<'_> {
-    /// Pumps until the sender has closed and everything is delivered.
+    /// Forwards data until the sender has closed the connection and everything is delivered.
     pub(super) async fn run(self, from: ReadHalf<'_>, to: WriteHalf<'_>) -> Result<(), Broken> {
         let (queue, due) = mpsc::channel(IN_FLIGHT);
         let rules = self.rules.clone();
@@ -101,7 +101,7 @@ async fn deliver(
         }
         to.write_all(&bytes).await.map_err(|_| Broken)?;
     }
-    // The peer may have closed the connection already.
+    // Ignore the error: the peer may have closed the connection already.
     let _ = to.shutdown().await;
     Ok(())
 }
@@ -109,7 +109,7 @@ async fn deliver(
 /// Waits until the link's current fault satisfies the predicate `such`.
 pub(super) async fn wait_for(mut rules: watch::Receiver<Fault>, such: impl Fn(Fault) -> bool) {
     if rules.wait_for(|fault| such(*fault)).await.is_err() {
-        // The proxy is being dropped, and the connection with it.
+        // The proxy is being dropped, which cancels this task, so wait forever.
         std::future::pending::<()>().await;
     }
 }

@@ -87,7 +87,8 @@ async fn delay_makes_later_and_keeps_the_order() {
     for n in 0..20u8 {
         assert_eq!(echo(&mut stream, &[n]).await.expect("echoes"), [n]);
     }
-    // There are 40 delays with a mean of 40 ms. The generator's own test checks the mean.
+    // The 40 random delays average 40 ms each. A loose lower bound is enough, because the random generator's
+    // own test checks the mean.
     assert!(started.elapsed() > Duration::from_millis(400), "{:?}", started.elapsed());
 }
 

@@ -4,8 +4,9 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use super::*;
 
-/// Seconds that a simulated engine takes to start. The next constant is the time it takes to stop.
+/// Seconds that a simulated engine takes to start.
 const COMES_AFTER: u64 = 20;
+/// Seconds that a simulated engine takes to stop.
 const LEAVES_AFTER: u64 = 5;
 
 /// Simulated engines that carry out the planner's tasks.
