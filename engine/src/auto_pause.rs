@@ -81,8 +81,8 @@ pub(crate) fn record_resume(woken: Instant) {
     tracing::info!(ms = woken.elapsed().as_millis() as u64, "engine resumed; accepting connections");
 }
 
-/// Pauses until a client connects. If this engine was the writer, `wrote` identifies the volume that it released and describes the
-/// engine as that volume's writer.
+/// Pauses until a client connects. If this engine was the writer, `wrote` holds the volume that it released
+/// and this engine's writer details, to be recorded in the metadata group.
 ///
 /// # Errors
 /// The port cannot be kept open.
@@ -102,8 +102,8 @@ pub(crate) async fn pause_until_client(
             Err(_) => tracing::info!("timed out recording the pause in the metadata group"),
         }
     }
-    // Show the pause in `/health` only after the attempt to record it in the metadata group, because
-    // observers rely on that order.
+    // Report the pause in `/health` only now, so that a process that sees it there can rely on the engine
+    // having already tried to record it in the metadata group.
     let _shown = probe.mark_paused(was_writer);
     RESTS.set(1);
     let _over = Over;

@@ -311,7 +311,7 @@ impl EngineConfig {
             ));
         }
         if self.database.as_ref().is_some_and(|name| name.is_empty() || name.len() > 63) {
-            return Err("`database` must have 1 to 63 bytes".to_owned());
+            return Err("`database` must be 1 to 63 bytes long".to_owned());
         }
         if self.cache_bytes < 4 << 20 {
             return Err(format!(

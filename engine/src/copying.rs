@@ -17,7 +17,8 @@ const STEP: u64 = 32;
 /// The delay before a failed copy is retried.
 const RETRY: Duration = Duration::from_secs(1);
 
-/// Copies the pages that exist only in the origin's archive. `copies` is true while copying is in progress. Never returns.
+/// Copies the pages that exist only in the archive of the volume that this one was restored from. `copies` is
+/// true while copying is in progress. Never returns.
 pub(crate) async fn copy_origin(pool: Arc<BufferPool>, copies: &AtomicBool) {
     if pool.store().copies_origin() {
         copies.store(true, Relaxed);
@@ -40,7 +41,8 @@ pub(crate) async fn copy_origin(pool: Arc<BufferPool>, copies: &AtomicBool) {
     std::future::pending().await
 }
 
-/// Copies ranges of pages until none are left. It sleeps for as long as it works, to leave capacity for statements.
+/// Copies ranges of pages until none are left. The task sleeps half of the time, to leave capacity for
+/// statements.
 async fn lane(pool: Arc<BufferPool>, next: Arc<AtomicU64>) {
     let mut is_said = false;
     loop {

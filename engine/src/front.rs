@@ -38,8 +38,9 @@ use crate::{auto_pause, feature_level, metrics, prewarm};
 const SWITCHOVER_GRACE_PERIOD: Duration = Duration::from_secs(1);
 /// The phase reported during a switchover.
 const HANDING_OVER: &str = "handing over";
-/// The phases that `/health` reports just before and during an auto-pause.
+/// The phase that `/health` reports just before an auto-pause.
 const PAUSING: &str = "pausing";
+/// The phase that `/health` reports during an auto-pause.
 const PAUSED: &str = "paused";
 /// How long sessions get to send their final error and close.
 const SESSION_CLOSE_TIMEOUT: Duration = Duration::from_secs(2);
@@ -61,7 +62,7 @@ struct Open {
     tier: u8,
     store: Arc<dyn LogStore>,
     volume: Arc<dyn DescribeVolume>,
-    /// The source from which replicas receive this engine's log. It is `None` on a replica.
+    /// The source from which replicas receive this engine's log. `None` if this engine is itself a replica.
     source: Option<Arc<ReplicationSource>>,
 }
 
@@ -409,7 +410,7 @@ async fn end(
             Ok(())
         }
         StopReason::Rests => {
-            // No client is connected.
+            // An engine pauses only when no client is connected, so there are no sessions to drain.
             *probe.state.lock() = State { phase: PAUSING, open: None, is_writer: false };
             Ok(())
         }

@@ -25,7 +25,7 @@ pub(crate) struct Port {
     /// Whether auto-pause is enabled.
     rests: bool,
     state: Mutex<State>,
-    /// The time at which a client woke the paused engine. It is cleared when the engine has resumed.
+    /// The time at which a client woke the paused engine. The time is cleared when the engine has resumed.
     woken: Mutex<Option<Instant>>,
 }
 
@@ -33,7 +33,8 @@ pub(crate) struct Port {
 enum State {
     #[default]
     Closed,
-    /// A server is accepting on the port. This duplicate handle can keep it open after the server stops.
+    /// A server is accepting on the port. This duplicate handle can keep the port open after the server
+    /// stops.
     Served(std::net::TcpListener),
     /// The port is open without a server, and these connections are waiting.
     Waiting(std::net::TcpListener, Vec<(TcpStream, SocketAddr)>),

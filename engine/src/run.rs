@@ -185,7 +185,8 @@ impl RoleCycle<'_> {
         let opened = tokio::select! {
             opened = open_own(config, *if_missing, meta, probe, &candidacy) => opened,
             () = &mut *stop => {
-                // The engine has stopped waiting for the lease, so routers send it no new sessions.
+                // The engine is no longer a candidate for the writer lease, so routers send it no new
+                // sessions. Drain the existing ones.
                 probe.begin_shutdown(Duration::from_secs(config.drain_s)).await;
                 replica.stop().await;
                 return Ok(Next::Ends);
@@ -356,7 +357,8 @@ async fn wait(error: &VolumeError, said: &mut String) {
         tracing::info!("{reason}");
         *said = reason;
     }
-    // Retry a held lease immediately, because only engines that are currently waiting for it can be promoted.
+    // If another engine holds the lease, retry without a delay: an engine can be promoted only while it is
+    // waiting for the lease.
     if !matches!(error, VolumeError::LeaseHeld { .. }) {
         tokio::time::sleep(RETRY).await;
     }

@@ -17,8 +17,9 @@
 //! ..8192  cells and fences, in any order. Cell: u16 key length, u16 value length, key without the prefix, value
 //! ```
 
-/// The offset of the page type, and its value for a B-tree node.
+/// The offset of the page type byte.
 pub const PAGE_TYPE_OFFSET: usize = 24;
+/// The page type of a B-tree node.
 pub const PAGE_TYPE_BTREE: u8 = 3;
 
 pub const LEVEL_OFFSET: usize = 25;

@@ -12,8 +12,9 @@
 //! A *plain* row has all the columns of its table and neither flag. Vectorized scans and storage filters read only plain rows
 //! directly.
 
-/// The flags that share the row's first two bytes with the column count.
+/// The flag, in a row's first two bytes, for column end offsets of 32 instead of 16 bits.
 pub const FLAG_WIDE_OFFSETS: u16 = 0x8000;
+/// The flag, in a row's first two bytes, for a row that has out-of-line values.
 pub const FLAG_LARGE_VALUES: u16 = 0x4000;
 pub const FLAGS_MASK: u16 = FLAG_WIDE_OFFSETS | FLAG_LARGE_VALUES;
 

@@ -19,7 +19,7 @@ pub const FLAG_DELETED: u8 = 1;
 /// A flag in the first byte: this version has out-of-line values.
 pub const FLAG_HAS_LARGE_VALUES: u8 = 2;
 
-/// The byte offsets of the header fields that follow the flags byte.
+/// The position in the header of the field that holds the undo record's offset in its page.
 pub const UNDO_RECORD_OFFSET: usize = 1;
 pub const COMMAND_ID_OFFSET: usize = 3;
 pub const TRANSACTION_ID_OFFSET: usize = 7;

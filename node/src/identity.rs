@@ -1,8 +1,9 @@
 //! A data folder's identity and lock.
 //!
-//! Every role stores its data in one folder. Its `identity.json` records the role and cluster that the data belongs to, and its
-//! `lock` file is held (flock) while a process uses the folder. Two processes on one folder, a folder mounted on the wrong node,
-//! or a folder from another cluster would each corrupt the data, so they are refused before anything is written.
+//! Every process stores its data in one folder. Its `identity.json` records the role and cluster that the
+//! data belongs to, and its `lock` file is held (flock) while a process uses the folder. Two processes on one
+//! folder, a folder mounted on the wrong node, or a folder from another cluster would each corrupt the data,
+//! so they are refused before anything is written.
 
 use std::fs::{File, OpenOptions, TryLockError};
 use std::io::{self, Read, Seek, Write};
@@ -71,7 +72,8 @@ pub enum IdentityError {
         /// The node number recorded in the folder.
         found: NodeId,
     },
-    /// The folder is not empty but has no identity file, so it is foreign or damaged.
+    /// The folder is not empty but has no identity file, so it is either not a Sextant data folder or a
+    /// damaged one.
     #[error(
         "the folder {dir} has no {IDENTITY} but is not empty (it holds \"{entry}\"); it is not a Sextant data folder, or \
          its identity was lost. Give an empty folder, or restore {IDENTITY}"

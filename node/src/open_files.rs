@@ -1,7 +1,7 @@
 //! The process's limit on open files and connections.
 //!
-//! The usual soft limit of 1024 exists for programs that use select(2). Sextant does not, so every role raises it to the hard
-//! limit at startup.
+//! The usual soft limit of 1024 exists for programs that use select(2). Sextant does not, so every process
+//! raises the limit to the hard limit at startup.
 
 use std::io;
 

@@ -66,11 +66,11 @@ pub struct Difference {
 /// The settings of this process.
 #[derive(Debug)]
 pub struct Settings {
-    /// The process's role.
+    /// The kind of process, such as "engine".
     pub role: &'static str,
     /// The path of the configuration file.
     pub file: Option<PathBuf>,
-    /// The file's contents when the process started.
+    /// The configuration file's contents when the process started.
     pub then: Map<String, Value>,
     /// The settings, in display order.
     pub settings: Vec<Setting>,

@@ -76,7 +76,7 @@ pub fn die_with_parent(parent: u32) -> bool {
     // SAFETY: prctl with PR_SET_PDEATHSIG takes one integer and touches no memory of this process.
     let set = unsafe { libc::prctl(libc::PR_SET_PDEATHSIG, libc::SIGKILL as libc::c_ulong) };
     // Check the parent after calling prctl. If the parent exited before the call, no signal will come, but
-    // this process has been reparented.
+    // the changed parent ID reveals the exit.
     set == 0 && std::os::unix::process::parent_id() == parent
 }
 

@@ -183,7 +183,8 @@ impl Backend {
                 b'E' if is_engine_shutdown(body) && !was_asked => {
                     return Ok(StartupOutcome::Unavailable(packet::field(body, b'M').to_owned()));
                 }
-                // The password has changed, or the role can no longer log in.
+                // The engine rejected the router's login for a moved session: the password has changed, or
+                // the role can no longer log in.
                 b'E' if matches!(who, Authenticator::Router(Some(_)))
                     && packet::field(body, b'C').starts_with("28") =>
                 {

@@ -247,7 +247,8 @@ impl Cycles {
                 self.status = body.first().copied().unwrap_or(IDLE);
             }
             b'E' => cycle.has_failed = true,
-            // After CopyInResponse, the engine ignores a Sync that was already sent, so the cycle is open again.
+            // After CopyInResponse, the engine ignores a Sync that was already sent, so the request cycle
+            // stays open until the client's next Sync.
             b'G' if cycle.end == Some(b'S') => {
                 cycle.end = None;
                 self.waiting.truncate(1);

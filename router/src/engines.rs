@@ -109,7 +109,7 @@ impl Replica {
 pub(crate) struct State {
     /// The newest volume epoch that the metadata group has granted.
     pub(crate) epoch: VolumeEpoch,
-    /// The writer of that epoch, once it is serving.
+    /// The writer that holds `epoch`, once it is serving.
     pub(crate) writer: Option<Arc<Engine>>,
     pub(crate) replicas: Vec<Replica>,
     /// Replicas that are shutting down but still respond.

@@ -17,7 +17,8 @@ use crate::packet;
 /// Timeout for an engine to process a cancel request.
 const TIMEOUT: Duration = Duration::from_secs(3);
 
-/// The lowest process ID in a key. It is far above those of engines, so that `pg_terminate_backend` with it ends no other session.
+/// The lowest process ID in the router's cancel keys. It is far above the engines' process IDs, so a client
+/// that passes it to `pg_terminate_backend` cannot end another session by accident.
 const FIRST_PROCESS_ID: i32 = 1 << 30;
 
 /// The destination of a session's cancel requests.
@@ -35,7 +36,7 @@ impl CancelTarget {
         let ask = async {
             let mut stream = TcpStream::connect(&self.address).await?;
             stream.write_all(&packet::cancel(self.key.0, self.key.1)).await?;
-            // The engine closes the connection once it has processed the request.
+            // Wait until the engine closes the connection, which shows that it has processed the request.
             stream.read_u8().await
         };
         let _ = timeout(TIMEOUT, ask).await;

@@ -187,8 +187,8 @@ impl Router {
         }
     }
 
-    /// Forwards a cancel request. An unknown key may belong to an encrypted session, whose key came from its engine, so it is sent
-    /// to all engines.
+    /// Forwards a cancel request. A request with an unknown key goes to all engines, because the key may
+    /// belong to an encrypted session, which got it directly from its engine.
     async fn cancel(&self, process: i32, secret: i32) {
         if let Some(target) = self.keys.find(process, secret) {
             return target.cancel().await;

@@ -175,7 +175,7 @@ impl Session {
             let event = tokio::select! {
                 biased;
                 ready = engine_ready(self.backend.as_deref(), !self.client.has_pending_output()) => {
-                    // A socket error is reported again by the following read.
+                    // Ignore a socket error here, because the following read reports it again.
                     let _ = ready;
                     Event::Engine
                 }
@@ -217,7 +217,8 @@ impl Session {
                 return Ok(());
             }
             Advice::Stay => {
-                // A read-only session is on the writer only because no replica was available.
+                // A read-only session is on the writer only because no replica was available, so it should
+                // move once there is one.
                 let is_reading_on_writer = self.side == RouterPort::Reader && backend.engine.epoch.is_some();
                 self.is_moving = match is_reading_on_writer {
                     true => engines.has_replica(self.router.config.lag_max),
@@ -246,7 +247,7 @@ impl Session {
         let Some(mut former) = self.backend.take() else { return };
         if let Ok(Ok(())) = timeout(MOVE, self.reconnect_and_restore(Instant::now())).await {
             former.conn.send(packet::message(b'X', |_| {}));
-            // Best effort: the engine also notices that the connection closes.
+            // Ignore a send error: the old engine ends the session anyway when the connection closes.
             let _ = former.conn.try_flush();
             return;
         }
@@ -408,7 +409,8 @@ impl Session {
             self.router.engines.report_unreachable(&backend.engine);
         }
         if self.engine_rest > 0 {
-            // The client has received part of a message and would misread anything sent now as its remainder.
+            // Disconnect without an error message: the client has received part of a message, and would
+            // misread anything sent now as its remainder.
             return Err(SessionEnd::Disconnected);
         }
         if let Some(kept) = self.session_state.unmovable_state() {
@@ -475,8 +477,8 @@ impl Session {
         Some(Login::new(self.router.recipient.open(self.session_state.login()?)?, chance))
     }
 
-    /// Opens a session on a suitable engine, waiting up to the hold time since `began`. The client takes part in authentication
-    /// only if `is_new`.
+    /// Opens a session on a suitable engine, waiting for one until `RouterConfig::hold` has passed since
+    /// `began`. The client takes part in authentication only if `is_new`.
     async fn find_engine(
         &mut self,
         began: Instant,

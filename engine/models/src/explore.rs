@@ -32,7 +32,8 @@ fn run(scheduler: impl Scheduler + 'static, model: fn()) {
     let mut config = Config::new();
     config.stack_size = STACK_BYTES;
     config.max_steps = MaxSteps::FailAfter(STEPS_MAX);
-    // Destructors take locks during unwinding, and a second panic there would abort the process without a message.
+    // End the run at the first panic. Destructors take locks during unwinding, and a second panic
+    // there would abort the process without a message.
     let mut at_panic = UngracefulShutdownConfig::default();
     at_panic.immediately_return_on_panic = true;
     config.ungraceful_shutdown_config = at_panic;

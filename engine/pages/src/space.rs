@@ -153,7 +153,8 @@ pub fn format_version(pool: &BufferPool) -> Step<u32> {
 /// [`StorageError::Corrupt`] if page 0 is not a control page, [`StorageError::Format`] if it has an unsupported format version.
 pub async fn format_if_new(pool: &BufferPool) -> Result<bool, StorageError> {
     if pool.begins() > Lsn::ZERO {
-        // Pages inherited from the origin are changed without being allocated, so their protection groups must be created first.
+        // A clone or restored volume changes inherited pages without allocating them. Allocation normally
+        // creates a page's protection group, so create those groups now.
         let used = pool.run(|| usage(pool)).await?.pages;
         pool.store().ensure_pages(PageId(used.saturating_sub(1))).await?;
     }
@@ -231,7 +232,7 @@ fn next_free(pool: &BufferPool, count: usize) -> Step<Vec<PageId>> {
     }
     let trunk = pool.read(PageId(first))?;
     let listed = (u64_at(&trunk, TRUNK_COUNT_AT) as usize).min(TRUNK_CAPACITY);
-    // Another task may have allocated the trunk page meanwhile.
+    // Check the page type, because another task may have allocated and overwritten the trunk page meanwhile.
     let listed = if trunk[PAGE_TYPE] == page_type::TRUNK { listed } else { 0 };
     let from = listed.saturating_sub(count);
     Ok((from..listed).rev().map(|n| PageId(u64_at(&trunk, TRUNK_PAGES_AT + 8 * n))).collect())
@@ -267,7 +268,7 @@ fn check(page: &[u8; PAGE_SIZE]) -> Result<(), StorageError> {
         return corrupt("the volume was never formatted");
     }
     if page[PAGE_TYPE] != page_type::CONTROL || page[MAGIC_AT..MAGIC_AT + 8] != MAGIC {
-        return corrupt("it is not a control page");
+        return corrupt("the first page of the volume is not a control page");
     }
     match format_of(page) {
         INITIAL_FORMAT_VERSION..=FORMAT_WITH_OBJECT_TABLES => Ok(()),

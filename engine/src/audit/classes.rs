@@ -14,7 +14,7 @@ pub struct AuditClasses {
 }
 
 impl Default for AuditClasses {
-    /// Audits only role changes, which auditors require and which are rare.
+    /// By default only role changes are audited: compliance audits require them, and they are rare.
     fn default() -> AuditClasses {
         AuditClasses { role: true, ddl: false }
     }

@@ -114,7 +114,7 @@ impl Trail {
         self.note(AuditRecord { text, outcome, ..self.record(AuditClass::Config, what) });
     }
 
-    /// Audits a role change that the engine made on its own.
+    /// Audits a role change that the engine made itself, not through a client's statement.
     pub(crate) fn changed_role(&self, what: &str, text: &str) {
         let outcome = "committed".to_owned();
         self.note(AuditRecord { text: text.to_owned(), outcome, ..self.record(AuditClass::Role, what) });
@@ -202,7 +202,7 @@ impl Waiting {
 
     /// Removes the records up to and including `last`, which the metadata group has stored.
     fn sent(&mut self, last: u64) {
-        // The record and its predecessors may have been dropped from the queue in the meantime.
+        // Record `last` and its predecessors may have been dropped from the queue in the meantime.
         if let Some(at) = self.records.iter().position(|record| record.id == last) {
             self.records.drain(..=at);
         }

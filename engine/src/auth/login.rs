@@ -20,10 +20,10 @@ use crate::session::{Failure, codes};
 use crate::wire::cursor::Cursor;
 use crate::wire::{Wire, backend};
 
-/// How often a login rechecks the throttle before it is rejected, if the throttle's queue of delayed attempts
-/// is full. A successful login in the meantime clears the throttle. `POLL_INTERVAL` is the delay between the
-/// checks.
+/// How many times a login rechecks a full throttle queue before it is rejected. Rechecking helps because a
+/// successful login in the meantime clears the throttle.
 const POLLS_MAX: u32 = 10;
+/// The delay between those checks of the throttle queue.
 const POLL_INTERVAL: Duration = Duration::from_millis(100);
 
 /// The unauthenticated identity and origin of a client, from its startup packet.
@@ -128,7 +128,7 @@ impl From<SqlError> for Stop {
     }
 }
 
-/// The role memberships and network interfaces that pg_hba.conf rules can refer to.
+/// Provides the role memberships and network interfaces that pg_hba.conf rules can refer to.
 struct HbaContext<'a> {
     view: &'a CatalogSnapshot,
     role: Option<u32>,
@@ -310,8 +310,8 @@ fn verifier(login: &LoginInfo, method: Method) -> Result<Verifier, LoginFailure>
     }
 }
 
-/// Returns the secret from which the mock salts of nonexistent users are derived. It is the same on every engine and across
-/// restarts, and can be computed only with access to the password verifiers.
+/// Returns the secret from which the mock salts of nonexistent users are derived. The secret is the same on
+/// every engine and across restarts, and can be computed only with access to the password verifiers.
 fn secret(database: &Database) -> Option<Key> {
     let view = database.catalog.view(None);
     let verifier = view.roles().filter(|role| role.superuser).find_map(|role| role.password.clone())?;

@@ -65,7 +65,7 @@ pub struct Authenticator {
     rules: RwLock<Option<Arc<Rules>>>,
     tls: RwLock<Option<Arc<Tls>>>,
     tries: Mutex<LoginThrottle>,
-    /// The instant from which the times passed to the login throttle (`tries`) are measured.
+    /// The time origin of the login throttle (`tries`), which is given durations since this instant.
     opened: Instant,
     /// The secret for the mock SCRAM salts of nonexistent users, used while no superuser has a password.
     secret: Key,
@@ -232,8 +232,8 @@ impl Authenticator {
 }
 
 impl Authenticator {
-    /// Returns the rules in the file on disk for `pg_hba_file_rules`. They may not be loaded yet, so errors are visible before a
-    /// reload.
+    /// Returns the rows of `pg_hba_file_rules`. They come from the file on disk, not from the loaded rules,
+    /// so that errors are visible before a reload.
     pub(crate) fn host_rules(&self) -> Vec<HostRule> {
         let Some(path) = &self.files.rules else { return Vec::new() };
         match std::fs::read_to_string(path) {

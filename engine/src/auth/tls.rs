@@ -220,7 +220,8 @@ mod tests {
         assert_eq!(files.load().expect("good files").binding, None);
     }
 
-    /// The client prefers longer keys, as OpenSSL clients do.
+    /// The client offers the ciphers with longer keys first, as OpenSSL clients do, but the server's order
+    /// must win.
     #[tokio::test]
     async fn the_cheapest_cipher_is_taken() {
         use rustls::crypto::aws_lc_rs::cipher_suite::{TLS13_AES_128_GCM_SHA256, TLS13_AES_256_GCM_SHA384};

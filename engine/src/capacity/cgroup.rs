@@ -16,9 +16,9 @@ const PERIOD_US: u64 = 100_000;
 #[derive(Debug)]
 pub(super) struct Cgroup {
     file: PathBuf,
-    /// Whether the file holds both quota and period, as in cgroup v2.
+    /// Whether the cgroup's CPU limit file holds both quota and period, as in cgroup v2.
     has_period: bool,
-    /// The file's original contents, which are restored on drop.
+    /// The CPU limit file's original contents, which are restored on drop.
     before: String,
     /// The child cgroup that this process created and moved into. It is removed after the limit is restored.
     _child: Option<Child>,
@@ -35,7 +35,8 @@ impl Child {
     fn enter(parent: &Path, pid: u32) -> std::io::Result<Child> {
         fs::create_dir_all(parent.join(CHILD))?;
         let child = Child { parent: parent.to_owned(), pid };
-        // A cgroup can enable a controller for its children only while it has no processes of its own.
+        // Move this process to the child first: a cgroup can enable a controller for its children only while
+        // it has no processes of its own.
         fs::write(parent.join(CHILD).join("cgroup.procs"), pid.to_string())?;
         fs::write(parent.join("cgroup.subtree_control"), "+cpu")?;
         Ok(child)

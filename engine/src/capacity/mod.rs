@@ -129,8 +129,8 @@ impl Capacity {
         Capacity::within(bounds, None)
     }
 
-    /// Restores the cgroup's original CPU limit. `Drop` cannot do this, because tasks that outlive the engine
-    /// keep this value alive.
+    /// Restores the cgroup's original CPU limit. Relying on `Drop` would not work, because tasks that outlive
+    /// the engine still hold references to this `Capacity`.
     pub(crate) fn leave_cgroup(&self) {
         self.cgroup.lock().take();
     }
@@ -217,7 +217,7 @@ impl Capacity {
                 "autoscaling changed the engine's {}",
                 match step.what {
                     ScaledResource::Cache => "page cache",
-                    ScaledResource::Processors => "share of processors",
+                    ScaledResource::Processors => "processor allowance",
                 }
             );
         }
@@ -233,7 +233,7 @@ impl Capacity {
         let Size { cache_bytes, processors } = planned;
         ALLOWED.set(processors);
         let pool = Arc::clone(pool);
-        // The task fails only when the runtime is shutting down.
+        // The blocking task fails only when the runtime is shutting down.
         let frames_left = spawn_blocking(move || pool.resize(cache_bytes)).await.unwrap_or(0);
         server.allow_processors(processors.ceil() as usize);
         if let Some(cgroup) = &*self.cgroup.lock()

@@ -1,5 +1,5 @@
-//! The autoscaling policy, as a pure core. It receives the resource usage once a second and returns the changes to make, with
-//! reasons.
+//! The autoscaling policy, which does no I/O. It receives the resource usage once a second and returns the
+//! changes to make, with reasons.
 //!
 //! | | grows immediately when | shrinks by an eighth per minute when |
 //! | --- | --- | --- |

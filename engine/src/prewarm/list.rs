@@ -71,7 +71,7 @@ pub(super) fn read(path: &Path, identity: Identity) -> Result<Option<Vec<PageId>
         Err(error) if error.kind() == ErrorKind::NotFound => return Ok(None),
         found => found.map_err(|error| error.to_string())?.file_type(),
     };
-    // Opening a pipe would block until it has a writer.
+    // Accept only regular files: opening a named pipe would block until it has a writer.
     if !kind.is_file() {
         return Err("the path is not a regular file".to_owned());
     }
@@ -101,7 +101,8 @@ fn is_free(path: &Path) -> std::io::Result<bool> {
     Ok(start.is_empty() || start == MAGIC)
 }
 
-/// Replaces the list atomically, so that another process using the same file does no harm.
+/// Replaces the list atomically, so that the file stays valid even if another process writes to the same
+/// path.
 pub(super) fn write(path: &Path, identity: Identity, pages: &[PageId]) -> std::io::Result<()> {
     if !is_free(path)? {
         return Err(std::io::Error::new(ErrorKind::AlreadyExists, "the path exists and is not a page list"));

@@ -30,12 +30,14 @@ use tokio::time::sleep;
 use crate::capacity::Capacity;
 use crate::config::EngineConfig;
 
-/// The interval between writes of the list. It grows by one second per `PAGES_A_SECOND` pages, which limits writes to 1 MiB per
-/// second.
+/// The minimum interval between writes of the prewarm file.
 const EVERY: Duration = Duration::from_secs(5);
+/// The write interval grows by one second for this many listed pages, which limits writes to 1 MiB per
+/// second.
 const PAGES_A_SECOND: u64 = 128 * 1024;
-/// The number of concurrent prewarm requests, and the pages per request. Client reads are interleaved with them.
+/// The number of concurrent prewarm requests. Client reads are interleaved with them.
 const AT_ONCE: usize = 4;
+/// The number of pages in one prewarm request.
 const TOGETHER: usize = 32;
 
 static READ: LazyLock<IntCounter> = LazyLock::new(|| {
@@ -121,7 +123,8 @@ impl Prewarmer {
         let write = spawn_blocking(move || {
             let mut heat = heat.lock();
             heat.sample(pool.page_hit_counts());
-            // Release the pool early, because promoting a replica waits for exclusive ownership of its cache.
+            // Drop this reference to the buffer pool early, because promoting a replica waits for exclusive
+            // ownership of its cache.
             drop(pool);
             list::write(&file, identity, &heat.hottest())
         });

@@ -8,8 +8,8 @@
 //! | `replicate` | copies pages, then archived log, then streamed log, until promotion |
 //! | `status` | the status for `/health` and `/metrics` |
 //!
-//! Invariants: only log that is durable in the other region is appended, so it can never be rolled back. Only whole
-//! mini-transactions are appended, so the volume is consistent at every visible point.
+//! Invariants: only log that is durable in the other region is appended, so appended log never has to be
+//! undone. Only whole mini-transactions are appended, so the volume is consistent at every visible point.
 
 mod append;
 mod replicate;
@@ -40,7 +40,7 @@ pub(crate) enum Next {
 enum Stop {
     /// This LSN is beyond the allocation limit, so the volume must be reopened.
     Reach(Lsn),
-    /// The volume is to be promoted.
+    /// The volume is to be promoted: it stops following the other region and becomes writable.
     Ends,
     /// The upstream configuration has changed.
     Changed,

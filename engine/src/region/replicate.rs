@@ -200,7 +200,8 @@ impl RegionFollower<'_> {
         }
     }
 
-    /// Copies every page as of `begins`, the volume's starting point. Skips pages that are already copied.
+    /// Copies every page as of `begins`, the LSN at which replication starts. Skips pages that are already
+    /// copied.
     async fn copy_pages(&self, begins: Lsn, append: &mut Append) -> Result<(), Stop> {
         while self.volume.last() < begins {
             if begins > self.volume.lsn_limit() {
@@ -380,7 +381,8 @@ impl RegionFollower<'_> {
         loop {
             let vdl = self.volume.vdl();
             let floor = self.source.follower_horizons().horizon(vdl);
-            // This region never reads pages from the other region's storage.
+            // This region never reads pages from the other region's storage, so it reports `Lsn::MAX` as its
+            // read point and holds back no page versions there.
             let (reads, at_there) = (Lsn::MAX, self.shown.reached(vdl));
             let progress = ReplayProgress { applied: vdl, visible: vdl, floor, reads, at: at_there };
             if progress != told || at.elapsed() > PAUSE {

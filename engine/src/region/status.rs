@@ -15,8 +15,9 @@ use crate::replica::now_micros;
 /// The replication status as shown in `/health`.
 #[derive(Debug, Clone, Serialize)]
 pub(crate) struct RegionReport {
-    /// The name of the upstream volume, and its cluster.
+    /// The name of the upstream volume.
     pub(crate) follows: String,
+    /// The cluster of the upstream volume.
     pub(crate) cluster: String,
     /// The current replication phase.
     pub(crate) state: &'static str,

@@ -41,8 +41,9 @@ const PAUSE: Duration = Duration::from_millis(100);
 /// How long a replica keeps serving stale reads after losing the writer. It then ends its sessions and
 /// discards its cache.
 const ALONE: Duration = Duration::from_secs(60);
-/// The interval between checks for progress to report, and the maximum interval between reports.
+/// How often the replica checks whether it has progress to report to the writer.
 const POLL_INTERVAL: Duration = Duration::from_millis(10);
+/// The maximum interval between progress reports to the writer.
 const REPORT: Duration = Duration::from_millis(100);
 /// The interval between updates of the lag metric.
 const MEASURE: Duration = Duration::from_secs(1);
@@ -124,7 +125,7 @@ struct ReplicaTask {
     holds_port: mpsc::Sender<()>,
     /// The HTTP address of the current writer.
     follows: Arc<Mutex<String>>,
-    /// The seconds for which the writer has had no clients, or 0 if it does not report this.
+    /// How long the writer has had no clients, in seconds, or 0 if the writer does not report its idle time.
     writer_quiet_s: Arc<AtomicU64>,
     candidacy: Candidacy,
     /// Notified when the replica is idle and should pause.
@@ -290,8 +291,8 @@ impl ReplicaTask {
             let floor = serving.progress(replay).floor;
             let found = self.connect(cluster, Some(replay.newest()), floor).await;
             match found.and_then(|found| replay.accept(&found.1).map(|()| found)) {
-                // The name now refers to a different volume. The cache must not be reused, even if that
-                // volume's LSNs happen to match.
+                // The volume name now refers to a different volume. The cache must not be reused, even if
+                // that volume's LSNs happen to match.
                 Ok((.., info)) if info.id != volume => {
                     return Err("the volume's name now refers to another volume".to_owned());
                 }
@@ -332,8 +333,8 @@ impl Drop for Serving {
 }
 
 impl Serving {
-    /// Spawns the serving task. `heard` is a pair: a channel that reports the writer's durable LSN, and the value that this LSN
-    /// must reach before the task starts serving.
+    /// Spawns the serving task. The task starts serving once the writer's durable LSN, reported by the
+    /// channel `heard.0`, has reached `heard.1`.
     fn start(
         life: &ReplicaTask,
         identity: Identity,
@@ -405,12 +406,12 @@ struct Work {
     store: Arc<ReplicaStore>,
     pool: Arc<BufferPool>,
     database: Arc<OnceLock<Arc<Database>>>,
-    /// This and the next three fields are shared with [`ReplicaTask`].
+    /// The HTTP address of the current writer, shared with [`ReplicaTask`].
     follows: Arc<Mutex<String>>,
     writer_quiet_s: Arc<AtomicU64>,
     rests: Arc<Notify>,
     port: Arc<Port>,
-    /// Dropped when the port is closed again.
+    /// Dropping this sender signals that the SQL port has been closed.
     holds_port: mpsc::Sender<()>,
 }
 

@@ -12,7 +12,8 @@ use tokio::time::timeout;
 
 use super::PROTOCOL;
 
-/// The timeout for a silent writer, which normally sends a heartbeat every 50 ms.
+/// How long the replica waits for a message before it considers the connection broken. The writer sends a
+/// heartbeat every 50 ms.
 const SILENCE: Duration = Duration::from_secs(2);
 /// The maximum size of the HTTP response header, in bytes.
 const HEAD_MAX: usize = 16 * 1024;
@@ -90,7 +91,7 @@ impl Link {
             Ok(Ok(0)) => Err("the writer closed the connection".to_owned()),
             Ok(Ok(_)) => Ok(()),
             Ok(Err(error)) => Err(error.to_string()),
-            Err(_) => Err(format!("the writer was silent for {SILENCE:?}")),
+            Err(_) => Err(format!("the writer sent nothing for {SILENCE:?}")),
         }
     }
 

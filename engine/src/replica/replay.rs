@@ -79,7 +79,8 @@ impl Replay {
                 self.last_durable = durable;
                 self.store.mark_caught_up(durable);
             }
-            // `Welcome` is valid only as the first message, and the caller handles the other two.
+            // `Welcome` is valid only as the first message, and the caller handles the other two message
+            // kinds in this arm.
             ToReplica::Welcome(_) | ToReplica::Void(_) | ToReplica::Writer(_) => {}
         }
         Ok(())

@@ -338,7 +338,7 @@ impl<'a> Connection<'a> {
                     Ok(Ok((ToWriter::Progress(progress), _))) => progress,
                     Ok(Ok(_)) => break "the replica sent its handshake twice".to_owned(),
                     Ok(Err(why)) => break why,
-                    Err(_) => break format!("the replica was silent for {SILENCE:?}"),
+                    Err(_) => break format!("the replica sent nothing for {SILENCE:?}"),
                 };
                 self.joined.update_lsns(progress.floor, progress.reads);
                 self.source.note(self.number, &progress);

@@ -20,8 +20,9 @@ use sextant_volume::{BoxFuture, LogStore};
 use crate::front::EngineStatus;
 use crate::session::codes;
 
-/// The timeout for the writer's response, and the delay before a retry.
+/// The timeout for the writer's response.
 const TIMEOUT: Duration = Duration::from_secs(2);
+/// The delay before a failed request is retried.
 const PAUSE: Duration = Duration::from_millis(20);
 /// The number of attempts before the statement fails. Retrying leaves time for a failover.
 const TRIES: u32 = 50;
@@ -77,7 +78,7 @@ impl Writer {
 pub(super) async fn fetch_commit_lsn(address: &str) -> Result<Lsn, String> {
     let reported = http_get::get_json(address, "/newest", TIMEOUT).await?;
     reported["newest"].as_u64().map(Lsn).ok_or_else(|| {
-        reported["error"].as_str().unwrap_or("the writer is too old for this request").to_owned()
+        reported["error"].as_str().unwrap_or("the writer's Sextant version is too old").to_owned()
     })
 }
 

@@ -84,7 +84,7 @@ async fn client_address(stream: &mut TcpStream, peer: SocketAddr, server: &Serve
             tracing::warn!(%peer, "closed a connection from a trusted proxy: {error}");
             None
         }
-        // A timeout is not logged: a silent direct client also just times out at startup.
+        // A timeout is not logged, just as for a direct client that sends nothing.
         Err(_) => None,
     }
 }
@@ -283,7 +283,7 @@ async fn converse(
 
 /// The events that a session waits for while its client is idle.
 struct IdleEvents<'a> {
-    /// The termination signals outside and inside a transaction, in that order.
+    /// The termination signals: index 0 applies outside a transaction block, and index 1 inside one.
     ends: [PollOnWake<'a, TerminationReason>; 2],
     dropped: PollOnWake<'a, ()>,
     news: PollOnWake<'a, ()>,
@@ -347,7 +347,7 @@ async fn end(mut wire: Wire, peer: SocketAddr, failure: Failure) {
     if error.sqlstate == codes::PROTOCOL_VIOLATION {
         metrics::PROTOCOL_ERRORS.inc();
     }
-    tracing::debug!(%peer, sqlstate = error.sqlstate, "connection ends: {}", error.message);
+    tracing::debug!(%peer, sqlstate = error.sqlstate, "closing the connection: {}", error.message);
     report::error(&mut wire.out, "FATAL", &error);
     // The timeout keeps a client that does not read from holding this task.
     tokio::time::timeout(std::time::Duration::from_secs(5), wire.close()).await.ok();

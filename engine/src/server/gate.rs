@@ -1,6 +1,6 @@
-//! Limits how many session threads run at once, for when the engine has a CPU limit that the operating system does not enforce. A
-//! thread takes a pass before it runs a session. It returns the pass when it is idle, or after a time slice if other threads are
-//! waiting. Passes are granted in FIFO order.
+//! Limits how many session threads run at once, for when the engine has a CPU limit that the operating system
+//! does not enforce. A thread takes a permit (a "pass") before it runs a session. It returns the pass when it
+//! is idle, or after a time slice if other threads are waiting. Passes are granted in FIFO order.
 //!
 //! Sessions stay on their threads when the limit changes. No thread waits for a pass while it holds a latch, because latches are
 //! released before a session yields.
@@ -19,7 +19,7 @@ const TURN: Duration = Duration::from_millis(1);
 pub(super) struct Gate {
     /// Whether a limit is in effect.
     is_closed: AtomicBool,
-    /// Whether a thread is waiting for a pass.
+    /// Whether a thread is waiting for a permit to run.
     is_wanted: AtomicBool,
     queue: Mutex<Queue>,
     moved: Condvar,
@@ -31,8 +31,9 @@ pub(super) struct Gate {
 struct Queue {
     allowed: usize,
     working: usize,
-    /// The next ticket number to give to a waiting thread. `next` is the number of the ticket to admit next.
+    /// The next ticket number to give to a waiting thread.
     drawn: u64,
+    /// The ticket number of the thread to admit next.
     next: u64,
 }
 
@@ -63,7 +64,7 @@ impl Gate {
         self.is_wanted.store(queue.next != queue.drawn, Relaxed);
         drop(queue);
         self.waited.fetch_add(came.elapsed().as_micros() as u64, Relaxed);
-        // The next waiter may also fit within the limit.
+        // Wake the other waiters, because the limit may allow the next one to run too.
         self.moved.notify_all();
     }
 

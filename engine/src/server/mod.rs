@@ -76,7 +76,6 @@ pub struct Server {
     registry: Arc<Registry>,
     /// The shared state for LISTEN and NOTIFY.
     hub: Arc<NotificationHub>,
-    /// The authenticator.
     authenticator: Arc<Authenticator>,
     limits: Limits,
     threads: Threads,

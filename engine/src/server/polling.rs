@@ -48,7 +48,7 @@ impl Outcome {
 pub(super) struct Poller {
     /// Notified when the thread is about to sleep.
     idle: Notify,
-    /// Whether polling has ended. The thread does not poll again until it has slept.
+    /// Whether the current polling period has ended. The thread does not poll again until it has slept.
     over: AtomicBool,
     /// The number of times that a session has been run on this thread.
     runs: AtomicU64,
@@ -123,7 +123,7 @@ mod tests {
             let start = Instant::now();
             assert_ne!(poller.poll().await, Outcome::Found);
             assert!(start.elapsed() < Duration::from_secs(5));
-            // Retry, because a single attempt may meet contention.
+            // Retry, because polling stops early whenever another thread wants the CPU.
             let found = async {
                 for _ in 0..1000 {
                     let run = async { poller.count_run() };

@@ -61,7 +61,8 @@ impl Threads {
 
     /// Limits the number of threads that run at once, to a minimum of one.
     pub(super) fn allow(&self, threads: usize) {
-        // Each of the two pools has one thread per processor.
+        // Each of the two pools has one thread per processor, so a limit of at least one pool's size allows
+        // all processors.
         let all = threads >= self.homes.len();
         self.gate.allow((!all).then_some(threads.max(1)));
     }
@@ -119,7 +120,7 @@ impl Thread {
         thread.stack_size(sextant_sql::STACK_BYTES).spawn(move || {
             // Spawn a task instead of using `block_on`, because waking the `block_on` future needs a system call.
             runtime.spawn(async move { task.run().await });
-            // This returns when the sender is dropped.
+            // `block_on` returns when `Threads` is dropped, which closes the `ended` channel.
             let _ = runtime.block_on(ended);
             // Do not wait for spill file I/O that may still be in flight.
             runtime.shutdown_background();

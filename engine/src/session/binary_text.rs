@@ -9,8 +9,9 @@ pub(super) type Recode<'r> = &'r dyn Fn(&[u8], &mut Vec<u8>) -> SqlResult<()>;
 
 /// The maximum nesting depth of arrays and rows. A limit is needed because the client chooses the types inside a value.
 const DEPTH_MAX: usize = 200;
-/// The type byte of an operand in a binary tsquery, and the code of the only tsquery operator that has an argument.
+/// The type byte of an operand in a binary tsquery.
 const QUERY_OPERAND: u8 = 1;
+/// The code of the phrase operator, the only tsquery operator that is followed by an argument.
 const QUERY_PHRASE: u8 = 4;
 
 /// Returns a binary value of type `ty` with all its text converted by `recode`.

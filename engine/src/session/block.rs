@@ -45,7 +45,7 @@ pub(super) struct Block {
     pub(super) only_planned: bool,
     /// Whether the transaction comes from a query string with several statements.
     pub(super) is_of_several: bool,
-    /// The savepoints, outermost first. Each holds its number in the underlying transaction.
+    /// The savepoints, outermost first. A savepoint's index is its number in the underlying transaction.
     pub(super) savepoints: Vec<Savepoint>,
     /// The number of savepoints set so far. A portal created after a savepoint has a higher serial than that savepoint.
     pub(super) serial: u64,
@@ -61,7 +61,7 @@ impl Block {
         }
     }
 
-    /// Whether the session is inside a block started by BEGIN.
+    /// Whether the session is inside a transaction block started by BEGIN.
     pub(super) fn is_explicit(&self) -> bool {
         matches!(self.state, State::Open | State::Failed)
     }
@@ -89,7 +89,7 @@ impl Session {
         self.block.is_explicit() || self.block.is_of_several
     }
 
-    /// Warns that `what` does nothing outside a block.
+    /// Warns that the command `what` has no effect outside a transaction block.
     pub(super) fn warn_no_block(&self, what: &str, wire: &mut Wire) {
         let message = format!("{what} can only be used in transaction blocks");
         self.warn(sqlstate::NO_ACTIVE_TRANSACTION, &message, wire);
@@ -327,7 +327,7 @@ impl Session {
         Box::pin(self.commit_and_wait(wire)).await
     }
 
-    /// Ends a transaction that wrote nothing. Returns false if a full commit is needed.
+    /// Commits without waiting if the transaction wrote nothing. Returns false if a full commit is needed.
     fn commit_at_once(&mut self) -> bool {
         if self.has_to_prepare() {
             return false;

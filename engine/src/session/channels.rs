@@ -19,8 +19,9 @@ use tokio::sync::{Notify, OwnedMutexGuard};
 const ROOM: usize = 64 << 20;
 /// The bytes charged for each notification in addition to its text.
 const OVERHEAD: usize = 128;
-/// The maximum length of a payload in bytes. This limit and that for channel names are PostgreSQL's.
+/// The maximum length of a payload in bytes, as in PostgreSQL.
 const PAYLOAD_BYTES_MAX: usize = 7999;
+/// The maximum length of a channel name in bytes, as in PostgreSQL.
 const CHANNEL_BYTES_MAX: usize = 63;
 
 /// A notification sent by NOTIFY.
@@ -50,7 +51,8 @@ pub struct NotificationHub {
     listeners: Mutex<BTreeMap<(u32, String), Listeners>>,
     /// The total bytes of notifications that some listener has not received yet.
     waiting: AtomicUsize,
-    /// A lock held from before a commit until its notifications are delivered.
+    /// A lock held from before a commit until its notifications are delivered, so that they arrive in commit
+    /// order.
     order: Arc<tokio::sync::Mutex<()>>,
 }
 

@@ -35,7 +35,7 @@ pub(super) struct Cursor {
     rows: CursorRows,
     /// The 1-based number of the current row, or 0 before the first row.
     at: u64,
-    /// The table rows that the current row comes from.
+    /// The locations of the table rows behind the current row, for WHERE CURRENT OF.
     places: Option<Vec<RowLocation>>,
 }
 

@@ -39,7 +39,7 @@ enum AfterCommit {
 /// A session's statement timeout and interrupt handling.
 pub(super) struct Guard {
     interrupt: Arc<Interrupt>,
-    /// The log that commits go to.
+    /// The log store to which commit records are written.
     store: Arc<dyn LogStore>,
     /// The deadline of the running statement.
     deadline: Option<Instant>,

@@ -19,8 +19,8 @@ const HAND_OVER: u8 = 32;
 const TERMINATE: u8 = 64;
 const LEAVE: u8 = 128;
 
-/// The routine field of errors that end a session because its engine stops. It tells a router that the session can continue
-/// elsewhere and that unanswered requests had no effect.
+/// The value of the ErrorResponse field "routine" in errors that end a session because its engine stops. It
+/// tells a router that the session can continue elsewhere and that unanswered requests had no effect.
 const ENGINE_SHUTDOWN_ROUTINE: &str = "EngineEnds";
 
 /// Why a session must end.

@@ -246,7 +246,7 @@ impl Session {
         self.settings.lock().apply_startup_setting(name, value)
     }
 
-    /// If `setting` selects a role, checks that the session may assume that role.
+    /// If `setting` is `role` or `session_authorization`, checks that the session may assume that role.
     fn check_role_setting(&mut self, setting: &str, value: &str) -> SqlResult<()> {
         let txn = self.block.txn.as_mut();
         if let Some(identity) = sextant_sql::resolve_identity(&self.db, &self.context, txn, setting, value)? {
@@ -385,7 +385,7 @@ impl Session {
             Err(Failure::Sql(error)) => {
                 self.skipping = true;
                 self.send_error(&error, wire)?;
-                // A client that uses Flush instead of Sync is waiting for this error.
+                // Send the error now, because a client that uses Flush instead of Sync is waiting for it.
                 wire.flush().await?;
                 Ok(())
             }

@@ -104,7 +104,7 @@ impl Portal {
         }
     }
 
-    /// Whether the portal is a held cursor, which outlives its transaction.
+    /// Whether the portal is a WITH HOLD cursor that has been committed, which outlives its transaction.
     pub(super) fn is_held(&self) -> bool {
         self.cursor().is_some_and(|cursor| cursor.is_held)
     }
@@ -266,7 +266,8 @@ impl Portals {
         self.named.retain(|_, portal| keep(portal));
     }
 
-    /// Closes all portals at the end of a transaction, except held cursors. On commit, WITH HOLD cursors become held.
+    /// Closes all portals at the end of a transaction, except WITH HOLD cursors that were declared in a
+    /// committed transaction.
     pub(super) fn end_transaction(&mut self, committed: bool) {
         self.unnamed = None;
         self.named.retain(|_, portal| match &mut portal.progress {
@@ -287,7 +288,7 @@ impl Portals {
         cursors
     }
 
-    /// Whether there are any held cursors.
+    /// Whether any WITH HOLD cursor has outlived its transaction.
     pub(super) fn holds_some(&self) -> bool {
         self.named.values().any(Portal::is_held)
     }

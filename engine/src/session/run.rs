@@ -257,7 +257,8 @@ impl Session {
         self.notices(&mut running, wire);
         let sent = sent?;
         metrics::ROWS.inc_by(portal.sent);
-        // A suspended portal holds its own snapshot.
+        // The statement can end even if the portal is only suspended, because the portal holds its own
+        // snapshot.
         self.end_statement();
         match sent {
             Sent::All => {

@@ -1,7 +1,8 @@
 //! Logs slow statements with a breakdown of their time (`log_min_duration_statement`).
 //!
-//! A statement covers the engine's work from the client's first message until ReadyForQuery, including a commit at Sync. The time
-//! between messages is not counted. Nothing is measured while the setting is off.
+//! A statement's duration covers the engine's work from the client's first message until ReadyForQuery,
+//! including a commit at Sync. The time between messages is not counted. Nothing is measured while the
+//! setting is off.
 
 use std::time::{Duration, Instant};
 

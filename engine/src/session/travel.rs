@@ -81,7 +81,8 @@ impl Session {
     }
 
     fn move_to(&mut self, database: Arc<Database>) {
-        // The implicit transaction of this SET belongs to the previous database.
+        // Roll back the implicit transaction of this SET, because it was started in the database that the
+        // session is leaving.
         self.rollback();
         self.context.set_advisory_locks(database.txns.new_session_locks());
         let follows = database.is_replica();

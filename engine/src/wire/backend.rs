@@ -182,7 +182,7 @@ pub struct Field<'a> {
     pub name: &'a str,
     /// The OID of the source table, or 0 if there is none.
     pub table: u32,
-    /// The column's number in that table, 0 for none.
+    /// The column's number in its source table, or 0 if there is none.
     pub attribute: i16,
     /// Type OID.
     pub type_oid: u32,

@@ -283,7 +283,7 @@ impl Wire {
             self.ready = BytesMut::new();
         }
         if self.out.is_empty() {
-            // The TLS layer may still have buffered data.
+            // Flush the stream too, because the TLS layer may still have buffered data.
             return Ok(self.stream.flush().await?);
         }
         let len = self.out.len() as u64;
@@ -291,7 +291,8 @@ impl Wire {
         self.stream.flush().await?;
         self.bytes_out += len;
         if self.out.capacity() > 4 * FLUSH_THRESHOLD_BYTES || self.out.capacity() == 0 {
-            // One huge row must not keep its memory for the rest of the session.
+            // Replace an oversized buffer, so that one huge row does not hold memory for the rest of the
+            // session.
             self.out = BytesMut::with_capacity(READ_BYTES);
         }
         Ok(())

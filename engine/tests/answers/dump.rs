@@ -1,5 +1,5 @@
-//! Dumps the database that a file leaves behind with the installed `pg_dump`, restores it into a second database, and compares
-//! the two. With `SEXTANT_DUMPS=FOLDER`, the dumps are kept in that folder.
+//! Dumps the database that an SQL test file leaves behind with the installed `pg_dump`, restores it into a
+//! second database, and compares the two. With `SEXTANT_DUMPS=FOLDER`, the dumps are kept in that folder.
 
 use std::fmt::Write as _;
 use std::net::{SocketAddr, TcpStream};

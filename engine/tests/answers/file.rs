@@ -1,4 +1,4 @@
-//! The format of a file of answers. A statement and its answer are one paragraph:
+//! The format of an SQL test file. Each statement and its expected result (its *answer*) form one paragraph:
 //!
 //! ```text
 //! -- A comment.

@@ -1,4 +1,5 @@
-//! Plays the SQL files of `engine/sql/tests/answers/` against an engine in this process, and compares with what PostgreSQL 15 answered.
+//! Runs the SQL files in `engine/sql/tests/answers/` against an engine in this process, and compares the
+//! results with those recorded from PostgreSQL 15.
 //!
 //! Every file runs in every [`Mode`], each time as a test of its own (`joins::reloaded`) on a new volume in memory.
 //!
@@ -132,7 +133,8 @@ fn play(name: &str, cases: &[Case], mode: Mode) -> Result<(), Failed> {
         differences += &runtime.block_on(migration_differences(&store))?.join("\n");
     }
     if mode == Mode::Dumped {
-        // A dump would wait for the locks of an open transaction, and does not contain temporary objects.
+        // End any open transaction first, because the dump would wait for its locks. Temporary objects are
+        // not dumped.
         session.run("rollback");
         session.run_or_panic("discard all");
         differences += &dump::differences(address, name, cases)?;

@@ -28,7 +28,8 @@ pub(crate) enum Mode {
     Plain,
     /// The catalog is read back from its rows after every committed change, as after a restart or on a replica.
     Reloaded,
-    /// Like `Reloaded`, but the catalog has the format of release 0.2.0, and is migrated after the file.
+    /// Like `Reloaded`, but the catalog has the format of release 0.2.0, and is migrated after the test file
+    /// has run.
     Migrated,
     /// The vectorized executor and storage filters work on tables of any size.
     Vectorized,
@@ -38,7 +39,7 @@ pub(crate) enum Mode {
     Literal,
     /// Tables marked with the comment "Also run with partitions" are created as partitioned tables.
     Partitioned,
-    /// The database is dumped and restored after the file, and the two copies are compared.
+    /// The database is dumped and restored after the test file has run, and the two copies are compared.
     Dumped,
 }
 

@@ -58,7 +58,7 @@ fn certificates(dir: &Path) {
         write(&format!("{name}.crt"), certificate.pem());
         write(&format!("{name}.key"), key.serialize_pem());
     }
-    // libpq refuses keys that others can read.
+    // Restrict the permissions, because libpq refuses key files that other users can read.
     let private = std::os::unix::fs::PermissionsExt::from_mode(0o600);
     std::fs::set_permissions(dir.join("ann.key"), private).expect("changed");
 }
@@ -98,7 +98,7 @@ impl Guarded {
         );
         create(&database, role("ann", Some(verifier.to_string()))).await;
         create(&database, role("bob", None)).await;
-        // select 'md5' || md5('pencil' || 'old')
+        // The verifier is the result of `select 'md5' || md5('pencil' || 'old')`.
         create(&database, role("old", Some("md5b15721e6326bc6e9a7c72a38963ec03d".to_owned()))).await;
         create(&database, RoleInfo { valid_until: Some(1), ..role("late", Some(verifier.to_string())) })
             .await;

@@ -7,7 +7,7 @@ use tokio_postgres::Client;
 use crate::harness::{Front, in_time};
 use crate::raw::{Message, Raw, bind, execute, parse, query, sync};
 
-/// Long enough for a session to act on what it was sent.
+/// A delay that is long enough for a session to process the messages sent to it.
 const MOMENT: Duration = Duration::from_millis(100);
 
 /// Starts a server with an empty table. Returns it with an observer session, and the session to interrupt with its process ID.

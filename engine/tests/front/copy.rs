@@ -144,7 +144,8 @@ async fn the_binary_header_shares_a_message_with_the_first_row() {
     assert_eq!(reported[2].body, b"\xff\xff");
     let (tags, reported) = raw.ask(&query("copy (select 1 where false) to stdout (format binary)")).await;
     assert_eq!((tags.as_str(), &reported[1].body[..]), ("HdcCZ", &[&header[..], b"\xff\xff"].concat()[..]));
-    // COPY TO output loads again, and a value of the wrong length is reported with its location.
+    // The output of COPY TO can be loaded again, and a value of the wrong length is reported with its
+    // location.
     let row = b"\0\x02\0\0\0\x04\0\0\0\x07\0\0\0\x01x";
     let sql = "copy t from stdin (format binary)";
     assert_eq!(copy_in(&mut raw, sql, &[&header[..], row, b"\xff\xff"].concat()).await.text(), "COPY 1");

@@ -45,7 +45,7 @@ async fn libpq_calls_functions_by_their_numbers() {
     assert_eq!(raw.ask(&query("begin")).await.0, "CZ");
     let object = 5000_u32.to_be_bytes();
     assert_eq!(value(&mut raw, &call(create, &[&object])).await, object);
-    // INV_READ | INV_WRITE
+    // The open mode is INV_READ | INV_WRITE.
     let opened = value(&mut raw, &call(open, &[&object, &0x0006_0000_i32.to_be_bytes()])).await;
     assert_eq!(opened, 0_i32.to_be_bytes());
     assert_eq!(value(&mut raw, &call(write, &[&opened, b"hello there"])).await, 11_i32.to_be_bytes());

@@ -46,7 +46,7 @@ async fn a_database_answers_to_its_name() {
 async fn a_volume_that_is_older_than_names_takes_any_until_it_has_one() {
     let store: Arc<MemoryStore> = MemoryStore::new();
     let database = Database::open(store.clone(), 8 << 20).await.expect("opens");
-    // Remove the name, as in volumes created by early builds.
+    // Remove the database's name, as in volumes created by early builds.
     database.txns.pool().write(|mtr| RootSlots::set(mtr, RootSlots::PROPERTIES, 0)).await.expect("written");
     drop(database);
     let front = Front::over(store.crash(), Limits::default()).await;

@@ -115,7 +115,7 @@ async fn a_pipeline_is_one_transaction_up_to_sync() {
     let (tags, said) = raw.ask(&[insert("3"), insert("4"), insert("1"), insert("5"), sync()].concat()).await;
     assert_eq!((tags.as_str(), said[5].field('C').as_deref()), ("2C2C2EZ", Some("23505")));
     assert_eq!(count(&client).await, 2);
-    // Several Syncs may be under way at once.
+    // A client may send several pipelines, each ending in Sync, before it reads any response.
     let many = [insert("6"), sync(), insert("1"), sync(), insert("7"), sync()].concat();
     raw.send(&many).await;
     let mut tags = Vec::new();
@@ -400,7 +400,7 @@ async fn a_text_parsed_again_uses_its_plan_with_the_same_declared_types() {
     body = message('P', &body);
     let (tags, said) = raw.ask(&[body, describe('S', ""), sync()].concat()).await;
     assert_eq!((tags.as_str(), &said[1].body[..]), ("1tTZ", &[0, 1, 0, 0, 0, 20][..]));
-    // The same text as a simple query has no value for its parameter.
+    // Sent as a simple query, the same text fails because nothing supplies its parameter.
     let (_, said) = raw.ask(&query(sql)).await;
     assert_eq!(said[0].field('C').as_deref(), Some("42P02"));
 }

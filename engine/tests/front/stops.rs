@@ -120,7 +120,8 @@ async fn a_commit_that_waits_for_a_quorum_is_never_called_done_when_it_is_stoppe
     };
     assert_eq!(tokio::join!(code(&client, "insert into t values (-3)"), cancel).0, "08007");
     front.store.hold_vdl(false);
-    // The commit records were already in the log, and the session is still usable.
+    // The interrupted commits took effect, because their records were already in the log. The session is
+    // still usable.
     let rows = client.query_one("select count(*) from t where id < 0", &[]).await.unwrap();
     assert_eq!(rows.get::<_, i64>(0), 3);
 }

@@ -13,7 +13,7 @@ const SETUP: &[&str] = &[
      case when n % 11 = 0 then null else repeat('s', n % 90) end, n % 37 from generate_series(1, 3000) n",
     "insert into r select n, case when n % 7 = 0 then null when n % 50 = 0 then 1 else (n * 104729) % 900 end, n % 9, \
      case when n % 17 = 0 then null else repeat('s', n % 70) end, n % 41 from generate_series(1, 2000) n",
-    // These are the minimum settings, and every query needs several times as much memory.
+    // Use the minimum memory settings, so that every query has to spill to disk.
     "set work_mem = '64kB'",
     "set hash_mem_multiplier = 1",
 ];

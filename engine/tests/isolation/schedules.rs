@@ -195,7 +195,7 @@ fn schedule(kind: &Kind, seed: u64) -> String {
             text.push_str(&format!("    {session}: begin isolation level {{level}}\n"));
         }
     }
-    // Each round unblocks at least one waiting session, so one round per session ends them all.
+    // Each round of COMMITs unblocks at least one waiting session, so one round per session ends them all.
     for _ in sessions {
         for session in sessions {
             text.push_str(&format!("    {session}: commit\n"));

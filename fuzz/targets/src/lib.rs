@@ -3,7 +3,7 @@
 //! | module | covers |
 //! | --- | --- |
 //! | [`redo`] | patches, records, batches, and applying a record to a page |
-//! | [`fuzz_messages`] | frames, requests and replies between engine, storage and peers |
+//! | [`messages`] | frames, requests and replies between engine, storage and peers |
 //! | [`log`] | recovery of an arbitrary log image and of a damaged valid one; checkpoints |
 //! | [`metadata`] | commands to the metadata state machine |
 //! | [`pgwire`] | messages from a PostgreSQL client |

@@ -63,8 +63,8 @@ impl Keys {
             .with_webpki_verifier(servers)
             .with_client_auth_cert(chain.clone(), private.clone_key())
             .map_err(mismatch)?;
-        // Disable session resumption: connections are long-lived, resuming would bypass a changed certificate, and all processes
-        // share one name.
+        // Disable session resumption: connections are long-lived, resuming would bypass a changed
+        // certificate, and sessions are cached by server name, which is the same for all processes.
         client.resumption = Resumption::disabled();
         let server = |asks_all: bool| -> Result<TlsAcceptor, TlsError> {
             let verifier =

@@ -44,7 +44,7 @@ pub const HANDSHAKE_TIMEOUT: Duration = Duration::from_secs(10);
 const POLL_INTERVAL: Duration = Duration::from_secs(2);
 /// How long to use plain connections to a peer that did not support TLS, before trying TLS again.
 const PLAIN_FOR: Duration = Duration::from_secs(5);
-/// The first byte of a TLS connection. Neither our frames nor HTTP begin with it.
+/// The first byte of a TLS connection. Neither Sextant's frames nor HTTP begin with it.
 const HANDSHAKE_RECORD: u8 = 0x16;
 
 static INSIDE: OnceLock<Arc<ClusterTls>> = OnceLock::new();
@@ -98,7 +98,8 @@ pub fn enable_tls(dir: &Path, mode: Mode) -> Result<(), TlsError> {
     }
     let inside = Arc::new(ClusterTls::load(dir, mode)?);
     if INSIDE.set(Arc::clone(&inside)).is_ok() {
-        // Use a dedicated thread, because roles have different kinds of runtime and a hung file system must not stall any of them.
+        // Use a dedicated thread, because the kinds of Sextant process use different async runtimes, and a
+        // hung file system must not stall any of them.
         let watch = move || {
             let mut seen = inside.stamps();
             loop {

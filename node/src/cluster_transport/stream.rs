@@ -213,7 +213,8 @@ macro_rules! written {
             fn poll_flush(self: Pin<&mut Self>, cx: &mut Context<'_>) -> Poll<io::Result<()>> {
                 match self.get_mut() {
                     $type::Plain(plain) => Pin::new(plain).poll_flush(cx),
-                    // Everything reported as written has already reached the socket.
+                    // There is nothing to flush: bytes are reported as written only once they have reached
+                    // the socket.
                     $type::Secured(_) => Poll::Ready(Ok(())),
                 }
             }

@@ -207,7 +207,7 @@ async fn a_cluster_can_be_changed_over() {
     near.write_all(b"SXF1").await.expect("sent");
     assert!(matches!(changing.serve(far).await, Ok(Stream::Plain(_))), "who was not changed yet is served");
 
-    // A process without TLS closes a connection that it cannot parse.
+    // Imitate a process without TLS, which closes a connection that it cannot parse.
     let listener = TcpListener::bind("127.0.0.1:0").await.expect("a port");
     let before = async {
         let (mut first, _) = listener.accept().await.expect("accepted");

@@ -215,7 +215,7 @@ mod tests {
         let mut back = hidden.clone();
         cipher.decrypt(one, 8192, &mut back).expect("decrypted");
         assert!(back == plain);
-        // The same blocks, read one by one.
+        // The blocks can also be decrypted individually.
         let mut last = hidden[2 * BLOCK_SIZE..].to_vec();
         cipher.decrypt(one, 4 * BLOCK_SIZE as u64, &mut last).expect("decrypted");
         assert!(last == plain[2 * BLOCK_SIZE..]);

@@ -32,7 +32,7 @@ impl Sealer {
     /// Decrypts the output of [`Sealer::seal`]. Fails if any bit or the name differs.
     pub fn open(&self, name: &str, sealed: &[u8]) -> io::Result<Vec<u8>> {
         let damaged = || {
-            let what = "it is damaged, or was encrypted with another key";
+            let what = "the data is damaged, or was encrypted with another key";
             io::Error::new(io::ErrorKind::InvalidData, what)
         };
         let rest = sealed.strip_prefix(&MAGIC).ok_or_else(damaged)?;

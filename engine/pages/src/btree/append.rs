@@ -12,7 +12,7 @@ use super::{MAX_KEY, Tree, max_value};
 use crate::buffer::{Step, StorageError};
 use crate::mtr::{MiniTxn, PageHandle};
 
-/// An entry to insert: key and value.
+/// An entry to insert, as (key, value). A *run* is a list of such entries in key order.
 pub type RunEntry<'e> = (&'e [u8], &'e [u8]);
 
 /// The maximum number of leaves that one MTR creates, which bounds the pages latched and logged together.
@@ -22,7 +22,7 @@ const LOADED: usize = CAPACITY - SLACK;
 /// The maximum log bytes that a new leaf needs in addition to its entries.
 const LEAF_LOG: usize = 256;
 
-/// Specifies which entries of a run are skipped.
+/// Specifies which entries a sorted bulk insertion skips.
 #[derive(Debug)]
 pub enum RunFilter<'r> {
     /// Skips entries whose key already exists. The old value remains.
@@ -34,7 +34,7 @@ pub enum RunFilter<'r> {
 }
 
 impl RunFilter<'_> {
-    /// Returns the key prefix that an entry must not share with its neighbours.
+    /// Returns the key without its row id, which must be unique, or `None` if the index is not unique.
     fn stem<'k>(&self, key: &'k [u8]) -> Option<&'k [u8]> {
         match self {
             RunFilter::New => None,

@@ -195,8 +195,8 @@ impl Tree {
         }
     }
 
-    /// Returns the target leaf, and stores a hint to it for the next search. Storing the hint is safe because the caller keeps the
-    /// tree from being freed.
+    /// Returns the target leaf, and stores a hint to it for the next search. Storing the hint is safe because
+    /// the tree cannot be freed while the caller uses it.
     fn descend<'p>(&self, pool: &'p BufferPool, target: Target<'_>) -> Step<(PageId, ReadGuard<'p>)> {
         if let Some(found) = self.hinted(pool, target) {
             return Ok(found);

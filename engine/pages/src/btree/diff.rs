@@ -35,7 +35,6 @@ pub(super) fn stage_bytes(mtr: &mut MiniTxn<'_>, h: PageHandle, at: usize, new: 
 /// Stages writing `new` at offset `at`, logging only the bytes that differ from those now at `source`. The caller ensures that
 /// those bytes are at `at` by the time this patch is applied.
 fn stage_diff(mtr: &mut MiniTxn<'_>, h: PageHandle, at: usize, source: usize, new: &[u8]) {
-    // In a typical change, at most two byte ranges differ.
     let mut ranges = Vec::new();
     differences(&mtr.bytes(h)[source..source + new.len()], new, |from, to| ranges.push((from, to)));
     for (from, to) in ranges {

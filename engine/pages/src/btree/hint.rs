@@ -141,7 +141,7 @@ mod tests {
     #[tokio::test]
     async fn hints_lead_to_leaves_until_their_pages_are_gone() {
         let (pool, tree) = known().await;
-        // Two key ranges may collide in one slot.
+        // Not every key is found through a hint, because two key ranges may collide in one hint slot.
         assert!(found(&pool, tree) > KEYS as usize / 2, "{}", found(&pool, tree));
         for n in 0..200 {
             drop(pool.fetch(PageId(10_000 + n)).await);

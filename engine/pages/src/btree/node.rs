@@ -184,8 +184,8 @@ impl<'a> Node<'a> {
         }
         let skip = first.iter().zip(last).take_while(|(a, b)| a == b).count();
         let (low, high, wanted) = (window(first, skip), window(last, skip), window(suffix, skip));
-        // The interpolated position is only a guess, so it is harmless that it is rounded and ignores key bytes beyond the eight
-        // compared.
+        // The position is only a first guess, so rounding errors and comparing only eight key bytes do no
+        // harm.
         let share = wanted.saturating_sub(low) as f64 / high.saturating_sub(low) as f64;
         let guess = ((share * (count - 1) as f64) as usize).min(count - 1);
         self.widen(suffix, guess)

@@ -3,10 +3,11 @@
 //! In one MTR, the left sibling takes over the leaf's key range and right link, the parent loses its entry, and the page is marked
 //! dead and freed. A search that reaches the dead page restarts.
 //!
-//! A leaf is unlinked only if it is not its parent's first child, and if the parent and left sibling can be latched without
-//! waiting, since they are against the latch order. Otherwise it stays in the tree, empty, and receives later keys in its range. A
-//! queue that is filled at one end and drained at the other thus leaves at most one empty leaf per parent. Sparse nodes are not
-//! merged, and inner nodes are never removed.
+//! A leaf is unlinked only if it is not its parent's first child, and if the parent and left sibling can be
+//! latched without waiting, because waiting for them would violate the latch order. Otherwise it stays in the
+//! tree, empty, and receives later keys in its range. A queue that is filled at one end and drained at the
+//! other thus leaves at most one empty leaf per parent. Sparse nodes are not merged, and inner nodes are
+//! never removed.
 
 use super::Tree;
 use super::build::{Entry, NodeHeaderPlan, SplitKey, build, size};

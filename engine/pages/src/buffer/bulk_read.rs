@@ -5,9 +5,10 @@
 //! reused for the next, unless another reader has used the page meanwhile. PostgreSQL reads large tables through a ring buffer for
 //! the same reason.
 //!
-//! A page of such a scan stays in the cache if a frame is free, and occasionally if the clock hand points at a page that has not
-//! been used since its last pass. For a table of up to about five times the cache size, repeated scans thus keep as much of it
-//! cached as fits, and evict unused pages to make room for it within a few scans.
+//! Such a scan caches a page normally if a frame is free. Occasionally it also evicts a page that has not
+//! been used since the eviction clock hand last passed it. For a table of up to about five times the cache
+//! size, repeated scans thus keep as much of it cached as fits, and evict unused pages to make room for it
+//! within a few scans.
 
 use super::fetch::FRAME_WAIT_WITH_PINS;
 use super::frame::Claimed;

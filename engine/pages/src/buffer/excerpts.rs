@@ -1,8 +1,8 @@
 //! Scan pushdown: requests filtered leaves from storage for pages that only one scan would read, bypassing the cache.
 //!
-//! A page that is neither resident nor loading has no changes that storage lacks (see `fetch`). Its filtered form therefore shows
-//! the page at some moment after the request, like a copy taken under its latch. On a replica, that moment must not be later than
-//! the state of the other pages.
+//! A page that is neither resident nor loading has no changes that storage lacks (see `fetch`). Its filtered
+//! form therefore shows the page at some moment after the request, like a copy taken under its latch. On a
+//! replica, the filtered page must also not contain changes that the replica has yet to replay.
 
 use std::sync::Arc;
 

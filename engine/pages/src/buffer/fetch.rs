@@ -28,8 +28,8 @@ use crate::sync::{Instant, WaitTimer, sleep, timeout, yield_now};
 
 /// The time that a fetch waits for a frame before it reports a full cache.
 const FRAME_WAIT: Duration = Duration::from_millis(if cfg!(test) { 3_000 } else { 10_000 });
-/// Replaces `FRAME_WAIT` while the caller holds pins. It is shorter, because other tasks may be waiting for
-/// the pinned frames.
+/// The time that a fetch waits for a frame if the caller already holds pins. It is shorter than `FRAME_WAIT`,
+/// because other tasks may be waiting for the pinned frames.
 pub(super) const FRAME_WAIT_WITH_PINS: Duration = Duration::from_millis(if cfg!(test) { 50 } else { 100 });
 /// The longest time that a fetch sleeps before it searches for an evictable frame again.
 const NAP: Duration = Duration::from_millis(20);

@@ -151,7 +151,8 @@ impl Arena {
         let claim = |n| {
             let claimed = self.claim(n);
             if claimed.is_none() {
-                // A reader that followed a stale hint has the frame pinned briefly, as in `claim_free`.
+                // Put the frame back on the free list: a reader that followed a stale leaf hint has pinned it
+                // briefly.
                 self.free.lock().push(n);
             }
             claimed
@@ -241,7 +242,7 @@ impl Arena {
             if pins >= CLAIMED - 1 {
                 return None;
             }
-            // Acquire: makes visible the page contents, which were written under the claim that installed the page.
+            // `Acquire` ordering makes the page contents visible, which were written under the claim.
             match frame.pins.compare_exchange_weak(pins, pins + 1, Ordering::Acquire, Ordering::Relaxed) {
                 Ok(_) => break,
                 Err(now) => pins = now,
@@ -269,7 +270,8 @@ impl Arena {
         let n = self.free.lock().pop()?;
         let claimed = self.claim(n);
         if claimed.is_none() {
-            // A reader pinned the frame through a stale hint, and is about to see that it is empty.
+            // Put the frame back on the free list: a reader has pinned it through a stale leaf hint, and will
+            // unpin it on seeing that it is empty.
             self.free.lock().push(n);
         }
         claimed
@@ -478,7 +480,8 @@ impl<'a> Claimed<'a> {
     }
 
     fn end(&self, pins: u32) {
-        // Release: makes the writes under the claim visible to the next task that pins or claims the frame.
+        // `Release` ordering makes the writes done under the claim visible to the next task that pins or
+        // claims the frame.
         self.arena.frame(self.frame).pins.store(pins, Ordering::Release);
     }
 }

@@ -1,8 +1,9 @@
 //! The buffer pool: looks up, pins, latches and evicts resident pages.
 //!
-//! Eviction uses CLOCK. A victim must be unpinned, and thus unlatched, and have a page LSN at or below the VDL. Storage then has
-//! all its changes, so it is simply dropped (P17 section 4.2.3, with the paper's comparison corrected). No other page is evicted.
-//! Eviction holds the lock of the page's shard, so no lookup can find the page between the decision and the removal.
+//! Eviction uses CLOCK. A victim must be unpinned, and thus unlatched, and have a page LSN at or below the
+//! VDL. Storage then has all its changes, so it is simply dropped (section 4.2.3 of the 2017 Aurora paper,
+//! which states this comparison the other way round). No other page is evicted. Eviction holds the lock of
+//! the page's shard, so no lookup can find the page between the decision and the removal.
 
 use std::ops::Deref;
 use std::sync::Arc;
@@ -36,9 +37,9 @@ pub struct BufferPool {
     pub(super) left: GhostList,
     /// The number of pages with a prefetch in flight. See [`BufferPool::prefetch`].
     pub(super) prefetches_in_flight: AtomicUsize,
-    /// The number of free frames that large scans have released for reuse (see `bulk_read`). `bulk_read_pages` counts the pages
-    /// read by scans that are too large for the cache.
+    /// The number of free frames that large scans have released for reuse (see `bulk_read`).
     pub(super) bulk_read_free_frames: AtomicUsize,
+    /// The number of pages read by scans that are too large for the cache.
     pub(super) bulk_read_pages: AtomicUsize,
     pub(super) table: PageTable,
     pub(super) hints: FrameHints,

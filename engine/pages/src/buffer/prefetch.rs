@@ -28,7 +28,7 @@ impl Drop for PendingPrefetch {
 impl PendingPrefetch {
     /// Registers a prefetch, or returns `None` if the page is already resident or loading.
     fn begin(pool: &Arc<BufferPool>, page: PageId) -> Option<PendingPrefetch> {
-        // Most requested pages are resident and cost only this check.
+        // Check this first and return early, because most requested pages are already cached.
         if pool.table.shard(page).knows(page) {
             return None;
         }
@@ -58,7 +58,8 @@ impl BufferPool {
         let passes_by = self.is_too_small_for(in_all);
         let (pool, asker) = (Arc::clone(self), statement::current_id());
         tokio::spawn(statement::with_statement_id(asker, async move {
-            // Storage nodes of older builds serve only one page per request.
+            // Request the remaining pages one by one, because storage nodes of older builds do not support
+            // multi-page reads.
             for page in pool.read_together(coming, passes_by).await {
                 tokio::spawn(statement::with_statement_id(asker, async move {
                     if let Err(error) = page.read().await {

@@ -14,7 +14,8 @@ use super::{BufferPool, Step, StepInterruption, StorageError};
 use crate::mtr::MiniTxn;
 use crate::sync::yield_now;
 
-/// The log bytes reserved before a step's first attempt. Only splits need more, and reserve again.
+/// The log bytes reserved before a step's first attempt. Only B+tree splits need more; they are retried with
+/// a larger reservation.
 const FIRST_RESERVATION: u64 = 2048;
 /// The maximum number of pins that a step keeps between attempts. A step that misses this many pages is not making progress.
 const MAX_PINS: usize = 64;
@@ -60,8 +61,9 @@ impl BufferPool {
         }
     }
 
-    /// Runs a step in a mini-transaction until it succeeds, and commits that. Returns the MTR's LSN (its consistency point), or
-    /// `Lsn::ZERO` if nothing was staged. Does not wait for that LSN to become durable.
+    /// Runs a step in a mini-transaction until it succeeds, and then commits the mini-transaction (MTR).
+    /// Returns the MTR's LSN (its consistency point), or `Lsn::ZERO` if nothing was staged. Does not wait for
+    /// that LSN to become durable.
     pub async fn write<T>(
         &self,
         step: impl FnMut(&mut MiniTxn<'_>) -> Step<T> + Send,

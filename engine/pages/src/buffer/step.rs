@@ -13,7 +13,8 @@ pub enum StepInterruption {
     Missing(PageId),
     /// This page's latch was not available in time while other latches were held. All must be released before a retry.
     Contended(PageId),
-    /// A page up to this one is about to be allocated and may not have a protection group yet.
+    /// The step is about to allocate pages up to this page number, and their protection group may have to be
+    /// created first.
     NeedPages(PageId),
     /// The mini-transaction needs up to this many log bytes, which is more than was reserved.
     NeedLog(u64),

@@ -98,7 +98,8 @@ impl PageTable {
 
     /// Locks the shard of `page`.
     pub(super) fn shard(&self, page: PageId) -> MutexGuard<'_, Shard> {
-        // Use different hash bits from those that the shard's map uses.
+        // Choose the shard from other hash bits than its map uses, so that a shard's pages still spread
+        // evenly over that map.
         let at = (spread(page.0) >> 20) as usize % SHARDS;
         self.shards[at].lock()
     }

@@ -1,4 +1,5 @@
-//! A log store for tests, which adds latency, injected failures and counters to that of `sextant_volume::memory`.
+//! A log store for tests, which adds latency, injected failures and counters to the in-memory store in
+//! `sextant_volume::memory`.
 
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, AtomicI64, AtomicU32, AtomicU64, Ordering};

@@ -28,14 +28,16 @@ pub(in crate::session) type Quotes = Option<(u8, u8)>;
 pub(in crate::session) struct Lines {
     quotes: Quotes,
     decoder: Decoder,
-    /// The decoding error that follows the buffered text, if any.
+    /// The encoding error found in the input just after the buffered text, if any.
     broken: Option<SqlError>,
     text: String,
-    /// The start and end offsets of the current line's content, and the start of the next line.
+    /// The offset in `text` at which the current line starts.
     start: usize,
+    /// The offset at which the current line's content ends.
     content: usize,
+    /// The offset at which the next line starts.
     next: usize,
-    /// The scan position in the next line, and the scanner's state there.
+    /// The position up to which the next line has been scanned for its end.
     at: usize,
     in_quotes: bool,
     escaped: bool,

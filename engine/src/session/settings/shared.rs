@@ -25,7 +25,7 @@ impl SessionSettings for SharedSettings {
 
     fn set(&self, name: &str, value: Option<&str>, local: bool) -> SqlResult<String> {
         if name.eq_ignore_ascii_case(AS_OF) {
-            // The session cannot switch to another point in time while a statement is running.
+            // Reject this setting: the session cannot start or end time travel while a statement is running.
             return Err(SqlError::unsupported(format!("set_config of {name}")).hint("Use SET."));
         }
         let mut settings = self.lock();

@@ -191,7 +191,7 @@ mod tests {
     #[test]
     fn every_default_is_a_value_that_its_setting_takes() {
         for row in TABLE.iter() {
-            // The value of a read-only setting need not be within its declared range.
+            // Skip read-only settings, whose values need not be within their declared range.
             if row.context == Context::Internal {
                 continue;
             }

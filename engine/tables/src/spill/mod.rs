@@ -8,8 +8,8 @@
 //! | `sorter` | external merge sort |
 //! | `set` | a set of keys that can spill to disk |
 //!
-//! Invariant: an operator's memory use is limited to its [`Budget`] plus the blocks of the runs that it reads or writes. The
-//! blocks are sized to take about as much again.
+//! Invariant: an operator's memory use is limited to its [`Budget`] plus the blocks of the runs that it reads
+//! or writes. Together, those blocks take about as much memory as the budget.
 
 mod cipher;
 mod file;
@@ -59,8 +59,9 @@ pub struct Spill {
     /// The most memory that any one operator has used so far, in bytes.
     peak: AtomicUsize,
     bytes: AtomicUsize,
-    /// The number of temporary files that currently exist. `bytes_now` is their total size.
+    /// The number of temporary files that currently exist.
     files_now: AtomicUsize,
+    /// The total size of the existing temporary files, in bytes.
     bytes_now: AtomicUsize,
     /// For tests: the file size in bytes beyond which writes fail as if the disk were full.
     #[cfg(any(test, feature = "testing"))]

@@ -13,7 +13,7 @@ use super::{Budget, Payload, Run, Sorter, SpillFile};
 
 /// The memory overhead of an in-memory entry, in bytes.
 const OVERHEAD: usize = 48;
-/// The memory needed to locate one block of the file, in bytes.
+/// The size in bytes of the in-memory index entry for one block of the file.
 const PLACE: usize = size_of::<u64>() + 16;
 
 /// A builder for a [`KeySet`].

@@ -22,7 +22,8 @@ use crate::yielding;
 /// An index entry that is waiting to be written.
 struct Entry {
     key: Vec<u8>,
-    /// Whether the key takes part in the uniqueness check: it belongs to the row's newest version and must be distinct.
+    /// Whether the key takes part in the uniqueness check, which is the case if it belongs to the row's
+    /// newest version and has no NULL that exempts it.
     claims: bool,
 }
 
@@ -335,7 +336,7 @@ impl LeafRows {
                     self.ends.push((row, self.bytes.len()));
                     ControlFlow::Continue(())
                 }
-                // Out-of-line values are stored after all rows.
+                // Stop at the first out-of-line value: those are stored after all rows.
                 _ => ControlFlow::Break(()),
             })
         };

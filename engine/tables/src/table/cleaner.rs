@@ -43,7 +43,7 @@ async fn passes(system: Weak<TransactionSystem>, tables: ListTablesFn) {
         };
         match system.clean(&tables).await {
             Ok(_) => {}
-            // The error is fatal, so the engine is stopping and reports it elsewhere.
+            // The error is fatal, so end this task. The engine is stopping and reports the error elsewhere.
             Err(TxnError::Storage(StorageError::Volume(error))) if !error.is_retryable() => return,
             Err(error) => tracing::warn!(%error, "background cleanup of dead rows failed; will retry"),
         }
@@ -124,7 +124,7 @@ impl Sweep<'_> {
         Ok(report)
     }
 
-    /// Processes one candidate. Returns false if it must be retried later.
+    /// Processes one entry of the cleanup queue. Returns false if it must be retried later.
     async fn candidate(
         &self,
         candidate: &Candidate,
@@ -148,7 +148,7 @@ impl Sweep<'_> {
                 Some(index) => self.entries(index, keys, row).await?,
                 None => SweepOutcome::Kept,
             },
-            // A rolled-back insert also leaves a dead row.
+            // A rolled-back insert leaves a dead row as well as its large values, so try to remove the row.
             GarbageKind::Values if by_rollback => match self.row(row, indexes).await? {
                 SweepOutcome::Kept => self.values(row).await?,
                 swept => swept,

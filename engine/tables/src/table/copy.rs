@@ -1,4 +1,5 @@
-//! Filling a table's new tree so that snapshots older than the filling transaction still see rows in it.
+//! Fills the new B+tree of a rewritten table in a way that keeps its rows visible to snapshots taken before
+//! the rewrite.
 //!
 //! CLUSTER, and an ALTER that only encodes values differently, copy each row with the versions that a snapshot may still see, under
 //! the ids of their original writers. REFRESH MATERIALIZED VIEW inserts frozen rows, which carry the id of a transaction that every
@@ -162,7 +163,7 @@ impl Table {
         self.put_histories(txn, first, histories).await
     }
 
-    /// Inserts the oldest version of each row, and replays the later ones over it.
+    /// Inserts the oldest version of each row, and then applies each later version as an update or deletion.
     async fn put_histories(
         &self,
         txn: &mut Transaction,

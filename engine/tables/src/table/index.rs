@@ -141,8 +141,9 @@ impl Index {
         txn.record_write(self.oid, || KeyRange::key(&entry))
     }
 
-    /// Like [`Index::insert`], but defers the unique check. Returns true if another row has the key or may get it, in which case
-    /// the caller must later call [`Index::check_unique`]. Of two transactions that insert the same key, the second always gets true.
+    /// Like [`Index::insert`], but defers the unique check. Returns true if another row has the key or may
+    /// get it from an in-progress transaction, in which case the caller must later call
+    /// [`Index::check_unique`]. Of two transactions that insert the same key, the second always gets true.
     pub async fn insert_with_deferred_check(
         &self,
         txn: &mut Transaction,
@@ -183,8 +184,9 @@ impl Index {
         }
     }
 
-    /// Like [`Index::insert`], but never waits for another transaction. Returns false if another row has the key or may get it.
-    /// The caller must then delete its row, whose entry may already have been inserted.
+    /// Like [`Index::insert`], but never waits for another transaction. Returns false if another row has the
+    /// key or may get it from an in-progress transaction. The caller must then delete its row, whose entry
+    /// may already have been inserted.
     pub async fn insert_speculative(
         &self,
         txn: &mut Transaction,
@@ -235,8 +237,8 @@ impl Index {
             match self.unique_conflict(txn, table, key, row).await? {
                 None => return Ok((gate, before)),
                 Some(Conflict::Live(other)) => {
-                    // A serializable transaction that has already read this key fails with 40001 instead, so that its client
-                    // retries.
+                    // A serializable transaction that has already read this key fails with 40001 instead of a
+                    // unique violation, so that its client retries.
                     txn.record_write(self.oid, || KeyRange::key(&entry_key(key, row)))?;
                     return Err(TxnError::UniqueViolation { index: self.oid, row: other.0 });
                 }

@@ -171,8 +171,8 @@ impl Table {
         out: &mut Vec<u8>,
     ) -> Result<Head, TxnError> {
         let own = txn.own_ids();
-        // FOR KEY SHARE skips other transactions' uncommitted versions. A writer whose lock is compatible with it cannot have
-        // changed the keys, so only committed versions matter.
+        // FOR KEY SHARE skips other transactions' uncommitted versions. A writer whose lock is compatible
+        // with FOR KEY SHARE cannot have changed the keys, so only committed versions matter.
         let passes_over = |txid| lock == RowLock::KeyShare && !own.contains(txid);
         let head = self.newest_version(row, |header, outcome, bytes| {
             if outcome == Outcome::InProgress && passes_over(header.txid) {

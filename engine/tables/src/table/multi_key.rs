@@ -71,7 +71,8 @@ impl Index {
 }
 
 impl Sweep<'_> {
-    /// Removes the row's entries for those `keys` that no possibly visible version has.
+    /// Removes the row's index entries for `keys`, except for keys that occur in a row version that a
+    /// snapshot may still see.
     pub(super) async fn entries(
         &self,
         index: &Index,

@@ -10,8 +10,9 @@ use sextant_pages::buffer::{BufferPool, FrameLocation, Step};
 use super::Table;
 use crate::txn::{TransactionSystem, TxnError};
 
-/// The initial (`FIRST`) and maximum (`MOST`) prefetch distance, in leaves.
+/// The initial prefetch distance, in leaves.
 const FIRST: usize = 4;
+/// The maximum prefetch distance, in leaves.
 const MOST: usize = 256;
 /// The number of leaves in one request. They become readable when that request completes, independently of other requests.
 pub(super) const REQUEST: usize = 64;
@@ -24,8 +25,9 @@ const BEHIND: usize = 32;
 pub(super) struct ReadAhead {
     /// The number of leaves to prefetch next. Zero until the first cache miss.
     leaves: usize,
-    /// The number of leaves in the last prefetch. `unread` counts those that the scan has not reached.
+    /// The number of leaves in the last prefetch.
     asked: usize,
+    /// The number of prefetched leaves that the scan has not reached yet.
     unread: usize,
     /// The leaves that are cached only for this scan, because it is a bulk read (see `is_bulk_read`).
     bulk_leaves: VecDeque<FrameLocation>,
@@ -46,7 +48,8 @@ fn leaves_from(
         Bound::Included(key) | Bound::Excluded(key) => key,
         Bound::Unbounded => &[],
     };
-    // If an inner node is uncached or damaged, prefetch nothing; the actual read handles it.
+    // If an inner node is uncached or damaged, prefetch nothing; the scan's own read will fetch the node or
+    // report the damage.
     tree.leaves_from(system.pool(), (key, end), most).unwrap_or_default()
 }
 

@@ -92,7 +92,7 @@ impl PushdownScan {
             let excerpts = match (self.is_forced, pages.is_empty()) {
                 (false, _) => pool.request_filtered_pages(&pages, in_all, &self.selection),
                 (true, false) => pool.request_all_filtered_pages(&pages, &self.selection),
-                // A small table has no inner node that lists leaves, because its root is its only leaf.
+                // The table's root is its only leaf, so request the root page itself.
                 (true, true) => pool.request_all_filtered_pages(&[table.tree.root], &self.selection),
             };
             self.coming.push_back(Stretch { ids, in_all, excerpts });
@@ -108,7 +108,8 @@ impl PushdownScan {
     ) -> Result<(), TxnError> {
         let (pool, mut whole) = (&table.system.shared_pool(), Vec::new());
         for (page, excerpt) in stretch.excerpts.wait(pool).await {
-            // The leaf may have been removed since its parent was read, and its page reused.
+            // Check that the page is still the expected leaf: it may have been freed and reused since its
+            // parent was read.
             let is_ours = |excerpt: &FilteredPage| {
                 excerpt.root == table.tree.root && excerpt.ids.start < stretch.ids.end
             };

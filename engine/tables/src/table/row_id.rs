@@ -17,12 +17,13 @@ pub(crate) fn row_key(row: u64) -> [u8; 8] {
     row.to_be_bytes()
 }
 
-/// The row id counter of one table. It is 0 until it is seeded.
+/// The row id counter of one table. It is 0 until it is initialized from the table's last row.
 #[derive(Debug, Default)]
 pub(crate) struct RowIds(AtomicU64);
 
 impl RowIds {
-    /// Returns the next row id, which is an upper bound on the row count, or 0 if the counter is not seeded.
+    /// Returns the next row id, which is an upper bound on the row count, or 0 if the counter is not
+    /// initialized yet.
     pub(crate) fn so_far(&self) -> u64 {
         self.0.load(Ordering::Relaxed)
     }
@@ -33,7 +34,7 @@ impl RowIds {
         Ok(self.0.fetch_add(count, Ordering::AcqRel))
     }
 
-    /// Initializes the counter from the table's last row, unless it is already seeded.
+    /// Initializes the counter from the table's last row, unless it is already initialized.
     pub(crate) async fn seed(&self, pool: &BufferPool, tree: &Tree) -> Result<(), StorageError> {
         if self.0.load(Ordering::Acquire) == 0 {
             let last = pool.run(|| tree.last_key_below(pool, &end_of_rows())).await?;

@@ -33,7 +33,8 @@ impl Table {
         Ok(ids.so_far())
     }
 
-    /// Returns the number of row ids ever allocated, without reading any page. Returns 0 if the counter is not seeded yet.
+    /// Returns the number of row ids ever allocated, without reading any page. Returns 0 if the row id
+    /// counter has not been initialized from the table yet.
     #[must_use]
     pub fn allocated_row_id_count(&self) -> u64 {
         self.shared.row_ids.so_far().saturating_sub(1)

@@ -13,7 +13,8 @@ use super::{Index, RowId, Table};
 use crate::txn::{KeyRange, Transaction, TxnError};
 use crate::yielding;
 
-/// Free pages are prefetched for a bulk insertion that may log more than this many bytes, because it may need several new pages.
+/// A bulk insertion that may log more than this many bytes may need several new pages, so it first prefetches
+/// pages from the free list.
 const FEW_PAGES: u64 = 2 * PAGE_SIZE as u64;
 /// The number of entries passed to the tree at a time.
 const AT_ONCE: usize = 4096;
@@ -132,7 +133,7 @@ impl KeyBuffer {
         let mut head = [0; 8];
         let len = entry.len().min(8);
         head[..len].copy_from_slice(&entry[..len]);
-        // An entry whose length overflows 16 bits exceeds the index key limit, and is rejected anyway.
+        // Clamping the length is safe: an entry that long exceeds the index key limit and is rejected anyway.
         let len = u16::try_from(entry.len()).unwrap_or(u16::MAX);
         self.places.push(Place { head: u64::from_be_bytes(head), at: at as u32, len, distinct });
     }

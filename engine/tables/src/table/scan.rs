@@ -64,7 +64,7 @@ impl TableScan {
             from: Some(Bound::Unbounded),
             end: u64::MAX,
             unsettled: Vec::new(),
-            // No row has transaction id 0.
+            // No row has transaction id 0, so this initial cache entry never matches.
             last: Last { id: TxId(0), seen: false },
             ahead: ReadAhead::default(),
             selecting: None,

@@ -1,7 +1,8 @@
 //! Removes a single row, index entry or set of large values that no snapshot can see any more.
 //!
-//! The row lock is held while an item is examined and removed, so no transaction can be giving the row that key at the same time.
-//! A row that another transaction has locked is skipped. Each removal is its own mini-transaction.
+//! The row lock is held while an item is examined and removed, so no concurrent update can make the row need
+//! a removed index entry again. A row that another transaction has locked is skipped. Each removal is its own
+//! mini-transaction.
 
 use std::collections::BTreeSet;
 
@@ -52,7 +53,7 @@ impl Sweep<'_> {
         self.table.system.pool()
     }
 
-    /// Removes an index entry if no possibly visible version of the row has its key.
+    /// Removes an index entry, unless its key occurs in a row version that a snapshot may still see.
     pub(super) async fn entry(
         &self,
         index: &Index,
@@ -113,7 +114,7 @@ impl Sweep<'_> {
         }
     }
 
-    /// Removes those large values of a row that no possibly visible version references.
+    /// Removes a row's large values, except those referenced by a row version that a snapshot may still see.
     pub(super) async fn values(&self, row: RowId) -> Result<SweepOutcome, TxnError> {
         let Some(_held) = self.lock(row).await else {
             return Ok(SweepOutcome::Busy);

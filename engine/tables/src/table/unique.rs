@@ -54,7 +54,8 @@ impl Verdict {
                 self.decided = true;
                 self.conflict = Some(Some(head));
             }
-            // An older version with the same transaction id can never become current again.
+            // Ignore a version that the same subtransaction has overwritten: no rollback can make it current
+            // again.
             (_, Some(_)) => {}
         }
     }

@@ -5,7 +5,8 @@
 //! row id with its top bit set, u64 BE ++ writer u64 BE ++ number u32 BE ++ chunk u32 BE -> bytes
 //! ```
 //!
-//! Dropping or truncating the tree therefore covers them too. Each row lists its values ([`LargeRef`]).
+//! Dropping or truncating the tree therefore also removes the table's large values. Each row lists its values
+//! ([`LargeRef`]).
 //!
 //! Invariants:
 //! - A value is immutable. It is written before the row that references it, under a name that is unique within that row: its
@@ -233,7 +234,8 @@ impl Table {
         Ok(())
     }
 
-    /// The synchronous form of [`Table::inline_large_values`], used inside a page step to compute index keys.
+    /// The synchronous form of [`Table::inline_large_values`], used to compute index keys in code that cannot
+    /// await.
     pub(super) fn with_key_values<'b>(
         &self,
         row: RowId,

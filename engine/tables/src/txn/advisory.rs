@@ -52,9 +52,10 @@ impl AdvisoryLockRequest {
 struct Counts {
     /// One entry per acquisition, in acquisition order.
     held: Vec<AdvisoryLockRequest>,
-    /// The locks acquired while evaluating the current row.
+    /// The locks acquired while evaluating expressions for the current row.
     given: Vec<AdvisoryLockRequest>,
-    /// The locks that the current row acquired before its evaluation restarted.
+    /// The locks acquired for the current row before its evaluation restarted. The retry does not count them
+    /// again.
     credits: Vec<AdvisoryLockRequest>,
 }
 

@@ -51,7 +51,7 @@ async fn free(system: Weak<TransactionSystem>) {
             return;
         };
         if let Err(error) = system.free_dropped_trees().await
-            && ends(&error, "freeing of dropped trees")
+            && ends(&error, "freeing of dropped tables and indexes")
         {
             return;
         }
@@ -61,7 +61,7 @@ async fn free(system: Weak<TransactionSystem>) {
 /// Logs a failed pass, and returns whether the background task must stop.
 fn ends(error: &StorageError, what: &str) -> bool {
     match error {
-        // The error is fatal, so the engine is stopping and reports it elsewhere.
+        // The error is fatal, so end the task. The engine is stopping and reports the error elsewhere.
         StorageError::Volume(error) if !error.is_retryable() => true,
         error if error.is_retryable() => {
             tracing::warn!(%error, "background {what} failed; will retry");

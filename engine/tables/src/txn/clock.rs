@@ -1,6 +1,7 @@
-//! Logs wall-clock time for point-in-time recovery. After each second in which anything was logged, the current second is written
-//! to the control page. Protection group 0 thus has a record right after every such second, wherever the changes went, and the
-//! archive can map a time to an LSN.
+//! Logs wall-clock time for point-in-time recovery. After each second in which anything was logged, the
+//! current second is written to the control page. That page is in protection group 0, so this group gets a
+//! record for every active second even if only other groups changed, and the archive can map a time to an
+//! LSN.
 
 use sextant_pages::buffer::{BufferPool, StorageError};
 use sextant_pages::space::RootSlots;

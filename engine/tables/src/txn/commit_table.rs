@@ -35,7 +35,8 @@ const LINK: u64 = 1 << 63;
 const LINKS_AT_ONCE: usize = 64;
 const SLOTS_AT: usize = 32;
 const IDS_PER_PAGE: u64 = ((PAGE_SIZE - SLOTS_AT) / 8) as u64;
-/// The number of blocks by which the high-water mark advances at a time (65,280 ids).
+/// The number of id blocks (commit table pages) by which the logged high-water mark of transaction ids
+/// advances at a time. That is 65,280 ids.
 const BLOCKS_AHEAD: u64 = 64;
 /// The number of recent transactions whose outcome is cached in memory, at 8 bytes each.
 const RECENT: usize = 1 << 20;
@@ -46,7 +47,7 @@ pub(crate) struct CommitTable {
     recent: RecentOutcomes,
     old: Lookaside,
     pub(crate) active: ActiveSet,
-    /// The cached directory entries.
+    /// The page of each block of transaction ids, cached from the commit table's directory tree.
     blocks: Mutex<HashMap<u64, PageId>>,
     next: AtomicU64,
     /// Held in shared mode while an id is assigned and added to `recent`.
@@ -285,7 +286,8 @@ impl CommitTable {
         subs: &[Arc<ActiveTxn>],
         changes_catalog: bool,
     ) -> Result<Lsn, StorageError> {
-        // The ids are ascending, and all code that latches several commit table pages does so in that order.
+        // The ids are ascending, so commit table pages are latched in the same order as everywhere else,
+        // which prevents deadlocks.
         let (before, with) = subs.split_at(subs.len().saturating_sub(LINKS_AT_ONCE));
         for some in before.chunks(LINKS_AT_ONCE) {
             pool.write(|mtr| link(mtr, active.id, some, None)).await?;

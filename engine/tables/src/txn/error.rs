@@ -47,7 +47,7 @@ pub enum TxnError {
     CommitUnknown(StorageError),
     /// The caller wrote a row that it had not locked, which is a bug in a higher layer. Nothing was changed.
     #[error(
-        "row {row} of table {table} is being changed by {by:?}, and was not locked before it was written"
+        "cannot write row {row} of table {table}: it was not locked first, and {by:?} is changing it"
     )]
     NotLocked {
         /// The OID of the table.

@@ -1,9 +1,9 @@
 //! Tracks what the writer's replicas may still read, so that it is not reclaimed. This resembles PostgreSQL's
 //! `hot_standby_feedback`.
 //!
-//! Invariant: a replica is registered atomically with learning the LSN up to which data may already have been reclaimed
-//! ([`ReplicaRegistry::register`]). For each of its snapshots, therefore, either the writer retains the data or the replica knows that the
-//! snapshot is invalid.
+//! Invariant: in one atomic step, a replica is registered and is told the LSN up to which data may already
+//! have been reclaimed ([`ReplicaRegistry::register`]). For each of its snapshots, therefore, either the
+//! writer retains the data or the replica knows that the snapshot is invalid.
 
 use std::collections::BTreeMap;
 use std::sync::Arc;

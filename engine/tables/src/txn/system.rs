@@ -229,8 +229,8 @@ impl TransactionSystem {
         store.confirm_epoch().await.map_err(|error| TxnError::Storage(error.into()))
     }
 
-    /// Returns the LSN of the newest commit that has released its locks. A transaction that acquires a lock now is ordered after
-    /// it, although it may not be durable yet.
+    /// Returns the LSN of the newest commit that has released its locks. A transaction that acquires a lock
+    /// now is ordered after that commit, although the commit may not be durable yet.
     pub(super) fn last_unlocked_commit(&self) -> Lsn {
         Lsn(self.unlocked.load(Ordering::Acquire))
     }
@@ -269,8 +269,8 @@ impl TransactionSystem {
         }
     }
 
-    /// Tells SSI that an index is being dropped, so that its reads count as reads of the table. The caller must hold an exclusive
-    /// lock on the table.
+    /// Tells SSI that an index is being dropped, so that earlier reads of the index count as reads of the
+    /// table. The caller must hold an exclusive lock on the table.
     pub fn on_index_drop(&self, index: u32, table: u32) {
         self.serializable.index_dropped(index, table);
     }

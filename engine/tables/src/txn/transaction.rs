@@ -29,7 +29,8 @@ pub struct Transaction {
     pub(super) owner: LockOwner,
     isolation: Isolation,
     pub(super) session: Option<Arc<SessionLocks>>,
-    /// Tells the log that a transaction is open and may commit.
+    /// A guard that registers this transaction with the log store as open, meaning that a commit record may
+    /// follow.
     open: OpenTransaction,
     active: Option<Arc<ActiveTxn>>,
     /// The subtransactions that have written and are not rolled back.
@@ -40,7 +41,8 @@ pub struct Transaction {
     /// The command number at which the outermost statement began. Changes since then count as that statement's own.
     statement: u32,
     pub(super) pin: Option<Arc<Pin>>,
-    /// The LSN up to which the snapshot sees commits, if that is beyond `pin`. See [`Transaction::take_snapshot`].
+    /// The LSN up to which the snapshot sees commits, if higher than the registered snapshot LSN in `pin`.
+    /// See [`Transaction::take_snapshot`].
     pub(super) visible_lsn: Lsn,
     /// The snapshots that this transaction has exported.
     pub(super) exported: Vec<Arc<Pin>>,
@@ -53,7 +55,8 @@ pub struct Transaction {
     tracked: Option<Arc<SsiHandle>>,
     /// The lock modes acquired, in acquisition order.
     pub(super) locks: Vec<AcquiredLock>,
-    /// The most recently acquired table lock, while it is held. Planning and execution often request the same lock in turn.
+    /// The most recently acquired table lock, while it is held. It saves a lock table lookup when planning
+    /// and then execution request the same lock.
     pub(super) last_table: Option<(u32, TableLock)>,
     undo: Option<UndoSlot>,
     /// The LSN of the newest commit that this transaction depends on or whose data it returned. That commit
@@ -153,8 +156,8 @@ impl Transaction {
         self.lock_timeout = timeout;
     }
 
-    /// Declares the transaction read-only, which reduces conflicts under SERIALIZABLE. Call this before the first statement. This
-    /// layer does not enforce it.
+    /// Declares the transaction read-only, which reduces conflicts under SERIALIZABLE. Call this before the
+    /// first statement. This layer does not reject writes.
     pub fn declare_read_only(&mut self) {
         self.read_only = true;
     }
@@ -191,7 +194,8 @@ impl Transaction {
     /// Resumes a suspended statement. Changes by the nested statements count as its own, so it does not modify those rows again.
     pub fn resume(&mut self, suspended: SuspendedStatement) {
         if suspended.successions != self.successions {
-            // The statement was suspended in an earlier transaction, which has ended.
+            // There is nothing to restore: the statement was suspended in an earlier transaction, which has
+            // ended.
             return;
         }
         self.statement = suspended.statement;
@@ -544,7 +548,8 @@ impl Transaction {
                 tracked.committed(None);
             }
             self.finish();
-            // Data that the client has seen must be durable, so that a crash cannot revoke it.
+            // Wait until the commits whose data the client has seen are durable, so that a crash cannot undo
+            // them.
             if observed > store.vdl() {
                 let durable = store.durable(observed).await;
                 durable.map_err(|e| TxnError::Storage(e.into()))?;
@@ -570,7 +575,7 @@ impl Transaction {
     #[must_use]
     pub fn try_commit_read_only(mut self) -> Option<Transaction> {
         let is_unwritten = self.active.is_none() && self.tracked.is_none() && self.attached.is_empty();
-        // Data that the client has seen must be durable, so that a crash cannot revoke it.
+        // If the client has seen a commit that is not durable yet, a full commit is needed to wait for it.
         if !is_unwritten || self.observed > self.system.pool().store().vdl() {
             return Some(self);
         }
@@ -594,7 +599,7 @@ impl Transaction {
         if let Some(lsn) = commit {
             system.note_unlocked_commit(lsn);
         }
-        // Notify the attached state before waking the waiters, because they must see the new catalog.
+        // Notify the attached state before waking the waiters, because the waiters must see the new catalog.
         for mut attached in self.attached.drain(..) {
             if let Some(lsn) = commit {
                 attached.committed(lsn);

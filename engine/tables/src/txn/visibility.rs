@@ -1,7 +1,7 @@
 //! Determines which version of a row a reader sees, and rebuilds older versions from undo records.
 //!
-//! Every function here is a page step: it is synchronous, uses only cached pages, and is rerun after a missing page has been
-//! fetched.
+//! Each function that returns a `Step` is synchronous, uses only cached pages, and is rerun after a
+//! missing page has been fetched.
 
 use std::borrow::Cow;
 

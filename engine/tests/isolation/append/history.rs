@@ -25,8 +25,9 @@ pub(super) enum End {
 pub(super) struct Txn {
     pub(super) ops: Vec<Op>,
     pub(super) end: End,
-    /// When the transaction began and when its outcome was known, on a shared clock.
+    /// The time at which the transaction began, on a clock shared by all clients.
     pub(super) invoked: u64,
+    /// The time at which the transaction's outcome was known.
     pub(super) completed: u64,
 }
 

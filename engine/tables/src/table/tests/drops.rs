@@ -170,7 +170,8 @@ async fn a_kill_at_any_point_loses_no_page_and_frees_none_twice() {
         after.system.free_dropped_trees().await.unwrap();
         let stays = if count < committed { old } else { new };
         rolled_back += usize::from(count < committed);
-        // The end of the log creates the other table, which exists only if its commit survived.
+        // The other table is created at the very end of the log, so it exists only if the whole log survived
+        // the crash.
         let trees = if count == all { vec![stays, other] } else { vec![stays] };
         assert_eq!(sound(&after, &trees).await, 0, "killed behind {count} of {all}");
         if count <= undecided {

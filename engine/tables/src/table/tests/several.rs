@@ -96,7 +96,7 @@ async fn what_no_version_has_goes_and_nothing_else() {
 
     let indexes = [index.clone()];
     let all = [kept.0, changed.0, deleted.0];
-    // A snapshot still sees the old versions.
+    // Vacuum must keep the entries of the old versions, because a snapshot still sees them.
     let report = bed.table.vacuum(&indexes).await.unwrap();
     assert_eq!((report.entries_seen, report.entries_removed), (11, 1), "5 was never anybody's");
     assert_eq!(rows_with(&bed, &index, 2).await, all);

@@ -84,7 +84,7 @@ impl Entry {
             (Reason::Created, Outcome::Committed(_)) | (Reason::Dropped, Outcome::Aborted) => {
                 DropAction::Forget
             }
-            // No other transaction could ever see the tree.
+            // No other transaction could ever see the tree, so it can be freed without waiting for snapshots.
             (Reason::Created, Outcome::Aborted) => DropAction::Free,
             (Reason::Dropped, Outcome::Committed(lsn)) if lsn <= horizon => DropAction::Free,
             (Reason::Dropped, Outcome::Committed(_)) => DropAction::InUse,

@@ -52,7 +52,7 @@ struct Waiting<'a> {
     manager: &'a LockManager,
     owner: LockOwner,
     lock: Option<(LockKey, Mode, u8)>,
-    /// Attributes the wait to the session.
+    /// Adds the time spent waiting to the session's wait statistics.
     _waits: WaitTimer,
 }
 
@@ -134,7 +134,8 @@ impl LockManager {
         let (key, _, held) = lock;
         let mut waiting = Waiting { manager: self, owner, lock: Some(lock), _waits: WaitTimer::for_lock() };
         self.enter(owner, WaitsFor::Lock(key))?;
-        // The sender stays in the queue until the lock is granted or this waiter gives up.
+        // The channel does not close early, because its sender stays in the lock's queue until the lock is
+        // granted or this waiter gives up.
         within(timeout, woken).await?.map_err(|_| TxnError::LockNotAvailable)?;
         waiting.lock = None;
         Ok(Some(held))

@@ -173,7 +173,8 @@ impl Queue {
             }
             self.grant(owner, mode);
             if let Some(waiter) = self.waiters.remove(at) {
-                // If the receiver was dropped, its guard releases the lock through `give_up`.
+                // A send error means that the waiter was cancelled. Its guard then releases the lock through
+                // `give_up`.
                 let _ = waiter.wake.send(());
             }
         }

@@ -104,7 +104,8 @@ impl TransactionSystem {
         for suspect in &survey.suspects {
             report.repaired += usize::from(self.repair(*suspect).await?);
         }
-        // Any existing snapshot, here or on a replica, may have read a rolled-back version before the repair.
+        // Any existing snapshot, here or on a replica, may have read a rolled-back version before the repair,
+        // so the undo page must outlast all those snapshots.
         let now = if survey.suspects.is_empty() { Lsn::ZERO } else { self.pool().store().last() };
         Ok(Some(survey.newest_commit.max(now)))
     }

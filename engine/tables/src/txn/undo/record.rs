@@ -94,7 +94,7 @@ impl<'a> UndoRecord<'a> {
         let row = reader.varint()?;
         let flags = reader.varint()?;
         let command = u32::try_from(reader.varint()?)
-            .map_err(|_| DecodeError::OutOfRange { what: "command of an undo record" })?;
+            .map_err(|_| DecodeError::OutOfRange { what: "command id in an undo record" })?;
         let txid = TxId(reader.varint()?);
         let undo = if flags & HAS_UNDO == 0 {
             None

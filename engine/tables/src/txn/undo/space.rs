@@ -101,7 +101,8 @@ impl UndoSpace {
             self.directory.edit(mtr, &page.0.to_be_bytes(), |_, _| Ok((Edit::Put(Vec::new()), ())))?;
             Ok(page)
         };
-        // A new page must not be added between reading the directory and `adopt`.
+        // Until the directory of undo pages is loaded, allocation must not overlap with loading it. Otherwise
+        // `adopt` could mistake the new page for one left by an earlier engine.
         let loaded = self.state.lock().loaded;
         let _loading = match loaded {
             true => None,

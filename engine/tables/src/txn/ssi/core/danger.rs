@@ -51,7 +51,8 @@ impl Ssi {
     /// Whether the new edge completes the dangerous structure `reader -> writer -> T3`.
     fn writer_is_pivot(&self, reader: &Entry, writer: &Entry) -> bool {
         let first = |order: u64| order <= reader.committed() && order <= writer.committed();
-        // A transaction whose SSI state was discarded had committed before every running reader took its snapshot.
+        // If the SSI state of T3 was discarded, the check for a read-only reader is unnecessary: such a T3
+        // committed before every running reader took its snapshot.
         writer.earliest_discarded_conflict.is_some_and(first)
             || writer.conflicts_out.iter().filter_map(|id| self.txns.get(id)).any(|t3| {
                 t3.prepared().is_some_and(first) && (!reader.read_only || t3.may_be_seen_at(reader.snapshot))

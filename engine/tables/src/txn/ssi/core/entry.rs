@@ -8,7 +8,8 @@ use super::Sxact;
 use super::ranges::RangeSet;
 use crate::txn::TxId;
 
-/// The phase of a serializable transaction. Prepares and commits draw their `order` from one shared counter.
+/// The phase of a serializable transaction. "Prepared" means that it has passed SSI's pre-commit check. The
+/// `order` of prepares and commits comes from one shared counter.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum Phase {
     Active,
@@ -37,14 +38,14 @@ pub(super) struct Entry {
     pub(super) phase: Phase,
     /// The key ranges that the transaction has read (its SIREAD locks), by relation OID.
     pub(super) reads: BTreeMap<u32, RangeSet>,
-    /// The transaction and subtransaction ids with which it writes.
+    /// The ids with which this transaction and its subtransactions write.
     pub(super) ids: Vec<TxId>,
     /// The outgoing rw-conflicts: transactions whose writes this one did not see.
     pub(super) conflicts_out: BTreeSet<Sxact>,
     /// The incoming rw-conflicts: transactions that did not see this one's writes.
     pub(super) conflicts_in: BTreeSet<Sxact>,
-    /// Summarizes the outgoing rw-conflicts to transactions whose SSI state has been discarded, as the lowest
-    /// prepare order of those transactions.
+    /// The lowest prepare order (see [`Phase`]) among the transactions to which this one has an rw-conflict
+    /// and whose SSI state has been discarded.
     pub(super) earliest_discarded_conflict: Option<u64>,
 }
 
@@ -62,7 +63,7 @@ impl Entry {
         }
     }
 
-    /// Returns the transaction's prepare order, if it has prepared.
+    /// Returns the sequence number of the transaction's pre-commit check, if it has passed that check.
     pub(super) fn prepared(&self) -> Option<u64> {
         match self.phase {
             Phase::Active | Phase::Doomed => None,

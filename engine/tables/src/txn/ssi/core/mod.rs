@@ -67,7 +67,7 @@ pub(crate) struct Ssi {
     txns: BTreeMap<Sxact, Entry>,
     /// Maps each transaction or subtransaction id to its serializable transaction.
     ids: BTreeMap<TxId, Sxact>,
-    /// A superset of the ids of the summarized transactions.
+    /// A superset of the ids of the old transactions that were merged into the summary entry.
     summed_ids: RangeSet,
     /// The uncommitted transactions, ordered by snapshot.
     running: BTreeSet<(Lsn, Sxact)>,

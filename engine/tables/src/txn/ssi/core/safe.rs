@@ -52,7 +52,8 @@ impl Ssi {
                 Phase::Committed { last, .. } if self.spoils(entry, snapshot) => {
                     judged.spoiled = judged.spoiled.max(Some(last));
                 }
-                // A committed transaction reads nothing more, so it cannot gain a conflict that matters.
+                // A committed transaction reads nothing more, so it cannot gain a new rw-conflict that would
+                // make the snapshot unsafe.
                 Phase::Committed { .. } => {}
             }
         }

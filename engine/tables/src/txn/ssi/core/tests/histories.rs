@@ -8,7 +8,8 @@ use super::super::Limits;
 use super::model::{KEYS, Step, World};
 
 const SESSIONS: usize = 4;
-/// Limits so small that every read is promoted and all but one committed transaction is summarized.
+/// Limits so small that every read is widened to a larger range and all but one committed transaction is
+/// summarized.
 const TIGHT: Limits = Limits { ranges_of_relation: 1, ranges: 3, kept: 1 };
 
 fn step() -> impl Strategy<Value = Step> {

@@ -88,8 +88,8 @@ fn who_only_reads_beside_nobody_is_not_tracked() {
     assert_eq!(world.ssi.len(), 2);
 }
 
-/// Runs the read-only anomaly with a deferrable report, and returns the safety of its snapshot when the withdrawal ends with
-/// `end`.
+/// Runs the read-only anomaly with a READ ONLY DEFERRABLE reader, and returns the safety of its snapshot when
+/// the withdrawal ends with `end`.
 fn report_beside(end: Step) -> (Safety, Safety, Safety) {
     let mut world = World::new(Limits::default(), true);
     for step in [(0, RW), (0, Read(1)), (0, Read(2)), (1, RW), (1, Write(2)), (1, Commit), (1, Durable)] {
