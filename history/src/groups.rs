@@ -3,8 +3,8 @@
 //! Reading a list takes two requests, and a large volume has 13,000 lists. `groups-N.json` records how far each group is archived,
 //! so a reader needs only the lists of groups that have log in the range that it searches, or a page that it wants.
 //!
-//! Invariant: a page is never built without its group's list. A search that lacks a list finds a break in the chain of records
-//! there, so it can return an earlier point but never an incomplete one.
+//! Invariant: a page is never built without its group's list. A search for the newest restorable LSN stops at
+//! the first record of a group whose list is unread, so its result can be too early but is always restorable.
 
 use std::cell::OnceCell;
 use std::collections::BTreeSet;
@@ -19,7 +19,8 @@ use crate::list::{DocumentError, RunList, read_newest_in};
 use crate::name::{Group, ObjectName};
 use crate::page::{ChunkCache, GroupHistory, LogOrigin};
 
-/// The maximum number of unread run lists that `read_all_if_few` fetches. That many take four round trips.
+/// The maximum number of unread run lists that `read_all_if_few` fetches. Fetching this many lists takes four
+/// round trips.
 const CHECKED_LISTS_MAX: usize = 2 * MAX_CONCURRENT_REQUESTS;
 
 /// A group's newest run list, and whether the list is lost (the group has runs but no list).
@@ -74,7 +75,8 @@ impl<'a> Groups<'a> {
     }
 
     fn load(&self, pg: PgId, (list, is_list_lost): FoundList) -> Box<Loaded<'a>> {
-        // A group without a run list was never written, or is lost: see `crate::missing`.
+        // A group without a run list was never written, or its objects are lost. Use an empty list for both;
+        // `crate::missing` tells them apart.
         let list = list.unwrap_or_else(|| RunList::empty(NodeId::default(), Lsn::ZERO));
         let mut history = GroupHistory::new(self.archive, self.name(pg), list, self.beginning);
         self.cache.iter().for_each(|cache| history.use_cache(cache.clone()));

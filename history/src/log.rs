@@ -1,8 +1,8 @@
 //! Reads a volume's log from the archive in LSN order, so that a copy of the volume can resume where it stopped.
 //!
-//! Runs store a group's records sorted by page. The lowest records after a given LSN are collected from the next run of each
-//! group, and ordered by the volume's chain, in which each record links to the previous one. A record that some group has not
-//! archived yet therefore ends the result, and is never skipped.
+//! Runs store a group's records sorted by page. The reader collects the first records after a given LSN from
+//! the next run of each group. It then checks each record's link to the volume's previous record, so the
+//! result ends before a record that is not archived yet instead of skipping it.
 
 use std::collections::BTreeMap;
 

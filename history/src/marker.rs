@@ -84,8 +84,9 @@ impl ArchiveMarker {
     }
 }
 
-/// Checks that the archive's marker is acceptable to a node that remembers `known`, and returns the marker to remember. A node
-/// that remembers none adopts the existing marker, or creates `fresh`.
+/// Checks the archive's marker against `known`, the marker that this node saw before, and returns the marker
+/// to expect from now on. If `known` is `None`, adopts the archive's marker, or writes `fresh` if the archive
+/// has none.
 pub async fn verify_or_adopt_marker(
     archive: &dyn Archive,
     cluster: ClusterId,

@@ -114,8 +114,8 @@ pub enum ObjectName {
     },
     /// A run of archived log records and page images.
     Run {
-        /// The version of the run list that was due next when the run was started. The run first appears in
-        /// that version, or in a later one published by the same node without a change of archiver.
+        /// The number of the next run list at the time when the run was started. The run first appears in
+        /// that list, or in a later one if the same node has remained the archiver.
         number: u64,
         /// The exclusive lower bound of the run's LSN range.
         from: Lsn,

@@ -110,9 +110,9 @@ mod tests {
     use crate::run::RunBuilder;
     use crate::testing::{Random, Volume, block_on, group};
 
-    /// Archives six runs of ten mini-transactions, one per second, and returns how many mini-transactions the newest archived LSN
-    /// covers. The mini-transactions in `elsewhere` belong to a group without a list, the runs in `deleted` are removed, and the
-    /// list records the first `whole` as archived.
+    /// Archives six runs of ten mini-transactions, and returns how many mini-transactions are restorable.
+    /// Those in `elsewhere` belong to a group without a run list. The runs in `deleted` are removed. The run
+    /// list says that the first `whole` mini-transactions are archived in all groups.
     fn newest(elsewhere: &[usize], deleted: &[usize], whole: usize, bytes: u64) -> usize {
         let (archive, mut volume, mut random) = (MemoryArchive::new(), Volume::new(), Random(4));
         let page = |n: usize| if elsewhere.contains(&n) { 99 } else { n as u64 % 7 };

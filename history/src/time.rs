@@ -1,8 +1,9 @@
 //! Maps between times and LSNs of a volume's log, for point-in-time recovery.
 //!
-//! The writer seals all batches of a round at the same time. A commit begins before its round is sealed and is acknowledged
-//! afterwards. The end of the last round sealed before a given time therefore includes every commit that was acknowledged before
-//! that time, and no commit that began after it.
+//! The writer seals (finishes and timestamps) all batches of a group commit round at the same time. A commit
+//! begins before its round is sealed and is acknowledged afterwards. The end of the last round sealed before
+//! a given time therefore includes every commit that was acknowledged before that time, and no commit that
+//! began after it.
 
 use std::cmp::Reverse;
 
@@ -144,7 +145,8 @@ impl<'a> VolumeHistory<'a> {
     #[must_use]
     pub fn time_not_covered_error(&self) -> VolumeHistoryError {
         let [first, last] = self.time_range_seconds().unwrap_or_default();
-        // Runs before the last gap may remain for restore points, but most times between them cannot be restored.
+        // Report only the time range after the last gap. Older runs may remain for restore points, but most
+        // times between them cannot be restored.
         let contiguous_from = self.contiguous_from();
         let after_gaps =
             self.runs().filter(|(_, run)| run.from >= contiguous_from).filter_map(|(_, run)| run.seconds);

@@ -110,8 +110,8 @@ impl<'a> VolumeHistory<'a> {
         Ok(history)
     }
 
-    /// Opens a volume's archive only to read pages as of an LSN that is already archived. A group's run list is read with the
-    /// group's first page.
+    /// Opens a volume's archive only to read pages as of an LSN that is already archived. A group's run list
+    /// is loaded when one of its pages is first requested.
     pub async fn open_for_pages(
         archive: &'a dyn Archive,
         (cluster, volume): (ClusterId, VolumeId),

@@ -32,7 +32,7 @@ use crate::{Lsn, PageId, PgId, SegmentId, VolumeEpoch, VolumeId};
 pub const BATCH_MAGIC: [u8; 4] = *b"SXB1";
 /// The size of the batch header, in bytes.
 pub const BATCH_HEADER_SIZE: usize = 80;
-/// The maximum size of a batch, including its header. The writer seals batches well below this size.
+/// The maximum size of a batch, including its header. The writer starts a new batch well below this size.
 pub const MAX_BATCH_SIZE: usize = 4 * 1024 * 1024;
 
 const CRC_AT: usize = 76;
@@ -83,9 +83,9 @@ pub struct BatchHeader {
     pub first: Lsn,
     /// LSN of the last record.
     pub last: Lsn,
-    /// The VDL when the batch was sealed.
+    /// The writer's VDL when it finished (sealed) the batch.
     pub vdl: Lsn,
-    /// The PGMRPL when the batch was sealed.
+    /// The writer's minimum read point (PGMRPL) when it finished the batch.
     pub pgmrpl: Lsn,
     /// The Unix time in seconds at which the batch was sealed, or 0 if unknown. It comes from the writer's clock, which may jump.
     pub second: u32,
@@ -212,8 +212,8 @@ impl Batch {
         &self.record_locations
     }
 
-    /// Returns when the batch was sealed, as Unix time in microseconds. If only the second was recorded, returns the end of that
-    /// second.
+    /// Returns when the writer finished (sealed) the batch, as Unix time in microseconds. If only the second
+    /// was recorded, returns the end of that second.
     #[must_use]
     pub fn sealed_at(&self) -> Option<u64> {
         let last = self.record_locations.last().filter(|_| self.header.second > 0)?;
@@ -372,7 +372,8 @@ impl BatchBuilder {
         len
     }
 
-    /// Seals the batch without a timestamp, and resets the builder to an empty batch with the same segment and epoch.
+    /// Finishes the batch by writing its header and checksum, without a timestamp. Resets the builder to an
+    /// empty batch with the same segment and epoch.
     pub fn seal(&mut self, vdl: Lsn, pgmrpl: Lsn) -> (BatchHeader, Bytes) {
         self.seal_at_second(0, vdl, pgmrpl)
     }

@@ -245,7 +245,7 @@ mod tests {
         );
         let mut ours = Vec::new();
         encode(&mut ours, 1, 7, b"\"Cluster\"");
-        // The old build ignores bytes 9..12, which affect only the header checksum.
+        // The encodings differ only in bytes 9..12, which the old build ignores, and in the header checksum.
         let same = |range: std::ops::Range<usize>| ours[range.clone()] == OF_THE_FIRST_BUILD[range];
         assert!(same(0..9) && same(11..24) && same(28..37));
         assert_eq!(ours[24..28], crc32c::crc32c(&ours[..24]).to_le_bytes());

@@ -26,8 +26,8 @@ macro_rules! newtype {
 }
 
 newtype!(
-    /// Log sequence number: the place of a record in its volume's log, in bytes of encoded log. One monotonic space
-    /// per volume, allocated by the one writer only. `Lsn(0)` means "none": no record has it.
+    /// Log sequence number: a record's byte position in its volume's log. LSNs increase monotonically within
+    /// a volume, and only its writer allocates them. `Lsn(0)` means "no record".
     Lsn(u64), "lsn:"
 );
 newtype!(

@@ -130,7 +130,7 @@ impl FeatureLevel {
         self.0 >= feature.level().0
     }
 
-    /// Whether this is level 0, which supports no feature. Used by serde.
+    /// Whether this is level 0, which supports no feature. Serialization uses this to omit the field.
     #[must_use]
     pub const fn is_zero(&self) -> bool {
         self.0 == 0

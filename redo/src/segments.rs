@@ -41,7 +41,7 @@ pub enum SegmentLayout {
     /// Six full segments.
     #[default]
     Full,
-    /// Three full and three tail segments, with one of each in each zone.
+    /// Three full and three log-only (tail) segments, with one of each kind in each zone.
     FullTail,
 }
 

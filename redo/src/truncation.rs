@@ -6,8 +6,8 @@
 
 use crate::{Lsn, VolumeEpoch};
 
-/// A range of LSNs that an opening has voided: every record in `(from, to]` that was written under a lower
-/// epoch is void.
+/// A range of LSNs that a new writer's recovery has discarded: every record in `(from, to]` that was written
+/// under a lower epoch is invalid (void).
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub struct TruncationRange {
     /// The volume epoch of the writer that created this range when it opened the volume.

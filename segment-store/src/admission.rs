@@ -92,8 +92,9 @@ impl Admission {
         }
     }
 
-    /// Whether the in-memory index of pending records has room for a batch. Always true for a tail segment, which indexes no
-    /// records, and for the previous writer's log if it is needed to finish opening the volume.
+    /// Whether the in-memory index of pending records has room for a batch. Always true for a log-only (tail)
+    /// segment, which indexes no records, and for the previous writer's log if it is needed to finish opening
+    /// the volume.
     fn has_room(&self, header: &BatchHeader) -> bool {
         let segments = self.segments.borrow();
         let Some(slot) = segments.segments().get(&header.segment) else { return true };
@@ -118,8 +119,8 @@ impl Admission {
         self.queue.backpressure.borrow().is_holding()
     }
 
-    /// Delays an append. The VDL and PGMRPL in its header take effect immediately, because they may allow more pages to be
-    /// materialized.
+    /// Delays an append. The VDL and PGMRPL in its header take effect immediately, because they may allow
+    /// more records to be applied to page images, which frees index space.
     fn hold_back(&self, ticket: ReplyAddress, append: Append, header: BatchHeader) {
         if let Some(slot) = self.segments.borrow_mut().segment_mut(header.segment) {
             slot.segment.raise_vdl_and_pgmrpl_from_header(&header);

@@ -68,7 +68,7 @@ impl AppendQueue {
         self.filled.notified().await;
     }
 
-    /// Returns when the queue last became non-empty, by the host's clock. This bounds the wait time of the next write group.
+    /// Returns when the queue last became non-empty, by the host's clock. No queued entry has waited longer.
     pub(crate) fn since(&self) -> Duration {
         self.since.get()
     }

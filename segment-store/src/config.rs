@@ -15,8 +15,8 @@ use crate::node::NodeOptions;
 const LOG_FILE_BYTES_MIN: u64 = 8 << 20;
 /// The minimum for `memory_bytes`. With less, the node would spend all its background time materializing pages.
 const MEMORY_BYTES_MIN: u64 = 4 << 20;
-/// The estimated memory use of a pending record: its index entry plus its share of the page's list and of the tree of lists. It
-/// ranges from 40 bytes on pages with long lists to 190 on pages with one record.
+/// The estimated index memory per record that is not in a page image yet, including its share of the per-page
+/// structures. The actual cost ranges from 40 bytes on pages with many records to 190 on pages with one.
 const PENDING_RECORD_BYTES: u64 = 96;
 
 /// Append throttling reaches its maximum when the log has grown to this multiple of its budget.
@@ -99,8 +99,8 @@ pub struct SegmentConfig {
     /// 128 MiB: six nodes and an engine fit on a laptop. Queued requests and replies use additional memory.
     #[serde(default = "memory_bytes")]
     pub memory_bytes: u64,
-    /// Bytes of batches that may wait for the log before appends are rejected with `Overloaded`. Default 64 MiB: far more than
-    /// queues up on a healthy disk, and far less than would cause harm.
+    /// Bytes of batches that may wait for the log before appends are rejected with `Overloaded`. Default 64
+    /// MiB: a healthy disk never lets the queue grow that long.
     #[serde(default = "queue_bytes")]
     pub queue_bytes: u64,
     /// Bytes per second that a segment may fetch from its peers when it is missing log or pages. Default 64 MiB: 10 GiB are

@@ -1,8 +1,8 @@
 //! The task that keeps an empty log file ready for when the active one is full.
 //!
-//! A new file is zero-filled once. Doing that at full speed stalls appends and commits for some tenths of a second, and longer if
-//! several nodes on one device fill their files together. The next file is therefore written at a pace that follows the active
-//! one.
+//! A new file is zero-filled once. Doing that at full speed stalls appends and commits for some tenths of a
+//! second, and longer if several nodes on one device fill their files together. The next file is therefore
+//! zero-filled gradually, as the active file fills.
 
 use std::cell::RefCell;
 use std::rc::Rc;

@@ -180,7 +180,8 @@ impl LogWriter {
             }
         };
         if let Err(error) = segments.on_durable(entry, at, &mut on_chain) {
-            // The entry was admitted, but an earlier log entry invalidated it. Recovery rejects it in the same way.
+            // The entry was admitted, but an earlier log entry invalidated it. Ignoring it is safe, because
+            // recovery ignores it too.
             tracing::warn!(segment = ?entry.segment(), %error, "ignoring a log entry that cannot be applied");
         }
     }

@@ -201,11 +201,11 @@ impl Metrics {
             copies_done: counter("copies_done_total", "Segment rebuilds from peers completed")?,
             tails_begun: counter(
                 "tails_begun_total",
-                "Times that a tail segment skipped ahead because no peer retained the missing log",
+                "Times that a log-only (tail) segment skipped ahead because no peer retained the missing log",
             )?,
             tail_bytes: gauge(
                 "tail_log_bytes",
-                "Bytes of log that tail segments retain until every full segment is known to have it",
+                "Bytes of log that log-only (tail) segments retain until every full segment is known to have it",
             )?,
             segments_dropped: counter(
                 "segments_dropped_total",

@@ -17,7 +17,8 @@ const REFRESH: Duration = Duration::from_millis(500);
 /// Appends delayed for longer than this are reported as a problem. Short delays are normal while the materializer is busy.
 const HELD_TOO_LONG: Duration = Duration::from_secs(10);
 
-/// The maximum number of segments that one refresh updates. A failover changes all segments of a volume, and must not wait for this.
+/// The maximum number of segments whose status one refresh updates. A failover changes every segment of a
+/// volume, and an unbounded refresh would delay the failover.
 const UPDATES_MAX: usize = 512;
 
 /// The /health response, shared with the HTTP server.
@@ -74,7 +75,7 @@ impl AppendStatus {
             )
         } else if self.held_for.is_some_and(|time| time > HELD_TOO_LONG) {
             Some(
-                "log writes are waiting for earlier log to be materialized into pages; reads continue. Check for a slow device or a very old reader",
+                "log writes are waiting for earlier log to be materialized into pages; reads continue. Check for a slow device or a reader that still needs old page versions",
             )
         } else {
             None

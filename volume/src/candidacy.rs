@@ -1,6 +1,6 @@
-//! The status by which an engine that waits for a volume is ranked as a failover candidate. The engine
-//! updates the status while it runs as a replica, and each request to the metadata leader includes the latest
-//! values ([`sextant_meta::promotion`]).
+//! The status that a standby engine reports so that the metadata leader can rank it as a failover candidate.
+//! The engine updates the status while it runs as a replica, and each request to the metadata leader includes
+//! the latest values ([`sextant_meta::promotion`]).
 
 use std::sync::Arc;
 use std::time::Duration;

@@ -1,8 +1,9 @@
 //! Operations for a follower volume, whose log is copied from another volume. Records keep their original LSNs, and nothing else
 //! is ever appended.
 //!
-//! Invariants: only log that the source volume can no longer truncate is appended, and no record ends above [`Volume::lsn_limit`]. The
-//! next opening truncates everything from its VDL up to that LSN, and new LSNs begin after it.
+//! Invariants: only log that the source volume can no longer truncate is appended, and no record ends above
+//! [`Volume::lsn_limit`]. When the volume is next opened, recovery truncates everything between the VDL and
+//! that limit, and new LSNs begin above the limit.
 
 use std::sync::atomic::Ordering::SeqCst;
 

@@ -24,7 +24,8 @@ pub enum VolumeError {
         /// The dropped volume's ID. A new volume with the same name has a different ID.
         volume: VolumeId,
     },
-    /// The volume exists with other segment kinds than were requested. Nothing was changed.
+    /// The volume exists, but its layout of full and log-only segments differs from the requested one.
+    /// Nothing was changed.
     #[error(
         "volume \"{volume}\" was created with segments \"{made}\", not \"{wanted}\"; this cannot be changed after a volume is created. \
          Omit the option, or create a volume with another name"

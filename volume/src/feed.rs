@@ -4,8 +4,9 @@
 //! The driver's thread adds references to the batches that it sends, so retaining them needs no copy. Each follower reads at its
 //! own pace, and must start over if it falls behind the retained log. A follower never delays the writer.
 //!
-//! Log is retained from the opening on, so that the previous writer's replicas can keep their caches. If the limit is reached
-//! before any follower has connected, retention stops until one connects.
+//! Log is retained from the moment the volume is opened, so that the previous writer's replicas can keep
+//! their caches. If the limit is reached before any follower has connected, retention stops until one
+//! connects.
 
 use std::collections::VecDeque;
 use std::sync::Arc;
@@ -48,7 +49,7 @@ struct Inner {
     /// Whether log is currently being retained.
     keeps: bool,
     rounds: VecDeque<Round>,
-    /// The number of rounds discarded from the front.
+    /// The number of old rounds discarded so far, which is also the number of the oldest retained round.
     gone: u64,
     bytes: usize,
     /// The consistency point after which the retained rounds begin.
@@ -71,7 +72,7 @@ struct Inner {
 /// The VDL reports of the source volume's writer, for the log that this volume copies.
 #[derive(Debug, Default)]
 struct Relayed {
-    /// The latest reported VDL that is also durable in this volume.
+    /// The latest report whose VDL is also durable in this volume.
     passed: Option<DurablePoint>,
     /// The reports that follow `passed`, oldest first.
     next: VecDeque<DurablePoint>,
@@ -309,7 +310,8 @@ impl Inner {
         while let Some(next) = relayed.next.pop_front_if(|next| next.vdl <= self.vdl) {
             relayed.passed = Some(next);
         }
-        // If no report has been relayed since this opening, use time 0, which means the largest possible lag.
+        // If no report has been relayed since the volume was opened, report time 0, so that replicas assume
+        // the largest possible lag.
         relayed.passed.unwrap_or(DurablePoint { vdl: self.begins, catalog: Lsn::ZERO, at: 0 })
     }
 
@@ -365,7 +367,8 @@ impl FeedCursor {
             news.extend(round.batches.iter().cloned().map(ToReplica::Batch));
         }
         let said = inner.durable_point(now);
-        // A new relayed report for the same VDL is also sent, and serves as a heartbeat.
+        // Send a report if the VDL has advanced. Also send a new relayed report for an unchanged VDL, because
+        // it serves as a heartbeat.
         if said.vdl > self.told.vdl || (inner.relayed.is_some() && said != self.told) {
             self.told = said;
             news.push(ToReplica::Durable(said));
@@ -385,7 +388,8 @@ impl FeedCursor {
     #[must_use]
     pub fn heartbeat(&mut self, now: i64) -> ToReplica {
         let said = self.feed.inner.lock().durable_point(now);
-        // If the VDL has advanced meanwhile, it must not be reported before its log.
+        // Use the new report only if its VDL is unchanged. A higher VDL must not be reported before the log
+        // that it covers is sent.
         if said.vdl == self.told.vdl {
             self.told = said;
         }
@@ -478,7 +482,7 @@ mod tests {
     fn who_has_what_is_kept_goes_on() {
         let feed = feed();
         round(&feed, 5, 110);
-        // A replica of the previous writer, which had received more log than became durable.
+        // This replica followed the previous writer and received log that never became durable.
         let (welcome, mut follower) = feed.add_follower(Some(Lsn(104)));
         assert_eq!((welcome.goes_on, welcome.begins), (true, Lsn(100)));
         assert_eq!(summary(&follower.take_messages(0).expect("kept").0), ["batch 5", "durable 100 0"]);

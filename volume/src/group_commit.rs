@@ -3,8 +3,9 @@
 //! A round costs a request, a flush and a reply on each of six storage nodes regardless of its size. Each round therefore includes
 //! as much as possible without delaying a commit needlessly (docs/decisions/0016, 0026, 0028):
 //! - Log that no commit waits for accumulates for a short time, or until it is large.
-//! - A commit waits for other commits, for at most two round times, while open transactions outnumber waiting commits. Once the
-//!   numbers are equal, the two sets of sessions alternate, and waiting longer would leave both idle.
+//! - A commit waits for other commits, for at most two round times, while open transactions outnumber waiting
+//!   commits. Once the numbers are equal, half of the sessions can run while the other half's log is written;
+//!   waiting longer would only leave more sessions idle.
 //! - Sessions that the previous round acknowledged are likely to commit again soon, but do not count as open until their next
 //!   statement arrives. The next round waits for most of them, for at most one round time.
 //! - If waiting gained no commits, because the open transactions are idle or read-only, the sender skips waiting for some rounds,
@@ -20,8 +21,8 @@ use sextant_node::tries::AttemptBackoff;
 
 use crate::host::Moment;
 
-/// How long log accumulates when no commit waits for it. This is far below the tolerated replica lag, and far above the commit
-/// interval of a busy engine, whose rounds include such log.
+/// How long log accumulates when no commit waits for it. The delay is far below the tolerated replica lag. On
+/// a busy engine, another session's commit sends the log much sooner.
 const GATHER: Duration = Duration::from_millis(10);
 /// The amount of log, in bytes, that is sent even if no commit waits for it.
 pub(crate) const GATHERED_BYTES: u64 = 64 * 1024;
@@ -33,8 +34,9 @@ const FOR_OPEN: u32 = 2;
 const FOR_BACK: u32 = 1;
 /// The maximum time that a commit waits for other commits, however slow the rounds are.
 const TIMEOUT_MAX: Duration = Duration::from_millis(4);
-/// The next round is sent once `MOST`/4 of the expected commits have arrived, so that it does not wait for
-/// the slowest session. One commit is expected for each that the last round acknowledged or left waiting.
+/// The share of the expected commits, in quarters, after which the next round is sent, so that it does not
+/// wait for the slowest session. The expected number is the commits that the last round acknowledged plus
+/// those already waiting when it ended.
 const MOST: usize = 3;
 
 /// The log and commits that have accumulated for the next round.

@@ -41,8 +41,8 @@ pub trait Host {
     /// Returns the clock's current time.
     fn now(&self) -> Moment;
 
-    /// Returns the Unix time in microseconds, or 0 if it is unknown. This clock may jump, so it is used only to let users find a
-    /// time in the log.
+    /// Returns the Unix time in microseconds, or 0 if it is unknown. This clock may jump, so it is used only
+    /// for the log timestamps that point-in-time recovery needs.
     fn unix_micros(&self) -> u64 {
         0
     }

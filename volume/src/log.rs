@@ -5,9 +5,10 @@
 //! everything, and mini-transactions are appended atomically under the lock. The taken log is therefore always a prefix that ends
 //! at a consistency point.
 //!
-//! The sender is woken by the first record since its last take, by the first waiting commit, by a large amount of log, and when
-//! the waiting commits reach both the expected number and the number of open transactions. It is not woken while a round is in
-//! flight, because it checks the log when the round ends. [`crate::group_commit`] decides when it takes the log.
+//! The sender is woken when the first unsent record is appended, when the first commit starts waiting, when
+//! much log has accumulated, and when the waiting commits reach both the expected number and the number of
+//! open transactions. It is not woken while a round is in flight, because it checks the log when the round
+//! ends. [`crate::group_commit`] decides when it takes the log.
 
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, AtomicU64, AtomicUsize, Ordering::SeqCst};
@@ -43,7 +44,8 @@ struct Wake {
     waiting: AtomicUsize,
     /// The number of waiting commits that the sender expects.
     expected: AtomicUsize,
-    /// Whether a round is in flight. The sender checks the log when it ends.
+    /// Whether a round is in flight. The sender need not be woken meanwhile, because it checks the log when
+    /// the round ends.
     busy: AtomicBool,
     notify: Notify,
 }
@@ -76,7 +78,7 @@ pub(crate) struct BatchStart {
     pub(crate) prev_pg: Lsn,
 }
 
-/// A batch that is closed to new records but not sealed yet.
+/// A batch that accepts no more records, but whose checksum is not computed yet.
 pub(crate) struct ClosedBatch {
     pub(crate) group: usize,
     pub(crate) start: BatchStart,

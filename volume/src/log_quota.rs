@@ -1,6 +1,6 @@
-//! Enforces the LSN allocation limit (LAL) as back-pressure. Invariant: next LSN + reserved bytes <= base + LAL, where base is the
-//! VDL or, until the VDL passes it, the end of the opening's truncation range. No higher LSN is ever allocated, so the next
-//! opening knows how far it must truncate.
+//! Enforces the LSN allocation limit (LAL) as back-pressure. Invariant: next LSN + reserved bytes <= base +
+//! LAL, where base is the VDL or, until the VDL passes it, the end of the opening's truncation range. No
+//! higher LSN is ever allocated, so the next writer's recovery knows how far it must truncate.
 //!
 //! A reservation usually takes one compare-and-swap. When the quota is exhausted, reservations queue and are granted in strict
 //! FIFO order.

@@ -6,9 +6,9 @@
 //!
 //! Invariants:
 //! - the quorums in use are never weaker than the newest recorded quorum;
-//! - a newer quorum takes over only once a write quorum of it rejects writers that know only an older
-//!   membership. Quorums of consecutive epochs intersect, so such writers can then no longer reach the older
-//!   quorum;
+//! - the old quorums are dropped only after a write quorum of the new membership has recorded its epoch.
+//!   Those segments reject older epochs, and quorums of consecutive epochs intersect, so a writer with the
+//!   old membership can no longer reach a quorum;
 //! - a member keeps its index while it is a member, so that calls in flight stay valid. An index is reused only when no quorum
 //!   refers to it and no task uses it.
 
@@ -78,7 +78,8 @@ impl Membership {
     /// or if no index is free for a new member, in which case the caller should retry later.
     pub fn update(&mut self, info: &PgInfo, busy: impl Fn(usize) -> bool) -> Option<MembershipChange> {
         if info.membership == self.epoch {
-            // The epoch is unchanged, but a replacement copy may have become hydrated.
+            // The epoch is unchanged, but update the replacements anyway: a new copy may have caught up
+            // (become hydrated).
             self.replacements.clone_from(&info.replacements);
         }
         if info.membership <= self.epoch {

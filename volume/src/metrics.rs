@@ -15,7 +15,7 @@ pub(crate) struct Metrics {
     pub(crate) mtrs: IntCounter,
     /// Rounds sent, by the reason for sending.
     pub(crate) rounds: IntCounterVec,
-    /// Batches sealed.
+    /// Batches completed for sending.
     pub(crate) batches: IntCounter,
     /// Batches put on a connection, by node.
     pub(crate) sends: IntCounterVec,
@@ -49,7 +49,7 @@ pub(crate) struct Metrics {
     pub(crate) page_reads: IntCounterVec,
     /// Page read latency, by responding node.
     pub(crate) page_read_seconds: HistogramVec,
-    /// Hedged page reads, sent because the first request was slow.
+    /// Page reads that were also sent to another copy, because the first request was slow.
     pub(crate) hedges: IntCounter,
 }
 

@@ -16,8 +16,8 @@ use crate::driver::{Attempt, Command, Driver, Setup};
 use crate::host::{Host, Moment, TokioHost};
 use crate::{BoxFuture, Candidacy, LogStore, Tuning, Volume, VolumeError};
 
-/// The LSN allocation limit: the maximum number of log bytes above the VDL. It is the same for all writers, because the next
-/// opening must truncate everything that an older writer can have sent.
+/// The LSN allocation limit: the maximum number of log bytes above the VDL. It is the same for all writers,
+/// because a new writer's recovery must truncate everything that an older writer can have sent.
 pub const LAL_BYTES: u64 = 64 * 1024 * 1024;
 
 /// The pause before retrying a metadata request.
@@ -53,7 +53,8 @@ pub struct OpenOptions {
     pub granted: Option<WriteGrant>,
     /// The LSN allocation limit in bytes, at most [`LAL_BYTES`]. A lower value causes earlier back-pressure.
     pub lal_bytes: u64,
-    /// For a follower volume: the LSN up to which records can be appended. The source's LSNs jump at each of its openings.
+    /// For a follower volume: the LSN up to which appends must be possible after opening. It is needed
+    /// because the source volume's LSNs jump ahead whenever a writer opens that volume.
     pub reach: Lsn,
     /// How long to wait for another writer's lease to expire, for storage nodes and for the metadata service.
     pub deadline: Duration,
@@ -98,7 +99,7 @@ pub struct WriteGrant {
     pub asked: Moment,
 }
 
-/// The result and timing of a volume's opening.
+/// The outcome of opening a volume, and how long each phase took.
 #[derive(Debug, Clone)]
 pub struct OpenReport {
     /// The new volume epoch.
@@ -367,7 +368,8 @@ async fn retry<'a, T>(
             return Err(from_meta(&error, VolumeEpoch(0)));
         }
         let pause = match &error {
-            // The metadata service held the request for longer than the maximum pause, so retry immediately.
+            // The metadata service already waited longer than the maximum retry pause before it replied, so
+            // retry immediately.
             MetaError::LeaseHeld { .. } if host.now() - asked > PAUSE * 5 => Duration::ZERO,
             MetaError::LeaseHeld { remaining_ms, .. } => {
                 Duration::from_millis(*remaining_ms).clamp(PAUSE, PAUSE * 5)

@@ -19,7 +19,7 @@ pub const WRITE_QUORUM: usize = 4;
 /// The number of copies that together have all durable log (P17 2.1: Vr = 3).
 pub const READ_QUORUM: usize = 3;
 
-/// The number of full copies that alone make a write durable in a group with tails (P18 4.2).
+/// In a group with log-only (tail) segments, this many full segments also form a write quorum (P18 4.2).
 pub const FULL_COPY_QUORUM: usize = 3;
 
 /// The maximum number of members of a group during membership changes.
@@ -180,8 +180,9 @@ impl QuorumSet {
         QuorumSet::from_slots(&holders.map(seat).collect::<Vec<_>>())
     }
 
-    /// Returns write 4/6 and read 3/6 for every choice between current members and their replacements. With tails, the three full
-    /// copies also form a write quorum, and a read must include one of them.
+    /// Returns quorums that require 4 of 6 members to write and 3 of 6 to read, for every combination of
+    /// current members and their replacements. In a group with log-only (tail) segments, the three full
+    /// segments also form a write quorum, and a read quorum must include one of them.
     #[must_use]
     pub fn from_slots(seats: &[MemberSlot]) -> QuorumSet {
         let mut choices = vec![Choice::default()];

@@ -119,7 +119,8 @@ impl Renewer {
                         tracing::info!("lease renewal is working again");
                     }
                 }
-                // This writer has restarted its opening and holds the newer epoch itself.
+                // Ignore this rejection: the newer epoch belongs to this same writer, which has restarted its
+                // recovery.
                 Err(MetaError::Fenced { .. }) if self.driver.borrow().has_left(epoch) => {
                     next = host.now() + length / PAUSE
                 }

@@ -1,4 +1,5 @@
-//! Remembers the batches of recent log rounds, so that a slow commit can be found in the storage nodes' logs.
+//! Remembers the batches of recent log rounds, so that the log message for a slow commit can name the batches
+//! to look for in the storage nodes' logs.
 
 use std::collections::VecDeque;
 
@@ -17,7 +18,7 @@ pub(crate) struct Rounds(Mutex<RecentBatches>);
 struct RecentBatches {
     /// Each batch with the last LSN of its round, in LSN order.
     batches: VecDeque<(Lsn, BatchName)>,
-    /// Rounds up to this LSN are forgotten, at least in part.
+    /// The batch names of rounds up to this LSN have been discarded, at least in part.
     forgotten: Lsn,
 }
 

@@ -106,8 +106,9 @@ pub trait LogStore: Send + Sync + 'static {
     /// latches, so that a page's records are appended in page chain order.
     fn append(&self, reservation: Reservation, mtr: &mut Mtr, on_lsn: &mut dyn FnMut(Lsn)) -> Lsn;
 
-    /// Registers an open transaction that may commit. While transactions are open, group commit may briefly delay a commit in
-    /// [`LogStore::durable`] to wait for them. Stores without group commit count nothing.
+    /// Registers an open transaction that may commit. While transactions are open, group commit may briefly
+    /// delay a commit in [`LogStore::durable`] to wait for them. Stores without group commit return a guard
+    /// that does nothing.
     fn open_transaction(&self) -> OpenTransaction {
         OpenTransaction::default()
     }

@@ -5,8 +5,8 @@ use bytes::Bytes;
 
 use super::{Archive, ArchiveError};
 
-/// Tests the store with a temporary object, which is deleted afterwards. `random` keeps concurrent probes apart. Call this when
-/// archiving is enabled, and whenever an archiving node starts.
+/// Tests the store with a temporary object, which is deleted afterwards. `random` gives each concurrent probe
+/// its own object name. Call this when archiving is enabled, and whenever an archiving node starts.
 pub async fn probe(archive: &dyn Archive, random: u64) -> Result<(), ArchiveError> {
     let object = format!("probe-{random:016x}");
     archive.create(&object, Bytes::from_static(b"first")).await?;

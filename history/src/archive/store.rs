@@ -443,8 +443,8 @@ mod tests {
         assert_eq!(std::fs::read_dir(folder.path().join("a")).expect("a folder").count(), 1);
     }
 
-    /// Creates an object in a store that answers with these HTTP statuses in turn, in the form in which `object_store` reports
-    /// them. Also returns the requests that were made.
+    /// Creates an object in a mock store that returns these HTTP statuses in turn. Returns the result and the
+    /// requests that were made.
     fn create_with_statuses(statuses: &[u16]) -> (Result<(), ArchiveError>, String) {
         let requests = std::cell::RefCell::new(Vec::new());
         let respond = |method: &'static str| {

@@ -12,7 +12,8 @@ use crate::list::{DocumentError, StoredNames, VolumeDescription, VolumeNameRecor
 use crate::name::{parse_hex_u64, volume_folder};
 use crate::survey::list_volumes;
 
-/// Substrings that identify the new name given to a volume when another volume replaces it.
+/// When a rewind or a follower replaces a volume, the old volume gets a new name that contains one of these
+/// substrings.
 const SET_ASIDE: [&str; 2] = [".before-rewind-", ".before-follow-"];
 
 /// A volume that has a description in the archive, with its past and present names.
@@ -104,8 +105,8 @@ impl Catalog {
             periods()
                 .filter(|(_, (naming, until))| naming.since <= at && until.is_none_or(|until| at < until))
         };
-        // Names are unique within a cluster. If several volumes claim this name, the one seen with it last
-        // wins, because the others must have been dropped.
+        // Names are unique within a cluster. If several volumes claim this name, choose the one that was most
+        // recently known to have it: the others must have been dropped.
         let seen = covering()
             .filter_map(|(entry, (naming, _))| Some((naming.seen.filter(|seen| *seen <= at)?, entry)));
         if let Some((_, entry)) = seen.max_by_key(|(seen, _)| *seen) {

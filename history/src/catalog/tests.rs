@@ -101,7 +101,7 @@ fn swaps_that_the_archive_missed_are_inserted_once() {
     see(&archive, 1, &about("main", None), 10, false);
     see(&archive, 2, &about("main", Some(1)), 21, true);
     see(&archive, 1, &about(LEFT, None), 21, true);
-    // The swaps at 30 and 40 were not recorded, but the one at 50 was.
+    // The name swaps at times 30 and 40 were not recorded in the archive, but the one at time 50 was.
     see(&archive, 1, &about("main", None), 50, true);
     see(&archive, 2, &about(LEFT, Some(1)), 50, true);
     for (volume, origin, [first, second]) in

@@ -89,7 +89,7 @@ impl Fold {
         })
     }
 
-    /// Sets the batch seal times to store in the new run.
+    /// Sets the batch timestamps to store in the new run.
     #[must_use]
     pub fn with_times(self, times: SealTimes) -> Fold {
         Fold { times, ..self }

@@ -17,8 +17,9 @@ use crate::list::RunInfo;
 use crate::name::{Group, ObjectName};
 use crate::run::{FinishedRun, ReadError, ReadRequest, Run, RunId, SealTimes};
 
-/// Merges adjacent runs into a new run and returns its list entry. The run's name includes the list `number` and `random`. Readers
-/// ignore the run until a published list names it. Each step uses about 50 ms of CPU time.
+/// Merges adjacent runs into a new run and returns its list entry. `number` (the version of the next run
+/// list) and `random` become part of the run's object name. Readers ignore the run until a published list
+/// names it. Each step uses about 50 ms of CPU time.
 pub async fn fold(
     archive: &dyn Archive,
     group: Group,

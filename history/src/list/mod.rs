@@ -136,7 +136,7 @@ pub struct RunList {
     pub floor: Option<Lsn>,
     /// The runs in LSN order. If a run does not start where the previous run ends, the archived log has a gap.
     pub runs: Vec<RunInfo>,
-    /// The completed sweeps in LSN order.
+    /// The completed sweeps (passes that archived an image of every page), in LSN order.
     #[serde(default)]
     pub sweeps: Vec<Sweep>,
     /// The sweep in progress, if any.
@@ -194,7 +194,8 @@ impl RunList {
         Ok(())
     }
 
-    /// Returns the newest sweep that is complete at `point`.
+    /// Returns the newest [`Sweep`] from whose images and later records every page can be reconstructed as of
+    /// `point`.
     #[must_use]
     pub fn sweep_at(&self, point: Lsn) -> Option<&Sweep> {
         self.sweeps.iter().rev().find(|sweep| sweep.is_complete_at(point))
@@ -232,8 +233,8 @@ impl RunList {
         ends.zip(begins).filter(|(end, begin)| end < begin).map(|(end, begin)| [end, begin])
     }
 
-    /// Replaces a lost run with runs rebuilt from the log; if `rebuilt` is empty, a gap remains. Removes the sweeps that had
-    /// images in the lost run.
+    /// Replaces a lost run with runs rebuilt from the log; if `rebuilt` is empty, a gap remains. Removes each
+    /// [`Sweep`] that had images in the lost run, because it no longer covers every page.
     pub fn replace_lost(&mut self, lost: &RunInfo, rebuilt: Vec<RunInfo>) {
         let Some(at) = self.runs.iter().position(|run| run == lost) else { return };
         self.runs.splice(at..=at, rebuilt);

@@ -75,13 +75,15 @@ pub struct DescriptionTimestamp {
     pub is_new_name: bool,
 }
 
-/// A name that a volume received through a name swap, with the swap's volume epoch and its Unix time in microseconds.
+/// A renaming caused by two volumes swapping names, as in a rewind: the new name, the volume epoch, and the
+/// Unix time in microseconds.
 pub type NameSwap = (String, VolumeEpoch, u64);
 
 /// Inserts the swaps that `names` lacks, because the archive was unavailable when they happened. Both lists are oldest first.
 pub fn add_name_swaps(names: &mut Vec<VolumeNameRecord>, swaps: &[NameSwap]) {
     for (index, (name, epoch, micros)) in swaps.iter().enumerate() {
-        // A name may be recorded with any epoch that the volume had before its next swap.
+        // An existing record of this swap may carry any epoch from the swap's own up to that of the next
+        // swap.
         let epochs = *epoch..swaps.get(index + 1).map_or(VolumeEpoch(u64::MAX), |(_, next, _)| *next);
         if !names.iter().any(|known| known.name == *name && epochs.contains(&known.epoch)) {
             let at = names.partition_point(|known| known.epoch < *epoch);
@@ -94,7 +96,7 @@ pub fn add_name_swaps(names: &mut Vec<VolumeNameRecord>, swaps: &[NameSwap]) {
     }
 }
 
-/// A volume's names as the archive has them.
+/// A volume's name history (`names-N.json`) as read from the archive.
 #[derive(Default)]
 pub(crate) struct StoredNames {
     /// The highest version number, or 0 if there is no version.
@@ -140,8 +142,8 @@ impl StoredNames {
     }
 }
 
-/// Stores a volume's description, its name and its earlier `swaps`, unless the archive already has them or has a newer name.
-/// Replaces damaged documents.
+/// Stores a volume's description, its name and its earlier renamings (`swaps`), unless the archive already
+/// has them or has a newer name. Replaces damaged documents.
 pub async fn publish_description(
     archive: &dyn Archive,
     of: (ClusterId, VolumeId),

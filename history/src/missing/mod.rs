@@ -22,7 +22,7 @@ const CHECKED_BYTES: u64 = 1 << 30;
 /// The number of versions of `groups-N.json` to keep, so that a version is not deleted just as a reader opens
 /// it.
 const VERSIONS_RETAINED: usize = 4;
-/// The maximum number of groups that an error names as candidates.
+/// The maximum number of possibly lost groups that an error message lists.
 const CANDIDATES_MAX: usize = 10;
 
 const ADVICE: &str = "Copy the missing objects back from another copy of the archive. If the volume's cluster is running, its \
@@ -137,7 +137,8 @@ impl VolumeHistory<'_> {
         Some(MissingLog::Group { group: self.groups.name(pg), after })
     }
 
-    /// Fails if group 0 is recorded but has no run list. Without that list, the volume would seem to have no log.
+    /// Fails if `groups-N.json` lists group 0 but its run list is missing. Without that list, the volume
+    /// would seem to have no log.
     pub(crate) fn check_first_group(&self) -> Result<(), MissingLog> {
         let is_gone = self.extents.newest.is_some() && self.archived_lsn(PgId(0)) == Lsn::ZERO;
         self.loss_of(PgId(0), |_| is_gone).map_or(Ok(()), Err)

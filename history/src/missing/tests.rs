@@ -31,7 +31,8 @@ struct Archived {
 }
 
 impl Archived {
-    /// Archives all rounds. The first `recorded` rounds update `groups-N.json`, and the first `followed` advance `whole`.
+    /// Archives all rounds. The first `recorded` rounds update `groups-N.json`, and the first `followed`
+    /// advance `RunList::whole`.
     async fn new(recorded: usize, followed: usize) -> Archived {
         let (archive, mut volume, mut random) = (MemoryArchive::new(), Volume::new(), Random(4));
         assert_eq!(publish(&archive, &OF, 1, &description(None)).await, Ok(true));
@@ -124,7 +125,7 @@ fn a_lost_folder_or_list_fails_reads_and_is_named() {
             assert!(error.contains(&folder), "{error}");
             assert!(history.check_restorable(point).is_err() && history.written_pages(point).await.is_err());
             assert_eq!(history.newest_point().await.is_err(), pg == 0);
-            // A later update must not forget the group.
+            // A later update of `groups-N.json` must still list the lost group.
             assert_eq!(history.record_archived_groups(point).await, Ok(true));
             let faults = archived.faults().await;
             assert!(matches!(&faults[..], [(at, why)] if *at == pg && why.contains(&folder)), "{faults:?}");

@@ -176,8 +176,8 @@ impl World {
         }
     }
 
-    /// Whether log needed to reconstruct pages at `point` is missing, and all of the missing log is explained by simulated log
-    /// loss.
+    /// Whether pages at `point` cannot be reconstructed solely because of gaps in the log that the test
+    /// injected.
     fn is_behind_gap(&self, list: &RunList, point: Lsn) -> bool {
         let last = self.volume.last(point);
         if self.gaps.iter().any(|(from, to)| *from < last && last <= *to) {

@@ -97,8 +97,8 @@ pub enum PageHistoryError {
 }
 
 impl PageHistoryError {
-    /// Whether an object was missing, which a newer list may have replaced or repaired. The caller should read the newest list and
-    /// retry once.
+    /// Whether an object was missing, which suggests that the reader's run list is outdated. The caller
+    /// should read the newest list and retry once.
     #[must_use]
     pub fn is_stale(&self) -> bool {
         matches!(self, PageHistoryError::Missing { .. })

@@ -36,7 +36,8 @@ use crate::run::{ReadError, Run, RunId};
 
 /// The maximum number of runs read concurrently while searching backwards for a page.
 const PREFETCH_RUNS: usize = 32;
-/// A search prefetches chunks once it has found records, but no base, in this many runs. Most pages need fewer.
+/// The backward search for a page starts prefetching after this many runs had records of the page but no
+/// image to apply them to. Most pages need fewer runs.
 const PREFETCH_AFTER_RUNS: usize = 3;
 /// The maximum number of chunks read per request while searching a run for an image: about 1 MiB.
 const CHUNKS: usize = 16;
@@ -139,9 +140,9 @@ impl<'a> GroupHistory<'a> {
         self.group.segment.pg
     }
 
-    /// Reconstructs a page as of `point`. `last` is the LSN of the group's last record at or below `point`, according to a read
-    /// quorum. A caller that knows that the whole volume is archived up to `point` passes the lower of `point` and the group's
-    /// archived LSN.
+    /// Reconstructs a page as of `point`. `last` is the LSN of the group's last record at or below `point`,
+    /// according to a read quorum. If the whole volume is known to be archived up to `point`, the lower of
+    /// `point` and the group's archived LSN also works as `last`.
     pub async fn page(&self, page: PageId, point: Lsn, last: Lsn) -> Result<PastPage, PageHistoryError> {
         let runs = self.runs_at(page, point, last)?;
         let mut chain = PageChain::new(page, point);
@@ -317,8 +318,8 @@ impl<'a> GroupHistory<'a> {
         Ok(run)
     }
 
-    /// Opens run `at` and caches the chunk with the page's last entry up to `point`. Returns `None` if there is no such chunk or no
-    /// cache, and after an error, which the search reports if it needs the chunk.
+    /// Opens run `at` and caches the chunk with the page's last entry up to `point`. Returns `None` if there
+    /// is no such chunk, no cache, or an error. The search reports the error later if it needs the chunk.
     async fn prefetch_chunk(&self, at: usize, page: PageId, point: Lsn) -> Option<()> {
         let run = self.run(at).await.ok()?;
         let (cache, chunk) = (self.cache.as_ref()?, run.chunks_for_page(page, point).next_back()?);

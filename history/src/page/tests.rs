@@ -104,7 +104,7 @@ fn nothing_is_made_across_a_gap_or_beyond_the_archive() {
     // A complete sweep proves that a page with no entries was never written.
     past.list.sweeps.push(Sweep { from: past.cuts[2], to: after_images, highest: after_images });
     assert_eq!(past.page(8, after_images), Ok(past.volume.page(PageId(8), Lsn::ZERO)));
-    // A sweep whose first run was deleted proves nothing.
+    // A sweep whose first run was deleted no longer proves that a page was never written.
     past.list.sweeps[0].from = past.cuts[1];
     assert!(matches!(past.page(8, after_images), Err(PageHistoryError::BeforeHistory { .. })));
 }
@@ -301,7 +301,7 @@ fn a_page_with_records_in_every_run_takes_few_round_trips() {
         block_on(archive_run(&archive, &mut list, &volume, (point, to), &[]));
         point = to;
     }
-    // Each request is answered in the round after the one in which it was sent.
+    // The mock archive answers each request one round later, so `round` counts sequential round trips.
     let round = Rc::new(Cell::new(0));
     let clock = round.clone();
     archive.set_faults(move |_| {

@@ -6,8 +6,9 @@ use sextant_redo::{ClusterId, Lsn, VolumeId};
 use crate::archive::{Archive, ArchiveError};
 use crate::name::{ObjectName, volume_folder};
 
-/// The maximum reported length of a retention mark's reason. `BYTES_MAX` is the maximum number of bytes read from a mark.
+/// The maximum length to which a retention mark's reason is truncated when it is reported.
 const WHY_MAX: usize = 4096;
+/// The maximum number of bytes read from a retention mark.
 const BYTES_MAX: u64 = 1024 * 1024;
 
 /// An LSN that a retention mark keeps restorable.

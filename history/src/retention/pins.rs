@@ -1,7 +1,8 @@
 //! Pins: the retention marks that protect a branch point in the origin's archive, and their release when the branch is dropped.
 //!
-//! A pin's name is derived from its branch, so releasing it twice is harmless. A dropped branch can be restored until its
-//! retention window has passed, which needs the origin. Releasing a pin therefore leaves a hold, which is a mark that expires.
+//! A pin's name is derived from its branch, so releasing it twice is harmless. A dropped branch stays
+//! restorable until its retention window has passed, and such a restore reads the origin. Releasing a pin
+//! therefore leaves a hold, which is a mark that expires.
 
 use bytes::Bytes;
 use sextant_redo::{ClusterId, Origin, VolumeId};
@@ -10,7 +11,8 @@ use super::{RetentionMark, create_retention_mark, retention_marks};
 use crate::archive::{Archive, ArchiveError, ObjectInfo};
 use crate::name::{ObjectName, volume_folder};
 
-/// The prefix of a pin's text. The branch's name and a closing quote follow.
+/// The start of the reason text stored in a pin (the retention mark for a branch point). The branch's name
+/// and a closing quote follow.
 pub const PIN_TEXT_PREFIX: &str = "beginning of volume \"";
 
 fn tag((cluster, volume): (ClusterId, VolumeId)) -> u64 {
@@ -38,8 +40,9 @@ pub async fn pin(
     }
 }
 
-/// Replaces the pin of a dropped branch with a hold that expires at `until` (Unix time in seconds). Pins from older builds are
-/// found by the branch's `name`, if given. Returns whether a pin existed.
+/// Replaces the permanent retention mark (pin) of a dropped branch with one that expires at `until` (Unix
+/// time in seconds). Pins from older builds are found by the branch's `name`, if given. Returns whether a pin
+/// existed.
 pub async fn unpin(
     archive: &dyn Archive,
     origin: &Origin,
@@ -62,7 +65,8 @@ pub async fn unpin(
     }
 }
 
-/// Deletes the holds in a volume's folder listing that have expired by `now` (Unix time in seconds).
+/// Deletes the time-limited retention marks (holds) in a volume's folder listing that have expired by `now`
+/// (Unix time in seconds).
 pub async fn expire_holds(
     archive: &dyn Archive,
     (cluster, volume): (ClusterId, VolumeId),

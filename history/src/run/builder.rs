@@ -86,7 +86,8 @@ impl RunBuilder {
         }
     }
 
-    /// Records the seal time of a batch whose last record in this run is `last`. Must be called in log order.
+    /// Records the time at which the writer finished (sealed) a batch. `last` is the batch's last record in
+    /// this run. Must be called in log order.
     pub fn add_seal_time(&mut self, batch: &Batch, last: Lsn) {
         let Some(micros) = batch.sealed_at() else { return };
         let is_cpl = |at: &&RecordLocation| {
@@ -133,8 +134,9 @@ impl RunBuilder {
         self.image_bytes
     }
 
-    /// Encodes the run, which has all records up to `to`. `sweep` is the range of pages that the periodic pass over all pages
-    /// added images for. This takes about one second of CPU time per 100 MB, so do not call it on a thread that serves requests.
+    /// Encodes the run, which has all records up to `to`. `sweep` is the page range that this run contributes
+    /// to the current sweep (the pass that archives an image of every page). Encoding takes about one second
+    /// of CPU time per 100 MB, so do not call it on a thread that serves requests.
     pub fn finish(mut self, to: Lsn, sweep: Range<PageId>) -> Result<(FinishedRun, Bytes), WriteError> {
         self.entries.sort_by_key(Entry::key);
         // The same image may have been added twice: for a heavily modified page and for the sweep.

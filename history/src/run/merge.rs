@@ -76,7 +76,7 @@ impl Merge {
             let Some(Reverse((page, lsn, kind, at))) = self.heads.pop() else { return Ok(MergeStep::End) };
             let entry = self.waiting[at].take();
             self.advance(at)?;
-            // Several sweeps may have archived the same image of an unchanged page.
+            // Skip a duplicate image: several runs may hold the same image of an unchanged page.
             let again = kind == EntryKind::Image && self.last == Some((page, lsn, kind));
             if let Some(entry) = entry.filter(|_| !again) {
                 self.last = Some(entry.key());

@@ -122,7 +122,7 @@ impl Run {
         }
         let chunks = &self.tables.chunks;
         let end = chunks.partition_point(|chunk| (chunk.page, chunk.lsn) <= (page, point));
-        // A chunk that starts with an earlier page may continue with this page.
+        // Start one chunk earlier: a chunk that begins with a lower page may also hold entries of this page.
         chunks.partition_point(|chunk| chunk.page < page).saturating_sub(1).min(end)..end
     }
 

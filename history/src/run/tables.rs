@@ -43,7 +43,8 @@ struct PageBlock {
     pages: [[u8; BLOCK_BYTES]; 2],
 }
 
-/// A time table entry: a second (Unix time, by the writer's clock) and the first consistency point written in it.
+/// An entry of a run's time-to-LSN index (time table): a second (Unix time, by the writer's clock) and the
+/// first consistency point written in it.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct TimeTableEntry {
     pub second: u32,

@@ -1,5 +1,5 @@
-//! The seal times of a run: the time at which the writer sealed each batch. Point-in-time recovery uses them to map a time to an
-//! LSN.
+//! The seal times of a run: the time at which the writer sealed (finished building) each batch. Point-in-time
+//! recovery uses them to map a time to an LSN.
 //!
 //! They follow the run in the same object. The size in the run list excludes them, so builds that do not know them never read
 //! them.

@@ -33,7 +33,7 @@ pub struct RunWriter {
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct FinishedRun {
     pub id: RunId,
-    /// The object's size, excluding its seal times.
+    /// The object's size, excluding the batch timestamps ([`SealTimes`]) appended to it.
     pub bytes: u64,
     /// The earliest and the latest second in the run, as Unix time.
     pub seconds: Option<[u32; 2]>,

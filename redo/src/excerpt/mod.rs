@@ -36,7 +36,8 @@ use crate::{Lsn, PAGE_SIZE, PageId};
 pub use cut::PageFilter;
 pub use selection::{Column, Predicate, Selection};
 
-/// The exclusive upper bound of row IDs. A table's tree stores its large values at and above it.
+/// The exclusive upper bound of row IDs. A table's B-tree uses the keys from this value up for large
+/// out-of-line values.
 pub const ROWS_END: u64 = 1 << 63;
 
 /// Returns the smallest row ID whose key is at least `key`, or [`ROWS_END`] if there is none.

@@ -15,7 +15,8 @@ use crate::codec::{DecodeError, Reader, put_byte_string, put_varint};
 const COLUMNS_MAX: usize = 2048;
 /// The maximum fixed column size, which is encoded in seven bits.
 const SIZE_MAX: u8 = 127;
-/// The limits on predicates per selection, values per predicate and bytes per value, which bound a storage node's work per row.
+/// The maximum number of predicates per selection. This limit and the next two bound a storage node's work
+/// per row.
 const TESTS_MAX: usize = 16;
 const VALUES_MAX: usize = 16;
 const TEXT_MAX: usize = 256;

@@ -51,7 +51,7 @@ pub enum SegmentError {
     #[error("device full: log writes are rejected until space is freed; reads continue")]
     DeviceFull,
     /// Too many requests are queued. Nothing was written; try again later.
-    #[error("overloaded: try again")]
+    #[error("the storage node is overloaded: try again")]
     Overloaded,
     /// The request is malformed or breaks a rule of the protocol. Nothing was written.
     #[error("bad request: {what}")]

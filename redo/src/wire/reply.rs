@@ -84,8 +84,8 @@ pub enum PageResult {
     Image(Bytes),
     /// The page was never written and is all zeros.
     Zero,
-    /// This copy cannot return the page promptly, and the node's log has the reason. The caller should request the page
-    /// individually.
+    /// This copy cannot return the page promptly, and the node has logged the reason. The caller should
+    /// request the page individually.
     Failed,
 }
 

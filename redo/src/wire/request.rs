@@ -109,7 +109,8 @@ pub enum Request {
         segment: SegmentId,
         /// The segment's initial epochs.
         epochs: Epochs,
-        /// The kind of segment. `Full` is encoded by omission, for compatibility with builds that predate tail segments.
+        /// The kind of segment. `Full` is encoded by omission, for compatibility with builds that predate
+        /// log-only (tail) segments.
         kind: SegmentKind,
     },
     /// Records a new volume epoch durably. Afterwards the segment refuses every request with a lower epoch.
@@ -216,7 +217,7 @@ const ARCHIVE: u8 = 14;
 const READ_PAGES: u8 = 15;
 const READ_EXCERPTS: u8 = 16;
 
-/// The byte after the epochs in `CreateSegment` that requests a tail segment.
+/// The byte after the epochs in `CreateSegment` that requests a log-only (tail) segment.
 const TAIL: u8 = 1;
 
 impl Request {

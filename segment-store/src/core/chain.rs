@@ -19,7 +19,7 @@ pub struct StoredBatch {
     pub prev: Lsn,
     /// The LSN of the batch's first record.
     pub first: Lsn,
-    /// The LSN of the batch's last record that is not void.
+    /// The LSN of the batch's last record that has not been truncated.
     pub last: Lsn,
     /// The writer's volume epoch.
     pub epoch: VolumeEpoch,
@@ -34,7 +34,7 @@ pub struct StoredBatch {
 pub struct BatchTruncation {
     /// The batch's position in the hot log.
     pub at: LogAddress,
-    /// The batch's records above this LSN are void.
+    /// The batch's records above this LSN are truncated.
     pub keep: Lsn,
 }
 
@@ -124,7 +124,7 @@ impl Chain {
     }
 
     /// Returns how many of the batch's records survive `ranges`, and the batch's record LSNs. For a batch at
-    /// or below the VDL only the last LSN is known, since such a batch is live or void as a whole.
+    /// or below the VDL only the last LSN is stored, because such a batch can no longer be partly truncated.
     fn live_under<'a>(&'a self, batch: &'a StoredBatch, ranges: &Truncations) -> (usize, &'a [Lsn]) {
         let lsns = self.fresh.get(&batch.first).map_or(std::slice::from_ref(&batch.last), |l| &l[..]);
         let live = lsns.iter().take_while(|lsn| !ranges.is_record_void(batch.epoch, **lsn)).count();
@@ -258,7 +258,7 @@ impl Chain {
         let (batches, fresh) = (self.batches.split_off(&behind), self.fresh.split_off(&behind));
         let before =
             (std::mem::replace(&mut self.batches, batches), std::mem::replace(&mut self.fresh, fresh));
-        // Keep the batches that span `start`.
+        // Keep the batches that begin at or before `start` but end after it.
         self.batches.extend(before.0.into_iter().filter(|(_, batch)| batch.last > start));
         self.fresh.extend(before.1.into_iter().filter(|(_, lsns)| lsns.last() > Some(&start)));
     }
@@ -280,7 +280,8 @@ impl Chain {
         self.batches.values().map(move |batch| (batch, fresh(batch)))
     }
 
-    /// Restores a batch that [`Chain::checkpoint_batches`] returned. The coverage must already include it.
+    /// Restores a batch that [`Chain::checkpoint_batches`] returned. Its LSN range must already be in
+    /// [`Chain::coverage`].
     pub fn restore_batch(&mut self, batch: StoredBatch, fresh: Vec<Lsn>) {
         if batch.last <= self.log_start {
             return;

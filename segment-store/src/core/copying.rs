@@ -48,7 +48,8 @@ pub struct CopyRequest {
     pub segment: SegmentId,
     /// The requester's volume and membership epochs.
     pub epochs: Epochs,
-    /// The copy point. Zero lets this node choose it.
+    /// The LSN up to which the images must include all records (the copy point). Zero lets this node choose
+    /// it.
     pub at: Lsn,
     /// The first page to copy.
     pub from: PageId,

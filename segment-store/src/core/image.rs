@@ -1,5 +1,6 @@
-//! The serialized index of batches and pending records that a checkpoint stores. It describes the log before some address, so that
-//! startup replays only the log after that address. The list is built incrementally while the node serves requests.
+//! The serialized index of batches and pending records that a checkpoint stores. It covers the log before a
+//! cutoff address, so that startup replays only the log after the cutoff. The list is built incrementally
+//! while the node serves requests.
 //!
 //! Invariants:
 //! - The address is before the end of the log when the list is started, so the log that the list describes

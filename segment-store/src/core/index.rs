@@ -169,7 +169,8 @@ impl PageIndex {
             *self.per_file.entry(record.batch.file()).or_default() += 1;
         }
         if let Some(before) = self.pending.insert(page, chain.into()) {
-            // The checkpoint's list should contain each page once. If a page is repeated, do not count its replaced records.
+            // The checkpoint's list should contain each page once. If a page is repeated, subtract the
+            // records that the new entry replaced.
             self.pending_record_count -= before.len();
             before.iter().for_each(|record| decrement_file_count(&mut self.per_file, record.batch.file()));
         }

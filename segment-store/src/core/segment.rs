@@ -4,9 +4,9 @@
 //! - Epochs never decrease. Once a higher epoch has been seen, durable or not, no request with a lower one is admitted.
 //! - A higher membership epoch is adopted from any sender with the current volume epoch, and is logged before that sender's
 //!   request. A higher volume epoch is adopted only from `OpenSegment`.
-//! - Batches are admitted only from a sender with exactly the segment's volume epoch, and only if the segment knows that epoch's
-//!   truncation range or was created in that epoch. Without the range, an older writer's void records below the new writer's first
-//!   batch would look live.
+//! - Batches are admitted only from a sender with exactly the segment's volume epoch, and only if the segment
+//!   knows that epoch's truncation range or was created in that epoch. Without the range, the segment would
+//!   treat an older writer's truncated records as valid.
 //! - A truncation list replaces the previous one. A range unknown to the opening engine belongs to an opening
 //!   that never completed, and the records that it voided may since have been found durable.
 //! - The VDL and PGMRPL learned from batches only increase.
@@ -24,8 +24,8 @@ use super::{
 
 /// The maximum number of ranges in a truncation list, which must fit in one write group of the log.
 const RANGES_MAX: usize = 64 * 1024;
-/// Above this many truncation ranges, log files that hold voided records are freed even if space is not short, so that the ranges
-/// can be forgotten.
+/// Above this many truncation ranges, log files that hold truncated records are freed even if disk space is
+/// plentiful, so that the ranges can be dropped.
 const RANGES_SOFT_LIMIT: usize = 1_000;
 
 /// What to do with an admitted append.
@@ -40,7 +40,7 @@ pub enum Admission {
 /// The segment state that a checkpoint stores, apart from the pages.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
 pub struct SegmentCheckpoint {
-    /// Whether this is a full or a tail segment.
+    /// Whether the segment stores log and pages (full) or only log (tail).
     pub kind: SegmentKind,
     /// The volume epoch under which the segment was created.
     pub created: VolumeEpoch,
@@ -142,7 +142,7 @@ impl Segment {
         }
     }
 
-    /// Returns whether this is a full or a tail segment.
+    /// Returns whether the segment stores log and pages (full) or only log (tail).
     #[must_use]
     pub fn kind(&self) -> SegmentKind {
         self.kind
@@ -157,8 +157,9 @@ impl Segment {
         }
     }
 
-    /// Lets a tail segment discard its log up to `safe`, an LSN that every full segment of the group has reached and that no
-    /// truncation can void. Log above the tail's own VDL is retained, because opening the volume reads the chain from there.
+    /// Lets a log-only (tail) segment discard its log up to `safe`, an LSN that every full segment of the
+    /// group has reached and that no truncation can void. Log above the tail's own VDL is retained, because
+    /// opening the volume reads the chain from there.
     pub fn discard_tail_log(&mut self, safe: Lsn) {
         if self.kind == SegmentKind::Tail {
             let point = self.chain.last_record(safe.min(self.vdl).min(self.scl()));
@@ -171,7 +172,8 @@ impl Segment {
         &self.chain
     }
 
-    /// Restores a batch from a checkpoint's list. A batch outside the coverage has been truncated since, and is ignored.
+    /// Restores a batch from a checkpoint's list. A batch outside the segment's received LSN ranges was
+    /// truncated after the list was written, and is ignored.
     pub fn restore_batch(&mut self, batch: StoredBatch, fresh: Vec<Lsn>) {
         if self.chain.coverage().contains(batch.prev, batch.last) {
             self.chain.restore_batch(batch, fresh);
@@ -281,8 +283,8 @@ impl Segment {
         list.ranges().iter().any(|range| range.epoch == epoch)
     }
 
-    /// Whether the segment can distinguish live records from void ones. Two such segments with equal epochs and truncation lists
-    /// agree on which records are live.
+    /// Whether the segment knows which records are truncated in its current epoch. Two such segments with
+    /// equal epochs and truncation lists agree on which records are valid.
     #[must_use]
     pub fn has_current_truncations(&self) -> bool {
         self.has_truncations_for(self.admission_epochs.volume)
@@ -364,10 +366,10 @@ impl Segment {
         self.check_membership(epochs.membership)?;
         self.check_has_pages()?;
         let scl = self.scl();
-        // A segment that missed the latest opening does not know what was truncated, so another segment must
-        // answer.
+        // A segment that missed the latest writer's recovery does not know what was truncated, so it must
+        // reject the read.
         let unknown = epochs.volume > self.epochs.volume || !self.has_current_truncations();
-        // During a page copy, some pages are newer than the SCL.
+        // Also reject reads during a page copy, because some pages are then newer than the SCL.
         if unknown || self.copy_in_progress.is_some() || scl < required {
             return Err(SegmentError::NotComplete { scl });
         }
@@ -487,7 +489,8 @@ impl Segment {
         self.end_copy_when_complete();
     }
 
-    /// Ends the page copy early if the log is gap-free up to the copy point.
+    /// Ends the page copy early if the missing log has arrived after all, so that there is no gap up to the
+    /// copy point.
     fn end_copy_when_complete(&mut self) {
         let scl = self.scl();
         self.copy_in_progress = self.copy_in_progress.filter(|copying| copying.point > scl);

@@ -415,7 +415,8 @@ impl Store {
             Entry::Batch(batch) => {
                 let (live, counts) = slot.segment.apply_batch(batch, at);
                 if !slot.segment.kind().is_full() {
-                    // A tail segment builds no pages, so it has no pending records.
+                    // A log-only (tail) segment builds no pages, so its records are not added to the page
+                    // index.
                     return Ok(());
                 }
                 let batch_len = batch.bytes().len() as u32;
@@ -520,14 +521,16 @@ impl Store {
         self.segments.values().filter_map(|slot| slot.pages.first_file_needed(from)).min()
     }
 
-    /// Returns the first log file that must be retained, for a pending record or for a tail segment.
+    /// Returns the first log file that must be retained, because it holds a record that is not in a page
+    /// image yet or log that a log-only (tail) segment needs.
     #[must_use]
     pub fn oldest_file_needed(&self) -> Option<u32> {
         let of_tails = self.segments.values().filter_map(SegmentSlot::oldest_file_of_tail);
         of_tails.chain(self.first_file_with_pending_records(0)).min()
     }
 
-    /// Returns the bytes of log that tail segments retain until they know that every full segment of their group has it.
+    /// Returns the bytes of log that log-only (tail) segments retain until they know that every full segment
+    /// of their group has it.
     #[must_use]
     pub fn tail_bytes(&self) -> u64 {
         let tails = self.segments.values().filter(|slot| !slot.segment.kind().is_full());
@@ -566,7 +569,8 @@ impl Store {
 }
 
 impl SegmentSlot {
-    /// For a tail segment, returns the first log file that holds one of its batches. A tail needs all of its batches.
+    /// For a log-only (tail) segment, returns the first log file that holds one of its batches. Such a
+    /// segment has no page images, so it needs all its batches.
     fn oldest_file_of_tail(&self) -> Option<u32> {
         match self.segment.kind() {
             SegmentKind::Full => None,

@@ -1,5 +1,6 @@
-//! Decides how much log a tail segment may discard, and where it may restart when no peer has the log that it needs. Both must be
-//! at or below an LSN up to which *every* full segment of the group is complete and that no truncation can void (decision 23).
+//! Decides how much log a log-only (tail) segment may discard, and to which LSN it may skip when no peer has
+//! the log that it needs. Both must be at or below an LSN up to which *every* full segment of the group is
+//! complete and that no truncation can void (decision 23).
 //!
 //! Invariants:
 //! - A full segment's report counts only if it was made under the tail's own epochs and truncation list, and
@@ -24,7 +25,7 @@ struct PeerProgress {
     log_start: Lsn,
 }
 
-/// The progress that the peers of a tail segment have reported in the current membership.
+/// The progress that the peers of a log-only (tail) segment have reported in the current membership.
 #[derive(Debug, Clone, Default)]
 pub struct PeerReports {
     membership: MembershipEpoch,
@@ -65,9 +66,9 @@ impl PeerReports {
         full.iter().map(safe).min().unwrap_or(Lsn::ZERO)
     }
 
-    /// Returns the LSN to which a tail segment may skip when no peer has the log after `reach`, where its own
-    /// log ends. The result is the latest log start of a full member, among those LSNs that all full members
-    /// have reached.
+    /// Returns the LSN to which a log-only (tail) segment may skip when no peer has the log after `reach`,
+    /// where its own log ends. Each full member's log start is a candidate, and the result is the highest
+    /// candidate that all full members have reached.
     #[must_use]
     pub fn restart_lsn(&self, membership: MembershipEpoch, full: &[NodeId], reach: Lsn) -> Option<Lsn> {
         let safe = self.safe_discard_lsn(membership, full);

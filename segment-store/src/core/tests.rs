@@ -162,7 +162,8 @@ fn fencing_starts_before_the_epoch_is_durable() {
     actions.clear();
     store.on_request(DUMMY_TICKET, append(3, Writer::new(3).batch(&[(1, 1)])), &mut actions);
     assert!(matches!(actions[..], [Action::Reply(_, Reply::Error(SegmentError::Fenced { .. }))]));
-    // A repeat of the request before it is durable is logged again, because nothing that a crash would lose may be acknowledged.
+    // A request that is repeated before it is durable is logged again instead of being acknowledged at once,
+    // because a crash could still lose it.
     actions.clear();
     store.on_request(DUMMY_TICKET, open(4), &mut actions);
     assert!(matches!(actions[..], [Action::Write(Some(_), Some(_))]));
@@ -240,12 +241,13 @@ fn a_list_replaces_the_one_before_and_forgotten_ranges_void_nothing() {
     let low = writer.last;
     let second = writer.batch(&[(1, 2)]);
     bench.send(append(1, second.clone()));
-    // An open that saw less log and then failed. Its range voids the second record here.
+    // A writer that saw less log starts recovery and then fails. Its truncation range covers this segment's
+    // second record.
     bench.send(open(2));
     let stale = TruncationRange { epoch: VolumeEpoch(2), from: low, to: Lsn(9000) };
     bench.send(truncate(2, vec![stale]));
     assert_eq!(bench.scl(), low);
-    // The next open found the second record on a quorum and kept it.
+    // The next writer's recovery finds the second record on a quorum and keeps it.
     let kept = writer.last;
     let range = writer.reopen(3, kept, 1000);
     bench.send(open(3));

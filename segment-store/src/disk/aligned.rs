@@ -45,7 +45,8 @@ impl AlignedBufPool {
     /// Takes a pooled buffer of `len` bytes (whole blocks), or slightly more.
     fn take(&mut self, len: usize) -> Option<(NonNull<u8>, usize)> {
         let fits = len..=if len > EXACT_BYTES { len + len / 4 } else { len };
-        // The most recently used buffer is the most likely to be in the CPU cache.
+        // Search from the end, because the most recently used buffer is the most likely to be in the CPU
+        // cache.
         let at = self.buffers.iter().rposition(|(_, capacity)| fits.contains(capacity))?;
         let (memory, capacity) = self.buffers.remove(at)?;
         self.bytes -= capacity;

@@ -1,8 +1,8 @@
 //! A [`Disk`] wrapper that encrypts everything. The log, page store, page map and checkpoints all go through this trait, so they
 //! are all encrypted without any change to their formats.
 //!
-//! - Data written in place ([`Disk::append`], [`Disk::write`]) keeps its length, and its offset and file name are inputs to the
-//!   cipher. Small whole files ([`Disk::replace`]) are sealed.
+//! - Data written in place ([`Disk::append`], [`Disk::write`]) keeps its length, and its offset and file name
+//!   are inputs to the cipher. Small whole files ([`Disk::replace`]) use authenticated encryption.
 //! - A write encrypts into a copy, because the caller owns the buffer and may cache it. A read decrypts in place.
 //! - Encryption runs on the node's thread at about the speed of a checksum. Handing 8 KiB to another thread would take longer.
 //!   `sextant bench encryption` measures the cost.

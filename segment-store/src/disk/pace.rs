@@ -1,4 +1,5 @@
-//! Paces the zero-filling of a preallocated log file to the rate of log writes, so that it never saturates the device by itself.
+//! Paces the zero-filling of a preallocated log file to the rate of log writes, so that zero-filling alone
+//! never saturates the device.
 
 use std::io;
 use std::sync::Arc;

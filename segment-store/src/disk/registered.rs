@@ -94,7 +94,7 @@ impl Registered {
     pub(super) fn slab(&self, ring: &Submitter<'_>, buffer: &AlignedBuf) -> Option<u16> {
         let slab = buffer.slab()?;
         let registration = slab.registration.get_or_init(|| self.register(ring, slab)).as_ref()?;
-        // The slab may be registered with a different ring.
+        // Use the index only if the slab is registered with this ring and not with another.
         Arc::ptr_eq(&registration.gone, &self.gone).then_some(registration.place)
     }
 

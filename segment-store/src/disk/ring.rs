@@ -21,7 +21,7 @@ const ENTRIES: u32 = 256;
 const OPERATION_BYTES_MAX: usize = if cfg!(test) { 256 << 10 } else { 1 << 30 };
 /// The delay before resubmitting entries that the kernel had no memory for.
 pub(super) const RETRY: Duration = Duration::from_millis(1);
-/// The maximum number of such retries while the caller is blocked.
+/// The maximum number of submission attempts while the thread is blocked waiting for the ring.
 const TRIES_MAX: u32 = 2000;
 /// The io_uring opcodes that this backend needs. Linux 5.1 to 5.5 lack the first two.
 const OPERATIONS: [u8; 4] =
@@ -171,7 +171,8 @@ impl Ring {
         IoTarget { fd, flags, memory: rest.as_mut_ptr(), len, slab }
     }
 
-    /// Makes room for two entries in the submission queue. Fails if the kernel accepts none for seconds.
+    /// Makes room for two entries in the submission queue. Fails if the queue is still full after about two
+    /// seconds.
     fn make_room(&self) -> io::Result<()> {
         let has_room = || {
             let mut ring = self.ring.borrow_mut();
@@ -361,7 +362,7 @@ mod tests {
     #[test]
     fn a_kernel_whose_rings_only_know_vectors_is_told_apart() {
         assert!(check_operations(|_| true).is_ok());
-        // Linux 5.1: everything up to IORING_OP_POLL_REMOVE.
+        // Simulate Linux 5.1, which supports only the opcodes up to IORING_OP_POLL_REMOVE.
         let error = check_operations(|operation| operation <= opcode::PollRemove::CODE).expect_err("too old");
         assert!(error.to_string().contains("5.6"), "{error}");
     }

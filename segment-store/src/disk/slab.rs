@@ -1,6 +1,6 @@
-//! Allocates buffers for log write groups from slabs, each of which is one huge page if available. A 1 MiB write from ordinary
-//! pages is 256 memory segments for the device, but only one from a huge page. A slab can also be registered with io_uring
-//! permanently ([`super::registered`]).
+//! Allocates buffers for log write groups from slabs, each of which is one huge page if available. A 1 MiB
+//! write needs 256 scatter-gather entries with ordinary pages, but only one with a huge page. A slab can also
+//! be registered with io_uring permanently ([`super::registered`]).
 //!
 //! Buffers are allocated sequentially within a slab. Write groups are freed in allocation order, so a slab becomes free as a whole
 //! and is reused.

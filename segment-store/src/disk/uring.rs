@@ -264,7 +264,7 @@ impl Disk for UringDisk {
     }
 
     fn reap(&self) -> bool {
-        // The driver task encounters the same error and reports it.
+        // Ignore the error: the task that runs `drive` gets the same error and reports it.
         let _ = self.ring.enter_for_queued();
         self.ring.complete()
     }

@@ -57,7 +57,7 @@ pub(super) struct Load {
     disk: Rc<MemoryDisk>,
     clock: Clock,
     pub(super) writer: Writer,
-    /// The model before the truncation, once there is one.
+    /// The model's state just before the workload's truncation; `None` until that truncation.
     pub(super) before: Option<Writer>,
     /// The last LSN of each batch written so far.
     points: Vec<Lsn>,
@@ -152,7 +152,7 @@ impl Load {
                 background(&node, &clock).await?;
             }
             if n == LEFT_ALONE.end {
-                // Let the log shrink and delete files.
+                // Run background work until the node has deleted its surplus log files.
                 for _ in 0..5 {
                     background(&node, &clock).await?;
                 }

@@ -15,7 +15,7 @@ use crate::testing::{Clock, SEGMENT, Writer, epochs, submit};
 /// A segment that is created after recovery.
 const OTHER: SegmentId = SegmentId { volume: VolumeId(8), pg: PgId(0) };
 
-/// Appends more log, which overwrites any torn tail, and runs background work.
+/// Appends more log, which overwrites any partly written end of the log, and runs background work.
 async fn go_on(node: &Rc<Node>, clock: &Clock) -> Result<Writer, NodeError> {
     let mut writer = Writer::of(OTHER, 1);
     let create = Request::CreateSegment { segment: OTHER, epochs: epochs(1), kind: SegmentKind::Full };

@@ -1,5 +1,6 @@
-//! Rebuilds a page map block that is corrupt on disk and not cached, so that the images of its pages can no longer be located. A
-//! peer sends images of all those pages, and a new block refers to them. The old images' slots are freed at the next startup.
+//! Rebuilds a page map block that is corrupt on disk and not cached. Without the block, the images of its
+//! pages cannot be located. A peer sends images of all those pages, and a new block refers to them. The old
+//! images' slots are freed at the next startup.
 //!
 //! Invariant: each received image contains every record that is not pending locally. Such records are at or below
 //! [`Segment::gc_horizon`], so the images are requested as of that LSN.
@@ -104,7 +105,8 @@ async fn fetch_images(
     Ok(())
 }
 
-/// Returns the epochs and the copy point for requesting images.
+/// Returns the epochs for a request for page images, and the LSN up to which the images must include all
+/// records.
 fn copy_point(health: &Health, segment: SegmentId) -> Result<(Epochs, Lsn), PeerSyncError> {
     let store = health.segments.borrow();
     let slot = store.segments().get(&segment).ok_or(SegmentError::UnknownSegment { segment })?;

@@ -109,7 +109,7 @@ pub(crate) struct Health {
     loopback: Loopback,
     options: HealthOptions,
     gossip: RefCell<BTreeMap<SegmentId, Gossip>>,
-    /// The peer progress that each tail segment has learned.
+    /// For each log-only (tail) segment, how much log its peers have reported having.
     heard: RefCell<BTreeMap<SegmentId, PeerReports>>,
     /// The segments with a gossip exchange in progress.
     talking: RefCell<BTreeSet<SegmentId>>,
@@ -161,7 +161,7 @@ impl Health {
         }
     }
 
-    /// Returns whether `node` holds a full or a tail copy of the segment.
+    /// Returns whether `node` holds a full or a log-only (tail) copy of the segment.
     fn kind(&self, segment: SegmentId, node: NodeId) -> SegmentKind {
         let known = self.peers.members(segment);
         let tail = known.is_some_and(|known| known.members.contains(&node) && !known.full.contains(&node));

@@ -1,4 +1,4 @@
-//! Uses the states of peers to let a tail segment discard or skip log that all full segments have.
+//! Uses the states of peers to let a log-only (tail) segment discard or skip log that all full segments have.
 
 use sextant_redo::wire::SegmentState;
 use sextant_redo::{NodeId, SegmentId};
@@ -15,8 +15,8 @@ fn agreed_members(health: &Health, segment: SegmentId, mine: &LocalState) -> Opt
     (told.epoch == mine.state.epochs.membership).then_some(told)
 }
 
-/// For a tail segment, records a peer's state and discards the log that is no longer needed. The log files are freed later, when
-/// the node needs space.
+/// For a log-only (tail) segment, records a peer's state and discards the log that is no longer needed. The
+/// log files are freed later, when the node needs space.
 pub(super) fn trim_log(
     health: &Health,
     segment: SegmentId,
@@ -37,8 +37,8 @@ pub(super) fn trim_log(
     }
 }
 
-/// Moves a tail segment past log that no peer retains. Returns false if the full segments are not yet known to have the skipped
-/// log.
+/// Moves a log-only (tail) segment past log that no peer retains. Returns false if the full segments are not
+/// yet known to have the skipped log.
 pub(super) async fn skip_ahead(
     health: &Health,
     segment: SegmentId,
@@ -52,8 +52,8 @@ pub(super) async fn skip_ahead(
         })
     };
     let Some((point, vdl)) = beginning else { return Ok(false) };
-    tracing::info!(?segment, %point, "no peer retains the missing log; the tail segment skips to an LSN that all full segments have reached");
-    // The peer's PGMRPL is not needed, because it only limits page reads and a tail has no pages.
+    tracing::info!(?segment, %point, "no peer retains the missing log; the log-only (tail) segment skips to an LSN that all full segments have reached");
+    // The peer's PGMRPL is not needed, because it only limits page reads and a log-only segment has no pages.
     let copied = CopyProgress { point, vdl, pgmrpl: sextant_redo::Lsn::ZERO, next: None };
     health.record_copied((segment, health.birth(segment)?), copied).await?;
     METRICS.tails_begun.inc();

@@ -369,7 +369,7 @@ fn a_block_of_the_page_map_that_is_lost_is_rebuilt_from_a_peer() {
         let block = block_in_checkpoint(2, &image).expect("a block");
         let disk = add(&group, 2, image).await;
         heal_and_scrub(&group, 2, Duration::from_secs(3600));
-        // Wait until the scrubber has passed. It will not return for a minute.
+        // Wait until the current scrub pass has finished. The next one will not start for a minute.
         tokio::time::sleep(Duration::from_millis(100)).await;
         let node = group.node(2);
         node.segments.borrow_mut().segment_mut(SEGMENT).expect("there").pages.map_mut().evict(0);

@@ -9,8 +9,8 @@
 //! - A segment archives only if it published the newest list, or read that the list names it.
 //! - A segment takes over when the keeper is down or has left the group. It takes over from a running keeper only if the archived
 //!   LSN has stalled despite pending log while the archive was reachable. During an archive outage no keeper could advance it.
-//! - Log that no segment retains leaves a gap. A segment whose log does not reach back to the archived LSN therefore lets the
-//!   others take over first.
+//! - A segment whose log does not reach back to the archived LSN would leave a gap in the archive, so it lets
+//!   the others take over first.
 
 #![deny(clippy::disallowed_methods, clippy::disallowed_types)]
 
@@ -26,8 +26,8 @@ pub(crate) const RUN_BYTES: u64 = 32 << 20;
 pub(crate) const RUN_TIME: Duration = Duration::from_secs(45);
 /// How long the archived LSN must stall before another segment takes over from a running keeper.
 pub(crate) const STALL_TIMEOUT: Duration = Duration::from_secs(180);
-/// Replaces [`STALL_TIMEOUT`] while a client waits for a small backlog, which a healthy archiving node would
-/// clear at once.
+/// The shorter [`STALL_TIMEOUT`] that applies while a client waits for a small amount of log to be archived.
+/// A healthy archiving node would do that at once.
 const AWAITED: Duration = Duration::from_secs(10);
 /// A backlog below this size counts as small.
 pub(crate) const SMALL_BACKLOG_BYTES: u64 = 256 << 10;
@@ -57,7 +57,8 @@ pub(crate) struct ListSummary {
     /// The page at which the next run continues the sweep, a pass that archives an image of every page. `None` while no sweep is
     /// due.
     pub(crate) sweeps_from: Option<PageId>,
-    /// Whether nothing can be restored until a sweep completes. If so, runs are written without waiting for log.
+    /// Whether nothing can be restored until an image of every page has been archived (a sweep). If so, runs
+    /// are written without waiting for log.
     pub(crate) needs_sweep: bool,
 }
 
@@ -104,7 +105,8 @@ pub(crate) struct ArchiveSchedule {
     /// Whether this group should already have a run list in the archive. If so, a missing list means that
     /// archive data was lost.
     expects_list: bool,
-    /// Whether `known` can be trusted: no failure or lost race has occurred since it was read.
+    /// Whether `known` can be trusted: since it was read, no step has failed and no other node was found to
+    /// have published first.
     is_sure: bool,
     asked_at: Duration,
     /// The time since which log has been waiting without the archived LSN advancing.
@@ -244,7 +246,8 @@ impl ArchiveSchedule {
     /// Records the newest list, which was just read or published.
     pub(crate) fn on_newest(&mut self, now: Duration, newest: Option<ListSummary>) {
         let archived = |known: Option<ListSummary>| known.map(|known| known.archived);
-        // Restart the stall timer after progress, and after failures: no keeper can advance while the archive is unreachable.
+        // Restart the stall timer after progress, and after failures: no node can archive while the archive
+        // is unreachable.
         if archived(newest) != archived(self.known) || self.failures > 0 {
             self.behind_since = None;
         }
@@ -317,7 +320,7 @@ mod tests {
         let mut schedule = new_schedule(None);
         assert_eq!(schedule.next(at(1), &copy(0, 0)), ArchiveStep::Idle, "an empty group has no history");
         assert_eq!(schedule.next(at(2), &copy(0, 1)), ArchiveStep::Claim { from: Lsn(0) });
-        // The volume predates archiving and is idle.
+        // The volume was written before archiving was enabled, and is idle now.
         assert_eq!(schedule.next(at(3), &copy(70, 0)), ArchiveStep::Claim { from: Lsn(70) });
         schedule.on_lost_race();
         assert_eq!(schedule.next(at(3), &copy(70, 0)), ArchiveStep::ReadList);

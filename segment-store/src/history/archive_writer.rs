@@ -139,9 +139,11 @@ struct Draft {
     segment: SegmentId,
     to: Lsn,
     builder: RunBuilder,
-    /// The highest page LSN of the sweep's images.
+    /// The highest page LSN among the images that this run contributes to the sweep (the pass over all
+    /// pages).
     highest: Lsn,
-    /// The volume's record chain, followed through this run. Its consistency point becomes [`RunList::whole`].
+    /// How far the volume's log is known to be archived without gaps, including this run. Its consistency
+    /// point becomes [`RunList::whole`].
     chain: ContiguousChain,
 }
 
@@ -160,11 +162,13 @@ pub(crate) struct ArchiveWriter {
     /// The newest run list of each group that this node archives.
     lists: RefCell<BTreeMap<SegmentId, NewestVersion<RunList>>>,
     draft: RefCell<Option<Draft>>,
-    /// For each group 0, the volume's record chain after the last run. A run may end inside a mini-transaction, so the chain can
-    /// reach beyond [`RunList::whole`]. Without it, the next run could be linked only by reading the previous one again.
+    /// For group 0 of each volume: how far the volume's record chain was followed after the last run. A run
+    /// may end inside a mini-transaction, so this position can be beyond [`RunList::whole`]. Remembering it
+    /// avoids rereading that run in order to link the next one.
     chains: RefCell<BTreeMap<SegmentId, ContiguousChain>>,
-    /// When each group's last sweep finished. `cleaned` records when its unreferenced objects were last deleted.
+    /// When each group's last sweep (a pass that archives an image of every page) finished.
     swept: RefCell<BTreeMap<SegmentId, u64>>,
+    /// When each group's unreferenced objects were last deleted.
     cleaned: RefCell<BTreeMap<SegmentId, u64>>,
     describe: Option<Describer>,
     branch_points: BranchPoints,
@@ -234,7 +238,7 @@ impl ArchiveWriter {
         ArchiveWriter { describe: Some(describe), ..self }
     }
 
-    /// Sets the lookup of the points that must be retained for clones.
+    /// Sets the callback that returns the LSNs at which clones were branched, which must stay restorable.
     pub(crate) fn with_branch_points(self, branch_points: BranchPoints) -> ArchiveWriter {
         ArchiveWriter { branch_points, ..self }
     }
@@ -305,7 +309,7 @@ impl ArchiveWriter {
         self.random.replace(next)
     }
 
-    /// Summarizes a group's newest list, and caches it if this node is the keeper.
+    /// Summarizes a group's newest list, and caches it if this node archives the group.
     pub(super) fn remember_list(&self, segment: SegmentId, newest: NewestVersion<RunList>) -> ListSummary {
         let list = &newest.document;
         let needs_sweep = list.restorable_from_lsn().is_none();
@@ -345,8 +349,9 @@ impl ArchiveWriter {
         Ok(counts.then(|| self.remember_list(segment, next)))
     }
 
-    /// Makes this node the group's keeper, provided that list `seen` (0 for none) is still the newest. Archiving resumes after
-    /// `from`, which leaves a gap if that is above the archived LSN. Returns `None` if another node claimed the group first.
+    /// Makes this node the group's archiver (keeper), provided that list `seen` (0 for none) is still the
+    /// newest. Archiving resumes after `from`, which leaves a gap if that is above the archived LSN. Returns
+    /// `None` if another node claimed the group first.
     pub(crate) async fn claim(
         &self,
         segment: SegmentId,
@@ -560,9 +565,9 @@ impl ArchiveWriter {
         Ok(())
     }
 
-    /// Performs archive maintenance: merges runs when due, drops expired runs, and deletes objects that no list refers to. Returns
-    /// `None` if another node has become the keeper. If `is_hurried` is set, large merges are postponed, because nothing is
-    /// archived during one.
+    /// Performs archive maintenance: merges runs when due, drops expired runs, and deletes objects that no
+    /// list refers to. Returns `None` if another node has taken over archiving. If `is_hurried` is set, large
+    /// merges are postponed, because nothing is archived during one.
     pub(crate) async fn run_maintenance(
         &self,
         segment: SegmentId,
@@ -585,7 +590,7 @@ impl ArchiveWriter {
         let cleaned = self.cleaned.borrow().get(&segment).copied();
         if cleaned.is_none_or(|at| now >= at + CLEAN_AGAIN_S) {
             // Reading the retention policy is expensive, so skip it if no policy could drop a run. Never skip
-            // it for group 0, where it also deletes expired retention holds.
+            // it for group 0, because reading that group's policy also deletes expired retention marks.
             let shortest = RetentionPolicy { floor: Lsn::MAX, points: Vec::new() };
             if (segment.pg == PgId(0) || retain(&list, &shortest) != list)
                 && let Some(mut needs) =
@@ -599,7 +604,7 @@ impl ArchiveWriter {
                     return self.publish(segment, NewestVersion { number: number + 1, document: kept }).await;
                 }
             }
-            // This node has no upload in progress, because it does one job at a time.
+            // Pass no unfinished runs: this node does one job at a time, so it has no upload in progress.
             delete_garbage(&*archive, &group, self.node, &BTreeSet::new(), now).await?;
             self.cleaned.borrow_mut().insert(segment, now);
         }

@@ -6,7 +6,7 @@
 //! | the newest list | the keeper rewrites it from memory; after a restart, the previous list is used |
 //! | a run whose log is still on this node | the keeper rebuilds the run |
 //! | any other run | the list records a gap, and a sweep of all pages makes the current state restorable again |
-//! | the group's whole folder | as above if the keeper remembers its list; otherwise a node archives the log that it has, after a gap if that is not all |
+//! | the group's whole folder | as above if the keeper remembers its list; otherwise a node archives the log that it has, leaving a gap for any older log |
 
 use std::collections::BTreeMap;
 
@@ -55,8 +55,8 @@ struct Findings {
 }
 
 impl ArchiveWriter {
-    /// Compares a group's archive folder with the list that this node published, and verifies about `budget` bytes of runs.
-    /// Returns `None` if this node is not the group's keeper.
+    /// Compares a group's archive folder with the list that this node published, and verifies about `budget`
+    /// bytes of runs. Returns `None` if this node does not archive the group.
     async fn audit(&self, segment: SegmentId, budget: u64) -> Result<Option<Findings>, HistoryError> {
         let Some(ours) = self.own_list(segment) else { return Ok(None) };
         let (archive, group) = (self.archive().await?, self.group(segment));
@@ -111,7 +111,7 @@ impl ArchiveWriter {
         let known = if is_stored {
             Some(self.remember_list(segment, ours))
         } else {
-            tracing::warn!(?segment, "the newest list is missing from the archive or damaged; rewriting it");
+            tracing::warn!(?segment, "the newest run list is missing from the archive or damaged; rewriting it");
             self.publish(segment, NewestVersion { number: ours.number + 1, ..ours }).await?
         };
         Ok(known.map(|known| Findings { known, lost, read }))
@@ -151,8 +151,8 @@ impl ArchiveWriter {
     }
 
     /// Publishes a new run list, starting after `from`, for a group whose lists are all lost. Unlike
-    /// [`ArchiveWriter::claim`], it records the earlier log as a gap and never as an idle period, which would
-    /// restore as empty pages.
+    /// [`ArchiveWriter::claim`], it always records the earlier log as a gap. If that range were recorded as
+    /// having no writes, a restore would silently return empty pages.
     async fn start_list_again(
         &self,
         segment: SegmentId,
@@ -221,8 +221,8 @@ async fn scrub(
 }
 
 impl Archiver {
-    /// Audits and repairs a group's archived objects, and subtracts the bytes read from `budget`. Returns `None` if another node
-    /// has become the keeper.
+    /// Audits and repairs a group's archived objects, and subtracts the bytes read from `budget`. Returns
+    /// `None` if another node has taken over archiving.
     pub(super) async fn audit(
         &self,
         id: SegmentId,

@@ -1,5 +1,5 @@
-//! Reads the contents of an archive run in the background: sequential log, and current page images. To favor foreground work,
-//! building images sleeps for as long as it has worked.
+//! Gathers the contents of a new archive run in the background: log, and current page images. To favor
+//! foreground work, the task sleeps for as long as it has spent building images.
 
 use std::ops::Range;
 use std::time::Duration;
@@ -18,7 +18,8 @@ use crate::log::NodeLog;
 const PART_BYTES: u64 = 1 << 20;
 /// The number of page images built between pauses.
 const IMAGES_AT_ONCE: usize = 32;
-/// The minimum and maximum number of sweep images per run: 512 KiB to 32 MiB.
+/// The minimum and maximum number of page images that a sweep (the pass over all pages) adds to one run: 512
+/// KiB to 32 MiB.
 const SWEEP_PAGES: (u64, u64) = (64, 4096);
 /// The number of runs within which a sweep (a pass that archives an image of every page) should complete: one day's worth.
 const RUNS_A_SWEEP: u64 = 24 * 60;
@@ -83,7 +84,7 @@ impl Archiver {
             for page in some {
                 match self.image(id, *page).await {
                     Ok(image) => images.push(image),
-                    // Scrubbing will also find this page and repair it from a peer.
+                    // No repair is started here: scrubbing will find this page and repair it from a peer.
                     Err(error) => {
                         tracing::warn!(segment = ?id, %page, %error, "cannot read a page to archive it");
                         break;
@@ -176,7 +177,7 @@ async fn read_batches(log: &NodeLog, batches: &[StoredBatch]) -> Result<Vec<Byte
         .read_batches(batches, async |run| log.read_span_in_background(run.first()?, run.last()?).await)
         .await;
     let copy = |(bytes, batch): (Option<Bytes>, &StoredBatch)| {
-        let unreadable = || SegmentError::Damaged { what: format!("hot log at {:?}", batch.at) };
+        let unreadable = || SegmentError::Damaged { what: format!("unreadable hot log at {:?}", batch.at) };
         Ok(Bytes::copy_from_slice(&bytes.ok_or_else(unreadable)?))
     };
     read.into_iter().zip(batches).map(copy).collect()

@@ -1,5 +1,5 @@
-//! Retains log that may not be archived yet. A log file is *released* when no page and no tail segment needs it, and is freed once
-//! its contents are archived.
+//! Retains log that may not be archived yet. A log file is *released* when no page and no log-only (tail)
+//! segment needs it, and is freed once its contents are archived.
 //!
 //! Invariants:
 //! - A full segment frees no log above the LSN that it knows to be archived, unless it holds too much: more bytes than allowed,
@@ -27,7 +27,7 @@ pub(crate) struct ArchiveHold {
     no_space: Cell<bool>,
     /// Log files below this number are released: only the archive can still need them.
     released: Cell<u32>,
-    /// The number of batches in released files. Each has an entry in memory.
+    /// The number of batches in files that only the archive still needs. Each batch has an entry in memory.
     batches: Cell<usize>,
     /// The LSN up to which each group is known to be archived.
     archived: RefCell<BTreeMap<SegmentId, Lsn>>,
@@ -56,7 +56,7 @@ impl ArchiveHold {
         self.released.get()
     }
 
-    /// Returns the number of batches in released files.
+    /// Returns the number of batches in files that only the archive still needs.
     pub(crate) fn batches(&self) -> usize {
         self.batches.get()
     }
@@ -68,7 +68,7 @@ impl ArchiveHold {
         self.is_changed.set(true);
     }
 
-    /// Recounts the batches in released files.
+    /// Recounts the batches in files that only the archive still needs.
     pub(crate) fn recount_batches(&self, store: &Store) {
         self.batches.set(store.batch_count_below(self.released.get()));
     }

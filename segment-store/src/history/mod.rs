@@ -69,8 +69,9 @@ const POLL_INTERVAL: Duration = Duration::from_secs(1);
 const STEPS: usize = 4;
 /// The interval between audits of the archive.
 const AUDIT: Duration = Duration::from_secs(10);
-/// The maximum number of groups per audit. `AUDIT_BYTES` limits how many bytes of their runs an audit reads.
+/// The maximum number of groups per audit.
 const AUDIT_GROUPS: usize = 16;
+/// The maximum number of bytes of archived runs that one audit reads.
 const AUDIT_BYTES: u64 = 16 << 20;
 /// Log is retained for the archive only while more than 1/`FREE_SHARE` of the disk is free.
 const FREE_SHARE: u64 = 20;
@@ -82,7 +83,8 @@ pub(crate) struct Archiver {
     schedules: RefCell<BTreeMap<SegmentId, ArchiveSchedule>>,
     /// The current archiving outage: the archive is unusable, or local data cannot be read.
     outage: Outage,
-    /// The source of node liveness. Without it, a keeper is replaced only when archiving stalls.
+    /// Tells which nodes are down. If `None`, this node takes over archiving from another only when archiving
+    /// stalls.
     peers: Option<Rc<TcpPeers>>,
     /// When the next audit is due, or `None` if audits are disabled.
     audit_due: Cell<Option<Duration>>,
@@ -392,7 +394,8 @@ impl Archiver {
         if let Some(known) = schedule.known() {
             METRICS.archived(id, known.archived, schedule.lag(now));
         }
-        // Segments other than the keeper rarely read the list, so they do not know the real backlog.
+        // Report archive lag only if this node is responsible for the group. Other nodes rarely read the run
+        // list, so they do not know the real backlog.
         let is_responsible = schedule.is_keeper() || schedule.known().is_none();
         self.report().set_unarchived(id, schedule.unarchived_since().filter(|_| is_responsible));
         if next == ArchiveStep::Idle && !schedule.is_failing() {
@@ -409,7 +412,7 @@ impl Archiver {
         Some((next, schedule.known()))
     }
 
-    /// Whether the group's known keeper is down or has left the group.
+    /// Whether the node that archives the group is down or has left the group.
     fn is_keeper_gone(&self, id: SegmentId, schedule: &ArchiveSchedule) -> bool {
         let known = self.peers.as_ref().zip(schedule.known());
         known.is_some_and(|(peers, known)| peers.is_gone(id, known.keeper))
@@ -447,7 +450,7 @@ impl Archiver {
         })
     }
 
-    /// Archives the next run. Returns `None` if another node has become the keeper.
+    /// Archives the next run. Returns `None` if another node has taken over archiving.
     async fn archive(
         &self,
         id: SegmentId,

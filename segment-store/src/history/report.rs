@@ -10,7 +10,8 @@ use crate::metrics::METRICS;
 
 /// A failure is reported once it has lasted this long.
 const AWAY: Duration = Duration::from_secs(5);
-/// The archive is reported as lagging after this time, which is twice the one minute within which log is normally archived.
+/// The archive is reported as lagging when log stays unarchived for this long. Log is normally archived
+/// within one minute.
 const BEHIND: Duration = Duration::from_secs(120);
 
 /// How long a permanent loss of restore points stays in the report.

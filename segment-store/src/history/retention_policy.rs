@@ -1,8 +1,9 @@
 //! Archive retention and volume descriptions. The archive stores each volume's name and geometry, which a restore needs if the
 //! cluster is gone.
 //!
-//! The keeper of group 0 writes the description. Every keeper drops its group's expired runs, based on data in the archive: the
-//! retention window in the description, the timestamps of group 0's runs, and the marks of retained restore points.
+//! The node that archives group 0 writes the description. Every archiving node drops its group's expired
+//! runs, based on data in the archive: the retention window in the description, the timestamps of group 0's
+//! runs, and the marks of retained restore points.
 
 use std::cell::RefCell;
 use std::collections::BTreeMap;
@@ -38,7 +39,8 @@ pub(crate) fn encryption_lookup(meta: MetaClient) -> IsEncrypted {
 /// metadata service is unavailable.
 pub(crate) type BranchPoints = Box<dyn Fn(VolumeId) -> LocalFuture<'static, Option<Vec<Lsn>>>>;
 
-/// Returns a lookup of branch points that queries the metadata service. These points also have pins, but the archive may lose them.
+/// Returns a lookup of branch points that queries the metadata service. Retention marks in the archive
+/// protect the same LSNs; this lookup is a safeguard in case those marks are lost.
 pub(crate) fn branch_point_lookup(meta: MetaClient) -> BranchPoints {
     Box::new(move |volume| {
         let meta = meta.clone();
@@ -46,7 +48,8 @@ pub(crate) fn branch_point_lookup(meta: MetaClient) -> BranchPoints {
             let view = meta.cluster().await.ok()?;
             let point = |branch: &VolumeInfo| {
                 let origin = branch.origin.as_ref()?;
-                // Whether a copy is complete is not recorded, so once it has begun, only its pin decides.
+                // The metadata does not record whether a full copy has finished. Once such a copy has begun,
+                // only its retention mark in the archive protects the branch point.
                 let reads = origin.copying == BranchCopyMode::OnWrite || branch.epoch == VolumeEpoch(0);
                 (reads && (origin.cluster, origin.volume) == (view.cluster, volume)).then_some(origin.lsn)
             };
@@ -60,7 +63,8 @@ pub(crate) fn branch_point_lookup(meta: MetaClient) -> BranchPoints {
 pub(crate) struct Described {
     pub(crate) about: VolumeDescription,
     pub(crate) epoch: VolumeEpoch,
-    /// The volume's name swaps that the cluster's event history still has.
+    /// The volume's past renamings (such as by a rewind), as far as the cluster's event history still has
+    /// them.
     pub(crate) swaps: Vec<NameSwap>,
 }
 
@@ -89,7 +93,8 @@ pub(crate) fn describer(meta: MetaClient, window_h: u32) -> Describer {
                 Some((_, swaps)) => swaps,
                 None => name_swaps_of(&meta.events().await.unwrap_or_default(), volume),
             };
-            // The event of the latest swap may not be recorded yet.
+            // Cache the renamings only if they end with the current name. Otherwise the event for the latest
+            // one is not recorded yet.
             if swaps.last().is_none_or(|(last, ..)| *last == name) {
                 renamed.borrow_mut().insert(volume, (epoch, swaps.clone()));
             }
@@ -100,8 +105,9 @@ pub(crate) fn describer(meta: MetaClient, window_h: u32) -> Describer {
     })
 }
 
-/// Enables the branches feature for the cluster as soon as every process supports it. Enabling needs a reply from each process, so
-/// leaving it to the first clone or restore would make that fail while a zone is down.
+/// Enables the branches feature for the cluster as soon as every process supports it. Enabling needs a reply
+/// from each process, so if it were done on demand, the first clone or restore would fail while a zone is
+/// down.
 pub(crate) async fn adopt_branches(meta: MetaClient, encrypts: bool) {
     let feature = if encrypts { Feature::EncryptedBranches } else { Feature::Branches };
     let mut pause = Duration::from_millis(100);

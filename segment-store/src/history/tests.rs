@@ -251,7 +251,8 @@ fn the_list_of_group_0_says_how_far_the_volume_is_whole() {
             archive_writer.finish(segment, None).await.expect("stored");
             assert_eq!(listed().await.document.whole, Some(writer.last), "no other group was written");
         }
-        // Simulate a keeper that did not record how far the whole volume is archived (`RunList::whole`).
+        // Simulate an archiving node that did not record how far the whole volume is archived
+        // (`RunList::whole`).
         let NewestVersion { number, document } = listed().await;
         let silent = RunList { whole: None, ..document };
         assert_eq!(publish(&*archive, &group, number + 1, &silent).await, Ok(true));

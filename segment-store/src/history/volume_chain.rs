@@ -1,5 +1,6 @@
-//! Advances the LSN up to which a whole volume is archived. The keeper of group 0 does this after each of its runs, and again while
-//! other groups catch up, so that a clone finds little log left to check.
+//! Advances the LSN up to which a whole volume is archived. The node that archives group 0 (its keeper) does
+//! this after each of its runs, and again while other groups catch up, so that a clone finds little log left
+//! to check.
 //!
 //! The keeper reads only the run lists of groups that have changed. It learns which these are from its own segments, and for the
 //! other groups from one request per storage node. An outdated answer only delays the advance.

@@ -9,8 +9,9 @@ use crate::disk::{ALIGN, AlignedBuf, FileId, SLAB_BYTES, SlabAllocator};
 use super::layout::{FILE_HEADER, GROUP_HEADER};
 use super::{FileHeader, GroupHeader, LogIdentity};
 
-/// The maximum payload of a write group, unless its first entry is larger. It bounds the wait of the next append, and lets a group
-/// be applied while still in the CPU cache. Two groups fill one memory slab.
+/// The maximum payload of a write group, unless its first entry is larger. The limit bounds how long the next
+/// append waits, and lets a group be applied while it is still in the CPU cache. Two groups fill one memory
+/// slab.
 const GROUP_BYTES_MAX: usize = SLAB_BYTES / 2 - FILE_HEADER - GROUP_HEADER;
 
 /// An entry that is queued for the log, or a reply that is sent only after everything queued before it is durable.
@@ -18,7 +19,7 @@ const GROUP_BYTES_MAX: usize = SLAB_BYTES / 2 - FILE_HEADER - GROUP_HEADER;
 pub struct QueuedWrite {
     /// The entry to write.
     pub entry: Option<Entry>,
-    /// The reply to send once it is durable.
+    /// The reply to send once the entry and everything before it are durable.
     pub answer: Option<(ReplyAddress, DeferredReply)>,
 }
 
@@ -337,7 +338,7 @@ mod tests {
         assert_eq!(log(0, 64 << 20).zero_fill_target(), 0);
         assert_eq!(log(16 << 20, 64 << 20).zero_fill_target(), 32 << 20);
         assert_eq!(log(32 << 20, 64 << 20).zero_fill_target(), 64 << 20);
-        // A shorter file is full earlier.
+        // A shorter active file fills up sooner, so the next file must be zero-filled faster.
         assert_eq!(log(1 << 20, 4 << 20).zero_fill_target(), 32 << 20);
         let mut full = log(0, ALIGN as u64);
         let entry = Entry::Dropped(SEGMENT);

@@ -174,7 +174,7 @@ impl GroupHeader {
         Ok(header)
     }
 
-    /// Whether `bytes` start with the group magic and this sequence number, as a torn group would.
+    /// Whether `bytes` start with the group magic and this sequence number, as a partly written group would.
     #[must_use]
     pub fn has_group_prefix(bytes: &[u8], sequence: u64) -> bool {
         bytes.starts_with(&GROUP_MAGIC) && bytes.get(8..16) == Some(&sequence.to_le_bytes()[..])

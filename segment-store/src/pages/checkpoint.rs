@@ -45,9 +45,9 @@ use super::blocks::PendingListPiece;
 pub(crate) const CHECKPOINT_FILE: &str = "checkpoint.sxc";
 
 const MAGIC: [u8; 4] = *b"SXC1";
-/// The format version written when the node has only full segments and no tail segments.
+/// The format version written when the node has only full segments and no log-only (tail) segments.
 const VERSION: u32 = 4;
-/// The format version written when some segments are tails.
+/// The format version written when the node has a log-only (tail) segment.
 const VERSION_TAILS: u32 = 5;
 
 /// The location of a checkpoint's list of pending records.

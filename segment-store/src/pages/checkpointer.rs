@@ -52,8 +52,9 @@ pub(crate) struct Checkpointer {
     pages: Rc<NodePages>,
     list: RefCell<Option<SavedList>>,
     materializer_wake: Rc<Notify>,
-    /// The number of checkpoint requests since startup. `met` counts those that have been satisfied.
+    /// The number of checkpoint requests since startup.
     requested: Cell<u64>,
+    /// The number of checkpoint requests that have been satisfied.
     met: Cell<u64>,
     written: Notify,
 }
@@ -124,14 +125,15 @@ impl Checkpointer {
         files * self.context.options.log_file_bytes + now.offset - from.offset.min(now.offset)
     }
 
-    /// Returns how many bytes of the newest log are left out of the list and always replayed at startup. Nearly all of their
-    /// records are pending and will soon be materialized.
+    /// Returns how many bytes of the newest log are left out of the list and always replayed at startup.
+    /// Listing that log would be wasteful: nearly all its records are still pending, but will soon be in page
+    /// images.
     fn unlisted_log_bytes(&self) -> u64 {
         let options = &self.context.options;
         (options.log_budget_bytes / SCAN_SHARE).max(options.log_cache_bytes)
     }
 
-    /// Whether a new list is due, because startup would have to replay too much log.
+    /// Whether a new list of pending records is due, because startup would have to replay too much log.
     pub(super) fn is_list_due(&self) -> bool {
         let (from, listed) = {
             let list = self.list.borrow();

@@ -133,8 +133,8 @@ impl Materializer {
         Ok(())
     }
 
-    /// Relocates the log that tail segments retain in files below `goal`, if it is small. Returns true if some remains, because a
-    /// full segment of the group does not have it yet or is unreachable.
+    /// Relocates the log that log-only (tail) segments retain in files below `goal`, if it is small. Returns
+    /// true if some remains, because a full segment of the group does not have it yet or is unreachable.
     async fn relocate_tail_log(&self, goal: u32) -> bool {
         loop {
             let oldest = self.segments.borrow().oldest_file_needed().filter(|file| *file < goal);
@@ -159,9 +159,9 @@ impl Materializer {
         segments.segments().iter().flat_map(needed).collect()
     }
 
-    /// Copies the batches that still pin old log files to the end of the log, if they are few. Otherwise an
-    /// idle volume's last batches, which are not yet known to be durable, would keep all later log from being
-    /// freed. A damaged file's batches are copied regardless of their number.
+    /// Copies the batches that keep old log files from being freed to the end of the log, if they are few.
+    /// Otherwise an idle volume's last batches, which are not yet known to be durable, would keep all later
+    /// log from being freed. A damaged file's batches are copied regardless of their number.
     async fn relocate_batches(&self, number: u32) {
         let batches = self.batches_needed(number);
         let bytes: u64 = batches.values().map(|(_, len)| u64::from(*len)).sum();
@@ -180,7 +180,8 @@ impl Materializer {
                 Err(error) => {
                     METRICS.error("relocate");
                     tracing::error!(%error, "cannot relocate a batch; its log file is retained");
-                    // The batch still pins the file, so there is no point in waiting.
+                    // This batch keeps the file from being freed, so do not wait for the other batches to be
+                    // relocated.
                     return;
                 }
             }

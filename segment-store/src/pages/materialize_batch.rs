@@ -28,8 +28,9 @@ const PAGES_A_STEP: usize = 1024;
 const RECORDS_A_STEP: usize = 4096;
 /// The limits for one log read that serves many pages. It is small because a log write queues behind all reads in flight.
 const STRETCH: Limits = Limits { gap_bytes: 64 << 10, bytes: 256 << 10 };
-/// The number of concurrent log reads. The `_URGENT` value applies while appends are being throttled.
+/// The number of concurrent log reads while appends are not being throttled.
 const STRETCHES_AT_ONCE: usize = 2;
+/// The number of concurrent log reads while appends are being throttled.
 const STRETCHES_AT_ONCE_URGENT: usize = 4;
 /// Pages with at least this many pending records share the last bucket of the histogram.
 const LONGEST: usize = 256;

@@ -40,7 +40,7 @@ use super::write_throttle::WritePressure;
 const PAGES_PER_POLL: usize = 4 * PAGES_AT_ONCE_URGENT;
 /// The task runs this often when nothing wakes it.
 const IDLE: Duration = Duration::from_millis(250);
-/// Scales the interval between scans of all segments, which is `IDLE * (segments / SEGMENTS_A_SURVEY)`.
+/// The interval between scans of all segments grows by `IDLE` for every this many segments on the node.
 const SEGMENTS_A_SURVEY: usize = 256;
 /// How long to wait for a new VDL before treating it as stalled. Writers report the VDL five times per
 /// second.
@@ -61,7 +61,8 @@ pub(crate) struct Materializer {
     wake: Rc<Notify>,
     /// The number of images written since startup.
     pub(super) images_made: Cell<u64>,
-    /// The earliest time at which a stalled VDL may again let delayed appends bypass back-pressure.
+    /// While the VDL is stalled, some delayed appends may bypass back-pressure. This is the earliest time at
+    /// which that may happen again.
     admit_required_at: Cell<Duration>,
     /// When to next scan all segments for non-urgent work.
     survey_at: Cell<Duration>,
@@ -165,7 +166,8 @@ impl Materializer {
         let exceeded = self.exceeded_bounds();
         let can_free_log = !self.pages.is_device_full() && !self.is_log_pinned();
         let must_discard = self.discard_below.get() > self.log.first_needed_file();
-        // Decide this before the slow freeing of log: the index can shrink even if old log files are pinned.
+        // Decide whether to shrink the record index before freeing old log, which is slow. The index can
+        // shrink even if no log file can be freed.
         let can_shrink_index = exceeded.record_index && !self.pages.is_device_full();
         if (exceeded.log || must_discard) && can_free_log {
             self.free_old_log().await?;

@@ -19,7 +19,7 @@ use crate::outage::Outage;
 use super::pins::Pins;
 use super::store::{self, PageStore};
 
-/// The maximum number of slot runs returned to the file system per call.
+/// The maximum number of 1 MiB ranges of free slots that one call returns to the file system.
 const RETURNED_AT_ONCE: usize = 64;
 /// The delay before retrying an allocation on a full disk.
 const FULL_RETRY: Duration = Duration::from_secs(5);
@@ -143,7 +143,8 @@ impl NodePages {
 
     /// Returns surplus free space of the page store to the file system.
     pub(super) async fn return_free_space(&self) -> Result<(), NodeError> {
-        // The file must not grow meanwhile. The number of runs is bounded so that an allocation does not wait for long.
+        // Hold this lock so that the file does not grow meanwhile. The work below is bounded, so an
+        // allocation does not wait long for the lock.
         let _turn = self.growing.lock().await;
         for _ in 0..RETURNED_AT_ONCE {
             let (file, run) = {

@@ -136,8 +136,8 @@ impl PageReader {
         Records::in_memory(&plan.records, read_back.as_deref(), &self.log.cache.borrow())
     }
 
-    /// Reads the missing records, several at once, so that a page takes hardly longer than one of them. Records that cannot be
-    /// read stay missing.
+    /// Reads the missing records, several at once, so that reading all of them takes hardly longer than
+    /// reading one. Records that cannot be read stay missing.
     async fn read_missing(&self, all: &[PendingRecord], missing: &[usize], records: &mut Records) {
         let wanted: Vec<PendingRecord> = missing.iter().map(|n| all[*n]).collect();
         for runs in runs(&wanted).chunks(READS_AT_ONCE) {

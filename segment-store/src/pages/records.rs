@@ -18,9 +18,9 @@ pub(super) struct Records {
 
 /// The prefetch distance in records, chosen to cover memory latency.
 const AHEAD: usize = 6;
-/// The CPU cache line size in bytes. `LINES` is the number of lines to prefetch per record; the hardware
-/// prefetcher handles the rest.
+/// The CPU cache line size in bytes.
 const LINE: usize = 64;
+/// The number of cache lines to prefetch per record. The hardware prefetcher handles the rest.
 const LINES: usize = 4;
 
 /// Prefetches `bytes` into the CPU cache. A page's records are scattered in the log, so each would otherwise be a cache miss.

@@ -41,7 +41,8 @@ pub(crate) struct PageStore {
     file: Option<FileId>,
     slots: u32,
     free: FreeSlots,
-    /// Runs that were returned to the file system and must be reserved again before use.
+    /// The slot ranges whose disk space was returned to the file system and must be reserved again before
+    /// use.
     given_back: BTreeSet<Run>,
     /// Slots that were superseded since the last checkpoint, which still refers to them.
     superseded: Vec<Slot>,
@@ -95,8 +96,8 @@ impl PageStore {
         }
     }
 
-    /// Takes a free run to return to the file system, if more is free than will soon be needed. Its slots are no longer
-    /// allocatable.
+    /// Removes a range of free slots so that its space can be returned to the file system. Returns `None` if
+    /// the free slots will soon be needed.
     pub(super) fn run_to_give_back(&mut self) -> Option<Run> {
         let (free, held) = (self.free.count(), self.held());
         if free <= 2 * KEEP_MIN || free <= held / 2 {

@@ -308,7 +308,7 @@ fn the_foreground_waits_where_the_background_would_never_catch_up() {
                 < Duration::from_secs(1),
             "and not for ever"
         );
-        // Throttling cannot help while old log is pinned, so there is no pause.
+        // Throttling cannot help while old log cannot be freed, so there is no pause.
         node.log.pinned_until.set(Some(node.context.host.now()));
         assert_eq!(WriteThrottle::default().pause_after(64 << 10, &node.log_writer.pressure), Duration::ZERO);
         node.log.pinned_until.set(None);
@@ -438,7 +438,7 @@ fn what_readers_and_truncations_may_need_is_kept() {
     block_on(async {
         let (node, _, mut writer) = filled(40).await;
         let floor = writer.pgmrpl;
-        // Readers hold their read point and nothing above the VDL is known to be durable.
+        // No page can be materialized, because neither the minimum read point nor the VDL advances.
         for n in 0..200u64 {
             let changes: Vec<(u64, u8)> = (0..30).map(|c| ((n + c) % 40, (n % 200) as u8)).collect();
             submit(&node, vec![append(1, writer.batch(&changes))]).await.expect("written");

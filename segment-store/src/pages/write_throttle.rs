@@ -19,9 +19,9 @@ use super::node_pages::NodePages;
 const LOG: (f64, f64) = (1.5, 3.0);
 /// The fill level of the record index at which throttling starts and at which it is strongest.
 const RECORD_INDEX: (f64, f64) = (0.75, 1.0);
-/// The hot page backlog at which throttling starts and at which it is strongest, measured as the fraction of
-/// the log cache overwritten since the last hot page scan. Evicted records cost ten times as much to
-/// materialize.
+/// The backlog of frequently modified (hot) pages at which throttling starts, and at which it is strongest.
+/// It is measured as the fraction of the log cache overwritten since those pages were last scanned. Records
+/// evicted from that cache cost ten times as much to apply.
 const HOT_PAGES: (f64, f64) = (0.2, 0.6);
 /// The pause per MiB of log written, at maximum pressure.
 const PAUSE_PER_MIB: Duration = Duration::from_millis(60);
@@ -65,8 +65,8 @@ impl WritePressure {
         self.of_log() > 0.0 || self.of_record_index() > 0.0 || self.queue.backpressure.borrow().is_holding()
     }
 
-    /// Returns the pressure that determines the next pause. It ignores what a pause cannot relieve: a full disk, where no image
-    /// can be written, and pinned old log.
+    /// Returns the pressure that determines the next pause. It ignores what a pause cannot relieve: a full
+    /// disk, where no image can be written, and old log that cannot be freed yet.
     fn total(&self) -> f64 {
         if self.pages.is_device_full() {
             0.0

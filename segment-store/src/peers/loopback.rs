@@ -28,8 +28,8 @@ struct Pending {
     next: Cell<u64>,
 }
 
-/// A request that awaits its reply. Dropping it removes it from the table, which would otherwise grow: an append can be delayed
-/// for hours and is resent every second.
+/// A request that awaits its reply. Dropping this guard removes the request from [`Pending`]. Otherwise
+/// entries would pile up, because an append can be delayed for hours and is resent every second.
 struct Waiting {
     request: u64,
     reply: oneshot::Receiver<Reply>,

@@ -26,8 +26,8 @@ const CALL_TIMEOUT: Duration = Duration::from_secs(5);
 const REFRESH: Duration = Duration::from_secs(5);
 /// The minimum interval between membership refreshes, however often peers report that it is stale.
 const REFRESH_MIN: Duration = Duration::from_millis(250);
-/// The minimum refresh interval per protection group, because a refresh costs more in a cluster with many
-/// groups.
+/// The minimum refresh interval grows by this much for each protection group in the cluster, because a
+/// refresh costs more with many groups.
 const REFRESH_PER_GROUP: Duration = Duration::from_micros(100);
 
 /// A node without a heartbeat for this many milliseconds is considered down.

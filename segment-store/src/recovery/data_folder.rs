@@ -23,8 +23,9 @@ pub(crate) struct DataFolder {
     pub(crate) empty_files: Vec<(u32, FileId)>,
     pub(crate) pages: PageStore,
     pub(crate) list: Option<SavedList>,
-    /// The number of write groups that were replayed. `entries` is the number of log entries in them.
+    /// The number of write groups that were replayed.
     pub(crate) groups: u64,
+    /// The number of log entries that were replayed.
     pub(crate) entries: u64,
 }
 

@@ -81,7 +81,8 @@ impl LogScan {
                 let what = format!("log format version {found} is not supported by this build");
                 return Err(RecoveryError::Foreign { file: file_name(number), what });
             }
-            // The header is torn or corrupt, but the file's first group continues the log.
+            // Accept the file although its header is torn or corrupt, because its first write group continues
+            // the log.
             _ if self.goes_on_in(number, bytes) => {}
             // The file is empty, or was recycled and has not been written under its new number.
             _ => {
@@ -117,9 +118,9 @@ impl LogScan {
             return Err(RecoveryError::Foreign { file: file_name(header.number), what });
         }
         if header.first_sequence != self.end.next.sequence {
-            let why = self.stopped.as_deref().unwrap_or("no such group");
+            let why = self.stopped.as_deref().unwrap_or("not found");
             let what = format!(
-                "group {} cannot be read ({why}), but {} continues with group {}",
+                "write group {} cannot be read ({why}), but {} continues with group {}",
                 self.end.next.sequence,
                 file_name(header.number),
                 header.first_sequence
@@ -165,7 +166,7 @@ impl LogScan {
             return Err(not(LayoutError::Foreign { what: "file" }.to_string()));
         }
         if header.sequence != self.end.next.sequence {
-            return Err(not(format!("found group {} instead", header.sequence)));
+            return Err(not(format!("found write group {} instead", header.sequence)));
         }
         let group = rest.slice(..GROUP_HEADER + header.payload as usize);
         let mut entries = Vec::with_capacity(header.entries.min(1024) as usize);
@@ -179,7 +180,7 @@ impl LogScan {
         }
         if entries.len() != header.entries as usize {
             return Err(Stop::Fatal(
-                self.damaged("a group's number of entries does not match its header".into()),
+                self.damaged("a write group's number of entries does not match its header".into()),
             ));
         }
         for (entry, at) in &entries {
@@ -202,7 +203,7 @@ impl LogScan {
             if ours && later.sequence >= self.end.next.sequence {
                 let why = self.stopped.as_deref().unwrap_or("no data at its offset");
                 let what = format!(
-                    "group {} cannot be read ({why}), but group {} follows at offset {at} of {}",
+                    "write group {} cannot be read ({why}), but group {} follows at offset {at} of {}",
                     self.end.next.sequence,
                     later.sequence,
                     file_name(number)
@@ -218,7 +219,7 @@ impl LogScan {
         let reached = self.end.next.sequence - 1;
         if reached < self.start.reached {
             let what = format!(
-                "the log ends at group {reached}, but group {} was durable when the checkpoint was written",
+                "the log ends at write group {reached}, but group {} was durable when the checkpoint was written",
                 self.start.reached
             );
             return Err(self.damaged(what));

@@ -185,7 +185,7 @@ fn a_missing_or_foreign_file_stops_the_node() {
         let mut image = full.clone();
         image.insert(file_name(2), vec![0; full[&file_name(2)].len()]);
         let survivors = open(image).await.map(|(node, _)| scl(&node));
-        // If the tail of the log vanishes without a trace, recovery cannot detect that from this disk alone.
+        // If the end of the log is erased completely, recovery cannot detect that from this disk alone.
         assert!(survivors.is_ok_and(|scl| scl < trace.scl[trace.writes.len() - 1]));
         let disk: Rc<dyn Disk> = Rc::new(MemoryDisk::from_image(full));
         let other = LogIdentity { cluster: sextant_redo::ClusterId(1), ..IDENTITY };

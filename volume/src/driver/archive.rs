@@ -28,8 +28,8 @@ impl Driver {
                 let all = core.groups.iter().flat_map(of);
                 all.filter(|(node, _)| core.nodes[*node].knows(Feature::Branches)).collect()
             };
-            // Only one copy archives, and the driver does not know which. If the request is lost, that copy archives within a
-            // minute anyway.
+            // Send the request to all copies, because the driver does not know which one is the archiver. If
+            // the request is lost, the archiver writes its log within a minute anyway.
             copies.into_iter().for_each(|(node, request)| drop(self.start_call(node, &request)));
             self.host.sleep(PAUSE).await;
         }

@@ -24,13 +24,14 @@ const REFRESH: u64 = 64;
 const SLOW: u32 = 3;
 /// The minimum time before a read counts as slow.
 const SLOW_MIN: Duration = Duration::from_millis(2);
-/// The factor that extends the slow-read threshold once the hedge budget is spent. When everything is slow, more requests only
-/// make it slower.
+/// The slow-read threshold is multiplied by this factor once [`HedgeBudget`] is used up. When all nodes are
+/// slow, duplicate requests only add load.
 const SPENT: u32 = 10;
 /// The time after which outstanding requests are abandoned and all copies are tried again.
 const ROUND: Duration = Duration::from_secs(1);
 
-/// The budget for hedged requests: one per ten reads, with a burst allowance for when a node stops responding.
+/// Limits hedged requests (duplicates of a slow read, sent to another copy) to one per ten reads, with a
+/// burst allowance for when a node stops responding.
 pub(crate) struct HedgeBudget(u32);
 
 impl HedgeBudget {

@@ -23,7 +23,8 @@ impl Driver {
         while shared.log.groups() <= pg.0 as usize {
             let (first, started) = (shared.log.groups(), self.host.now());
             let deadline = started + self.setup.tuning.grow_deadline;
-            // An earlier attempt may have placed groups that did not become writable in time.
+            // Skip placement if an earlier attempt already placed these groups but timed out before they
+            // became writable.
             if self.core.borrow().groups.len() == first {
                 self.place_groups(PgId(first as u32), pg, deadline).await?;
                 self.connect_members();

@@ -17,7 +17,8 @@ use crate::recovery::SegmentIndex;
 const PAUSE: (Duration, Duration) = (Duration::from_millis(50), Duration::from_secs(2));
 
 impl Core {
-    /// Marks a member as joining. Returns false if it is live, is already joining, or has left its group.
+    /// Marks a member as joining (being brought up to date). Returns false if it already receives new
+    /// batches, is already joining, or has left its group.
     fn begin_join(&mut self, at: SegmentIndex) -> bool {
         let is_member = self.groups[at.group].membership.is_member(at.member);
         let member = self.member(at);
@@ -65,7 +66,8 @@ impl Driver {
         }
     }
 
-    /// Joins the segments of a batch that need only the epochs and the truncation ranges. Each other segment gets its own task.
+    /// Brings several segments of one node up to date together, if they lack only the epochs and the
+    /// truncation ranges. A segment that needs more gets its own task.
     async fn join_batch(self: Rc<Self>, node: usize, places: Vec<SegmentIndex>) {
         let connection = self.core.borrow().connection(node);
         let states = self.prepare_segments(node, &places).await;
@@ -97,7 +99,7 @@ impl Driver {
             }
             match self.try_join(at, failures).await {
                 Ok(()) => break,
-                // Closing the volume breaks the connections.
+                // Do not retry or warn: the request failed because the volume is closing.
                 Err(_) if self.core.borrow().stopped => break,
                 Err(error) => {
                     tracing::warn!(group = at.group, member = at.member, %error, "cannot bring a segment up to date; retrying")

@@ -25,7 +25,7 @@ use crate::recovery::SegmentIndex;
 const PAUSE: (Duration, Duration) = (Duration::from_millis(20), Duration::from_secs(1));
 /// A connection that delivered this many replies before it broke resets the reconnect backoff.
 const USEFUL_FRAMES: u64 = 8;
-/// The pause before a segment that rejected a batch rejoins.
+/// The pause before resynchronizing a segment that rejected a batch.
 const REFUSED_PAUSE: Duration = Duration::from_millis(200);
 /// When a node has more outstanding requests than this, further requests are coalesced into one write.
 const CALLS_FEW: usize = 16;
@@ -123,7 +123,8 @@ impl Driver {
             if let Err(error) = poll_fn(|context| connection.poll_readable(context)).await {
                 return error.to_string();
             }
-            // A long frame already has space reserved for its remainder, so avoid moving the part that has arrived.
+            // Grow the buffer only if needed. Space for the rest of a long frame is already reserved, and
+            // growing would copy the part that has arrived.
             if buffer.capacity() - buffer.len() < READ_BYTES / 4 && buffer.len() < READ_BYTES {
                 buffer.reserve(READ_BYTES);
             }
@@ -198,7 +199,8 @@ impl Driver {
         Ok(())
     }
 
-    /// Handles a rejected batch. After a pause, the segment rejoins from its actual state.
+    /// Handles a rejected batch. After a pause, the driver asks the segment for its state and resynchronizes
+    /// it.
     fn on_refused(self: &Rc<Self>, node: usize, request: u64, error: &SegmentError) {
         let Some(group) = batch_group(request) else { return };
         let mut core = self.core.borrow_mut();

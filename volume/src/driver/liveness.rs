@@ -1,5 +1,6 @@
-//! Periodically checks for stalls: segments with a gap in their log, connections that owe replies but are silent, and segments
-//! that have not received the current VDL. Also publishes the state for `/health`.
+//! Periodically checks for stalls: segments with a gap in their log, connections that have outstanding
+//! requests but receive nothing, and segments that have not received the current VDL. Also publishes the
+//! state for `/health`.
 //!
 //! Only active groups are checked. A group is inactive, and costs nothing, while all its members are live and up to date.
 

@@ -8,7 +8,7 @@
 //!
 //! When the membership is stable, the driver tells the metadata service that it knows the current members.
 //! Only then may a former member rejoin before the next opening. Otherwise a driver that missed the node's
-//! departure would credit its new, empty segment with the log of its old one.
+//! departure would assume that the node's new, empty segment still has the old segment's log.
 
 use std::rc::Rc;
 use std::time::Duration;

@@ -11,7 +11,7 @@
 //! | `segments` | creates, opens and truncates segments in batches, by node |
 //! | `join` | prepares a segment to receive new batches |
 //! | `members` | follows and completes membership changes |
-//! | `copies` | chooses the copy for a page read, and hedges slow reads |
+//! | `copies` | chooses the copy for a page read, and duplicates slow reads |
 //! | `read`, `read_many` | single-page and multi-page reads |
 //! | `replica` | page reads for a read replica |
 //! | `lease` | renews the writer's lease |
@@ -198,7 +198,8 @@ pub(crate) struct Driver {
     /// The state shared with other threads. It is set once the volume is open.
     pub(crate) shared: OnceCell<Arc<Shared>>,
     pub(crate) growing: tokio::sync::Mutex<()>,
-    /// The protection groups from the latest grant, for this writer's replicas.
+    /// The protection groups as listed in the latest lease grant. They are passed on to this writer's
+    /// replicas.
     pub(crate) granted: RefCell<Vec<PgInfo>>,
     /// Whether a segment has reported a newer membership than the one in this opening's lease grant.
     pub(crate) outdated: Cell<bool>,
@@ -233,8 +234,8 @@ impl Driver {
         })
     }
 
-    /// Starts an opening attempt with the epoch and members of `grant`, which was requested at time `asked`. Connections from an
-    /// earlier attempt are kept.
+    /// Starts an attempt to open the volume with the epoch and members of `grant`, which was requested at
+    /// time `asked`. Connections from an earlier attempt are kept.
     pub(crate) fn begin_epoch(self: &Rc<Self>, grant: &LeaseGrant, asked: Moment) {
         let lease = Duration::from_millis(grant.lease_ms);
         self.lease.renewed(asked, lease);
@@ -345,7 +346,7 @@ impl Driver {
         let mut ticks = 0u32;
         loop {
             let due = self.core.borrow().round_due;
-            // Poll the log last: it is ready whenever there is work and would starve the other branches.
+            // Poll the log last: under load it is always ready and would starve the other `select!` branches.
             tokio::select! {
                 biased;
                 _ = &mut lost => return self.tick(false),
@@ -424,7 +425,8 @@ impl Driver {
         }
         self.send_round();
         if self.core.borrow().round_due.is_some() {
-            // Wake `serve` so that it sees the next round's deadline. It went to sleep without one, because a round was in flight.
+            // Wake `serve` so that it sets a timer for the next round. It set none before, because a round
+            // was still in flight.
             shared.log.wake_sender();
         }
     }

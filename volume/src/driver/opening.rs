@@ -18,11 +18,11 @@ use crate::recovery::{Action, Event, Recovery, SegmentIndex};
 
 /// The pause after a failure.
 const PAUSE: Duration = Duration::from_millis(50);
-/// How long to wait for an unreachable segment that has the only copy of a needed record. After that, the
-/// opening restarts without the segment.
+/// How long to wait for an unreachable segment that has the only copy of a needed record. After that,
+/// recovery restarts without the segment.
 const STUCK: Duration = Duration::from_secs(2);
 
-/// How long an opening waits for all copies to report which truncation ranges no longer cover any of their log.
+/// How long recovery waits for all copies to report which truncation ranges no longer cover any of their log.
 const OBSOLETE_TIMEOUT: Duration = Duration::from_millis(100);
 /// [`OBSOLETE_TIMEOUT`] is multiplied by `1 + groups / GROUPS_PER_OBSOLETE_TIMEOUT`, so that large volumes get more
 /// time.
@@ -34,13 +34,13 @@ type Events = mpsc::UnboundedSender<Event>;
 pub(crate) enum Attempt {
     /// Everything up to the VDL is durable, and the volume is writable.
     Done { vdl: Lsn },
-    /// The opening must be restarted under a new epoch.
+    /// Recovery must restart under a new epoch.
     Again,
 }
 
 impl Driver {
-    /// Recovers the volume before it serves: records the epoch, finds the VDL and truncates (P18 section 2.4). Gives up once
-    /// `deadline` has passed and there has been no progress for `max_wait`.
+    /// Recovers the volume before it is used: records the epoch, finds the VDL and truncates (P18 section
+    /// 2.4). Gives up once `deadline` has passed and there has been no progress for `max_wait`.
     pub(crate) async fn recover(
         self: &Rc<Self>,
         deadline: Moment,
@@ -74,7 +74,7 @@ impl Driver {
             }
             let now = self.host.now();
             if self.outdated.get() && now < deadline {
-                tracing::warn!("the members of a protection group changed since the epoch was granted");
+                tracing::warn!("a protection group's members changed while the volume was being opened");
                 return Ok(Attempt::Again);
             }
             if recovery.awaits_obsolete_range_reports()
@@ -115,7 +115,7 @@ impl Driver {
         for action in actions {
             match action {
                 Action::Open(place) => to_open.push(place),
-                // All `Truncate` actions of one call carry the same ranges, so one copy suffices.
+                // Keep only one list of ranges: all `Truncate` actions of one call carry the same list.
                 Action::Truncate(place, list) => {
                     to_truncate.push(place);
                     ranges = list;
@@ -188,7 +188,7 @@ impl Driver {
         self.host.sleep(PAUSE).await;
     }
 
-    /// Retries opening segments indefinitely, because their node may be unreachable for the whole opening.
+    /// Opens segments and retries without limit, because their node may be unreachable throughout recovery.
     async fn open_until_done(&self, node: usize, mut places: Vec<SegmentIndex>, report: &dyn Fn(Event)) {
         loop {
             self.connected(node).await;
@@ -224,8 +224,8 @@ impl Driver {
         OBSOLETE_TIMEOUT * (1 + self.core.borrow().groups.len() / GROUPS_PER_OBSOLETE_TIMEOUT) as u32
     }
 
-    /// Reports the truncation ranges that each segment no longer needs. It reports none if the node does not respond or is too
-    /// old, because keeping ranges is harmless.
+    /// Reports the truncation ranges that each segment no longer needs. It reports none if the node does not
+    /// respond or runs a version without this request, because keeping ranges is harmless.
     async fn ask_obsolete(&self, node: usize, places: Vec<SegmentIndex>, report: &dyn Fn(Event)) {
         let request = |at: &SegmentIndex| {
             let core = self.core.borrow();

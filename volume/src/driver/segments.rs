@@ -107,7 +107,8 @@ impl Driver {
         states.into_iter().map(|state| state.and_then(check)).collect()
     }
 
-    /// Opens segments of one node after the volume's opening, and sends the truncation ranges to those that lack them.
+    /// Opens segments of one node while the volume is already in service, and sends the truncation ranges to
+    /// those that lack them.
     pub(super) async fn prepare_segments(&self, node: usize, places: &[SegmentIndex]) -> States {
         let mut states = self.open_segments(node, places).await;
         let ranges = self.core.borrow().ranges.clone();

@@ -73,7 +73,8 @@ impl Driver {
 }
 
 impl Core {
-    /// Seals the round's batches, announces them to the tracker and queues them for the members.
+    /// Finishes the round's batches (header and checksum), registers them with the tracker, and queues them
+    /// for the members.
     fn seal_round(&mut self, epoch: VolumeEpoch, micros: u64, round: Round, shared: &Shared) {
         let Some(tracker) = &mut self.tracker else { return };
         let vdl = tracker.vdl();

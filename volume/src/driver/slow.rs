@@ -10,7 +10,8 @@ use super::state::Core;
 use crate::rounds::Rounds;
 
 impl Core {
-    /// Logs that the round ending at `last` became durable after `took`, as a warning if it was slow.
+    /// Logs how long the group commit round that ends at LSN `last` took to become durable. A slow round is
+    /// logged as a warning.
     pub(super) fn log_round_duration(&self, last: Lsn, took: Duration, rounds: &Rounds) {
         let ms = took.as_millis() as u64;
         if took >= SLOW_OPERATION_THRESHOLD {

@@ -186,7 +186,7 @@ impl Node {
 
 pub(crate) struct Member {
     pub(crate) node: usize,
-    /// Whether the segment is full or a tail.
+    /// Whether the segment stores log and pages (full) or only log (tail).
     pub(crate) kind: SegmentKind,
     pub(crate) created: bool,
     pub(crate) scl: Lsn,
@@ -194,8 +194,8 @@ pub(crate) struct Member {
     pub(crate) live: bool,
     /// Whether a task is bringing this member up to date.
     pub(crate) joining: bool,
-    /// Whether the member is in the first phase of joining, in which a node's segments are opened in one
-    /// batch. It has been sent no log yet.
+    /// Whether the member's segment is being opened together with the other segments of its node. This is the
+    /// first step of bringing it up to date, so it has been sent no log yet.
     pub(crate) is_opening: bool,
     /// Whether the member rejected a batch and has accepted none since.
     pub(crate) refused: bool,
@@ -218,13 +218,13 @@ pub(crate) struct Member {
 pub(crate) struct Group {
     pub(crate) segment: SegmentId,
     pub(crate) membership: Membership,
-    /// The members, indexed as in `membership`. Former members remain but are never live.
+    /// The members, indexed as in `membership`. Former members keep their entries but are sent nothing.
     pub(crate) members: Vec<Member>,
     /// Batches that some member may still need.
     pub(crate) log: VecDeque<Rc<OutBatch>>,
     /// The sequence number of the first batch in `log`.
     pub(crate) log_base: u64,
-    /// The LSN of the last sealed record.
+    /// The LSN of the last record that was handed over for sending.
     pub(crate) last: Lsn,
     /// The latest membership epoch that this writer has confirmed to the metadata service.
     pub(crate) confirmed: MembershipEpoch,
@@ -476,7 +476,7 @@ impl Core {
         }
     }
 
-    /// Stops sending to a segment until it has rejoined.
+    /// Stops sending new batches to a segment until it has been brought up to date again.
     pub(crate) fn mark_not_live(&mut self, at: SegmentIndex) {
         let member = self.member(at);
         member.live = false;

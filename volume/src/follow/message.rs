@@ -196,7 +196,8 @@ pub enum ToReplica {
     Durable(DurablePoint),
     /// The members have changed.
     Members(Members),
-    /// The writer no longer waits for snapshots below this LSN, and is about to reclaim their row versions.
+    /// Snapshots below this LSN become invalid: the writer is about to reclaim the row versions that they
+    /// need.
     Void(Lsn),
     /// The writer's health and resources.
     Writer(WriterState),

@@ -31,8 +31,7 @@ impl EncodedRecord {
 
     /// Decodes the record. Its batch was validated on arrival.
     ///
-    /// # Errors
-    /// None for a validated batch.
+    /// # Errors If the record is malformed, which cannot happen in a validated batch.
     pub fn record(&self) -> Result<Record<'_>, DecodeError> {
         Record::decode_standalone(&self.bytes, self.lsn)
     }
@@ -129,7 +128,8 @@ impl ReorderBuffer {
         }
     }
 
-    /// Drops the records above `end`, where a later writer opened the volume. They were never durable.
+    /// Drops the records above `end`, the VDL that a newer writer recovered. Those records were never
+    /// durable.
     pub fn truncate_after(&mut self, end: Lsn) {
         for waiting in self.waiting.values_mut() {
             while let Some(batch) = waiting.pop_back_if(|batch| batch.header().last > end) {

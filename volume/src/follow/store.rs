@@ -159,8 +159,8 @@ impl ReplicaStore {
             moved.mark_unchanged();
             let (point, required) = self.read_point(page);
             match self.source.read(page, point, required).await {
-                // Storage discards only page versions below the VDL, so the VDL has passed this read point,
-                // and the replica has applied newer log or soon will. Retry at the newer read point.
+                // The page version is gone. Storage discards only versions below the VDL, so the replica's
+                // read point has advanced or soon will. Retry at the newer read point.
                 Err(VolumeError::ReadPointGone { .. }) if ended.borrow().is_none() => {
                     if self.reads.lock().point == point {
                         tokio::select! {

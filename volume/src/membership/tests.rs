@@ -12,7 +12,8 @@ use crate::quorum::tests::{meet, seats_of};
 
 const NEVER: fn(usize) -> bool = |_| false;
 
-/// Returns a group of full segments as the metadata service reports it: six seats, each with an optional replacement.
+/// Returns a group of full segments as the metadata service reports it: six member slots, each with an
+/// optional replacement.
 fn info(epoch: u64, seats: &[(u64, Option<u64>)]) -> PgInfo {
     info_of(SegmentLayout::Full, epoch, seats)
 }
@@ -74,7 +75,8 @@ fn a_replacement_from_begin_to_finish() {
     assert_eq!(membership.members().collect::<Vec<_>>(), [0, 1, 2, 3, 4, 6]);
 }
 
-/// D, E and the replacement copy are down, and F is back. Only reverting the change can succeed, and it does.
+/// Members are named A to F, and F is being replaced. D, E and the replacement are down, and F is back, so
+/// the only way to regain a quorum is to revert the change.
 #[test]
 fn a_reverted_change_needs_nobody_but_the_old_members() {
     let mut membership = Membership::new(&info(1, &plain()));
@@ -98,7 +100,7 @@ fn what_is_not_newer_changes_nothing() {
     assert!(membership.is_settled());
 }
 
-/// Repeatedly replacing one seat reuses indices, but never one that is busy or in a quorum.
+/// Repeatedly replacing the member of one slot reuses indices, but never one that is busy or in a quorum.
 #[test]
 fn indices_never_run_out() {
     let mut membership = Membership::new(&info(1, &plain()));
@@ -174,7 +176,8 @@ proptest! {
                         let now = membership.epoch();
                         membership.mark_epoch_recorded(member, now);
                     }
-                    // The writer may report a replacement copy as hydrated once the change is settled.
+                    // The writer may report that a replacement copy has caught up only after a write quorum
+                    // has recorded the new membership.
                     if membership.is_settled() {
                         may_finish.extend(membership.replacements().iter().map(|r| r.new.0));
                     }
@@ -183,7 +186,7 @@ proptest! {
             }
             epoch += 1;
             reported.insert(epoch, seats.clone());
-            // Node numbers serve as member indices, which suffices only for a short history.
+            // Stop before the node numbers, which serve as member indices here, exceed `MAX_MEMBERS`.
             if next_node >= 30 {
                 break;
             }

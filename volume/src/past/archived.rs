@@ -19,8 +19,9 @@ use super::{ArchivedPageRequest, PointInTimeReader};
 
 /// The maximum number of concurrent page reads.
 const AT_ONCE: usize = 32;
-/// The readahead in an archive run, in bytes: for single pages, and for a volume that copies all pages.
+/// The readahead in an archive run when single pages are read, in bytes.
 pub(super) const READAHEAD: u64 = 256 << 10;
+/// The readahead for a volume that copies all pages of its origin, in bytes.
 const READAHEAD_ALL: u64 = 2 << 20;
 
 /// A function that returns the page reader for a branch's origin.

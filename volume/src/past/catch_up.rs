@@ -19,13 +19,13 @@ use super::settle::{last_lsns, settle};
 
 /// How long to wait while an incomplete archive makes no progress.
 const TIMEOUT: Duration = Duration::from_secs(20);
-/// How long to wait for the writer to report the VDL to storage, which it does five times a second, before determining it without
-/// the writer.
+/// How long to wait for the writer to report the VDL to storage before computing the VDL from the copies. A
+/// running writer reports it five times a second.
 const UNTOLD: Duration = Duration::from_millis(500);
 /// The bounds of the archive polling interval, which is a quarter of the time waited so far.
 const POLL_INTERVAL: (Duration, Duration) = (Duration::from_millis(5), Duration::from_millis(250));
-/// Multiplied by the number of protection groups, this gives the interval between polls of all copies. In
-/// between, only the copies with unarchived log are polled.
+/// The interval between polls of all copies is this value times the number of protection groups. In between,
+/// only the copies with unarchived log are polled.
 const SURVEY_INTERVAL: Duration = Duration::from_micros(100);
 
 /// A running cluster, which can archive the log that its archive still lacks.
@@ -40,7 +40,8 @@ pub struct LiveCluster<'a> {
 }
 
 impl LiveCluster<'_> {
-    /// Like [`Catalog::read`], but includes this cluster's name swaps that storage nodes have not archived yet.
+    /// Like [`Catalog::read`], but includes the volume renamings (such as by a rewind) that this cluster's
+    /// storage nodes have not archived yet.
     ///
     /// # Errors
     /// If the archive cannot be read.

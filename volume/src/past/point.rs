@@ -1,5 +1,5 @@
-//! Resolves a volume name and a time to a volume and an LSN, across rewinds, clones and restores. Both commands and
-//! `sextant.as_of` use it.
+//! Resolves a volume name and a time to a volume and an LSN, across rewinds, clones and restores. The CLI
+//! commands and the `sextant.as_of` setting both use this module.
 //!
 //! Invariant: the resulting point includes every commit that was acknowledged before [`HistoryPoint::time`], and none that began after
 //! it.
@@ -33,7 +33,7 @@ type VolumeKey = (ClusterId, VolumeId);
 #[derive(Debug, thiserror::Error)]
 #[non_exhaustive]
 pub enum PointError {
-    /// The archive does not have the point, or does not respond.
+    /// The archive does not cover the requested time or LSN, or does not respond.
     #[error(transparent)]
     History(#[from] VolumeHistoryError),
     /// The metadata service does not respond.
@@ -112,7 +112,7 @@ impl PointError {
     }
 }
 
-/// A point in a volume's history.
+/// A recovery target: an LSN in the archived log of a volume, and the corresponding time.
 #[derive(Debug, Clone)]
 pub struct HistoryPoint {
     /// The archive that contains the point.

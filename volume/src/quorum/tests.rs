@@ -16,7 +16,8 @@ fn seats(successors: &[(usize, usize)]) -> Vec<MemberSlot> {
     seats_of(SegmentLayout::Full, successors)
 }
 
-/// Like `seats`, with the given mix of segment kinds. Adjacent pairs share a zone, and with tails the even seats are full.
+/// Like `seats`, with the given mix of segment kinds. Adjacent pairs of slots share a zone. If the layout has
+/// log-only (tail) segments, they are in the odd slots.
 pub(crate) fn seats_of(segments: SegmentLayout, successors: &[(usize, usize)]) -> Vec<MemberSlot> {
     let successor = |seat: usize| successors.iter().find(|(old, _)| *old == seat).map(|(_, new)| *new);
     let kind = |seat: usize| match segments {
@@ -143,7 +144,8 @@ fn full_and_tail_segments() {
     assert_eq!(write.min_member_count(), 3);
 }
 
-/// With or without tails, a volume stays writable after losing a zone, and readable after losing one more node.
+/// With or without log-only (tail) segments, a volume stays writable after losing a zone, and readable after
+/// losing one more node.
 #[test]
 fn a_zone_and_one_more_may_be_lost() {
     for segments in BOTH {
@@ -158,7 +160,8 @@ fn a_zone_and_one_more_may_be_lost() {
     }
 }
 
-/// Shows why a tail counts less than a full segment: a read quorum could otherwise miss a write.
+/// Shows why a log-only (tail) segment must not stand in for a full segment in the quorum rules: a read
+/// quorum could miss a write.
 #[test]
 fn tails_that_count_as_full_would_miss_writes() {
     let QuorumSet { write, read } = QuorumSet::from_slots(&seats_of(SegmentLayout::FullTail, &[]));
@@ -200,8 +203,8 @@ proptest! {
     }
 
     /// The quorums of an old and a new writer must intersect, even if the old writer has learned of
-    /// membership changes made after the new one opened the volume. A replacement begun after that cannot be
-    /// finished by the old writer, so that case is excluded.
+    /// membership changes made after the new one opened the volume. The test excludes finishing a replacement
+    /// that began after that opening, because the old writer cannot do so.
     #[test]
     fn an_opener_meets_a_writer_that_knows_newer_steps(
         began in proptest::collection::btree_set(0usize..6, 0..3),

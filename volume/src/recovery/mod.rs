@@ -115,7 +115,8 @@ pub enum Event {
     },
     /// The action failed, so the segment starts over with [`Action::Open`].
     Failed(SegmentIndex),
-    /// Copying from this segment failed. It may be down, so it must be reopened before it counts again.
+    /// Copying from this segment failed. It may be down, so it must be reopened before it counts toward a
+    /// quorum again.
     Suspect(SegmentIndex),
 }
 
@@ -169,7 +170,7 @@ impl Outcome {
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 pub enum RecoveryError {
     /// Two different truncation lists end with a range of the same epoch.
-    #[error("segments have different truncation ranges from one opening: {a:?} and {b:?}")]
+    #[error("segments have conflicting truncation ranges for the same volume epoch: {a:?} and {b:?}")]
     Conflict {
         /// The first truncation list.
         a: Vec<TruncationRange>,
@@ -536,7 +537,8 @@ impl Recovery {
                 if state.scl >= up_to {
                     return None;
                 }
-                // Prefer a source whose log reaches back far enough: full segments free log that tails still retain.
+                // Prefer a source whose log reaches back far enough: a full segment may have freed log that a
+                // log-only (tail) segment still retains.
                 let holders = self.holders(group);
                 let reaches = |holder: &usize| {
                     let known = group.members[*holder].state.as_ref();

@@ -551,7 +551,8 @@ fn a_source_that_cannot_be_read_does_not_hold_up_the_opening_for_ever() {
     panic!("the opening never ends");
 }
 
-/// Full segments have freed log that a tail still retains, so lagging segments copy it from the tail.
+/// Full segments have freed log that a log-only (tail) segment still retains, so lagging segments copy it
+/// from that segment.
 #[test]
 fn log_is_copied_from_whom_has_it() {
     let quorums = QuorumSet::from_slots(&seats_of(SegmentLayout::FullTail, &[]));

@@ -68,7 +68,7 @@ async fn a_copy_keeps_its_lsns_over_every_leap_and_is_written_in_the_end() {
             // The copy's engine dies with no log in flight, and the next engine continues.
             (copy, _) = here.open("copy").await.expect("opens");
         }
-        // Openings without a write make the next LSN jump larger.
+        // Each opening skips a range of LSNs, so opening repeatedly without writing creates a large jump.
         for _ in 0..3 {
             let _ = there.open("source").await.expect("opens");
         }

@@ -49,7 +49,7 @@ async fn what_nobody_waits_for_gathers_and_goes_out_all_the_same() {
     let batches = cluster.nodes[0].appends() - before;
     assert!(batches <= 20, "{batches} batches for 200 records that nobody waited for");
 
-    // This exceeds the accumulation limit, so log is sent before the timer expires, and eventually all of it.
+    // This much log exceeds group commit's size limit, so sending starts before its timer expires.
     for n in 0..2000u64 {
         last = writer.write(&[2], &[n as u8; 100]).await.expect("logged");
     }

@@ -107,7 +107,7 @@ async fn nodes_that_make_excerpts_take_turns_and_older_ones_are_not_asked() {
     older
         .iter()
         .for_each(|node| node.behave(|m| m.level = Some(FeatureLevel(Feature::Excerpts.level().0 - 1))));
-    // This delay dominates all others, so that all nodes are equally fast.
+    // Add a delay much larger than the real latencies, so that all these nodes appear equally fast.
     newer.iter().for_each(|node| node.behave(|m| m.read_delay = Duration::from_millis(30)));
     let volume = open(&cluster).await;
     let selection = Arc::new(Selection::new(Vec::new()).expect("no columns"));

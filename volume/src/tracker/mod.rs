@@ -4,9 +4,10 @@
 //! It tracks batches, not records. Invariants:
 //! - Batches are announced in rounds. A round holds everything logged since the previous round, so the announced log is always a
 //!   prefix of the volume's log that ends at a consistency point.
-//! - The VCL is the volume predecessor of the first record that has not met its quorum. Each batch stores that predecessor and the
-//!   last consistency point at or below it, so no queue of consistency points is needed. A batch counts as complete only as a
-//!   whole, which can make the LSNs too low but never too high.
+//! - The VCL is the LSN of the record just before the first record, in volume order, that has not met its
+//!   quorum. Each batch stores its first record's predecessor and the last consistency point at or below it,
+//!   so no queue of consistency points is needed. A batch counts as complete only as a whole, which can make
+//!   the LSNs too low but never too high.
 //! - None of these LSNs ever decreases, even across membership changes. A batch that met its quorum stays durable, and any other
 //!   must meet the current quorum.
 
@@ -21,7 +22,7 @@ use crate::quorum::QuorumSet;
 #[cfg(test)]
 mod tests;
 
-/// The LSNs of a sealed batch that the tracker needs.
+/// The LSNs that the tracker needs from a batch that is ready to be sent.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct SealedBatch {
     /// The index of the batch's protection group.
@@ -58,7 +59,7 @@ pub struct Tracker {
     pending: VecDeque<Pending>,
     /// The sequence number of the first batch in `pending`.
     base: u64,
-    /// The last announced LSN, which is a consistency point.
+    /// The last LSN of the last finished round, which is a consistency point.
     end: Lsn,
     vcl: Lsn,
     vdl: Lsn,
@@ -83,7 +84,7 @@ impl Tracker {
         self.groups.len() - 1
     }
 
-    /// Announces a batch of the current round. Batches must be announced in the order of their first LSNs.
+    /// Registers a batch of the current round. Batches must be added in the order of their first LSNs.
     pub fn add_sealed_batch(&mut self, batch: SealedBatch) {
         debug_assert!(batch.first > self.end && batch.last >= batch.first && batch.prev_volume < batch.first);
         debug_assert!(self.pending.back().is_none_or(|p| p.batch.first < batch.first));

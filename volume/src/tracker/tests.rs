@@ -220,8 +220,8 @@ proptest! {
             let (vcl, vdl) = naive(&pair.records, &pair.scls, &write);
             let now = (pair.tracker.vcl(), pair.tracker.vdl());
             prop_assert!(now.0 >= before.0 && now.1 >= before.1, "{before:?} -> {now:?}");
-            // Acknowledgements cover whole batches, so the first incomplete record is the first of its batch, and
-            // by-batch bookkeeping loses nothing.
+            // Acknowledgements cover whole batches, so the first incomplete record is the first of its batch,
+            // and tracking batches gives the same result as tracking records.
             prop_assert_eq!(now, (vcl, vdl));
             for group in 0..4 {
                 let required = pair.tracker.required_scl(group);

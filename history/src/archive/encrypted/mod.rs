@@ -10,7 +10,8 @@
 //!
 //! - Once a volume is known to have a key, none of its objects is written unencrypted. Older unencrypted objects stay readable.
 //! - Keys are held in memory that is zeroed when freed, and never appear in messages.
-//! - No control flow depends on the random numbers drawn here: they are used only as keys and salts.
+//! - Random numbers are used only as keys and salts, never for control flow, so simulations stay
+//!   deterministic.
 
 mod cipher;
 mod upload;
@@ -122,7 +123,8 @@ impl EncryptedArchive {
             return Ok(stored);
         };
         let key = match self.key_of(object).await? {
-            // The volume may have been given a key since the cached lookup.
+            // The cache says that the volume has no key, but it may have been given one since. Look it up
+            // again.
             None => self.look_up(volume).await?,
             key => key,
         };

@@ -8,9 +8,9 @@
 //! - **Truncation list.** A list is adopted only under the epoch of the opening that wrote it, that is, when
 //!   its last range has the volume epoch recorded here. An opening chooses its list once, so adopting the
 //!   list is equivalent to receiving that opening's own `Truncate`, whether or not its engine is still alive.
-//!   An older list is never adopted under a newer epoch: the opening in progress has counted this segment
-//!   with its current records, and will itself declare what is void. A range that is missing from the newest
-//!   list belongs to an opening that never completed, and is dropped when that list is adopted.
+//!   An older list is never adopted under a newer epoch: the recovery in progress relies on the records that
+//!   this segment has reported, and will send its own list. A range that is missing from the newest list
+//!   belongs to an opening that never completed, and is dropped when that list is adopted.
 //! - **Log.** Log is fetched only between segments with equal epochs and equal lists that include the current
 //!   opening's range. Both then regard the same records as live, and everything below the peer's SCL is
 //!   either at or below the VDL that the opening found, or was written by the current writer for all six
@@ -38,13 +38,14 @@ const QUIET_COPIES: usize = 32;
 /// it, they form a read quorum.
 const AGREEING_PEERS: usize = 2;
 
-/// The gossip interval for an up-to-date tail segment. The replies determine how much log it may discard.
+/// The gossip interval for an up-to-date log-only (tail) segment. Its peers' replies determine how much log
+/// it may discard.
 pub const TAIL_HEALTHY_INTERVAL: Duration = Duration::from_millis(500);
 
 /// The local segment's state, as gossip compares it with a peer's.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct LocalState {
-    /// Whether this is a full or a tail segment.
+    /// Whether the segment stores log and pages (full) or only log (tail).
     pub kind: SegmentKind,
     /// The state that this segment reports to peers.
     pub state: SegmentState,
@@ -102,12 +103,13 @@ pub enum Step {
     },
     /// Fetch page images as of `at`, starting at page `from`.
     Copy {
-        /// The copy point. Zero lets the peer choose it.
+        /// The LSN up to which the images must include all records. Zero lets the peer choose it.
         at: Lsn,
         /// The first page to fetch.
         from: PageId,
     },
-    /// For a tail segment: skip ahead to an LSN up to which all full segments are complete, if one is known.
+    /// For a log-only (tail) segment: skip ahead to an LSN up to which all full segments are complete, if one
+    /// is known.
     Begin,
 }
 

@@ -1,6 +1,6 @@
-//! Tests six gossiping segments while writers change: opens fail at any step, fenced writers keep writing, and fetched log arrives
-//! late. No acknowledged record may be lost, no void record may reappear, and after the last writer dies the segments must
-//! converge through gossip alone.
+//! Tests six gossiping segments while writers change: recovery fails at any step, fenced writers keep
+//! writing, and fetched log arrives late. No acknowledged record may be lost, no void record may reappear,
+//! and after the last writer dies the segments must converge through gossip alone.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
@@ -333,7 +333,8 @@ proptest! {
                 _ => world.chatter(),
             }
         }
-        // The last open cannot reach two of the segments. Afterwards all writers are dead.
+        // The last writer opens the volume without reaching two of the segments. Afterwards all writers are
+        // dead.
         let start = world.draw(COPIES as u64) as usize;
         let reachable: Vec<usize> = (0..QUORUM).map(|n| (start + n) % COPIES).collect();
         let mut tries = 0;
@@ -476,8 +477,8 @@ fn log_that_nobody_can_give_is_not_waited_for() {
     assert_eq!(step(8, true), rest);
 }
 
-/// One peer has a little of the missing log, and the others are far ahead but have discarded it. Fetching that little must not end
-/// the catch-up.
+/// One peer has a small part of the missing log, and the others are far ahead but have discarded it. The
+/// segment must keep catching up after it has fetched that part.
 #[test]
 fn whoever_got_a_part_goes_on_asking_soon() {
     let mut gossip = Gossip::new(0);
@@ -499,7 +500,8 @@ fn whoever_got_a_part_goes_on_asking_soon() {
     assert!(gossip.is_due(HEALTHY_INTERVAL, &standing(SegmentKind::Full, 20)));
 }
 
-/// With three full peers and two tails, none of which has the log, pages are requested only from full peers. A tail requests none.
+/// Three peers are full, two are log-only (tail), and none has the missing log. A full segment must request
+/// pages only from full peers, and a log-only segment must request none.
 #[test]
 fn pages_come_from_full_segments_only() {
     let ahead = told(90, 50);

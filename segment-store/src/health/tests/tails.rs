@@ -1,4 +1,5 @@
-//! Tests of which log a tail segment retains, discards and skips. Copies 1 and 2 are full, and copy 3 is a tail.
+//! Tests of which log a log-only (tail) segment retains, discards and skips. Copies 1 and 2 are full, and
+//! copy 3 is a tail.
 
 use super::*;
 
@@ -106,7 +107,7 @@ fn a_tail_that_is_too_far_behind_begins_further_on_and_stays_a_tail() {
     });
 }
 
-/// A lagging full segment fetches log from the tail, but never pages.
+/// A lagging full segment fetches log from the log-only (tail) segment, but never pages.
 #[test]
 fn a_full_segment_that_is_behind_gets_log_from_a_tail() {
     block_on(async {
@@ -123,7 +124,8 @@ fn a_full_segment_that_is_behind_gets_log_from_a_tail() {
     });
 }
 
-/// A superseded writer's request to create a tail arrives when the node is assigned a full copy.
+/// A delayed request from a superseded writer creates a log-only (tail) segment on a node that is now
+/// assigned a full one.
 #[test]
 fn a_copy_of_another_kind_than_the_seat_makes_room() {
     block_on(async {
@@ -149,8 +151,8 @@ fn a_copy_of_another_kind_than_the_seat_makes_room() {
     });
 }
 
-/// A tail segment is replaced by a full segment while it is skipping missing log. The skip must not apply to
-/// the new segment, which would then claim pages that it does not have.
+/// A log-only (tail) segment is replaced by a full segment while it is skipping missing log. The skip must
+/// not apply to the new segment, which would then claim pages that it does not have.
 #[test]
 fn what_a_dropped_tail_found_out_says_nothing_of_the_full_copy_behind_it() {
     block_on(async {
