@@ -17,7 +17,7 @@ pub struct CatalogEvent {
     pub name: String,
     /// The command tag, such as `CREATE TABLE`.
     pub tag: String,
-    /// The created or altered objects, each with the tag of the command for that change alone.
+    /// The created or altered objects, each with the command tag that describes its own change.
     pub changed: Vec<(String, EventObject)>,
     pub dropped: Vec<EventObject>,
 }

@@ -22,7 +22,8 @@ impl Catalog {
         }
         let view = self.view(Some(txn));
         let is_remade = |then: &&TableInfo| {
-            // Other transactions may attach partitions concurrently.
+            // Other transactions may attach partitions concurrently, so the latest committed partition list
+            // is accepted too.
             let parts = view.partition_children(then.oid);
             let is_divided_alike = parts == before.partition_children(then.oid)
                 || parts == self.view(None).partition_children(then.oid);

@@ -165,7 +165,8 @@ impl Catalog {
         Catalog::open_at_level(system, query_layer, FeatureLevel::CURRENT).await
     }
 
-    /// Like [`Catalog::open`], but migrates the catalog only to the format that every build of the feature level `level` reads.
+    /// Like [`Catalog::open`], but does not migrate the catalog beyond the format that all builds at feature
+    /// level `level` can read.
     pub async fn open_at_level(
         system: Arc<TransactionSystem>,
         query_layer: &'static dyn QueryLayer,
@@ -180,7 +181,7 @@ impl Catalog {
             // A failed migration is not fatal: the old format still works, and one damaged database must not
             // keep the others from opening.
             if let Err(error) = Box::pin(object_tables::migration::migrate(&system, &stored)).await {
-                tracing::warn!(%error, "cannot migrate the catalog to format 16; no data is affected, and the next writer tries again");
+                tracing::warn!(%error, "cannot migrate the catalog to format 16; no data is affected, and the migration is retried when a writer next starts");
             }
             stored = StoredCatalog::load(&system, root, None, query_layer).await?;
         }
@@ -268,8 +269,8 @@ impl Catalog {
         self.state.committed.read().work.load(Ordering::Relaxed)
     }
 
-    /// Waits until the latest catalog change is durable. A crash then cannot undo what a statement shows, and a later snapshot
-    /// sees the rows committed with the change.
+    /// Waits until the latest catalog change is durable. After that, a crash cannot undo a definition that a
+    /// client has seen, and a new snapshot sees the rows committed with the change.
     pub async fn wait_until_durable(&self) -> SqlResult<()> {
         let lsn = Lsn(self.state.lsn.load(Ordering::Acquire));
         let store = self.system.pool().store();

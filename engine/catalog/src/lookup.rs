@@ -1,4 +1,5 @@
-//! Catalog lookups for the value layer: user-defined types, and conversion between names and OIDs for regclass and similar types.
+//! Catalog lookups for the `sextant_values` crate: user-defined types, and conversion between names and OIDs
+//! for regclass and similar types.
 
 use std::sync::Arc;
 
@@ -18,7 +19,8 @@ use super::{
 use crate::identifiers::{quote_if_needed, resolve_builtin_type, split_qualified_name};
 use crate::operators;
 
-/// The row type of `_pg_expandarray`, whose fields drivers select outside the query that calls it. No relation has this OID.
+/// The OID of the row type that `_pg_expandarray` returns. The type needs an OID because drivers select its
+/// fields in an outer query. No relation has this OID.
 pub const EXPANDARRAY_ROW_TYPE: u32 = ROW_TYPE_OID_OFFSET + 13_999;
 
 /// The name prefix of the schemas that hold temporary tables.

@@ -158,7 +158,7 @@ pub struct ForeignKeyInfo {
     /// The OID of the unique index on the referenced columns.
     pub index: u32,
     pub on_delete: ForeignAction,
-    /// The columns that ON DELETE SET NULL or SET DEFAULT changes, if only some of the key's columns.
+    /// The column list of ON DELETE SET NULL or SET DEFAULT. An empty list means all referencing columns.
     pub set_on_delete: Vec<usize>,
     pub on_update: ForeignAction,
     /// Whether the key is MATCH FULL, which requires all of its columns or none to be NULL.

@@ -95,7 +95,8 @@ impl Catalog {
                 made.insert(definition.base_oid());
             }
             let old = before.dependencies.mentioned_by(definition);
-            // The changed text may contain a label of an enum type that the definition already used.
+            // Treat enum types as new dependencies even if the definition already used them, because it may
+            // now use another label.
             let is_enum = |oid: u32| now.type_info(oid).is_some_and(|info| info.enum_type().is_some());
             let is_needed = |oid: &&u32| old.binary_search(oid).is_err() || is_enum(**oid);
             new.extend(now.dependencies.mentioned_by(definition).iter().filter(is_needed));

@@ -165,7 +165,7 @@ pub async fn update(
 }
 
 /// Inserts the index entry of a newly inserted or updated row. Fails with 23505 if another row has the same unique key.
-#[allow(clippy::too_many_arguments, reason = "one call of one function, with what both callers have at hand")]
+#[allow(clippy::too_many_arguments, reason = "the callers already have these as separate values")]
 pub async fn insert_index_entry(
     txn: &mut Transaction,
     table: &TableInfo,

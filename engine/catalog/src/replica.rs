@@ -34,8 +34,8 @@ impl Catalog {
     /// Advances this catalog and those of the other open databases to LSN `at`, loading only the objects whose rows have changed.
     /// The callback `show` runs while the new catalogs are being published, and must advance the replica's visible LSN.
     pub async fn reload_at(&self, others: &[&Catalog], at: Lsn, show: impl FnOnce() + Send) -> SqlResult<()> {
-        // Only the stored catalogs that advance successfully are kept for the next reload. Those of dropped
-        // databases are discarded.
+        // Cache only the successfully reloaded catalogs for the next reload. This discards those of dropped
+        // databases.
         let mut advanced = HashMap::new();
         let root = bootstrap::ensure(&self.system).await?;
         let newest = self.advance_stored(root, at, &mut advanced).await?;
@@ -70,7 +70,8 @@ impl Catalog {
         Ok(())
     }
 
-    /// Advances the stored catalog whose pg_class has the root page `root`, moves it to `advanced`, and returns its snapshot.
+    /// Reloads the stored catalog whose pg_class has the root page `root`, adds it to the map `advanced`, and
+    /// returns its snapshot.
     async fn advance_stored(
         &self,
         root: PageId,

@@ -22,7 +22,7 @@ pub(super) struct SharedCatalog {
     open: Mutex<Vec<Weak<State>>>,
     /// On a replica, the lock held while the visible LSN and the catalogs advance together.
     pub(super) visibility_lock: Option<RwLock<()>>,
-    /// The stored catalogs that a replica follows, by the root page of their pg_class.
+    /// On a replica, the loaded state of each database's stored catalog, by the root page of its pg_class.
     pub(super) followed: Mutex<HashMap<PageId, StoredCatalog>>,
 }
 

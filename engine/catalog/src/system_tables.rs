@@ -585,12 +585,12 @@ fn nothing(ty: SqlType) -> Datum {
     }
 }
 
-/// Returns the value of a nullable text column.
+/// Converts an optional string to a text datum or NULL.
 pub(crate) fn optional_text(text: &Option<String>) -> Datum {
     text.as_deref().map_or(Datum::Null, Datum::text)
 }
 
-/// Returns the value of a text column that holds JSON.
+/// Serializes a value as JSON in a text datum.
 pub(crate) fn json_text(value: impl Into<serde_json::Value>) -> Datum {
     Datum::text(value.into().to_string())
 }

@@ -1,7 +1,8 @@
 //! The catalog that matches the snapshot of a transaction at REPEATABLE READ or SERIALIZABLE.
 //!
-//! As in PostgreSQL, a writer binds statements with the latest catalog, but a query on `pg_class` or another system relation
-//! sees the definitions as of the transaction's snapshot. `pg_dump` relies on that. A replica also binds statements with them.
+//! As in PostgreSQL, a writer binds statements with the latest catalog, but a query on `pg_class` or another
+//! system relation sees the definitions as of the transaction's snapshot. `pg_dump` relies on that. A replica
+//! uses those older definitions for binding too.
 
 use std::sync::Arc;
 use std::sync::atomic::Ordering;
@@ -36,14 +37,16 @@ impl Catalog {
         let before = self.view(None);
         self.wait_until_durable().await?;
         txn.ensure_transaction_snapshot().await?;
-        // DDL may have committed meanwhile. Its LSN is published before its catalog.
+        // DDL may have committed meanwhile, so use the newer catalog if the snapshot sees that commit. The
+        // commit LSN is published before the catalog, so the LSN read here is at least as new as `after`.
         let after = self.view(None);
         let is_visible = Some(Lsn(self.state.lsn.load(Ordering::Acquire))) <= txn.current_snapshot_lsn();
         txn.attach(Box::new(CatalogAtSnapshot(if is_visible { after } else { before })));
         Ok(())
     }
 
-    /// Returns the catalog with which a replica binds all statements of a transaction, if it has kept one.
+    /// On a replica, returns the catalog snapshot that is pinned for all statements of the transaction, if
+    /// there is one.
     pub(crate) fn pinned_on_replica<'t>(
         &self,
         txn: Option<&'t Transaction>,

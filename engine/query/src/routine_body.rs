@@ -18,7 +18,7 @@ pub struct ParsedBody {
     pub kind: BodyKind,
     /// Whether the body may end a transaction, because its text contains COMMIT, ROLLBACK or CALL.
     pub may_end_transaction: bool,
-    /// What the names in a SQL-standard body resolved to when the routine was created.
+    /// The objects that the names in a SQL-standard body resolved to when the routine was created.
     references: Option<Arc<[ViewReference]>>,
 }
 

@@ -21,7 +21,7 @@ pub struct Variables {
     pub conflict: VariableConflict,
     /// The transition tables that are visible.
     pub tables: Vec<TransitionTable>,
-    /// What the names in a SQL-standard body resolved to when the routine was created.
+    /// The objects that the names in a SQL-standard body resolved to when the routine was created.
     pub references: Option<Arc<[ViewReference]>>,
 }
 

@@ -24,7 +24,7 @@ pub(crate) fn catalog_row_key(row: &CatalogRow) -> (CatalogRowKey, Vec<Datum>) {
     let values: Vec<Datum> =
         def.indexes[0].columns.iter().map(|column| row[def.column_position(column)].clone()).collect();
     let mut bytes = Vec::new();
-    // All of these keys are numbers, or numbers and a name.
+    // These keys consist only of numbers and names, so one type serves to encode all their values.
     values.iter().for_each(|value| key::encode(value, SqlType::INT8, Default::default(), &mut bytes));
     ((def.oid, bytes), values)
 }

@@ -30,7 +30,8 @@ impl Catalog {
         Ok(())
     }
 
-    /// Removes the comments, ownership and privileges of a dropped object and of its columns, and its rows in the object tables.
+    /// Removes the comments, ownership and privileges of a dropped object and of its columns, and the rows
+    /// that belong to it in other system tables, such as its statistics.
     pub async fn drop_comments_and_privileges(
         &self,
         txn: &mut Transaction,

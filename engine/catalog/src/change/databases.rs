@@ -48,8 +48,9 @@ impl Catalog {
         trees
     }
 
-    /// Locks pg_database against concurrent changes, creating it first if the volume has only one database so far. That database
-    /// is then registered as `name`, and builds that support only one database refuse the volume from then on.
+    /// Locks pg_database against concurrent changes. If the volume has only one database so far, first
+    /// creates pg_database and registers that database as `name`. Builds that support only one database then
+    /// refuse the volume.
     pub async fn lock_databases(&self, txn: &mut Transaction, name: &str) -> SqlResult<()> {
         let list = system_tables::PG_DATABASE.oid;
         txn.lock_table(list, TableLock::ShareUpdateExclusive, LockWait::Block).await?;
@@ -199,8 +200,8 @@ impl Catalog {
         let own = self.view(Some(txn)).database(self.view(None).current_database_oid()).cloned();
         if let Some(own) = own {
             let pool = self.system.pool();
-            // Startup reaches the shared catalogs through one database's catalog. If that is the dropped database's, switch to the
-            // current database's.
+            // Startup finds the shared catalogs through the pg_class that the control page points to. If that
+            // pg_class is being dropped, point to the one of the current database.
             let enter = |mtr: &mut MiniTxn<'_>| {
                 RootSlots::set(mtr, RootSlots::CATALOG, own.catalog.0)?;
                 RootSlots::set(mtr, RootSlots::SEQUENCES, own.sequences.0)

@@ -22,7 +22,7 @@ pub struct NewForeignKey {
     /// The OID of the unique index on the referenced columns.
     pub index: u32,
     pub on_delete: ForeignAction,
-    /// The columns that ON DELETE SET NULL or SET DEFAULT changes, if only some of the key's columns.
+    /// The column list of ON DELETE SET NULL or SET DEFAULT. An empty list means all referencing columns.
     pub set_on_delete: Vec<usize>,
     pub on_update: ForeignAction,
     /// Whether the constraint is MATCH FULL.

@@ -37,7 +37,7 @@ impl Catalog {
                 let message = format!("cannot change function {name}, because an index or the partition key of table \"{}\" uses it", table.name);
                 SqlError::new(sqlstate::FEATURE_NOT_SUPPORTED, message)
                     .detail(format!("With the new definition: {}.", cause.message))
-                    .hint("Write the function as one SELECT, or with only IF and RETURN; or drop the index first.")
+                    .hint("Write the function as a single SELECT, or in PL/pgSQL with only IF and RETURN. Otherwise, drop the index first.")
             })?;
         }
         Ok(())
@@ -128,7 +128,7 @@ pub fn pg_proc_row(routine: &RoutineInfo) -> CatalogRow {
     let (source, statements) = match &routine.body {
         RoutineBody::Text(text) => (text.clone(), Datum::Null),
         RoutineBody::Aggregate(of) => (of.to_json(), Datum::Null),
-        // These kinds have their own tables.
+        // Operators, casts and rules store their definitions in their own system tables.
         RoutineBody::Operator(_) | RoutineBody::Cast(_) | RoutineBody::Rule(_) => {
             (String::new(), Datum::Null)
         }

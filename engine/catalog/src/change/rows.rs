@@ -200,7 +200,8 @@ pub(crate) fn attribute(table: u32, n: usize, column: &ColumnInfo) -> CatalogRow
         ("attgenerated", Datum::text(if column.generated { "s" } else { "" })),
         ("attisdropped", Datum::Bool(column.dropped)),
         ("attislocal", Datum::Bool(true)),
-        // Only a flag is stored. The number of parents that have the column is computed when it is displayed.
+        // `attinhcount` stores only the `merged` flag. The real count is computed when pg_attribute is
+        // queried.
         ("attinhcount", Datum::Int4(column.merged.into())),
         ("attcollation", stored_collation(column.ty)),
         ("attmissingval", missing),

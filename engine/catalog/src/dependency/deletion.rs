@@ -25,12 +25,12 @@ struct Target {
     reached: Reached,
     /// The object through which the search first reached this one.
     cause: Option<ObjectId>,
-    /// For a partition's copy of an index or constraint, the object that it copies.
+    /// For an index or constraint that a partition inherited, the parent table's index or constraint.
     copy_of: Option<ObjectId>,
 }
 
 enum Step {
-    /// Visits an object that is reached from another, or is named by the statement.
+    /// Visits an object that the statement names or that the search reached through a dependency.
     Enter(ObjectId, Reached, Option<ObjectId>),
     /// Schedules an object for deletion, after all its dependents.
     Leave(ObjectId),

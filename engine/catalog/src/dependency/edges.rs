@@ -13,7 +13,7 @@ use crate::{
     TypeInfo, TypeKind, operators,
 };
 
-/// How much of a definition's dependencies the caller needs.
+/// The level of detail at which a definition's dependencies are collected.
 #[derive(Clone, Copy, PartialEq, Eq)]
 pub(super) enum Detail {
     /// All edges, resolved in a complete catalog.
@@ -237,8 +237,8 @@ impl Collector<'_> {
     }
 
     /// Returns the parent table's index to which a partition's index is attached. Release 0.2.0 recorded no
-    /// attachments, so its indexes with the same definition are paired in creation order. An index that is
-    /// shared by several parent indexes counts as unattached, so dropping one of them does not drop it.
+    /// attachments, so indexes that it created are paired by definition, in creation order. An index that
+    /// matches several parent indexes counts as unattached, so that it survives when one of them is dropped.
     fn parent_index(&self, table: &TableInfo, own: &IndexInfo) -> Option<std::sync::Arc<IndexInfo>> {
         let of = table.partition_of.as_ref().filter(|_| self.detail == Detail::Exact)?;
         let parent = self.catalog.table(of.parent)?;
@@ -283,7 +283,7 @@ impl Collector<'_> {
         let (namespace, _, _, numbers, expressions) = self.catalog.stored_statistics_object(table, oid)?;
         let mut columns: Vec<usize> =
             numbers.iter().filter_map(|number| usize::try_from(number - 1).ok()).collect();
-        // Earlier versions kept a statistics object when one of its columns was dropped.
+        // Ignore a statistics object on a dropped column. Earlier versions did not remove such objects.
         let own = self.catalog.relation(table).map_or(&[][..], Relation::columns);
         if columns.iter().any(|n| own.get(*n).is_some_and(|column| column.dropped)) {
             return None;
@@ -374,7 +374,8 @@ impl Collector<'_> {
         }
     }
 
-    /// Adds the type and collation of a column, or the base type and collation of a domain.
+    /// Adds dependencies on the type and collation of a column, or on the base type and collation of a
+    /// domain.
     fn on_declared_type(&mut self, object: ObjectId, ty: SqlType, declared: Option<&TypeInfo>) {
         let oid = match declared {
             Some(info) if info.is_element_of(ty) => info.oid + ARRAY_TYPE_OID_OFFSET,

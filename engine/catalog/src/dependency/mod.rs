@@ -5,7 +5,6 @@
 //! | `object` | identifies an object, and finds the stored definition that it is part of |
 //! | `edges` | lists the dependencies that one stored definition creates |
 //! | `expression` | finds the objects that stored SQL text names |
-
 //! | `index` | finds the definitions that mention an OID |
 //! | `graph` | reads the edges around an object in both directions |
 //! | `deletion` | computes what a DROP removes, and in which order |

@@ -47,8 +47,8 @@ pub(super) fn indexes(
     for row in loader.rows(&system_tables::PG_INDEX) {
         let (oid, table) = (row.oid("indexrelid"), row.oid("indrelid"));
         if !classes.contains_key(&table) {
-            // Earlier builds could lose track of one of two concurrently created indexes, and leave it behind when the table was
-            // dropped.
+            // Skip an index without a table. Earlier builds could leave one of two concurrently created
+            // indexes behind when the table was dropped.
             continue;
         }
         let damaged = || {

@@ -32,15 +32,16 @@ pub(super) struct Reader {
     pool: Arc<BufferPool>,
     txn: Transaction,
     snapshot: Snapshot,
-    /// The transactions that the snapshot is known to see, and known not to see.
+    /// The transactions that are known to be visible to the snapshot.
     visible: HashSet<TxId>,
+    /// The transactions that are known to be invisible to the snapshot.
     invisible: HashSet<TxId>,
     /// The number of rows that have been examined.
     pub(super) rows_read: usize,
 }
 
 impl Reader {
-    /// Starts reading as of `at`, or as of now.
+    /// Creates a reader that sees the state at LSN `at`, or the current state if `at` is `None`.
     pub(super) fn new(system: &Arc<TransactionSystem>, at: Option<Lsn>) -> Reader {
         let mut txn = system.begin(Isolation::RepeatableRead);
         txn.begin_statement();
@@ -112,8 +113,8 @@ struct NewestVersion {
     is_first: bool,
 }
 
-/// A row that was visible at the last read. The writing transaction identifies its contents, because others
-/// see only that transaction's last version of the row.
+/// A row that was visible at the last read. The ID of the writing transaction identifies the row's contents,
+/// because only the last version that a transaction writes becomes visible.
 #[derive(Clone, Copy)]
 struct KnownRow {
     id: RowId,

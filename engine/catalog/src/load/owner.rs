@@ -62,7 +62,7 @@ impl RowOwner {
             "pg_description" | "pg_shdescription" => RowOwner::Comment(key("classoid", "objoid")),
             "pg_shdepend" => RowOwner::Privileges(key("classid", "objid")),
             "pg_default_acl" => {
-                // The loader rejects a row of an unknown kind.
+                // The fallback kind does not matter, because the loader rejects a row of an unknown kind.
                 let kind =
                     AclObjectKind::from_letter(&row.text("defaclobjtype")).unwrap_or(AclObjectKind::Table);
                 RowOwner::DefaultPrivileges((row.oid("defaclrole"), row.oid("defaclnamespace"), kind))

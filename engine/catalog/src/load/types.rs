@@ -46,7 +46,7 @@ pub(super) fn domains_and_composites(
             let schema = view.namespace_name(namespace).unwrap_or_default().to_owned();
             let info = TypeInfo { oid, namespace, schema, name, kind };
             if is_stuck {
-                let cause = "a type that it is built on cannot be loaded";
+                let cause = "its base type or a field type cannot be loaded";
                 loader.fail(
                     DefinitionId::Type(oid),
                     failure.unwrap_or_else(|| SqlError::new(sqlstate::DATA_CORRUPTED, cause)),
@@ -106,7 +106,8 @@ fn domain(
     let below = view.type_info(of).cloned();
     let typmod = row.number("typtypmod") as i32;
     let base = match &below {
-        // The base type's OID is that of the element, if the domain is over an array of a user-defined type.
+        // For a domain over an array of a user-defined type, the stored base type OID is that of the element
+        // type.
         Some(below) if row.text("typcategory") == "A" && !below.value_type().is_array() => {
             below.value_type().array()
         }

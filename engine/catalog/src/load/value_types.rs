@@ -1,4 +1,5 @@
-//! The types that stored values in catalog rows need for decoding, while the relations that define row types are still being loaded.
+//! Supplies the types needed to decode values stored in catalog rows, while the relations that define row
+//! types are still being loaded.
 
 use std::collections::HashMap;
 use std::sync::Arc;

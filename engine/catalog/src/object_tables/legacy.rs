@@ -1,7 +1,9 @@
-//! Stores the rows of the object tables in volumes that do not have these tables yet, in the form that release 0.2.0 reads.
+//! Stores objects such as collations and operators in the form that release 0.2.0 reads, for volumes that do
+//! not yet have a system table for each kind (the object tables).
 //!
-//! Operators, casts and rules are then rows of pg_proc, and all other kinds rows of pg_description. Every catalog row passes through
-//! [`place`] when it is written or deleted, and through [`upgrade`] when it is loaded or migrated.
+//! Operators, casts and rules are then rows of pg_proc, and all other kinds rows of pg_description. Every
+//! catalog row passes through [`place`] when it is written or deleted, and through [`upgrade`] when it is
+//! loaded or migrated.
 //!
 //! Invariant: `upgrade` returns the row that `place` was given.
 
@@ -37,7 +39,7 @@ struct DescriptionForm {
 enum Subid {
     Fixed(i32),
     Column(&'static str),
-    /// `-((propattnum + 1) * 16 + propkind)`.
+    /// A column number and a property kind, encoded as `-((propattnum + 1) * 16 + propkind)`.
     Property,
 }
 
@@ -109,7 +111,7 @@ const JSON_COLUMNS: [&str; 6] = ["evttags", "stxkeys", "stxexprs", "indcollation
 /// The tables in which [`place`] stores the rows of other tables.
 pub(super) static HOSTS: [&SystemTable; 3] = [&PG_DESCRIPTION, &PG_SHDESCRIPTION, &PG_PROC];
 
-/// Returns the table and the form in which this volume stores a row.
+/// Returns a catalog row as this volume stores it: unchanged, or in its legacy encoding in another table.
 pub(crate) fn place(view: &CatalogSnapshot, (table, values): CatalogRow) -> CatalogRow {
     if view.has_object_tables() {
         return (table, values);

@@ -65,7 +65,8 @@ async fn migrate_database(
     shared: &HashMap<u32, TableInfo>,
 ) -> SqlResult<usize> {
     let own = bootstrap::tables(txn, own).await?;
-    // Sessions of earlier builds could install one extension in two schemas at once. The last row counts, as it does for the loader.
+    // Earlier builds could store two rows for one extension if two sessions installed it concurrently. Keep
+    // the last row, as the loader does.
     let mut moved = BTreeMap::new();
     for host in legacy::HOSTS {
         let Some(table) = view.table(host.oid) else { continue };

@@ -155,7 +155,7 @@ pub(crate) static INDEX_COLLATIONS: SystemTable = SystemTable {
     indexes: &[index(9106, "pg_index_collation_indexrelid_index", &["indexrelid"])],
 };
 
-/// The locales of the databases that are not in "C". All databases share this table.
+/// The locale of each database whose locale is not "C". All databases share this table.
 pub(crate) static DATABASE_LOCALES: SystemTable = SystemTable {
     oid: 9107,
     name: "pg_database_locale",
@@ -170,7 +170,7 @@ pub(crate) static DATABASE_LOCALES: SystemTable = SystemTable {
     indexes: &[index(9108, "pg_database_locale_datid_index", &["datid"])],
 };
 
-/// The enabled state of a foreign key for changes to one table, unless it is the default.
+/// The enabled state of a foreign key for changes to one table. The default state has no row.
 pub(crate) static FOREIGN_KEY_STATES: SystemTable = SystemTable {
     oid: 9109,
     name: "pg_constraint_state",
@@ -178,7 +178,8 @@ pub(crate) static FOREIGN_KEY_STATES: SystemTable = SystemTable {
     indexes: &[index(9110, "pg_constraint_state_objid_relid_index", &["objid", "relid"])],
 };
 
-/// The enabled state of a trigger on one partition, unless it is that of the trigger.
+/// The enabled state of a trigger on one partition. A row exists only if it differs from the trigger's own
+/// state.
 pub(crate) static TRIGGER_STATES: SystemTable = SystemTable {
     oid: 9111,
     name: "pg_trigger_state",
@@ -212,7 +213,8 @@ pub(crate) static ALL: [&SystemTable; 13] = [
 ];
 
 impl CatalogSnapshot {
-    /// Whether the volume has a system table for each kind of object. Builds of earlier formats then no longer write to it.
+    /// Whether the volume has a system table for each kind of object (format 16). Older builds do not write
+    /// to such a volume.
     pub fn has_object_tables(&self) -> bool {
         self.table(COLLATIONS.oid).is_some()
     }

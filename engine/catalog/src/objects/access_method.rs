@@ -1,6 +1,6 @@
-//! Index access methods. `hash` and `brin` indexes are stored as B-trees, which return the same results. A `gin` index has one
-//! entry per element of a value ([`super::inverted`]). `gist` and `spgist` indexes are accepted and displayed but have no entries,
-//! because neither structure supports their searches.
+//! Index access methods. `hash` and `brin` indexes are stored as B-trees, which return the same results. A
+//! `gin` index has one entry per element of a value ([`super::inverted`]). `gist` and `spgist` indexes are
+//! accepted and displayed but have no entries, because neither a B-tree nor GIN supports their searches.
 
 use sextant_values::inverted::GinOperatorClass;
 use sextant_values::{SqlError, SqlResult, SqlType, TypeCategory, sqlstate};
@@ -63,7 +63,8 @@ impl AccessMethod {
         }
     }
 
-    /// Returns the method with this OID, or the default. Older volumes record no other method than the default.
+    /// Returns the method with this OID, or the default method for an unknown OID. Older volumes use only the
+    /// default.
     #[must_use]
     pub fn from_oid(oid: u32) -> AccessMethod {
         AccessMethod::ALL.into_iter().find(|method| method.oid() == oid).unwrap_or_default()

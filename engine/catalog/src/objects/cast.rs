@@ -1,5 +1,5 @@
-//! User-defined casts. In memory, each is a routine whose name no call can use, and whose two parameters have the source and target
-//! types.
+//! User-defined casts. In memory, each is a routine with a reserved name and two parameters, whose types are
+//! the cast's source and target types.
 
 use sextant_values::cast::Context;
 

@@ -252,7 +252,8 @@ pub async fn is_excluded_by_earlier_row(
     let Some(of) = index.exclusion.as_deref() else { return Ok(false) };
     let Some(values) = values_of(index, row)? else { return Ok(false) };
     let looked = search((table, index, of), (row, values), true, snapshot).await?;
-    // Among equal rows, the search treats the first as the checked row.
+    // Among equal rows, the search treats the first as the checked row, so the reported conflict may be row
+    // `id` itself.
     Ok(looked.and_then(|looked| looked.found.other).is_some_and(|(other, _)| other <= id))
 }
 

@@ -87,7 +87,8 @@ impl CatalogSnapshot {
         self.extension_schema(extension).is_none_or(|own| own == namespace)
     }
 
-    /// Returns the schema in which the catalogs show a built-in object of `extension`, or `None` if that is not installed.
+    /// Returns the schema in which the catalogs show a built-in object of `extension`, or `None` if the
+    /// extension is not installed.
     pub fn builtin_schema(&self, extension: Option<&Extension>) -> Option<u32> {
         extension.map_or(Some(PG_CATALOG), |extension| self.extension_schema(extension))
     }
@@ -117,8 +118,9 @@ impl Catalog {
         owner: u32,
     ) -> SqlResult<()> {
         self.put_object(txn, extension.to_catalog_row(namespace, extension.description)).await?;
-        // Store no owner while release 0.2.0 may open the volume. That release would allocate OIDs above the
-        // extension's fixed OID, and would not delete the ownership row on DROP.
+        // Store no owner as long as release 0.2.0 can still open the volume. With an ownership row, that
+        // release would allocate OIDs above the extension's fixed OID, and would leave the row behind on
+        // DROP.
         if !self.view(Some(txn)).has_object_tables() {
             return Ok(());
         }

@@ -1,8 +1,9 @@
-//! The clauses of an index that definitions must show, whether or not they affect the entries: its storage parameters, and the
-//! collation and operator class of each column.
+//! The clauses that `pg_get_indexdef` must print, whether or not they affect the index entries: the storage
+//! parameters, and the collation and operator class of each column.
 //!
-//! They are stored in the index's `reloptions`, those of a column after its number: `{fillfactor=70,2.class=4217}`. Release 0.2.0
-//! ignores that column for indexes. The clauses of a partition key are a [`Property`] in the same encoding.
+//! They are stored in the index's `reloptions`, where a column's clauses are prefixed with its number:
+//! `{fillfactor=70,2.class=4217}`. Release 0.2.0 ignores the `reloptions` of indexes. The clauses of a
+//! partition key are a [`Property`] in the same encoding.
 
 use std::sync::Arc;
 
@@ -28,19 +29,19 @@ pub struct KeyClauses {
 }
 
 impl KeyClauses {
-    /// Returns the operator class that the definition of `column` must name.
+    /// Returns the operator class to print after `column` in the index definition, if any.
     pub fn explicit_operator_class(&self, column: &IndexColumn) -> Option<&'static OperatorClass> {
         self.class.or_else(|| OperatorClass::by_name(AccessMethod::Gin, column.non_default_opclass()?))
     }
 
-    /// Returns the OID of the collation that the definition of `column` must name.
+    /// Returns the OID of the collation to print after `column` in the index definition, if any.
     pub fn explicit_collation(&self, column: &IndexColumn) -> Option<u32> {
         let is_implied = self.class.is_some_and(OperatorClass::compares_bytes);
         self.collation.or((column.recollated && !is_implied).then_some(column.ty.collation.oid))
     }
 }
 
-/// The clauses of an index or partition key.
+/// The storage parameters, collations and operator classes specified for an index or partition key.
 #[derive(Debug, Clone, Default)]
 pub struct IndexClauses {
     /// The storage parameters, such as `fillfactor=70`.

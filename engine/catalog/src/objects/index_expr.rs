@@ -22,8 +22,8 @@ pub struct IndexExpr {
     display_text: String,
     /// The definitions of the routines that `expr` was bound with.
     routines: Vec<Arc<RoutineInfo>>,
-    /// The number of overloads of `routines` at binding time. A call in a function body that is stored as a
-    /// string may resolve to an overload added later.
+    /// The number of overloads of `routines` at binding time. A new overload makes the expression stale,
+    /// because a call in a function's string body may now resolve to it.
     overloads: usize,
     /// The definitions of the user-defined types that `expr` may have captured.
     types: Vec<Arc<TypeInfo>>,
@@ -109,7 +109,8 @@ impl IndexExpr {
 
     /// Whether a routine or type that the expression uses has been altered since the expression was bound.
     fn is_stale(&self, view: &CatalogSnapshot) -> bool {
-        // The body of a routine may name any type.
+        // A routine's body may use any type, so every type change makes an expression that calls a routine
+        // stale.
         if !self.routines.is_empty() && self.last_type_change != view.last_type_change
             || self.overloads != count_overloads(&self.routines, view)
         {
@@ -195,8 +196,8 @@ impl TableInfo {
         })
     }
 
-    /// Returns the table with its index expressions and partition key bound to the routines and types of `view`, as a restart would bind
-    /// them. Returns `None` if none of these has been altered.
+    /// Returns the table with its index expressions and partition key rebound to the routines and types of
+    /// `view`, as a restart would bind them. Returns `None` if no expression is stale.
     pub(crate) fn with_current_routines(&self, view: &CatalogSnapshot) -> SqlResult<Option<TableInfo>> {
         let is_stale_index = |index: &IndexInfo| {
             index

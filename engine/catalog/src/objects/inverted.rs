@@ -25,10 +25,11 @@ pub const OVERSIZED_VALUE_KEY: [u8; 9] = [255, 0, 0, 0, 0, 0, 0, 0, 0];
 /// The number of keys buffered before they are inserted into the index.
 const HELD_MAX: usize = 50_000;
 
-/// Extra flags in `pg_index.indoption`. In order: the GIN index has entries; the column uses `jsonb_path_ops`; the column has no
-/// entries, as with `btree_gin`.
+/// An extra flag in `pg_index.indoption`: the GIN index has entries.
 const HAS_ENTRIES: i16 = 4;
+/// An extra flag in `pg_index.indoption`: the column uses `jsonb_path_ops`.
 const OF_PATHS: i16 = 8;
+/// An extra flag in `pg_index.indoption`: the column has no entries, as with `btree_gin`.
 const IS_WHOLE: i16 = 16;
 
 /// Returns the GIN key for an element's hash in the zero-based index column.

@@ -1,7 +1,8 @@
-//! The objects that a snapshot holds as the rows of their system tables, such as collations, extensions and statistics.
+//! Objects that a catalog snapshot keeps as raw system table rows, such as collations, extensions and
+//! statistics.
 //!
-//! One mechanism writes, loads and drops all of these kinds. A kind only needs a table in [`KINDS`], and functions that build and
-//! read its rows.
+//! One mechanism writes, loads and drops all of these kinds. A kind only needs a table in [`KINDS`], and
+//! functions that build and read its rows.
 
 use std::sync::Arc;
 

@@ -35,7 +35,7 @@ pub enum PolicyCommand {
     Delete,
 }
 
-/// A policy's condition, represented as a one-column view on the table that carries the table's OID.
+/// A policy's condition, represented as a one-column view on the table. The view has the table's OID.
 pub type PolicyCondition = Arc<ViewInfo>;
 
 /// The definition of a row-level security policy.

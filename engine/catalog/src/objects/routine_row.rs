@@ -32,7 +32,8 @@ pub(crate) fn volatility_from_letter(letter: &str) -> Volatility {
     }
 }
 
-/// Returns the row of any routine, in the table of its kind.
+/// Returns a routine's catalog row. Operators, casts and rules have their own tables, and the rest use
+/// pg_proc.
 pub(crate) fn catalog_row(routine: &RoutineInfo) -> CatalogRow {
     let stored = |text: &Option<String>| optional_text(&text.as_deref().map(to_stored));
     let (table, mut set) = match &routine.body {

@@ -1,5 +1,5 @@
-//! User-defined rewrite rules, which run actions in addition to or instead of an INSERT, UPDATE or DELETE. In memory, each is a
-//! routine whose name no call can use.
+//! User-defined rewrite rules, which run actions in addition to or instead of an INSERT, UPDATE or DELETE. In
+//! memory, each is a routine with a reserved name.
 
 use std::sync::Arc;
 

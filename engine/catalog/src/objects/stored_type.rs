@@ -6,7 +6,7 @@
 
 use sextant_values::SqlType;
 
-/// The types that are encoded this way, each with its storage type.
+/// The types that older engines do not know, each with the type that is stored in its place.
 const MARKED: [(SqlType, SqlType); 5] = [
     (SqlType::PG_LSN, SqlType::INT8),
     (SqlType::XID8, SqlType::INT8),

@@ -51,8 +51,9 @@ impl TableStatistics {
     /// Estimates how many PostgreSQL-sized pages the rows would fill.
     #[must_use]
     pub fn estimated_page_count(&self) -> f64 {
-        /// The usable bytes of a page, and the bytes of a row's header and line pointer.
+        /// The usable bytes of a PostgreSQL page.
         const PAGE: f64 = 8168.0;
+        /// The bytes of a row's header and line pointer.
         const ROW: f64 = 28.0;
         let width = self.columns.iter().map(|of| of.width * (1.0 - of.nulls)).sum::<f64>();
         (self.rows * (width + ROW) / PAGE).ceil()
@@ -92,7 +93,7 @@ impl StoredStatistics {
 }
 
 impl TableStatistics {
-    /// Returns the row for [`crate::Catalog::put_object`] that makes these the statistics of a table.
+    /// Returns the row that stores these statistics for a table, to pass to [`crate::Catalog::put_object`].
     pub fn to_catalog_row(&self, table: u32) -> CatalogRow {
         let set = [("starelid", Datum::Oid(table)), ("stadata", Datum::text(self.to_json()))];
         (&TABLE_STATISTICS, TABLE_STATISTICS.build_row(&set))

@@ -98,7 +98,7 @@ impl TriggerInfo {
         (time, kind & ROW != 0, TriggerEventSet(kind & (4 | 8 | 16 | 32)))
     }
 
-    /// Returns whether the trigger can be deferred. A trigger that is not a constraint trigger fires at the end of the statement.
+    /// Returns the trigger's deferral mode. Only a constraint trigger can be deferred.
     #[must_use]
     pub fn timing(&self) -> ConstraintTiming {
         let (deferrable, deferred) = self.constraint.unwrap_or_default();

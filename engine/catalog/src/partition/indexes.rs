@@ -1,7 +1,8 @@
 //! Navigates the partition hierarchy of tables and of their indexes.
 //!
-//! A partition's index records the parent index to which it is attached, as [`Property::ParentIndex`]. Release 0.2.0 recorded none. An
-//! index that it created is attached to every parent index with the same keys that has no other index in the partition.
+//! A partition's index records the parent index to which it is attached, as [`Property::ParentIndex`].
+//! Release 0.2.0 did not record this. An index created by that release counts as attached to every parent
+//! index that has the same keys and no other attached index in the partition.
 
 use std::sync::Arc;
 
@@ -76,7 +77,7 @@ impl TableInfo {
 }
 
 impl CatalogSnapshot {
-    /// Whether a partition's index has the definition that attaching it to an index of its parent table requires.
+    /// Whether a partition's index matches an index of its parent table closely enough to be attached to it.
     pub fn has_same_definition(
         &self,
         own: (&TableInfo, &IndexInfo),

@@ -24,7 +24,7 @@ pub enum Strategy {
     Range,
     /// Partitions by listed values of a single key.
     List,
-    /// Partitions by the hash of the keys, divided by a modulus.
+    /// Partitions by the remainder of the key's hash divided by a modulus.
     Hash,
 }
 
@@ -78,7 +78,8 @@ pub struct Partitions {
     pub table: Arc<TableInfo>,
     pub partitioning: Arc<Partitioning>,
     pub parts: Vec<PartitionEntry>,
-    /// Whether `parts` lists the table itself and its child tables instead of partitions. Rows never move between those.
+    /// True for table inheritance: `parts` then lists the table itself and its child tables, and an UPDATE
+    /// never moves a row between them.
     pub inherited: bool,
     /// The error to raise when routing a row, if the key or a bound could not be loaded. No partition may be pruned in that case.
     pub broken: Option<SqlError>,

@@ -317,7 +317,7 @@ mod tests {
     const BERT: u32 = 21;
     const CLARA: u32 = 22;
 
-    /// Clara is a member of Anna.
+    /// The role hierarchy of these tests: the role Clara is a member of the role Anna.
     fn inherits(role: u32, of: u32) -> bool {
         role == of || (role, of) == (CLARA, ANNA)
     }

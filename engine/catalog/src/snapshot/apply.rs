@@ -28,7 +28,7 @@ pub(crate) const ANY_TYPE: u32 = 0;
 pub(crate) enum Change {
     Put(Relation),
     Remove(u32),
-    /// Replaces the clauses of the index with this OID.
+    /// Replaces the storage parameters, collations and operator classes of the index with this OID.
     IndexClauses(u32, Arc<IndexClauses>),
     /// Creates or renames the schema with this OID.
     PutNamespace(String, u32),
@@ -172,7 +172,7 @@ impl CatalogSnapshot {
         }
     }
 
-    /// Adds, replaces or removes a relation, and updates the indexes that list it.
+    /// Adds, replaces or removes a relation, and updates the snapshot's lookup maps.
     pub(super) fn store_relation(&mut self, oid: u32, new: Option<Relation>) {
         let old = match &new {
             Some(relation) => self.relations.insert(oid, relation.clone()),
@@ -264,7 +264,8 @@ impl CatalogSnapshot {
         }
     }
 
-    /// Adds, replaces or removes a type, and updates the indexes that list it. Returns whether it existed before.
+    /// Adds, replaces or removes a type, and updates the snapshot's lookup maps. Returns whether the type
+    /// existed before.
     pub(super) fn store_type(&mut self, oid: u32, new: Option<Arc<TypeInfo>>) -> bool {
         let old = match &new {
             Some(info) => self.types.insert(oid, info.clone()),
@@ -278,7 +279,8 @@ impl CatalogSnapshot {
     }
 }
 
-/// Returns the relations through which a plan can reach this one without naming it.
+/// Returns the relations through which a plan can use `relation` without naming it, such as a partition's
+/// parent.
 fn parents(relation: &Relation) -> Vec<u32> {
     match relation {
         Relation::Table(table) => {

@@ -34,13 +34,13 @@ impl CatalogSnapshot {
         view
     }
 
-    /// Stores a relation, and updates the definitions that hold its row type.
+    /// Stores a relation, and updates the definitions that embed its row type.
     pub(super) fn put_relation(&mut self, relation: &Relation, cascade: &mut Cascade) {
         self.store_current_relation(relation);
         self.update_holders(relation.oid(), cascade);
     }
 
-    /// Stores a type, and updates the definitions that hold it.
+    /// Stores a type, and updates the definitions that embed it.
     pub(super) fn put_type(&mut self, info: &TypeInfo, cascade: &mut Cascade) {
         self.store_current_type(info, cascade);
         self.update_holders(info.oid, cascade);

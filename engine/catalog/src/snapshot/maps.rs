@@ -1,4 +1,4 @@
-//! The persistent indexes that a catalog snapshot consists of.
+//! The copy-on-write lookup maps of a catalog snapshot.
 
 use std::borrow::Borrow;
 use std::cmp::Ordering;
@@ -83,8 +83,8 @@ impl Names {
         self.0.get(&namespace)?.get(name).copied()
     }
 
-    /// Changes, adds or removes the name of the object `oid`. An old name that another object has taken over stays with that one, so
-    /// objects that swap their names can be renamed in any order.
+    /// Changes, adds or removes the name of the object `oid`. The old name is not removed if another object
+    /// has already taken it, so objects that swap their names can be renamed in any order.
     pub(crate) fn rename(&mut self, oid: u32, old: Option<(u32, &str)>, new: Option<(u32, &str)>) {
         let old = old.filter(|(namespace, name)| self.find(*namespace, name) == Some(oid));
         if old == new {

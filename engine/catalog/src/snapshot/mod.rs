@@ -72,7 +72,7 @@ pub struct CatalogSnapshot {
     pub(crate) policies_by_table: Groups<u32, PolicyInfo>,
     pub(crate) comments: Comments,
     pub(crate) object_rows: ObjectRows,
-    /// The clauses of the indexes that have any.
+    /// The storage parameters, collations and operator classes of the indexes that specify any, by index OID.
     pub(crate) index_clauses: OrdMap<u32, Arc<IndexClauses>>,
     pub(crate) roles: Arc<Roles>,
     pub(crate) ownership: Arc<Ownership>,
@@ -122,7 +122,8 @@ impl CatalogSnapshot {
         self.relations.values()
     }
 
-    /// Returns all tables, for a periodic background task. No statement waits for it, so [`crate::Catalog::work_count`] leaves it out.
+    /// Returns all tables, for periodic background tasks. This scan delays no statement, so it is not counted
+    /// in [`crate::Catalog::work_count`].
     pub fn tables_for_maintenance(&self) -> impl Iterator<Item = &Arc<TableInfo>> {
         Lookup::Everything.record();
         self.relations.values().filter_map(|relation| match relation {
@@ -148,7 +149,8 @@ impl CatalogSnapshot {
         self.sorted_relation_names.range((Arc::<str>::from(start), 0)..).map(|(name, oid)| (&**name, *oid))
     }
 
-    /// Returns the number of relations and the number of schemas. They serve only for estimates, so no plan depends on them.
+    /// Returns the number of relations and the number of schemas. They are used only for estimates, so a
+    /// change does not invalidate plans.
     pub fn relation_and_schema_counts(&self) -> (usize, usize) {
         (self.relations.len(), self.namespaces.len())
     }
@@ -165,8 +167,8 @@ impl CatalogSnapshot {
         self.types.get(&if ty.is_composite() { ty.oid - ROW_TYPE_OID_OFFSET } else { ty.oid })
     }
 
-    /// Returns the `pg_type` OID of a type. It differs from `ty.oid` for a composite type, whose values are numbered like a
-    /// relation's row type.
+    /// Returns the `pg_type` OID of a type. It differs from `ty.oid` for a composite type, where `ty.oid`
+    /// includes `ROW_TYPE_OID_OFFSET`.
     #[must_use]
     pub fn type_oid(&self, ty: SqlType) -> u32 {
         let of = ty.element().unwrap_or(ty);

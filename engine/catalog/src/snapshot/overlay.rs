@@ -18,8 +18,9 @@ use crate::{State, fresh_version};
 
 /// The number of committed changes that are kept for overlays that have not seen them yet.
 const RECENT_CHANGES_MAX: usize = 4096;
-/// An overlay catches up with other transactions' commits unless that takes this many more changes than
-/// replaying its own. Catching up is preferred, because replaying invalidates the transaction's plans.
+/// An overlay applies other transactions' committed changes to its snapshot, unless they outnumber its own
+/// changes by more than this. It then replays its own changes instead, which invalidates the transaction's
+/// plans.
 const CATCH_UP_ALLOWANCE: usize = 64;
 
 /// A transaction's uncommitted catalog changes.
@@ -156,8 +157,9 @@ pub(crate) struct RecentCommits {
 }
 
 struct Commit {
-    /// The committed versions before and after the commit.
+    /// The catalog version before the commit.
     from: u64,
+    /// The catalog version after the commit.
     to: u64,
     changes: Vec<Change>,
 }

@@ -1,12 +1,13 @@
-//! Decides whether a plan that was made with one catalog snapshot still holds in another.
+//! Decides whether a plan that was made with one catalog snapshot is still valid in another.
 //!
-//! While a statement is bound and planned, the snapshot's accessors record each relation, relation name and schema name that is
-//! looked up, whether it is found or not. A change to a relation gives new stamps to its OID, to its old and new name, and to the
-//! relations through which it can be reached. Every other change gives the whole snapshot a new stamp. A plan holds as long as that
-//! stamp and the stamps of its lookups are unchanged.
+//! While a statement is bound and planned, the snapshot's accessors record each relation, relation name and
+//! schema name that is looked up, whether it is found or not. Each possible lookup has a version number, its
+//! stamp. A change to a relation renews the stamps of its OID, of its old and new name, and of the relations
+//! through which it can be reached. Every other change renews the stamp of the whole snapshot. A plan is
+//! valid as long as that stamp and the stamps of its lookups are unchanged.
 //!
-//! Invariant: every accessor that reads relations or schema names records a [`Lookup`]. They record into a thread-local list, so
-//! that no caller can forget to pass a recorder on.
+//! Invariant: every accessor that reads relations or schema names records a [`Lookup`]. They record into a
+//! thread-local list, so that no caller can forget to pass a recorder on.
 
 use std::cell::{Cell, RefCell};
 use std::marker::PhantomData;
@@ -23,17 +24,18 @@ use crate::{Catalog, fresh_version};
 /// A catalog lookup on which a plan can depend.
 #[derive(Clone, Copy)]
 pub(crate) enum Lookup<'a> {
-    /// A relation's definition, statistics, privileges and comments, and the list of its partitions, children and referrers.
+    /// A relation's definition, statistics, privileges and comments, and the list of its partitions, child
+    /// tables and referencing tables.
     Relation(u32),
-    /// The relation that has a name in a schema.
+    /// A lookup of a relation by schema OID and name.
     RelationName(u32, &'a str),
     SchemaName(&'a str),
     /// A list of objects, which any change can affect.
     Everything,
 }
 
-/// Lookups are hashed to a fixed number of slots, so that the stamps of dropped objects need no cleanup. A collision only makes a
-/// statement be planned once more.
+/// Lookups are hashed to a fixed number of slots, so that the stamps of dropped objects need no cleanup. A
+/// collision only causes unnecessary replanning.
 type Slot = u16;
 
 thread_local! {
@@ -62,7 +64,8 @@ impl Lookup<'_> {
     }
 }
 
-/// Identifies the last change that affected each lookup. No stamp is ever given twice, even after a rollback.
+/// For each lookup, a number (stamp) that identifies the last change to affect it. Stamps are never reused,
+/// even after a rollback.
 #[derive(Debug, Clone, Default)]
 pub(crate) struct Stamps {
     whole: u64,
@@ -93,7 +96,8 @@ impl LookupRecorder {
         LookupRecorder { first: RECORDED.with_borrow(Vec::len), thread: PhantomData }
     }
 
-    /// Returns the validity of whatever was derived from `view` since the recorder started.
+    /// Stops recording. The result tells whether a plan that was built from `view` meanwhile is still valid
+    /// later.
     #[must_use]
     pub fn finish(self, view: Arc<CatalogSnapshot>) -> PlanValidity {
         let mut slots: Option<Vec<Slot>> =
@@ -115,29 +119,32 @@ impl Drop for LookupRecorder {
     }
 }
 
-/// Tracks whether a plan holds in later catalog snapshots.
+/// Tracks whether a plan is still valid in later catalog snapshots.
 pub struct PlanValidity {
     /// The plan's lookups, or `None` if any change invalidates it.
     slots: Option<Vec<Slot>>,
-    /// The latest snapshot in which the plan was found to hold.
+    /// The latest snapshot in which the plan was found to be valid.
     view: Mutex<Arc<CatalogSnapshot>>,
     /// The version of `view`, readable without taking its lock.
     version: AtomicU64,
 }
 
 impl PlanValidity {
-    /// Returns the validity of a plan whose lookups were not recorded.
+    /// Creates the tracker for a plan whose lookups were not recorded. Any catalog change invalidates such a
+    /// plan.
     #[must_use]
     pub fn until_any_change(view: Arc<CatalogSnapshot>) -> PlanValidity {
         PlanValidity { slots: None, version: AtomicU64::new(view.version), view: Mutex::new(view) }
     }
 
-    /// Whether the plan holds in the snapshot that `txn` sees. While the catalog does not change, this compares two numbers.
+    /// Whether the plan is valid in the snapshot that `txn` sees. If the catalog is unchanged, this only
+    /// compares two version numbers.
     pub fn is_current(&self, catalog: &Catalog, txn: Option<&Transaction>) -> bool {
         self.version() == catalog.version(txn) || self.revalidate(&catalog.view_of(txn))
     }
 
-    /// Whether the plan holds in a snapshot. If it does, that snapshot becomes [`PlanValidity::view`].
+    /// Whether the plan is valid in the snapshot `now`. If it is, that snapshot becomes
+    /// [`PlanValidity::view`].
     pub fn revalidate(&self, now: &Arc<CatalogSnapshot>) -> bool {
         if self.version() == now.version {
             return true;
@@ -153,8 +160,8 @@ impl PlanValidity {
         holds
     }
 
-    /// Returns the latest snapshot in which the plan was found to hold. The plan must run with this snapshot, because functions and
-    /// system relations read objects that were not looked up during planning.
+    /// Returns the latest snapshot in which the plan was found to be valid. The plan must run with this
+    /// snapshot, because functions and system relations read objects that were not looked up during planning.
     pub fn view(&self) -> Arc<CatalogSnapshot> {
         self.view.lock().clone()
     }

@@ -9,7 +9,7 @@ use crate::objects::view::StoredReference;
 /// Returns the text to store for a statement whose names resolved to `references`.
 pub fn body_statement_text(statement: &Statement, references: &[ViewReference]) -> String {
     let stored: Vec<StoredReference> = references.iter().map(ViewReference::to_stored).collect();
-    // Without slashes, no name can open or close a comment.
+    // Escape slashes, so that `/*` or `*/` in a name cannot open or close a SQL comment.
     let json = serde_json::json!(stored).to_string().replace('/', "\\u002f");
     format!("{statement} /*{json}*/")
 }

@@ -19,7 +19,7 @@ pub fn is_from_stored_text(at: SourcePosition) -> bool {
     at.0 & STORED != 0
 }
 
-/// Calls `visit` with the name and position of a call, of the type of an extension, or of each operator of an expression.
+/// Calls `visit` with the name and position of each function, operator or extension type that the node names.
 fn for_each_name(node: Node<'_>, mut visit: impl FnMut(&str, &mut SourcePosition)) {
     let expr = match node {
         Node::Expr(expr) => expr,

@@ -11,7 +11,8 @@ pub enum Renaming<'a> {
     Column { from: &'a str, to: &'a str },
     /// Renames the expression's table.
     Table { from: &'a str, to: &'a str },
-    /// Renames the expression's table also where its name stands for the whole row, which becomes `to.*`. No column may have the old name.
+    /// Like `Table`, but also rewrites whole-row references to the table as `to.*`. No column may have the
+    /// table's old name.
     TableAndRow { from: &'a str, to: &'a str },
 }
 
@@ -46,7 +47,8 @@ fn spell_out_whole_row(kind: &mut ExprKind, table: &str) {
     if is_whole_row(kind) {
         *kind = ExprKind::Star(vec![table.to_owned()]);
     } else if let ExprKind::Row { fields, .. } = kind {
-        // A row constructor would expand the star.
+        // A row constructor would expand `t.*` into columns, so wrap the reference in COALESCE to keep it one
+        // value.
         for field in fields.iter_mut().filter(|field| is_whole_row(&field.kind)) {
             field.kind = ExprKind::Coalesce(vec![field.clone()]);
         }

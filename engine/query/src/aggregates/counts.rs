@@ -1,4 +1,4 @@
-//! count, and the aggregates of booleans and bits.
+//! The `count` aggregate, and the boolean and bitwise aggregates.
 
 use sextant_values::operators::{BIT_AND, BIT_OR, BIT_XOR, Binary};
 use sextant_values::{Datum, SqlResult, function};

@@ -33,8 +33,9 @@ pub(super) const ALL: &[Aggregate] = &[
 
 /// The position of the hypothetical row among the sorted input rows.
 struct HypotheticalRank {
-    /// The encoded sort key of the hypothetical row. `last` is the key of the latest input row.
+    /// The encoded sort key of the hypothetical row.
     row: Vec<u8>,
+    /// The encoded sort key of the latest input row.
     last: Vec<u8>,
     before: i64,
     different_before: i64,

@@ -36,10 +36,11 @@ struct Percentile {
     continuous: bool,
     /// The requested fraction, or an array of fractions.
     fractions: Datum,
-    /// The total number of input rows. `taken` counts the rows seen so far, and `picked` holds the needed values by zero-based row
-    /// number.
+    /// The total number of input rows.
     rows: u64,
+    /// The number of rows seen so far.
     taken: u64,
+    /// The values needed for the result, by zero-based row number.
     picked: BTreeMap<u64, Datum>,
 }
 

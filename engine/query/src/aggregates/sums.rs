@@ -76,8 +76,9 @@ impl TransitionState for Integers {
 pub(super) struct Total {
     pub(super) sum: Numeric,
     pub(super) count: i64,
-    /// The largest scale of any value, which is also the scale of the sum. `with_scale` counts the values that have this scale.
+    /// The largest scale of any value, which is also the scale of the sum.
     scale: u32,
+    /// The number of values whose scale is `scale`.
     with_scale: u64,
 }
 

@@ -9,7 +9,8 @@ use sextant_values::SqlResult;
 use super::{Binder, Variables};
 
 impl Binder<'_> {
-    /// Binds one statement over the routine's arguments, and returns the text to store, with what its names resolved to.
+    /// Binds one statement of a function body. Returns the text to store, which records the object that each
+    /// name resolved to.
     pub fn bind_body_statement(
         mut self,
         statement: &Statement,

@@ -51,7 +51,7 @@ impl Binder<'_> {
         event: TriggerEventSet,
         has_on_conflict: bool,
     ) -> SqlResult<Option<(String, String)>> {
-        // `unfold` reports the views that are not updatable.
+        // Raise no error here: `unfold` raises the error for a view that is not updatable.
         if view.oid < FIRST_USER_OID {
             return Ok(None);
         }

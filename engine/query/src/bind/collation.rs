@@ -97,8 +97,9 @@ impl Binder<'_> {
         scope: &Scope,
     ) -> SqlResult<TypedExpr> {
         let typed = self.expr(arg, scope)?;
-        // An untyped literal still takes its type from the context. In index expressions and partition keys, which are bound without a
-        // database, it is text, so that their stored keys stay valid.
+        // An untyped literal under COLLATE still takes its type from the context. The exception is an index
+        // expression or partition key (bound without a database), where the literal is text so that existing
+        // keys stay valid.
         let is_open = typed.ty.oid == oids::UNKNOWN && self.db.is_some();
         let typed = if is_open { typed } else { self.unknown_to_text(typed)? };
         if !is_open && !typed.ty.is_collatable() {

@@ -35,7 +35,7 @@ pub(super) struct NamedOrigin {
 pub(crate) struct AliasList {
     /// The origin of each column of the FROM item, in the order of the names.
     pub(super) origins: Vec<Option<ColumnOrigin>>,
-    /// Whether the definition sees the columns that are added later.
+    /// Whether columns that are added to the relation later become visible to the stored definition.
     pub(super) sees_new_columns: bool,
 }
 
@@ -126,7 +126,8 @@ impl Binder<'_> {
     pub(super) fn origin_of(&self, column: &ScopeColumn) -> Option<ColumnOrigin> {
         let n = usize::try_from(column.attnum - 1).ok();
         let of_target = n.map(|n| ColumnOrigin { item: UNNOTED.0, owner: column.table_oid, column: n });
-        // A FROM item in another part of the statement may have the same names.
+        // A FROM item elsewhere in the statement may have the same table and column names, so the names alone
+        // are not enough.
         let fits = |origin: &Option<ColumnOrigin>| {
             origin.is_none_or(|origin| n.is_none() || origin.owner == column.table_oid)
         };

@@ -253,11 +253,13 @@ fn formula(view: &Arc<CatalogSnapshot>, table: &TableInfo, text: &str, bound: &E
         "index expression is nested too deeply",
     )?;
     let formula = IndexExpr::from_text(text, &table.name, &table.columns, view);
-    // A statement does not inline a function that sets its search path, but an index does.
+    // A function with `SET search_path` is inlined in an index expression, although ordinary statements do
+    // not inline it.
     if bound.may_suspend() && !formula.as_ref().is_ok_and(IndexExpr::routines_set_only_search_path) {
         return Err(SqlError::unsupported("an index on a function whose body is not a single expression")
             .hint(
-                "Write the function as one SELECT, or with only IF and RETURN; or index a generated column.",
+                "Write the function as a single SELECT, or in PL/pgSQL with only IF and RETURN. \
+                 Otherwise, index a generated column.",
             ));
     }
     let formula = formula?;

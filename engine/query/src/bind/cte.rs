@@ -26,7 +26,8 @@ pub struct Cte {
     /// See [`Cte::postponed_rank`].
     pub(super) postponed_rank: OnceLock<usize>,
     readers: AtomicUsize,
-    /// Whether the CTE is recursive and read below a LIMIT, which may be all that ends the recursion.
+    /// Whether the CTE is recursive and read below a LIMIT. Without that LIMIT, the recursion might never
+    /// end.
     may_be_endless: AtomicBool,
     rewrites: RewriteMode,
     plan: OnceLock<Plan>,

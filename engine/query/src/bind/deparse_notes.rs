@@ -27,7 +27,7 @@ pub(crate) struct DeparseNotes {
     pub(crate) types: HashMap<(u32, usize), SqlType>,
     /// The value and type that each untyped literal was resolved to.
     pub(crate) literals: HashMap<u32, (Datum, SqlType)>,
-    /// The OID of the type that each row constructor was coerced to, by the constructor's start.
+    /// The OID of the type that each row constructor was coerced to, by the constructor's start position.
     pub(crate) constructed_rows: HashMap<u32, u32>,
     /// The type conversions whose meaning CREATE CAST or DROP CAST could change, because the definition does
     /// not record which cast they use.
@@ -42,7 +42,8 @@ pub(crate) struct DeparseNotes {
     pub(super) column_uses: HashMap<u32, Option<ColumnOrigin>>,
     /// The origin of the column that was resolved last.
     pub(super) last_origin: Option<ColumnOrigin>,
-    /// Each column of which a field is assigned, with the OID of the row type that has this field.
+    /// For each assignment to a field of a composite column, the column's name and the OID of the row type
+    /// that has the field.
     pub(super) assigned_fields: Vec<(String, u32)>,
     /// Whether the definition has recorded the names of its columns, as a view has.
     pub(super) has_recorded_names: bool,
@@ -56,7 +57,8 @@ pub(crate) struct DeparseNotes {
     pub(crate) collations: HashMap<u32, u32>,
     /// The OID of each named relation. CTE references have no entry.
     pub(crate) relations: HashMap<u32, u32>,
-    /// The OID of the relation that a qualifier `schema.table` names, where a closer query level has another table of that name.
+    /// The OID of the relation for each qualifier `schema.table` whose table name is shadowed by an inner
+    /// query level.
     pub(crate) shadowed_tables: HashMap<Vec<String>, u32>,
     /// The OID of the index that each ON CONFLICT ON CONSTRAINT names.
     pub(super) arbiters: HashMap<u32, u32>,

@@ -10,7 +10,7 @@ use sextant_values::{Collation, Datum, SqlResult, SqlType};
 use super::{Binder, Scope, ScopeColumn, TypedExpr, ValueDomain};
 use crate::expr::{DomainConstraints, Expr};
 
-/// Returns a copy of a type with some of its domain constraints.
+/// A function that copies a type, keeping only some of its domain constraints.
 type SelectConstraints = fn(&TypeInfo) -> TypeInfo;
 
 impl Scope {

@@ -54,9 +54,9 @@ pub struct ForeignKeyLink {
     /// Descriptions of an ON DELETE and an ON UPDATE rule of `owner`, if it has them. Referential actions
     /// cannot fire rules.
     rules: [Option<String>; 2],
-    /// Set if the referenced table is partitioned.
+    /// The partitions of the referenced table, if it is partitioned.
     below: Option<ReferencedPartitions>,
-    /// Tells whether these table descriptions still hold in a later catalog snapshot.
+    /// Tracks whether the table definitions in this link are still current in a later catalog snapshot.
     pub validity: PlanValidity,
 }
 

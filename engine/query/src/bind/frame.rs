@@ -34,7 +34,7 @@ pub struct FrameOffset {
     pub preceding: bool,
     /// The offset, which is constant for all rows.
     pub by: Expr,
-    /// Set in RANGE mode only.
+    /// The expressions that compare sort keys with the offset, in RANGE mode only.
     pub distance: Option<RangeOffsetExprs>,
 }
 

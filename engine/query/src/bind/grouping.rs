@@ -16,8 +16,9 @@ use super::{AggregateCall, Binder, Scope, ScopeColumn, TypedExpr};
 use crate::expr::{Call, Expr};
 use crate::functions;
 
-/// The maximum number of grouping sets, and of CUBE elements. Both match PostgreSQL's limits.
+/// The maximum number of grouping sets, as in PostgreSQL.
 const SETS_MAX: usize = 4096;
+/// The maximum number of CUBE elements, as in PostgreSQL.
 const CUBE_MAX: usize = 12;
 /// The maximum number of arguments of GROUPING.
 const ARGS_MAX: usize = 31;

@@ -1,7 +1,7 @@
 //! Binds user-defined operators in the constructs that imply a comparison, such as IN, ANY, BETWEEN and CASE.
 //!
-//! Stored text cannot name the operator of such a construct, so it always means the built-in one, and a new definition that would need a
-//! user-defined one is rejected.
+//! A stored definition has no syntax to name the operator of such a construct, so it always uses the built-in
+//! operator. A new definition that would need a user-defined operator there is rejected.
 
 use std::sync::Arc;
 
@@ -19,8 +19,8 @@ fn name_of(symbol: &str) -> ObjectName {
 }
 
 impl Binder<'_> {
-    /// Returns the one of `candidates` that has exactly these operand types, unless a built-in operator has them too. An untyped operand
-    /// takes the type of the other one.
+    /// Returns the candidate with exactly these operand types, unless a built-in operator also has them. An
+    /// untyped operand takes the type of the other operand.
     pub(super) fn exact_operator(
         &self,
         candidates: &[Arc<RoutineInfo>],
@@ -54,10 +54,11 @@ impl Binder<'_> {
         right: &TypedExpr,
     ) -> SqlResult<Option<Expr>> {
         let Some(operator) = self.implied_operator(symbol, [left.ty, right.ty]) else { return Ok(None) };
-        // The constructs may repeat an operand.
+        // Constructs such as BETWEEN may evaluate an operand more than once, which is wrong if it is
+        // volatile.
         let is_volatile = left.expr.is_volatile() || right.expr.is_volatile();
         if self.spellings.is_some() || is_volatile {
-            let place = if is_volatile { "with a volatile operand" } else { "in a definition" };
+            let place = if is_volatile { "with a volatile operand" } else { "in a stored definition" };
             return Err(SqlError::unsupported(format!(
                 "implied use of the user-defined operator {symbol} {place}"
             ))

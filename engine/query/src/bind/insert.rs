@@ -169,7 +169,7 @@ impl<'a> InsertColumns<'a> {
         if self.target.as_updatable_view().is_none() {
             return Ok(());
         }
-        // Several view columns may map to the same table column.
+        // Several view columns may map to the same table column, which must not be assigned twice.
         let mut known = Vec::new();
         let whole = self.columns[..given].iter().filter(|(_, path)| path.is_empty());
         for n in whole.filter_map(|(place, _)| self.target.row_column(*place).ok()) {

@@ -66,8 +66,9 @@ impl AssignmentTarget for TriggerTarget {
 }
 
 impl Binder<'_> {
-    /// Returns the named view and its triggers, if the view has an INSTEAD OF trigger for `event`. A rule action or function body that is
-    /// only analyzed may also write to a view that is not updatable, because that view may have or get rules and triggers.
+    /// Returns the named view and its triggers, if the view has an INSTEAD OF trigger for `event`. When a
+    /// rule action or function body is only being validated, a view that is not updatable is accepted too,
+    /// because rules or triggers may handle the write at run time.
     fn instead_of_target(
         &mut self,
         name: &ast::ObjectName,

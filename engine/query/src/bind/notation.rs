@@ -17,7 +17,8 @@ use crate::expr::Expr;
 pub(super) enum Notation {
     /// `row.f` is a call, with the OID of its routine unless that is built in.
     Call(Option<u32>),
-    /// `(row).a` or `a(row)` selects a field. The flag is set if the row may be that of a relation, whose columns have qualified names.
+    /// `(row).a` or `a(row)` selects a field. The flag is set if `row` may name a relation, so that the field
+    /// can be written as `row.a`.
     Field(bool),
     /// `r.a` selects a field of the routine's argument with this number.
     ArgumentField(u32),
@@ -82,7 +83,8 @@ impl Binder<'_> {
         }
     }
 
-    /// Whether a value that a name or `name.*` was bound to is the row of a FROM item, or OLD or NEW in a rule.
+    /// Whether `row`, the result of binding `name` or `name.*`, is the row of a FROM item, or OLD or NEW in a
+    /// rule.
     pub(super) fn is_relation_row(&self, row: &TypedExpr) -> bool {
         match row.expr {
             Expr::Row(..) | Expr::Case(..) => true,
@@ -94,7 +96,8 @@ impl Binder<'_> {
         }
     }
 
-    /// Records the fields that a whole row, `t.*` or `(row).*` stands for, if their names identify them.
+    /// Records the fields that a whole row, `t.*` or `(row).*` expands to, unless two of them have the same
+    /// name.
     pub(super) fn record_fields(&self, written: &ast::Expr, row: &TypedExpr, names: &[&String]) {
         let spellings = self.spellings.as_ref().filter(|_| self.source.is_some());
         if spellings.is_none() && self.notes.is_none()

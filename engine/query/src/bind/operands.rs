@@ -1,4 +1,5 @@
-//! Identifies the operands in a stored text, and wraps them in calls or casts that spell out their meaning.
+//! Identifies operands in a stored definition, and wraps them in explicit calls or casts so that their
+//! meaning cannot change.
 
 use sextant_catalog::CatalogSnapshot;
 use sextant_catalog::stored_expr::{parse_stored_expression, stored_type_name};

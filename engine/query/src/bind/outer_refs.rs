@@ -133,7 +133,8 @@ impl Binder<'_> {
         result
     }
 
-    /// Returns the enclosing level whose relation a qualifier `schema.table` names, if a closer level has another table of that name.
+    /// Returns the enclosing query level that has the relation `schema.table`, if an inner level shadows it
+    /// with another table of that name.
     fn shadowed_table_level(&self, qualifier: &[String], scope: &Scope) -> Option<usize> {
         let [.., schema, table] = qualifier else { return None };
         let outer = self.around.iter().enumerate().rev().filter(|(_, level)| !level.hidden);
@@ -151,8 +152,8 @@ impl Binder<'_> {
         Some(level)
     }
 
-    /// Fails if a qualifier `schema.table` names another schema than that of the table in scope. Stored text is exempt, because the schema
-    /// may have been renamed.
+    /// Fails if the schema in a qualifier `schema.table` is not the schema of the table in scope. Stored text
+    /// is exempt, because the schema may have been renamed.
     pub(super) fn check_qualifier(&self, qualifier: &[String], scope: &Scope) -> SqlResult<()> {
         let [.., schema, table] = qualifier else { return Ok(()) };
         if self.has_rule_text || self.is_in_stored_text() {

@@ -50,7 +50,7 @@ impl RowSecurityChecks {
 /// The policies of a table that apply to one role, with a cache of their bound conditions.
 pub(super) struct Policies {
     table: Arc<TableInfo>,
-    /// Sorted by name.
+    /// The policies, sorted by name.
     all: Vec<Arc<PolicyInfo>>,
     bound: Vec<((u32, bool), Expr)>,
 }

@@ -174,7 +174,8 @@ impl Binder<'_> {
     fn quantified(&mut self, comparison: &QuantifiedComparison, scope: &Scope) -> SqlResult<TypedExpr> {
         let QuantifiedComparison { left, op, all, right } = comparison;
         let symbol = self.builtin_symbol(op, left.at, &[])?;
-        // Like stored text, `OPERATOR(pg_catalog.=)` means the built-in operator.
+        // `OPERATOR(pg_catalog.=)` always means the built-in operator, so treat it like an operator in stored
+        // text.
         self.is_stored_node |= !op.qualifier.is_empty();
         let is_in = match (symbol, all) {
             ("=", false) => Some(false),
@@ -192,7 +193,8 @@ impl Binder<'_> {
             }
             (QuantifiedOperand::Array(array), _) => {
                 let left = self.expr(left, scope)?;
-                // One comparison for each element would evaluate a volatile operand repeatedly.
+                // Do not expand the array into one comparison per element if that would evaluate a volatile
+                // operand repeatedly.
                 let items = match Self::is_written_out(array) && (is_in.is_some() || !left.expr.is_volatile())
                 {
                     true => self.elements(array, scope)?.filter(|items| !items.is_empty()),

@@ -75,7 +75,7 @@ impl Binder<'_> {
     ) -> SqlResult<BoundQuery> {
         let base = |binder: &mut Self| binder.nested(|binder| binder.query(&parts.base));
         let mut base = self.within_recursion(&table.name, None, base)?;
-        // Records produced by later iterations may have different fields.
+        // Use the generic `record` type, because later iterations may produce records with different fields.
         base.columns
             .iter_mut()
             .filter(|column| column.ty.oid == SqlType::RECORD.oid)

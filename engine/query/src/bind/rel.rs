@@ -19,8 +19,9 @@ pub enum JoinKind {
     Inner,
     Left,
     Full,
-    /// Returns the left rows that have a match, without the right columns. `Anti` returns those that have none.
+    /// Returns the left rows that have a match, without the right columns.
     Semi,
+    /// Returns the left rows that have no match, without the right columns.
     Anti,
 }
 

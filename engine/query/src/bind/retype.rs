@@ -29,13 +29,15 @@ impl Binder<'_> {
         typed().or_else(|| column.default.clone())
     }
 
-    /// Returns the condition that a CHECK constraint of `old` has in `new`, whose column types differ.
+    /// Converts the text of a CHECK condition from table `old` to table `new`, whose column types differ,
+    /// preserving its meaning.
     pub fn retyped_check(&self, text: &str, old: &TableInfo, new: &TableInfo) -> SqlResult<String> {
         let retyped = self.retyped(text, old, new, |from, to| from != to)?;
         Ok(retyped.map_or_else(|| text.to_owned(), |(text, _)| text))
     }
 
-    /// Returns the text that a key or predicate of an index of `old` has in `new`. `what` names it in errors.
+    /// Like [`Binder::retyped_check`], for an index expression or predicate. `what` names the expression in
+    /// errors.
     pub fn retyped_index_expr(
         &self,
         text: &str,
@@ -95,7 +97,8 @@ impl Binder<'_> {
         let Some(shown) = self.deparsed(text, Some(old)) else { return Ok(None) };
         let explicit = match self.resolved_again(&shown, Some(new)) {
             Ok(explicit) => explicit,
-            // The error is due to the new type only if the text is valid for the old one.
+            // Report the error only if the text binds with the old column type. Otherwise the type change did
+            // not cause it.
             Err(error) if self.resolved_again(&shown, Some(old)).is_ok() => {
                 return Err(error.without_position());
             }

@@ -64,8 +64,8 @@ impl Binder<'_> {
         self.action(action)
     }
 
-    /// Returns an action of a new rule with its columns qualified, `*` expanded and NATURAL joins given their columns, so that columns
-    /// which are added later do not change it.
+    /// Returns an action of a new rule with its columns qualified, `*` expanded and NATURAL replaced by
+    /// USING, so that adding columns later does not change its meaning.
     pub fn qualify_rule_action(self, action: &Statement, rows: Arc<Variables>) -> Statement {
         let (notes, mut action) = (self.notes_of_action(action, rows), action.clone());
         qualify(&mut action, &notes);

@@ -18,8 +18,9 @@ use crate::expr::Expr;
 pub struct Triggers {
     /// Schema, name and OID of the relation.
     pub relation: (String, String, u32),
-    /// The number of columns including dropped ones. `live` holds the positions of those that are not dropped.
+    /// The number of columns, including dropped ones.
     pub width: usize,
+    /// The positions of the columns that are not dropped.
     live: Vec<usize>,
     /// The positions of the generated columns.
     pub generated: Vec<usize>,
@@ -211,7 +212,7 @@ impl Binder<'_> {
         if !all.iter().flat_map(|one| &one.columns).any(|n| table.columns[*n].generated) {
             return Ok(());
         }
-        // The row triggers of a partitioned table are not in `all`.
+        // Also search the catalog, because `all` omits the row triggers of a partitioned table.
         let may_change =
             all.iter().map(|one| &one.info).chain(self.view.triggers_on(table.oid).iter()).any(|info| {
                 info.each_row
@@ -272,7 +273,7 @@ impl Binder<'_> {
     pub fn trigger_condition(&mut self, relation: u32, condition: &ast::Expr) -> SqlResult<Expr> {
         let subqueries = self.subqueries.len();
         let scope = self.trigger_scope(relation);
-        // The rows have no column that identifies their partition.
+        // Reject `tableoid` on a partitioned table, because OLD and NEW do not identify their partition.
         let mut names_table = false;
         if self.view.is_partitioned(relation) {
             sextant_parser::walk_expression(&mut condition.clone(), &mut |node| {

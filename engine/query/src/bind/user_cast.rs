@@ -58,8 +58,9 @@ impl Binder<'_> {
         });
     }
 
-    /// Returns the element types of two arrays if a user-defined cast may convert between them. None does in index expressions and
-    /// partition keys, which are bound without a database, so that their stored keys stay valid.
+    /// Returns the element types of two arrays if a user-defined cast may convert between them. Such casts
+    /// are never used in index expressions and partition keys (bound without a database), so that existing
+    /// keys stay valid.
     fn converted_elements(&self, from: SqlType, to: SqlType) -> Option<(SqlType, SqlType)> {
         from.element().zip(to.element()).filter(|(from, to)| self.db.is_some() && from.oid != to.oid)
     }
@@ -123,7 +124,7 @@ impl Binder<'_> {
         let target = target.without_modifier();
         let (mut types, mut args) = (vec![source], vec![typed.expr.clone()]);
         match routine.cast() {
-            // A definition still calls the function of a cast that has been dropped.
+            // The cast has been dropped, but the stored definition still calls its function.
             None => {}
             Some(of) if of.call.is_some() => {
                 types.push(target);

@@ -86,8 +86,9 @@ pub(super) struct Windows {
 /// A group of window calls that share PARTITION BY and ORDER BY, and so are computed by one plan node.
 #[derive(Debug, Clone)]
 pub struct WindowGroup {
-    /// The PARTITION BY columns. `order` holds the ORDER BY columns.
+    /// The PARTITION BY columns.
     pub partition: Vec<(usize, SqlType)>,
+    /// The ORDER BY columns.
     pub order: Vec<(usize, SortKey)>,
     pub frames: Vec<Frame>,
     /// Each call, with the index of its frame in `frames`.

@@ -31,7 +31,7 @@ pub(super) struct CteBinding {
     /// The range of the statement's subqueries that belong to this CTE.
     subqueries: Range<usize>,
     used: bool,
-    /// The number of references that are not in the `inputs` of another CTE.
+    /// The number of references to this CTE, excluding those listed in another CTE's `inputs`.
     other_references: usize,
     /// The CTEs of the same WITH that are read only when this one runs, by their position in binding order.
     inputs: Vec<usize>,
@@ -105,7 +105,8 @@ impl Binder<'_> {
         let before: Vec<usize> = self.common[first..].iter().map(|cte| cte.other_references).collect();
         let changes = self.modifying_ctes.len();
         let mut new = self.common_table(table, is_recursive)?;
-        // Uncorrelated subqueries and nested data-modifying CTEs may read their inputs before the main statement.
+        // Record no `inputs` for a CTE with uncorrelated subqueries or nested data-modifying CTEs, because
+        // those may read other CTEs before the main statement runs.
         if new.subqueries.is_empty() && self.modifying_ctes.len() <= changes + 1 {
             for (n, (cte, before)) in self.common[first..].iter_mut().zip(before).enumerate() {
                 if std::mem::replace(&mut cte.other_references, before) > before {
@@ -282,7 +283,7 @@ fn names_of(table: &CommonTableExpr, with: &With) -> Vec<usize> {
 /// first, except that each follows those that it reads.
 fn postpone_unread_changes(ctes: &[CteBinding]) {
     let mut is_scheduled = vec![false; ctes.len()];
-    // Returns the CTEs that the roots need and that are not scheduled yet, inputs first.
+    // Returns the unscheduled CTEs that `roots` depend on, each after the CTEs that it reads.
     let mut schedule = |mut roots: Vec<usize>| {
         let mut needed = Vec::new();
         while let Some(n) = roots.pop() {

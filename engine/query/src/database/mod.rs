@@ -286,7 +286,7 @@ impl OpenDatabase {
         })
     }
 
-    /// Returns the committed tables that have garbage, with their indexes.
+    /// Returns the committed tables that have dead row versions to vacuum, with their indexes.
     fn cleanable(&self) -> Vec<CleanupTarget> {
         if self.is_dropped() {
             return Vec::new();

@@ -19,7 +19,7 @@ pub(super) enum LiteralCast {
 /// Returns the name of a built-in type with its modifier, in a form that is parsed as the same type.
 pub(crate) fn builtin_type_name(names: &NameResolver<'_>, ty: SqlType) -> String {
     let brackets = if ty.is_array() { "[]" } else { "" };
-    // The keywords CHARACTER and BIT imply a length of 1.
+    // Avoid the keywords CHARACTER and BIT for a type without a length, because they imply a length of 1.
     match ty.element().unwrap_or(ty).oid {
         oids::BPCHAR if ty.typmod < 0 => format!("bpchar{brackets}"),
         oids::BIT if ty.typmod < 0 => format!("\"bit\"{brackets}"),

@@ -34,7 +34,7 @@ pub(super) struct RangeEntry {
     /// The name to print for the entry.
     pub(super) name: Option<String>,
     pub(super) has_alias: bool,
-    /// The number of column aliases in the entry's alias.
+    /// The number of names in the entry's column alias list.
     pub(super) renamed: usize,
     pub(super) columns: Vec<Column>,
     pub(super) shown: PrintedColumns,

@@ -41,7 +41,8 @@ fn one_implies(filter: &Expr, predicate: &Expr) -> bool {
 /// Whether `filter` rejects every row in which `of` is NULL.
 fn is_false_for_null(filter: &Expr, of: &Expr) -> bool {
     match filter {
-        // A composite value with NULL fields can be compared, but IS NOT NULL is false for it.
+        // Exclude composite types: a row with NULL fields can pass a comparison although IS NOT NULL is false
+        // for it.
         Expr::Compare(_, ty, _) | Expr::In(_, _, ty, _) if ty.is_row() => false,
         Expr::Compare(_, _, pair) => pair.0 == *of || pair.1 == *of,
         Expr::In(needle, _, _, false) => **needle == *of,

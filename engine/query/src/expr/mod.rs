@@ -268,7 +268,8 @@ impl<'a> EvalCx<'a> {
         }
     }
 
-    /// Returns the catalog that system relations show. The functions that interpret their rows use it too.
+    /// Returns the catalog snapshot that system relations show. Functions that describe the objects listed
+    /// there must use it too.
     pub(crate) fn visible_catalog(&self) -> SqlResult<Arc<CatalogSnapshot>> {
         self.ctx.catalog_at_snapshot().map_or_else(|| self.catalog_snapshot(), |view| Ok(view.clone()))
     }

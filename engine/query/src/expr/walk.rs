@@ -275,7 +275,7 @@ impl Expr {
 
     /// Whether the value depends only on the input row.
     pub(crate) fn is_immutable(&self) -> bool {
-        // A domain's constraints can be altered.
+        // A domain check is not immutable, because the domain's constraints can be altered.
         self.has_immutable_value() && !self.any(&mut |part| matches!(part, Expr::Domain(..)))
     }
 
@@ -393,7 +393,7 @@ fn depends_on_session(from: SqlType, to: SqlType) -> bool {
     let written = |a: SqlType, b: SqlType| is_styled(a) && b.category() == TypeCategory::String;
     let zoned = |ty: SqlType| ty.oid == oids::TIMESTAMPTZ;
     let gets_zone = zoned(from) != zoned(to) || to.oid == oids::TIMETZ && from.oid != to.oid;
-    // An enum label can be renamed.
+    // A cast to or from an enum is not immutable, because a label can be renamed.
     let named = from.is_enum() != to.is_enum();
     named || gets_zone || written(from, to) || written(to, from)
 }

@@ -45,7 +45,7 @@ fn of_index(cx: &EvalCx<'_>, index: u32, column: i64, pretty: bool) -> SqlResult
         true => shown_table(cx, table),
         false => format!("{}.{}", quote_if_needed(&table.schema), quote_if_needed(&table.name)),
     };
-    // Each partition has its own index, which is printed separately.
+    // Print ON ONLY for a partitioned table, because the index of each partition is printed separately.
     let only = if table.partitioning.is_some() { "ONLY " } else { "" };
     definition(cx, &view, index, (table, &format!("{only}{on}")), pretty).map(Datum::text)
 }
@@ -336,8 +336,9 @@ fn of_view(cx: &EvalCx<'_>, view: u32, style: Style) -> SqlResult<Datum> {
     Ok(shown.map_or(Datum::Null, Datum::text))
 }
 
-/// The style of `pg_get_viewdef(view)`. `PRETTY` is the style of `pg_get_viewdef(view, true)`.
+/// The style of `pg_get_viewdef(view)`.
 const PLAIN: Style = Style { pretty: false, wrap: 0 };
+/// The style of `pg_get_viewdef(view, true)`.
 const PRETTY: Style = Style { pretty: true, wrap: 0 };
 
 fn chosen(pretty: &Datum) -> Style {

@@ -60,7 +60,7 @@ fn last_value(cx: &EvalCx<'_>, sequence: Option<u32>) -> SqlResult<Datum> {
     })
 }
 
-/// Returns the OID of the sequence of an identity column, which may also own other sequences.
+/// Returns the OID of an identity column's sequence, ignoring any other sequences that the column owns.
 fn of_identity(cx: &EvalCx<'_>, a: &[Datum]) -> SqlResult<Datum> {
     let view = cx.catalog_snapshot()?;
     let found = view

@@ -311,9 +311,10 @@ fn modes(given: &ast::TransactionModes) -> TransactionModes {
     TransactionModes { isolation, read_only: given.read_only, deferrable: given.deferrable }
 }
 
-/// Settings that take a list of values. The values of `LISTS_OF_NAMES` are identifiers, and are quoted where necessary.
+/// The settings that take a list of values.
 const LISTS: [&str; 4] =
     ["datestyle", "log_destination", "synchronous_standby_names", "wal_consistency_checking"];
+/// The settings that take a list of identifiers, which are quoted where necessary.
 const LISTS_OF_NAMES: [&str; 4] =
     ["search_path", "temp_tablespaces", "session_preload_libraries", "local_preload_libraries"];
 

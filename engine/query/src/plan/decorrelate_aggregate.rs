@@ -10,8 +10,9 @@ use crate::bind::{AggregateCall, JoinKind, Rel, SubqueryKind};
 use crate::expr::{Comparison, Expr};
 use crate::subquery::SubPlan;
 
-/// The aggregates that return NULL for empty input. `COUNT` returns 0.
+/// The aggregates that return NULL for empty input.
 const NULLS: [&str; 7] = ["sum", "avg", "min", "max", "bool_and", "bool_or", "every"];
+/// The aggregate that returns 0 for empty input.
 const COUNT: &str = "count";
 
 /// A join with a grouped subquery that replaces a correlated condition.

@@ -14,15 +14,17 @@ pub(super) const ROW: f64 = 0.02;
 pub(super) const LOOKUP: f64 = 16.0 * ROW;
 /// The cost of fetching one row when the table is in index order, so that the rows are adjacent.
 const NEIGHBOUR: f64 = 2.0 * ROW;
-/// The cost of inserting one row into a hash table. `PROBE` is the cost of one lookup, and `EMIT` that of producing one output
-/// row.
+/// The cost of inserting one row into a hash table.
 pub(super) const BUILD: f64 = 0.03;
+/// The cost of one hash table lookup.
 pub(super) const PROBE: f64 = 0.015;
+/// The cost of producing one output row.
 pub(super) const EMIT: f64 = 0.01;
 /// The cost of comparing two rows.
 pub(super) const COMPARE: f64 = 0.0025;
-/// The cost of starting the scan of a system relation, and of computing one of its rows.
+/// The cost of starting the scan of a system relation.
 const SYSTEM_SCAN: f64 = 10.0 * ROW;
+/// The cost of computing one row of a system relation.
 const SYSTEM_ROW: f64 = 5.0 * ROW;
 /// The assumed number of elements in an array of a system relation.
 const KEY_COLUMNS: f64 = 2.0;
@@ -35,8 +37,9 @@ const COMPUTED: f64 = 8.0;
 #[derive(Debug, Clone, Copy, PartialEq)]
 pub(crate) struct Estimate {
     pub(crate) rows: f64,
-    /// The cost until the first row is produced. `total` is the cost of all rows.
+    /// The cost until the first row is produced.
     pub(crate) startup: f64,
+    /// The cost of producing all rows.
     pub(crate) total: f64,
 }
 
@@ -275,7 +278,8 @@ fn of_join(left: &Plan, right: &Plan, join: &Join) -> Estimate {
     for (a, b, _) in &join.keys {
         share /= distinct(left, a, first.rows).max(distinct(right, b, second.rows));
     }
-    // Several join columns usually form a key together, so bound the selectivity from below.
+    // Several join columns are usually parts of one key and not independent, so put a lower limit on their
+    // combined selectivity.
     share =
         share.max(1.0 / first.rows.max(second.rows).max(1.0) * f64::from(u8::from(!join.keys.is_empty())));
     if let Some(filter) = &join.filter {

@@ -24,7 +24,7 @@ fn may_fail_as(expr: &Expr, ty: Option<SqlType>) -> bool {
         Expr::Compare(_, ty, pair) | Expr::Distinct(_, ty, pair) => {
             may_fail_as(&pair.0, Some(*ty)) || may_fail_as(&pair.1, Some(*ty))
         }
-        // A numeric overflows only beyond 131,072 digits.
+        // Treat this numeric arithmetic as unable to fail, because it overflows only beyond 131,072 digits.
         Expr::Binary(operator, pair)
             if is_numeric && [&ADD, &SUB, &MUL].iter().any(|op| std::ptr::eq(*op, *operator)) =>
         {
@@ -73,7 +73,7 @@ fn widens(cast: &Cast) -> bool {
         oids::INT4 | oids::INT8 => is_integer(from) && from.len() <= to.len(),
         oids::NUMERIC | oids::FLOAT8 => is_integer(from) || from.oid == to.oid || from.oid == oids::FLOAT4,
         oids::TEXT | oids::VARCHAR | oids::BPCHAR => true,
-        // Only dates after the year 294,276 are out of range.
+        // Treat a cast from date as safe, because only dates after the year 294,276 are out of range.
         oids::TIMESTAMP | oids::TIMESTAMPTZ => from.oid == oids::DATE,
         _ => false,
     };

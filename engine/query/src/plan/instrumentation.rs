@@ -26,8 +26,9 @@ pub struct NodeStatistics {
     spill: Arc<Spill>,
     began: AtomicBool,
     rows: AtomicU64,
-    /// Nanoseconds until the first row. `all` is the total time.
+    /// The time until the first row, in nanoseconds.
     first: AtomicU64,
+    /// The total time, in nanoseconds.
     all: AtomicU64,
 }
 

@@ -157,7 +157,7 @@ fn implied_on_right(equality: &Expr, on_left: &[Expr], left_width: usize) -> Vec
 }
 
 /// Splits join conditions into hash keys of the form `left = right` and the remaining conditions.
-#[allow(clippy::type_complexity, reason = "used once, named at its use")]
+#[allow(clippy::type_complexity, reason = "the caller destructures the tuple immediately")]
 pub(super) fn keys(conditions: Vec<Expr>, left_width: usize) -> (Vec<(Expr, Expr, SqlType)>, Vec<Expr>) {
     let mut keys = Vec::new();
     let mut rest = Vec::new();

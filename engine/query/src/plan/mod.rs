@@ -353,7 +353,8 @@ fn build(rel: Rel, mut request: Request) -> Plan {
             filtered(plan, filters)
         }
         Rel::Distinct(input, types) => {
-            // Below DISTINCT, a volatile condition would be evaluated once for each duplicate.
+            // Keep volatile conditions above DISTINCT, because below it they would be evaluated once for each
+            // duplicate.
             let (above, filters) = request.filters.into_iter().partition(Expr::is_volatile);
             let inner = Request { filters, ..Request::default() };
             filtered(Plan::Distinct(Box::new(build(*input, inner)), Arc::new(types)), above)

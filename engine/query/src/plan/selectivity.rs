@@ -9,9 +9,10 @@ use crate::expr::{Comparison, Expr, immutable};
 
 /// The default selectivity of an equality.
 const EQUAL: f64 = 0.005;
-/// The default selectivity of an open range (`BETWEEN` is that of a closed one). PostgreSQL uses one third, but a parameterized
-/// range is rarely that wide, and adaptive joins cope better with an underestimate than with an overestimate.
+/// The default selectivity of a range with one bound. PostgreSQL uses one third, but a parameterized range is
+/// rarely that wide, and adaptive joins cope better with an underestimate than with an overestimate.
 const BEYOND: f64 = 0.05;
+/// The default selectivity of a range with both bounds.
 const BETWEEN: f64 = 0.005;
 /// The default selectivity of an unrecognized condition.
 const OTHER: f64 = 1.0 / 3.0;

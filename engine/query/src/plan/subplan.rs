@@ -93,8 +93,8 @@ fn without_outer(mut rel: Rel) -> Option<(Rel, Vec<Expr>)> {
     Some((rel, conditions))
 }
 
-/// Whether `rel` is a join whose rows an outer value can find by index. A single table does not count, because the adaptive join
-/// does its own lookups.
+/// Whether `rel` is a join in which an indexed column is equated with an outer reference. A single table does
+/// not count, because the adaptive join does its own lookups.
 fn is_join_with_indexed_correlation(rel: &Rel, conditions: &[Expr]) -> bool {
     matches!(rel, Rel::Join { .. }) && has_indexed_correlation(rel, conditions)
 }

@@ -15,7 +15,7 @@ use crate::expr::{Comparison, Expr};
 /// The maximum number of nested joins in a relation that is looked up. Each level may double the planning time.
 const JOIN_DEPTH_MAX: usize = 12;
 
-/// Whether a relation reads system relations and nothing else that is stored.
+/// Whether `rel` reads system relations and no ordinary tables.
 pub(super) fn is_catalog(rel: &Rel) -> bool {
     fn reads_nothing_else(rel: &Rel, has_system: &mut bool) -> bool {
         match rel {

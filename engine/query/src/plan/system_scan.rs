@@ -125,7 +125,8 @@ pub(super) fn key_column(expr: &Expr) -> Option<usize> {
     }
 }
 
-/// Returns the column that a condition tests in a way that a key could answer. Such a condition is never true for NULL.
+/// Returns the column that a condition tests, if the test is usable for a key lookup. Such a condition is
+/// never true for NULL.
 pub(super) fn tested_column(filter: &Expr) -> Option<usize> {
     test_of(filter).map(|(column, _)| column)
 }

@@ -127,7 +127,8 @@ impl RuleTargetStatement<'_> {
     }
 }
 
-/// Gives the values of an INSERT the types of their columns, which they cannot infer once they are part of a query.
+/// Casts the values of an INSERT to their column types, because those types cannot be inferred once the
+/// values move into a query.
 fn type_values(insert: &mut Insert, view: &CatalogSnapshot) {
     let relation = insert
         .table
@@ -213,7 +214,7 @@ fn insert_rows(insert: &mut Insert, rows: FromItem) -> SqlResult<()> {
     let given: Vec<usize> =
         (0..values[0].len()).filter(|n| !values.iter().all(|row| is_default(&row[*n]))).collect();
     if given.iter().any(|n| values.iter().any(|row| is_default(&row[*n]))) {
-        return Err(SqlError::unsupported("DEFAULT for some of the rows that a rule inserts"));
+        return Err(SqlError::unsupported("DEFAULT in only some VALUES rows of a rule's INSERT"));
     }
     if given.len() < values[0].len() {
         if insert.columns.is_empty() {

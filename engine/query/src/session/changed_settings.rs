@@ -104,7 +104,7 @@ impl SavedValue {
 
     fn restore(self, ctx: &SessionContext, name: &str, local: bool) {
         if let Some(settings) = ctx.settings() {
-            // The setting had this value before, so it is valid.
+            // Restoring cannot fail, because the setting had this value before.
             let _ = settings.set(name, Some(&self.0), local);
         }
         ctx.changed_settings().record_change(name, self.1.as_ref().unwrap_or(&self.0));

@@ -48,7 +48,7 @@ impl ExecutionPaths {
         };
         let parallel = switch("sextant.debug_parallel");
         ExecutionPaths {
-            // Only the vectorized executor has parallel workers.
+            // Only the vectorized executor has parallel workers, so forcing parallelism forces it too.
             vectorized: match switch("sextant.debug_vectorized") {
                 ExecutionPathSwitch::Auto if parallel == ExecutionPathSwitch::Force => {
                     ExecutionPathSwitch::Force

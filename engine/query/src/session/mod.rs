@@ -271,8 +271,9 @@ pub struct SessionContext {
     cursors: Arc<[CursorInfo]>,
     /// Whether the running statement may end its transaction and continue in a new one.
     may_end_transaction: bool,
-    /// The nesting depth of routine calls. `triggers` counts those that are triggers.
+    /// The nesting depth of routine calls.
     calls: u32,
+    /// The nesting depth of trigger calls.
     triggers: u32,
     /// The event that fired the running event trigger.
     event: Option<Arc<CatalogEvent>>,

@@ -192,7 +192,8 @@ fn put(relation: &SystemRelation, row: &mut [Datum], name: &str, value: Datum) {
 }
 
 impl SystemRelation {
-    /// Computes the current rows of the objects `sources`, or of all objects. Only the `wanted` columns are reliable.
+    /// Computes the current rows of the objects `sources`, or of all objects. Columns that are not `wanted`
+    /// may have any value.
     pub(crate) fn compute_rows(
         &self,
         view: Arc<CatalogSnapshot>,

@@ -22,7 +22,8 @@ pub(super) fn complete_class(relation: &SystemRelation, row: &mut [Datum], view:
             put(relation, row, "reloptions", options(&view.index_clauses(oid).options));
             put(relation, row, "relnatts", Datum::Int2((index.columns.len() + index.include.len()) as i16));
         }
-        // PostgreSQL shows the `toast.` parameters on the TOAST table, and rejects a dump that has them here.
+        // Omit the `toast.` parameters. PostgreSQL shows them on the TOAST table, and rejects a dump that has
+        // them here.
         Some(Relation::Table(table)) => {
             put(
                 relation,

@@ -74,7 +74,8 @@ impl DefinitionEditor<'_> {
         names.iter().zip(first..).map(|(new, column)| NamedColumn { relation, column, old, new }).collect()
     }
 
-    /// Returns the names of the columns of a relation or composite type. A dropped column has none.
+    /// Returns the column names that a relation or composite type had before the edit, with `None` for
+    /// dropped columns.
     pub(super) fn columns_before(&self, owner: u32) -> Option<Vec<Option<&str>>> {
         let columns = match (self.before.relation(owner), self.before.type_info(owner).map(|info| &info.kind))
         {
@@ -99,7 +100,7 @@ impl DefinitionEditor<'_> {
             let is_row = is_whole_row(expr, notes);
             let ExprKind::Column(names) = &mut expr.kind else { return };
             if is_row && names[0] == named.new {
-                // A bare `t.*` would be expanded in a list.
+                // A list would expand a bare `t.*` into columns, so wrap it in COALESCE to keep it one value.
                 let row = Expr { kind: ExprKind::Star(names.clone()), at: UNNOTED };
                 (expr.kind, in_nodes) = (ExprKind::Coalesce(vec![row]), true);
             } else if let Some(name) = names.last_mut().filter(|name| Some(name.as_str()) == named.old)

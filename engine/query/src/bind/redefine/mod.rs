@@ -47,7 +47,7 @@ pub struct DefinitionEditor<'a> {
     /// The catalog before the edit.
     pub before: Arc<CatalogSnapshot>,
     pub edit: DefinitionEdit,
-    /// Whether the edit has met a text that it cannot adapt. Such a definition is returned as changed.
+    /// Whether the edit failed to rewrite a definition. Such a definition is reported as changed.
     has_failed: Arc<AtomicBool>,
 }
 

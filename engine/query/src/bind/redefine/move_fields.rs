@@ -80,8 +80,9 @@ impl DefinitionEditor<'_> {
         std::mem::replace(&mut alias.columns, names) != alias.columns
     }
 
-    /// Removes the dropped attributes of a composite type from the recorded names of a view, policy or function body. Unlike the
-    /// columns of a table, they leave no gap. Returns whether a reference changed.
+    /// Removes the dropped attributes of a composite type from the column names that a view, policy or
+    /// function body has recorded. Unlike dropped table columns, they do not keep their positions. Returns
+    /// whether a reference changed.
     pub(super) fn move_references(&self, references: &mut [ViewReference]) -> bool {
         let DefinitionEdit::MoveFields { row_type, sources, .. } = &self.edit else { return false };
         let owner = row_type - ROW_TYPE_OID_OFFSET;

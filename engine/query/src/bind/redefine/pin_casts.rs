@@ -1,4 +1,5 @@
-//! Spells out the conversions in a stored definition, so that creating or dropping a cast does not change them.
+//! Makes the type conversions in a stored definition explicit, so that creating or dropping a cast does not
+//! change them.
 
 use std::collections::HashMap;
 
@@ -50,7 +51,8 @@ impl DefinitionEditor<'_> {
         let (from, to) = (open.from, open.to);
         let has_string = from.is_string() || to.is_string();
         let brackets = if open.of_elements { "[]" } else { "" };
-        // Only an explicit cast converts from a string to any type.
+        // A string converts to other types only explicitly, so add that cast unless the definition already
+        // has one.
         let last = match open.context {
             Context::Explicit => String::new(),
             _ => format!("::{}{brackets}", stored_type(&self.before, to)),

@@ -9,8 +9,8 @@ use super::search::Tree;
 
 /// The number of relations that are tried as the start of the join order, in addition to the one that is written first.
 const STARTS: usize = 4;
-/// The join order starts with the first written relation, unless another start costs less than this fraction
-/// of that order.
+/// The first relation in FROM starts the join order, unless starting elsewhere reduces the cost to less than
+/// this fraction.
 const GAIN: f64 = 0.7;
 /// A relation is postponed if joining other relations first would allow a key lookup that is more than this many times as
 /// selective as any that is possible now.
@@ -56,13 +56,15 @@ fn starting_with(graph: &Graph, first: usize) -> (f64, Tree) {
     (cost, tree)
 }
 
-/// Whether joining `leaf` with the relations in `set` lets a condition on it be applied.
+/// Whether a join condition becomes applicable when the relation `leaf` is joined with the relations in
+/// `set`.
 fn is_joinable(graph: &Graph, set: Set, leaf: usize) -> bool {
     let completes = |on: Set| on & 1 << leaf != 0 && on & !(set | 1 << leaf) == 0;
     graph.has_equality(set, 1 << leaf) || graph.edges.iter().any(|edge| completes(edge.on))
 }
 
-/// Returns the smallest fraction of `leaf` that a lookup with values from the relations in `set` reads.
+/// Returns the fraction of the rows of `leaf` that its most selective key lookup reads, given key values from
+/// the relations in `set`.
 fn best_share(graph: &Graph, set: Set, leaf: usize) -> Option<f64> {
     let usable = graph.leaves[leaf].lookups.iter().filter(|lookup| lookup.from & !set == 0);
     usable.map(|lookup| lookup.share).reduce(f64::min)

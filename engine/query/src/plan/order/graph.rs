@@ -6,8 +6,9 @@ pub(super) type Set = u64;
 /// A base relation of the join graph.
 #[derive(Debug, Clone)]
 pub(super) struct Leaf {
-    /// The estimated row count after the relation's own conditions. `cost` is the cost of producing those rows.
+    /// The estimated row count after the relation's own conditions.
     pub(super) rows: f64,
+    /// The cost of producing those rows.
     pub(super) cost: f64,
     /// The total row count, if the relation is a table.
     pub(super) table_rows: Option<f64>,

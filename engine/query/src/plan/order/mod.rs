@@ -40,8 +40,9 @@ struct Planned {
     filters: Vec<Expr>,
     needed: Vec<bool>,
     plan: Plan,
-    /// The width of the plan's output. `columns` maps the relation's columns to that output.
+    /// The number of columns in the plan's output.
     width: usize,
+    /// The mapping from the relation's columns to the plan's output.
     columns: Option<Vec<Expr>>,
     /// Whether the relation is a query over system relations that a join can look up by key.
     is_keyed_catalog: bool,
@@ -110,7 +111,8 @@ pub(super) fn build(left: Rel, right: Rel, on: Option<Expr>, mut request: Reques
         let needed = needed[first..first + width].to_vec();
         let request = Request { filters: filters.clone(), needed: Some(needed.clone()), order: Vec::new() };
         let RemappedPlan { plan, width, columns } = super::build_remapped(rel.clone(), request);
-        // A key lookup returns exactly the needed columns, and so does a relation with a column mapping.
+        // A key lookup returns exactly the needed columns. Give such a relation a column mapping, so that
+        // its full scan returns the same columns.
         let is_keyed_catalog = system_join::can_look_up(&rel);
         let columns = columns.or_else(|| is_keyed_catalog.then(|| (0..width).map(Expr::Column).collect()));
         Planned { rel, first, filters, needed, plan, width, columns, is_keyed_catalog }

@@ -9,7 +9,8 @@ use super::graph::{Graph, Set, members};
 /// The maximum number of relations for an exhaustive search.
 const EXHAUSTIVE_MAX: usize = 10;
 
-/// A join tree. In each join, rows of the first side probe or look up the second side.
+/// A join tree. In each join, the first input is the outer side. The second is the inner side, which is
+/// hashed or searched by index.
 #[derive(Debug, Clone, PartialEq)]
 pub(super) enum Tree {
     Leaf(usize),

@@ -1,7 +1,7 @@
-//! The keys and estimated sizes of the system relations. A key maps a value of its column to the sources (`super::sources`) that
-//! may have rows with that value.
+//! The lookup keys and estimated sizes of the system relations. A key maps a value of its column to the
+//! catalog objects (`super::sources`) whose rows may have that value.
 //!
-//! Invariant: a key may find too many sources, but never too few.
+//! Invariant: a key lookup may return extra objects, but never omits a matching one.
 
 mod find;
 
@@ -12,13 +12,15 @@ use self::Reach::{All, OneSchema, Rows, SameName};
 use self::find::Finder;
 use super::{SystemRelation, SystemSize};
 
-/// The smallest sizes that estimates assume, so that a plan remains good while a small catalog grows.
+/// Estimates assume at least this many relations, so that a plan remains good while a small catalog grows.
 const RELATIONS_MIN: usize = 1000;
+/// Estimates assume at least this many schemas.
 const SCHEMAS_MIN: usize = 30;
 /// The assumed number of rows in a relation without keys.
 const UNKEYED_ROWS: f64 = 20.0;
 
-/// The names that equal `start`, or begin with it unless `is_whole` is set.
+/// A name filter. It matches exactly `start` if `is_whole` is set, and otherwise every name that begins with
+/// `start`.
 #[derive(Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub(crate) struct NamePattern {
     pub(crate) start: String,
@@ -64,7 +66,7 @@ enum Find {
 #[derive(Debug, Clone, Copy)]
 enum Reach {
     Rows(u8),
-    /// The objects with one name. Each schema may have one.
+    /// The rows of the objects that share a name, of which each schema may have one.
     SameName,
     OneSchema,
     /// All rows, because the key narrows the scan only for a few values.
@@ -130,7 +132,8 @@ const fn source(column: &'static str, rows: u8) -> KeyDefinition {
     oid(column, Rows(rows), |_, oid| Some(vec![oid]))
 }
 
-/// Returns the keys of a system relation, and its estimated number of rows for each relation in the catalog.
+/// Returns the estimated number of rows that a system relation has per relation in the catalog, and its
+/// lookup keys.
 fn definitions(relation: &str) -> (f64, Vec<KeyDefinition>) {
     match relation {
         "pg_class" => (
@@ -244,8 +247,9 @@ fn definitions(relation: &str) -> (f64, Vec<KeyDefinition>) {
 #[derive(Default)]
 pub(super) struct Keys {
     keys: Vec<Key>,
-    /// The estimated number of rows for each relation in the catalog, and the smallest estimate.
+    /// The estimated number of rows per relation in the catalog.
     rows_per_relation: f64,
+    /// The lower limit of the row estimate.
     least_rows: f64,
 }
 
