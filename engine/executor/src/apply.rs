@@ -16,8 +16,9 @@ pub struct ApplyNode {
     left: Node,
     right: Arc<Plan>,
     watch: Option<Instrumentation>,
-    /// The current batch of left rows. `row` is the index of the row for which the right side is running.
+    /// The current batch of left rows.
     batch: RowBatch,
+    /// The index in `batch` of the row for which the right side is running.
     row: usize,
     running: Option<Running>,
 }
@@ -40,7 +41,7 @@ impl ApplyNode {
         ApplyNode { apply, left, right, watch, batch, row: 0, running: None }
     }
 
-    /// See [`Node::hint_early_stop`].
+    /// Hints that the consumer will stop early; see [`Node::hint_early_stop`].
     pub(super) fn hint_early_stop(&mut self) {
         self.left.hint_early_stop(false);
     }

@@ -80,10 +80,11 @@ pub struct CteScanNode {
     query: Arc<Cte>,
     args: Arc<Vec<Expr>>,
     rows: Option<Arc<CteRows>>,
-    /// The index of the chunk being read. `batch` is the next batch if the chunk is in memory, and `read` counts the rows read
-    /// from the chunk.
+    /// The index of the chunk being read.
     part: usize,
+    /// The index of the next batch, if the chunk is in memory.
     batch: usize,
+    /// The number of rows read from the chunk.
     read: usize,
     /// The reader of a spilled chunk, and the number of rows to skip because they were already read from memory.
     file: Option<(SpilledRowReader, usize)>,
@@ -96,7 +97,7 @@ impl CteScanNode {
         CteScanNode { query, args, rows: None, part: 0, batch: 0, read: 0, file: None, has_hint: false }
     }
 
-    /// See [`Node::hint_early_stop`].
+    /// Hints that the consumer will stop early; see [`Node::hint_early_stop`].
     pub(super) fn hint_early_stop(&mut self) {
         self.has_hint = true;
     }

@@ -29,7 +29,7 @@ pub struct DistinctNode {
 }
 
 impl DistinctNode {
-    /// See [`Node::hint_early_stop`].
+    /// Hints that the consumer will stop early; see [`Node::hint_early_stop`].
     pub(super) fn hint_early_stop(&mut self) {
         if let Source::Node(input) = &mut self.source {
             input.hint_early_stop(false);

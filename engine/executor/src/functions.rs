@@ -169,8 +169,9 @@ impl FunctionScanNode {
 pub struct ProjectSetNode {
     input: Node,
     sets: Arc<Vec<FunctionScanItem>>,
-    /// The current input batch. `row` is the index of the row for which the functions are running.
+    /// The current input batch.
     batch: RowBatch,
+    /// The index in `batch` of the row for which the functions are running.
     row: usize,
     running: Option<Running>,
 }

@@ -63,7 +63,7 @@ impl LockRowsNode {
         LockRowsNode { input, plan, marks, found: VecDeque::new() }
     }
 
-    /// See [`Node::hint_early_stop`].
+    /// Hints that the consumer will stop early; see [`Node::hint_early_stop`].
     pub(super) fn hint_early_stop(&mut self) {
         self.input.hint_early_stop(false);
     }

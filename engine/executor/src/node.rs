@@ -89,8 +89,9 @@ pub struct Projection {
     exprs: Arc<Vec<Expr>>,
     /// The input columns to return, if every expression is a distinct column reference and no evaluation is needed.
     columns: Option<Vec<usize>>,
-    /// The current input batch. `done` counts its projected rows.
+    /// The current input batch.
     batch: RowBatch,
+    /// The number of rows of `batch` that have been projected.
     done: usize,
     /// Whether the consumer may stop early, so that later rows must neither have side effects nor raise errors yet.
     is_on_demand: bool,

@@ -106,7 +106,7 @@ impl RecursiveNode {
         }
     }
 
-    /// See [`Node::hint_early_stop`].
+    /// Hints that the consumer will stop early; see [`Node::hint_early_stop`].
     pub(super) fn hint_early_stop(&mut self) {
         self.is_on_demand = true;
         self.running.iter_mut().for_each(|running| running.hint_early_stop(false));
@@ -115,7 +115,8 @@ impl RecursiveNode {
     pub(super) async fn next(&mut self, cx: &mut ExecCx<'_>) -> SqlResult<Option<RowBatch>> {
         while let Some(running) = &mut self.running {
             if let Some(working) = &self.working {
-                // Another execution of the same CTE may have installed its own working table.
+                // Install this node's working table again: another execution of the same CTE may have
+                // replaced it.
                 cx.subplan_cache()?.set_working(&self.recursion.working, working.clone());
             }
             if let Some(mut batch) = running.next_boxed(cx).await? {

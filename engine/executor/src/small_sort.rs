@@ -7,8 +7,9 @@ use sextant_values::Datum;
 
 use super::spill::row_size;
 
-/// Inputs with more than `ROWS` rows or `BYTES` bytes use the general sorter instead.
+/// An input with more rows than this uses the general sorter instead.
 const ROWS: usize = 4096;
+/// An input with more bytes than this uses the general sorter instead.
 const BYTES: usize = 1 << 20;
 
 /// An encoded sort key and its row.

@@ -22,8 +22,9 @@ use super::node::{BATCH, Node};
 pub(super) const PARTITIONS: usize = 8;
 /// The maximum depth of recursive partitioning. Repartitioning cannot split the rows of a single key that exceed memory.
 pub(super) const LEVELS: u32 = 8;
-/// PostgreSQL's defaults for `work_mem` and `hash_mem_multiplier`, used when the session has no setting.
+/// PostgreSQL's default for `work_mem`, used when the session has no setting.
 const WORK_MEM: usize = 4 << 20;
+/// PostgreSQL's default for `hash_mem_multiplier`.
 const HASH_MEM_MULTIPLIER: f64 = 2.0;
 /// The memory limit when spilling is disabled: larger than any machine's memory, but small enough that arithmetic on it does not
 /// overflow.

@@ -12,7 +12,7 @@ pub(crate) async fn transaction_status(
 ) -> SqlResult<Datum> {
     Ok(match db.txns.read_outcome(id).await? {
         Some(Outcome::Committed(lsn)) => {
-            // The client must not see the answer before the commit is durable.
+            // Delay the reply until the commit is durable, so that a crash cannot undo a reported commit.
             txn.record_read_dependency(lsn);
             Datum::text("committed")
         }

@@ -24,8 +24,9 @@ use sextant_volume::BoxFuture;
 use crate::prepare::lock_tables;
 use crate::routines::plain_cx;
 
-/// A batch is flushed when it reaches `BATCH` rows or `BATCH_BYTES` bytes of string data.
+/// A batch is flushed when it has this many rows.
 const BATCH: usize = 1024;
+/// A batch is also flushed when it has this many bytes of string data.
 const BATCH_BYTES: usize = 1 << 20;
 
 /// The part of the input that a COPY FROM error refers to.
@@ -61,9 +62,11 @@ pub struct CopyIn {
     defaults: Vec<(usize, Expr)>,
     /// The WHERE condition.
     filter: Option<Expr>,
-    /// The string that represents NULL. The next two fields hold the FORCE_NULL and FORCE_NOT_NULL options for each column.
+    /// The string that represents NULL.
     null_string: String,
+    /// For each copied column, whether FORCE_NULL lists it.
     force_null: Vec<bool>,
+    /// For each copied column, whether FORCE_NOT_NULL lists it.
     force_not_null: Vec<bool>,
     rules: RowConstraints,
     leaves: TargetLeafTables,
@@ -109,7 +112,7 @@ impl CopyIn {
                 ctx.refuse_if_read_only("COPY FROM")?;
             }
             lock_tables(txn, &[(table.oid, TableLock::RowExclusive)]).await?;
-            // Any DDL that changed the table before the lock was granted has committed by now.
+            // Resolve the table again if DDL changed the catalog before the lock was granted.
             if db.catalog.version(Some(txn)) != version {
                 continue;
             }
@@ -269,7 +272,7 @@ impl CopyIn {
     ) -> SqlResult<()> {
         self.error_location = CopyErrorLocation::Row;
         let has_extra = match self.columns.len() {
-            // An empty line is split into one empty field, even if no column is copied.
+            // With no columns to copy, accept one empty field, because that is how an empty line is split.
             0 => fields.len() > 1 || !fields.all(|field| field.is_none_or(str::is_empty)),
             columns => fields.len() > columns,
         };

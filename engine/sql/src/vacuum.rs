@@ -107,7 +107,7 @@ async fn vacuum_table(db: &Arc<OpenDatabase>, table: &TableInfo, skip_locked: bo
         Err(TxnError::LockNotAvailable) if skip_locked => return Ok(()),
         other => other?,
     }
-    // The table may have been dropped or truncated during the lock wait.
+    // Look the table up again: it may have been dropped or truncated during the lock wait.
     let view = db.catalog.view(None);
     if let Some(table) = view.table(table.oid) {
         table.store.vacuum(&table.indexes_to_vacuum()).await?;

@@ -276,7 +276,7 @@ fn from_float(value: &Datum, to: SqlType) -> SqlResult<Datum> {
         },
         oids::NUMERIC => match value {
             Datum::Float4(f) if !f.is_finite() => numeric(Numeric::from_f64(f64::from(*f))?, to)?,
-            // A real has six significant decimal digits.
+            // Round to six significant digits, the decimal precision of `real`.
             Datum::Float4(f) => numeric(Numeric::parse(&format!("{:.5e}", f)).map(Numeric::trim_scale)?, to)?,
             _ => numeric(Numeric::from_f64(f)?, to)?,
         },

@@ -201,7 +201,7 @@ impl TypeCatalog for NoCatalog {
     }
 }
 
-/// A detached set of user-defined types, for decoding their values without the catalog.
+/// A copy of some user-defined type definitions, for decoding their values without the catalog.
 #[derive(Debug, Clone, Default)]
 pub struct UserTypes {
     enums: Vec<Arc<EnumType>>,

@@ -176,7 +176,7 @@ mod tests {
         let scram = Verifier::parse(BY_POSTGRES).unwrap();
         assert!(scram.verify_password("ann", "pencil") && !scram.verify_password("ann", "Pencil"));
         assert_eq!(scram.to_string(), BY_POSTGRES);
-        // select 'md5' || md5('pencil' || 'ann')
+        // The hash is PostgreSQL's result for `SELECT 'md5' || md5('pencil' || 'ann')`.
         let md5 = Verifier::parse("md528754acffc5400623f44a44d30b50393").unwrap();
         assert!(md5.verify_password("ann", "pencil") && !md5.verify_password("bob", "pencil"));
     }

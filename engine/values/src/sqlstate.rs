@@ -49,7 +49,7 @@ codes! {
     UNDEFINED_FUNCTION = "42883", "no such function or operator";
     UNDEFINED_TABLE = "42P01", "no such table";
     UNDEFINED_PARAMETER = "42P02", "no such parameter";
-    UNDEFINED_OBJECT = "42704", "no such type, index, setting ...";
+    UNDEFINED_OBJECT = "42704", "no such object, such as a type, index or setting";
     INDETERMINATE_DATATYPE = "42P18", "the type of a parameter cannot be determined";
     DUPLICATE_COLUMN = "42701", "a column named twice";
     DUPLICATE_TABLE = "42P07", "a relation of that name exists";

@@ -60,7 +60,7 @@ pub fn word_similarity(a: &str, b: &str, whole_words: bool) -> f32 {
             if ends(last) && (whole_words || is_wanted[last]) {
                 best = best.max(ratio(common, wanted.len(), seen.len()));
             }
-            // A longer run of trigrams cannot have a higher similarity.
+            // Stop extending: a longer run of trigrams cannot beat the best similarity so far.
             if wanted.len() as f32 / seen.len() as f32 <= best {
                 break;
             }

@@ -325,7 +325,7 @@ impl SqlType {
         }
     }
 
-    /// Whether the collations of both types have the same notion of equality.
+    /// Whether the collations of both types consider the same pairs of strings equal.
     #[must_use]
     pub fn has_same_equality(self, other: SqlType) -> bool {
         let (own, other) = (self.collation.order, other.collation.order);

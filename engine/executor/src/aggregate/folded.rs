@@ -18,8 +18,8 @@ use crate::spill::hash_budget;
 use crate::vectorized::parallel::ParallelOutcome;
 use crate::vectorized::{BatchOutcome, PartialAggregation, PartialGroup, VectorAggregation, parallel, tree};
 
-/// Hands the input back to the row executor, together with the state that the vectorized program took from it. If all rows were
-/// consumed, the input becomes an exhausted node, so that no join runs again.
+/// Hands the input back to the row executor, together with the right rows that the vectorized joins loaded
+/// from it. If all rows were consumed, the input becomes an exhausted node, so that no join runs again.
 fn end(program: VectorAggregation, is_done: bool, input: &mut Node) {
     if is_done {
         *input = Node::One(true);

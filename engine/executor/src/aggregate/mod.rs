@@ -32,8 +32,9 @@ pub struct AggregateNode {
     input: Option<Node>,
     plan: Arc<Aggregation>,
     groups: std::vec::IntoIter<Group>,
-    /// Spilled partitions that are still to be aggregated. `width` is the number of columns in their rows.
+    /// Spilled partitions that are still to be aggregated.
     stored: Vec<SpilledRun>,
+    /// The number of columns in the spilled rows.
     width: usize,
 }
 
@@ -141,8 +142,9 @@ struct Pass {
     level: u32,
     groups: Vec<Group>,
     by_key: HashMap<Vec<u8>, usize, RandomState>,
-    /// The grouping keys of the current row. `key` is their encoding.
+    /// The grouping keys of the current row.
     keys: Vec<Datum>,
+    /// The encoding of `keys`.
     key: Vec<u8>,
     partitions: Option<Partitions>,
     /// Whether rows whose group does not fit in memory may spill to partitions.
@@ -155,7 +157,8 @@ struct Pass {
 }
 
 impl Pass {
-    /// Creates a pass. The first pass starts with the groups that exist even when the input is empty.
+    /// Creates a pass. The first pass starts with the groups that exist even when the input is empty, such as
+    /// the single group of a query without GROUP BY.
     fn new(plan: Arc<Aggregation>, budget: Budget, is_first: bool) -> Pass {
         let (mut groups, mut by_key) = (Vec::new(), HashMap::default());
         for keys in plan.empty_input_groups.iter().filter(|_| is_first) {

@@ -13,8 +13,9 @@ use super::{compute_statistics, is_analyzable, store_statistics};
 const INTERVAL: Duration = Duration::from_secs(10);
 /// The maximum number of tables whose statistics are stored in one transaction.
 const AT_ONCE: usize = 32;
-/// PostgreSQL's defaults for `autovacuum_analyze_threshold` (this constant) and `autovacuum_analyze_scale_factor` (the next).
+/// PostgreSQL's default for `autovacuum_analyze_threshold`.
 const CHANGES_MIN: f64 = 50.0;
+/// PostgreSQL's default for `autovacuum_analyze_scale_factor`.
 const CHANGES_SHARE: f64 = 0.1;
 
 /// Starts the automatic ANALYZE task, which runs until the database is closed.
@@ -64,7 +65,7 @@ fn is_due(table: &TableInfo) -> bool {
     }
     let (rows, inserted) = match table.table_statistics() {
         None => (0.0, ids),
-        // The table was truncated after it was last analyzed.
+        // The table was truncated after it was last analyzed, so all its rows count as changes.
         Some(then) if ids < then.ids => (0.0, ids),
         Some(then) => (then.rows, ids - then.ids),
     };

@@ -47,7 +47,8 @@ pub(super) fn summarize(sample: &Sample<'_>) -> ColumnStatistics {
         common: Vec::new(),
         histogram: Vec::new(),
     };
-    // Statistics are stored as text, so they hold no values of enums, composite types or arrays.
+    // Most common values and histograms are stored as text, and are not collected for enums, composite types
+    // or arrays.
     if there.is_empty() || !ty.is_comparable() || SqlType::from_oid(ty.oid).is_none() || ty.is_array() {
         return found;
     }

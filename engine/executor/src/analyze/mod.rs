@@ -39,8 +39,9 @@ pub fn is_analyzable(table: &TableInfo) -> bool {
     !table.is_system() && table.partitioning.is_none()
 }
 
-/// Computes a table's statistics. Returns `None` if the table was dropped or cannot be locked within the timeout `max_wait`.
-/// Automatic ANALYZE passes no timeout and does not wait for the lock.
+/// Computes a table's statistics. Returns `None` if the table was dropped or cannot be locked within the
+/// timeout `max_wait`. If `max_wait` is `None`, as for automatic ANALYZE, the function does not wait for the
+/// lock.
 pub async fn compute_statistics(
     db: &Arc<OpenDatabase>,
     oid: u32,

@@ -24,8 +24,9 @@ pub(super) struct BlockNestedLoop {
     /// Left rows that did not fit in the previous block, in reverse order.
     rest: Vec<Vec<Datum>>,
     right: SpilledRun,
-    /// The current block of left rows. `matched` marks those that have found a match.
+    /// The current block of left rows.
     table: Table,
+    /// Marks the rows of the block that have found a match.
     matched: Vec<bool>,
     /// For a full join, marks the right rows that have found a match, by position.
     found: Vec<bool>,
@@ -47,8 +48,9 @@ enum Phase {
 
 struct Passing {
     rows: SpilledRowReader,
-    /// The current batch of right rows. `row` is the index of the one that is probing the block.
+    /// The current batch of right rows.
     batch: RowBatch,
+    /// The index in `batch` of the row that is probing the block.
     row: usize,
     /// The position of the batch's first row among all right rows.
     first: usize,

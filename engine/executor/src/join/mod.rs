@@ -56,8 +56,9 @@ pub struct JoinNode {
     /// The pairs of inputs that remain to be joined after the current pass.
     later: Vec<Pair>,
     watch: Option<Instrumentation>,
-    /// Whether the choice between hash join and index lookups has been made. `lookups` is set if index lookups were chosen.
+    /// Whether the choice between hash join and index lookups has been made.
     is_decided: bool,
+    /// The node that performs the index lookups, if they were chosen.
     lookups: Option<Box<ApplyNode>>,
     /// Whether the consumer may stop early.
     is_on_demand: bool,
@@ -83,7 +84,7 @@ enum Pass {
 
 impl JoinNode {
     pub(super) fn new(left: Node, right: Node, join: Arc<Join>, watch: Option<&Instrumentation>) -> JoinNode {
-        // A join without keys cannot be partitioned.
+        // A join without keys cannot be partitioned, so it starts at the maximum partitioning depth.
         let level = if join.keys.is_empty() { LEVELS } else { 0 };
         let (left, right) = (Side::Node(Box::new(left)), Side::Node(Box::new(right)));
         let later = vec![Pair { left, right, level }];
@@ -99,7 +100,7 @@ impl JoinNode {
         }
     }
 
-    /// See [`Node::hint_early_stop`].
+    /// Hints that the consumer will stop early; see [`Node::hint_early_stop`].
     pub(super) fn hint_early_stop(&mut self) {
         self.is_on_demand = true;
         if let Some((left, _)) = self.sides_mut() {

@@ -25,14 +25,15 @@ pub(super) struct Probe {
     table: Table,
     divided: Option<SpilledBuild>,
     partitions: Option<Partitions>,
-    /// The current batch of left rows. `row` is the index of the one that is probing.
+    /// The current batch of left rows.
     batch: RowBatch,
+    /// The index in `batch` of the row that is probing.
     row: usize,
     looking: Option<Looking>,
     key: Vec<u8>,
-    /// For a full join, marks the matched right rows in the hash table. `done` counts the rows checked in the final scan for
-    /// unmatched rows.
+    /// For a full join, marks the matched right rows in the hash table.
     found: Vec<bool>,
+    /// The number of right rows that a full join's final scan for unmatched rows has checked.
     done: usize,
     scratch: RowBatch,
 }

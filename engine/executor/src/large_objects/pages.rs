@@ -180,7 +180,8 @@ impl Pages {
                 if !content {
                     return Ok(Some(page));
                 }
-                // Another transaction may have written the page while this one waited for the lock.
+                // Read with a new snapshot: another transaction may have written the page during the lock
+                // wait.
                 let newest = txn.unbounded_snapshot();
                 let again = self.walk(&newest, object, number, Direction::Forward)?.next().await?;
                 return Ok(again.filter(|page| page.number == number));

@@ -110,7 +110,7 @@ impl Part {
         number: impl Fn(usize) -> u64,
     ) -> Result<(), (u64, SqlError)> {
         for (n, row) in rows.rows().enumerate() {
-            // An index expression may be slow to evaluate.
+            // Yield regularly, because an index expression may be slow to evaluate.
             yielding::yield_if_due_amortized().await;
             let id = RowId(first + n as u64);
             self.numbers.note(id, number(n));

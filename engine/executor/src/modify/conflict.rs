@@ -171,7 +171,8 @@ impl ModifyTable {
 async fn check_conflict_visible(table: &TableInfo, other: RowId, cx: &mut ExecCx<'_>) -> SqlResult<()> {
     if cx.txn.isolation().uses_transaction_snapshot() {
         let mut snapshot = cx.txn.snapshot();
-        // The current statement may have inserted the conflicting row itself.
+        // Make all of this transaction's commands visible: the current statement may have inserted the
+        // conflicting row itself.
         snapshot.command = u32::MAX;
         let newest = cx.txn.unbounded_snapshot();
         let is_visible = table.store.get(&snapshot, other, &mut Vec::new()).await?;

@@ -69,7 +69,7 @@ pub enum ModifyKind {
 pub struct SetClause {
     /// Each assigned column with its new value, an expression over the old row and the joined columns.
     pub values: Vec<(usize, Expr)>,
-    /// The columns of unique keys that are assigned or generated, even if their values do not change.
+    /// The unique-key columns that the UPDATE may change, because they are assigned or generated.
     pub keys: Vec<usize>,
 }
 

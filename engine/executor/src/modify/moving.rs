@@ -36,7 +36,8 @@ pub(crate) async fn move_row(
     if let Some(triggers) = before(to, TriggerEventSet::INSERT) {
         let seen = triggers.before_row(TriggerEventSet::INSERT, None, Some(new), None, cx).await?;
         let Some(seen) = seen else {
-            // The row has left its partition and arrives nowhere, so it counts as deleted.
+            // The row was removed from its old partition but not inserted into the new one, so record a
+            // deletion.
             made.record_row_change(referential, from.oid, Some(old), None, cx).await?;
             return Ok(None);
         };

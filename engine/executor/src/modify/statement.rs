@@ -95,7 +95,8 @@ impl ModifyTable {
         }
     }
 
-    /// Fires the BEFORE STATEMENT triggers, except for the events that an earlier part of the statement had on the same table.
+    /// Fires the BEFORE STATEMENT triggers, unless an earlier part of the statement has fired them for the
+    /// same table and event.
     pub(crate) async fn fire_before_statement(
         &self,
         triggers: &Triggers,

@@ -34,9 +34,9 @@ pub enum TargetRows {
 /// Describes the extra columns that follow a target row and its id.
 #[derive(Debug, Clone, Copy)]
 pub struct TargetRowExtraColumns {
-    /// Whether the OID of the row's partition or child table follows.
+    /// Whether there is a column with the OID of the row's partition or child table.
     table: bool,
-    /// Whether columns from FROM or USING follow.
+    /// Whether there are columns from the FROM or USING clause.
     others: bool,
 }
 

@@ -82,7 +82,8 @@ impl FireTriggers for Triggers {
                 continue;
             }
             if event == TriggerEventSet::UPDATE && matches!(one.does, TriggerAction::Call(_)) {
-                // Generated columns are computed after the triggers, so their old values would mislead.
+                // Set generated columns to NULL: they are computed after the triggers, which must not see
+                // stale values.
                 self.generated.iter().for_each(|n| row[*n] = Datum::Null);
             }
             let new = (event != TriggerEventSet::DELETE).then_some(&row[..]);
@@ -205,7 +206,7 @@ async fn exclude(
     let view = cx.db.catalog.view(Some(cx.txn));
     let Some(table) = view.table(triggers.relation.2) else { return Ok(()) };
     let Some(index) = table.indexes.iter().find(|one| one.oid == index) else { return Ok(()) };
-    // The row's index entry may still be buffered.
+    // Flush the buffered index keys first, because the row's own key may be among them.
     bulk_insert::flush_pending_keys(cx.txn).await?;
     match old.is_some_and(|old| index.has_same_inputs(old, new)) {
         true => Ok(()),
@@ -238,7 +239,7 @@ type GivenRows = Arc<Vec<Vec<Datum>>>;
 #[derive(Debug, Default)]
 pub struct TransitionTables {
     rows: Mutex<BTreeMap<i16, [GivenRows; 2]>>,
-    /// The bits of the events whose rows a trigger has received.
+    /// The `TriggerEventSet` bits of the events whose transition tables have been passed to a trigger.
     closed: AtomicI16,
 }
 

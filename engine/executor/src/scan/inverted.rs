@@ -17,8 +17,8 @@ use sextant_values::row::has_large_values;
 use super::{DecodeRows, FETCH_MAX, FIRST_ROWS, ROWS_MAX};
 use crate::ExecCx;
 
-/// A search key is dropped from an AND if it matches more rows than this factor times the rows of the most
-/// selective key.
+/// A search key is dropped from an AND if it matches over this many times as many rows as the most selective
+/// key.
 const MANY_MORE: u64 = 32;
 /// In a table with at most this many rows, the index is used without estimating the number of matches.
 const ALWAYS_FEW: u64 = 1000;
@@ -141,7 +141,8 @@ fn search(
         parts.iter().map(|part| search(access, part, cx)).collect()
     };
     Ok(match asked {
-        // With a threshold of 0, strings without a common trigram are similar too.
+        // With a similarity threshold of 0, even strings without a common trigram match, so the index cannot
+        // exclude any row.
         InvertedQuery::One(_, GinStrategy::IsAlike, _) if similarity_threshold(cx)? <= 0.0 => {
             KeyCondition::Everything
         }

@@ -30,9 +30,9 @@ pub(super) const ROWS_MAX: usize = 256;
 /// A batch ends once this many bytes of out-of-line values have been fetched.
 pub(super) const FETCH_MAX: usize = 1 << 20;
 
-/// The CPU prefetch distances for scattered row lookups. Each row is prefetched in two stages: `FAR` rows before it is read, and
-/// again `SOON` rows before.
+/// In scattered row lookups, the first CPU prefetch for a row is issued this many rows ahead.
 const FAR: usize = 6;
+/// The second CPU prefetch for a row is issued this many rows ahead.
 const SOON: usize = 3;
 
 /// The cost of one index lookup, as the number of rows that a sequential scan reads and filters in the same time.
@@ -67,8 +67,9 @@ enum State {
 /// The state of a sequential scan.
 struct Reading {
     scan: TableScan,
-    /// The encoded rows of one or more leaves. `taken` counts those already consumed.
+    /// The encoded rows of one or more leaf pages.
     batch: table::RowBatch,
+    /// The number of rows of `batch` that have been consumed.
     taken: usize,
     sieve: VectorFilterState,
     /// The row id ranges to scan after the current one, if only part of the table is read.
@@ -445,7 +446,7 @@ fn decode_any(scan: &Scan, id: RowId, bytes: &[u8], data: &mut Vec<Datum>) -> Sq
 /// Returns the row that replaces this table during an EvalPlanQual recheck.
 async fn epq_row(scan: &Scan, cx: &ExecCx<'_>) -> SqlResult<Option<RowBatch>> {
     let stands_in = cx.epq_rows.iter().find(|instead| instead.alias == scan.alias);
-    // Partitions and child tables share an alias, so the row may belong to another of them.
+    // Partitions and child tables share an alias, so also check that the row belongs to this table.
     let Some(EpqTuple::Version(Some((table, id, bytes)))) = stands_in.map(|instead| &instead.row) else {
         return Ok(None);
     };
@@ -616,7 +617,8 @@ impl IndexState {
                         fetched += len.unwrap_or(0);
                         len.is_some()
                     }
-                    // The index conditions cover the whole filter, and the row's key is verified below.
+                    // Skip the filter: the index conditions cover all of it, and the row's key is verified
+                    // below.
                     false if scan.index_enforces_filter => {
                         out.push_with(|data| decode_any(scan, id, bytes, data))?
                     }

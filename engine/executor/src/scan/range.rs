@@ -17,8 +17,9 @@ const VALUE: u8 = 1;
 /// A search value converted to the type of an index column.
 enum Key {
     Exact(Datum),
-    /// The value is less than (`Below`) or greater than (`Above`) every value of the column's type.
+    /// The value is less than every value of the column's type.
     Below,
+    /// The value is greater than every value of the column's type.
     Above,
     /// NULL, which matches nothing.
     Null,

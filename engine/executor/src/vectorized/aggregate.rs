@@ -15,9 +15,9 @@ use super::semantics::for_equality;
 use super::totals::{Accumulator, Call, Grouped};
 use super::{ROWS, VectorResult};
 
-/// Vectorization is abandoned once more than `ODD_MAX` batches, and more than 1/`ODD_SHARE` of all batches,
-/// have fallen back to the row executor.
+/// The number of batches that may fall back to the row executor without ending vectorization.
 const ODD_MAX: u32 = 4;
+/// Beyond `ODD_MAX`, vectorization ends once more than one in this many batches has fallen back.
 const ODD_SHARE: u32 = 8;
 /// The estimated size in bytes of the row executor's aggregate state, into which each partial result is merged at the end.
 const STATE: usize = 128;

@@ -32,8 +32,9 @@ pub(super) enum VectorExpr {
     /// IN with a list of texts, compared bytewise. The flag is true for NOT IN.
     InTexts(bool, Box<VectorExpr>, Vec<Vec<u8>>),
     InInts(bool, Box<VectorExpr>, Vec<i64>),
-    /// AND (`All`) and OR (`Any`).
+    /// AND of all operands.
     All(Vec<VectorExpr>),
+    /// OR of all operands.
     Any(Vec<VectorExpr>),
     Not(Box<VectorExpr>),
     /// IS NULL. The flag is true for IS NOT NULL.

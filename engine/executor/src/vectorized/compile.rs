@@ -174,7 +174,8 @@ impl Compiler<'_> {
             return None;
         }
         let items: Vec<Datum> = list.iter().map(|item| self.fixed(item)).collect::<Option<_>>()?;
-        // If the list contains NULL, a value that is not found yields NULL rather than false.
+        // Leave a list that contains NULL to the row executor: a value that is not found yields NULL, not
+        // false.
         if items.iter().any(Datum::is_null) {
             return None;
         }
@@ -205,7 +206,8 @@ impl Compiler<'_> {
                 return VectorKind::of(ty).map(VectorExpr::Null);
             }
             let (code, of) = self.any(expr)?;
-            // Branches of type char(n) may differ in length, so their padding could not be restored.
+            // Do not vectorize a CASE of type char(n): its branches may differ in length, so their padding
+            // could not be restored.
             (of.oid == ty.oid && of.oid != oids::BPCHAR).then_some(code)
         };
         let whens = whens.iter().map(|(when, then)| Some((self.condition(when)?, branch(then)?)));

@@ -83,7 +83,7 @@ impl Groups {
         len: usize,
     ) -> VectorResult<Vec<u32>> {
         let mut groups = Vec::with_capacity(len);
-        // Consecutive rows often have the same key.
+        // Consecutive rows often have the same key, so remember the last lookup.
         let mut last = None;
         for n in 0..len {
             let key = (!vector.is_null(n)).then(|| values[place(values.len(), n)]);

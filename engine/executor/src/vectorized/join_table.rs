@@ -36,8 +36,9 @@ struct Column {
     values: Values<'static>,
     /// The NULL flags. Empty while no value is NULL.
     nulls: Vec<bool>,
-    /// The concatenated text values. `ends` holds the end offset of each.
+    /// The concatenated text values.
     texts: Vec<u8>,
+    /// The end offset of each value in `texts`.
     ends: Vec<u32>,
 }
 
@@ -48,8 +49,9 @@ pub(crate) struct ColumnarJoinTable {
     columns: Vec<Option<Column>>,
     len: usize,
     keys: Vec<i64>,
-    /// For hashed keys, the concatenated key bytes. `key_ends` holds the end offset of each.
+    /// For hashed keys, the concatenated key bytes.
     key_bytes: Vec<u8>,
+    /// The end offset of each key in `key_bytes`.
     key_ends: Vec<u32>,
     heads: Vec<u32>,
     next: Vec<u32>,

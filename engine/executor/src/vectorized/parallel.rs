@@ -50,10 +50,12 @@ struct Shared {
     program: VectorAggregation,
     table: Table,
     snapshot: Snapshot,
-    /// Whether filters are pushed down to storage: always, never, or once the table has proved too large for the cache.
+    /// When filters are pushed down to storage: always, never, or once the table has proved too large for the
+    /// cache.
     storage_filters: ExecutionPathSwitch,
-    /// The first row id that no worker has claimed. `end` is one past the table's last row id.
+    /// The first row id that no worker has claimed.
     next: AtomicU64,
+    /// One past the table's last row id.
     end: u64,
     piece: u64,
     /// Set when a worker cannot continue. The others then stop after their current range.

@@ -62,7 +62,8 @@ impl VectorJoin {
         let mut key = None;
         self.bytes.clear();
         for (_, expr, ty) in &self.join.keys {
-            // The row executor evaluates the key again and reports the error.
+            // On an error, fall back to the row executor, which evaluates the key again and reports the
+            // error.
             let value = expr.eval(row, eval).map_err(|_| UnsupportedRow)?;
             let vector = match &*value {
                 // A NULL key matches nothing, so the row need not be stored.

@@ -76,7 +76,7 @@ impl DecimalSums {
 
     /// Moves the integer sums into the arbitrary-precision totals and resets them to zero.
     fn put_aside(&mut self) -> VectorResult<()> {
-        // This step visits every group. With many groups, it would cost more than vectorization saves.
+        // Fall back if there are many groups: visiting all of them would cost more than vectorization saves.
         if self.groups.len() > ROWS {
             return Err(RowFallback);
         }

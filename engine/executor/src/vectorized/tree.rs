@@ -59,8 +59,8 @@ pub(crate) fn pipeline(node: &Node, cx: &ExecCx<'_>) -> Option<(Pipeline, Vec<Ex
         }
         Node::Project(projection) => {
             let (input, exprs) = projection.fresh()?;
-            // A pipeline skips the columns that nothing reads, so it would lose the side effects of volatile
-            // expressions.
+            // Do not vectorize volatile expressions: a pipeline skips unread columns and would lose their
+            // side effects.
             if exprs.iter().any(Expr::is_volatile) {
                 return None;
             }

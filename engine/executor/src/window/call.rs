@@ -123,7 +123,8 @@ impl WindowCallState {
                 }
                 Some(_) => 0,
             },
-            // `lead` with a negative offset reads earlier rows.
+            // `lead` with a negative offset reads earlier rows, so keep them unless the offset is a constant
+            // >= 0.
             WindowCall::Function(WindowFunction::Lead, args) if args.len() > 1 => match &args[1] {
                 Expr::Const(offset) if offset.as_i64().is_some_and(|n| n >= 0) => at,
                 _ => 0,

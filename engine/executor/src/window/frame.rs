@@ -54,8 +54,9 @@ fn is_nan(value: &Datum) -> bool {
 /// The bounds of the current row's frame.
 #[derive(Default)]
 pub(super) struct FrameBounds {
-    /// The first row of the frame. `end` is one past its last row.
+    /// The position of the frame's first row.
     pub(super) start: usize,
+    /// The position after the frame's last row.
     pub(super) end: usize,
     /// The row ranges that EXCLUDE removes from the frame.
     pub(super) excluded: [(usize, usize); 2],

@@ -16,8 +16,9 @@ use crate::spill::budget;
 pub(super) struct Partition {
     plan: Arc<WindowGroup>,
     input: Node,
-    /// Input rows that are not consumed yet. `ahead` is the first row of the next partition.
+    /// Input rows that are not consumed yet.
     batch: std::vec::IntoIter<Vec<Datum>>,
+    /// The first row of the next partition, if it has been read.
     ahead: Option<Vec<Datum>>,
     /// Whether the input is exhausted.
     is_over: bool,
@@ -28,9 +29,11 @@ pub(super) struct Partition {
     key: Vec<Datum>,
     /// The position of the current row in the partition.
     pub(super) at: usize,
-    /// The first row of the current peer group. `group` is the group's number, and `group_key` holds its ORDER BY values.
+    /// The first row of the current peer group.
     pub(super) group_start: usize,
+    /// The number of the current peer group.
     pub(super) group: usize,
+    /// The ORDER BY values of the current peer group.
     group_key: Vec<Datum>,
     /// The position after the last row of the current peer group, once it is known.
     group_end: Option<usize>,

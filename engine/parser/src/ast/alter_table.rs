@@ -174,7 +174,7 @@ pub enum ForeignOptionChange {
     Drop(String),
 }
 
-/// When a trigger or rule fires.
+/// Whether a trigger or rule is enabled, and under which values of `session_replication_role`.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 #[expect(missing_docs, reason = "each variant is its own SQL spelling")]
 pub enum FiringState {

@@ -8,7 +8,7 @@ use super::{Expr, ObjectName, SortBy, SourcePosition};
 pub struct FunctionCall {
     pub name: ObjectName,
     pub args: Vec<Argument>,
-    /// `f(*)`.
+    /// Whether the argument is `*`, as in `count(*)`.
     pub star: bool,
     /// VARIADIC before the last argument.
     pub variadic: bool,

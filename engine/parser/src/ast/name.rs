@@ -55,9 +55,9 @@ pub struct TypeName {
     pub interval: Option<IntervalFields>,
     /// One entry per array dimension, with the declared size if any. PostgreSQL ignores the size.
     pub array_bounds: Vec<Option<i32>>,
-    /// SETOF, in a function's result.
+    /// Whether SETOF precedes the type, as in a function's result type.
     pub set_of: bool,
-    /// `table.column%TYPE`, in a function's signature.
+    /// Whether the type is written as `table.column%TYPE`, as a function's signature allows.
     pub of_column: bool,
 }
 

@@ -163,10 +163,12 @@ pub struct Drop {
 /// ALTER ... RENAME.
 #[derive(Debug, Clone, PartialEq)]
 pub struct Rename {
-    /// The kind of item renamed. [`ObjectKind::Column`], [`ObjectKind::Constraint`], [`ObjectKind::Attribute`] and
-    /// [`ObjectKind::DomainConstraint`] are parts of `object`.
+    /// The kind of item renamed. [`ObjectKind::Column`], [`ObjectKind::Constraint`],
+    /// [`ObjectKind::Attribute`] and [`ObjectKind::DomainConstraint`] mean that a part of `object` is
+    /// renamed, not `object` itself.
     pub kind: ObjectKind,
-    /// The object kind written after ALTER. ALTER TABLE may also name a view.
+    /// The object kind written after ALTER. It may differ from the actual kind: ALTER TABLE also accepts a
+    /// view.
     pub of: ObjectKind,
     /// Whether IF EXISTS is specified.
     pub if_exists: bool,

@@ -148,7 +148,7 @@ pub struct LockTable {
     pub tables: Vec<RelationName>,
     /// The lock mode, which defaults to ACCESS EXCLUSIVE.
     pub mode: TableLockMode,
-    /// NOWAIT is [`LockWait::Error`].
+    /// Whether to wait for the lock. NOWAIT is represented as [`LockWait::Error`].
     pub wait: LockWait,
 }
 

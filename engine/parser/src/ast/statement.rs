@@ -123,7 +123,7 @@ pub enum Statement {
     Load(String),
     Do(Box<Do>),
     Call(Box<FunctionCall>),
-    /// RETURN, between BEGIN ATOMIC and END.
+    /// A RETURN statement in an SQL-standard function body (BEGIN ATOMIC ... END).
     Return(Box<Expr>),
 
     /// A PostgreSQL statement that this parser recognizes but does not parse in detail.

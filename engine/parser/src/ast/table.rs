@@ -125,7 +125,7 @@ pub struct ColumnDefinition {
 /// A constraint of one column.
 #[derive(Debug, Clone, PartialEq)]
 pub struct ColumnConstraint {
-    /// CONSTRAINT name.
+    /// The name given after CONSTRAINT, if any.
     pub name: Option<String>,
     pub kind: ColumnConstraintKind,
     /// The DEFERRABLE, INITIALLY and NOT VALID attributes.
@@ -189,7 +189,7 @@ pub struct ConstraintTiming {
 /// A constraint of a table.
 #[derive(Debug, Clone, PartialEq)]
 pub struct TableConstraint {
-    /// CONSTRAINT name.
+    /// The name given after CONSTRAINT, if any.
     pub name: Option<String>,
     pub kind: TableConstraintKind,
     /// The DEFERRABLE, INITIALLY and NOT VALID attributes.

@@ -69,7 +69,7 @@ pub enum SetValue {
     Current,
     /// One or more values, each the text of a string, number or word.
     Values(Vec<String>),
-    /// SET TIME ZONE INTERVAL '...' [fields]: a literal with a cast.
+    /// SET TIME ZONE INTERVAL. The expression is a string literal cast to the interval type.
     Interval(Box<Expr>),
 }
 
@@ -98,7 +98,7 @@ pub struct Prepare {
 #[derive(Debug, Clone, PartialEq)]
 pub struct Execute {
     pub name: String,
-    /// The parameters.
+    /// The values for the prepared statement's parameters.
     pub args: Vec<Expr>,
 }
 
@@ -196,7 +196,7 @@ impl Explain {
 pub struct Vacuum {
     /// The options. The legacy form `VACUUM FULL` is normalized to the option `full`.
     pub options: Vec<DefinitionOption>,
-    /// The tables, each with its column list. An empty list means all.
+    /// The tables, each with its column list. An empty list of tables or columns means all of them.
     pub tables: Vec<(ObjectName, Vec<String>)>,
 }
 

@@ -68,7 +68,8 @@ pub struct XmlAttribute {
 pub struct XmlTable {
     /// Whether LATERAL is specified.
     pub lateral: bool,
-    /// XMLNAMESPACES, each with its name; `None` for DEFAULT.
+    /// The XMLNAMESPACES clause: each namespace URI with its prefix, or with `None` for the DEFAULT
+    /// namespace.
     pub namespaces: Vec<(Expr, Option<String>)>,
     /// The XPath row expression. Each node that it matches produces a row.
     pub rows: Expr,

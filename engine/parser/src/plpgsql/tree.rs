@@ -9,7 +9,7 @@ pub struct Function {
     pub block: Block,
     /// How a name that is both a variable and a column is resolved (`#variable_conflict`).
     pub conflict: VariableConflict,
-    /// The number of IDs assigned. All fragment and declaration IDs are below this.
+    /// The number of IDs assigned to SQL fragments and declarations. Every such ID is below this number.
     pub fragments: u32,
 }
 

@@ -17,7 +17,7 @@ pub enum Node<'a> {
     Relation(&'a mut ObjectName),
 }
 
-/// A part of a query that contains nodes. The visitor gets it before those nodes, and may modify it.
+/// A query or FROM item. It is passed to the visitor, which may modify it, before the [`Node`]s inside it.
 #[derive(Debug)]
 #[non_exhaustive]
 pub enum Clause<'a> {

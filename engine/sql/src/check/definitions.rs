@@ -49,7 +49,8 @@ pub(super) async fn check(cx: &mut ExecCx<'_>) -> SqlResult<Vec<Datum>> {
     let mut routines: Vec<&Arc<RoutineInfo>> = view.routines().collect();
     routines.sort_by_key(|routine| routine.oid);
     for routine in routines {
-        // As in PostgreSQL, a body given as a string is resolved at each call, so it may refer to objects that do not exist yet.
+        // Check only SQL-standard bodies. As in PostgreSQL, a body given as a string is resolved at each
+        // call, so it may refer to objects that do not exist yet.
         let body = match routine.body {
             RoutineBody::Statements(..) => Box::pin(check_sql_body(cx.db, &ctx, cx.txn, routine)).await,
             _ => Ok(()),
@@ -135,8 +136,8 @@ impl Checker<'_> {
             self.bind(object, repair, |mut binder| binder.bind_foreign_key(table.clone(), key));
         }
         let view = self.view.clone();
-        // After CREATE INDEX ON ONLY, release 0.2.0 marked a partitioned index as valid even if partitions
-        // had no matching index.
+        // Report a valid partitioned index for which a partition has no matching index. Release 0.2.0 left
+        // such indexes after CREATE INDEX ON ONLY.
         let partitions = view.direct_partitions(table.oid);
         for index in table.indexes.iter().filter(|index| index.valid) {
             let Some(partition) =

@@ -82,7 +82,7 @@ pub(super) async fn would_duplicate<'t>(
     lock_tables(cx.txn, &[(table.oid, TableLock::AccessShare)]).await?;
     let now = cx.db.catalog.view(Some(cx.txn));
     for index in table.indexes.iter().filter(|index| index.unique && index.supports_key_lookup()) {
-        // DDL may have replaced the index before the lock was granted.
+        // Skip the index if DDL replaced it before the lock was granted.
         let is_current = |now: &IndexInfo| now.store.tree.root == index.store.tree.root;
         let is_current =
             now.table(table.oid).is_some_and(|now| now.indexes.iter().any(|one| is_current(one)));

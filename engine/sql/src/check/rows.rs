@@ -68,7 +68,7 @@ pub(super) async fn check(table: u32, first: i64, limit: i64, cx: &mut ExecCx<'_
     Ok(vec![Datum::Int8(count), Datum::Null, as_json(findings)])
 }
 
-/// Classifies an error. One that a row's values cause is returned as the inner `Err`. One that must end the check, such as a
+/// Returns an error caused by a row's values as the inner `Err`. An error that must end the check, such as a
 /// cancellation or a failed read, is returned as the outer `Err`.
 pub(super) fn violation<T>(outcome: SqlResult<T>) -> SqlResult<Result<T, SqlError>> {
     match outcome {
@@ -260,7 +260,7 @@ impl CheckedTable {
                 format!("{problem}, which rejects it: {}", error.message),
             )));
         }
-        // An UPDATE through the root moves the row without the ON DELETE actions that a DELETE would run.
+        // Repair with an UPDATE of the root table, which moves the row without running ON DELETE actions.
         let mut settable =
             root.table.live_columns().filter(|(_, column)| !column.generated && column.identity != Some('a'));
         let is_key = |n: usize| root.partitioning.keys.iter().any(|key| key.column() == Some(n));
@@ -272,7 +272,7 @@ impl CheckedTable {
         let (root, own, ctid) = (root.table.qualified_name(), self.table.oid, ctid(row.id));
         let repair =
             format!("UPDATE {root} SET {column} = {column} WHERE tableoid = {own} AND ctid = '{ctid}';");
-        // Triggers must not suppress or alter a row that is only being moved.
+        // Disable triggers for the repair, so that they cannot suppress or alter the row that it moves.
         let parent = |oid: &u32| Some(self.view.table(*oid)?.partition_of.as_ref()?.parent);
         let mut tables =
             [own, target.oid].into_iter().flat_map(|oid| std::iter::successors(Some(oid), parent));

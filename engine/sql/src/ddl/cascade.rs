@@ -1,4 +1,5 @@
-//! Drops objects together with their dependents: locks what the dependency graph finds, and reports what needs CASCADE.
+//! Drops objects together with their dependents: finds and locks the dependents, and reports those that
+//! require CASCADE.
 
 use std::collections::HashSet;
 
@@ -16,11 +17,11 @@ const REPORTED_MAX: usize = 100;
 /// What a DROP does with the objects that depend on the named ones.
 #[derive(Clone, Copy, PartialEq, Eq)]
 pub(crate) enum DropBehavior {
-    /// Fails with 2BP01.
+    /// Fails with 2BP01 if there are dependent objects.
     Restrict,
-    /// Drops them, and lists them in a notice.
+    /// Drops the dependent objects, and lists them in a notice.
     Cascade,
-    /// Drops them without a notice.
+    /// Drops the dependent objects without a notice.
     Quiet,
 }
 
@@ -89,7 +90,8 @@ impl Ddl<'_> {
         named: &'s [ObjectId],
         behavior: DropBehavior,
     ) -> BoxFuture<'s, SqlResult<()>> {
-        // The future is boxed because removing a composite type's field drops the columns of typed tables.
+        // The future is boxed because this function recurses: removing a composite type's field drops the
+        // columns of typed tables.
         Box::pin(async move {
             let deletion = self.lock_deletion(named, behavior).await?;
             if behavior == DropBehavior::Cascade {
@@ -139,7 +141,7 @@ impl Ddl<'_> {
                 // only alter.
                 let owner = owner_lock(&catalog, object).filter(|_| !is_refused);
                 let own = own_lock(&catalog, object).map(|oid| (oid, TableLock::AccessExclusive));
-                // A trigger also fires on the partitions of its table.
+                // A trigger also fires on the partitions of its table, so lock them too.
                 let partitions = match object {
                     ObjectId::Trigger(table, _) if owner.is_some() && catalog.is_partitioned(table) => {
                         catalog.table_and_descendants(table)

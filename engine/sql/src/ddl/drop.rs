@@ -103,7 +103,7 @@ impl Ddl<'_> {
                 None => self.missing(kind, object).map(Err),
             },
             (K::Extension, R::Name(name)) => self.extension_to_drop(name.name(), drop.cascade),
-            // No object of the remaining kinds can be created.
+            // Objects of the remaining kinds cannot be created, so the named object does not exist.
             _ => self.missing(kind, object).map(Err),
         }
     }

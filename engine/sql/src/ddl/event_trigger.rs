@@ -114,7 +114,7 @@ impl Ddl<'_> {
         self.change_event_trigger_owner(found.oid, owner).await
     }
 
-    /// Gives an event trigger to `owner`, who must be a superuser.
+    /// Changes the owner of an event trigger. The new owner must be a superuser.
     pub(super) async fn change_event_trigger_owner(&mut self, oid: u32, owner: u32) -> SqlResult<()> {
         let (view, on) = (self.view(), ObjectAddress::EventTrigger(oid));
         if !view.is_superuser(owner) {

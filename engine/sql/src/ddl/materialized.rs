@@ -93,7 +93,7 @@ impl Ddl<'_> {
         let changed = self.db.catalog.create_empty_copy(self.txn, &table, changed).await?;
         if refresh.with_data {
             let source = self.source(SourceQuery::View(&view)).await?;
-            // As in PostgreSQL, older snapshots see the new rows.
+            // Insert the rows frozen, so that older snapshots see them, as in PostgreSQL.
             let classes = self.view().table(system_tables::PG_CLASS.oid).map(|classes| classes.store.clone());
             let store = changed.store.with_frozen_inserts(classes.as_ref().unwrap_or(&table.store)).await?;
             self.fill(&TableInfo { store, ..changed.clone() }, source).await?;

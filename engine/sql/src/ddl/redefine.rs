@@ -1,5 +1,5 @@
-//! Applies an edit to the text of stored definitions, so that they keep their meaning when a label, field or cast changes. It also binds
-//! the definitions that release 0.2.0 stored with unresolved names.
+//! Applies an edit to the text of stored definitions, so that they keep their meaning when an enum label, a
+//! field or a cast changes. It also binds the definitions that release 0.2.0 stored with unresolved names.
 
 use std::collections::BTreeSet;
 use std::sync::Arc;
@@ -137,8 +137,8 @@ impl<'a> Ddl<'a> {
         self.store_all(all).await
     }
 
-    /// Locks those definitions in `users` that `edit` would change. Returns the edit with a catalog snapshot
-    /// taken after locking.
+    /// Locks each definition in `users` whose text `edit` would change. Returns the edit with a catalog
+    /// snapshot taken after locking.
     async fn lock_edited(
         &mut self,
         edit: DefinitionEdit,
@@ -191,7 +191,7 @@ impl<'a> Ddl<'a> {
         let edit = DefinitionEdit::RenameField { row_type, old_name, new_name };
         let edit = DefinitionEditor::new(self.db, self.ctx, before, edit);
         let mut users = column_users(&edit.before, relation);
-        // The relation's own expressions are checked when its column is renamed.
+        // Skip the relation itself: its own expressions are checked when the column is renamed.
         users.remove(&relation);
         self.store_all(rewritten(&edit, &users, &edit.before)?).await
     }

@@ -74,7 +74,7 @@ impl Ddl<'_> {
         }
         let oid = self.db.catalog.fresh_oid();
         let made = ExtendedStatistics { oid, table, namespace, name, kinds, columns, expressions };
-        // A dropped object may have had the same OID.
+        // Reset the statistics target, because a dropped object with the same OID may have left one stored.
         self.store_statistics_target(&made, "").await?;
         self.db.catalog.put_object(self.txn, made.to_catalog_row()).await
     }

@@ -45,7 +45,8 @@ impl Ddl<'_> {
                 self.lock_oid(old.oid(), TableLock::AccessExclusive).await?;
             }
             self.txn.begin_statement();
-            // DDL that committed during the lock wait may have changed the query's meaning.
+            // Bind the query again if DDL committed during the lock wait, because its meaning may have
+            // changed.
             if self.view().version != version {
                 continue;
             }

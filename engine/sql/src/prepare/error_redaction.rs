@@ -28,7 +28,8 @@ impl PreparedPlan {
             Relation::Table(table) => Some(&**table),
             _ => None,
         };
-        // A foreign key error always names the referencing table, whichever table the displayed key comes from.
+        // For a foreign key error, prefer the statement's own table. The error always names the referencing
+        // table, even if the displayed key comes from the referenced one.
         let table = if error.sqlstate == sqlstate::FOREIGN_KEY_VIOLATION {
             own.or_else(named)
         } else {

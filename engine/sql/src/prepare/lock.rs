@@ -89,7 +89,8 @@ pub(super) async fn lock_for_planning(
     tables: &[(u32, TableLock)],
     validity: &PlanValidity,
 ) -> SqlResult<bool> {
-    // LOCK TABLE takes its locks at execution. On a replica, DDL holds no locks.
+    // Skip locking for LOCK TABLE, which takes its locks at execution, and on a replica, where DDL holds no
+    // locks.
     if tables.is_empty() || matches!(kind, StatementKind::Lock) || db.is_replica() {
         return Ok(true);
     }

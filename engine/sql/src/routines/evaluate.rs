@@ -84,7 +84,7 @@ impl Runner<'_> {
         cx.eval_with_retry(&mut |eval| expr.eval(row, eval).map(Cow::into_owned)).await
     }
 
-    /// Returns the cached plan of a code fragment, if it is still valid.
+    /// Returns the cached plan of a routine's statement, expression or declaration, if it is still valid.
     pub(super) fn cached_plan(&mut self, id: u32) -> Option<Arc<CachedFragment>> {
         // Transition tables are embedded in the plan, so such plans are not cached.
         let has_tables = !self.frame.tables.is_empty();
@@ -92,7 +92,8 @@ impl Runner<'_> {
         let is_current = planned.validity.is_current(&self.db.catalog, Some(&*self.txn))
             && is_same(&planned.session, self.ctx.session_info_arc())
             && self.frame.has_types(&planned.used, &planned.types);
-        // Functions in the fragment must see the objects that were created since it was planned.
+        // Update the catalog snapshot, so that functions called by the cached plan see objects that were
+        // created after planning.
         if is_current
             && self.ctx.catalog_snapshot().is_none_or(|view| view.version != planned.validity.version())
         {
@@ -111,7 +112,7 @@ impl Runner<'_> {
         Ok(is_current.then_some(planned))
     }
 
-    /// Caches a fragment that runs as a prepared statement.
+    /// Caches the plan of a routine's statement or expression that runs as a prepared statement.
     pub(super) fn cache_query(&mut self, id: u32, prepared: Arc<PreparedPlan>) -> Arc<CachedFragment> {
         let (validity, used) = (prepared.validity.clone(), prepared.used.clone());
         self.cache_plan(id, validity, used, FragmentPlan::Query(prepared))

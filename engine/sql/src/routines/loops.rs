@@ -19,9 +19,10 @@ use crate::PreparedPlan;
 use crate::prepare::{Execution, prepare};
 use crate::routines::plain_cx;
 
-/// A FOR loop reads this many rows before its first iteration, and [`PREFETCH`] rows at a time after that, as in PostgreSQL. With FOR
-/// UPDATE this decides whether a row is read before or after the loop's body changes it.
+/// The number of rows that a FOR loop reads before its first iteration, as in PostgreSQL. With FOR UPDATE,
+/// prefetching decides whether a row is read before or after the loop's body changes it.
 const FIRST_PREFETCH: usize = 10;
+/// The number of rows that a FOR loop reads in each later fetch.
 const PREFETCH: usize = 50;
 
 /// What a loop does after one iteration.
@@ -285,7 +286,7 @@ impl Runner<'_> {
                     self.assign_targets(targets, &row.shape, Some(row.values.clone())).await?;
                 }
                 _ => {
-                    let message = "FOREACH loop variable list needs an array of rows";
+                    let message = "FOREACH with several variables requires an array of a composite type";
                     return Err(SqlError::new(sqlstate::DATATYPE_MISMATCH, message));
                 }
             }

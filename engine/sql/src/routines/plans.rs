@@ -30,8 +30,9 @@ pub(super) struct CachedFragment {
     pub(super) validity: Arc<PlanValidity>,
     /// The settings at planning time.
     pub(super) session: Arc<SessionInfo>,
-    /// The variables that the plan uses. `types` holds their types at planning time.
+    /// The variables that the plan uses.
     pub(super) used: Vec<VariableUse>,
+    /// The types of the variables in `used` at planning time.
     pub(super) types: Vec<VariableType>,
     pub(super) what: FragmentPlan,
 }

@@ -72,7 +72,8 @@ impl Runner<'_> {
                 let mut statement = statement.clone();
                 statement.variables = Some(variables.clone());
                 let prepared = prepare(self.db, &self.ctx, Some(self.txn), &statement, &[]).await?;
-                // The tables may have changed since the function was created.
+                // Check the result type again, because the tables may have changed since the function was
+                // created.
                 if let Some(routine) = last_of {
                     check_result(routine, Some(&prepared.columns[..]), &self.ctx.name_resolver())?;
                 }

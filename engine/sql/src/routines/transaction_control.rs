@@ -23,8 +23,8 @@ impl Runner<'_> {
             run_pre_commit(self.db, &self.ctx, self.txn).await?;
         }
         let chained = if chain { self.modes("") } else { TransactionModes::default() };
-        // This transaction is a placeholder: the real one's modes are known only after the settings have been committed or rolled
-        // back.
+        // Start a placeholder transaction. The modes of the next transaction are known only after the
+        // session's settings have been committed or rolled back.
         let next = self.txn.successor(self.txn.isolation());
         let ended = std::mem::replace(self.txn, next);
         if commit {

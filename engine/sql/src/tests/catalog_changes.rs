@@ -261,7 +261,7 @@ async fn a_followed_catalog_loads_only_what_changed() {
         c.db.reload_catalog().await.unwrap();
         assert!(plan.is_stale(&c.db, None));
     }
-    // The work varies with how full the changed leaves are.
+    // Allow a margin, because the work depends on how full the changed leaf pages are.
     assert!(costs[1] < 2 * costs[0] && costs[1] < 1000, "{costs:?}");
 }
 
@@ -299,7 +299,7 @@ async fn a_followed_catalog_equals_a_loaded_one() {
     c.run(&["commit"]).await;
     follow(&c, "its commit").await;
     assert_eq!(c.sql("select count(z), count(two) from b, s1.t").await, "0|0");
-    // Leaves are split, emptied and unlinked.
+    // Create and drop enough objects that the catalog's leaf pages are split, emptied and unlinked.
     populate(&mut c, 10..60).await;
     follow(&c, "many objects").await;
     for n in 12..58 {

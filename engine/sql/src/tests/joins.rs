@@ -36,8 +36,9 @@ struct Rows {
     count: usize,
     /// The number of distinct keys.
     keys: usize,
-    /// One in `skew` rows has the key 1, and one in `nulls` rows has a NULL key.
+    /// One in this many rows has the key 1.
     skew: usize,
+    /// One in this many rows has a NULL key.
     nulls: usize,
     /// The length of the longest string in bytes.
     len: usize,

@@ -122,7 +122,8 @@ async fn the_first_row_with_anothers_key_is_told() {
         "insert into t values (700, 0), (5, -1)",
     ])
     .await;
-    // The key of row 2600 comes first in the index.
+    // Rows 2500 and 2600 both have duplicate keys. Row 2500 must be reported, although the key of row 2600
+    // comes first in the index.
     let rows = "select case i when 2500 then 700 when 2600 then 5 else i + 1000 end, \
                 case i when 2550 then 1 else i end from generate_series(1, 4000) i";
     let error = c.err(&format!("insert into t {rows}")).await;

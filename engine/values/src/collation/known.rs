@@ -9,9 +9,10 @@ use crate::SqlResult;
 /// ICU's locales, as PostgreSQL 15 lists them. OIDs derive from positions in this list, so new locales must be appended.
 const LOCALES: &str = include_str!("locales.txt");
 
-/// The first OID of the `de-x-icu` style collations, which are numbered by position in `LOCALES`. Names such as `de_DE` and
-/// `de_DE.utf8` are numbered from `FIRST_OF_COUNTRIES`, two for each locale that has a language and a country.
+/// The first OID of collations named like `de-x-icu`, which are numbered by position in `LOCALES`.
 const FIRST_ICU: u32 = 14_000;
+/// The first OID of collations named like `de_DE` and `de_DE.utf8`. Each locale with a language and a country
+/// has two.
 const FIRST_OF_COUNTRIES: u32 = 15_000;
 
 /// A built-in collation.

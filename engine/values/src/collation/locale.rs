@@ -112,9 +112,9 @@ fn options(locale: &Locale) -> Result<CollatorOptions, String> {
                     _ => return Err(refused()),
                 });
             }
-            // The library reads `co`, `kf` and `kn` itself, and it always normalizes text (`kk`).
+            // `icu_collator` reads `co`, `kf` and `kn` itself, and it always normalizes text (`kk`).
             "co" | "kf" | "kn" | "kk" => {}
-            // These keywords would change the order, but the library cannot apply them.
+            // Reject these keywords: they would change the sort order, but `icu_collator` cannot apply them.
             "kr" | "kb" | "kh" | "vt" => return Err(refused()),
             // Keywords that are unrelated to collation are ignored.
             _ => {}

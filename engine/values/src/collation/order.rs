@@ -16,8 +16,8 @@ use crate::{SqlError, SqlResult, sqlstate};
 /// differently. A test pins the sort keys of this version.
 pub const ICU_VERSION: &str = "icu4x-2.4";
 
-/// The maximum number of distinct ICU orders in a process. Each order is loaded once and shared by all collations and databases
-/// that use it.
+/// The maximum number of distinct ICU sort orders in a process. Each order is loaded once and shared by all
+/// collations and databases that use it.
 const ORDERS_MAX: usize = 4096;
 
 /// A handle to a text sort order: byte order, or ICU rules that this process has loaded.
@@ -93,7 +93,7 @@ impl TextOrder {
         self.rules().is_none_or(|rules| rules.deterministic)
     }
 
-    /// Whether both orders have the same notion of equality.
+    /// Whether both sort orders consider the same pairs of strings equal.
     #[must_use]
     pub fn has_same_equality(self, other: TextOrder) -> bool {
         self == other || self.is_deterministic() && other.is_deterministic()

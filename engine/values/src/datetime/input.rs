@@ -130,7 +130,7 @@ fn time_of_day(text: &str, type_name: &str, f: &FormatContext<'_>) -> SqlResult<
         let offset_in = |zone: &TimeZone| zone.offset_at(zone.to_utc(day * USECS_PER_DAY + time));
         let offset = match &fields.zone {
             Some(Zone::Offset(offset)) => *offset,
-            // Without a date, the offset of a named zone is ambiguous because of daylight saving time.
+            // Reject a named zone without a date: daylight saving time makes its offset ambiguous.
             Some(Zone::Named(zone)) if !zone.is_offset() && !fields.has_complete_date() => {
                 return Err(DateTimeParseError::Syntax);
             }

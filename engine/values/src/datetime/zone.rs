@@ -8,7 +8,8 @@ use super::calendar::{civil_from_days, days_from_civil};
 use super::{EPOCH_DAYS, USECS_PER_DAY, is_infinite};
 use crate::{SqlError, SqlResult, sqlstate};
 
-/// The last year for which the tz crate reliably has offset transitions. Later years are mapped to equivalent earlier years.
+/// The last year for which `chrono_tz` reliably has offset transitions. Later years are mapped to equivalent
+/// earlier years.
 const LAST_YEAR: i64 = 2089;
 
 /// A session's time zone.
@@ -217,7 +218,7 @@ impl TimeZone {
     }
 }
 
-/// Maps an instant to one within the tz crate's range that has the same offset.
+/// Maps an instant to one that has the same UTC offset and lies in the years that `chrono_tz` covers.
 fn known_instant(utc: i64) -> DateTime<chrono::Utc> {
     let unix = utc.div_euclid(1_000_000).saturating_add(EPOCH_DAYS * 86_400);
     DateTime::from_timestamp(within_known_years(unix), 0).unwrap_or_default()

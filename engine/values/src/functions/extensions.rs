@@ -193,7 +193,8 @@ fn likeness(n: f32) -> SqlResult<Datum> {
 /// Whether the function belongs to an extension, in which case any schema qualifier is accepted.
 #[must_use]
 pub fn is_extension_function(name: &str) -> bool {
-    // Functions that need randomness, the clock or a setting are declared in a higher-level crate.
+    // These extension functions need randomness, the clock or a setting, so a higher-level crate declares
+    // them.
     const OTHERS: [&str; 11] = [
         "pgp_sym_encrypt",
         "pgp_sym_encrypt_bytea",

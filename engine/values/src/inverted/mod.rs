@@ -86,7 +86,7 @@ impl GinStrategy {
         match self {
             GinStrategy::Contains => Some(GinStrategy::IsContained),
             GinStrategy::IsContained => Some(GinStrategy::Contains),
-            // `@@` accepts the tsquery on either side of the tsvector.
+            // These operators are their own commutators; `@@` accepts the tsquery on either side.
             GinStrategy::Overlaps | GinStrategy::Equals | GinStrategy::Matches | GinStrategy::IsAlike => {
                 Some(self)
             }
@@ -197,7 +197,7 @@ impl GinOperatorClass {
     }
 }
 
-/// The kind of component that a key is derived from. It seeds the hash.
+/// The kind of indexed item, such as an array element or a lexeme. It seeds the hash of the item's key.
 #[derive(Clone, Copy)]
 #[repr(u8)]
 enum KeyKind {
@@ -215,7 +215,7 @@ enum KeyKind {
     Trigram = 10,
 }
 
-/// Hashes a component into an index key. `behind` is the hash of the component's path, or 0 for none.
+/// Hashes an indexed item into an index key. `behind` is the hash of the item's jsonb path, or 0 for none.
 fn key(behind: u64, part: KeyKind, bytes: &[u8]) -> u64 {
     SipHasher13::new_with_keys(behind, part as u64).hash(bytes)
 }

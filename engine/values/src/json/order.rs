@@ -27,7 +27,7 @@ fn is_least(json: Json<'_>) -> bool {
     matches!(json, Json::Array(items) if items.len() == 0)
 }
 
-/// Compares two jsonb values. Strings and keys are compared in the order `text`.
+/// Compares two jsonb values. Strings and keys are compared with the collation order given in `text`.
 pub(crate) fn compare(a: Json<'_>, b: Json<'_>, text: TextOrder) -> Ordering {
     is_least(b).cmp(&is_least(a)).then_with(|| compare_inner(a, b, text))
 }

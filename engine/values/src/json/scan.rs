@@ -53,8 +53,9 @@ enum Expected {
 /// A pull parser for exactly one JSON value. Trailing input is an error.
 pub(crate) struct Scanner<'t> {
     text: &'t str,
-    /// The byte range of the last token.
+    /// The byte offset at which the last token starts.
     start: usize,
+    /// The byte offset after the last token.
     end: usize,
     /// The stack of open containers: true for an object, false for an array.
     open: Vec<bool>,

@@ -98,7 +98,7 @@ pub(super) struct Scope<'s, 'a> {
     current: &'s Value<'a>,
     /// The length of the array being subscripted, which defines `last`.
     len: Option<usize>,
-    /// Whether missing members and elements are ignored rather than treated as errors.
+    /// Whether missing object members and array elements are ignored rather than treated as errors.
     lenient: bool,
     /// Whether a mismatch between the data and the path raises a SQL error.
     pub(super) throws: bool,

@@ -6,7 +6,7 @@ use super::{Accessor, Expr, JsonPath};
 use crate::Comparison;
 use crate::inverted::{GinOperatorClass, KeyCondition, element_key, name_key, path_key, scalar_key};
 
-/// What is statically known about the document location that a path expression selects.
+/// What is known, without seeing a document, about the location that a jsonpath expression selects.
 #[derive(Clone)]
 struct Place {
     /// The hash of the object keys on the path, or `None` if a wildcard makes them unknown.

@@ -12,7 +12,7 @@ pub(crate) fn parse_macaddr(text: &str) -> SqlResult<[u8; 6]> {
         if parts.len() != 6 || !parts.iter().all(is_octet) {
             continue;
         }
-        // In this form, an octet may be written with a single digit.
+        // When all six octets are separated, an octet may be written with a single digit.
         let mut address = [0; 6];
         for (octet, digits) in address.iter_mut().zip(parts) {
             let value = u32::from_str_radix(digits, 16).map_err(|_| invalid())?;

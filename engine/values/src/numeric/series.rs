@@ -10,7 +10,7 @@ fn twice_artanh(z: &BigInt, bits: u64) -> BigInt {
         power = (&power * &square) >> bits;
         n += 2;
         sum += &power / n;
-        // The shift rounds toward negative infinity, so a negative term would never reach zero.
+        // Stop at -1: the shift rounds toward negative infinity, so a negative term would never reach zero.
         if power == BigInt::from(-1) {
             break;
         }

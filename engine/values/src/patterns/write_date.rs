@@ -185,7 +185,7 @@ fn shown(field: &Field, at: &BrokenDownTime) -> SqlResult<FieldValue> {
         DateTimeField::Month => two(at.month),
         DateTimeField::MonthRoman => match (at.month, at.year) {
             (0, 0) => FieldValue::Nothing,
-            // Twelve months of an interval are stored as one year and zero months.
+            // An interval of whole years has zero months, and prints as XII, or as I if it is negative.
             (0, year) => FieldValue::Word(ROMAN_MONTHS[if year < 0 { 0 } else { 11 }], 4),
             // Negative months count back from the end of the year.
             (month, _) => {

@@ -33,9 +33,11 @@ struct Options {
     /// The compression algorithm: 0 for none, 1 for ZIP, 2 for ZLIB.
     compression: u8,
     level: u8,
-    /// The string-to-key parameters: mode, hash algorithm and coded count.
+    /// The string-to-key (S2K) mode.
     mode: u8,
+    /// The ID of the S2K hash algorithm.
     hash: u8,
+    /// The S2K count of bytes to hash, in OpenPGP's one-byte encoding.
     count: u8,
     is_unicode: bool,
     has_crlf: bool,

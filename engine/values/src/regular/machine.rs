@@ -90,7 +90,7 @@ impl Regex {
         let mut builder = regex::RegexBuilder::new(text);
         builder.case_insensitive(any_case).dot_matches_new_line(any_dot).multi_line(lines);
         let regex = builder.build().map_err(|error| match &error {
-            // The last line of the multi-line error describes the problem.
+            // Report only the last line of the regex crate's multi-line error, which describes the problem.
             regex::Error::Syntax(text) => {
                 invalid(text.lines().last().unwrap_or_default().trim_start_matches("error: "))
             }

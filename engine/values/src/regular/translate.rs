@@ -59,8 +59,9 @@ struct Translator<'p> {
     rest: std::iter::Peekable<std::str::Chars<'p>>,
     out: String,
     flags: Flags,
-    /// The innermost open group. `around` holds the enclosing groups.
+    /// The innermost open group.
     group: Group,
+    /// The open groups that enclose `group`.
     around: Vec<Group>,
     /// For each capture group, whether it has been closed.
     captures: Vec<bool>,
@@ -319,7 +320,7 @@ impl Translator<'_> {
             return Err(invalid("invalid backreference number"));
         }
         self.needs_backtracking = true;
-        // Wrap the reference in a group, because a digit may follow.
+        // Wrap the back reference in a group, so that a following digit is not read as part of its number.
         self.out.push_str(&format!("(?:\\{number})"));
         Ok(())
     }

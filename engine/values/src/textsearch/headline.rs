@@ -132,8 +132,9 @@ struct Document<'t, 'o> {
 struct Fragment {
     first: usize,
     last: usize,
-    /// The number of words in the range. `wanted` counts those that match the query.
+    /// The number of words in the range.
     words: usize,
+    /// The number of those words that match the query.
     wanted: usize,
 }
 
@@ -203,7 +204,8 @@ impl Document<'_, '_> {
         (!piece.is_word() || is_number || is_short) && !piece.is_wanted()
     }
 
-    /// Returns the covers: for each matching token, the shortest range starting there that satisfies the query.
+    /// For each matching token, returns its cover: the shortest token range that starts there and satisfies
+    /// the query.
     fn covers(&self, query: &TsQuery, words: &[&QueryOperand]) -> Vec<(usize, usize)> {
         let Some(root) = &query.root else { return Vec::new() };
         let wanted = (0..self.pieces.len()).filter(|n| self.pieces[*n].is_wanted());
@@ -212,7 +214,7 @@ impl Document<'_, '_> {
                 (n, Occurrence { place: self.pieces[n].at, lexeme: 0, words: self.pieces[n].answers.clone() })
             })
             .unzip();
-        // A longer cover would be truncated anyway.
+        // Limit the search for a cover, because a longer one would be truncated in the headline anyway.
         let longest = (self.options.words_max * 10).max(100);
         let cover = |from: usize| {
             let until = at.partition_point(|n| *n <= at[from] + longest);
@@ -249,7 +251,8 @@ impl Document<'_, '_> {
         stretch.wanted += usize::from(self.pieces[n].is_wanted());
     }
 
-    /// Extends or truncates a cover to a headline with a good length and ending.
+    /// Extends or truncates a cover so that the headline respects `MinWords` and `MaxWords` and, where
+    /// possible, does not end in a short word or a non-word.
     fn around(&self, first: usize, last: usize) -> Fragment {
         let (most, least) = (self.options.words_max, self.options.words_min);
         let mut stretch = Fragment { first, last: first, words: 0, wanted: 0 };
@@ -260,7 +263,7 @@ impl Document<'_, '_> {
             n += 1;
         }
         if stretch.words < most {
-            // There is room for more words, so extend to the next good ending.
+            // There is room for more words, so extend to a token that `ends_badly` does not reject.
             n -= 1;
             while n < self.pieces.len() && stretch.words < most {
                 if n > last {

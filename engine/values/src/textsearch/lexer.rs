@@ -6,8 +6,9 @@ use std::collections::VecDeque;
 
 use unicode_normalization::char::is_combining_mark;
 
-/// The lookahead limit in bytes for a host name or email address. `TAG_MAX` is the limit for an XML tag.
+/// The lookahead limit for a host name or email address, in bytes.
 const NAME_MAX: usize = 255;
+/// The lookahead limit for an XML tag, in bytes.
 const TAG_MAX: usize = 4096;
 
 /// A token type of the default parser, numbered as in PostgreSQL.

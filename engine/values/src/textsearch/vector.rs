@@ -12,8 +12,9 @@ use crate::{SqlError, SqlResult, sqlstate};
 pub(super) const POSITION_MAX: u16 = (1 << 14) - 1;
 /// The maximum number of positions per lexeme. Later positions are dropped.
 const POSITIONS_PER_LEXEME_MAX: usize = 256;
-/// The maximum size of a lexeme in bytes. `WORDS_MAX` limits the total for a tsvector.
+/// The maximum size of a lexeme, in bytes.
 pub(super) const WORD_MAX: usize = 2046;
+/// The maximum total size of a tsvector's lexemes, in bytes.
 const WORDS_MAX: usize = (1 << 20) - 1;
 
 /// A lexeme position and its weight, from 0 (`D`) to 3 (`A`), packed like PostgreSQL's `WordEntryPos`.

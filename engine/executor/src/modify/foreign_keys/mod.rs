@@ -57,7 +57,8 @@ struct RemovedKey {
     old: Vec<Datum>,
     new: Option<Vec<Datum>>,
     action: ForeignAction,
-    /// Whether the previous event is the same action on another partition. Together they are one command.
+    /// Whether the previous event is the same referential action on another partition. If so, both events run
+    /// as one command.
     continues_command: bool,
 }
 

@@ -12,7 +12,8 @@ pub(super) async fn parent_rows(
     key: &[Datum],
     snapshot: &Snapshot,
 ) -> SqlResult<Vec<(RowId, Vec<Datum>)>> {
-    // An index with its own collation may miss a key that the column's collation considers equal, or find one that it does not.
+    // Use the index only if its collations define equality as the columns' collations do. Otherwise it could
+    // miss an equal key or return an unequal one.
     let has_columns_equality = |part: &IndexColumn| {
         part.column()
             .is_some_and(|n| link.parent.columns[n].ty.text_order().has_same_equality(part.ty.text_order()))
@@ -40,7 +41,7 @@ pub(super) async fn child_rows(
         let Some(values) = in_order(index, &link.key.columns, key) else { return Ok(Vec::new()) };
         return relation::find_by_key_limited(snapshot, child, index, &values, limit).await;
     }
-    // A key that violates MATCH FULL contains NULLs.
+    // Treat NULLs as equal, so that the scan also finds rows whose partly NULL key violates MATCH FULL.
     let is_match = |row: &[Datum]| Ok(is_not_distinct(link, &link.key_from_referencing_row(row)?, key));
     scan_for(child, &link.key.columns, snapshot, limit, &is_match).await
 }

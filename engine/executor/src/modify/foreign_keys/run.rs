@@ -158,7 +158,8 @@ impl<'a> EventRunner<'a> {
         apply_action(&link, &old, new.as_deref(), action, referential, &mut queue, cx).await?;
         self.push(referential, queue);
         if action == ForeignAction::SetDefault {
-            // The default may equal the removed key. The rows' keys are then unchanged, so no other check is queued.
+            // Check that the removed key is no longer referenced. If the default equals that key, the action
+            // left the rows' keys unchanged and so queued no check for them.
             cx.txn.begin_statement();
             check_not_referenced(&link, &old, ForeignAction::NoAction, cx).await?;
         }

@@ -40,14 +40,15 @@ impl TriggeringStatement {
 struct Group {
     triggers: Arc<Triggers>,
     event: TriggerEventSet,
-    /// The columns that the latest part assigns.
+    /// The columns that the group's latest statement, CTE or referential action assigns.
     assigned_columns: Vec<usize>,
     tables: Arc<TransitionTables>,
     /// The number of times that the AFTER triggers are in the queue. Only the last entry fires them.
     queued: usize,
 }
 
-/// The groups of one statement, oldest first.
+/// The trigger groups of one statement, oldest first. A group holds the parts of the statement that have the
+/// same table and event.
 #[derive(Default)]
 pub(super) struct StatementTriggers(Vec<Group>);
 
@@ -77,7 +78,8 @@ impl StatementTriggers {
         Ok(Arc::default())
     }
 
-    /// Adds a finished part to its group, and returns the index to pass to [`StatementTriggers::fire_after`].
+    /// Adds a finished statement, CTE or referential action to its trigger group, and returns the index to
+    /// pass to [`StatementTriggers::fire_after`].
     pub(super) fn queue_after(
         &mut self,
         part: &TriggeringStatement,
@@ -94,7 +96,7 @@ impl StatementTriggers {
         n
     }
 
-    /// Fires the AFTER triggers of a group, unless a later part has queued them again.
+    /// Fires the AFTER triggers of a group, unless a later part of the statement has queued them again.
     pub(super) async fn fire_after(&mut self, group: usize, cx: &mut ExecCx<'_>) -> SqlResult<()> {
         self.0[group].queued -= 1;
         let Group { triggers, event, assigned_columns, tables, queued: 0 } = &self.0[group] else {

@@ -7,7 +7,8 @@ use crate::ast::{
 use crate::error::{SyntaxError, SyntaxErrorCode};
 use crate::grammar::cursor::{Keyword as K, Parse, Parser, Sign};
 
-/// The constraint attributes that were written, such as DEFERRABLE (PostgreSQL's CAS bits).
+/// The constraint attributes that were written, such as DEFERRABLE (the `CAS_*` flags in PostgreSQL's
+/// `gram.y`).
 #[derive(Clone, Copy, Default)]
 pub(crate) struct Attributes {
     deferrable: bool,
@@ -57,7 +58,7 @@ impl Parser<'_> {
     pub(crate) fn is_table_constraint(&self) -> bool {
         match self.keyword() {
             Some(K::Constraint | K::Check | K::Unique | K::Primary | K::Foreign) => true,
-            // `exclude` may name a column, too.
+            // `exclude` can also be a column name, so the token after it decides.
             Some(K::Exclude) => self.is_at(1, K::Using) || self.is_sign_at(1, Sign::LeftParen),
             _ => false,
         }

@@ -9,7 +9,7 @@ impl Parser<'_> {
     pub(crate) fn with(&mut self) -> Parse<With> {
         let at = self.next_token_position();
         self.expect(K::With)?;
-        // `recursive` may be the name of the first CTE.
+        // Look ahead, because `recursive` may be the name of the first CTE rather than the keyword.
         let is_name = self.is_at(1, K::As) || self.is_sign_at(1, Sign::LeftParen);
         let recursive = !is_name && self.eat(K::Recursive);
         Ok(With { recursive, queries: self.comma_list(Self::common_table)?, at })

@@ -22,7 +22,7 @@ impl Parser<'_> {
     fn is_query_behind_parenthesis(&self) -> bool {
         matches!(self.keyword_at(1), Some(K::Select | K::Table | K::With))
             || self.is_sign_at(1, Sign::LeftParen)
-            // `values` may be the name of an option.
+            // VALUES starts a query only if a parenthesis follows; otherwise it is the name of an option.
             || self.is_at(1, K::Values) && self.is_sign_at(2, Sign::LeftParen)
     }
 

@@ -111,7 +111,7 @@ impl Ddl<'_> {
         }
         let oid = relation.oid();
         self.lock_oid(oid, TableLock::AccessExclusive).await?;
-        // The name may now refer to another relation, or to none.
+        // Look the name up again: after the lock wait, it may refer to another relation or to none.
         self.find(name)?.filter(|now| now.oid() == oid).ok_or_else(|| undefined_table(name))?;
         self.set_object_owner(ObjectAddress::Relation(oid, 0), owner, Some(relation.name().0)).await?;
         let new = self.role(owner)?;

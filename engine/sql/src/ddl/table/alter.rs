@@ -80,7 +80,7 @@ impl Ddl<'_> {
             return Ok(tag);
         }
         if let Some(view) = self.lock_view(name).await? {
-            // RENAME and OWNER TO are parsed as separate statements.
+            // RENAME and OWNER TO do not occur here, because they are parsed as separate statements.
             for action in &alter.actions {
                 match action {
                     Action::SetOptions(options) => self.set_view_options(name, options, &[]).await?,

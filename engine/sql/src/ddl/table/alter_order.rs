@@ -18,7 +18,7 @@ use crate::ddl::Ddl;
 enum Pass {
     Drops,
     Types,
-    /// Drops of columns that a USING expression reads.
+    /// DROP COLUMN actions that must follow the type changes, because a USING expression reads the column.
     LateDrops,
     Columns,
     Others,

@@ -32,7 +32,8 @@ impl<'a> NewTableParts<'a> {
 }
 
 impl Ddl<'_> {
-    /// Checks that a future partition or child table has all CHECK constraints that it would inherit from `parent`.
+    /// Checks that a table that is about to become a partition or child table has all CHECK constraints that
+    /// it would inherit from `parent`.
     pub(super) fn require_parent_checks(&mut self, parent: &TableInfo, table: &TableInfo) -> SqlResult<()> {
         let mismatch = |message: String| Err(SqlError::new(sqlstate::DATATYPE_MISMATCH, message));
         for check in parent.checks.iter().filter(|check| !check.alone) {

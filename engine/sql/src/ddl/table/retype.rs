@@ -30,7 +30,8 @@ fn keeps_bytes(from: SqlType, to: SqlType, is_utc: bool) -> bool {
     let fields = |ty: SqlType| (ty.typmod >> 16) & 0x7fff;
     let digits = |ty: SqlType| (ty.typmod & 0xffff).min(6);
     match to.oid {
-        // The padding of char(n) is not stored but derived from the declared length.
+        // The padding of char(n) is derived from the declared length, so the same stored bytes could read as
+        // a different value.
         _ if to.element().unwrap_or(to).oid == oids::BPCHAR => false,
         _ if to.typmod < 0 => true,
         TIMESTAMP | TIMESTAMPTZ | oids::TIME | oids::TIMETZ => digits(to) >= digits(from),
@@ -72,7 +73,8 @@ impl Ddl<'_> {
         changed: TableInfo,
         values: &[(usize, Expr)],
     ) -> SqlResult<Arc<TableInfo>> {
-        // The cast from char(n) to bpchar changes no value, but only bpchar stores the padding.
+        // The cast from char(n) to bpchar changes no value, but the rows must be encoded again, because only
+        // bpchar stores the padding.
         let is_padded =
             |of: &TableInfo, n: usize| of.columns[n].ty.element().unwrap_or(of.columns[n].ty).is_padded();
         let needed = values.iter().map(|(n, value)| match self.conversion(*n, value) {

@@ -31,7 +31,7 @@ impl Ddl<'_> {
         values: &[(usize, Expr)],
     ) -> SqlResult<Arc<TableInfo>> {
         let changed = self.empty_copy(table, changed).await?;
-        // Existing rows need not satisfy a NOT VALID constraint.
+        // Skip NOT VALID constraints, which existing rows need not satisfy.
         let checks = changed.checks.iter().filter(|check| check.valid).cloned().collect();
         let rules = self.binder()?.row_constraints(&TableInfo { checks, ..changed.clone() })?;
         let mut scan = TableScan::new(self.txn.unbounded_snapshot());

@@ -139,7 +139,8 @@ impl Ddl<'_> {
         self.drop_objects(&[ObjectId::Schema(oid)], DropBehavior::Quiet).await
     }
 
-    /// Rejects emptying a table at commit while a table that keeps its rows references it.
+    /// Rejects ON COMMIT DELETE ROWS for a table that a table without that clause references by a foreign
+    /// key.
     fn refuse_keeping_references(&mut self, table: &TableInfo) -> SqlResult<()> {
         let (actions, referencing) =
             (self.ctx.on_commit_actions(), self.view().referencing_foreign_keys(table.oid));

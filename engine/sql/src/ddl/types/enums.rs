@@ -62,7 +62,7 @@ impl Ddl<'_> {
                 return Ok(None);
             };
             self.lock_oid(found.oid, lock).await?;
-            // The name may now refer to another type, or to none.
+            // Look the name up again: after the lock wait, it may refer to another type or to none.
             let again = find_type(&self.view(), self.ctx, schema, name)?;
             if let Some(again) = again.filter(|again| again.oid == found.oid) {
                 return Ok(Some(again));

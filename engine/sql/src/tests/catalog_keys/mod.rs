@@ -5,8 +5,9 @@ use std::ops::Range;
 
 use super::{Client, fresh};
 
-/// Queries about a few objects and about all tables, in the forms that clients send.
+/// Catalog queries that clients send to describe a few objects.
 const ONE_TABLE: &str = include_str!("one_table.sql");
+/// Catalog queries that clients send to describe all tables.
 const ALL_TABLES: &str = include_str!("all_tables.sql");
 
 fn statements(script: &str) -> impl Iterator<Item = &str> {
@@ -136,7 +137,8 @@ fn unusual_key_values_change_no_result() {
 #[test]
 fn the_queries_of_clients_return_the_same_rows_without_keys() {
     with_every_kind_of_object(async |mut client| {
-        // Without rewrites, a FROM list is a cross join, which takes too long for large relations.
+        // Detect queries with a comma-separated FROM list. Without planner rewrites it runs as a cross join,
+        // which takes too long for large relations.
         let has_list = |query: &str| {
             [", pg_class ", ", pg_attribute ", ", pg_type "].iter().any(|next| query.contains(next))
         };
@@ -154,7 +156,8 @@ fn the_queries_of_clients_return_the_same_rows_without_keys() {
 fn work_grows_only_with_the_tables_that_a_query_describes() {
     with_every_kind_of_object(async |mut client| {
         let mut counts = Vec::new();
-        // At smaller sizes, adaptive joins still change from index lookups to hashing, which changes the work per table.
+        // Start with 80 tables. With fewer, adaptive joins would switch from index lookups to hashing between
+        // steps, which changes the work per table.
         for tables in [0..80, 80..160, 160..240] {
             add_tables(&mut client, tables).await;
             let mut of_size = Vec::new();

@@ -46,7 +46,7 @@ struct Session {
     is_first: bool,
 }
 
-/// The databases of one seed. The first session is the reference.
+/// The test databases generated from one seed. The first session produces the reference results.
 pub(super) struct Databases {
     seed: u64,
     sessions: Vec<Session>,

@@ -74,7 +74,7 @@ impl Family {
     /// Casts an expression, such as a quoted value or NULL, to the family's type.
     pub(super) fn typed(self, value: &str) -> String {
         match self {
-            // Outside the subquery the collation is implicit, so it cannot conflict with an explicit one.
+            // The subquery makes the collation implicit, so that it cannot conflict with an explicit COLLATE.
             AnyCase => format!("(select {value}::text collate any_case)"),
             _ => format!("{value}::{}", self.declarations()[0]),
         }
