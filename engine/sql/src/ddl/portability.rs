@@ -2,9 +2,11 @@
 //! they remain valid.
 
 use sextant_catalog::{
-    CatalogSnapshot, Language, ParameterMode, Property, Relation, RoutineInfo, TableInfo, is_temporary,
+    CatalogSnapshot, Language, ParameterMode, PartitionBound, Property, RangeLimit, Relation, RoutineBody,
+    RoutineInfo, TableInfo, is_temporary,
 };
 use sextant_query::Notice;
+use sextant_query::bind::is_polymorphic;
 use sextant_query::expr::cast;
 use sextant_values::oids;
 
@@ -61,12 +63,28 @@ fn table_objection(view: &CatalogSnapshot, table: &TableInfo) -> Option<&'static
             "a partitioned table has storage parameters"
         }
         Some(by) if by.keys.iter().any(|key| is_pseudo_type(key.ty)) => "a key has a pseudo-type",
+        Some(_) if table.foreign_keys.iter().any(|key| !key.valid) => {
+            "a partitioned table has a NOT VALID foreign key"
+        }
+        _ if has_value_after_infinity(table) => {
+            "a partition bound has another value after MINVALUE or MAXVALUE"
+        }
         _ if mixes_persistence => "a permanent table references an unlogged one",
         _ if view.parents_of(table).iter().any(|parent| differs(parent)) => {
             "a column and its parent's column differ in their domain"
         }
         _ => return None,
     })
+}
+
+fn has_value_after_infinity(table: &TableInfo) -> bool {
+    use RangeLimit::{At, Greatest, Least};
+    let Some(PartitionBound::Range(from, to)) = table.partition_of.as_ref().map(|of| &of.bound) else {
+        return false;
+    };
+    from.windows(2)
+        .chain(to.windows(2))
+        .any(|pair| matches!(pair, [Least, At(_) | Greatest] | [Greatest, At(_) | Least]))
 }
 
 /// Whether a column of `table` has a domain that the column of that name in `other` lacks.
@@ -91,6 +109,11 @@ fn routine_objection(routine: &RoutineInfo) -> Option<&'static str> {
         }
         return (own.is_same && from.of.ty.len() != to.of.ty.len())
             .then_some("the types are not physically compatible");
+    }
+    if matches!(routine.body, RoutineBody::Statements(..))
+        && routine.inputs().any(|one| is_polymorphic(one.of.ty))
+    {
+        return Some("a function with an unquoted body has a polymorphic parameter");
     }
     let mut after_default = routine.parameters.iter().skip_while(|one| one.default.is_none());
     if routine.is_procedure && after_default.any(|one| one.way == ParameterMode::Out) {

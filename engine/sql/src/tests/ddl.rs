@@ -253,3 +253,22 @@ async fn types_that_the_catalog_cannot_keep_are_rejected() {
         assert_eq!(c.err(sql).await.sqlstate, sqlstate::FEATURE_NOT_SUPPORTED, "{sql}");
     }
 }
+
+#[tokio::test]
+async fn definitions_that_worked_in_a_release_are_accepted_with_a_warning() {
+    let mut c = fresh().await;
+    c.run(&[
+        "create table k (id int primary key)",
+        "create table p (a int, b int) partition by range (a, b)",
+    ])
+    .await;
+    for (sql, warning) in [
+        ("alter table only p add foreign key (b) references k", "ONLY is ignored"),
+        ("alter table p add foreign key (a) references k not valid", "NOT VALID foreign key"),
+        ("create table p1 partition of p for values from (minvalue, 0) to (1, 1)", "after MINVALUE"),
+        ("create function f(anyarray) returns anyelement return $1[1]", "polymorphic parameter"),
+    ] {
+        c.run(&[sql]).await;
+        assert!(c.notices.pop().is_some_and(|notice| notice.contains(warning)), "{sql}");
+    }
+}

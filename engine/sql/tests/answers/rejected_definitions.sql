@@ -3,25 +3,6 @@
 create table k (id int primary key);
 --> CREATE TABLE
 
-create table p (a int, b int) partition by range (a, b);
---> CREATE TABLE
-
-alter table p add foreign key (a) references k not valid;
---! 42809 cannot add NOT VALID foreign key on partitioned table "p" referencing relation "k"
---. DETAIL: This feature is not yet supported on partitioned tables.
-
-alter table only p add foreign key (a) references k;
---! 42809 cannot use ONLY for foreign key on partitioned table "p" referencing relation "k"
-
-create table p1 partition of p for values from (minvalue, 0) to (1, 1);
---! 42804 every bound following MINVALUE must also be MINVALUE
-
-create table p1 partition of p for values from (0, 0) to (maxvalue, minvalue);
---! 42804 every bound following MAXVALUE must also be MAXVALUE
-
-create function f(anyarray) returns anyelement return $1[1];
---! 42P13 SQL function with unquoted function body cannot have polymorphic arguments
-
 create table x (a record);
 --! 42P16 column "a" has pseudo-type record
 

@@ -18,7 +18,6 @@ use sextant_parser::ast::{
     AlterFunction, CreateFunction, FunctionBody, FunctionOption, FunctionParameter, FunctionResult,
     FunctionSignature, ObjectKind, SetValue, TypeName,
 };
-use sextant_query::bind::is_polymorphic;
 use sextant_query::parse::setting_value;
 use sextant_query::{Notice, SessionContext};
 use sextant_values::functions::Volatility;
@@ -356,11 +355,6 @@ impl Ddl<'_> {
         }
         let (language, body) = self.routine_body(create, &said)?;
         check_language_usage(&self.view(), self.ctx, language)?;
-        if create.body.is_some() && declared.iter().any(|ty| is_polymorphic(*ty)) {
-            return Err(invalid(
-                "SQL function with unquoted function body cannot have polymorphic arguments",
-            ));
-        }
         if result.oid == oids::TRIGGER && !parameters.is_empty() {
             return Err(invalid("trigger functions cannot have declared arguments")
                 .hint("The arguments of the trigger can be accessed through TG_NARGS and TG_ARGV instead."));

@@ -173,11 +173,16 @@ impl Ddl<'_> {
             }
             let followers = match action {
                 Action::AddConstraint(TableConstraint {
-                    kind: TableConstraintKind::ForeignKey { references, .. },
-                    timing,
+                    kind: TableConstraintKind::ForeignKey { .. },
                     ..
                 }) => {
-                    self.refuse_partial_foreign_key(&table, references.table.name(), timing.not_valid)?;
+                    if table.partitioning.is_some() && self.only {
+                        let message = format!(
+                            "ONLY is ignored: a foreign key on \"{}\" applies to all its partitions",
+                            table.name
+                        );
+                        self.notices.push(sextant_query::Notice::warning(message));
+                    }
                     self.apply_alter_action(name, action).await?;
                     return self.add_newest_foreign_key_to_partitions(table.oid).await;
                 }
@@ -229,28 +234,6 @@ impl Ddl<'_> {
                 self.alter_recursively(&name_of(&follower), action, true).await?;
             }
             Ok(())
-        })
-    }
-
-    /// Rejects a foreign key that would not cover all rows of a partitioned table.
-    fn refuse_partial_foreign_key(
-        &self,
-        table: &TableInfo,
-        referenced: &str,
-        not_valid: bool,
-    ) -> SqlResult<()> {
-        if table.partitioning.is_none() || !(self.only || not_valid) {
-            return Ok(());
-        }
-        let (what, name) = (if self.only { "use ONLY for" } else { "add NOT VALID" }, &table.name);
-        let message = format!(
-            "cannot {what} foreign key on partitioned table \"{name}\" referencing relation \"{referenced}\""
-        );
-        let error = SqlError::new(sqlstate::WRONG_OBJECT_TYPE, message);
-        Err(if self.only {
-            error
-        } else {
-            error.detail("This feature is not yet supported on partitioned tables.")
         })
     }
 

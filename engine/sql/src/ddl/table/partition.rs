@@ -176,17 +176,7 @@ impl Ddl<'_> {
                 value => Ok(RangeLimit::At(value)),
             }
         });
-        let limits = limits.collect::<SqlResult<Vec<_>>>()?;
-        for pair in limits.windows(2) {
-            let keyword = match pair {
-                [RangeLimit::Least, RangeLimit::At(_) | RangeLimit::Greatest] => "MINVALUE",
-                [RangeLimit::Greatest, RangeLimit::At(_) | RangeLimit::Least] => "MAXVALUE",
-                _ => continue,
-            };
-            let message = format!("every bound following {keyword} must also be {keyword}");
-            return Err(SqlError::new(sqlstate::DATATYPE_MISMATCH, message));
-        }
-        Ok(limits)
+        limits.collect()
     }
 
     /// Rejects a partition bound that is empty or overlaps another partition.
