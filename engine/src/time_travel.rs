@@ -12,7 +12,8 @@ use sextant_sql::Database;
 use sextant_tables::txn::TxnError;
 use sextant_values::{Datum, FormatContext, SqlError, SqlResult, SqlType, sqlstate, to_text};
 use sextant_volume::past::{
-    HistoryPoint, PointError, PointInTimeReader, VolumeHistoryError, point_at, point_in_time_store,
+    HistoryPoint, PointError, PointInTimeReader, VolumeHistoryError, point_in_time_store,
+    restore_point_for_engine,
 };
 use tokio::sync::Mutex;
 
@@ -64,7 +65,13 @@ impl TimeTravel {
                 "Set `archive` in the engine's configuration to the archive that the storage nodes use.",
             ));
         };
-        let found = point_at(archive.clone(), self.meta.clone(), (self.of, self.name.clone()), micros).await;
+        let found = restore_point_for_engine(
+            archive.clone(),
+            self.meta.clone(),
+            (self.of, self.name.clone()),
+            micros,
+        )
+        .await;
         let HistoryPoint { archive, of, about, lsn, time } = found.map_err(point_error)?;
         let warning = (time != Some(micros)).then(|| earlier_state_warning(time));
         let mut open = self.open.lock().await;

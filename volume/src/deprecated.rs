@@ -20,6 +20,21 @@ use crate::past::{ArchiveResolver, PointInTimeReader};
 use crate::quorum::{MemberSet, MemberSlot, Quorum, QuorumSet};
 use crate::{Candidacy, Feed, FeedCursor, FollowerLagError, Tuning, Volume, VolumeError};
 
+#[cfg(feature = "memory")]
+#[rustfmt::skip]
+impl crate::memory::MemoryStore {
+    #[deprecated(since = "0.3.0", note = "renamed to `filtered_page_count`")]
+    pub fn excerpts(&self) -> u64 { self.filtered_page_count() }
+    #[deprecated(since = "0.3.0", note = "renamed to `retain_page_versions`")]
+    pub fn keep_versions(&self) { self.retain_page_versions() }
+    #[deprecated(since = "0.3.0", note = "renamed to `simulate_takeover`")]
+    pub fn hand_over(&self) { self.simulate_takeover() }
+    #[deprecated(since = "0.3.0", note = "renamed to `discard_origin`")]
+    pub fn forget_origin(&self) { self.discard_origin() }
+    #[deprecated(since = "0.3.0", note = "renamed to `page_read_count`")]
+    pub fn page_reads(&self) -> u64 { self.page_read_count() }
+}
+
 #[rustfmt::skip]
 impl Candidacy {
     #[deprecated(since = "0.3.0", note = "renamed to `status`")]

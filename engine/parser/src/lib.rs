@@ -11,6 +11,7 @@
 //! c ...`), lists and set operations do not count as nesting, so their length is not limited.
 
 pub mod ast;
+mod deprecated;
 mod error;
 mod grammar;
 mod lexer;

@@ -104,3 +104,9 @@ impl TransactionModes {
     #[deprecated(since = "0.3.0", note = "renamed to `from_settings`")]
     pub fn of_settings<T: AsRef<str>>(value: impl Fn(&str) -> Option<T>) -> TransactionModes { Self::from_settings(value) }
 }
+
+#[rustfmt::skip]
+impl crate::OpenDatabase {
+    #[deprecated(since = "0.3.0", note = "renamed to `reload_catalog_at`")]
+    pub fn read_catalog<'a>(&'a self, at: Lsn, show: impl FnOnce() + Send + 'a) -> sextant_volume::BoxFuture<'a, SqlResult<()>> { self.reload_catalog_at(at, show) }
+}

@@ -39,8 +39,8 @@ use crate::{BoxFuture, VolumeError};
 pub use catch_up::{LiveCluster, send_vdl_without_writer};
 pub use copied::{log_after, pages_as_of, read_log, read_pages};
 pub use point::{
-    HistoryPoint, PointError, VolumeHistoryError, now_micros, point_at, restore_point_at_lsn,
-    restore_point_at_time, restore_point_of_live_volume, wait_until,
+    HistoryPoint, PointError, VolumeHistoryError, now_micros, restore_point_at_lsn, restore_point_at_time,
+    restore_point_for_engine, restore_point_of_live_volume, wait_until,
 };
 pub use store::point_in_time_store;
 
@@ -194,5 +194,7 @@ pub use self::ArchiveResolver as Archives;
 pub use self::PointInTimeReader as Past;
 #[deprecated(since = "0.3.0", note = "renamed to `log_after`")]
 pub use self::log_after as log_behind;
+#[allow(deprecated)]
+pub use self::point::point_at;
 #[deprecated(since = "0.3.0", note = "renamed to `point_in_time_store`")]
 pub use self::point_in_time_store as standing_still;

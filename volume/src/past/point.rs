@@ -13,7 +13,7 @@ use sextant_history::time::TimePosition;
 use sextant_history::volume::VolumeHistory;
 pub use sextant_history::volume::VolumeHistoryError;
 use sextant_meta::{MetaClient, MetaError, VolumeInfo};
-use sextant_redo::{ClusterId, Lsn, Origin, VolumeId};
+use sextant_redo::{ClusterId, Geometry, Lsn, Origin, VolumeId};
 
 use super::catch_up::{LiveCluster, catch_up};
 use super::nodes::Nodes;
@@ -318,7 +318,7 @@ async fn checked(
 ///
 /// # Errors
 /// See [`PointError`].
-pub async fn point_at(
+pub async fn restore_point_for_engine(
     archive: String,
     meta: MetaClient,
     (of, name): (VolumeKey, String),
@@ -347,12 +347,42 @@ pub async fn point_at(
             if found.time == Some(micros) { Ok(found) } else { Err(error.into()) }
         }
     };
-    let look = move || {
+    on_blocking_thread(address, find).await?
+}
+
+/// Runs `read` on a blocking thread, because the futures that read the archive at `address` cannot move between threads.
+async fn on_blocking_thread<T: Send + 'static>(
+    address: String,
+    read: impl AsyncFnOnce() -> T + Send + 'static,
+) -> Result<T, ArchiveError> {
+    let run = move || {
         let runtime = tokio::runtime::Builder::new_current_thread().enable_all().build();
-        runtime.map(|runtime| runtime.block_on(find()))
+        runtime.map(|runtime| runtime.block_on(read()))
     };
-    // Builds the error for a failure to start the thread or the runtime.
-    let unread = |why: String| ArchiveError::Unclear { object: address.clone(), why };
-    let looked = tokio::task::spawn_blocking(look).await.map_err(|error| unread(error.to_string()))?;
-    looked.map_err(|error| unread(error.to_string()))?
+    let not_started = |why: String| ArchiveError::Unclear { object: address.clone(), why };
+    let result = tokio::task::spawn_blocking(run).await.map_err(|error| not_started(error.to_string()))?;
+    result.map_err(|error| not_started(error.to_string()))
+}
+
+/// Returns the archived LSN at which `second` (Unix time) began, and the volume's geometry.
+///
+/// # Errors
+/// [`VolumeHistoryError::NoSuchTime`] if the archive does not cover that time.
+#[deprecated(
+    since = "0.3.0",
+    note = "use `restore_point_for_engine`, which follows rewinds and waits for the archive"
+)]
+pub async fn point_at(
+    archive: String,
+    of: VolumeKey,
+    second: u32,
+) -> Result<(Lsn, Geometry), VolumeHistoryError> {
+    on_blocking_thread(archive.clone(), async move || {
+        let archive = archive::open(&archive)?;
+        let history = VolumeHistory::open(&archive, of).await?;
+        let point = history.lsn_at_second(second.saturating_sub(1)).await?;
+        history.check_restorable(point)?;
+        Ok((point, history.description().geometry))
+    })
+    .await?
 }
