@@ -127,7 +127,7 @@ impl ArchiveLocation {
         events: &[Event],
     ) -> Result<BranchPoint, BranchError> {
         let destination = LiveCluster { view, events, progress: &reporter() };
-        let catalog = destination.read_catalog(&self.archive, cluster).await?;
+        let catalog = destination.read_catalog(&self.archive, cluster, text).await?;
         // The archive may not have recorded yet that a rewind swapped two volumes' names. Avoid choosing the volume that the
         // rewind replaced.
         let live = view.volumes.iter().find(|volume| volume.name == text);
@@ -175,7 +175,7 @@ impl ArchiveLocation {
         name: &str,
         view: &ClusterView,
     ) -> Result<BranchPoint, BranchError> {
-        let catalog = Catalog::read(&self.archive, cluster).await?;
+        let catalog = Catalog::read(&self.archive, cluster, text).await?;
         let is_named = |entry: &&Entry| {
             entry.names.iter().any(|naming| naming.name == text) || parse_id(text) == Some(entry.of.1)
         };

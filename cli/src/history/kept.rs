@@ -122,7 +122,10 @@ pub(super) async fn release(Release { name, yes, options }: &Release) -> Result<
 async fn points(archive: &EncryptedArchive) -> Result<Vec<Point>, HistoryError> {
     let mut points = Vec::new();
     for (cluster, id) in list_volumes(archive).await? {
-        let about = read_newest::<VolumeDescription>(archive, &(cluster, id)).await?;
+        let about = match read_newest::<VolumeDescription>(archive, &(cluster, id)).await {
+            Err(error) if error.corrupt_version().is_some() => None,
+            about => about?,
+        };
         let volume = about.map_or_else(|| id.to_string(), |about| about.document.name);
         for mark in retention::retention_marks(archive, (cluster, id)).await? {
             let (volume, lsn, name) = (volume.clone(), mark.point, mark.why.clone());

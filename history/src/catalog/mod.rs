@@ -60,15 +60,25 @@ pub struct Catalog {
 
 impl Catalog {
     /// Reads the volumes of one cluster, or of all clusters if `cluster` is `None`.
-    pub async fn read(archive: &dyn Archive, cluster: Option<ClusterId>) -> Result<Catalog, DocumentError> {
+    ///
+    /// `wanted` is the name or ID that the caller will resolve. A volume with a damaged description is an error only if `wanted`
+    /// may refer to it. Otherwise it is left out.
+    pub async fn read(
+        archive: &dyn Archive,
+        cluster: Option<ClusterId>,
+        wanted: &str,
+    ) -> Result<Catalog, DocumentError> {
         let mut all = list_volumes(archive).await?;
         all.retain(|of| cluster.is_none_or(|cluster| cluster == of.0));
-        let mut entries =
-            stream::iter(all).map(|of| read_entry(archive, of)).buffered(MAX_CONCURRENT_REQUESTS);
+        let mut entries = stream::iter(all)
+            .map(|of| async move { (of, read_entry(archive, of).await) })
+            .buffered(MAX_CONCURRENT_REQUESTS);
         let mut catalog = Catalog::default();
-        while let Some(entry) = entries.next().await {
+        while let Some((of, entry)) = entries.next().await {
             match entry {
                 Err(DocumentError::Archive(error)) if error.is_key_error() => catalog.locked = Some(error),
+                Err(error)
+                    if error.corrupt_version().is_some() && !may_refer_to(archive, wanted, of).await? => {}
                 entry => catalog.volumes.extend(entry?),
             }
         }
@@ -130,7 +140,8 @@ impl Catalog {
     ) -> Result<Option<&Entry>, ResolveError<'_>> {
         let Some(own) = self.get(live).filter(|own| own.name() == name) else { return Ok(self.get(live)) };
         match self.resolve(name, Some(at)) {
-            Ok(then) if self.root(then) == self.root(own) => Ok(Some(then)),
+            // Another volume that still has the name was dropped, not replaced by a rewind.
+            Ok(then) if self.root(then) == self.root(own) && then.name() != name => Ok(Some(then)),
             Err(ResolveError::Ambiguous(mut candidates)) => {
                 candidates.retain(|candidate| self.root(candidate) == self.root(own));
                 if candidates.len() > 1 { Err(ResolveError::Ambiguous(candidates)) } else { Ok(Some(own)) }
@@ -146,6 +157,19 @@ impl Catalog {
         };
         std::iter::successors(Some(entry.of), origin).take(self.volumes.len() + 1).last().unwrap_or(entry.of)
     }
+}
+
+/// Whether `text` may be the ID or a name of a volume whose description is unreadable.
+async fn may_refer_to(
+    archive: &dyn Archive,
+    text: &str,
+    of: (ClusterId, VolumeId),
+) -> Result<bool, DocumentError> {
+    let stored =
+        StoredNames::read(archive, of, archive.list(&volume_folder(of.0, of.1)).await?.objects).await?;
+    let names_are_unknown = stored.names.is_empty() || stored.damage.is_some();
+    Ok(stored.names.iter().any(|record| record.name == text)
+        || parse_id(text).map_or(names_are_unknown, |id| id == of.1))
 }
 
 fn single(found: Vec<&Entry>) -> Result<&Entry, ResolveError<'_>> {

@@ -38,7 +38,7 @@ fn see(archive: &MemoryArchive, volume: u64, about: &VolumeDescription, micros: 
 
 /// Resolves a name to a volume ID, or returns the candidate IDs as the error.
 fn resolve(archive: &MemoryArchive, text: &str, at: Option<u64>) -> Result<u64, Vec<u64>> {
-    match block_on(Catalog::read(archive, None)).expect("readable").resolve(text, at) {
+    match block_on(Catalog::read(archive, None, text)).expect("readable").resolve(text, at) {
         Ok(entry) => Ok(entry.of.1.0),
         Err(ResolveError::Unknown) => Err(Vec::new()),
         Err(ResolveError::Ambiguous(all)) => Err(all.iter().map(|entry| entry.of.1.0).collect()),
@@ -74,7 +74,7 @@ fn a_name_that_is_used_again_leads_to_the_dropped_volume_only_for_a_restore() {
     see(&archive, 2, &about("main", None), 20, false);
     assert_eq!((resolve(&archive, "main", Some(15)), resolve(&archive, "main", None)), (Ok(1), Ok(2)));
     let (catalog, live) =
-        (block_on(Catalog::read(&archive, None)).expect("readable"), (CLUSTER, VolumeId(2)));
+        (block_on(Catalog::read(&archive, None, "main")).expect("readable"), (CLUSTER, VolumeId(2)));
     assert_eq!(catalog.predecessor(live, "main", 15), Ok(catalog.get(live)));
 }
 
@@ -120,7 +120,7 @@ fn swaps_that_the_archive_missed_are_inserted_once() {
         .expect("recorded");
     }
     assert_eq!([15, 25, 35, 45, 55].map(|at| resolve(&archive, "main", Some(at))), [1, 2, 1, 2, 1].map(Ok));
-    let catalog = block_on(Catalog::read(&archive, None)).expect("readable");
+    let catalog = block_on(Catalog::read(&archive, None, "main")).expect("readable");
     assert_eq!(catalog.volumes.iter().map(|entry| entry.names.len()).collect::<Vec<_>>(), [5, 4]);
 }
 
@@ -137,4 +137,25 @@ fn damaged_names_affect_no_other_volume_and_are_replaced() {
     );
     see(&archive, 2, &about("second", None), 30, false);
     assert_eq!((resolve(&archive, "second", None), resolve(&archive, "first", Some(15))), (Ok(2), Ok(2)));
+}
+
+#[test]
+fn a_damaged_description_fails_only_requests_for_its_volume() {
+    let archive = MemoryArchive::new();
+    see(&archive, 1, &about("other", None), 10, false);
+    see(&archive, 2, &about("main", None), 10, false);
+    archive.corrupt(&archive.names()[0], |bytes| bytes.truncate(9));
+    let is_read = |text| block_on(Catalog::read(&archive, None, text)).is_ok();
+    assert_eq!(["main", "id:2", "other", "id:1"].map(is_read), [true, true, false, false]);
+}
+
+#[test]
+fn a_dropped_clone_is_not_the_past_of_a_new_clone_with_its_name() {
+    let archive = MemoryArchive::new();
+    see(&archive, 1, &about("main", None), 10, false);
+    see(&archive, 2, &about("test", Some(1)), 20, true);
+    see(&archive, 3, &about("test", Some(1)), 30, true);
+    let (catalog, live) =
+        (block_on(Catalog::read(&archive, None, "test")).expect("readable"), (CLUSTER, VolumeId(3)));
+    assert_eq!(catalog.predecessor(live, "test", 25), Ok(catalog.get(live)));
 }

@@ -49,8 +49,9 @@ impl LiveCluster<'_> {
         &self,
         archive: &dyn Archive,
         cluster: Option<ClusterId>,
+        wanted: &str,
     ) -> Result<Catalog, DocumentError> {
-        let mut catalog = Catalog::read(archive, cluster).await?;
+        let mut catalog = Catalog::read(archive, cluster, wanted).await?;
         for entry in catalog.volumes.iter_mut().filter(|entry| entry.of.0 == self.view.cluster) {
             add_name_swaps(&mut entry.names, &name_swaps_of(self.events, entry.of.1));
         }

@@ -160,7 +160,7 @@ pub async fn restore_point_of_live_volume(
 ) -> Result<HistoryPoint, PointError> {
     let mut of = (live.view.cluster, volume.id);
     if let Some(at) = at {
-        let catalog = live.read_catalog(&archive::open(address)?, Some(of.0)).await?;
+        let catalog = live.read_catalog(&archive::open(address)?, Some(of.0), &volume.name).await?;
         match catalog.predecessor(of, &volume.name, at) {
             // Older versions did not record a volume's past names, so the name can be ambiguous. In that
             // case, use this volume or one of its origins, if its archive covers exactly that time.
@@ -339,7 +339,7 @@ pub async fn restore_point_for_engine(
             .await
         }
         Err(error) => {
-            let catalog = Catalog::read(&archive::open(&archive)?, Some(of.0)).await?;
+            let catalog = Catalog::read(&archive::open(&archive)?, Some(of.0), &name).await?;
             let Ok(entry) = catalog.predecessor(of, &name, micros) else { return Err(error.into()) };
             let found =
                 restore_point_at_time(&archive, entry.map_or(of, |entry| entry.of), Some(micros), None)
