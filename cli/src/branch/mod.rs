@@ -255,8 +255,6 @@ pub(crate) struct BranchPoint {
     pub(crate) name: String,
     pub(crate) about: VolumeDescription,
     pub(crate) point: Lsn,
-    /// The requested time, as Unix time in microseconds.
-    pub(crate) requested_time: Option<u64>,
     /// A timestamp that corresponds to this point's LSN, if one is known.
     pub(crate) time: Option<u64>,
     /// Whether the point is the current state of a running volume.
@@ -268,13 +266,6 @@ pub(crate) struct BranchPoint {
 impl BranchPoint {
     fn made(&self, volume: &str, id: Option<VolumeId>) -> BranchOutput {
         let (at, is_present) = (self.time.map(moment::text), self.is_present);
-        if self.requested_time.is_some() && self.requested_time != self.time {
-            eprintln!(
-                "sextant: the archive's log of \"{}\" ends before the time that was asked for, or the volume did not exist yet. Commits \
-                 after the printed time, if any, are not in the new volume",
-                self.name
-            );
-        }
         let ((from_cluster, from_id), from) = (self.source, self.name.clone());
         let (lsn, archive) = (self.point, self.place.address.clone());
         BranchOutput {

@@ -199,13 +199,18 @@ impl ArchiveLocation {
         let place = ArchiveLocation::open(&found.archive)?;
         let is_encrypted = place.archive.is_encrypted(found.of).await?;
         let HistoryPoint { of, about, lsn: point, time, .. } = found;
+        if asked.is_some() && asked != time {
+            eprintln!(
+                "sextant: the archive's log of \"{name}\" ends before the requested time, or the volume did not exist yet. Commits \
+                 after the printed time, if any, are not included"
+            );
+        }
         Ok(BranchPoint {
             place,
             source: of,
             name: name.to_owned(),
             about,
             point,
-            requested_time: asked,
             time,
             is_present: asked.is_none(),
             is_encrypted,

@@ -72,8 +72,8 @@ pub(crate) struct Drop {
     /// Return once the volume is dropped, without waiting for storage nodes to free their copies
     #[arg(long)]
     no_wait: bool,
-    /// The storage nodes' archive. The command waits until it has the volume's last commits. Default: the archive of `sextant dev`,
-    /// or the one that this cluster's clones use
+    /// Drop the volume only once this archive has its last commits. Without this option, the command tries the archive of
+    /// `sextant dev` or of the cluster's clones, and only warns if that fails
     #[arg(long, value_name = "URL")]
     archive: Option<String>,
     #[command(flatten)]
@@ -99,6 +99,10 @@ pub(crate) enum DropError {
     Open { name: String, holder: String, remaining_ms: u64 },
     #[error("nothing was changed: pass --yes to drop volume \"{name}\" and all its data permanently")]
     NotConfirmed { name: String },
+    #[error(
+        "the volume was not dropped, because its last commits are not archived: {0}. Omit --archive to drop it anyway"
+    )]
+    NotArchived(Box<BranchError>),
     #[error("cannot print: {0}")]
     Print(#[from] std::io::Error),
 }
@@ -127,6 +131,7 @@ async fn drop_volume(drop: Drop) -> Result<(), DropError> {
     if output == Output::Text {
         writeln!(std::io::stdout(), "{plan}")?;
     }
+    let must_archive = archive.is_some();
     let archive = archive.or_else(|| change.ask.target.archive()).or_else(|| archive_of_branches(&view));
     if archive.is_none() {
         eprintln!(
@@ -142,6 +147,9 @@ async fn drop_volume(drop: Drop) -> Result<(), DropError> {
     if let Some(address) = archive
         && let Err(error) = archive_last_commits(&address, &keys, &view, volume).await
     {
+        if must_archive {
+            return Err(DropError::NotArchived(Box::new(error)));
+        }
         eprintln!("sextant: the backup of this volume may lack its last commits: {error}");
     }
     drop_it(&client, volume).await?;
