@@ -117,7 +117,7 @@ fn figures(name: BenchName, clients: u32, sides: &[SystemResults]) -> Vec<Metric
         [ours, quorum, alone] => (ours, quorum, alone),
         _ => return Vec::new(),
     };
-    let ratio = |other: &SystemResults| paired_ratio(&ours.rate(), &other.rate());
+    let ratio = |other: &SystemResults| paired_ratio(&ours.comparison_tps(), &other.comparison_tps());
     let one = if clients == 1 { "_one_client" } else { "" };
     let mut figures = vec![
         Metric::new(format!("{short}{one}_vs_pg_quorum"), ratio(quorum), "ratio"),
@@ -127,7 +127,7 @@ fn figures(name: BenchName, clients: u32, sides: &[SystemResults]) -> Vec<Metric
         Metric::new(format!("{short}_cpu_us_per_txn"), ours.cpu_us_per_transaction().values().sum(), "us"),
     ];
     if name == BenchName::Tpcc {
-        let per_min = |side: &SystemResults| side.rate().median() * 60.0;
+        let per_min = |side: &SystemResults| side.comparison_tps().median() * 60.0;
         figures.push(Metric::new("tpcc_new_orders_per_min", per_min(ours), "1/min"));
         figures.push(Metric::new("tpcc_pg_quorum_new_orders_per_min", per_min(quorum), "1/min"));
     }

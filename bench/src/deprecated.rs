@@ -8,6 +8,8 @@ use crate::cpu::CpuSecondsByRole;
 use crate::machine::Machine;
 use crate::peer::{Postgres, SextantCluster, SystemUnderTest};
 use crate::report::{Report, SystemResults};
+use crate::rounds::Series;
+use crate::workload::Measurements;
 use crate::{BenchError, BenchName};
 
 #[rustfmt::skip]
@@ -16,8 +18,8 @@ impl BenchName {
     pub fn is_load(self) -> bool { self.is_standard_workload() }
     #[deprecated(since = "0.3.0", note = "renamed to `is_storage_benchmark`")]
     pub fn is_of_device(self) -> bool { self.is_storage_benchmark() }
-    #[deprecated(since = "0.3.0", note = "renamed to `expand`")]
-    pub fn parts(self) -> Vec<BenchName> { self.expand() }
+    #[deprecated(since = "0.3.0", note = "renamed to `selected_benchmarks`")]
+    pub fn parts(self) -> Vec<BenchName> { self.selected_benchmarks() }
     #[deprecated(since = "0.3.0", note = "renamed to `sysbench_script`")]
     pub fn script(self) -> Option<&'static str> { self.sysbench_script() }
     #[deprecated(since = "0.3.0", note = "renamed to `result_prefix`")]
@@ -30,6 +32,12 @@ impl Machine {
     pub fn line(&self) -> String { self.summary_line() }
     #[deprecated(since = "0.3.0", note = "renamed to `sample`")]
     pub fn look() -> Machine { Self::sample() }
+}
+
+#[rustfmt::skip]
+impl Measurements {
+    #[deprecated(since = "0.3.0", note = "renamed to `comparison_tps`")]
+    pub fn rate(&self) -> f64 { self.comparison_tps() }
 }
 
 #[rustfmt::skip]
@@ -52,6 +60,8 @@ impl SextantCluster {
 
 #[rustfmt::skip]
 impl SystemResults {
+    #[deprecated(since = "0.3.0", note = "renamed to `comparison_tps`")]
+    pub fn rate(&self) -> Series { self.comparison_tps() }
     #[deprecated(since = "0.3.0", note = "renamed to `cpu_us_per_transaction`")]
     pub fn cpu_us(&self) -> CpuSecondsByRole { self.cpu_us_per_transaction() }
     #[deprecated(since = "0.3.0", note = "renamed to `log_bytes_per_transaction`")]

@@ -111,7 +111,7 @@ impl BenchName {
 
     /// Returns the individual benchmarks that this name selects.
     #[must_use]
-    pub fn expand(self) -> Vec<BenchName> {
+    pub fn selected_benchmarks(self) -> Vec<BenchName> {
         use clap::ValueEnum;
         match self {
             BenchName::All => {
@@ -179,7 +179,7 @@ mod tests {
 
     #[test]
     fn all_stands_for_everything_once() {
-        let parts = BenchName::All.expand();
+        let parts = BenchName::All.selected_benchmarks();
         assert_eq!(parts.iter().filter(|name| name.is_standard_workload()).count(), 13);
         let mut names: Vec<_> = parts.iter().map(|load| load.result_prefix()).collect();
         names.sort_unstable();

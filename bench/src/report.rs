@@ -81,10 +81,10 @@ impl SystemResults {
         self.series(|round| round.measured.tps)
     }
 
-    /// Returns the rate used for comparison in each round; see [`Measurements::rate`].
+    /// Returns the rate used for comparison in each round; see [`Measurements::comparison_tps`].
     #[must_use]
-    pub fn rate(&self) -> Series {
-        self.series(|round| round.measured.rate())
+    pub fn comparison_tps(&self) -> Series {
+        self.series(|round| round.measured.comparison_tps())
     }
 
     /// Returns one report line per transaction type, if the workload has several, and one for aborted transactions.

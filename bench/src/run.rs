@@ -34,7 +34,7 @@ pub struct RunResults {
 /// Runs the selected benchmarks, using the binary `sextant` for the cluster. Results measured before an error are still written.
 pub fn run(args: &BenchArgs, sextant: &Path) -> Result<(), BenchError> {
     let (loads, others): (Vec<BenchName>, Vec<BenchName>) =
-        args.name.expand().into_iter().partition(|name| name.is_standard_workload());
+        args.name.selected_benchmarks().into_iter().partition(|name| name.is_standard_workload());
     // Report missing programs before starting any server.
     if others.iter().any(|name| name.is_storage_benchmark()) {
         command::find("fio", "fio")?;

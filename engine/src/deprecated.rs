@@ -203,6 +203,10 @@ impl Wire {
 
 #[rustfmt::skip]
 impl Settings {
+    #[deprecated(since = "0.3.0", note = "renamed to `report_changed_parameters`")]
+    pub fn report(&mut self, report: impl FnMut(&'static str, &str)) { self.report_changed_parameters(report) }
+    #[deprecated(since = "0.3.0", note = "renamed to `savepoint_mark`")]
+    pub fn mark(&self) -> usize { self.savepoint_mark() }
     #[deprecated(since = "0.3.0", note = "renamed to `register_role`")]
     pub fn know_role(&mut self, name: &str, identity: Identity) { self.register_role(name, identity) }
     #[deprecated(since = "0.3.0", note = "renamed to `apply_startup_setting`")]

@@ -12,7 +12,7 @@ use sextant_sql::Database;
 use sextant_tables::txn::TxnError;
 use sextant_values::{Datum, FormatContext, SqlError, SqlResult, SqlType, sqlstate, to_text};
 use sextant_volume::past::{
-    HistoryPoint, PointError, PointInTimeReader, VolumeHistoryError, point_in_time_store,
+    PointError, PointInTimeReader, RecoveryTarget, VolumeHistoryError, point_in_time_store,
     restore_point_for_engine,
 };
 use tokio::sync::Mutex;
@@ -72,7 +72,8 @@ impl TimeTravel {
             micros,
         )
         .await;
-        let HistoryPoint { archive, of, about, lsn, time } = found.map_err(point_error)?;
+        let RecoveryTarget { archive, volume: of, description: about, lsn, time } =
+            found.map_err(point_error)?;
         let warning = (time != Some(micros)).then(|| earlier_state_warning(time));
         let mut open = self.open.lock().await;
         open.retain(|_, database| database.strong_count() > 0);

@@ -37,6 +37,8 @@ impl Fold {
 
 #[rustfmt::skip]
 impl GroupHistory<'_> {
+    #[deprecated(since = "0.3.0", note = "renamed to `reconstruct_page`")]
+    pub async fn page(&self, page: PageId, point: Lsn, last: Lsn) -> Result<crate::page::PastPage, PageHistoryError> { self.reconstruct_page(page, point, last).await }
     #[deprecated(since = "0.3.0", note = "renamed to `unmodified_origin_page`")]
     pub async fn before_branch(&self, page: PageId, point: Lsn) -> Result<Option<Page>, PageHistoryError> { self.unmodified_origin_page(page, point).await }
     #[deprecated(since = "0.3.0", note = "renamed to `lsns_at_second`")]
@@ -57,6 +59,8 @@ impl MemoryArchive {
 
 #[rustfmt::skip]
 impl Merge {
+    #[deprecated(since = "0.3.0", note = "renamed to `next_step`")]
+    pub fn pull(&mut self) -> Result<crate::run::MergeStep, RunError> { self.next_step() }
     #[deprecated(since = "0.3.0", note = "renamed to `supply_input`")]
     pub fn give(&mut self, run: usize, bytes: &Bytes) -> Result<Option<RunHeader>, RunError> { self.supply_input(run, bytes) }
     #[deprecated(since = "0.3.0", note = "renamed to `time_table`")]
@@ -137,6 +141,8 @@ impl Sweep {
 
 #[rustfmt::skip]
 impl VolumeHistory<'_> {
+    #[deprecated(since = "0.3.0", note = "renamed to `reconstruct_page`")]
+    pub async fn page(&self, page: PageId, point: Lsn) -> Result<crate::page::PastPage, PageHistoryError> { self.reconstruct_page(page, point).await }
     #[deprecated(since = "0.3.0", note = "renamed to `contiguous_from`")]
     pub fn joined_from(&self) -> Lsn { self.contiguous_from() }
     #[deprecated(since = "0.3.0", note = "renamed to `log_after`")]
@@ -167,4 +173,16 @@ impl<'a> VolumeHistory<'a> {
 impl crate::archive::StoredArchive {
     #[deprecated(since = "0.3.0", note = "renamed to `open_folder`")]
     pub fn folder(folder: &std::path::Path) -> Result<Self, ArchiveError> { Self::open_folder(folder) }
+}
+
+#[rustfmt::skip]
+impl PageHistoryError {
+    #[deprecated(since = "0.3.0", note = "renamed to `is_run_list_stale`")]
+    pub fn is_stale(&self) -> bool { self.is_run_list_stale() }
+}
+
+#[rustfmt::skip]
+impl crate::run::FinishedRun {
+    #[deprecated(since = "0.3.0", note = "renamed to `run_list_entry`")]
+    pub fn info(&self, number: u64, random: u64) -> RunInfo { self.run_list_entry(number, random) }
 }

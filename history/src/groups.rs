@@ -17,7 +17,7 @@ use sextant_redo::{Lsn, NodeId, PgId, SegmentId};
 use crate::archive::{Archive, MAX_CONCURRENT_REQUESTS, ObjectInfo};
 use crate::list::{DocumentError, RunList, read_newest_in};
 use crate::name::{Group, ObjectName};
-use crate::page::{ChunkCache, GroupHistory, LogOrigin};
+use crate::page::{ChunkCache, GroupHistory, VolumeStart};
 
 /// The maximum number of unread run lists that `read_all_if_few` fetches. Fetching this many lists takes four
 /// round trips.
@@ -51,7 +51,7 @@ struct Slot<'a> {
 pub(crate) struct Groups<'a> {
     archive: &'a dyn Archive,
     first: Group,
-    beginning: LogOrigin,
+    beginning: VolumeStart,
     cache: Option<Rc<ChunkCache>>,
     /// The groups that had a folder when the volume was opened, sorted.
     folders: Vec<PgId>,
@@ -64,7 +64,7 @@ impl<'a> Groups<'a> {
     pub(crate) fn new(
         archive: &'a dyn Archive,
         (first, list): (Group, FoundList),
-        beginning: LogOrigin,
+        beginning: VolumeStart,
         folders: Vec<PgId>,
         last: PgId,
     ) -> Groups<'a> {

@@ -198,7 +198,7 @@ mod tests {
             let mut builder = RunBuilder::new(group(), from);
             volume.batches.iter().for_each(|batch| builder.add_batch(batch, to, &Truncations::default()));
             let (finished, bytes) = builder.finish(to, PageId(0)..PageId(0)).expect("whole");
-            let run = finished.info(number, random.next());
+            let run = finished.run_list_entry(number, random.next());
             create_uniquely_named(&archive, &group().object(&run.object), bytes).await.expect("stored");
             list.push(run);
             assert_eq!(publish(&archive, &group(), number, &list).await, Ok(true));

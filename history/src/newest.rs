@@ -137,7 +137,7 @@ mod tests {
                     builder.add_second(n as u32 + 1, cpls[n]);
                 }
                 let (finished, bytes) = builder.finish(to, PageId(0)..PageId(0)).expect("whole");
-                let info = finished.info(1, random.next());
+                let info = finished.run_list_entry(1, random.next());
                 create_uniquely_named(&archive, &group().object(&info.object), bytes).await.expect("stored");
                 list.push(info);
             }

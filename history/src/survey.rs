@@ -11,7 +11,7 @@ use crate::archive::{Archive, ArchiveError, ObjectInfo};
 use crate::list::{DocumentError, NewestVersion, RunList, StoredNames, VolumeDescription, read_newest};
 use crate::missing::MissingLog;
 use crate::name::{Group, ObjectName, cluster_of, parse_hex_u64, volume_folder};
-use crate::page::{GroupHistory, LogOrigin};
+use crate::page::{GroupHistory, VolumeStart};
 use crate::run::{Run, RunId, SealTimes};
 use crate::volume::{VolumeHistory, VolumeHistoryError};
 
@@ -173,7 +173,7 @@ pub async fn verify(archive: &dyn Archive, group: Group) -> Result<Option<Verify
     let point = newest.document.archived;
     // Skip page reconstruction if runs are damaged, since it would report the same faults again.
     if verified.survey.from.is_some_and(|from| from <= point) && verified.faults.is_empty() {
-        let history = GroupHistory::new(archive, group, newest.document, LogOrigin::Empty);
+        let history = GroupHistory::new(archive, group, newest.document, VolumeStart::Empty);
         if let Err(fault) = make_pages(&history, point, &mut verified.pages).await {
             verified.fault(fault);
         }

@@ -13,7 +13,7 @@ use crate::groups::{Groups, read_list};
 use crate::list::{DocumentError, GroupExtents, NewestVersion, VolumeDescription, read_newest_in};
 use crate::missing::{MissingLog, StoredExtents};
 use crate::name::{Group, parse_hex_u64, volume_folder};
-use crate::page::{ChunkCache, GroupHistory, LogOrigin, PageHistoryError, PastPage};
+use crate::page::{ChunkCache, GroupHistory, PageHistoryError, PastPage, VolumeStart};
 use crate::run::{MICROS_PER_SECOND, ReadError};
 use crate::time::TimePosition;
 
@@ -79,8 +79,8 @@ pub struct VolumeHistory<'a> {
     pub(crate) checked_chain: Mutex<Option<(Lsn, Option<MissingLog>)>>,
 }
 
-fn beginning_of(about: &VolumeDescription) -> LogOrigin {
-    about.origin.as_ref().map_or(LogOrigin::Empty, |origin| LogOrigin::Branch(origin.lsn))
+fn beginning_of(about: &VolumeDescription) -> VolumeStart {
+    about.origin.as_ref().map_or(VolumeStart::Empty, |origin| VolumeStart::Branch(origin.lsn))
 }
 
 impl<'a> VolumeHistory<'a> {
@@ -226,7 +226,7 @@ impl<'a> VolumeHistory<'a> {
     }
 
     /// Reconstructs a page as of `point`, which must not exceed [`VolumeHistory::newest_point`].
-    pub async fn page(&self, page: PageId, point: Lsn) -> Result<PastPage, PageHistoryError> {
+    pub async fn reconstruct_page(&self, page: PageId, point: Lsn) -> Result<PastPage, PageHistoryError> {
         let pg = self.description.geometry.pg_for_page(page);
         let group = self.group_of(page, point).await?;
         let lost = self.find_loss(pg, point).await;
@@ -234,7 +234,7 @@ impl<'a> VolumeHistory<'a> {
             return Err(PageHistoryError::Missing { page, point, source: Box::new(lost) });
         }
         match group {
-            Some(group) => group.page(page, point, point.min(group.list().archived)).await,
+            Some(group) => group.reconstruct_page(page, point, point.min(group.list().archived)).await,
             // The page's protection group was never written.
             None => Ok(self.first().unwritten(page, point)),
         }

@@ -43,9 +43,9 @@ pub struct Cell {
     /// The offset of the cell's header in the page.
     pub at: usize,
     /// The length of the key, excluding the node's common prefix.
-    pub key: usize,
+    pub key_len: usize,
     /// The length of the value.
-    pub value: usize,
+    pub value_len: usize,
 }
 
 impl Cell {
@@ -53,7 +53,7 @@ impl Cell {
     #[inline]
     pub fn locate(page: &[u8], n: usize) -> Cell {
         let at = u16_at(page, SLOTS_OFFSET + SLOT_SIZE * n);
-        Cell { at, key: u16_at(page, at), value: u16_at(page, at + 2) }
+        Cell { at, key_len: u16_at(page, at), value_len: u16_at(page, at + 2) }
     }
 
     #[inline]
@@ -63,13 +63,13 @@ impl Cell {
 
     #[inline]
     pub fn value_offset(&self) -> usize {
-        self.at + CELL_HEADER_SIZE + self.key
+        self.at + CELL_HEADER_SIZE + self.key_len
     }
 
     /// Returns the size of the cell in bytes, excluding its slot.
     #[inline]
     pub fn size(&self) -> usize {
-        CELL_HEADER_SIZE + self.key + self.value
+        CELL_HEADER_SIZE + self.key_len + self.value_len
     }
 }
 

@@ -59,11 +59,11 @@ pub enum ColumnLocation {
 /// The byte offsets of the columns in a stored row, computed once for a table's column list.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct RowOffsets {
-    pub slots: Vec<ColumnLocation>,
+    pub column_locations: Vec<ColumnLocation>,
     /// The position in the row of the array that stores where each variable-length column ends.
-    pub ends: usize,
+    pub end_offsets_start: usize,
     /// The number of variable-length columns.
-    pub vars: usize,
+    pub var_column_count: usize,
 }
 
 impl RowOffsets {
@@ -79,25 +79,26 @@ impl RowOffsets {
             ColumnLocation::Fixed { at: at - len, len }
         };
         let slots = lengths.map(slot).collect();
-        RowOffsets { slots, ends: at, vars }
+        RowOffsets { column_locations: slots, end_offsets_start: at, var_column_count: vars }
     }
 
     /// Returns the offset of the variable-length values.
     #[inline]
     pub fn var_data_offset(&self, wide: bool) -> usize {
-        self.ends + end_offset_size(wide) * self.vars
+        self.end_offsets_start + end_offset_size(wide) * self.var_column_count
     }
 
     /// Whether a row is plain: it has all columns, and neither wide offsets nor out-of-line values.
     #[inline]
     pub fn is_plain(&self, row: &[u8]) -> bool {
-        header(row).map(usize::from) == Some(self.slots.len()) && row.len() >= self.var_data_offset(false)
+        header(row).map(usize::from) == Some(self.column_locations.len())
+            && row.len() >= self.var_data_offset(false)
     }
 
     /// Returns the bytes of a column of a plain row; `None` if the row is damaged.
     #[inline]
     pub fn plain_row_column_bytes<'r>(&self, row: &'r [u8], column: usize) -> Option<&'r [u8]> {
-        match *self.slots.get(column)? {
+        match *self.column_locations.get(column)? {
             ColumnLocation::Fixed { at, len } => row.get(at..at + len),
             ColumnLocation::Var { ordinal } => self.var_value(row, ordinal, false),
         }
@@ -107,7 +108,7 @@ impl RowOffsets {
     #[inline]
     pub fn var_value<'r>(&self, row: &'r [u8], ordinal: usize, wide: bool) -> Option<&'r [u8]> {
         let end = |n: usize| {
-            let raw = row.get(self.ends + n * end_offset_size(wide)..)?;
+            let raw = row.get(self.end_offsets_start + n * end_offset_size(wide)..)?;
             Some(if wide {
                 u32::from_le_bytes(*raw.first_chunk()?) as usize
             } else {

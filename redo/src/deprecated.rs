@@ -131,3 +131,9 @@ impl Truncations {
     #[deprecated(since = "0.3.0", note = "renamed to `is_record_void`")]
     pub fn voids(&self, epoch: VolumeEpoch, lsn: Lsn) -> bool { self.is_record_void(epoch, lsn) }
 }
+
+#[rustfmt::skip]
+impl crate::excerpt::FilteredPage {
+    #[deprecated(since = "0.3.0", note = "renamed to `writer_xids`")]
+    pub fn writers(&self) -> impl Iterator<Item = u64> { self.writer_xids() }
+}

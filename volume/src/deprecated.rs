@@ -107,6 +107,8 @@ impl PageReader {
 
 #[rustfmt::skip]
 impl PointInTimeReader {
+    #[deprecated(since = "0.3.0", note = "renamed to `read_page`")]
+    pub async fn page(&self, page: sextant_redo::PageId) -> Result<sextant_redo::Page, VolumeError> { self.read_page(page).await }
     #[deprecated(since = "0.3.0", note = "renamed to `on_host`")]
     pub fn beside(origin: Origin, geometry: Geometry, host: &Rc<dyn Host>, archives: &ArchiveResolver) -> Arc<PointInTimeReader> { Self::on_host(origin, geometry, host, archives) }
     #[deprecated(since = "0.3.0", note = "renamed to `needs_full_copy`")]
@@ -193,6 +195,8 @@ impl crate::recovery::Action {
 
 #[rustfmt::skip]
 impl crate::recovery::Recovery {
+    #[deprecated(since = "0.3.0", note = "renamed to `take_actions`")]
+    pub fn actions(&mut self) -> Vec<crate::recovery::Action> { self.take_actions() }
     #[deprecated(since = "0.3.0", note = "renamed to `with_branch_point`")]
     pub fn above(self, begins: Lsn) -> Self { self.with_branch_point(begins) }
     #[deprecated(since = "0.3.0", note = "renamed to `with_truncation_beyond`")]
@@ -211,6 +215,8 @@ impl crate::recovery::Recovery {
 
 #[rustfmt::skip]
 impl crate::tracker::Tracker {
+    #[deprecated(since = "0.3.0", note = "renamed to `record_ack`")]
+    pub fn ack(&mut self, index: usize, member: usize, scl: Lsn) -> bool { self.record_ack(index, member, scl) }
     #[deprecated(since = "0.3.0", note = "renamed to `add_sealed_batch`")]
     pub fn sealed(&mut self, batch: crate::tracker::SealedBatch) { self.add_sealed_batch(batch) }
     #[deprecated(since = "0.3.0", note = "renamed to `finish_round`")]

@@ -47,5 +47,7 @@ pub(crate) async fn first(
         }
         sleep(AGAIN_AFTER).await;
     }
-    Err(BenchError::Peer(format!("no statement succeeded within {limit:?} after the kill; last error: {last}")))
+    Err(BenchError::Peer(format!(
+        "no statement succeeded within {limit:?} after the kill; last error: {last}"
+    )))
 }

@@ -65,7 +65,7 @@ impl Measurements {
 
     /// Returns the rate used to compare systems: that of the first transaction type, or the total if there is only one type.
     #[must_use]
-    pub fn rate(&self) -> f64 {
+    pub fn comparison_tps(&self) -> f64 {
         self.parts.first().map_or(self.tps, |part| part.per_s)
     }
 }

@@ -21,7 +21,7 @@ use serde::Serialize;
 use sextant_history::archive::ArchiveError;
 use sextant_history::list::{DocumentError, VolumeDescription};
 use sextant_history::retention::{
-    PIN_TEXT_PREFIX, RetentionMark, create_retention_mark, delete_retention_mark, pin,
+    PIN_TEXT_PREFIX, RetentionMark, create_retention_mark, delete_retention_mark, pin_branch_point,
 };
 use sextant_history::volume::VolumeHistoryError;
 use sextant_meta::{ClusterView, MetaClient, MetaError, VolumeInfo};
@@ -314,7 +314,7 @@ impl BranchPoint {
         }
         let (made, view) = (made?, client.cluster().await?);
         // If either step fails, the temporary mark remains and still protects the point.
-        if pin(archive, &origin, (view.cluster, made.id), name).await.is_ok() {
+        if pin_branch_point(archive, &origin, (view.cluster, made.id), name).await.is_ok() {
             let _ = delete_retention_mark(archive, &kept).await;
         }
         Ok((made, view))

@@ -2,7 +2,7 @@
 
 use sextant_history::archive;
 use sextant_history::catalog::read_entry;
-use sextant_history::retention::{retention_marks, unpin};
+use sextant_history::retention::{retention_marks, unpin_branch_point};
 use sextant_meta::{ClusterView, VolumeInfo};
 
 use super::BranchError;
@@ -24,10 +24,10 @@ pub(crate) async fn release(
         if !retention_marks(&archive, branch).await?.is_empty() {
             return Ok(());
         }
-        let about = read_entry(&archive, of).await?.map(|entry| entry.about);
+        let about = read_entry(&archive, of).await?.map(|entry| entry.description);
         let until =
             u64::from(now()) + 3600 * u64::from(about.as_ref().map_or(WINDOW_H, |about| about.window_h));
-        let was_pinned = unpin(&archive, &origin, (branch, name), until).await?;
+        let was_pinned = unpin_branch_point(&archive, &origin, (branch, name), until).await?;
         let is_dropped = of.0 == view.cluster && view.volumes.iter().all(|volume| volume.id != of.1);
         let Some(earlier) = about.and_then(|about| about.origin).filter(|_| was_pinned && is_dropped) else {
             return Ok(());

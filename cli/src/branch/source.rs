@@ -5,7 +5,7 @@ use std::path::Path;
 use std::time::Duration;
 
 use sextant_history::archive::{self, Archive, ArchiveError, EncryptedArchive};
-use sextant_history::catalog::{Catalog, Entry, ResolveError, parse_id, read_entry};
+use sextant_history::catalog::{Catalog, Entry, ResolveError, parse_volume_id, read_entry};
 use sextant_history::list::{
     DESCRIPTION_FORMAT, DescriptionTimestamp, VolumeDescription, publish_description,
 };
@@ -14,7 +14,7 @@ use sextant_history::run::MICROS_PER_SECOND;
 use sextant_meta::{ClusterView, Event, MetaClient, MetaError, VolumeInfo};
 use sextant_redo::{ClusterId, Lsn, VolumeId};
 use sextant_volume::past::{
-    HistoryPoint, LiveCluster, PointError, now_micros, restore_point_at_lsn, restore_point_at_time,
+    LiveCluster, PointError, RecoveryTarget, now_micros, restore_point_at_lsn, restore_point_at_time,
     restore_point_of_live_volume,
 };
 
@@ -37,7 +37,7 @@ pub(crate) fn now() -> u32 {
 /// Finds a volume by name, or else by ID.
 pub(crate) fn find<'v>(view: &'v ClusterView, text: &str) -> Result<&'v VolumeInfo, MetaError> {
     let named = view.volumes.iter().find(|volume| volume.name == text);
-    let found = named.or_else(|| view.volumes.iter().find(|volume| Some(volume.id) == parse_id(text)));
+    let found = named.or_else(|| view.volumes.iter().find(|volume| Some(volume.id) == parse_volume_id(text)));
     found.ok_or_else(|| MetaError::UnknownVolume { name: text.to_owned() })
 }
 
@@ -66,11 +66,11 @@ fn reporter() -> impl Fn(Duration, u64) {
 /// that `entry` was branched from.
 fn includes(catalog: &Catalog, entry: &Entry, of: (ClusterId, VolumeId), lsn: Lsn) -> bool {
     let origins = std::iter::successors(Some(entry), |entry| {
-        let origin = entry.about.origin.as_ref().filter(|origin| lsn <= origin.lsn)?;
+        let origin = entry.description.origin.as_ref().filter(|origin| lsn <= origin.lsn)?;
         catalog.get((origin.cluster, origin.volume))
     });
     // Limit the number of steps, because the origins in a damaged archive could form a cycle.
-    origins.take(catalog.volumes.len()).any(|entry| entry.of == of)
+    origins.take(catalog.volumes.len()).any(|entry| entry.volume == of)
 }
 
 /// An open archive and the address under which engines find it.
@@ -134,12 +134,12 @@ impl ArchiveLocation {
         let unrecorded =
             live.and_then(|live| catalog.get((view.cluster, live.id))).filter(|live| live.name() != text);
         let entry = match catalog.resolve(text, at) {
-            Ok(entry) if entry.of.0 == view.cluster => unrecorded.unwrap_or(entry),
+            Ok(entry) if entry.volume.0 == view.cluster => unrecorded.unwrap_or(entry),
             Ok(entry) => entry,
             Err(ResolveError::Ambiguous(candidates)) => {
                 // Several archived volumes have had this name. If no time is given and all belong to this cluster, choose the one
                 // that has the name now.
-                let is_here = at.is_none() && candidates.iter().all(|entry| entry.of.0 == view.cluster);
+                let is_here = at.is_none() && candidates.iter().all(|entry| entry.volume.0 == view.cluster);
                 let live = find(view, text).ok().filter(|_| is_here);
                 live.and_then(|live| catalog.get((view.cluster, live.id)))
                     .ok_or_else(|| PointError::ambiguous(text, &candidates))?
@@ -148,20 +148,21 @@ impl ArchiveLocation {
                 let names: Vec<_> = catalog
                     .volumes
                     .iter()
-                    .map(|entry| format!("{} (ID {})", entry.name(), entry.of.1))
+                    .map(|entry| format!("{} (ID {})", entry.name(), entry.volume.1))
                     .collect();
                 let unknown = BranchError::NotArchived { name: text.to_owned(), names: names.join(", ") };
-                return Err(catalog.locked.clone().map_or(unknown, Into::into));
+                return Err(catalog.key_error.clone().map_or(unknown, Into::into));
             }
         };
-        let found = match restore_point_at_time(&self.address, entry.of, at, at.map(|_| destination)).await {
-            // A restore must work when storage is down, so fall back to what the archive already has. The printed time shows
-            // how far the archive reaches.
-            Err(PointError::Behind { .. } | PointError::NoQuorum { .. }) => {
-                restore_point_at_time(&self.address, entry.of, at, None).await
-            }
-            found => found,
-        };
+        let found =
+            match restore_point_at_time(&self.address, entry.volume, at, at.map(|_| destination)).await {
+                // A restore must work when storage is down, so fall back to what the archive already has. The printed time shows
+                // how far the archive reaches.
+                Err(PointError::Behind { .. } | PointError::NoQuorum { .. }) => {
+                    restore_point_at_time(&self.address, entry.volume, at, None).await
+                }
+                found => found,
+            };
         let had_name = entry.names.iter().any(|naming| naming.name == text);
         let begin = ArchiveLocation::begin(found?, if had_name { text } else { entry.name() }, at).await?;
         Ok(BranchPoint { is_present: false, ..begin })
@@ -177,28 +178,36 @@ impl ArchiveLocation {
     ) -> Result<BranchPoint, BranchError> {
         let catalog = Catalog::read(&self.archive, cluster, text).await?;
         let is_named = |entry: &&Entry| {
-            entry.names.iter().any(|naming| naming.name == text) || parse_id(text) == Some(entry.of.1)
+            entry.names.iter().any(|naming| naming.name == text)
+                || parse_volume_id(text) == Some(entry.volume.1)
         };
         for owner in &catalog.volumes {
-            let marks = retention_marks(&self.archive, owner.of).await?;
+            let marks = retention_marks(&self.archive, owner.volume).await?;
             let Some(mark) = marks.iter().find(|mark| mark.why == name) else { continue };
             let mut named = catalog.volumes.iter().filter(is_named);
-            if !named.any(|entry| includes(&catalog, entry, owner.of, mark.point)) {
+            if !named.any(|entry| includes(&catalog, entry, owner.volume, mark.point)) {
                 let (name, owner, volume) = (name.to_owned(), owner.name().to_owned(), text.to_owned());
                 return Err(BranchError::ForeignRestorePoint { name, owner, volume });
             }
-            let found = restore_point_at_lsn(&self.address, owner.of, mark.point).await?;
+            let found = restore_point_at_lsn(&self.address, owner.volume, mark.point).await?;
             let mut begin = ArchiveLocation::begin(found, text, None).await?;
-            begin.is_encrypted |= owner.of.0 == view.cluster && view.encryption.volumes.contains(&owner.of.1);
+            begin.is_encrypted |=
+                owner.volume.0 == view.cluster && view.encryption.volumes.contains(&owner.volume.1);
             return Ok(BranchPoint { is_present: false, ..begin });
         }
-        Err(catalog.locked.map_or_else(|| BranchError::NoRestorePoint { name: name.to_owned() }, Into::into))
+        Err(catalog
+            .key_error
+            .map_or_else(|| BranchError::NoRestorePoint { name: name.to_owned() }, Into::into))
     }
 
-    async fn begin(found: HistoryPoint, name: &str, asked: Option<u64>) -> Result<BranchPoint, BranchError> {
+    async fn begin(
+        found: RecoveryTarget,
+        name: &str,
+        asked: Option<u64>,
+    ) -> Result<BranchPoint, BranchError> {
         let place = ArchiveLocation::open(&found.archive)?;
-        let is_encrypted = place.archive.is_encrypted(found.of).await?;
-        let HistoryPoint { of, about, lsn: point, time, .. } = found;
+        let is_encrypted = place.archive.is_encrypted(found.volume).await?;
+        let RecoveryTarget { volume: of, description: about, lsn: point, time, .. } = found;
         if asked.is_some() && asked != time {
             eprintln!(
                 "sextant: the archive's log of \"{name}\" ends before the requested time, or the volume did not exist yet. Commits \
@@ -231,7 +240,7 @@ impl ArchiveLocation {
                 self.archive.protect(of).await?;
             }
             let window_h =
-                read_entry(&self.archive, of).await?.map_or(WINDOW_H, |entry| entry.about.window_h);
+                read_entry(&self.archive, of).await?.map_or(WINDOW_H, |entry| entry.description.window_h);
             let VolumeInfo { name, geometry, segments, origin, epoch, .. } = volume.clone();
             let about =
                 VolumeDescription { format: DESCRIPTION_FORMAT, name, geometry, segments, window_h, origin };

@@ -49,7 +49,7 @@ impl Summary {
                 .name_periods()
                 .filter_map(|(naming, until)| Some([naming.name.clone(), text(until?)]))
                 .collect(),
-            origin: entry.about.origin.as_ref().map(|origin| origin.volume),
+            origin: entry.description.origin.as_ref().map(|origin| origin.volume),
             restorable_from: times.map(|[first, _]| text(first)),
             restorable_to: times.map(|[_, last]| text(last)),
         })

@@ -84,7 +84,9 @@ fn two_looks(first: &ClusterSnapshot, second: &ClusterSnapshot, report: &mut Rep
         for (node, state) in &group.copies {
             membership = membership.and(i08_membership::check_copy_epoch_not_ahead(&now, *node, state));
             match second.copy(*node, group.segment) {
-                Some(later) => report.checked("I2", i02_points::check_copy_monotonic(*node, state, later)),
+                Some(later) => {
+                    report.checked("I2", i02_points::check_segment_not_regressed(*node, state, later))
+                }
                 None => report.unchecked("I2", format!("node {node} did not answer both requests")),
             }
         }
@@ -123,8 +125,10 @@ async fn durability(group: &Group<'_>, vdl: Lsn, nodes: &mut Nodes, report: &mut
         Ok(links) => {
             let next = links.first().map(|links| links.lsn);
             let copies: Vec<Lsn> = group.copies.iter().map(|(_, state)| state.scl).collect();
-            report
-                .checked("I1", i01_durability::check_polled_log_on_quorum(group.info.pg, vdl, next, &copies));
+            report.checked(
+                "I1",
+                i01_durability::check_reported_vdl_on_write_quorum(group.info.pg, vdl, next, &copies),
+            );
         }
         Err(error) => {
             report.unchecked("I1", format!("{name}: node {best} did not return its log chain: {error}"))

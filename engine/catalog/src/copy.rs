@@ -138,7 +138,7 @@ async fn copy_rows(txn: &mut Transaction, from: &TableInfo, to: &TableInfo) -> S
             rows.push(if has_large_values(bytes) {
                 let row = stored::decode(from, id, bytes, |_| true).await?;
                 let new = RowId(first.0 + n as u64);
-                Cow::Owned(stored::encode_new(txn, to, new, &row).await?)
+                Cow::Owned(stored::encode_new_row(txn, to, new, &row).await?)
             } else {
                 Cow::Borrowed(bytes)
             });

@@ -80,7 +80,7 @@ pub fn search_path(value: &str, user: &str) -> Vec<String> {
 
 /// Generates candidate names for an unnamed object: `t_a_key`, `t_a_key1` and so on. If a name would be too long, the longer of
 /// `first` and `second` is truncated, as in PostgreSQL.
-pub fn generated_names(first: &str, second: &str, label: &str) -> impl Iterator<Item = String> {
+pub fn default_name_candidates(first: &str, second: &str, label: &str) -> impl Iterator<Item = String> {
     (0usize..).map(move |n| {
         let number = if n == 0 { String::new() } else { n.to_string() };
         let mut parts = [first, second];
@@ -255,9 +255,9 @@ mod tests {
 
     #[test]
     fn made_up_names_are_short_enough() {
-        let names: Vec<String> = generated_names("t", "a", "key").take(2).collect();
+        let names: Vec<String> = default_name_candidates("t", "a", "key").take(2).collect();
         assert_eq!(names, ["t_a_key", "t_a_key1"]);
-        let first = |a: &str, b: &str, label| generated_names(a, b, label).next().unwrap();
+        let first = |a: &str, b: &str, label| default_name_candidates(a, b, label).next().unwrap();
         assert_eq!(first("t", "", "pkey"), "t_pkey");
         // The expected names are those that PostgreSQL 15 generates.
         let (a, b) = ("a".repeat(40), "b".repeat(30));

@@ -83,13 +83,13 @@ pub use objects::firing::{TRIGGER_FIRES_ON_ORIGIN, should_fire};
 pub use objects::index::{IndexColumn, IndexInfo, KeySource};
 pub use objects::index_clauses::{IndexClauses, KeyClauses};
 pub use objects::index_expr::IndexExpr;
-pub use objects::inverted::{OVERSIZED_VALUE_KEY, inverted_key};
+pub use objects::inverted::{OVERSIZED_VALUE_KEY, gin_key};
 pub use objects::large_objects::large_object_tables;
 pub use objects::operator::OperatorInfo;
 pub use objects::operator_class::OperatorClass;
 pub use objects::policy::{
-    PolicyCommand, PolicyCondition, PolicyInfo, RowSecurity, condition_text,
-    new_policy_condition as policy_condition, parse_policy_condition,
+    PolicyCommand, PolicyCondition, PolicyInfo, RowSecurity, new_policy_condition as policy_condition,
+    parse_policy_condition, policy_condition_datum,
 };
 pub use objects::property::Property;
 pub use objects::routine::{DeclaredType, Language, Parameter, ParameterMode, RoutineBody, RoutineInfo};
@@ -107,7 +107,7 @@ pub use partition::{
     PartitionBound, PartitionColumnMap, PartitionEntry, PartitionOf, Partitioning, Partitions, RangeLimit,
     Strategy, compare_range_bounds, compare_to_range_bound, is_identity_mapping,
 };
-pub use privileges::acl::{Acl, AclChange, AclItem, INVALID_GRANT, PUBLIC_GRANTEE};
+pub use privileges::acl::{Acl, AclChange, AclItem, INVALID_GRANT_OPERATION, PUBLIC_GRANTEE};
 pub use privileges::kinds::{AclObjectKind, PrivilegeSet};
 pub use privileges::ownership::DefaultAclKey;
 pub use privileges::role::{
@@ -281,7 +281,7 @@ impl Catalog {
     }
 
     /// Returns the definitions that could not be loaded in any open database of the volume, each with the OID of its database.
-    pub fn broken_in_all_databases(&self) -> Vec<(u32, BrokenDefinition)> {
+    pub fn broken_definitions_in_all_databases(&self) -> Vec<(u32, BrokenDefinition)> {
         let in_one = |view: Arc<CatalogSnapshot>| {
             let database = view.current_database_oid();
             view.broken_definitions().into_iter().map(move |broken| (database, broken))

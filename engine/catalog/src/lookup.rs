@@ -478,7 +478,7 @@ impl TypeCatalog for NameResolver<'_> {
                     SqlError::new(sqlstate::UNDEFINED_OBJECT, message)
                 };
                 let found = found.ok_or_else(missing)?;
-                Ok(if ty.oid == oids::REGCONFIG { found.oid } else { found.dictionary() })
+                Ok(if ty.oid == oids::REGCONFIG { found.oid } else { found.dictionary_oid() })
             }
             oids::REGOPER | oids::REGOPERATOR => self.operator_named(view, name, ty.oid == oids::REGOPERATOR),
             oids::REGPROC | oids::REGPROCEDURE => {
@@ -530,7 +530,7 @@ fn dictionary_name(oid: u32) -> Option<String> {
     if oid == UNACCENT_DICTIONARY {
         return Some("unaccent".to_owned());
     }
-    let of = Configuration::all().find(|of| of.dictionary() == oid)?;
+    let of = Configuration::all().find(|of| of.dictionary_oid() == oid)?;
     Some(if of.has_stemmer() { format!("{}_stem", of.name) } else { of.name.to_owned() })
 }
 

@@ -110,7 +110,7 @@ impl Catalog {
     /// Returns the table with the current definitions of its columns' user-defined types, if they changed after the statement was
     /// planned. A type can gain labels or attributes without a lock on the table, so a row version that the statement waited for
     /// may use them.
-    pub fn with_newest_types(&self, txn: &Transaction, table: &TableInfo) -> Option<Arc<TableInfo>> {
+    pub fn table_with_latest_types(&self, txn: &Transaction, table: &TableInfo) -> Option<Arc<TableInfo>> {
         table.columns.iter().find(|column| column.declared.is_some())?;
         let view = self.view_of(Some(txn));
         let now = view.table(table.oid).filter(|now| !std::ptr::eq(&***now, table))?;

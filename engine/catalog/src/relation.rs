@@ -19,7 +19,7 @@ use crate::objects::inverted;
 /// Inserts a row and its index entries. A duplicate key fails with 23505, which names the constraint.
 pub async fn insert(txn: &mut Transaction, table: &TableInfo, row: &[Datum]) -> SqlResult<RowId> {
     let id = table.store.allocate_row_ids(1).await?;
-    let bytes = stored::encode_new(txn, table, id, row).await?;
+    let bytes = stored::encode_new_row(txn, table, id, row).await?;
     let inserted = table.store.insert_with_id(txn, id, stored::row_bytes(&bytes)).await;
     inserted.map_err(|e| too_big(e, table))?;
     for index in table.indexes.iter().filter(|index| index.ready) {
@@ -67,7 +67,7 @@ pub async fn insert_or_find(
             }
         }
         let id = table.store.allocate_row_ids(1).await?;
-        let bytes = stored::encode_new(txn, table, id, row).await?;
+        let bytes = stored::encode_new_row(txn, table, id, row).await?;
         let inserted = table.store.insert_with_id(txn, id, stored::row_bytes(&bytes)).await;
         inserted.map_err(|e| too_big(e, table))?;
         // Use the same index order whatever the arbiters are, so that two transactions inserting the same keys cannot deadlock.

@@ -19,7 +19,7 @@ pub(super) fn fits(table: &TableInfo, row: &[Datum]) -> bool {
 }
 
 /// Encodes a new row. If it is too long, its largest values are first written out of line.
-pub async fn encode_new(
+pub async fn encode_new_row(
     txn: &mut Transaction,
     table: &TableInfo,
     id: RowId,
@@ -31,7 +31,7 @@ pub async fn encode_new(
     }
 }
 
-/// Encodes a new row like `encode_new` and appends it to `out`.
+/// Encodes a new row like `encode_new_row` and appends it to `out`.
 pub(super) async fn append_new(
     txn: &mut Transaction,
     table: &TableInfo,

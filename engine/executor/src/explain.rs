@@ -21,7 +21,7 @@ pub struct Explain {
     pub explained: ExplainTarget,
     pub options: ExplainOptions,
     /// The planning time of the explained statement.
-    pub planning: Duration,
+    pub planning_time: Duration,
 }
 
 impl Explain {
@@ -60,7 +60,7 @@ impl Explain {
     /// Returns the labels and values of the planning time and execution time lines.
     fn summary(&self, took: Duration) -> Vec<(&'static str, String)> {
         let ExplainOptions { analyze, summary, .. } = self.options;
-        let all = [(true, "Planning Time", self.planning), (analyze, "Execution Time", took)];
+        let all = [(true, "Planning Time", self.planning_time), (analyze, "Execution Time", took)];
         let reported = all.into_iter().filter(|(was, ..)| summary && *was);
         reported.map(|(_, name, time)| (name, format_millis(time))).collect()
     }

@@ -58,7 +58,7 @@ use std::cell::RefCell;
 use std::sync::Arc;
 
 pub use cursor_rows::{CursorRetention, CursorRows};
-pub use modify::constraints::{EnforceConstraints, check_not_null, check_row};
+pub use modify::constraints::{EnforceConstraints, check_not_null, enforce_check_constraints};
 pub use modify::dml::ModifyTable;
 pub use modify::foreign_keys::{check_key_visible, check_not_referenced, referenced_key};
 pub use modify::instead::InsteadOfPlan;

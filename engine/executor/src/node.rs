@@ -7,7 +7,7 @@ use std::sync::Arc;
 use sextant_catalog::{RetainProgress, RowBatch};
 use sextant_query::bind::SortKey;
 use sextant_query::expr::{EvalCx, Expr};
-use sextant_query::plan::{Instrumentation, Plan, Pruning, SystemScan};
+use sextant_query::plan::{Instrumentation, PartitionPruning, Plan, SystemScan};
 use sextant_tables::yielding;
 use sextant_tables::yielding::YieldCheck;
 use sextant_values::key::KeyOrder;
@@ -78,7 +78,7 @@ pub enum Node {
     Distinct(Box<DistinctNode>),
     DistinctOn(Box<Node>, Arc<Vec<(Expr, SqlType)>>, Option<Vec<u8>>),
     /// The remaining inputs in reverse order, and the run-time partition pruning to apply before the first one.
-    Append(Vec<Node>, Option<Arc<Pruning>>),
+    Append(Vec<Node>, Option<Arc<PartitionPruning>>),
     Set(Box<SetOpNode>),
     Instrumented(Box<InstrumentedNode>),
 }

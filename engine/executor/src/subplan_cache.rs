@@ -10,7 +10,7 @@ use std::sync::atomic::{AtomicU64, Ordering};
 
 use parking_lot::Mutex;
 use sextant_query::bind::{Cte, WorkingTable};
-use sextant_query::expr::{SubplanResults, ValueSets, encode_values};
+use sextant_query::expr::{HashedInListCache, SubplanResults, encode_values};
 use sextant_query::plan::Instrumentation;
 use sextant_query::subquery::CorrelatedSubquery;
 use sextant_tables::spill::Budget;
@@ -38,7 +38,7 @@ pub struct SubplanCache {
     cte_rows: Mutex<Vec<CommonRows>>,
     working: Mutex<Vec<(Arc<WorkingTable>, Arc<WorkingRows>)>>,
     /// Cached lookup sets for lists of values.
-    value_sets: ValueSets,
+    value_sets: HashedInListCache,
     /// The rows that the statement has changed, if it may encounter a row twice.
     pub(crate) modified_rows: ModifiedRows,
     /// The instrumentation, under EXPLAIN ANALYZE.
@@ -163,7 +163,7 @@ impl SubplanResults for SubplanCache {
         is_fresh.then(|| answer.value.clone())
     }
 
-    fn value_sets(&self) -> &ValueSets {
+    fn value_sets(&self) -> &HashedInListCache {
         &self.value_sets
     }
 }

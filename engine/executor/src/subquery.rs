@@ -3,7 +3,7 @@
 use std::sync::Arc;
 
 use sextant_query::bind::{BoundModifyingCte, Cte, Subquery, SubqueryKind};
-use sextant_query::expr::{SubqueryResult, ValueListBuilder};
+use sextant_query::expr::{SubqueryResult, SubqueryValueSetBuilder};
 use sextant_query::plan::Instrumentation;
 use sextant_query::session::debug_switches::RewriteMode;
 use sextant_query::subquery::PlannedSubquery;
@@ -26,7 +26,7 @@ async fn answer(
         return value(subquery, cx, watch).await.map(SubqueryResult::Value);
     }
     let mut node = Node::instrumented(&subquery.plan, watch);
-    let mut list = ValueListBuilder::new(hash_budget(cx));
+    let mut list = SubqueryValueSetBuilder::new(hash_budget(cx));
     while let Some(batch) = node.next(cx).await? {
         for row in batch.rows() {
             list.add(&row[0], subquery.ty).await?;
@@ -109,7 +109,7 @@ impl InitPlans {
         mut changes: Vec<(Arc<Cte>, BoundModifyingCte, usize)>,
         rewrites: RewriteMode,
     ) -> InitPlans {
-        changes.sort_by_key(|(reader, ..)| reader.postponed_rank());
+        changes.sort_by_key(|(reader, ..)| reader.order_after_main_statement());
         let change = |(reader, bound, subqueries)| ModifyingCte {
             reader,
             change: ModifyTable::from_cte(bound, rewrites),
@@ -132,9 +132,9 @@ impl InitPlans {
         cx: &mut ExecCx<'_>,
         watch: Option<&Instrumentation>,
     ) -> SqlResult<(Vec<SubqueryResult>, PendingCteEvents<'_>)> {
-        let (first, postponed) = self
-            .modifying_ctes
-            .split_at(self.modifying_ctes.partition_point(|cte| cte.reader.postponed_rank().is_none()));
+        let (first, postponed) = self.modifying_ctes.split_at(
+            self.modifying_ctes.partition_point(|cte| cte.reader.order_after_main_statement().is_none()),
+        );
         let (mut answers, mut made) =
             (Vec::with_capacity(self.subqueries.len()), PendingCteEvents::new(postponed));
         let mut changes = first.iter().peekable();

@@ -9,7 +9,7 @@ use sextant_redo::{Lsn, PageId};
 use sextant_volume::LogStore;
 
 use crate::btree::free::FreeProgress;
-use crate::btree::{PositionHint, Tree};
+use crate::btree::{PositionHint, RunEntry, RunFilter, Tree};
 use crate::buffer::{BufferPool, FrameLocation, PendingFilteredPages, Step, StorageError};
 use crate::mtr::{MiniTxn, PageHandle};
 
@@ -43,6 +43,8 @@ impl BufferPool {
 
 #[rustfmt::skip]
 impl<'a> MiniTxn<'a> {
+    #[deprecated(since = "0.3.0", note = "renamed to `make_staged_visible`")]
+    pub fn refresh(&mut self, h: PageHandle) { self.make_staged_visible(h) }
     #[deprecated(since = "0.3.0", note = "renamed to `copy_from_origin`")]
     pub fn bring(&mut self, h: PageHandle) { self.copy_from_origin(h) }
     #[deprecated(since = "0.3.0", note = "renamed to `set_image`")]
@@ -63,6 +65,8 @@ impl PositionHint {
 
 #[rustfmt::skip]
 impl Tree {
+    #[deprecated(since = "0.3.0", note = "renamed to `insert_sorted`")]
+    pub fn insert_run(&self, mtr: &mut MiniTxn<'_>, run: &[RunEntry<'_>], admit: &mut RunFilter<'_>) -> Step<usize> { self.insert_sorted(mtr, run, admit) }
     #[deprecated(since = "0.3.0", note = "renamed to `free_page_batch`")]
     pub fn free_some(&self, mtr: &mut MiniTxn<'_>) -> Step<FreeProgress> { self.free_page_batch(mtr) }
 }

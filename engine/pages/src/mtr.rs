@@ -143,7 +143,7 @@ impl<'a> MiniTxn<'a> {
     /// shared latch.
     pub(crate) fn peek(&mut self, page: PageId) -> Step<View<'_>> {
         if let Some(h) = self.find(page) {
-            self.refresh(h);
+            self.make_staged_visible(h);
             return Ok(View::Own(self.bytes(h)));
         }
         Ok(View::Other(match self.wait() {
@@ -172,7 +172,7 @@ impl<'a> MiniTxn<'a> {
     }
 
     /// Returns the page's contents as they were when it was latched, without this MTR's staged changes (but see
-    /// [`MiniTxn::refresh`]).
+    /// [`MiniTxn::make_staged_visible`]).
     #[inline]
     #[must_use]
     pub fn bytes(&self, h: PageHandle) -> &[u8; PAGE_SIZE] {
@@ -184,13 +184,13 @@ impl<'a> MiniTxn<'a> {
 
     /// Makes [`MiniTxn::bytes`] include this page's staged changes from now on. A value staged with [`MiniTxn::stamp_lsn`] reads
     /// as zero. This call copies the page, and is meant for steps that change a page twice.
-    pub fn refresh(&mut self, h: PageHandle) {
+    pub fn make_staged_visible(&mut self, h: PageHandle) {
         if self.held[h.0].record.is_some() {
             self.track_staged(h);
         }
     }
 
-    /// Like [`MiniTxn::refresh`], but also takes effect if nothing is staged yet.
+    /// Like [`MiniTxn::make_staged_visible`], but also takes effect if nothing is staged yet.
     pub(crate) fn track_staged(&mut self, h: PageHandle) {
         if self.held[h.0].current.is_some() {
             return;

@@ -303,7 +303,7 @@ fn space(mtr: &mut MiniTxn<'_>) -> Step<Space> {
 /// Latches the first trunk page and returns it with the number of pages that it lists.
 fn trunk(mtr: &mut MiniTxn<'_>, page: PageId) -> Step<(PageHandle, usize)> {
     let trunk = mtr.latch(page)?;
-    mtr.refresh(trunk);
+    mtr.make_staged_visible(trunk);
     let bytes = mtr.bytes(trunk);
     let count = u64_at(bytes, TRUNK_COUNT_AT) as usize;
     if bytes[PAGE_TYPE] != page_type::TRUNK || count > TRUNK_CAPACITY {

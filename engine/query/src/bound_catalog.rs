@@ -90,7 +90,7 @@ impl QueryLayer for BuiltinQueryLayer {
     ) -> SqlResult<Box<dyn RowExpr>> {
         let call = stored_expr::parse_stored_expression(&format!("$1 {symbol} $2"))?;
         let mut binder = Binder::detached(&DETACHED_SESSION, Arc::new(view.without_relations()));
-        let (step, result) = binder.aggregate_support_call(&call, &[ty, ty])?;
+        let (step, result) = binder.bind_aggregate_support_call(&call, &[ty, ty])?;
         match result.oid {
             oids::BOOL => Ok(Box::new(step.expr)),
             _ => {

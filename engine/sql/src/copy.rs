@@ -70,7 +70,7 @@ pub struct CopyIn {
     force_not_null: Vec<bool>,
     rules: RowConstraints,
     leaves: TargetLeafTables,
-    referential: ForeignKeyGraph,
+    foreign_key_graph: ForeignKeyGraph,
     /// The NOT NULL columns, if rows need no other check. `Some` enables the fast path.
     plain: Option<Vec<usize>>,
     keys: AfterEventQueue,
@@ -125,7 +125,7 @@ impl CopyIn {
             let rules = binder.row_constraints(&table)?;
             let leaves = TargetLeafTables::new(binder.bind_leaf_tables(&table, parts.clone())?);
             let defaults = binder.bind_copy_defaults(&table, &targets)?;
-            let referential = binder.foreign_key_graph(&table, parts.as_deref())?;
+            let foreign_key_graph = binder.foreign_key_graph(&table, parts.as_deref())?;
             let filter =
                 spec.filter.as_ref().map(|filter| condition(&mut binder, &table, filter)).transpose()?;
             binder.check_privileges()?;
@@ -143,12 +143,18 @@ impl CopyIn {
                     ..Column::new(table.columns[*n].name.clone(), table.columns[*n].ty)
                 })
                 .collect();
-            if let Some(triggers) = referential.triggers.get(&table.oid) {
+            if let Some(triggers) = foreign_key_graph.triggers.get(&table.oid) {
                 let snapshot = txn.snapshot();
                 let ctx = ctx.with_catalog(db.catalog.view(Some(txn)));
                 let mut cx = plain_cx(db, &ctx, txn, &snapshot);
                 triggers
-                    .statement(TriggerFiringTime::Before, TriggerEventSet::INSERT, None, None, &mut cx)
+                    .fire_statement_triggers(
+                        TriggerFiringTime::Before,
+                        TriggerEventSet::INSERT,
+                        None,
+                        None,
+                        &mut cx,
+                    )
                     .await?;
             }
             let view = db.catalog.view(Some(txn));
@@ -160,7 +166,7 @@ impl CopyIn {
                 plain: fast_path_not_null_columns(
                     &leaves,
                     &rules,
-                    &referential,
+                    &foreign_key_graph,
                     filter.is_none() && defaults.is_empty(),
                 ),
                 filter,
@@ -180,7 +186,7 @@ impl CopyIn {
                 defaults,
                 rules,
                 leaves,
-                referential,
+                foreign_key_graph,
                 keys: AfterEventQueue::default(),
                 bytes: 0,
                 count: 0,
@@ -261,7 +267,7 @@ impl CopyIn {
     #[must_use]
     pub fn is_full(&self) -> bool {
         // With triggers, flush every row: a trigger must see the rows that precede its own.
-        self.waiting >= BATCH || self.bytes >= BATCH_BYTES || !self.referential.triggers.is_empty()
+        self.waiting >= BATCH || self.bytes >= BATCH_BYTES || !self.foreign_key_graph.triggers.is_empty()
     }
 
     /// Parses a row's fields into the copied columns of `row`.
@@ -359,7 +365,7 @@ impl CopyIn {
         for (n, target) in self.targets.iter().enumerate() {
             if self.rules.domains.iter().any(|(column, _)| column == target) {
                 self.error_location = CopyErrorLocation::Column(n);
-                self.rules.ask_domains(&[*target], &row, &mut cx).await?;
+                self.rules.check_domain_constraints(&[*target], &row, &mut cx).await?;
             }
         }
         self.error_location = CopyErrorLocation::Row;
@@ -373,11 +379,13 @@ impl CopyIn {
             return Ok(None);
         }
         let mut at = self.leaves.route(&row)?;
-        let before = self.referential.triggers.get(&self.leaves.get(at).table.oid);
-        if let Some(triggers) = before.filter(|triggers| triggers.come_before(TriggerEventSet::INSERT, None))
+        let before = self.foreign_key_graph.triggers.get(&self.leaves.get(at).table.oid);
+        if let Some(triggers) =
+            before.filter(|triggers| triggers.has_before_row_triggers(TriggerEventSet::INSERT, None))
         {
             let own = self.leaves.get(at).to_leaf_layout(&row).into_owned();
-            let seen = triggers.before_row(TriggerEventSet::INSERT, None, Some(own), None, &mut cx).await?;
+            let seen =
+                triggers.fire_before_row(TriggerEventSet::INSERT, None, Some(own), None, &mut cx).await?;
             let Some(seen) = seen else { return Ok(None) };
             self.leaves.check_partition_after_triggers(triggers, at, &row, &seen)?;
             (at, row) = self
@@ -410,17 +418,17 @@ impl CopyIn {
                 );
                 return Err(error);
             }
-            if self.referential.tables.is_empty() && self.referential.triggers.is_empty() {
+            if self.foreign_key_graph.tables.is_empty() && self.foreign_key_graph.triggers.is_empty() {
                 continue;
             }
             self.keys.has_child_tables = self.leaves.has_child_tables();
             let snapshot = txn.snapshot();
             let mut cx = plain_cx(&self.db, &self.ctx, txn, &snapshot);
             for row in rows.rows() {
-                let triggers = self.referential.triggers.get(&self.table_name.oid);
+                let triggers = self.foreign_key_graph.triggers.get(&self.table_name.oid);
                 self.keys.record_transition_row(triggers, &self.leaves, None, Some((n, row)));
                 self.keys
-                    .record_row_change(&self.referential, leaf.table.oid, None, Some(row), &mut cx)
+                    .record_row_change(&self.foreign_key_graph, leaf.table.oid, None, Some(row), &mut cx)
                     .await?;
             }
             self.keys.spill_if_needed(&self.db, &self.ctx).await?;
@@ -455,10 +463,16 @@ impl CopyIn {
         let snapshot = txn.snapshot();
         let mut cx = plain_cx(&self.db, &self.ctx, txn, &snapshot);
         let moved = self.keys.transition_tables.clone();
-        end_statement(self.keys, &self.referential, &mut cx).await?;
-        if let Some(triggers) = self.referential.triggers.get(&self.table_name.oid) {
+        end_statement(self.keys, &self.foreign_key_graph, &mut cx).await?;
+        if let Some(triggers) = self.foreign_key_graph.triggers.get(&self.table_name.oid) {
             triggers
-                .statement(TriggerFiringTime::After, TriggerEventSet::INSERT, None, moved.as_deref(), &mut cx)
+                .fire_statement_triggers(
+                    TriggerFiringTime::After,
+                    TriggerEventSet::INSERT,
+                    None,
+                    moved.as_deref(),
+                    &mut cx,
+                )
                 .await?;
         }
         if let Some(view) = self.ctx.catalog_snapshot() {
@@ -472,7 +486,7 @@ impl CopyIn {
 fn fast_path_not_null_columns(
     leaves: &TargetLeafTables,
     rules: &RowConstraints,
-    referential: &ForeignKeyGraph,
+    foreign_key_graph: &ForeignKeyGraph,
     is_whole: bool,
 ) -> Option<Vec<usize>> {
     let leaf = leaves.get(0);
@@ -486,7 +500,7 @@ fn fast_path_not_null_columns(
         && !leaves.has_child_tables()
         && asks_nothing(rules)
         && asks_nothing(&leaf.rules)
-        && referential.triggers.is_empty();
+        && foreign_key_graph.triggers.is_empty();
     let not_null = leaf.table.live_columns().filter(|(_, column)| column.not_null).map(|(n, _)| n);
     is_plain.then(|| not_null.collect())
 }

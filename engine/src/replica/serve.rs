@@ -25,7 +25,7 @@ use sextant_sql::{FollowerState, ReceiverState, Replication};
 use sextant_tables::txn::{ReplicaRegistration, ReplicaRegistry, TransactionSystem};
 use sextant_values::{SqlError, SqlResult};
 use sextant_volume::follow::{
-    FollowRequest, FollowResponse, MemberEncoding, ReplayProgress, ToReplica, ToWriter, WriterState,
+    FollowRequest, FollowResponse, MemberListEncoding, ReplayProgress, ToReplica, ToWriter, WriterState,
 };
 use sextant_volume::{BoxFuture, Feed, FeedCursor, LogStore};
 use tokio::io::{AsyncRead, AsyncReadExt, AsyncWrite, AsyncWriteExt};
@@ -262,7 +262,7 @@ async fn feed_one(
     let (mut read, write) = tokio::io::split(stream);
     let mut buffer = BytesMut::new();
     let (follow, encoding) = match timeout(SILENCE, next(&mut read, &mut buffer)).await {
-        Ok(Ok((ToWriter::Follow(follow), frame))) => (follow, MemberEncoding::requested_by(&frame)),
+        Ok(Ok((ToWriter::Follow(follow), frame))) => (follow, MemberListEncoding::requested_by(&frame)),
         Ok(Err(why)) => return tracing::warn!(%peer, why, "invalid handshake from a replica"),
         _ => return tracing::warn!(%peer, "a replica did not send its handshake"),
     };
@@ -279,7 +279,7 @@ struct Connection<'a> {
     source: &'a ReplicationSource,
     joined: ReplicaRegistration,
     number: u64,
-    encoding: MemberEncoding,
+    encoding: MemberListEncoding,
 }
 
 impl Drop for Connection<'_> {
@@ -291,7 +291,7 @@ impl Drop for Connection<'_> {
 impl<'a> Connection<'a> {
     fn begin(
         source: &'a ReplicationSource,
-        (follow, encoding): (&FollowRequest, MemberEncoding),
+        (follow, encoding): (&FollowRequest, MemberListEncoding),
         welcome: FollowResponse,
         peer: SocketAddr,
     ) -> Result<(Connection<'a>, FollowResponse), String> {

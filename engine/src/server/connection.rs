@@ -348,7 +348,7 @@ async fn end(mut wire: Wire, peer: SocketAddr, failure: Failure) {
         metrics::PROTOCOL_ERRORS.inc();
     }
     tracing::debug!(%peer, sqlstate = error.sqlstate, "closing the connection: {}", error.message);
-    report::error(&mut wire.out, "FATAL", &error);
+    report::write_error(&mut wire.out, "FATAL", &error);
     // The timeout keeps a client that does not read from holding this task.
     tokio::time::timeout(std::time::Duration::from_secs(5), wire.close()).await.ok();
 }

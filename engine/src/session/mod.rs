@@ -439,7 +439,7 @@ impl Session {
         let is_unknown = error.sqlstate == codes::TRANSACTION_RESOLUTION_UNKNOWN;
         let end = self.guard.ended().filter(|end| !end.can_finish_statement() && !is_unknown);
         if end != Some(TerminationReason::Terminate) {
-            report::error(&mut wire.out, "ERROR", error);
+            report::write_error(&mut wire.out, "ERROR", error);
         }
         end.map_or(Ok(()), |end| Err(Failure::Fatal(end.error())))
     }
@@ -448,7 +448,7 @@ impl Session {
         if self.can_send_notifications() {
             self.write_notifications(out);
         }
-        self.settings.lock().report(|name, value| {
+        self.settings.lock().report_changed_parameters(|name, value| {
             if name == "application_name" {
                 self.activity.set_application(value);
             }

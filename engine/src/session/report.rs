@@ -21,7 +21,7 @@ pub enum Failure {
 }
 
 /// Writes an ErrorResponse; `severity` is ERROR or FATAL.
-pub fn error(out: &mut BytesMut, severity: &str, error: &SqlError) {
+pub fn write_error(out: &mut BytesMut, severity: &str, error: &SqlError) {
     metrics::error(error.sqlstate);
     if error.sqlstate.starts_with("XX") || error.sqlstate.starts_with("58") {
         tracing::error!(sqlstate = error.sqlstate, "a statement failed: {}", error.message);
@@ -30,7 +30,7 @@ pub fn error(out: &mut BytesMut, severity: &str, error: &SqlError) {
 }
 
 /// Writes a NoticeResponse; `severity` is WARNING, NOTICE, INFO ...
-pub fn notice(out: &mut BytesMut, severity: &str, notice: &SqlError) {
+pub fn write_notice(out: &mut BytesMut, severity: &str, notice: &SqlError) {
     write(out, b'N', severity, notice);
 }
 
@@ -55,3 +55,9 @@ fn write(out: &mut BytesMut, tag: u8, severity: &str, error: &SqlError) {
     let present = fields.into_iter().filter_map(|(code, text)| Some((code, text?)));
     backend::error_or_notice_response(out, tag, present);
 }
+
+// Names that release 0.2.0 exported.
+#[deprecated(since = "0.3.0", note = "renamed to `write_error`")]
+pub use self::write_error as error;
+#[deprecated(since = "0.3.0", note = "renamed to `write_notice`")]
+pub use self::write_notice as notice;

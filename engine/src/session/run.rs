@@ -330,7 +330,7 @@ impl Session {
             _ => self.derived.notices,
         };
         if wanted {
-            report::notice(&mut wire.out, severity, notice);
+            report::write_notice(&mut wire.out, severity, notice);
         }
     }
 }

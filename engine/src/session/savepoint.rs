@@ -32,7 +32,7 @@ impl Session {
         self.block.savepoints.push(Savepoint {
             name: name.into(),
             serial: self.block.serial,
-            settings: self.settings.lock().mark(),
+            settings: self.settings.lock().savepoint_mark(),
             wishes: self.mailbox.mark(),
             read_only: self.block.read_only,
         });

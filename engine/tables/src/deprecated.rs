@@ -142,6 +142,8 @@ impl TableScan {
 
 #[rustfmt::skip]
 impl Transaction {
+    #[deprecated(since = "0.3.0", note = "renamed to `begin_next_in_session`")]
+    pub fn successor(&self, isolation: Isolation) -> Transaction { self.begin_next_in_session(isolation) }
     #[deprecated(since = "0.3.0", note = "renamed to `wait_for_table_lockers`")]
     pub async fn wait_for_table(&mut self, oid: u32, lock: TableLock) -> Result<(), TxnError> { self.wait_for_table_lockers(oid, lock).await }
     #[deprecated(since = "0.3.0", note = "renamed to `lock_row_id`")]

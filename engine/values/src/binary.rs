@@ -250,7 +250,7 @@ pub fn decode_binary(bytes: &[u8], ty: SqlType, f: &FormatContext<'_>) -> SqlRes
         }
         oids::NUMERIC => {
             let n = decode_numeric(bytes, ty)?;
-            Datum::numeric(match ty.precision() {
+            Datum::numeric(match ty.precision_and_scale() {
                 Some((p, s)) => n.apply_typmod(p, s)?,
                 None => n,
             })

@@ -245,7 +245,7 @@ fn from_integer(n: i64, to: SqlType) -> SqlResult<Datum> {
 }
 
 fn numeric(n: Numeric, to: SqlType) -> SqlResult<Datum> {
-    Ok(Datum::numeric(match to.precision() {
+    Ok(Datum::numeric(match to.precision_and_scale() {
         Some((p, s)) => n.apply_typmod(p, s)?,
         None => n,
     }))

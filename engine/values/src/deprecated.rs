@@ -17,9 +17,9 @@ use crate::textsearch::{
 };
 use crate::xid::PgSnapshot;
 use crate::{
-    Array, Comparison, Datum, EnumLabel, EnumType, FormatContext, FormatSettings, IntervalFields, Jsonb,
-    Numeric, RowShape, Shape, SqlError, SqlResult, SqlType, TextOrder, TimeTz, TimeZone, TsQuery, TsVector,
-    TypeCatalog, TypeCategory, UserTypes,
+    Array, Comparison, Datum, EnumLabel, EnumType, FormatContext, FormatSettings, Interval, IntervalFields,
+    Jsonb, Numeric, RowShape, Shape, SqlError, SqlResult, SqlType, TextOrder, TimeTz, TimeZone, TsQuery,
+    TsVector, TypeCatalog, TypeCategory, UserTypes,
 };
 
 #[rustfmt::skip]
@@ -42,6 +42,8 @@ impl Comparison {
 
 #[rustfmt::skip]
 impl Configuration {
+    #[deprecated(since = "0.3.0", note = "renamed to `dictionary_oid`")]
+    pub fn dictionary(&self) -> u32 { self.dictionary_oid() }
     #[deprecated(since = "0.3.0", note = "renamed to `has_stemmer`")]
     pub fn has_language(&self) -> bool { self.has_stemmer() }
     #[deprecated(since = "0.3.0", note = "renamed to `dictionary_for_token`")]
@@ -110,6 +112,12 @@ impl GinStrategy {
     pub fn mirrored(self) -> Option<GinStrategy> { self.commutator() }
     #[deprecated(since = "0.3.0", note = "renamed to `from_symbol`")]
     pub fn of_symbol(symbol: &str) -> Option<GinStrategy> { Self::from_symbol(symbol) }
+}
+
+#[rustfmt::skip]
+impl Interval {
+    #[deprecated(since = "0.3.0", note = "renamed to `from_micros`")]
+    pub const fn of_micros(micros: i64) -> Interval { Self::from_micros(micros) }
 }
 
 #[rustfmt::skip]
@@ -210,6 +218,8 @@ impl SqlError {
 
 #[rustfmt::skip]
 impl SqlType {
+    #[deprecated(since = "0.3.0", note = "renamed to `precision_and_scale`")]
+    pub fn precision(self) -> Option<(u16, i16)> { self.precision_and_scale() }
     #[deprecated(since = "0.3.0", note = "renamed to `is_int2vector_or_oidvector`")]
     pub fn is_vector(self) -> bool { self.is_int2vector_or_oidvector() }
     #[deprecated(since = "0.3.0", note = "renamed to `bit_length`")]

@@ -93,7 +93,7 @@ pub use network::Inet;
 pub use numeric::Numeric;
 pub use range::{Bound, Multirange, Range};
 pub use record::{Record, RowField, RowShape};
-pub use regular::matches;
+pub use regular::regex_matches;
 pub use text::{coerce_length, decode_text, encode_text, to_text};
 pub use textsearch::{TsQuery, TsVector};
 pub use types::{SqlType, TypeCategory, oids};
@@ -109,5 +109,7 @@ pub use self::GrantedPrivilege as RightGiven;
 pub use self::TypeCategory as TypeClass;
 #[deprecated(since = "0.3.0", note = "renamed to `compare_nulls_last`")]
 pub use self::compare_nulls_last as compare_or_null;
+#[deprecated(since = "0.3.0", note = "renamed to `regex_matches`")]
+pub use self::regex_matches as matches;
 #[deprecated(since = "0.3.0", note = "renamed to `to_text`")]
 pub use self::to_text as text_of;

@@ -107,7 +107,8 @@ impl RowLayout {
     #[must_use]
     pub fn choose_out_of_line_columns(&self, row: &[Datum], limit: usize) -> Vec<usize> {
         let sizes = || row.iter().zip(&self.types).map(|(datum, ty)| var_size(datum, *ty));
-        let mut total = 2 + self.places.ends + 4 * self.places.vars + sizes().sum::<usize>();
+        let mut total =
+            2 + self.places.end_offsets_start + 4 * self.places.var_column_count + sizes().sum::<usize>();
         total += POINTER_BYTES * row.iter().filter(|datum| matches!(datum, Datum::Large(_))).count();
         if total <= limit {
             return Vec::new();
@@ -178,12 +179,12 @@ impl RowLayout {
                 Datum::Large(at) => large.push((n, *at)),
                 _ => {}
             }
-            match self.places.slots[n] {
+            match self.places.column_locations[n] {
                 ColumnLocation::Fixed { at, .. } => put_fixed(datum, &mut out[start + at..]),
                 ColumnLocation::Var { ordinal } => {
                     put_var(datum, *ty, out);
                     let end = (out.len() - start - data) as u32;
-                    let at = start + self.places.ends + ordinal * end_size;
+                    let at = start + self.places.end_offsets_start + ordinal * end_size;
                     out[at..at + end_size].copy_from_slice(&end.to_le_bytes()[..end_size]);
                 }
             }
@@ -245,7 +246,7 @@ impl RowReader<'_> {
     /// Decodes column `n` (0-based). Returns [`Datum::Large`] for an out-of-line value that has not been fetched.
     pub fn get(&self, n: usize) -> SqlResult<Datum> {
         let places = self.older.as_ref().unwrap_or(&self.layout.places);
-        let Some(slot) = places.slots.get(n) else {
+        let Some(slot) = places.column_locations.get(n) else {
             return self.layout.missing.get(n).cloned().ok_or_else(corrupt_row_error);
         };
         if is_null(self.bytes, n).ok_or_else(corrupt_row_error)? {

@@ -221,7 +221,7 @@ pub fn decode_text(text: &str, ty: SqlType, f: &FormatContext<'_>) -> SqlResult<
         oids::FLOAT8 => Datum::Float8(parse_float8(text)?),
         oids::NUMERIC => {
             let n = Numeric::parse(text)?;
-            Datum::numeric(match ty.precision() {
+            Datum::numeric(match ty.precision_and_scale() {
                 Some((p, s)) => n.apply_typmod(p, s)?,
                 None => n,
             })
@@ -300,7 +300,9 @@ pub fn coerce_length(datum: Datum, ty: SqlType, explicit: bool) -> SqlResult<Dat
             other => other,
         });
     }
-    if let (Datum::Numeric(n), oids::NUMERIC, Some((precision, scale))) = (&datum, ty.oid, ty.precision()) {
+    if let (Datum::Numeric(n), oids::NUMERIC, Some((precision, scale))) =
+        (&datum, ty.oid, ty.precision_and_scale())
+    {
         return Numeric::clone(n).apply_typmod(precision, scale).map(Datum::numeric);
     }
     match &datum {

@@ -406,7 +406,7 @@ impl SqlType {
 
     /// Returns the precision and scale of `numeric(p, s)`.
     #[must_use]
-    pub fn precision(self) -> Option<(u16, i16)> {
+    pub fn precision_and_scale(self) -> Option<(u16, i16)> {
         if self.oid != oids::NUMERIC || self.typmod < 4 {
             return None;
         }
@@ -582,7 +582,7 @@ impl SqlType {
             let (word, rest) = self.name().split_once(' ').unwrap_or((self.name(), ""));
             return format!("{word}({digits}) {rest}");
         }
-        match self.precision() {
+        match self.precision_and_scale() {
             Some((p, s)) => format!("numeric({p},{s})"),
             None => self.name().to_owned(),
         }
@@ -632,9 +632,9 @@ mod tests {
         assert_eq!(SqlType::BPCHAR.with_length(84).name_with_modifier(), "character(84)");
         let n = SqlType::NUMERIC.with_precision(10, 2);
         assert_eq!(n.typmod, 655_366);
-        assert_eq!(n.precision(), Some((10, 2)));
+        assert_eq!(n.precision_and_scale(), Some((10, 2)));
         assert_eq!(n.name_with_modifier(), "numeric(10,2)");
-        assert_eq!(SqlType::NUMERIC.with_precision(3, -6).precision(), Some((3, -6)));
+        assert_eq!(SqlType::NUMERIC.with_precision(3, -6).precision_and_scale(), Some((3, -6)));
         assert_eq!(SqlType::TIMESTAMP.with_time_precision(3).typmod, 3);
         assert_eq!(
             SqlType::TIMESTAMPTZ.with_time_precision(9).name_with_modifier(),

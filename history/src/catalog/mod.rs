@@ -20,9 +20,9 @@ const SET_ASIDE: [&str; 2] = [".before-rewind-", ".before-follow-"];
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Entry {
     /// The volume's cluster and ID.
-    pub of: (ClusterId, VolumeId),
+    pub volume: (ClusterId, VolumeId),
     /// The volume's newest description.
-    pub about: VolumeDescription,
+    pub description: VolumeDescription,
     /// The volume's names, oldest first.
     pub names: Vec<VolumeNameRecord>,
 }
@@ -31,7 +31,7 @@ impl Entry {
     /// Returns the volume's most recent name.
     #[must_use]
     pub fn name(&self) -> &str {
-        self.names.last().map_or(&self.about.name, |last| &last.name)
+        self.names.last().map_or(&self.description.name, |last| &last.name)
     }
 
     /// Returns each of the volume's names with the time at which it was replaced, or `None` for the most recent name.
@@ -55,7 +55,7 @@ pub struct Catalog {
     /// The volumes, sorted by cluster and ID.
     pub volumes: Vec<Entry>,
     /// Set if some encrypted volumes were skipped because their archive key is missing or wrong.
-    pub locked: Option<ArchiveError>,
+    pub key_error: Option<ArchiveError>,
 }
 
 impl Catalog {
@@ -76,7 +76,7 @@ impl Catalog {
         let mut catalog = Catalog::default();
         while let Some((of, entry)) = entries.next().await {
             match entry {
-                Err(DocumentError::Archive(error)) if error.is_key_error() => catalog.locked = Some(error),
+                Err(DocumentError::Archive(error)) if error.is_key_error() => catalog.key_error = Some(error),
                 Err(error)
                     if error.corrupt_version().is_some() && !may_refer_to(archive, wanted, of).await? => {}
                 entry => catalog.volumes.extend(entry?),
@@ -88,7 +88,7 @@ impl Catalog {
     /// Returns the volume with this cluster and ID.
     #[must_use]
     pub fn get(&self, of: (ClusterId, VolumeId)) -> Option<&Entry> {
-        self.volumes.iter().find(|entry| entry.of == of)
+        self.volumes.iter().find(|entry| entry.volume == of)
     }
 
     /// Returns the volume that had the name `text` at time `at` (Unix time in microseconds; `None` means now). If no volume ever
@@ -97,10 +97,10 @@ impl Catalog {
         let had_name = |entry: &&Entry| entry.names.iter().any(|naming| naming.name == text);
         let holders: Vec<&Entry> = self.volumes.iter().filter(had_name).collect();
         if holders.is_empty() {
-            let found = self.volumes.iter().filter(|entry| Some(entry.of.1) == parse_id(text));
+            let found = self.volumes.iter().filter(|entry| Some(entry.volume.1) == parse_volume_id(text));
             return single(found.collect());
         }
-        if holders.iter().map(|entry| entry.of.0).collect::<BTreeSet<_>>().len() > 1 {
+        if holders.iter().map(|entry| entry.volume.0).collect::<BTreeSet<_>>().len() > 1 {
             return Err(ResolveError::Ambiguous(holders));
         }
         // A name that contains a `SET_ASIDE` substring was generated for one replaced volume. It identifies
@@ -132,7 +132,7 @@ impl Catalog {
     /// Returns the volume that clients reached under `name` at time `at`. This is normally `live`, which has
     /// the name now. After a rewind, it can be another volume with the same oldest ancestor. An unrelated
     /// dropped volume of that name is never returned.
-    pub fn predecessor(
+    pub fn resolve_across_rewinds(
         &self,
         live: (ClusterId, VolumeId),
         name: &str,
@@ -153,9 +153,12 @@ impl Catalog {
     /// Returns the volume's oldest known ancestor.
     fn root(&self, entry: &Entry) -> (ClusterId, VolumeId) {
         let origin = |of: &(ClusterId, VolumeId)| {
-            self.get(*of)?.about.origin.as_ref().map(|origin| (origin.cluster, origin.volume))
+            self.get(*of)?.description.origin.as_ref().map(|origin| (origin.cluster, origin.volume))
         };
-        std::iter::successors(Some(entry.of), origin).take(self.volumes.len() + 1).last().unwrap_or(entry.of)
+        std::iter::successors(Some(entry.volume), origin)
+            .take(self.volumes.len() + 1)
+            .last()
+            .unwrap_or(entry.volume)
     }
 }
 
@@ -169,7 +172,7 @@ async fn may_refer_to(
         StoredNames::read(archive, of, archive.list(&volume_folder(of.0, of.1)).await?.objects).await?;
     let names_are_unknown = stored.names.is_empty() || stored.damage.is_some();
     Ok(stored.names.iter().any(|record| record.name == text)
-        || parse_id(text).map_or(names_are_unknown, |id| id == of.1))
+        || parse_volume_id(text).map_or(names_are_unknown, |id| id == of.1))
 }
 
 fn single(found: Vec<&Entry>) -> Result<&Entry, ResolveError<'_>> {
@@ -182,7 +185,7 @@ fn single(found: Vec<&Entry>) -> Result<&Entry, ResolveError<'_>> {
 
 /// Parses a volume ID: `17`, `id:17`, or the 16 hexadecimal digits of its folder name.
 #[must_use]
-pub fn parse_id(text: &str) -> Option<VolumeId> {
+pub fn parse_volume_id(text: &str) -> Option<VolumeId> {
     parse_hex_u64(text).or_else(|| text.strip_prefix("id:").unwrap_or(text).parse().ok()).map(VolumeId)
 }
 
@@ -197,9 +200,9 @@ pub async fn read_entry(
     };
     let mut names = StoredNames::read(archive, of, folder).await?.names;
     if names.is_empty() {
-        names.push(VolumeNameRecord::undated(&about.document));
+        names.push(VolumeNameRecord::from_description(&about.document));
     }
-    Ok(Some(Entry { of, about: about.document, names }))
+    Ok(Some(Entry { volume: of, description: about.document, names }))
 }
 
 #[cfg(test)]

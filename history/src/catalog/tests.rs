@@ -39,9 +39,9 @@ fn see(archive: &MemoryArchive, volume: u64, about: &VolumeDescription, micros: 
 /// Resolves a name to a volume ID, or returns the candidate IDs as the error.
 fn resolve(archive: &MemoryArchive, text: &str, at: Option<u64>) -> Result<u64, Vec<u64>> {
     match block_on(Catalog::read(archive, None, text)).expect("readable").resolve(text, at) {
-        Ok(entry) => Ok(entry.of.1.0),
+        Ok(entry) => Ok(entry.volume.1.0),
         Err(ResolveError::Unknown) => Err(Vec::new()),
-        Err(ResolveError::Ambiguous(all)) => Err(all.iter().map(|entry| entry.of.1.0).collect()),
+        Err(ResolveError::Ambiguous(all)) => Err(all.iter().map(|entry| entry.volume.1.0).collect()),
     }
 }
 
@@ -75,7 +75,7 @@ fn a_name_that_is_used_again_leads_to_the_dropped_volume_only_for_a_restore() {
     assert_eq!((resolve(&archive, "main", Some(15)), resolve(&archive, "main", None)), (Ok(1), Ok(2)));
     let (catalog, live) =
         (block_on(Catalog::read(&archive, None, "main")).expect("readable"), (CLUSTER, VolumeId(2)));
-    assert_eq!(catalog.predecessor(live, "main", 15), Ok(catalog.get(live)));
+    assert_eq!(catalog.resolve_across_rewinds(live, "main", 15), Ok(catalog.get(live)));
 }
 
 #[test]
@@ -157,5 +157,5 @@ fn a_dropped_clone_is_not_the_past_of_a_new_clone_with_its_name() {
     see(&archive, 3, &about("test", Some(1)), 30, true);
     let (catalog, live) =
         (block_on(Catalog::read(&archive, None, "test")).expect("readable"), (CLUSTER, VolumeId(3)));
-    assert_eq!(catalog.predecessor(live, "test", 25), Ok(catalog.get(live)));
+    assert_eq!(catalog.resolve_across_rewinds(live, "test", 25), Ok(catalog.get(live)));
 }

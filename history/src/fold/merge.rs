@@ -91,7 +91,7 @@ impl Fold {
 
     /// Sets the batch timestamps to store in the new run.
     #[must_use]
-    pub fn with_times(self, times: SealTimes) -> Fold {
+    pub fn with_seal_times(self, times: SealTimes) -> Fold {
         Fold { times, ..self }
     }
 
@@ -113,7 +113,7 @@ impl Fold {
             if let Some(finished) = self.finished {
                 return Ok(Step::Done(finished));
             }
-            match self.merge.pull()? {
+            match self.merge.next_step()? {
                 MergeStep::Read(wanted) => return Ok(Step::Read(wanted)),
                 MergeStep::Entry(entry) => self.writer()?.push(&entry)?,
                 MergeStep::End => {
@@ -121,7 +121,7 @@ impl Fold {
                     let times = std::mem::replace(&mut self.times, SealTimes::starting_after(self.id.to));
                     let writer = self.writer()?;
                     let finished = writer.finish(seconds)?;
-                    self.finished = Some(writer.add_times(finished, &times));
+                    self.finished = Some(writer.add_seal_times(finished, &times));
                 }
             }
         }

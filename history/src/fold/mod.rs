@@ -8,7 +8,7 @@ mod merge;
 mod plan;
 
 pub use merge::{Fold, FoldError, Step};
-pub use plan::{FOLD_BYTES, FOLD_RUNS, plan};
+pub use plan::{FOLD_BYTES, FOLD_RUNS, choose_runs_to_merge};
 
 use sextant_redo::Lsn;
 
@@ -39,14 +39,14 @@ pub async fn fold(
             }
         }
     }
-    let mut fold = Fold::new(parts)?.with_times(times);
+    let mut fold = Fold::new(parts)?.with_seal_times(times);
     let RunId { from, to, .. } = *fold.id();
     let object = group.object(ObjectName::Run { number, from, to, random });
     let mut upload = archive.upload(&object).await.map_err(ReadError::from)?;
     match drive_fold(archive, &mut fold, &mut *upload).await {
         Ok(finished) => {
             let folds = runs.iter().map(|run| run.folds).max().unwrap_or(0).saturating_add(1);
-            Ok(RunInfo { folds, ..finished.info(number, random) })
+            Ok(RunInfo { folds, ..finished.run_list_entry(number, random) })
         }
         Err(error) => {
             // If the abort fails, the store must clean up the parts. Report the original error.
@@ -78,6 +78,10 @@ async fn drive_fold(
         }
     }
 }
+
+// A name that release 0.2.0 exported.
+#[deprecated(since = "0.3.0", note = "renamed to `choose_runs_to_merge`")]
+pub use self::plan::choose_runs_to_merge as plan;
 
 #[cfg(test)]
 mod tests;

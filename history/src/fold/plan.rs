@@ -13,7 +13,7 @@ pub const FOLD_BYTES: u64 = 1024 * 1024 * 1024;
 /// them as fit into one run. As a result, each byte is rewritten at most two or three times whatever the run sizes. Apart from
 /// full-size runs, a list has about [`FOLD_RUNS`] runs at each merge level.
 #[must_use]
-pub fn plan(runs: &[RunInfo]) -> Option<Range<usize>> {
+pub fn choose_runs_to_merge(runs: &[RunInfo]) -> Option<Range<usize>> {
     (0..runs.len()).find_map(|start| worth_folding(&runs[start..]).map(|count| start..start + count))
 }
 
@@ -53,11 +53,11 @@ mod tests {
 
     #[test]
     fn many_small_or_a_few_large_runs_are_folded() {
-        assert_eq!(plan(&runs(&[10; 31])), None);
-        assert_eq!(plan(&runs(&[10; 40])), Some(0..32));
-        assert_eq!(plan(&runs(&[200 * MIB; 5])), None);
-        assert_eq!(plan(&runs(&[200 * MIB; 6])), Some(0..5));
-        assert_eq!(plan(&runs(&[900 * MIB; 40])), None);
+        assert_eq!(choose_runs_to_merge(&runs(&[10; 31])), None);
+        assert_eq!(choose_runs_to_merge(&runs(&[10; 40])), Some(0..32));
+        assert_eq!(choose_runs_to_merge(&runs(&[200 * MIB; 5])), None);
+        assert_eq!(choose_runs_to_merge(&runs(&[200 * MIB; 6])), Some(0..5));
+        assert_eq!(choose_runs_to_merge(&runs(&[900 * MIB; 40])), None);
     }
 
     #[test]
@@ -65,7 +65,7 @@ mod tests {
         let mut runs = runs(&[10; 40]);
         runs[20].from = Lsn(21);
         runs[20].to = Lsn(21);
-        assert_eq!(plan(&runs), None);
+        assert_eq!(choose_runs_to_merge(&runs), None);
     }
 
     #[test]
@@ -79,7 +79,7 @@ mod tests {
             for at in 0..50_000 {
                 list.push(run(at, size(at)));
                 kept += list.last().map_or(0, |run| run.bytes);
-                while let Some(range) = plan(&list) {
+                while let Some(range) = choose_runs_to_merge(&list) {
                     let bytes = list[range.clone()].iter().map(|run| run.bytes).sum();
                     assert!(bytes <= FOLD_BYTES);
                     written += bytes;

@@ -17,7 +17,7 @@ fn archive_run(archive: &MemoryArchive, volume: &Volume, runs: &mut Vec<RunInfo>
     builder.add_second(to.0 as u32 / 5_000 + 1, to);
     let sweep = PageId(runs.len() as u64)..PageId(runs.len() as u64 + 1);
     let (finished, bytes) = builder.finish(to, sweep).expect("whole");
-    let info = finished.info(1, runs.len() as u64);
+    let info = finished.run_list_entry(1, runs.len() as u64);
     block_on(archive.create(&group().object(&info.object), bytes)).expect("created");
     runs.push(info);
 }

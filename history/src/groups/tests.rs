@@ -88,8 +88,8 @@ impl Archived {
         builder.add_batch(&batch, lsn, &Truncations::default());
         builder.add_seal_time(&batch, lsn);
         let (run, bytes) = builder.finish(lsn, PageId(0)..PageId(0)).expect("a run");
-        self.archive.create(&group.object(&run.info(n, n).object), bytes).await.expect("stored");
-        list.push(run.info(n, n));
+        self.archive.create(&group.object(&run.run_list_entry(n, n).object), bytes).await.expect("stored");
+        list.push(run.run_list_entry(n, n));
         list.whole = (pg == 0).then_some(lsn);
         assert_eq!(publish(&self.archive, &group, n, &*list).await, Ok(true));
     }
@@ -145,7 +145,7 @@ fn a_page_needs_only_the_list_of_its_group() {
         let archived = Archived::new().await;
         let history = VolumeHistory::open_for_pages(&archived.archive, OF).await.expect("opens");
         for (pg, n) in [(17, 18), (17, 305), (200, 201), (300, 306)] {
-            let page = history.page(PageId(pg * PAGES_PER_PG + n), archived.last()).await;
+            let page = history.reconstruct_page(PageId(pg * PAGES_PER_PG + n), archived.last()).await;
             assert!(matches!(page, Ok(PastPage::Whole(page)) if page.lsn() == Lsn(100 * n)));
         }
         assert_eq!(archived.reads.get(), 4);
@@ -160,7 +160,7 @@ fn the_loss_of_an_unchanged_group_is_noticed() {
             for name in archived.archive.names().iter().filter(|name| name.starts_with(&prefix)) {
                 archived.archive.delete(name).await.expect("deleted");
             }
-            assert!(archived.open().await.page(PageId(200_201), archived.last()).await.is_err());
+            assert!(archived.open().await.reconstruct_page(PageId(200_201), archived.last()).await.is_err());
         }
         let error = archived.open().await.check_complete(archived.last()).await.expect_err("lost");
         assert!(error.to_string().contains(&group_of(200).folder()), "{error}");

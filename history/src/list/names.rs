@@ -31,7 +31,7 @@ pub struct VolumeNameRecord {
 impl VolumeNameRecord {
     /// Returns the name record for a volume that has a description but no name history.
     #[must_use]
-    pub fn undated(about: &VolumeDescription) -> VolumeNameRecord {
+    pub fn from_description(about: &VolumeDescription) -> VolumeNameRecord {
         VolumeNameRecord { name: about.name.clone(), since: 0, seen: None, epoch: VolumeEpoch(0) }
     }
 }
@@ -161,7 +161,7 @@ pub async fn publish_description(
         let mut names = stored.names.clone();
         if names.is_empty() {
             let was_renamed = |old: &&VolumeDescription| old.name != about.name || swaps.len() > 1;
-            names.extend(described.iter().filter(was_renamed).map(VolumeNameRecord::undated));
+            names.extend(described.iter().filter(was_renamed).map(VolumeNameRecord::from_description));
         }
         add_name_swaps(&mut names, swaps);
         match names.last() {

@@ -49,7 +49,7 @@ impl Archived {
                     builder.add_batch(&volume.batches[start + at], to, &Truncations::default());
                 }
                 let (finished, bytes) = builder.finish(to, PageId(0)..PageId(0)).expect("whole");
-                let run = finished.info(number, random.next());
+                let run = finished.run_list_entry(number, random.next());
                 create_uniquely_named(&archive, &group_of(pg).object(&run.object), bytes)
                     .await
                     .expect("stored");
@@ -84,8 +84,11 @@ impl Archived {
     /// Reads a page, and checks that it is right if it can be read.
     async fn read(&self, page: u64, point: Lsn) -> Result<(), String> {
         let on_demand = VolumeHistory::open_for_pages(&self.archive, OF).await.expect("opens");
-        let found = on_demand.page(PageId(page), point).await;
-        assert_eq!(found.as_ref().err(), self.open().await.page(PageId(page), point).await.err().as_ref());
+        let found = on_demand.reconstruct_page(PageId(page), point).await;
+        assert_eq!(
+            found.as_ref().err(),
+            self.open().await.reconstruct_page(PageId(page), point).await.err().as_ref()
+        );
         let found = found.map_err(|error| error.to_string())?;
         let PastPage::Whole(found) = found else { panic!("the volume has no origin") };
         assert_eq!(found.lsn(), self.volume.page(PageId(page), point).lsn(), "page {page} as of {point}");

@@ -8,9 +8,9 @@ use sextant_redo::{Lsn, NodeId, PageId, Truncations};
 
 use super::world::{PAGES, World};
 use crate::archive::create_uniquely_named;
-use crate::fold::{fold, plan};
+use crate::fold::{choose_runs_to_merge, fold};
 use crate::list::{NewestVersion, RunInfo, RunList, Sweep, SweepProgress, publish, read_newest};
-use crate::retention::{RetentionPolicy, delete_garbage, retain};
+use crate::retention::{RetentionPolicy, apply_retention_policy, delete_garbage};
 use crate::run::RunBuilder;
 use crate::testing::group;
 
@@ -81,7 +81,7 @@ impl Keeper {
         }
         let sweep = self.sweep(world, &mut list, &mut builder, (from, to, last));
         let (finished, bytes) = builder.finish(to, sweep).expect("whole");
-        let run = finished.info(base.number + 1, world.random.next());
+        let run = finished.run_list_entry(base.number + 1, world.random.next());
         if create_uniquely_named(&*world.archive, &group().object(&run.object), bytes).await.is_ok() {
             list.push(run);
             self.publish(world, &base, list).await;
@@ -110,14 +110,14 @@ impl Keeper {
         next..end
     }
 
-    /// Merges the runs that `plan` selects, or else a random range of adjacent runs.
+    /// Merges the runs that `choose_runs_to_merge` selects, or else a random range of adjacent runs.
     pub(super) async fn fold(&mut self, world: &mut World) {
         let Some(base) = self.base(world).await else { return };
         let runs = &base.document.runs;
         let start = world.random.below(runs.len() as u64 + 1) as usize;
         let some = start..(start + 2 + world.random.below(6) as usize).min(runs.len());
         let joined = |runs: &[RunInfo]| runs.windows(2).all(|pair| pair[0].to == pair[1].from);
-        let range = plan(runs).unwrap_or(some);
+        let range = choose_runs_to_merge(runs).unwrap_or(some);
         if range.len() < 2 || !joined(&runs[range.clone()]) {
             return;
         }
@@ -141,7 +141,7 @@ impl Keeper {
             world.kept.remove(0);
         }
         let needs = RetentionPolicy { floor: world.floor, points: world.kept.clone() };
-        let list = retain(&base.document, &needs);
+        let list = apply_retention_policy(&base.document, &needs);
         self.publish(world, &base, list).await;
     }
 

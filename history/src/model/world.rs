@@ -9,7 +9,7 @@ use sextant_redo::{Lsn, PageId};
 use super::keeper::Keeper;
 use crate::archive::{Fault, MemoryArchive};
 use crate::list::{RunList, read_newest};
-use crate::page::{GroupHistory, LogOrigin, PastPage};
+use crate::page::{GroupHistory, PastPage, VolumeStart};
 use crate::retention::LIST_RETENTION_SECS;
 use crate::testing::{Random, Volume, block_on, group};
 
@@ -155,7 +155,7 @@ impl World {
 
     /// Checks random pages at random retained LSNs.
     async fn read(&mut self, list: &RunList, floor: Lsn, kept: &[Lsn]) {
-        let history = GroupHistory::new(&*self.archive, group(), list.clone(), LogOrigin::Empty);
+        let history = GroupHistory::new(&*self.archive, group(), list.clone(), VolumeStart::Empty);
         for _ in 0..20 {
             let point = match self.random.below(kept.len() as u64 + 4) as usize {
                 at if at < kept.len() => kept[at],
@@ -165,7 +165,7 @@ impl World {
                 self.scan(&history, point).await;
             }
             let page = PageId(self.random.below(PAGES + 1));
-            match history.page(page, point, self.volume.last(point)).await {
+            match history.reconstruct_page(page, point, self.volume.last(point)).await {
                 Ok(PastPage::Whole(found)) => {
                     assert!(found == self.volume.page(page, point), "{page:?} as of {point:?} is wrong");
                 }

@@ -5,7 +5,7 @@
 use sextant_redo::patch::Patch;
 use sextant_redo::{Lsn, Page, PageId, Record, page};
 
-use super::{GroupHistory, LogOrigin, PageHistoryError};
+use super::{GroupHistory, PageHistoryError, VolumeStart};
 use crate::run::{EntryKind, ReadError, RunFault};
 
 impl GroupHistory<'_> {
@@ -16,7 +16,7 @@ impl GroupHistory<'_> {
         page: PageId,
         point: Lsn,
     ) -> Result<Option<Page>, PageHistoryError> {
-        let LogOrigin::Branch(begin) = self.beginning else { return Ok(None) };
+        let VolumeStart::Branch(begin) = self.beginning else { return Ok(None) };
         let failed = |source: ReadError| PageHistoryError::Read { page, point, source };
         let runs = &self.list.runs;
         for at in runs.partition_point(|run| run.to <= point)..runs.len() {

@@ -100,7 +100,7 @@ impl PageHistoryError {
     /// Whether an object was missing, which suggests that the reader's run list is outdated. The caller
     /// should read the newest list and retry once.
     #[must_use]
-    pub fn is_stale(&self) -> bool {
+    pub fn is_run_list_stale(&self) -> bool {
         matches!(self, PageHistoryError::Missing { .. })
             || matches!(self.unread(), Some(ReadError::Archive(ArchiveError::Missing { .. })))
     }

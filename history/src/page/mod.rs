@@ -48,18 +48,18 @@ const OPEN_BYTES: u64 = 64 * 1024 * 1024;
 
 /// The starting point of a volume's log.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub enum LogOrigin {
+pub enum VolumeStart {
     /// The log starts at LSN 0, with all pages zero.
     Empty,
     /// The volume is a branch: the log starts at this LSN of its origin, with the origin's pages.
     Branch(Lsn),
 }
 
-impl LogOrigin {
+impl VolumeStart {
     fn lsn(self) -> Lsn {
         match self {
-            LogOrigin::Empty => Lsn::ZERO,
-            LogOrigin::Branch(point) => point,
+            VolumeStart::Empty => Lsn::ZERO,
+            VolumeStart::Branch(point) => point,
         }
     }
 }
@@ -88,7 +88,7 @@ pub struct GroupHistory<'a> {
     archive: &'a dyn Archive,
     group: Group,
     list: RunList,
-    beginning: LogOrigin,
+    beginning: VolumeStart,
     open: RefCell<BTreeMap<String, Rc<Run>>>,
     /// The runs that are being opened, so that concurrent readers share one request.
     opening: RefCell<BTreeMap<usize, OpeningRun>>,
@@ -103,9 +103,9 @@ impl std::fmt::Debug for GroupHistory<'_> {
 
 impl<'a> GroupHistory<'a> {
     /// Creates a reader based on `list`. The runs that it names may be deleted an hour after the next list is published: see
-    /// [`PageHistoryError::is_stale`].
+    /// [`PageHistoryError::is_run_list_stale`].
     #[must_use]
-    pub fn new(archive: &'a dyn Archive, group: Group, list: RunList, beginning: LogOrigin) -> Self {
+    pub fn new(archive: &'a dyn Archive, group: Group, list: RunList, beginning: VolumeStart) -> Self {
         GroupHistory {
             archive,
             group,
@@ -143,7 +143,12 @@ impl<'a> GroupHistory<'a> {
     /// Reconstructs a page as of `point`. `last` is the LSN of the group's last record at or below `point`,
     /// according to a read quorum. If the whole volume is known to be archived up to `point`, the lower of
     /// `point` and the group's archived LSN also works as `last`.
-    pub async fn page(&self, page: PageId, point: Lsn, last: Lsn) -> Result<PastPage, PageHistoryError> {
+    pub async fn reconstruct_page(
+        &self,
+        page: PageId,
+        point: Lsn,
+        last: Lsn,
+    ) -> Result<PastPage, PageHistoryError> {
         let runs = self.runs_at(page, point, last)?;
         let mut chain = PageChain::new(page, point);
         let (mut runs_with_page, mut prefetched_from) = (0, runs.end);
@@ -183,8 +188,8 @@ impl<'a> GroupHistory<'a> {
     /// Returns the result for a page whose protection group was never written.
     pub(crate) fn unwritten(&self, page: PageId, point: Lsn) -> PastPage {
         match self.beginning {
-            LogOrigin::Empty => PastPage::Whole(Page::zero()),
-            LogOrigin::Branch(_) => PastPage::OnOrigin(PageChain::new(page, point)),
+            VolumeStart::Empty => PastPage::Whole(Page::zero()),
+            VolumeStart::Branch(_) => PastPage::OnOrigin(PageChain::new(page, point)),
         }
     }
 
@@ -221,8 +226,8 @@ impl<'a> GroupHistory<'a> {
             return Err(self.gap(page, point, below, runs.start));
         }
         Ok(match self.beginning {
-            LogOrigin::Empty => BasePage::Zero,
-            LogOrigin::Branch(_) => BasePage::Origin,
+            VolumeStart::Empty => BasePage::Zero,
+            VolumeStart::Branch(_) => BasePage::Origin,
         })
     }
 
@@ -331,7 +336,7 @@ impl<'a> GroupHistory<'a> {
 mod tests;
 
 // Names that release 0.2.0 exported.
-#[deprecated(since = "0.3.0", note = "renamed to `LogOrigin`")]
-pub use self::LogOrigin as Beginning;
 #[deprecated(since = "0.3.0", note = "renamed to `PageHistoryError`")]
 pub use self::PageHistoryError as PastError;
+#[deprecated(since = "0.3.0", note = "renamed to `VolumeStart`")]
+pub use self::VolumeStart as Beginning;

@@ -24,7 +24,7 @@ impl std::fmt::Debug for Scan<'_, '_> {
 }
 
 impl<'a> GroupHistory<'a> {
-    /// Starts a scan of all pages as of `point`; `last` is as in [`GroupHistory::page`]. Pages that the scan omits are unchanged
+    /// Starts a scan of all pages as of `point`; `last` is as in [`GroupHistory::reconstruct_page`]. Pages that the scan omits are unchanged
     /// since the start of the volume.
     pub async fn scan(&self, point: Lsn, last: Lsn) -> Result<Scan<'_, 'a>, PageHistoryError> {
         // A gap affects every page, so errors name page 0.
@@ -81,7 +81,7 @@ impl Scan<'_, '_> {
     async fn entry(&mut self) -> Result<Option<Entry>, PageHistoryError> {
         let failed = |source: ReadError| PageHistoryError::Scan { point: self.point, source };
         loop {
-            match self.merge.pull().map_err(|error| failed(error.into()))? {
+            match self.merge.next_step().map_err(|error| failed(error.into()))? {
                 MergeStep::Entry(entry) => return Ok(Some(entry)),
                 MergeStep::End => return Ok(None),
                 MergeStep::Read(ReadRequest { run, object, range }) => {

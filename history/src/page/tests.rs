@@ -26,7 +26,7 @@ async fn archive_run(
         builder.add_image(&image, to).expect("new enough");
     }
     let (finished, bytes) = builder.finish(to, PageId(0)..PageId(0)).expect("whole");
-    let info = finished.info(1, from.0);
+    let info = finished.run_list_entry(1, from.0);
     archive.create(&group().object(&info.object), bytes).await.expect("created");
     list.push(info);
 }
@@ -59,13 +59,13 @@ fn past(seed: u64) -> Past {
 }
 
 impl Past {
-    fn read(&self, beginning: LogOrigin, page: u64, point: Lsn) -> Result<PastPage, PageHistoryError> {
+    fn read(&self, beginning: VolumeStart, page: u64, point: Lsn) -> Result<PastPage, PageHistoryError> {
         let history = GroupHistory::new(&self.archive, group(), self.list.clone(), beginning);
-        block_on(history.page(PageId(page), point, self.volume.last(point)))
+        block_on(history.reconstruct_page(PageId(page), point, self.volume.last(point)))
     }
 
     fn page(&self, page: u64, point: Lsn) -> Result<Page, PageHistoryError> {
-        self.read(LogOrigin::Empty, page, point).map(|past| match past {
+        self.read(VolumeStart::Empty, page, point).map(|past| match past {
             PastPage::Whole(page) => page,
             PastPage::OnOrigin(chain) => panic!("not a branch: {chain:?}"),
         })
@@ -128,9 +128,9 @@ fn images_alone_are_found_in_whatever_run_they_were_folded_into() {
         assert!(
             list.replace(&old, block_on(fold(&archive, group(), &old, 2, old.len() as u64)).expect("folded"))
         );
-        let history = GroupHistory::new(&archive, group(), list, LogOrigin::Empty);
+        let history = GroupHistory::new(&archive, group(), list, VolumeStart::Empty);
         for (page, point) in (0..8).flat_map(|page| [(PageId(page), swept), (PageId(page), end)]) {
-            let Ok(PastPage::Whole(found)) = block_on(history.page(page, point, point)) else {
+            let Ok(PastPage::Whole(found)) = block_on(history.reconstruct_page(page, point, point)) else {
                 panic!("{page:?} as of {point:?}")
             };
             assert!(found == volume.page(page, point), "{page:?} as of {point:?}");
@@ -150,8 +150,8 @@ fn a_branch_tells_what_its_origin_had_of_pages_that_it_has_logged_since() {
     for range in [(begin, middle), (middle, end)] {
         block_on(archive_run(&archive, &mut list, &volume, range, &[]));
     }
-    let history = GroupHistory::new(&archive, group(), list, LogOrigin::Branch(begin));
-    let read = |page| block_on(history.page(PageId(page), point, point)).expect("readable");
+    let history = GroupHistory::new(&archive, group(), list, VolumeStart::Branch(begin));
+    let read = |page| block_on(history.reconstruct_page(PageId(page), point, point)).expect("readable");
     let before = |page| block_on(history.unmodified_origin_page(PageId(page), point)).expect("readable");
     assert!(matches!(read(3), PastPage::Whole(_)));
     for page in [1, 2, 4, 5] {
@@ -172,13 +172,13 @@ fn a_branch_takes_from_its_origin_what_it_has_not_written() {
     let (begin, point) = (past.cuts[1], past.cuts[2]);
     past.list.runs.remove(0);
     for page in 0..9 {
-        let read = past.read(LogOrigin::Branch(begin), page, point).expect("readable");
+        let read = past.read(VolumeStart::Branch(begin), page, point).expect("readable");
         let PastPage::OnOrigin(chain) = read else { continue };
         let origin = past.volume.page(PageId(page), begin);
         assert_eq!(chain.build(origin), Ok(past.volume.page(PageId(page), point)));
     }
-    assert!(matches!(past.read(LogOrigin::Branch(begin), 8, begin), Ok(PastPage::OnOrigin(_))));
-    let history = GroupHistory::new(&past.archive, group(), past.list.clone(), LogOrigin::Branch(begin));
+    assert!(matches!(past.read(VolumeStart::Branch(begin), 8, begin), Ok(PastPage::OnOrigin(_))));
+    let history = GroupHistory::new(&past.archive, group(), past.list.clone(), VolumeStart::Branch(begin));
     let scanned = block_on(async {
         let (mut scan, mut scanned) = (history.scan(point, past.volume.last(point)).await.expect("whole"), 0);
         while let Some((page, found)) = scan.next().await.expect("whole") {
@@ -199,7 +199,7 @@ fn a_branch_takes_from_its_origin_what_it_has_not_written() {
     past.list.runs.insert(0, list.runs.remove(0));
     past.list.sweeps.push(Sweep { from: begin, to: begin, highest: begin });
     for (page, point) in (0..9).flat_map(|page| [(page, begin), (page, point)]) {
-        match past.read(LogOrigin::Branch(begin), page, point).expect("readable") {
+        match past.read(VolumeStart::Branch(begin), page, point).expect("readable") {
             PastPage::Whole(found) => assert_eq!(found, past.volume.page(PageId(page), point)),
             PastPage::OnOrigin(chain) => {
                 let is_unwritten = past.volume.page(PageId(page), point).lsn() == Lsn::ZERO;
@@ -219,9 +219,9 @@ fn a_missing_or_damaged_run_is_named_with_the_page() {
     });
     let error = past.page(3, past.cuts[2]).expect_err("damaged");
     let text = error.to_string();
-    assert!(text.contains(&object) && text.contains("page:3") && !error.is_stale(), "{text}");
+    assert!(text.contains(&object) && text.contains("page:3") && !error.is_run_list_stale(), "{text}");
     block_on(past.archive.delete(&object)).expect("deleted");
-    assert!(past.page(3, past.cuts[2]).expect_err("missing").is_stale());
+    assert!(past.page(3, past.cuts[2]).expect_err("missing").is_run_list_stale());
     assert!(past.page(3, past.cuts[3]).is_ok(), "images of the run above it need nothing below");
     past.archive.set_faults(|_| Some(Fault::Away));
     assert!(past.page(3, past.cuts[3]).expect_err("away").is_retryable());
@@ -238,8 +238,8 @@ fn a_long_search_down_reads_many_runs_at_once() {
             archive_run(&archive, &mut list, &volume, (from, to), &[]).await;
             from = to;
         }
-        let history = GroupHistory::new(&archive, group(), list, LogOrigin::Empty);
-        let read = history.page(PageId(77), from, from).await.expect("readable");
+        let history = GroupHistory::new(&archive, group(), list, VolumeStart::Empty);
+        let read = history.reconstruct_page(PageId(77), from, from).await.expect("readable");
         let PastPage::Whole(found) = read else { panic!("not a branch") };
         assert_eq!((page::lsn(&found.0), history.open.borrow().len()), (Lsn(100), 60));
     });
@@ -248,7 +248,7 @@ fn a_long_search_down_reads_many_runs_at_once() {
 #[test]
 fn a_time_leads_to_the_point_at_which_it_was_over() {
     let past = past(6);
-    let history = GroupHistory::new(&past.archive, group(), past.list.clone(), LogOrigin::Empty);
+    let history = GroupHistory::new(&past.archive, group(), past.list.clone(), VolumeStart::Empty);
     for (at, batches) in past.volume.batches.windows(2).enumerate() {
         let points = block_on(history.lsns_at_second(1_000 + at as u32));
         assert_eq!(points, Ok(vec![batches[1].header().last]), "second {at}");
@@ -270,20 +270,20 @@ fn a_reader_of_all_pages_gets_many_with_one_request() {
     volume.batches.iter().for_each(|batch| builder.add_batch(batch, point, &Default::default()));
     assert_eq!(builder.pages_needing_image(4096), [], "a page that was written once needs no image");
     let (run, bytes) = builder.finish(point, PageId(0)..PageId(0)).expect("a run");
-    block_on(create_uniquely_named(&archive, &group().object(&run.info(1, 1).object), bytes))
+    block_on(create_uniquely_named(&archive, &group().object(&run.run_list_entry(1, 1).object), bytes))
         .expect("stored");
     let mut list = RunList::empty(Default::default(), Lsn::ZERO);
-    list.push(run.info(1, 1));
+    list.push(run.run_list_entry(1, 1));
     let reads = Rc::new(std::cell::Cell::new(0));
     let counted = reads.clone();
     archive.set_faults(move |operation| {
         counted.set(counted.get() + usize::from(matches!(operation, Operation::Read(_))));
         None
     });
-    let mut history = GroupHistory::new(&archive, group(), list, LogOrigin::Empty);
+    let mut history = GroupHistory::new(&archive, group(), list, VolumeStart::Empty);
     history.use_cache(Rc::new(ChunkCache::new(2 << 20)));
     for page in (0..1024).map(PageId) {
-        let found = block_on(history.page(page, point, point)).expect("readable");
+        let found = block_on(history.reconstruct_page(page, point, point)).expect("readable");
         assert!(matches!(found, PastPage::Whole(found) if found == volume.page(page, point)), "{page:?}");
     }
     assert!(reads.get() <= 6, "{} requests", reads.get());
@@ -311,9 +311,9 @@ fn a_page_with_records_in_every_run_takes_few_round_trips() {
             if clock.get() > sent { Poll::Ready(()) } else { Poll::Pending }
         }))))
     });
-    let mut history = GroupHistory::new(&archive, group(), list, LogOrigin::Empty);
+    let mut history = GroupHistory::new(&archive, group(), list, VolumeStart::Empty);
     history.use_cache(Rc::new(ChunkCache::new(2 << 20)));
-    let mut read = Box::pin(history.page(PageId(1), point, point));
+    let mut read = Box::pin(history.reconstruct_page(PageId(1), point, point));
     let found = loop {
         match read.as_mut().poll(&mut Context::from_waker(Waker::noop())) {
             Poll::Ready(found) => break found.expect("readable"),

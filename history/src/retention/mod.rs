@@ -14,7 +14,7 @@ use sextant_redo::Lsn;
 
 pub use clean::{LIST_RETENTION_SECS, delete_garbage, find_garbage, retained_lists};
 pub use keep::{RetentionMark, create_retention_mark, delete_retention_mark, retention_marks};
-pub use pins::{PIN_TEXT_PREFIX, expire_holds, pin, unpin};
+pub use pins::{PIN_TEXT_PREFIX, delete_expired_marks, pin_branch_point, unpin_branch_point};
 
 use crate::archive::ObjectInfo;
 use crate::list::{RunInfo, RunList, Sweep};
@@ -42,7 +42,7 @@ pub fn marked_lsns(volume_folder: &[ObjectInfo]) -> Vec<Lsn> {
 
 /// Returns a copy of `list` without the runs and sweeps that `needs` does not require.
 #[must_use]
-pub fn retain(list: &RunList, needs: &RetentionPolicy) -> RunList {
+pub fn apply_retention_policy(list: &RunList, needs: &RetentionPolicy) -> RunList {
     let floor = list.sweep_at(needs.floor);
     let points: Vec<_> = needs.points.iter().map(|point| (*point, list.sweep_at(*point))).collect();
     let needed = |run: &RunInfo| {
@@ -66,6 +66,8 @@ pub use self::LIST_RETENTION_SECS as LIST_STAYS_S;
 pub use self::RetentionMark as Kept;
 #[deprecated(since = "0.3.0", note = "renamed to `RetentionPolicy`")]
 pub use self::RetentionPolicy as Needs;
+#[deprecated(since = "0.3.0", note = "renamed to `apply_retention_policy`")]
+pub use self::apply_retention_policy as retain;
 #[deprecated(since = "0.3.0", note = "renamed to `create_retention_mark`")]
 pub use self::create_retention_mark as keep;
 #[deprecated(since = "0.3.0", note = "renamed to `delete_garbage`")]
@@ -105,7 +107,7 @@ mod tests {
     fn kept(floor: u64, points: &[u64]) -> Vec<u64> {
         let needs =
             RetentionPolicy { floor: Lsn(floor), points: points.iter().map(|point| Lsn(*point)).collect() };
-        retain(&list(), &needs).runs.iter().map(|run| run.from.0).collect()
+        apply_retention_policy(&list(), &needs).runs.iter().map(|run| run.from.0).collect()
     }
 
     #[test]
@@ -123,7 +125,7 @@ mod tests {
     fn points_below_the_floor_keep_what_they_need_alone() {
         assert_eq!(kept(95, &[25, 70]), [0, 10, 20, 40, 50, 60, 80, 90, 100, 110]);
         let needs = RetentionPolicy { floor: Lsn(95), points: vec![Lsn(70)] };
-        assert_eq!(retain(&list(), &needs).sweeps.len(), 2);
+        assert_eq!(apply_retention_policy(&list(), &needs).sweeps.len(), 2);
     }
 
     #[test]
@@ -131,7 +133,7 @@ mod tests {
         let mut list = list();
         let old = list.runs[2..6].to_vec();
         assert!(list.replace(&old, run(20, 60)));
-        let kept = retain(&list, &RetentionPolicy { floor: Lsn(64), points: Vec::new() });
+        let kept = apply_retention_policy(&list, &RetentionPolicy { floor: Lsn(64), points: Vec::new() });
         assert_eq!(kept.runs[0], run(20, 60));
     }
 
@@ -141,10 +143,10 @@ mod tests {
         // The sweep began with an image-only run at the end of the previous run.
         list.runs.insert(4, run(40, 40));
         let needs = RetentionPolicy { floor: Lsn(64), points: Vec::new() };
-        assert_eq!(retain(&list, &needs).runs[0], run(40, 40));
+        assert_eq!(apply_retention_policy(&list, &needs).runs[0], run(40, 40));
         let old = list.runs[3..5].to_vec();
         assert!(list.replace(&old, RunInfo { folds: 1, ..run(30, 40) }));
-        assert_eq!(retain(&list, &needs).runs[0].from, Lsn(30));
+        assert_eq!(apply_retention_policy(&list, &needs).runs[0].from, Lsn(30));
     }
 
     #[test]

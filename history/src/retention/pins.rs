@@ -20,7 +20,7 @@ fn tag((cluster, volume): (ClusterId, VolumeId)) -> u64 {
 }
 
 /// Pins the branch point in the origin's archive, so that it stays restorable.
-pub async fn pin(
+pub async fn pin_branch_point(
     archive: &dyn Archive,
     origin: &Origin,
     branch: (ClusterId, VolumeId),
@@ -43,7 +43,7 @@ pub async fn pin(
 /// Replaces the permanent retention mark (pin) of a dropped branch with one that expires at `until` (Unix
 /// time in seconds). Pins from older builds are found by the branch's `name`, if given. Returns whether a pin
 /// existed.
-pub async fn unpin(
+pub async fn unpin_branch_point(
     archive: &dyn Archive,
     origin: &Origin,
     (branch, name): ((ClusterId, VolumeId), Option<&str>),
@@ -67,7 +67,7 @@ pub async fn unpin(
 
 /// Deletes the time-limited retention marks (holds) in a volume's folder listing that have expired by `now`
 /// (Unix time in seconds).
-pub async fn expire_holds(
+pub async fn delete_expired_marks(
     archive: &dyn Archive,
     (cluster, volume): (ClusterId, VolumeId),
     folder: &[ObjectInfo],
@@ -104,14 +104,17 @@ mod tests {
         block_on(async {
             let folder =
                 async || archive.list(&volume_folder(cluster, volume)).await.expect("listed").objects;
-            pin(&archive, &origin, one, "one").await.expect("pinned");
-            pin(&archive, &origin, other, "other").await.expect("pinned");
+            pin_branch_point(&archive, &origin, one, "one").await.expect("pinned");
+            pin_branch_point(&archive, &origin, other, "other").await.expect("pinned");
             for was_pinned in [true, false] {
-                assert_eq!(unpin(&archive, &origin, (one, Some("one")), 100).await, Ok(was_pinned));
+                assert_eq!(
+                    unpin_branch_point(&archive, &origin, (one, Some("one")), 100).await,
+                    Ok(was_pinned)
+                );
             }
             assert_eq!(retention_marks(&archive, (cluster, volume)).await.expect("listed").len(), 1);
             for (now, left) in [(100, 2), (101, 1)] {
-                expire_holds(&archive, (cluster, volume), &folder().await, now).await.expect("done");
+                delete_expired_marks(&archive, (cluster, volume), &folder().await, now).await.expect("done");
                 assert_eq!(marked_lsns(&folder().await), vec![Lsn(70); left]);
             }
         });

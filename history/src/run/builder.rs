@@ -147,7 +147,7 @@ impl RunBuilder {
             writer.push(entry)?;
         }
         let finished = writer.finish(self.seconds)?;
-        let finished = writer.add_times(finished, &self.times);
+        let finished = writer.add_seal_times(finished, &self.times);
         Ok((finished, writer.take_output(usize::MAX)))
     }
 }

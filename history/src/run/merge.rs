@@ -13,7 +13,7 @@ use super::{Entry, EntryKind, RUN_HEADER_SIZE, Run, RunError, RunHeader, TimeTab
 /// The number of compressed bytes read from a run per request, unless a single chunk is larger.
 const SPAN: u64 = 256 * 1024;
 
-/// The result of one [`Merge::pull`]: an entry, a read request, or the end.
+/// The result of one [`Merge::next_step`]: an entry, a read request, or the end.
 #[derive(Debug)]
 pub enum MergeStep {
     /// The next entry in order of page, LSN and kind. An image that several runs contain is returned once.
@@ -66,7 +66,7 @@ impl Merge {
     }
 
     /// Returns the next entry, or the read that is needed to produce it.
-    pub fn pull(&mut self) -> Result<MergeStep, RunError> {
+    pub fn next_step(&mut self) -> Result<MergeStep, RunError> {
         loop {
             while let Some(at) = self.hungry.pop() {
                 if let Some((object, range)) = self.parts[at].ask() {

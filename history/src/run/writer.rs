@@ -42,7 +42,7 @@ pub struct FinishedRun {
 impl FinishedRun {
     /// Returns the run's list entry. `number` and `random` are the parts of its object name.
     #[must_use]
-    pub fn info(&self, number: u64, random: u64) -> RunInfo {
+    pub fn run_list_entry(&self, number: u64, random: u64) -> RunInfo {
         let RunId { from, to, .. } = self.id;
         let object = ObjectName::Run { number, from, to, random }.to_string();
         RunInfo { object, from, to, seconds: self.seconds, bytes: self.bytes, folds: 0 }
@@ -170,7 +170,7 @@ impl RunWriter {
     }
 
     /// Appends the seal times, if there are any, after the finished run.
-    pub fn add_times(&mut self, finished: FinishedRun, times: &SealTimes) -> FinishedRun {
+    pub fn add_seal_times(&mut self, finished: FinishedRun, times: &SealTimes) -> FinishedRun {
         if !times.batches.is_empty() {
             self.out.extend_from_slice(&times.encode(&self.id));
         }

@@ -43,8 +43,8 @@ async fn archived(archive: &MemoryArchive, untimed: usize) -> [RunList; 2] {
             builder.add_seal_time(&batch, lsn);
         }
         let (run, bytes) = builder.finish(lsn, PageId(0)..PageId(0)).expect("a run");
-        list.push(run.info(1, n as u64));
-        create_uniquely_named(archive, &group.object(&run.info(1, n as u64).object), bytes)
+        list.push(run.run_list_entry(1, n as u64));
+        create_uniquely_named(archive, &group.object(&run.run_list_entry(1, n as u64).object), bytes)
             .await
             .expect("stored");
     }
@@ -146,7 +146,7 @@ fn a_group_whose_list_is_lost_is_not_taken_for_empty() {
         let mut lost =
             VolumeHistory::open(&archive, (group().cluster, group().segment.volume)).await.expect("opens");
         assert!(lost.check_restorable(Lsn(600)).is_err_and(|error| error.to_string().contains("list-")));
-        assert!(lost.page(PageId(65), Lsn(600)).await.is_err());
+        assert!(lost.reconstruct_page(PageId(65), Lsn(600)).await.is_err());
         // The archiving node publishes the lost list again.
         assert_eq!(
             publish(&archive, &group_of(1), 2, whole.groups.get(PgId(1)).expect("read").list()).await,

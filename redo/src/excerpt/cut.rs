@@ -67,11 +67,11 @@ impl<'s> PageFilter<'s> {
         let mut room = PAGE_SIZE;
         for slot in 0..u16_at(page, ENTRY_COUNT_OFFSET) {
             let cell = Cell::locate(page, slot);
-            let (suffix, rest) = page.get(cell.key_offset()..)?.split_at_checked(cell.key)?;
+            let (suffix, rest) = page.get(cell.key_offset()..)?.split_at_checked(cell.key_len)?;
             if *prefix.first().or(suffix.first())? >= ROWS_END.to_be_bytes()[0] {
                 break;
             }
-            let (version, row) = rest.get(..cell.value)?.split_first_chunk::<HEADER_SIZE>()?;
+            let (version, row) = rest.get(..cell.value_len)?.split_first_chunk::<HEADER_SIZE>()?;
             room = room.checked_sub(HEADER_SIZE + row.len())?;
             if prefix.len() + suffix.len() != size_of::<u64>() {
                 return None;

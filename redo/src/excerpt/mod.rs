@@ -83,7 +83,7 @@ impl FilteredPage {
     }
 
     /// Iterates over the transactions that wrote the newest versions of the leaf's rows.
-    pub fn writers(&self) -> impl Iterator<Item = u64> {
+    pub fn writer_xids(&self) -> impl Iterator<Item = u64> {
         self.writers.as_chunks().0.iter().map(|raw| u64::from_le_bytes(*raw))
     }
 

@@ -39,7 +39,7 @@ impl Shape {
         };
         let (mut fixed, mut varying) =
             (Vec::from_iter((!nulls.is_empty()).then(|| nulls.clone())), Vec::new());
-        for (n, (column, slot)) in columns.iter().zip(&offsets.slots).enumerate() {
+        for (n, (column, slot)) in columns.iter().zip(&offsets.column_locations).enumerate() {
             match (*slot, fixed.last_mut()) {
                 _ if !column.is_wanted => {
                     let (at, mask) = null_bit(n);
@@ -77,7 +77,8 @@ impl Shape {
             out.extend_from_slice(r.byte_string(PAGE_SIZE, "length of a value")?);
             // The unrequested columns that follow are empty, so they share this column's end offset.
             let end = ((out.len() - start - self.blank.len()) as u16).to_le_bytes();
-            let (ends, _) = out[start..][self.offsets.ends..self.blank.len()].as_chunks_mut::<END>();
+            let (ends, _) =
+                out[start..][self.offsets.end_offsets_start..self.blank.len()].as_chunks_mut::<END>();
             let next = self.varying.get(n + 1).copied().unwrap_or(ends.len());
             ends[*ordinal..next].fill(end);
         }

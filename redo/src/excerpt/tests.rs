@@ -95,7 +95,7 @@ fn rows_that_fail_a_test_are_left_out_and_their_writers_are_not() {
         let excerpt = cut(&selection, &some_leaf()).unwrap();
         let found: Vec<u64> = rows(&selection, &excerpt).into_iter().map(|(id, _)| id).collect();
         assert_eq!(found, [ids, &[901]].concat(), "{test:?}");
-        assert_eq!(excerpt.writers().collect::<Vec<_>>(), [50, 51, 50, 52]);
+        assert_eq!(excerpt.writer_xids().collect::<Vec<_>>(), [50, 51, 50, 52]);
 
         let mut bytes = Vec::new();
         selection.encode(&mut bytes);

@@ -11,14 +11,14 @@ use std::rc::Rc;
 
 use bytes::Bytes;
 use sextant_history::archive::{Archive, ArchiveError, create_uniquely_named, probe};
-use sextant_history::fold::{FoldError, fold, plan};
+use sextant_history::fold::{FoldError, choose_runs_to_merge, fold};
 use sextant_history::list;
 use sextant_history::list::{
     DescriptionTimestamp, DocumentError, NewestVersion, RunList, Sweep, SweepProgress,
 };
 use sextant_history::marker::ArchiveMarker;
 use sextant_history::name::Group;
-use sextant_history::retention::{RetentionPolicy, delete_garbage, retain};
+use sextant_history::retention::{RetentionPolicy, apply_retention_policy, delete_garbage};
 use sextant_history::run::{MICROS_PER_SECOND, ReadError, RunBuilder, WriteError};
 use sextant_history::survey::{MISSING_KEY_RENEWAL_SECS, clear_key_missing, mark_key_missing};
 use sextant_history::volume::{VolumeHistory, VolumeHistoryError};
@@ -373,7 +373,7 @@ impl ArchiveWriter {
             {
                 let (empty, bytes) =
                     RunBuilder::new(group, list.archived).finish(idle, PageId(0)..PageId(0))?;
-                let run = empty.info(number + 1, self.random());
+                let run = empty.run_list_entry(number + 1, self.random());
                 create_uniquely_named(&*archive, &group.object(&run.object), bytes).await?;
                 list.push(run);
             }
@@ -434,7 +434,7 @@ impl ArchiveWriter {
         let from = builder.from();
         let pages = swept.as_ref().map_or(PageId(0)..PageId(0), |swept| swept.pages.clone());
         let (finished, bytes) = builder.finish(to, pages)?;
-        let run = finished.info(number + 1, self.random());
+        let run = finished.run_list_entry(number + 1, self.random());
         let archive = self.archive().await?;
         create_uniquely_named(&*archive, &self.group(segment).object(&run.object), bytes).await?;
         list.push(run);
@@ -580,7 +580,8 @@ impl ArchiveWriter {
             let bytes: u64 = list.runs[range.clone()].iter().map(|run| run.bytes).sum();
             bytes > QUICK_FOLD_BYTES && list.runs.len() - range.start < UNFOLDED_MAX
         };
-        if let Some(range) = plan(&list.runs).filter(|range| !(is_hurried && can_wait(range))) {
+        if let Some(range) = choose_runs_to_merge(&list.runs).filter(|range| !(is_hurried && can_wait(range)))
+        {
             let old = list.runs[range].to_vec();
             let folded = fold(&*archive, group, &old, number + 1, self.random()).await?;
             if list.replace(&old, folded) {
@@ -592,14 +593,14 @@ impl ArchiveWriter {
             // Reading the retention policy is expensive, so skip it if no policy could drop a run. Never skip
             // it for group 0, because reading that group's policy also deletes expired retention marks.
             let shortest = RetentionPolicy { floor: Lsn::MAX, points: Vec::new() };
-            if (segment.pg == PgId(0) || retain(&list, &shortest) != list)
+            if (segment.pg == PgId(0) || apply_retention_policy(&list, &shortest) != list)
                 && let Some(mut needs) =
                     retention_policy::retention_needs(&*archive, group, &list, now).await?
-                && retain(&list, &needs) != list
+                && apply_retention_policy(&list, &needs) != list
                 && let Some(points) = (self.branch_points)(segment.volume).await
             {
                 needs.points.extend(points);
-                let kept = retain(&list, &needs);
+                let kept = apply_retention_policy(&list, &needs);
                 if kept != list {
                     return self.publish(segment, NewestVersion { number: number + 1, document: kept }).await;
                 }

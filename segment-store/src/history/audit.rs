@@ -111,7 +111,10 @@ impl ArchiveWriter {
         let known = if is_stored {
             Some(self.remember_list(segment, ours))
         } else {
-            tracing::warn!(?segment, "the newest run list is missing from the archive or damaged; rewriting it");
+            tracing::warn!(
+                ?segment,
+                "the newest run list is missing from the archive or damaged; rewriting it"
+            );
             self.publish(segment, NewestVersion { number: ours.number + 1, ..ours }).await?
         };
         Ok(known.map(|known| Findings { known, lost, read }))
@@ -173,7 +176,7 @@ impl ArchiveWriter {
         let mut builder = RunBuilder::new(self.group(segment), from);
         log.add_to(&mut builder, segment, |_| ())?;
         let (finished, bytes) = builder.finish(to, PageId(0)..PageId(0))?;
-        let run = finished.info(number + 1, self.random());
+        let run = finished.run_list_entry(number + 1, self.random());
         create_uniquely_named(&*self.archive().await?, &self.group(segment).object(&run.object), bytes)
             .await?;
         Ok(run)

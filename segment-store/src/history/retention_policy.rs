@@ -15,7 +15,7 @@ use sextant_history::list::{
     DESCRIPTION_FORMAT, DocumentError, NameSwap, RunList, VolumeDescription, read_newest,
 };
 use sextant_history::name::{Group, volume_folder};
-use sextant_history::retention::{RetentionPolicy, expire_holds, marked_lsns};
+use sextant_history::retention::{RetentionPolicy, delete_expired_marks, marked_lsns};
 use sextant_history::volume::VolumeHistory;
 use sextant_meta::{MetaClient, MetaError, VolumeInfo, name_swaps_of};
 use sextant_redo::{BranchCopyMode, Feature, Lsn, PgId, SegmentId, VolumeEpoch, VolumeId};
@@ -139,7 +139,7 @@ pub(crate) async fn retention_needs(
     };
     let folder = archive.list(&volume_folder(cluster, volume)).await?.objects;
     if pg == PgId(0) {
-        expire_holds(archive, (cluster, volume), &folder, now).await?;
+        delete_expired_marks(archive, (cluster, volume), &folder, now).await?;
     }
     Ok(Some(RetentionPolicy { floor, points: marked_lsns(&folder) }))
 }

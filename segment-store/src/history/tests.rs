@@ -9,7 +9,7 @@ use sextant_history::list::{
     DESCRIPTION_FORMAT, NewestVersion, RunList, VolumeDescription, publish, read_newest,
 };
 use sextant_history::name::Group;
-use sextant_history::page::{GroupHistory, LogOrigin, PastPage};
+use sextant_history::page::{GroupHistory, PastPage, VolumeStart};
 use sextant_history::retention;
 use sextant_history::survey::{nodes_missing_key, verify};
 use sextant_history::volume::VolumeHistory;
@@ -150,9 +150,9 @@ impl Copies {
 
     /// Rebuilds all pages as of `point` from the archive alone, and compares them with the writer's model.
     async fn check(&self, list: RunList, point: Lsn) {
-        let history = GroupHistory::new(&*self.archive, GROUP, list, LogOrigin::Empty);
+        let history = GroupHistory::new(&*self.archive, GROUP, list, VolumeStart::Empty);
         for page in 0..PAGES + 2 {
-            let found = history.page(PageId(page), point, point).await.expect("it can be had");
+            let found = history.reconstruct_page(PageId(page), point, point).await.expect("it can be had");
             let PastPage::Whole(found) = found else { panic!("page {page} has no origin") };
             assert!(found == self.writer.page(page, point), "page {page} as of {point}");
         }
@@ -508,7 +508,7 @@ fn a_lost_folder_is_archived_again_and_lost_points_are_reported() {
             let report = node.log.hold.report.borrow().publish(node.context.host.now()).to_string();
             assert_eq!(report.contains("damaged"), is_freed, "restarted: {is_restarted}, {report}");
             if is_freed {
-                let history = GroupHistory::new(&*copies.archive, GROUP, list, LogOrigin::Empty);
+                let history = GroupHistory::new(&*copies.archive, GROUP, list, VolumeStart::Empty);
                 assert!(history.check_restorable(early).is_err(), "restarted: {is_restarted}");
             } else {
                 copies.check(list, early).await;

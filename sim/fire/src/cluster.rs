@@ -123,7 +123,7 @@ impl Cluster {
     /// Configures all processes to use the certificate in `folder`.
     pub(crate) fn use_tls(&mut self, folder: &Path) {
         let tls = vec!["--tls-dir".to_owned(), folder.display().to_string()];
-        self.roles().for_each(|role| role.add_arguments(&tls));
+        self.processes_mut().for_each(|role| role.add_arguments(&tls));
         self.tls = tls;
     }
 
@@ -164,8 +164,8 @@ impl Cluster {
 
     /// Kills all processes at once and returns how many were running.
     pub fn kill_all(&mut self) -> u64 {
-        self.roles().for_each(|role| role.send_sigkill());
-        self.roles().map(|role| u64::from(role.reap())).sum()
+        self.processes_mut().for_each(|role| role.send_sigkill());
+        self.processes_mut().map(|role| u64::from(role.reap())).sum()
     }
 
     /// Stops all processes gracefully.
@@ -179,16 +179,16 @@ impl Cluster {
 
     /// Clears the faults on all proxies.
     pub fn heal_links(&self) {
-        self.links().for_each(|link| link.set_fault(Fault::None));
+        self.proxies().for_each(|link| link.set_fault(Fault::None));
     }
 
     /// Returns all proxies.
-    pub fn links(&self) -> impl Iterator<Item = &Proxy> {
+    pub fn proxies(&self) -> impl Iterator<Item = &Proxy> {
         self.meta_links.iter().chain(&self.node_links)
     }
 
     /// Returns the processes of all metadata members, storage nodes and engines.
-    pub fn roles(&mut self) -> impl Iterator<Item = &mut RoleProcess> {
+    pub fn processes_mut(&mut self) -> impl Iterator<Item = &mut RoleProcess> {
         self.meta.iter_mut().chain(&mut self.nodes).chain(&mut self.engines)
     }
 

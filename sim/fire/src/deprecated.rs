@@ -29,6 +29,10 @@ impl BankWorkload {
 
 #[rustfmt::skip]
 impl Cluster {
+    #[deprecated(since = "0.3.0", note = "renamed to `proxies`")]
+    pub fn links(&self) -> impl Iterator<Item = &Proxy> { self.proxies() }
+    #[deprecated(since = "0.3.0", note = "renamed to `processes_mut`")]
+    pub fn roles(&mut self) -> impl Iterator<Item = &mut RoleProcess> { self.processes_mut() }
     #[deprecated(since = "0.3.0", note = "renamed to `meta_http_address`")]
     pub fn meta_http(&self, member: usize) -> String { self.meta_http_address(member) }
     #[deprecated(since = "0.3.0", note = "renamed to `node_http_address`")]
@@ -57,6 +61,8 @@ impl FaultGenerator {
 
 #[rustfmt::skip]
 impl<'a> FaultInjector<'a> {
+    #[deprecated(since = "0.3.0", note = "renamed to `impaired_processes`")]
+    pub fn impaired(&self) -> &ImpairedProcesses { self.impaired_processes() }
     #[deprecated(since = "0.3.0", note = "renamed to `heal_all`")]
     pub async fn calm(&mut self) -> io::Result<()> { self.heal_all().await }
     #[deprecated(since = "0.3.0", note = "renamed to `kill_and_restart_all`")]

@@ -206,10 +206,8 @@ async fn under_fire(
     };
     let (lasted, ()) = tokio::try_join!(faults, operate)?;
     if !load.wait_for_acks(COMMITS_AFTER.0, COMMITS_AFTER.1).await {
-        let what = format!(
-            "fewer than {} commits in {:?} after all faults ended",
-            COMMITS_AFTER.0, COMMITS_AFTER.1
-        );
+        let what =
+            format!("fewer than {} commits in {:?} after all faults ended", COMMITS_AFTER.0, COMMITS_AFTER.1);
         storm.report.finding(what);
     }
     (storm.report.longest_stall, storm.report.longest_due_stall) = load.commit_progress().longest_gaps();
@@ -226,8 +224,8 @@ async fn under_fire(
     storm.kill_and_restart_all(Duration::ZERO).await?;
     storm.heal_all().await?;
     verify(config, pages, &mut storm, &outcome).await?;
-    report.flips = cluster.links().map(|link| link.flipped_bit_count()).sum();
-    for link in cluster.links() {
+    report.flips = cluster.proxies().map(|link| link.flipped_bit_count()).sum();
+    for link in cluster.proxies() {
         let (connections, resets) = link.accepted_and_reset_counts();
         report.connections = (report.connections.0 + connections, report.connections.1 + resets);
     }
@@ -259,13 +257,13 @@ async fn strike(
         // The fixed initial faults are injected one at a time, each into a healthy cluster.
         let drawn = match first.peek() {
             Some(_) => {
-                if storm.impaired().is_healthy() {
+                if storm.impaired_processes().is_healthy() {
                     first.next()
                 } else {
                     None
                 }
             }
-            None => plan.next_fault(storm.impaired()),
+            None => plan.next_fault(storm.impaired_processes()),
         };
         if let Some(drawn) = drawn {
             storm.inject(drawn).await?;

@@ -94,7 +94,7 @@ impl<'a> FaultInjector<'a> {
 
     /// Returns the processes that are currently impaired.
     #[must_use]
-    pub fn impaired(&self) -> &ImpairedProcesses {
+    pub fn impaired_processes(&self) -> &ImpairedProcesses {
         &self.impaired
     }
 

@@ -56,7 +56,12 @@ pub fn check_acked_log_retained(node: usize, lost: Option<&String>) -> CheckResu
 /// Checks that every record up to `vdl`, as reported by the writer, is on a write quorum. `copies` has the
 /// SCLs that were polled afterwards. `next` is the first record that cannot be on a write quorum, given those
 /// SCLs.
-pub fn check_polled_log_on_quorum(pg: PgId, vdl: Lsn, next: Option<Lsn>, copies: &[Lsn]) -> CheckResult {
+pub fn check_reported_vdl_on_write_quorum(
+    pg: PgId,
+    vdl: Lsn,
+    next: Option<Lsn>,
+    copies: &[Lsn],
+) -> CheckResult {
     check("I1", next.is_none_or(|next| next > vdl), || {
         format!(
             "{vdl} was reported as durable, but in {pg:?} record {next:?} is not on a write quorum: {copies:?}"
@@ -67,10 +72,10 @@ pub fn check_polled_log_on_quorum(pg: PgId, vdl: Lsn, next: Option<Lsn>, copies:
 // Names that release 0.2.0 exported.
 #[deprecated(since = "0.3.0", note = "renamed to `check_acked_log_retained`")]
 pub use self::check_acked_log_retained as copy_keeps_its_word;
-#[deprecated(since = "0.3.0", note = "renamed to `check_polled_log_on_quorum`")]
-pub use self::check_polled_log_on_quorum as nothing_durable_is_rare;
 #[deprecated(since = "0.3.0", note = "renamed to `check_recovery_keeps_commits`")]
 pub use self::check_recovery_keeps_commits as opening_keeps_commits;
+#[deprecated(since = "0.3.0", note = "renamed to `check_reported_vdl_on_write_quorum`")]
+pub use self::check_reported_vdl_on_write_quorum as nothing_durable_is_rare;
 #[deprecated(since = "0.3.0", note = "renamed to `check_vdl_on_write_quorum`")]
 pub use self::check_vdl_on_write_quorum as durable_on_a_quorum;
 
@@ -95,7 +100,7 @@ mod tests {
 
     #[test]
     fn a_durable_record_that_few_copies_have_is_found() {
-        let rare = |next| check_polled_log_on_quorum(PgId(0), Lsn(100), next, &[Lsn(90), Lsn(110)]);
+        let rare = |next| check_reported_vdl_on_write_quorum(PgId(0), Lsn(100), next, &[Lsn(90), Lsn(110)]);
         assert!(rare(None).is_ok() && rare(Some(Lsn(101))).is_ok());
         assert!(rare(Some(Lsn(100))).is_err());
     }

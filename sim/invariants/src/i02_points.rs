@@ -2,7 +2,7 @@
 //! commit is acknowledged only when its LSN is at or below the VDL. A copy's SCL decreases only because of a truncation range.
 //! Source: P17 section 4.2.1, P18 section 2.3.
 //!
-//! On a live cluster, [`check_copy_monotonic`] compares two `Status` responses of one copy.
+//! On a live cluster, [`check_segment_not_regressed`] compares two `Status` responses of one copy.
 
 use sextant_redo::wire::SegmentState;
 use sextant_redo::{Lsn, NodeId, VolumeEpoch};
@@ -42,7 +42,7 @@ pub fn check_ack_within_vdl(epoch: VolumeEpoch, cpl: Lsn, points: DurabilityPoin
 }
 
 /// Checks that the copy on `node` has not regressed between two status responses, except by truncation.
-pub fn check_copy_monotonic(node: NodeId, before: &SegmentState, now: &SegmentState) -> CheckResult {
+pub fn check_segment_not_regressed(node: NodeId, before: &SegmentState, now: &SegmentState) -> CheckResult {
     let kept = now.epochs.volume >= before.epochs.volume
         && now.epochs.membership >= before.epochs.membership
         && now.vdl >= before.vdl;
@@ -58,8 +58,8 @@ pub fn check_copy_monotonic(node: NodeId, before: &SegmentState, now: &SegmentSt
 pub use self::DurabilityPoints as Points;
 #[deprecated(since = "0.3.0", note = "renamed to `check_ack_within_vdl`")]
 pub use self::check_ack_within_vdl as ack_below_vdl;
-#[deprecated(since = "0.3.0", note = "renamed to `check_copy_monotonic`")]
-pub use self::check_copy_monotonic as copy_advances;
+#[deprecated(since = "0.3.0", note = "renamed to `check_segment_not_regressed`")]
+pub use self::check_segment_not_regressed as copy_advances;
 #[deprecated(since = "0.3.0", note = "renamed to `check_vcl_vdl_monotonic`")]
 pub use self::check_vcl_vdl_monotonic as points_advance;
 
@@ -71,12 +71,12 @@ mod tests {
     #[test]
     fn a_copy_goes_back_only_when_it_is_truncated() {
         let before = state(3, 100);
-        assert_eq!(check_copy_monotonic(NodeId(1), &before, &state(3, 120)), Ok(()));
-        assert!(check_copy_monotonic(NodeId(1), &before, &state(3, 90)).is_err());
-        assert!(check_copy_monotonic(NodeId(1), &before, &state(2, 100)).is_err());
+        assert_eq!(check_segment_not_regressed(NodeId(1), &before, &state(3, 120)), Ok(()));
+        assert!(check_segment_not_regressed(NodeId(1), &before, &state(3, 90)).is_err());
+        assert!(check_segment_not_regressed(NodeId(1), &before, &state(2, 100)).is_err());
         let mut truncated = state(4, 90);
         let (from, to) = (Lsn(90), Lsn(500));
         truncated.truncations.push(sextant_redo::TruncationRange { epoch: VolumeEpoch(4), from, to });
-        assert_eq!(check_copy_monotonic(NodeId(1), &before, &truncated), Ok(()));
+        assert_eq!(check_segment_not_regressed(NodeId(1), &before, &truncated), Ok(()));
     }
 }

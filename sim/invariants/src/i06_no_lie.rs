@@ -27,14 +27,14 @@ pub fn check_intact_node_starts(node: usize, why: Option<&String>, damaged: bool
 }
 
 /// Checks that a node reports corruption only if a disk fault was injected.
-pub fn check_reported_damage(node: usize, what: &str, may_be_damaged: bool) -> CheckResult {
+pub fn check_corruption_was_injected(node: usize, what: &str, may_be_damaged: bool) -> CheckResult {
     check("I6", may_be_damaged, || format!("node {node} reports damage on an intact disk: {what}"))
 }
 
 // Names that release 0.2.0 exported.
+#[deprecated(since = "0.3.0", note = "renamed to `check_corruption_was_injected`")]
+pub use self::check_corruption_was_injected as damage_is_real;
 #[deprecated(since = "0.3.0", note = "renamed to `check_intact_node_starts`")]
 pub use self::check_intact_node_starts as intact_node_starts;
 #[deprecated(since = "0.3.0", note = "renamed to `check_page_integrity`")]
 pub use self::check_page_integrity as page_is_sealed;
-#[deprecated(since = "0.3.0", note = "renamed to `check_reported_damage`")]
-pub use self::check_reported_damage as damage_is_real;

@@ -71,7 +71,9 @@ fn apart(
 /// also stay writable without any one zone, and readable without a zone and one more node.
 pub fn check_quorums(group: &Membership) -> CheckResult {
     let nodes = group.nodes();
-    check("I8", nodes.len() == group.members.len(), || format!("a protection group lists a node twice: {group:?}"))?;
+    check("I8", nodes.len() == group.members.len(), || {
+        format!("a protection group lists a node twice: {group:?}")
+    })?;
     for quorum in [&group.quorums.write, &group.quorums.read] {
         let apart = apart((group, &group.quorums.write), (group, quorum));
         check("I8", apart.is_none(), || format!("quorums of {group:?} that do not intersect: {apart:?}"))?;

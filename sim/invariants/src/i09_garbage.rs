@@ -29,7 +29,7 @@ pub fn check_gc_limit_within_read_points(node: NodeId, pgmrpl: Lsn, oldest: Lsn)
 
 /// Checks that no tail segment has discarded log that a full segment still lacks. `kinds` gives each member's kind and omits
 /// replacement copies, which are still empty.
-pub fn check_tails_retain_needed_log(
+pub fn check_tail_segments_retain_needed_log(
     kinds: &[(NodeId, SegmentKind)],
     copies: &[(NodeId, SegmentState)],
 ) -> CheckResult {
@@ -53,8 +53,8 @@ pub fn check_tails_retain_needed_log(
 pub use self::check_gc_limit_within_read_points as floor_spares_readers;
 #[deprecated(since = "0.3.0", note = "renamed to `check_read_rejection_transient`")]
 pub use self::check_read_rejection_transient as refusal_passes;
-#[deprecated(since = "0.3.0", note = "renamed to `check_tails_retain_needed_log`")]
-pub use self::check_tails_retain_needed_log as tails_spare_full_segments;
+#[deprecated(since = "0.3.0", note = "renamed to `check_tail_segments_retain_needed_log`")]
+pub use self::check_tail_segments_retain_needed_log as tails_spare_full_segments;
 
 #[cfg(test)]
 mod tests {
@@ -68,7 +68,11 @@ mod tests {
             let tail = SegmentState { log_start: Lsn(log_start), ..state(1, 100) };
             [(NodeId(1), state(1, scl)), (NodeId(2), tail), (NodeId(3), state(1, 10))]
         };
-        assert_eq!(check_tails_retain_needed_log(&kinds, &copies(50, 50)), Ok(()), "node 3 is a successor");
-        assert!(check_tails_retain_needed_log(&kinds, &copies(49, 50)).is_err());
+        assert_eq!(
+            check_tail_segments_retain_needed_log(&kinds, &copies(50, 50)),
+            Ok(()),
+            "node 3 is a successor"
+        );
+        assert!(check_tail_segments_retain_needed_log(&kinds, &copies(49, 50)).is_err());
     }
 }

@@ -40,7 +40,7 @@ pub struct EpochOperation {
 }
 
 /// Checks that `new` is consistent with the operations in `before`, which all completed earlier.
-pub fn check_consistent_with_history(before: &[EpochOperation], new: &EpochOperation) -> CheckResult {
+pub fn check_epoch_operation_linearizable(before: &[EpochOperation], new: &EpochOperation) -> CheckResult {
     let epoch = new.said.epoch();
     let against = before.iter().find(|known| {
         let earlier = known.answered < new.sent;
@@ -57,11 +57,14 @@ pub fn check_consistent_with_history(before: &[EpochOperation], new: &EpochOpera
 
 /// Checks a whole history, which must be sorted by response time.
 pub fn check_linearizable(history: &[EpochOperation]) -> CheckResult {
-    history.iter().enumerate().try_for_each(|(n, asked)| check_consistent_with_history(&history[..n], asked))
+    history
+        .iter()
+        .enumerate()
+        .try_for_each(|(n, asked)| check_epoch_operation_linearizable(&history[..n], asked))
 }
 
 /// Checks that two replicas that applied the same log have equal state.
-pub fn check_replicas_equal(equal: bool) -> CheckResult {
+pub fn check_metadata_replicas_equal(equal: bool) -> CheckResult {
     check("I10", equal, || "two replicas that applied the same log differ".to_owned())
 }
 
@@ -70,12 +73,12 @@ pub fn check_replicas_equal(equal: bool) -> CheckResult {
 pub use self::EpochOperation as Asked;
 #[deprecated(since = "0.3.0", note = "renamed to `ObservedEpoch`")]
 pub use self::ObservedEpoch as Said;
-#[deprecated(since = "0.3.0", note = "renamed to `check_consistent_with_history`")]
-pub use self::check_consistent_with_history as fits;
+#[deprecated(since = "0.3.0", note = "renamed to `check_epoch_operation_linearizable`")]
+pub use self::check_epoch_operation_linearizable as fits;
 #[deprecated(since = "0.3.0", note = "renamed to `check_linearizable`")]
 pub use self::check_linearizable as is_linearizable;
-#[deprecated(since = "0.3.0", note = "renamed to `check_replicas_equal`")]
-pub use self::check_replicas_equal as replicas_are_equal;
+#[deprecated(since = "0.3.0", note = "renamed to `check_metadata_replicas_equal`")]
+pub use self::check_metadata_replicas_equal as replicas_are_equal;
 
 #[cfg(test)]
 mod tests {

@@ -4,14 +4,14 @@
 //!
 //! | check | input |
 //! | --- | --- |
-//! | [`i01_durability::check_polled_log_on_quorum`] | the copies of a group, polled after the writer reported its VDL |
-//! | [`i02_points::check_copy_monotonic`] | two successive responses of one copy |
+//! | [`i01_durability::check_reported_vdl_on_write_quorum`] | the copies of a group, polled after the writer reported its VDL |
+//! | [`i02_points::check_segment_not_regressed`] | two successive responses of one copy |
 //! | [`i03_fencing::check_truncations_agree`] | the copies of a group, and the latest granted epoch |
 //! | [`i05_convergence::check_copy_caught_up`] | a copy, some time after another copy was polled |
 //! | [`i05_convergence::check_copies_equal`], [`i05_convergence::check_pages_equal`] | the copies of an idle group |
 //! | [`i06_no_lie::check_page_integrity`] | a page that was served |
 //! | [`i08_membership::check_quorums`], [`i08_membership::check_membership_transition`], [`i08_membership::check_copy_epoch_not_ahead`] | a group's current and previous members |
-//! | [`i09_garbage::check_tails_retain_needed_log`] | the copies of a group, with full segments polled after tail segments |
+//! | [`i09_garbage::check_tail_segments_retain_needed_log`] | the copies of a group, with full segments polled after tail segments |
 //! | [`i10_metadata::check_linearizable`] | timed requests to the metadata service |
 //!
 //! The other checks compare against a [`model`] of the volume's expected contents.

@@ -62,7 +62,11 @@ pub(super) const SCENARIO: Scenario = Scenario {
             Step::new("node 0 starts", |w| w.is_down(0), |w| w.power_on()),
         ]);
         steps.extend((3..OPENINGS).flat_map(|_| an_opening()));
-        steps.push(Step::new("no copy keeps more than a few truncation ranges", |w| w.most_ranges() <= 4, |_| ()));
+        steps.push(Step::new(
+            "no copy keeps more than a few truncation ranges",
+            |w| w.most_ranges() <= 4,
+            |_| (),
+        ));
         steps
     },
 };

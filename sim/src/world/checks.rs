@@ -244,7 +244,7 @@ impl World {
         };
         let asked = EpochOperation { sent, answered: self.schedule.now(), said };
         let epochs = &mut self.line_mut(volume).epochs;
-        i10_metadata::check_consistent_with_history(epochs, &asked)?;
+        i10_metadata::check_epoch_operation_linearizable(epochs, &asked)?;
         epochs.push(asked);
         Ok(())
     }
@@ -294,7 +294,7 @@ impl World {
             // Ignore replacement copies, which are still empty.
             let counts = |m: &&sextant_meta::Member| pg.replacements.iter().all(|r| r.new != m.node);
             let kinds: Vec<_> = pg.members.iter().filter(counts).map(|m| (m.node, m.kind)).collect();
-            i09_garbage::check_tails_retain_needed_log(&kinds, &states)?;
+            i09_garbage::check_tail_segments_retain_needed_log(&kinds, &states)?;
             i03_fencing::check_truncations_agree(info.epoch, &states)?;
         }
         Ok(())

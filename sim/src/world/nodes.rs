@@ -42,7 +42,7 @@ impl World {
         self.note(|_| format!("node {asker} <- node {node} #{id:x} {}", brief_reply(&reply)));
         match &reply {
             Reply::Error(SegmentError::Damaged { what }) => {
-                i06_no_lie::check_reported_damage(node, what, self.may_be_damaged(node))?;
+                i06_no_lie::check_corruption_was_injected(node, what, self.may_be_damaged(node))?;
             }
             Reply::Pages(part) => self.stats.pages_given += (part.images.len() / PAGE_SIZE) as u64,
             Reply::Log { batches, .. } => self.stats.log_given += batches.len() as u64,

@@ -4,7 +4,7 @@
 use std::collections::BTreeMap;
 use std::time::Duration;
 
-use sextant_history::page::{GroupHistory, LogOrigin, PageHistoryError, PastPage};
+use sextant_history::page::{GroupHistory, PageHistoryError, PastPage, VolumeStart};
 use sextant_history::volume::VolumeHistory;
 use sextant_redo::{BranchCopyMode, Lsn, Origin, Page, PageId, PgId, VolumeId};
 
@@ -71,14 +71,14 @@ impl World {
         let swept = list.sweeps.iter().rev().map(|sweep| sweep.to.max(sweep.highest));
         points.extend(swept.filter(|point| (floor..=archived).contains(point)).take(POINTS));
         let beginning =
-            if line.ground.is_some() { LogOrigin::Branch(line.begins()) } else { LogOrigin::Empty };
+            if line.ground.is_some() { VolumeStart::Branch(line.begins()) } else { VolumeStart::Empty };
         let history = GroupHistory::new(&archive.objects, group(volume, pg), list, beginning);
         let first = u64::from(pg.0) * self.profile.pages_per_pg;
         for point in points {
             let last = line.model.last_record_lsn(pg, point, NEWEST_EPOCH);
             for page in (first..first + self.profile.pages_per_pg).map(PageId) {
                 self.stats.past_pages += 1;
-                let found = expect_ready(history.page(page, point, last));
+                let found = expect_ready(history.reconstruct_page(page, point, last));
                 let is_gap = matches!(
                     found,
                     Err(PageHistoryError::Gap { .. } | PageHistoryError::BeforeHistory { .. })
@@ -117,7 +117,8 @@ impl World {
         }
         let mut pages = BTreeMap::new();
         for page in (0..self.profile.pages()).map(PageId) {
-            let found = verify_archived_page(line, page, point, expect_ready(history.page(page, point)))?;
+            let found =
+                verify_archived_page(line, page, point, expect_ready(history.reconstruct_page(page, point)))?;
             if found.lsn() > Lsn::ZERO {
                 pages.insert(page, found);
             }

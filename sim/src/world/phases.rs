@@ -246,7 +246,7 @@ impl World {
             }
         }
         self.check_archive()?;
-        i10_metadata::check_replicas_equal(self.meta.members_agree())?;
+        i10_metadata::check_metadata_replicas_equal(self.meta.members_agree())?;
         self.phase = Phase::Compare;
         let instance = process_instance(self);
         self.writers.clear();

@@ -79,7 +79,7 @@ impl World {
         self.mix(id << 8 | u64::from(reply.kind()));
         self.note(|_| format!("writer {writer} <- node {node} #{id:x} {}", brief_reply(&reply)));
         if let Reply::Error(SegmentError::Damaged { what }) = &reply {
-            i06_no_lie::check_reported_damage(node, what, self.may_be_damaged(node))?;
+            i06_no_lie::check_corruption_was_injected(node, what, self.may_be_damaged(node))?;
         }
         self.with_writer(writer, |w, _, _, out| w.on_reply(node, link, id, reply, out))?;
         self.maybe_end_opening(writer);

@@ -58,7 +58,7 @@ impl Driver {
         let mut progress = (recovery.remaining_work(), self.host.now());
         let mut pause = self.host.sleep(PAUSE);
         loop {
-            self.start_actions(recovery.actions(), &events);
+            self.start_actions(recovery.take_actions(), &events);
             if let Some(outcome) = recovery.outcome() {
                 self.begin_service(&recovery, &outcome);
                 return Ok(Attempt::Done { vdl: outcome.points.vdl });

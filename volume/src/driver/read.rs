@@ -32,7 +32,7 @@ impl Driver {
         let group = self.setup.geometry.pg_for_page(wanted.page).0 as usize;
         let is_ours = group < self.core.borrow().groups.len();
         let page = if is_ours { self.read_written(wanted).await? } else { Page::zero() };
-        if page.lsn() == Lsn::ZERO { origin.page(wanted.page).await } else { Ok(page) }
+        if page.lsn() == Lsn::ZERO { origin.read_page(wanted.page).await } else { Ok(page) }
     }
 
     /// Reads a page from this volume's own segments, ignoring its origin.

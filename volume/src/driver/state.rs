@@ -423,7 +423,7 @@ impl Core {
         let member = self.member(at);
         member.scl = member.scl.max(scl);
         if let Some(tracker) = &mut self.tracker {
-            tracker.ack(at.group, at.member, scl);
+            tracker.record_ack(at.group, at.member, scl);
         }
         let group = &mut self.groups[at.group];
         let members = group.membership.members();

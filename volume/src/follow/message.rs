@@ -49,7 +49,7 @@ pub struct FollowRequest {
     pub region: bool,
 }
 
-/// The field that a replica adds to its [`FollowRequest`] if it can decode [`MemberEncoding::Packed`].
+/// The field that a replica adds to its [`FollowRequest`] if it can decode [`MemberListEncoding::Packed`].
 #[derive(Serialize, Deserialize)]
 struct MemberSupport {
     #[serde(default)]
@@ -67,20 +67,20 @@ struct Merged<A, B> {
 
 /// How a writer encodes [`Members`] for a replica.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub enum MemberEncoding {
+pub enum MemberListEncoding {
     /// One JSON object for each group, which every version can decode.
     Plain,
     /// [`PackedGroups`], with which many thousands of groups fit in a frame.
     Packed,
 }
 
-impl MemberEncoding {
+impl MemberListEncoding {
     /// Returns the best encoding for the replica that sent this frame with its [`FollowRequest`].
     #[must_use]
-    pub fn requested_by(frame: &Frame) -> MemberEncoding {
+    pub fn requested_by(frame: &Frame) -> MemberListEncoding {
         match serde_json::from_slice::<MemberSupport>(&frame.payload) {
-            Ok(MemberSupport { unpacks: true }) => MemberEncoding::Packed,
-            _ => MemberEncoding::Plain,
+            Ok(MemberSupport { unpacks: true }) => MemberListEncoding::Packed,
+            _ => MemberListEncoding::Plain,
         }
     }
 }
@@ -118,10 +118,10 @@ struct WireMembers {
 }
 
 impl WireMembers {
-    fn encode(members: &Members, encoding: MemberEncoding) -> WireMembers {
+    fn encode(members: &Members, encoding: MemberListEncoding) -> WireMembers {
         match encoding {
-            MemberEncoding::Plain => WireMembers { groups: members.groups.clone(), packed: None },
-            MemberEncoding::Packed => {
+            MemberListEncoding::Plain => WireMembers { groups: members.groups.clone(), packed: None },
+            MemberListEncoding::Packed => {
                 WireMembers { groups: Vec::new(), packed: Some(PackedGroups::pack(&members.groups)) }
             }
         }
@@ -241,11 +241,11 @@ fn put_numbers<const N: usize>(out: &mut Vec<u8>, kind: u8, numbers: [u64; N]) {
 impl ToReplica {
     /// Appends the message's frame to `out`, in the encoding that every version can decode.
     pub fn encode(&self, out: &mut Vec<u8>) {
-        self.encode_with(MemberEncoding::Plain, out);
+        self.encode_with(MemberListEncoding::Plain, out);
     }
 
     /// Appends the message's frame to `out`.
-    pub fn encode_with(&self, encoding: MemberEncoding, out: &mut Vec<u8>) {
+    pub fn encode_with(&self, encoding: MemberListEncoding, out: &mut Vec<u8>) {
         match self {
             &ToReplica::Welcome(FollowResponse {
                 epoch,
@@ -374,7 +374,7 @@ mod tests {
         ];
         for message in messages {
             let frame = frame_of(|out| message.encode(out));
-            let packed = frame_of(|out| message.encode_with(MemberEncoding::Packed, out));
+            let packed = frame_of(|out| message.encode_with(MemberListEncoding::Packed, out));
             assert_eq!(ToReplica::decode(&packed).expect("valid").as_ref(), Some(&message));
             assert_eq!(ToReplica::decode(&frame).expect("valid"), Some(message));
         }
@@ -389,9 +389,9 @@ mod tests {
             region: true,
         };
         let sent = frame_of(|out| ToWriter::Follow(follow.clone()).encode(out));
-        assert_eq!(MemberEncoding::requested_by(&sent), MemberEncoding::Packed);
+        assert_eq!(MemberListEncoding::requested_by(&sent), MemberListEncoding::Packed);
         let of_old_release = frame_of(|out| put_json(out, FOLLOW, &follow));
-        assert_eq!(MemberEncoding::requested_by(&of_old_release), MemberEncoding::Plain);
+        assert_eq!(MemberListEncoding::requested_by(&of_old_release), MemberListEncoding::Plain);
         for message in [ToWriter::Progress(progress), ToWriter::Follow(follow)] {
             let frame = frame_of(|out| message.encode(out));
             assert_eq!(ToWriter::decode(&frame).expect("valid"), Some(message));

@@ -21,7 +21,7 @@ use sextant_redo::{Geometry, Lsn, Page, PageId, VolumeEpoch};
 use crate::{BoxFuture, FilteredPagesFuture, PageImage, VolumeError, images};
 
 pub use message::{
-    DurablePoint, FollowRequest, FollowResponse, MemberEncoding, Members, ReplayProgress, ToReplica,
+    DurablePoint, FollowRequest, FollowResponse, MemberListEncoding, Members, ReplayProgress, ToReplica,
     ToWriter, WriterState,
 };
 pub use order::{EncodedRecord, ReorderBuffer, ReorderError};

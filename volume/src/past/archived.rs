@@ -125,12 +125,12 @@ impl<'a> Archived<'a> {
 
     async fn page(&self, page: PageId) -> Result<Page, String> {
         let history = Rc::clone(&self.history.borrow());
-        let found = match history.page(page, self.origin.lsn).await {
+        let found = match history.reconstruct_page(page, self.origin.lsn).await {
             // Archive runs were merged since their lists were read, so reopen the history.
-            Err(error) if error.is_stale() => {
+            Err(error) if error.is_run_list_stale() => {
                 let history = open(self.origin, self.archive).await?;
                 self.history.replace(Rc::clone(&history));
-                history.page(page, self.origin.lsn).await
+                history.reconstruct_page(page, self.origin.lsn).await
             }
             found => found,
         };
@@ -145,7 +145,7 @@ impl<'a> Archived<'a> {
                 };
                 let ground = match (own, &self.before) {
                     (Some(own), _) => own,
-                    (None, Some(before)) => before.page(page).await.map_err(text)?,
+                    (None, Some(before)) => before.read_page(page).await.map_err(text)?,
                     (None, None) => Page::zero(),
                 };
                 if changes.is_empty() { ground } else { self.build(page, changes, ground)? }

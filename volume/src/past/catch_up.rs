@@ -52,8 +52,8 @@ impl LiveCluster<'_> {
         wanted: &str,
     ) -> Result<Catalog, DocumentError> {
         let mut catalog = Catalog::read(archive, cluster, wanted).await?;
-        for entry in catalog.volumes.iter_mut().filter(|entry| entry.of.0 == self.view.cluster) {
-            add_name_swaps(&mut entry.names, &name_swaps_of(self.events, entry.of.1));
+        for entry in catalog.volumes.iter_mut().filter(|entry| entry.volume.0 == self.view.cluster) {
+            add_name_swaps(&mut entry.names, &name_swaps_of(self.events, entry.volume.1));
         }
         Ok(catalog)
     }

@@ -57,7 +57,7 @@ pub async fn read_pages(
     wanted.drain(..wanted.partition_point(|(lsn, _)| *lsn <= above));
     let history = &history;
     let read = |page| async move {
-        match history.page(page, point).await? {
+        match history.reconstruct_page(page, point).await? {
             PastPage::Whole(found) => Ok::<_, VolumeHistoryError>((page, found)),
             PastPage::OnOrigin(_) => Err(VolumeHistoryError::OfOrigin),
         }

@@ -39,7 +39,7 @@ use crate::{BoxFuture, VolumeError};
 pub use catch_up::{LiveCluster, send_vdl_without_writer};
 pub use copied::{log_after, pages_as_of, read_log, read_pages};
 pub use point::{
-    HistoryPoint, PointError, VolumeHistoryError, now_micros, restore_point_at_lsn, restore_point_at_time,
+    PointError, RecoveryTarget, VolumeHistoryError, now_micros, restore_point_at_lsn, restore_point_at_time,
     restore_point_for_engine, restore_point_of_live_volume, wait_until,
 };
 pub use store::point_in_time_store;
@@ -126,7 +126,7 @@ impl PointInTimeReader {
     ///
     /// # Errors
     /// [`VolumeError::NoOrigin`] if the archive does not return the page in time.
-    pub async fn page(&self, page: PageId) -> Result<Page, VolumeError> {
+    pub async fn read_page(&self, page: PageId) -> Result<Page, VolumeError> {
         let fail = |why: String| VolumeError::NoOrigin { page, archive: self.origin.archive.clone(), why };
         let (reply, answer) = oneshot::channel();
         let answer = match &self.pages {
@@ -183,7 +183,7 @@ impl PageSource for PointInTimeReader {
     fn follow(&self, _: VolumeEpoch, _: Vec<PgInfo>) {}
 
     fn read(&self, page: PageId, _: Lsn, _: Lsn) -> BoxFuture<'_, Result<Page, VolumeError>> {
-        Box::pin(self.page(page))
+        Box::pin(self.read_page(page))
     }
 }
 

@@ -1,7 +1,7 @@
 //! Resolves a volume name and a time to a volume and an LSN, across rewinds, clones and restores. The CLI
 //! commands and the `sextant.as_of` setting both use this module.
 //!
-//! Invariant: the resulting point includes every commit that was acknowledged before [`HistoryPoint::time`], and none that began after
+//! Invariant: the resulting point includes every commit that was acknowledged before [`RecoveryTarget::time`], and none that began after
 //! it.
 
 use std::time::{Duration, SystemTime, UNIX_EPOCH};
@@ -97,13 +97,13 @@ impl PointError {
     #[must_use]
     pub fn ambiguous(name: &str, candidates: &[&Entry]) -> PointError {
         let describe = |entry: &&Entry| {
-            let origin = entry.about.origin.as_ref();
+            let origin = entry.description.origin.as_ref();
             let origin =
                 origin.map(|origin| format!(", branch of volume {} at LSN {}", origin.volume, origin.lsn));
             format!(
                 "ID {} of cluster {} (last named \"{}\"{})",
-                entry.of.1,
-                entry.of.0,
+                entry.volume.1,
+                entry.volume.0,
                 entry.name(),
                 origin.unwrap_or_default()
             )
@@ -114,13 +114,13 @@ impl PointError {
 
 /// A recovery target: an LSN in the archived log of a volume, and the corresponding time.
 #[derive(Debug, Clone)]
-pub struct HistoryPoint {
+pub struct RecoveryTarget {
     /// The archive that contains the point.
     pub archive: String,
     /// The cluster and volume whose log contains the point. This may be an origin of the requested volume.
-    pub of: VolumeKey,
-    /// The description of the volume in `of`.
-    pub about: VolumeDescription,
+    pub volume: VolumeKey,
+    /// The archived description of `volume`.
+    pub description: VolumeDescription,
     /// The point's LSN.
     pub lsn: Lsn,
     /// A Unix time in microseconds at which the data had this state. It is the requested time, unless the archive ends earlier or
@@ -157,11 +157,11 @@ pub async fn restore_point_of_live_volume(
     live: LiveCluster<'_>,
     volume: &VolumeInfo,
     at: Option<u64>,
-) -> Result<HistoryPoint, PointError> {
+) -> Result<RecoveryTarget, PointError> {
     let mut of = (live.view.cluster, volume.id);
     if let Some(at) = at {
         let catalog = live.read_catalog(&archive::open(address)?, Some(of.0), &volume.name).await?;
-        match catalog.predecessor(of, &volume.name, at) {
+        match catalog.resolve_across_rewinds(of, &volume.name, at) {
             // Older versions did not record a volume's past names, so the name can be ambiguous. In that
             // case, use this volume or one of its origins, if its archive covers exactly that time.
             Err(ResolveError::Ambiguous(all)) => {
@@ -172,7 +172,7 @@ pub async fn restore_point_of_live_volume(
                     Err(PointError::ambiguous(&volume.name, &all))
                 };
             }
-            found => of = found.ok().flatten().map_or(of, |entry| entry.of),
+            found => of = found.ok().flatten().map_or(of, |entry| entry.volume),
         }
     }
     restore_point_at_time(address, of, at, Some(live)).await
@@ -188,7 +188,7 @@ pub async fn restore_point_at_time(
     of: VolumeKey,
     at: Option<u64>,
     live: Option<LiveCluster<'_>>,
-) -> Result<HistoryPoint, PointError> {
+) -> Result<RecoveryTarget, PointError> {
     let archive = archive::open(address)?;
     let running = live.filter(|live| live.view.cluster == of.0);
     let running =
@@ -208,7 +208,7 @@ pub async fn restore_point_at_time(
         (position, is_complete) = (position_in(history.as_ref(), at).await?, true);
     }
     let entry = read_entry(&archive, of).await?;
-    let origin = entry.as_ref().and_then(|entry| entry.about.origin.clone());
+    let origin = entry.as_ref().and_then(|entry| entry.description.origin.clone());
     let origin = origin.or_else(|| running.and_then(|(_, volume)| volume.origin.clone()));
     let begins = origin.as_ref().map_or(Lsn::ZERO, |origin| origin.lsn);
     if let Some(TimePosition::At(lsn) | TimePosition::AfterLast(lsn)) =
@@ -239,7 +239,7 @@ pub async fn restore_point_at_lsn(
     address: &str,
     of: VolumeKey,
     lsn: Lsn,
-) -> Result<HistoryPoint, PointError> {
+) -> Result<RecoveryTarget, PointError> {
     let archive = archive::open(address)?;
     checked(&VolumeHistory::open(&archive, of).await?, address, (of, lsn), None).await
 }
@@ -274,7 +274,7 @@ async fn in_origin(
     mut origin: Origin,
     at: Option<u64>,
     time: Option<Option<u64>>,
-) -> Result<HistoryPoint, PointError> {
+) -> Result<RecoveryTarget, PointError> {
     let mut address = address.to_owned();
     for _ in 0..ORIGINS_MAX {
         let of = (origin.cluster, origin.volume);
@@ -305,13 +305,19 @@ async fn checked(
     address: &str,
     (of, lsn): (VolumeKey, Lsn),
     time: Option<Option<u64>>,
-) -> Result<HistoryPoint, PointError> {
+) -> Result<RecoveryTarget, PointError> {
     history.check_complete(lsn).await?;
     let time = match time {
         Some(time) => time,
         None => history.time_at_lsn(lsn).await?,
     };
-    Ok(HistoryPoint { archive: address.to_owned(), of, about: history.description().clone(), lsn, time })
+    Ok(RecoveryTarget {
+        archive: address.to_owned(),
+        volume: of,
+        description: history.description().clone(),
+        lsn,
+        time,
+    })
 }
 
 /// Runs [`restore_point_of_live_volume`] for an engine, on a blocking thread. If the metadata service does not respond, it uses only the archive.
@@ -323,7 +329,7 @@ pub async fn restore_point_for_engine(
     meta: MetaClient,
     (of, name): (VolumeKey, String),
     micros: u64,
-) -> Result<HistoryPoint, PointError> {
+) -> Result<RecoveryTarget, PointError> {
     wait_until(micros).await?;
     let (address, (view, events)) = (archive.clone(), tokio::join!(meta.cluster(), meta.events()));
     let find = async move || match view {
@@ -340,9 +346,11 @@ pub async fn restore_point_for_engine(
         }
         Err(error) => {
             let catalog = Catalog::read(&archive::open(&archive)?, Some(of.0), &name).await?;
-            let Ok(entry) = catalog.predecessor(of, &name, micros) else { return Err(error.into()) };
+            let Ok(entry) = catalog.resolve_across_rewinds(of, &name, micros) else {
+                return Err(error.into());
+            };
             let found =
-                restore_point_at_time(&archive, entry.map_or(of, |entry| entry.of), Some(micros), None)
+                restore_point_at_time(&archive, entry.map_or(of, |entry| entry.volume), Some(micros), None)
                     .await?;
             if found.time == Some(micros) { Ok(found) } else { Err(error.into()) }
         }

@@ -1,4 +1,4 @@
-//! Volume recovery (opening) as a pure state machine (P18 section 2.4). [`Recovery::actions`] returns the requests to send to
+//! Volume recovery (opening) as a pure state machine (P18 section 2.4). [`Recovery::take_actions`] returns the requests to send to
 //! segments, and [`Recovery::handle_event`] takes their results. It uses no clock, socket or randomness, and the driver retries failures.
 //!
 //! 1. **Open**: record the new volume epoch on every reachable segment. Once a write quorum of a group has it, no older writer can
@@ -495,7 +495,7 @@ impl Recovery {
     }
 
     /// Returns the actions to start now. Each action is returned once.
-    pub fn actions(&mut self) -> Vec<Action> {
+    pub fn take_actions(&mut self) -> Vec<Action> {
         if self.stage == Stage::Done {
             return Vec::new();
         }

@@ -318,7 +318,7 @@ impl World {
             }
             waiting.extend(
                 recovery
-                    .actions()
+                    .take_actions()
                     .into_iter()
                     .filter(|a| !away[a.target_segment().group].contains(a.target_segment().member)),
             );
@@ -453,7 +453,7 @@ fn a_range_is_forgotten_only_if_every_member_says_so() {
                 assert_eq!(recovery.awaits_obsolete_range_reports(), last.is_none());
                 recovery.keep_all_truncation_ranges().expect("no conflict");
             }
-            for action in recovery.actions() {
+            for action in recovery.take_actions() {
                 let place = action.target_segment();
                 let is_last = place == SegmentIndex { group: 1, member: 5 };
                 let obsolete = if is_last { last } else { Some(&[1, 3][..]) };
@@ -516,7 +516,7 @@ fn a_source_that_cannot_be_read_does_not_hold_up_the_opening_for_ever() {
             assert!(refused >= groups, "each group tries its most complete segment");
             return;
         }
-        waiting.extend(recovery.actions());
+        waiting.extend(recovery.take_actions());
         // State requests complete before the next log read does.
         let quick = waiting.iter().position(|action| !matches!(action, Action::ReadChain { .. }));
         let action: Action = waiting.remove(quick.unwrap_or(0)).expect("an opening goes on");
@@ -573,16 +573,16 @@ fn log_is_copied_from_whom_has_it() {
         let event = Event::State(SegmentIndex { group: 0, member }, state(ranges, scl, log_start));
         recovery.handle_event(event).expect("no conflict");
     };
-    recovery.actions();
+    recovery.take_actions();
     (0..4).for_each(|member| tell(&mut recovery, member, &[]));
-    let ranges = recovery.actions().into_iter().find_map(|action| match action {
+    let ranges = recovery.take_actions().into_iter().find_map(|action| match action {
         Action::Truncate(_, ranges) => Some(ranges),
         _ => None,
     });
     let ranges = ranges.expect("the own range");
     (0..4).for_each(|member| tell(&mut recovery, member, &ranges));
     let copies: Vec<(usize, usize)> = recovery
-        .actions()
+        .take_actions()
         .into_iter()
         .filter_map(|action| match action {
             Action::Copy { from, to, .. } => Some((from.member, to.member)),
@@ -607,7 +607,7 @@ fn an_answer_costs_the_same_however_many_groups_there_are() {
         truncations,
     };
     let before = TruncationRange { epoch: VolumeEpoch(1), from: Lsn::ZERO, to: Lsn(10) };
-    let (mut due, mut answers) = (std::collections::VecDeque::from(recovery.actions()), 0);
+    let (mut due, mut answers) = (std::collections::VecDeque::from(recovery.take_actions()), 0);
     // This loop finishes quickly only if recovery does not scan all groups for each reply.
     while recovery.outcome().is_none() {
         let event = match due.pop_front().expect("the opening is not through") {
@@ -616,7 +616,7 @@ fn an_answer_costs_the_same_however_many_groups_there_are() {
             other => panic!("{other:?} for a group that has not changed"),
         };
         recovery.handle_event(event).expect("no conflict");
-        due.extend(recovery.actions());
+        due.extend(recovery.take_actions());
         answers += 1;
         assert!(!recovery.needs_unreachable_segment());
     }

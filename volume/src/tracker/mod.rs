@@ -101,7 +101,7 @@ impl Tracker {
 
     /// Records a member's SCL and returns whether the VDL advanced. A lower SCL than before is ignored, because log that once met
     /// a quorum stays durable.
-    pub fn ack(&mut self, index: usize, member: usize, scl: Lsn) -> bool {
+    pub fn record_ack(&mut self, index: usize, member: usize, scl: Lsn) -> bool {
         let group = &mut self.groups[index];
         if scl <= group.scls[member] {
             return false;

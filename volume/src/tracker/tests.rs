@@ -27,7 +27,7 @@ fn one(group: usize, lsn: u64, cpl_before: u64) -> SealedBatch {
 
 fn ack_by(tracker: &mut Tracker, group: usize, members: std::ops::Range<usize>, scl: u64) {
     for member in members {
-        tracker.ack(group, member, Lsn(scl));
+        tracker.record_ack(group, member, Lsn(scl));
     }
 }
 
@@ -88,7 +88,7 @@ fn three_of_six_are_not_enough_and_a_repeated_ack_counts_once() {
         ack_by(&mut t, 0, 0..3, 1);
     }
     assert_eq!(t.vdl(), Lsn::ZERO);
-    assert!(t.ack(0, 5, Lsn(1)));
+    assert!(t.record_ack(0, 5, Lsn(1)));
     assert_eq!(t.vdl(), Lsn(1));
 }
 
@@ -195,7 +195,7 @@ impl Pair {
             return;
         }
         let scl = known[usize::from(share) * known.len() / 256];
-        self.tracker.ack(group, member, scl);
+        self.tracker.record_ack(group, member, scl);
         let slot = &mut self.scls[group][member];
         *slot = scl.max(*slot);
     }
@@ -241,7 +241,7 @@ fn a_change_of_members_moves_no_point_back() {
     t.add_sealed_batch(one(0, 1, 0));
     t.finish_round(Lsn(1));
     for member in [0, 1, 2, 5] {
-        t.ack(0, member, Lsn(1));
+        t.record_ack(0, member, Lsn(1));
     }
     assert_eq!(t.vdl(), Lsn(1));
     t.add_sealed_batch(one(0, 2, 1));
@@ -249,9 +249,9 @@ fn a_change_of_members_moves_no_point_back() {
     ack_by(&mut t, 0, 0..3, 2);
     assert!(!t.set_quorums(0, changing(&[(5, 6)]), 7));
     assert_eq!((t.pgcl(0), t.vdl()), (Lsn(1), Lsn(1)));
-    assert!(!t.ack(0, 5, Lsn(2)), "four of the old six are not enough");
+    assert!(!t.record_ack(0, 5, Lsn(2)), "four of the old six are not enough");
     assert_eq!(t.required_scl(0), Lsn(1));
-    assert!(t.ack(0, 6, Lsn(2)), "with four of the new six they are");
+    assert!(t.record_ack(0, 6, Lsn(2)), "with four of the new six they are");
     assert_eq!(t.vdl(), Lsn(2));
 }
 
@@ -262,7 +262,7 @@ fn the_end_of_a_change_may_make_more_durable() {
     t.add_sealed_batch(one(0, 1, 0));
     t.finish_round(Lsn(1));
     ack_by(&mut t, 0, 0..3, 1);
-    assert!(!t.ack(0, 6, Lsn(1)));
+    assert!(!t.record_ack(0, 6, Lsn(1)));
     let mut finished: Vec<MemberSlot> = (0..MEMBERS).map(MemberSlot::new).collect();
     finished[5] = MemberSlot::new(6);
     assert!(t.set_quorums(0, QuorumSet::from_slots(&finished), 7));
@@ -297,7 +297,7 @@ proptest! {
                     }
                     scls[member] = scls[member].max(Lsn(value));
                     t.set_quorums(0, quorums.clone(), 8);
-                    t.ack(0, member, Lsn(value));
+                    t.record_ack(0, member, Lsn(value));
                 }
                 _ => {
                     quorums.clone_from(&sets[value as usize % 4]);

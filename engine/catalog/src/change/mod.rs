@@ -384,7 +384,7 @@ impl Catalog {
                 let wanted = |n| index.store.reads.contains(&n);
                 let row = stored::decode(table, id, bytes, wanted).await?;
                 index.encode_key(&row, &mut key)?;
-                index.inverted_keys(table, &row)?;
+                index.gin_keys(table, &row)?;
                 // Computing a single key may take a long time.
                 yielding::yield_if_due().await;
             }

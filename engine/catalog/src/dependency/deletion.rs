@@ -65,7 +65,7 @@ impl DeletionPlan {
 
     /// Returns the objects that only CASCADE may drop, in the order in which messages list them, each with
     /// the object that it depends on.
-    pub fn cascaded(&self) -> impl Iterator<Item = (ObjectId, ObjectId)> {
+    pub fn objects_requiring_cascade(&self) -> impl Iterator<Item = (ObjectId, ObjectId)> {
         self.objects().rev().filter_map(|object| {
             let target = self.targets.get(&object).filter(|target| !target.reached.is_implied)?;
             Some((object, target.cause?))

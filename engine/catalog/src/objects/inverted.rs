@@ -33,7 +33,7 @@ const OF_PATHS: i16 = 8;
 const IS_WHOLE: i16 = 16;
 
 /// Returns the GIN key for an element's hash in the zero-based index column.
-pub fn inverted_key(column: usize, hash: u64) -> Vec<u8> {
+pub fn gin_key(column: usize, hash: u64) -> Vec<u8> {
     let mut key = Vec::with_capacity(OVERSIZED_VALUE_KEY.len() + 8);
     key.push(column as u8);
     key.extend_from_slice(&hash.to_be_bytes());
@@ -94,7 +94,7 @@ fn keys_of_row(
         }
         hashes.sort_unstable();
         hashes.dedup();
-        keys.extend(hashes.drain(..).map(|hash| inverted_key(column, hash)));
+        keys.extend(hashes.drain(..).map(|hash| gin_key(column, hash)));
     }
     Ok(keys)
 }
@@ -137,7 +137,7 @@ impl IndexInfo {
     }
 
     /// Returns a row's GIN keys, sorted and without duplicates. Other kinds of index have none.
-    pub fn inverted_keys(&self, table: &TableInfo, row: &[Datum]) -> SqlResult<Vec<Vec<u8>>> {
+    pub fn gin_keys(&self, table: &TableInfo, row: &[Datum]) -> SqlResult<Vec<Vec<u8>>> {
         if self.entries != IndexEntryKind::Inverted {
             return Ok(Vec::new());
         }
@@ -169,7 +169,7 @@ pub(crate) fn insert<'a>(
         for index in maintained_gin_indexes(table) {
             let mut keys = Vec::new();
             for (id, row) in &rows {
-                keys.extend(index.inverted_keys(table, row)?.into_iter().map(|key| (*id, key)));
+                keys.extend(index.gin_keys(table, row)?.into_iter().map(|key| (*id, key)));
                 if keys.len() >= HELD_MAX {
                     index.store.insert_keys(txn, &table.store, std::mem::take(&mut keys)).await?;
                 }
@@ -189,7 +189,7 @@ pub(crate) fn update<'a>(
 ) -> BoxFuture<'a, SqlResult<()>> {
     Box::pin(async move {
         for index in maintained_gin_indexes(table).filter(|index| !index.has_same_inputs(old, new)) {
-            let (mut gone, keys) = (index.inverted_keys(table, old)?, index.inverted_keys(table, new)?);
+            let (mut gone, keys) = (index.gin_keys(table, old)?, index.gin_keys(table, new)?);
             let (stay, added): (Vec<_>, Vec<_>) =
                 keys.into_iter().partition(|key| gone.binary_search(key).is_ok());
             gone.retain(|key| stay.binary_search(key).is_err());

@@ -116,7 +116,7 @@ impl ViewDefinition {
 }
 
 /// Returns a condition in the form stored in `pg_policy`.
-pub fn condition_text(condition: Option<&PolicyCondition>) -> Datum {
+pub fn policy_condition_datum(condition: Option<&PolicyCondition>) -> Datum {
     condition.map_or(Datum::Null, |condition| Datum::text(condition.definition.to_stored()))
 }
 
@@ -131,8 +131,8 @@ impl PolicyInfo {
             ("polcmd", Datum::text(self.command.letter())),
             ("polpermissive", Datum::Bool(self.permissive)),
             ("polroles", Datum::text(roles)),
-            ("polqual", condition_text(self.using.as_ref())),
-            ("polwithcheck", condition_text(self.check.as_ref())),
+            ("polqual", policy_condition_datum(self.using.as_ref())),
+            ("polwithcheck", policy_condition_datum(self.check.as_ref())),
         ]);
         (&system_tables::PG_POLICY, row)
     }

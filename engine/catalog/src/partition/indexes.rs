@@ -155,7 +155,7 @@ impl CatalogSnapshot {
     }
 
     /// Returns the parent table's index that would be left without a matching index on this partition if `own` were dropped.
-    pub fn dependent_parent_index(&self, own: &IndexInfo) -> Option<&Arc<IndexInfo>> {
+    pub fn parent_index_requiring(&self, own: &IndexInfo) -> Option<&Arc<IndexInfo>> {
         let table = self.table(own.table).filter(|_| own.valid)?;
         let parent = self.table(table.partition_of.as_ref()?.parent)?;
         let above: Vec<_> = parent

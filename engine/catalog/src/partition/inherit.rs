@@ -59,7 +59,7 @@ impl CatalogSnapshot {
     }
 
     /// Returns the number of parents from which a table inherits the named CHECK constraint.
-    pub fn check_inheritance_count(&self, table: &TableInfo, name: &str) -> usize {
+    pub fn check_constraint_parent_count(&self, table: &TableInfo, name: &str) -> usize {
         let gives =
             |parent: &&Arc<TableInfo>| parent.checks.iter().any(|check| check.name == name && !check.alone);
         self.parents_of(table).iter().filter(gives).count()
@@ -68,7 +68,7 @@ impl CatalogSnapshot {
     /// Whether a table defines the named CHECK constraint locally, whether or not it also inherits it.
     pub fn is_local_check(&self, table: &TableInfo, name: &str) -> bool {
         let is_merged = table.checks.iter().any(|check| check.name == name && check.merged);
-        is_merged && table.partition_of.is_none() || self.check_inheritance_count(table, name) == 0
+        is_merged && table.partition_of.is_none() || self.check_constraint_parent_count(table, name) == 0
     }
 
     /// Returns the partitions or child tables that hold a table's rows, or `None` if only the table itself does.

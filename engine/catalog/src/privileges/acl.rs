@@ -10,7 +10,7 @@ use super::kinds::{AclObjectKind, PRIVILEGE_NAMES, PrivilegeSet};
 pub const PUBLIC_GRANTEE: u32 = 0;
 
 /// The SQLSTATE `invalid_grant_operation`.
-pub const INVALID_GRANT: &str = "0LP01";
+pub const INVALID_GRANT_OPERATION: &str = "0LP01";
 
 /// Whether the first role has the privileges of the second. Every role has its own.
 pub(crate) type Inherits<'a> = dyn Fn(u32, u32) -> bool + 'a;
@@ -103,7 +103,7 @@ impl Acl {
         for to in what.grantees {
             if what.grant && what.grant_option && *to == PUBLIC_GRANTEE {
                 let message = "grant options can only be granted to roles";
-                return Err(SqlError::new(INVALID_GRANT, message));
+                return Err(SqlError::new(INVALID_GRANT_OPERATION, message));
             }
             // REVOKE removes both the privilege and its grant option. GRANT OPTION FOR removes only the option.
             let privileges =
@@ -193,7 +193,10 @@ impl Acl {
         if without.grant_options_of(change.grantor, owner, inherits).contains(change.grant_options) {
             return Ok(());
         }
-        Err(SqlError::new(INVALID_GRANT, "grant options cannot be granted back to your own grantor"))
+        Err(SqlError::new(
+            INVALID_GRANT_OPERATION,
+            "grant options cannot be granted back to your own grantor",
+        ))
     }
 
     /// Returns the ACL with the old owner replaced by the new one, as grantee and as grantor.
@@ -388,8 +391,11 @@ mod tests {
         let option = |by, to| AclChange { grant_option: true, ..granting(by, to, PrivilegeSet::SELECT) };
         let acl = after(&Acl::default_for(AclObjectKind::Table, OWNER), option(OWNER, &[ANNA])).unwrap();
         let acl = after(&acl, option(ANNA, &[BERT])).unwrap();
-        assert_eq!(after(&acl, option(BERT, &[ANNA])).unwrap_err().sqlstate, INVALID_GRANT);
-        assert_eq!(after(&acl, option(OWNER, &[PUBLIC_GRANTEE])).unwrap_err().sqlstate, INVALID_GRANT);
+        assert_eq!(after(&acl, option(BERT, &[ANNA])).unwrap_err().sqlstate, INVALID_GRANT_OPERATION);
+        assert_eq!(
+            after(&acl, option(OWNER, &[PUBLIC_GRANTEE])).unwrap_err().sqlstate,
+            INVALID_GRANT_OPERATION
+        );
     }
 
     #[test]

@@ -24,10 +24,10 @@ mod resolutions;
 pub mod stored;
 
 pub use body::{body_statement_text, split_body_statement};
-pub use null_equals::{is_null_equality, null_test};
+pub use null_equals::{is_null_equality, rewrite_as_null_test};
 pub use origin::{copy_stored_marks, is_from_stored_text, mark_as_stored};
 pub use rename::{Renaming, rename};
-pub use replacements::Replacements;
+pub use replacements::ExprExpansions;
 pub use resolutions::BinderResolutions;
 pub(crate) use resolutions::names_objects;
 use sextant_parser::ast::{

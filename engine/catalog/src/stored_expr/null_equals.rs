@@ -16,7 +16,7 @@ pub fn is_null_equality(first: &Expr, rest: &[InfixOperation]) -> bool {
 }
 
 /// Returns the IS NULL test for a chain that satisfies [`is_null_equality`].
-pub fn null_test(first: &Expr, rest: &[InfixOperation]) -> Option<ExprKind> {
+pub fn rewrite_as_null_test(first: &Expr, rest: &[InfixOperation]) -> Option<ExprKind> {
     let (last, before) = rest.split_last().filter(|_| is_null_equality(first, rest))?;
     let arg = match before {
         [] if is_null(first) => last.right.clone(),

@@ -7,9 +7,9 @@ use sextant_parser::ast::{Expr, ExprKind};
 /// The expansion of each node, by source position. Each entry includes the original node, because several
 /// nodes may have one position.
 #[derive(Debug, Default)]
-pub struct Replacements(HashMap<u32, Vec<(Expr, Vec<Expr>)>>);
+pub struct ExprExpansions(HashMap<u32, Vec<(Expr, Vec<Expr>)>>);
 
-impl Replacements {
+impl ExprExpansions {
     /// Records that the node `original` expands to the expressions `by`.
     pub fn insert(&mut self, original: &Expr, by: Vec<Expr>) {
         let known = self.0.entry(original.at.0).or_default();

@@ -13,7 +13,7 @@ use sextant_parser::ast::{Expr, ExprKind, Literal, ObjectName, Query, QueryBody,
 use sextant_parser::{Clause, Node, Walk, walk_query};
 use sextant_values::{Datum, FormatContext, SqlType, TypeCategory, oids, to_text};
 
-use super::Replacements;
+use super::ExprExpansions;
 use crate::{Extension, FIRST_USER_OID};
 
 /// The binder's resolutions of the literals and calls in one source text.
@@ -32,9 +32,9 @@ struct ByPosition {
     calls: HashMap<(u32, String), u32>,
     /// The form to store for each node with ambiguous syntax, such as `row.f` and `f(row)`, which can be a
     /// call or a field selection.
-    notations: Replacements,
+    notations: ExprExpansions,
     /// The fields that each `*` in a row constructor stands for.
-    stars: Replacements,
+    stars: ExprExpansions,
     /// The name of each function or operator of an extension that was written with a schema.
     extension_members: HashMap<u32, String>,
     /// The name to store for each function or type whose name both an extension and a user have defined, by position and name.
@@ -194,7 +194,7 @@ impl BinderResolutions {
         if let Node::Expr(expr) = node
             && let ExprKind::Infix { first, rest } = &expr.kind
             && rest.last().is_some_and(|last| self.0.lock().null_tests.contains(&last.at.0))
-            && let Some(test) = super::null_test(first, rest)
+            && let Some(test) = super::rewrite_as_null_test(first, rest)
         {
             expr.kind = test;
         }

@@ -43,7 +43,7 @@ impl ModifyTable {
             .leaf
             .to_leaf_layout_with_stored_columns(target.id, &old[..self.table.columns.len()], cx)
             .await?;
-        if triggers.before_row(TriggerEventSet::DELETE, Some(&own), None, None, cx).await?.is_none() {
+        if triggers.fire_before_row(TriggerEventSet::DELETE, Some(&own), None, None, cx).await?.is_none() {
             return Ok(());
         }
         drop(own);
@@ -114,6 +114,6 @@ impl ModifyTable {
             leaf.to_leaf_layout_with_stored_columns(from.1, &old[..self.table.columns.len()], cx).await?;
         let set = leaf.to_leaf_columns(&self.set_columns());
         let new = leaf.to_leaf_layout_with_stored_columns(from.1, &new, cx).await?.into_owned();
-        triggers.before_row(TriggerEventSet::UPDATE, Some(&own), Some(new), Some(&set), cx).await
+        triggers.fire_before_row(TriggerEventSet::UPDATE, Some(&own), Some(new), Some(&set), cx).await
     }
 }

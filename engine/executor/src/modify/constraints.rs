@@ -13,21 +13,30 @@ use crate::ExecCx;
 )]
 pub trait EnforceConstraints {
     /// Computes the generated columns of a row.
-    async fn complete(&self, row: &mut [Datum], cx: &mut ExecCx<'_>) -> SqlResult<()>;
+    async fn compute_generated_columns(&self, row: &mut [Datum], cx: &mut ExecCx<'_>) -> SqlResult<()>;
 
     /// Computes the generated columns of every row in a batch.
-    async fn complete_all(&self, rows: RowBatch, cx: &mut ExecCx<'_>) -> SqlResult<RowBatch>;
+    async fn compute_generated_columns_for_batch(
+        &self,
+        rows: RowBatch,
+        cx: &mut ExecCx<'_>,
+    ) -> SqlResult<RowBatch>;
 
     /// Checks the domain constraints of the given columns. Fails with 23502 or 23514.
-    async fn ask_domains(&self, columns: &[usize], row: &[Datum], cx: &mut ExecCx<'_>) -> SqlResult<()>;
+    async fn check_domain_constraints(
+        &self,
+        columns: &[usize],
+        row: &[Datum],
+        cx: &mut ExecCx<'_>,
+    ) -> SqlResult<()>;
 
     /// Checks a row whose generated columns are computed. Fails with 23502 for a NOT NULL violation, and with 23514 for a CHECK or
     /// partition constraint violation.
-    async fn ask(&self, table: &TableInfo, row: &[Datum], cx: &mut ExecCx<'_>) -> SqlResult<()>;
+    async fn validate_row(&self, table: &TableInfo, row: &[Datum], cx: &mut ExecCx<'_>) -> SqlResult<()>;
 }
 
 impl EnforceConstraints for RowConstraints {
-    async fn complete(&self, row: &mut [Datum], cx: &mut ExecCx<'_>) -> SqlResult<()> {
+    async fn compute_generated_columns(&self, row: &mut [Datum], cx: &mut ExecCx<'_>) -> SqlResult<()> {
         if self.generated.is_empty() {
             return Ok(());
         }
@@ -41,19 +50,28 @@ impl EnforceConstraints for RowConstraints {
         .await
     }
 
-    async fn complete_all(&self, rows: RowBatch, cx: &mut ExecCx<'_>) -> SqlResult<RowBatch> {
+    async fn compute_generated_columns_for_batch(
+        &self,
+        rows: RowBatch,
+        cx: &mut ExecCx<'_>,
+    ) -> SqlResult<RowBatch> {
         if self.generated.is_empty() {
             return Ok(rows);
         }
         let mut whole = RowBatch::new(rows.width());
         for mut row in rows.into_rows() {
-            self.complete(&mut row, cx).await?;
+            self.compute_generated_columns(&mut row, cx).await?;
             whole.push(row);
         }
         Ok(whole)
     }
 
-    async fn ask_domains(&self, columns: &[usize], row: &[Datum], cx: &mut ExecCx<'_>) -> SqlResult<()> {
+    async fn check_domain_constraints(
+        &self,
+        columns: &[usize],
+        row: &[Datum],
+        cx: &mut ExecCx<'_>,
+    ) -> SqlResult<()> {
         if self.domains.is_empty() {
             return Ok(());
         }
@@ -64,7 +82,7 @@ impl EnforceConstraints for RowConstraints {
         .await
     }
 
-    async fn ask(&self, table: &TableInfo, row: &[Datum], cx: &mut ExecCx<'_>) -> SqlResult<()> {
+    async fn validate_row(&self, table: &TableInfo, row: &[Datum], cx: &mut ExecCx<'_>) -> SqlResult<()> {
         if let Some(error) = &self.broken {
             return Err(error.clone());
         }
@@ -72,7 +90,7 @@ impl EnforceConstraints for RowConstraints {
             check_bound(membership, table, row)?;
         }
         check_not_null(table, row)?;
-        check_row(table, &self.checks, row, cx).await
+        enforce_check_constraints(table, &self.checks, row, cx).await
     }
 }
 
@@ -111,7 +129,7 @@ pub fn check_not_null(table: &TableInfo, row: &[Datum]) -> SqlResult<()> {
 }
 
 /// Fails with `23514` if a CHECK constraint is false for the row. A NULL result passes.
-pub async fn check_row(
+pub async fn enforce_check_constraints(
     table: &TableInfo,
     checks: &[BoundCheck],
     row: &[Datum],

@@ -43,7 +43,7 @@ impl PendingCheck for DeferredCheck {
 
     fn is_exclusion_check(&self) -> bool {
         let DeferredCheck::Trigger(row, n) = self else { return false };
-        matches!(row.triggers.all[*n].does, TriggerAction::CheckExclusion)
+        matches!(row.triggers.all[*n].action, TriggerAction::CheckExclusion)
     }
 }
 

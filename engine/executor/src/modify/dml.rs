@@ -42,7 +42,7 @@ pub struct ModifyTable {
     /// The tables that store the target's rows: the table itself, or its partitions or child tables.
     pub leaves: TargetLeafTables,
     /// The foreign keys and triggers that the statement may invoke.
-    pub referential: ForeignKeyGraph,
+    pub foreign_key_graph: ForeignKeyGraph,
     /// The RETURNING expressions, over the target row followed by the joined columns. Empty without RETURNING.
     pub returning: Vec<Expr>,
     /// The RETURNING expressions for rows updated by ON CONFLICT. Empty unless they use `xmax`, which distinguishes updated from
@@ -147,24 +147,24 @@ impl ModifyTable {
             table: bound.table,
             kind: ModifyKind::Insert(source, conflict),
             leaves,
-            referential: bound.referential,
+            foreign_key_graph: bound.foreign_key_graph,
             replaced: replaced(&bound.returning.exprs),
             returning: bound.returning.exprs,
             view_checks: bound.view_checks,
-            policy_checks: bound.guards,
+            policy_checks: bound.policy_checks,
         }
     }
 
     pub fn update(bound: BoundUpdate, rewrites: RewriteMode) -> ModifyTable {
-        let sees_all = sees_all(&bound.table, &bound.referential);
+        let sees_all = sees_all(&bound.table, &bound.foreign_key_graph);
         let sets = SetClause::new(&bound.table, bound.sets);
         let leaves = TargetLeafTables::new(bound.leaves);
-        let mut looked_at = constraint_columns(&bound.table, &bound.referential);
+        let mut looked_at = constraint_columns(&bound.table, &bound.foreign_key_graph);
         leaves.all().iter().for_each(|leaf| looked_at.extend(leaf.rules.referenced_columns()));
         sets.collect_input_columns(&mut looked_at);
         bound.returning.exprs.iter().for_each(|expr| expr.collect_columns(&mut looked_at));
         bound.view_checks.iter().for_each(|check| check.condition.collect_columns(&mut looked_at));
-        bound.guards.collect_columns(&mut looked_at);
+        bound.policy_checks.collect_columns(&mut looked_at);
         ModifyTable {
             kind: ModifyKind::Update(
                 TargetRows::new(&bound.table, bound.found, (!sees_all).then_some(&looked_at), rewrites),
@@ -172,17 +172,17 @@ impl ModifyTable {
             ),
             table: bound.table,
             leaves,
-            referential: bound.referential,
+            foreign_key_graph: bound.foreign_key_graph,
             returning: bound.returning.exprs,
             replaced: Vec::new(),
             view_checks: bound.view_checks,
-            policy_checks: bound.guards,
+            policy_checks: bound.policy_checks,
         }
     }
 
     pub fn delete(bound: BoundDelete, rewrites: RewriteMode) -> ModifyTable {
-        let sees_all = sees_all(&bound.table, &bound.referential);
-        let mut looked_at = constraint_columns(&bound.table, &bound.referential);
+        let sees_all = sees_all(&bound.table, &bound.foreign_key_graph);
+        let mut looked_at = constraint_columns(&bound.table, &bound.foreign_key_graph);
         bound.returning.exprs.iter().for_each(|expr| expr.collect_columns(&mut looked_at));
         ModifyTable {
             kind: ModifyKind::Delete(TargetRows::new(
@@ -193,7 +193,7 @@ impl ModifyTable {
             )),
             table: bound.table,
             leaves: TargetLeafTables::new(bound.leaves),
-            referential: bound.referential,
+            foreign_key_graph: bound.foreign_key_graph,
             returning: bound.returning.exprs,
             replaced: Vec::new(),
             view_checks: Vec::new(),
@@ -207,11 +207,11 @@ impl ModifyTable {
             table: bound.table,
             kind: ModifyKind::Merge(Box::new(merge)),
             leaves: TargetLeafTables::new(bound.leaves),
-            referential: bound.referential,
+            foreign_key_graph: bound.foreign_key_graph,
             returning: Vec::new(),
             replaced: Vec::new(),
             view_checks: Vec::new(),
-            policy_checks: bound.guards,
+            policy_checks: bound.policy_checks,
         }
     }
 
@@ -251,7 +251,7 @@ impl ModifyTable {
         let returned = ReturnedRowsBuilder::new(self.returning.len());
         let mut changed = ModifyProgress { count: 0, returned, keys: AfterEventQueue::default() };
         changed.keys.has_child_tables = self.leaves.has_child_tables();
-        if let Some(triggers) = self.referential.triggers.get(&self.table.oid) {
+        if let Some(triggers) = self.foreign_key_graph.triggers.get(&self.table.oid) {
             changed.keys.statement = Some(Box::new(TriggeringStatement {
                 triggers: triggers.clone(),
                 events: self.events(),
@@ -288,8 +288,8 @@ impl ModifyTable {
 
     /// Returns the triggers of a leaf table if any of them is a BEFORE ROW trigger for `event`.
     pub fn before_row_triggers(&self, leaf: usize, event: TriggerEventSet) -> Option<&Arc<Triggers>> {
-        let triggers = self.referential.triggers.get(&self.leaves.get(leaf).table.oid)?;
-        triggers.come_before(event, None).then_some(triggers)
+        let triggers = self.foreign_key_graph.triggers.get(&self.leaves.get(leaf).table.oid)?;
+        triggers.has_before_row_triggers(event, None).then_some(triggers)
     }
 
     /// Fires BEFORE INSERT row triggers, and returns the rows that remain to be inserted.
@@ -303,7 +303,8 @@ impl ModifyTable {
             };
             let leaf = self.leaves.get(at);
             let own = leaf.to_leaf_layout(&row).into_owned();
-            if let Some(new) = triggers.before_row(TriggerEventSet::INSERT, None, Some(own), None, cx).await?
+            if let Some(new) =
+                triggers.fire_before_row(TriggerEventSet::INSERT, None, Some(own), None, cx).await?
             {
                 self.leaves.check_partition_after_triggers(triggers, at, &row, &new)?;
                 left.push(leaf.to_target_layout(new));
@@ -322,7 +323,7 @@ impl ModifyTable {
     /// Whether a function that is evaluated for each new row must see the rows that were inserted before it.
     pub(crate) fn sees_earlier_rows(&self) -> bool {
         let checks = self.leaves.all().iter().flat_map(|leaf| &leaf.rules.checks).chain(&self.view_checks);
-        let triggers = self.referential.triggers.values().flat_map(|triggers| &triggers.all);
+        let triggers = self.foreign_key_graph.triggers.values().flat_map(|triggers| &triggers.all);
         let policies = self.policy_checks.inserted.iter().map(|policy| &policy.condition);
         checks
             .map(|check| &check.condition)
@@ -430,7 +431,7 @@ impl ModifyTable {
         if from == to {
             relation::update(cx.txn, &leaf.table, id, &old, &new).await?;
             // Only triggers need the list of assigned columns.
-            if !self.referential.triggers.is_empty() {
+            if !self.foreign_key_graph.triggers.is_empty() {
                 changed.keys.assigned_columns = Some(leaf.to_leaf_columns(&self.set_columns()));
             }
             self.note(from, changed, Some(&old), Some(&new), cx).await?;
@@ -439,11 +440,12 @@ impl ModifyTable {
             let (gone, come) = ((&*leaf.table, id, &old[..]), (&*there.table, &there.rules, new));
             let stays = |row: &[Datum]| self.leaves.is_row_in_partition(to, row);
             let moved =
-                Box::pin(move_row(&self.referential, gone, come, &stays, cx, &mut changed.keys)).await?;
+                Box::pin(move_row(&self.foreign_key_graph, gone, come, &stays, cx, &mut changed.keys))
+                    .await?;
             let Some((id, moved)) = moved else { return Ok(()) };
             new = moved;
             place = Some([Datum::Int8(id.0.cast_signed()), Datum::Int8(there.table.oid.into())]);
-            let triggers = self.referential.triggers.get(&self.table.oid);
+            let triggers = self.foreign_key_graph.triggers.get(&self.table.oid);
             changed.keys.record_transition_row(triggers, &self.leaves, Some((from, &old)), Some((to, &new)));
         }
         changed.count += 1;
@@ -491,14 +493,17 @@ impl ModifyTable {
         new: Option<&[Datum]>,
         cx: &mut ExecCx<'_>,
     ) -> SqlResult<()> {
-        let triggers = self.referential.triggers.get(&self.table.oid);
+        let triggers = self.foreign_key_graph.triggers.get(&self.table.oid);
         changed.keys.record_transition_row(
             triggers,
             &self.leaves,
             old.map(|row| (leaf, row)),
             new.map(|row| (leaf, row)),
         );
-        changed.keys.record_row_change(&self.referential, self.leaves.get(leaf).table.oid, old, new, cx).await
+        changed
+            .keys
+            .record_row_change(&self.foreign_key_graph, self.leaves.get(leaf).table.oid, old, new, cx)
+            .await
     }
 
     async fn run_insert(

@@ -43,7 +43,9 @@ impl InsteadOfPlan {
     pub async fn run(&self, cx: &mut ExecCx<'_>) -> SqlResult<ModifyResult> {
         let (triggers, event) = (&self.triggers, self.event);
         let (mut count, mut returned) = (0, ReturnedRowsBuilder::new(self.returning.len()));
-        triggers.statement(TriggerFiringTime::Before, event, Some(&self.assigned_columns), None, cx).await?;
+        triggers
+            .fire_statement_triggers(TriggerFiringTime::Before, event, Some(&self.assigned_columns), None, cx)
+            .await?;
         let mut node = Node::new(&self.rows);
         while let Some(batch) = node.next_boxed(cx).await? {
             for row in batch.rows() {
@@ -54,7 +56,9 @@ impl InsteadOfPlan {
                     TriggerEventSet::DELETE => (Some(&row[..width]), None, &row[width..]),
                     _ => (Some(&row[..width]), Some(&row[width..2 * width]), &row[2 * width..]),
                 };
-                let Some(mut made) = triggers.instead_of_row(event, old, new, cx).await? else { continue };
+                let Some(mut made) = triggers.fire_instead_of_row(event, old, new, cx).await? else {
+                    continue;
+                };
                 count += 1;
                 if !self.returning.is_empty() {
                     made.extend_from_slice(beside);
@@ -65,7 +69,9 @@ impl InsteadOfPlan {
                 }
             }
         }
-        triggers.statement(TriggerFiringTime::After, event, Some(&self.assigned_columns), None, cx).await?;
+        triggers
+            .fire_statement_triggers(TriggerFiringTime::After, event, Some(&self.assigned_columns), None, cx)
+            .await?;
         Ok(ModifyResult { count, returned: returned.finish().await? })
     }
 }

@@ -211,7 +211,7 @@ impl TargetLeafTables {
         self.complete_in_leaf(at, &mut own, policies, cx).await?;
         // The constraints of a row that moves are checked after the BEFORE INSERT triggers of its new partition.
         if from.is_none_or(|(from, _)| from == at) {
-            self.all[at].rules.ask(&self.all[at].table, &own, cx).await?;
+            self.all[at].rules.validate_row(&self.all[at].table, &own, cx).await?;
         }
         Ok((at, own))
     }
@@ -225,7 +225,7 @@ impl TargetLeafTables {
         cx: &mut ExecCx<'_>,
     ) -> SqlResult<(usize, Vec<Datum>)> {
         self.complete_in_leaf(at, &mut own, policies, cx).await?;
-        self.all[at].rules.ask(&self.all[at].table, &own, cx).await?;
+        self.all[at].rules.validate_row(&self.all[at].table, &own, cx).await?;
         Ok((at, own))
     }
 
@@ -238,7 +238,7 @@ impl TargetLeafTables {
         cx: &mut ExecCx<'_>,
     ) -> SqlResult<()> {
         let leaf = &self.all[at];
-        leaf.rules.complete(own, cx).await?;
+        leaf.rules.compute_generated_columns(own, cx).await?;
         if !policies.is_empty() {
             let shared = leaf.to_target_layout(own.to_vec());
             check_policies(self.table(), policies, (&shared, PolicyRowKind::New), cx).await?;
@@ -255,10 +255,10 @@ impl TargetLeafTables {
     ) -> SqlResult<Vec<(usize, RowBatch)>> {
         if !self.has_child_tables() {
             let leaf = &self.all[0];
-            let rows = leaf.rules.complete_all(rows, cx).await?;
+            let rows = leaf.rules.compute_generated_columns_for_batch(rows, cx).await?;
             for row in rows.rows() {
                 check_policies(&leaf.table, policies, (row, PolicyRowKind::New), cx).await?;
-                leaf.rules.ask(&leaf.table, row, cx).await?;
+                leaf.rules.validate_row(&leaf.table, row, cx).await?;
             }
             return Ok(vec![(0, rows)]);
         }

@@ -15,7 +15,7 @@ use crate::ExecCx;
 /// INSERT. Returns `None` if a trigger skips the row. `stays` checks that a row modified by a trigger still belongs to the
 /// destination.
 pub(crate) async fn move_row(
-    referential: &ForeignKeyGraph,
+    foreign_key_graph: &ForeignKeyGraph,
     (from, id, old): (&TableInfo, RowId, &[Datum]),
     (to, rules, mut new): (&TableInfo, &RowConstraints, Vec<Datum>),
     stays: &(dyn Fn(&[Datum]) -> SqlResult<bool> + Sync),
@@ -23,46 +23,49 @@ pub(crate) async fn move_row(
     made: &mut AfterEventQueue,
 ) -> SqlResult<Option<(RowId, Vec<Datum>)>> {
     let before = |table: &TableInfo, event| {
-        referential.triggers.get(&table.oid).filter(|triggers| triggers.come_before(event, None))
+        foreign_key_graph
+            .triggers
+            .get(&table.oid)
+            .filter(|triggers| triggers.has_before_row_triggers(event, None))
     };
     if let Some(triggers) = before(from, TriggerEventSet::DELETE) {
-        if triggers.before_row(TriggerEventSet::DELETE, Some(old), None, None, cx).await?.is_none() {
+        if triggers.fire_before_row(TriggerEventSet::DELETE, Some(old), None, None, cx).await?.is_none() {
             return Ok(None);
         }
         check_unchanged(from, id, "deleted", cx).await?;
     }
-    refuse_leaving_referenced_table(referential, from, to, cx)?;
+    refuse_leaving_referenced_table(foreign_key_graph, from, to, cx)?;
     from.store.delete_for_partition_move(cx.txn, id).await?;
     if let Some(triggers) = before(to, TriggerEventSet::INSERT) {
-        let seen = triggers.before_row(TriggerEventSet::INSERT, None, Some(new), None, cx).await?;
+        let seen = triggers.fire_before_row(TriggerEventSet::INSERT, None, Some(new), None, cx).await?;
         let Some(seen) = seen else {
             // The row was removed from its old partition but not inserted into the new one, so record a
             // deletion.
-            made.record_row_change(referential, from.oid, Some(old), None, cx).await?;
+            made.record_row_change(foreign_key_graph, from.oid, Some(old), None, cx).await?;
             return Ok(None);
         };
         new = seen;
-        rules.complete(&mut new, cx).await?;
+        rules.compute_generated_columns(&mut new, cx).await?;
         if !stays(&new)? {
             return Err(trigger_moved_row_error(triggers, to, &new));
         }
     }
-    rules.ask(to, &new, cx).await?;
+    rules.validate_row(to, &new, cx).await?;
     let id = relation::insert(cx.txn, to, &new).await?;
-    made.record_row_move(referential, (from.oid, old), (to.oid, &new), cx).await?;
+    made.record_row_move(foreign_key_graph, (from.oid, old), (to.oid, &new), cx).await?;
     Ok(Some((id, new)))
 }
 
 /// Rejects moving a row out of a sub-partitioned table that a foreign key references directly. To that
 /// foreign key, the move would be a deletion.
 fn refuse_leaving_referenced_table(
-    referential: &ForeignKeyGraph,
+    foreign_key_graph: &ForeignKeyGraph,
     from: &TableInfo,
     to: &TableInfo,
     cx: &ExecCx<'_>,
 ) -> SqlResult<()> {
     let incoming = |table: &TableInfo| {
-        referential.tables.get(&table.oid).into_iter().flat_map(|linked| &linked.incoming)
+        foreign_key_graph.tables.get(&table.oid).into_iter().flat_map(|linked| &linked.incoming)
     };
     // `link.key` points to the leaf partition, so look up the table that the constraint was declared to
     // reference.

@@ -58,7 +58,8 @@ impl<'c> PendingCteEvents<'c> {
         if self.finished.is_empty() {
             return Ok(());
         }
-        let queues = self.finished.into_iter().map(|(change, keys)| (&change.referential, keys)).collect();
+        let queues =
+            self.finished.into_iter().map(|(change, keys)| (&change.foreign_key_graph, keys)).collect();
         Box::pin(run_queues(queues, cx)).await
     }
 }
@@ -110,7 +111,9 @@ impl ModifyTable {
                 .iter()
                 .any(|(part, _)| part.table.oid == self.table.oid && part.events().contains(event));
             if !has_fired {
-                triggers.statement(TriggerFiringTime::Before, *event, Some(&set), None, cx).await?;
+                triggers
+                    .fire_statement_triggers(TriggerFiringTime::Before, *event, Some(&set), None, cx)
+                    .await?;
             }
         }
         Ok(())
@@ -120,8 +123,8 @@ impl ModifyTable {
 /// Runs the queued checks and AFTER triggers of a statement without CTEs.
 pub async fn end_statement(
     keys: AfterEventQueue,
-    referential: &ForeignKeyGraph,
+    foreign_key_graph: &ForeignKeyGraph,
     cx: &mut ExecCx<'_>,
 ) -> SqlResult<()> {
-    run_queues(vec![(referential, keys)], cx).await
+    run_queues(vec![(foreign_key_graph, keys)], cx).await
 }

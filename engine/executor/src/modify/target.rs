@@ -243,7 +243,7 @@ pub(crate) async fn decode_newest(
     bytes: &[u8],
     cx: &ExecCx<'_>,
 ) -> SqlResult<Vec<Datum>> {
-    let newer = cx.db.catalog.with_newest_types(cx.txn, table);
+    let newer = cx.db.catalog.table_with_latest_types(cx.txn, table);
     stored::decode(newer.as_deref().unwrap_or(table), id, bytes, |_| true).await
 }
 
@@ -291,19 +291,19 @@ impl Target<'_> {
 }
 
 /// Whether triggers need all columns of the modified rows.
-pub(crate) fn sees_all(table: &TableInfo, referential: &ForeignKeyGraph) -> bool {
-    let of_rows = referential
+pub(crate) fn sees_all(table: &TableInfo, foreign_key_graph: &ForeignKeyGraph) -> bool {
+    let of_rows = foreign_key_graph
         .triggers
         .values()
         .any(|triggers| triggers.has_row_triggers() || triggers.uses_transition_tables());
-    of_rows && (table.partitioning.is_some() || referential.triggers.contains_key(&table.oid))
+    of_rows && (table.partitioning.is_some() || foreign_key_graph.triggers.contains_key(&table.oid))
 }
 
 /// Returns the columns that indexes and foreign keys read when a row is modified.
-pub(crate) fn constraint_columns(table: &TableInfo, referential: &ForeignKeyGraph) -> Vec<usize> {
+pub(crate) fn constraint_columns(table: &TableInfo, foreign_key_graph: &ForeignKeyGraph) -> Vec<usize> {
     let mut columns: Vec<usize> =
         table.indexes.iter().flat_map(|index| index.store.reads.iter().copied()).collect();
-    if let Some(linked) = referential.tables.get(&table.oid) {
+    if let Some(linked) = foreign_key_graph.tables.get(&table.oid) {
         columns.extend(linked.incoming.iter().flat_map(|link| &link.key.parent_columns));
         columns.extend(linked.outgoing.iter().flat_map(|link| &link.key.columns));
     }

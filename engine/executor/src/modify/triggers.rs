@@ -27,10 +27,10 @@ pub(crate) type AssignedColumns<'a> = Option<&'a [usize]>;
 )]
 pub trait FireTriggers {
     /// Whether any BEFORE ROW trigger fires for this event.
-    fn come_before(&self, event: TriggerEventSet, set: AssignedColumns<'_>) -> bool;
+    fn has_before_row_triggers(&self, event: TriggerEventSet, set: AssignedColumns<'_>) -> bool;
 
     /// Fires the BEFORE ROW triggers. Returns the resulting row, or `None` if a trigger skips the operation.
-    async fn before_row(
+    async fn fire_before_row(
         &self,
         event: TriggerEventSet,
         old: Option<&[Datum]>,
@@ -40,7 +40,7 @@ pub trait FireTriggers {
     ) -> SqlResult<Option<Vec<Datum>>>;
 
     /// Fires a view's INSTEAD OF triggers. Returns the resulting row, or `None` if one returned NULL.
-    async fn instead_of_row(
+    async fn fire_instead_of_row(
         &self,
         event: TriggerEventSet,
         old: Option<&[Datum]>,
@@ -49,7 +49,7 @@ pub trait FireTriggers {
     ) -> SqlResult<Option<Vec<Datum>>>;
 
     /// Fires the statement-level triggers.
-    async fn statement(
+    async fn fire_statement_triggers(
         &self,
         time: TriggerFiringTime,
         event: TriggerEventSet,
@@ -59,15 +59,20 @@ pub trait FireTriggers {
     ) -> SqlResult<()>;
 
     /// Adds a modified row to the statement's transition tables.
-    fn note_moved(&self, moved: &TransitionTables, old: Option<&[Datum]>, new: Option<&[Datum]>);
+    fn add_to_transition_tables(
+        &self,
+        moved: &TransitionTables,
+        old: Option<&[Datum]>,
+        new: Option<&[Datum]>,
+    );
 }
 
 impl FireTriggers for Triggers {
-    fn come_before(&self, event: TriggerEventSet, set: AssignedColumns<'_>) -> bool {
+    fn has_before_row_triggers(&self, event: TriggerEventSet, set: AssignedColumns<'_>) -> bool {
         self.matching_triggers(TriggerFiringTime::Before, true, event, set).next().is_some()
     }
 
-    async fn before_row(
+    async fn fire_before_row(
         &self,
         event: TriggerEventSet,
         old: Option<&[Datum]>,
@@ -81,7 +86,7 @@ impl FireTriggers for Triggers {
             if !passes_when(self, one, old, new, cx).await? {
                 continue;
             }
-            if event == TriggerEventSet::UPDATE && matches!(one.does, TriggerAction::Call(_)) {
+            if event == TriggerEventSet::UPDATE && matches!(one.action, TriggerAction::Call(_)) {
                 // Set generated columns to NULL: they are computed after the triggers, which must not see
                 // stale values.
                 self.generated.iter().for_each(|n| row[*n] = Datum::Null);
@@ -95,7 +100,7 @@ impl FireTriggers for Triggers {
         Ok(Some(row))
     }
 
-    async fn instead_of_row(
+    async fn fire_instead_of_row(
         &self,
         event: TriggerEventSet,
         old: Option<&[Datum]>,
@@ -113,7 +118,7 @@ impl FireTriggers for Triggers {
         Ok(Some(row))
     }
 
-    async fn statement(
+    async fn fire_statement_triggers(
         &self,
         time: TriggerFiringTime,
         event: TriggerEventSet,
@@ -129,7 +134,12 @@ impl FireTriggers for Triggers {
         Ok(())
     }
 
-    fn note_moved(&self, moved: &TransitionTables, old: Option<&[Datum]>, new: Option<&[Datum]>) {
+    fn add_to_transition_tables(
+        &self,
+        moved: &TransitionTables,
+        old: Option<&[Datum]>,
+        new: Option<&[Datum]>,
+    ) {
         let shown = |row: Option<&[Datum]>| row.map(|row| self.without_dropped_columns(row));
         moved.note(event_of(old, new), shown(old), shown(new));
     }
@@ -157,7 +167,7 @@ async fn call(
     moved: Option<&TransitionTables>,
     cx: &mut ExecCx<'_>,
 ) -> SqlResult<Option<Vec<Datum>>> {
-    let routine = match (&one.does, new) {
+    let routine = match (&one.action, new) {
         (TriggerAction::Call(routine), _) => routine,
         (TriggerAction::CheckExclusion, Some(new)) => {
             return exclude(triggers, one.info.oid, old, new, cx).await.map(|()| None);
@@ -298,7 +308,7 @@ pub struct AfterRowEvent {
 /// Whether a trigger fires before the foreign key checks. PostgreSQL runs those checks as triggers named
 /// `RI_ConstraintTrigger...`, and fires all triggers in name order.
 fn fires_before_keys(one: &BoundTrigger) -> bool {
-    matches!(one.does, TriggerAction::Call(_)) && one.info.name.as_str() < "RI_ConstraintTrigger"
+    matches!(one.action, TriggerAction::Call(_)) && one.info.name.as_str() < "RI_ConstraintTrigger"
 }
 
 impl AfterRowEvent {
@@ -354,7 +364,7 @@ impl AfterRowEvent {
         let one = &self.triggers.all[place];
         let view = cx.db.catalog.view(Some(cx.txn));
         let is_it = |there: &Arc<TriggerInfo>| there.oid == one.info.oid;
-        if matches!(one.does, TriggerAction::Call(_))
+        if matches!(one.action, TriggerAction::Call(_))
             && !view.triggers_on(one.info.relation).iter().any(is_it)
         {
             return Ok(());

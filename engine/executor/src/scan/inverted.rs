@@ -3,11 +3,11 @@
 //!
 //! The index is lossy: every candidate row is rechecked against all conditions.
 
-use sextant_catalog::{OVERSIZED_VALUE_KEY, RowBatch, inverted_key};
+use sextant_catalog::{OVERSIZED_VALUE_KEY, RowBatch, gin_key};
 use sextant_pages::btree::PositionHint;
 use sextant_query::expr::EvalCx;
 use sextant_query::functions::similarity_threshold;
-use sextant_query::plan::{InvertedAccess, InvertedQuery, Scan};
+use sextant_query::plan::{GinIndexAccess, GinIndexQuery, Scan};
 use sextant_tables::table::{PostingCursor, RowId, SeekResult};
 use sextant_values::SqlResult;
 use sextant_values::inverted::GinStrategy;
@@ -133,28 +133,28 @@ impl PostingTree {
 
 /// Evaluates the index conditions into a tree of search keys.
 fn search(
-    access: &InvertedAccess,
-    asked: &InvertedQuery,
+    access: &GinIndexAccess,
+    asked: &GinIndexQuery,
     cx: &EvalCx<'_>,
 ) -> SqlResult<KeyCondition<Vec<u8>>> {
-    let each = |parts: &[InvertedQuery]| -> SqlResult<Vec<KeyCondition<Vec<u8>>>> {
+    let each = |parts: &[GinIndexQuery]| -> SqlResult<Vec<KeyCondition<Vec<u8>>>> {
         parts.iter().map(|part| search(access, part, cx)).collect()
     };
     Ok(match asked {
         // With a similarity threshold of 0, even strings without a common trigram match, so the index cannot
         // exclude any row.
-        InvertedQuery::One(_, GinStrategy::IsAlike, _) if similarity_threshold(cx)? <= 0.0 => {
+        GinIndexQuery::One(_, GinStrategy::IsAlike, _) if similarity_threshold(cx)? <= 0.0 => {
             KeyCondition::Everything
         }
-        InvertedQuery::One(column, question, about) => match access.index.columns[*column].class {
+        GinIndexQuery::One(column, question, about) => match access.index.columns[*column].class {
             Some(class) => {
                 let about = about.eval(&[], cx)?;
-                class.extract_query(*question, &about).map(&|hash| inverted_key(*column, hash))
+                class.extract_query(*question, &about).map(&|hash| gin_key(*column, hash))
             }
             None => KeyCondition::Everything,
         },
-        InvertedQuery::All(parts) => KeyCondition::all(each(parts)?),
-        InvertedQuery::Any(ways) => KeyCondition::any(each(ways)?),
+        GinIndexQuery::All(parts) => KeyCondition::all(each(parts)?),
+        GinIndexQuery::Any(ways) => KeyCondition::any(each(ways)?),
     })
 }
 
@@ -162,7 +162,7 @@ impl InvertedScan {
     /// Starts the scan. Returns `None` if so many rows match that a sequential scan is faster.
     pub(crate) async fn start(
         scan: &Scan,
-        access: &InvertedAccess,
+        access: &GinIndexAccess,
         cx: &ExecCx<'_>,
     ) -> SqlResult<Option<InvertedScan>> {
         let wanted = {
@@ -190,7 +190,7 @@ impl InvertedScan {
     }
 
     /// Reads the next leaf of each posting list that needs one. The first call reads the first leaf of every list.
-    async fn read(&mut self, scan: &Scan, access: &InvertedAccess, cx: &ExecCx<'_>) -> SqlResult<()> {
+    async fn read(&mut self, scan: &Scan, access: &GinIndexAccess, cx: &ExecCx<'_>) -> SqlResult<()> {
         let mut unread = Vec::new();
         self.rows.unread(&mut unread);
         for postings in unread {
@@ -203,7 +203,7 @@ impl InvertedScan {
     pub(crate) async fn fill(
         &mut self,
         scan: &Scan,
-        access: &InvertedAccess,
+        access: &GinIndexAccess,
         cx: &ExecCx<'_>,
         bytes: &mut Vec<u8>,
         (ids, out): (&mut Vec<RowId>, &mut RowBatch),

@@ -391,7 +391,7 @@ impl DecodeRows for Scan {
         cx: &ExecCx<'_>,
         out: &mut RowBatch,
     ) -> SqlResult<bool> {
-        let Some(table) = cx.db.catalog.with_newest_types(cx.txn, &self.table) else {
+        let Some(table) = cx.db.catalog.table_with_latest_types(cx.txn, &self.table) else {
             return self.decode(id, bytes, cx, out).await;
         };
         let mut row = stored::decode(&table, id, bytes, |_| true).await?;
@@ -641,7 +641,7 @@ impl IndexState {
                 return Ok(false);
             }
             self.by_row.clear();
-            if scan.in_row_order {
+            if scan.may_fetch_in_table_order {
                 self.by_row.extend(0..self.entries.len() as u32);
                 self.by_row.sort_by_key(|n| self.entries.id(*n as usize));
             }

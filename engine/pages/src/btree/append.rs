@@ -60,7 +60,7 @@ struct LeafInsertPlan {
     is_full: bool,
 }
 
-/// Returns an upper bound on the log bytes that one call of [`Tree::insert_run`] writes for these entries.
+/// Returns an upper bound on the log bytes that one call of [`Tree::insert_sorted`] writes for these entries.
 #[must_use]
 pub fn max_run_log_bytes(run: &[RunEntry<'_>]) -> u64 {
     let most = LEAVES_AT_ONCE * CAPACITY;
@@ -80,7 +80,7 @@ impl Tree {
     ///
     /// # Errors
     /// As [`Tree::edit`], when the first entry is too large.
-    pub fn insert_run(
+    pub fn insert_sorted(
         &self,
         mtr: &mut MiniTxn<'_>,
         run: &[RunEntry<'_>],

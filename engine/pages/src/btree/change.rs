@@ -164,11 +164,11 @@ pub(super) fn remove(mtr: &mut MiniTxn<'_>, h: PageHandle, n: usize) {
 pub(super) fn replace(mtr: &mut MiniTxn<'_>, h: PageHandle, n: usize, value: &[u8]) -> bool {
     let node = Node(mtr.bytes(h));
     let old = node.cell(n);
-    if value.len() <= old.value {
+    if value.len() <= old.value_len {
         replace_in_place(mtr, h, old, value);
         return true;
     }
-    let new = CELL_HEADER_SIZE + old.key + value.len();
+    let new = CELL_HEADER_SIZE + old.key_len + value.len();
     if node.gap() >= new {
         replace_elsewhere(mtr, h, n, old, value);
         return true;
@@ -176,7 +176,7 @@ pub(super) fn replace(mtr: &mut MiniTxn<'_>, h: PageHandle, n: usize, value: &[u
     if node.free() + old.size() < new {
         return false;
     }
-    let mut suffix = Vec::with_capacity(old.key);
+    let mut suffix = Vec::with_capacity(old.key_len);
     suffix.extend_from_slice(node.suffix(n));
     mtr.track_staged(h);
     remove(mtr, h, n);
@@ -185,12 +185,12 @@ pub(super) fn replace(mtr: &mut MiniTxn<'_>, h: PageHandle, n: usize, value: &[u
 }
 
 fn replace_in_place(mtr: &mut MiniTxn<'_>, h: PageHandle, old: Cell, value: &[u8]) {
-    stage_value(mtr, h, old.value_offset(), old.value_offset(), old.value, value);
-    if value.len() < old.value {
+    stage_value(mtr, h, old.value_offset(), old.value_offset(), old.value_len, value);
+    if value.len() < old.value_len {
         let node = Node(mtr.bytes(h));
         let (count, heap, garbage) = (node.count(), node.heap(), node.garbage());
         mtr.set(h, old.at + 2, &u16_bytes(value.len()));
-        set_counts(mtr, h, count, heap, garbage + old.value - value.len());
+        set_counts(mtr, h, count, heap, garbage + old.value_len - value.len());
     }
 }
 
@@ -198,10 +198,13 @@ fn replace_in_place(mtr: &mut MiniTxn<'_>, h: PageHandle, old: Cell, value: &[u8
 fn replace_elsewhere(mtr: &mut MiniTxn<'_>, h: PageHandle, n: usize, old: Cell, value: &[u8]) {
     let node = Node(mtr.bytes(h));
     let (count, garbage) = (node.count(), node.garbage());
-    let new =
-        Cell { at: node.heap() - (CELL_HEADER_SIZE + old.key + value.len()), value: value.len(), ..old };
-    mtr.copy_within(h, old.at, new.at, CELL_HEADER_SIZE + old.key);
-    stage_value(mtr, h, new.value_offset(), old.value_offset(), old.value, value);
+    let new = Cell {
+        at: node.heap() - (CELL_HEADER_SIZE + old.key_len + value.len()),
+        value_len: value.len(),
+        ..old
+    };
+    mtr.copy_within(h, old.at, new.at, CELL_HEADER_SIZE + old.key_len);
+    stage_value(mtr, h, new.value_offset(), old.value_offset(), old.value_len, value);
     mtr.set(h, new.at + 2, &u16_bytes(value.len()));
     mtr.set(h, slot_at(n), &u16_bytes(new.at));
     set_counts(mtr, h, count, new.at, garbage + old.size());

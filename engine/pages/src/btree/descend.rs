@@ -271,7 +271,7 @@ impl Tree {
         loop {
             if expected == Some(level) {
                 let (h, fresh) = if wait { mtr.latch_fresh(page)? } else { mtr.try_latch(page)? };
-                mtr.refresh(h);
+                mtr.make_staged_visible(h);
                 let way = way(*self, Node(mtr.bytes(h)), target, level, expected);
                 if way != Way::Here && fresh {
                     mtr.release(h);

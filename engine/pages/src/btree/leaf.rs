@@ -37,7 +37,8 @@ impl<'a> Leaf<'a> {
             let cell = node.cell(n);
             let start = cell.value_offset();
             // In a damaged page, a value that would extend beyond the page is treated as empty.
-            let value = if start + cell.value <= PAGE_SIZE { start..start + cell.value } else { 0..0 };
+            let value =
+                if start + cell.value_len <= PAGE_SIZE { start..start + cell.value_len } else { 0..0 };
             (node.suffix(n), value)
         })
     }

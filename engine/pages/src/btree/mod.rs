@@ -90,7 +90,7 @@ pub enum Direction {
 }
 
 /// The callback that a scan invokes with each entry's key and value.
-pub type OnEntry<'f> = dyn FnMut(&[u8], &[u8]) -> ControlFlow<()> + 'f;
+pub type ScanCallback<'f> = dyn FnMut(&[u8], &[u8]) -> ControlFlow<()> + 'f;
 
 /// Specifies how a scan continues after one leaf.
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -112,6 +112,8 @@ pub use self::LEAVES_FREED_PER_MTR as FREED_AT_ONCE;
 pub use self::PositionHint as Near;
 #[deprecated(since = "0.3.0", note = "renamed to `RunFilter`")]
 pub use self::RunFilter as Admit;
+#[deprecated(since = "0.3.0", note = "renamed to `ScanCallback`")]
+pub use self::ScanCallback as OnEntry;
 #[deprecated(since = "0.3.0", note = "renamed to `UpcomingLeaves`")]
 pub use self::UpcomingLeaves as Leaves;
 #[deprecated(since = "0.3.0", note = "renamed to `max_run_log_bytes`")]

@@ -120,12 +120,12 @@ impl<'a> Node<'a> {
     /// Returns the key of entry `n` without the common prefix.
     pub(crate) fn suffix(&self, n: usize) -> &'a [u8] {
         let cell = self.cell(n);
-        self.bytes(cell.key_offset(), cell.key)
+        self.bytes(cell.key_offset(), cell.key_len)
     }
 
     pub(crate) fn value(&self, n: usize) -> &'a [u8] {
         let cell = self.cell(n);
-        self.bytes(cell.value_offset(), cell.value)
+        self.bytes(cell.value_offset(), cell.value_len)
     }
 
     /// Returns the child page of entry `n` in an inner node, or `None` if the node is damaged.

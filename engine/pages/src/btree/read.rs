@@ -4,7 +4,7 @@ use std::ops::{Bound, ControlFlow};
 
 use super::descend::{PositionHint, Target};
 use super::node::Node;
-use super::{Direction, OnEntry, Resume, Tree};
+use super::{Direction, Resume, ScanCallback, Tree};
 use crate::buffer::{BufferPool, ReadGuard, Step};
 use sextant_redo::PageId;
 
@@ -34,7 +34,7 @@ impl Tree {
         pool: &BufferPool,
         from: Bound<&[u8]>,
         direction: Direction,
-        f: &mut OnEntry<'_>,
+        f: &mut ScanCallback<'_>,
     ) -> Step<Resume> {
         match direction {
             Direction::Forward => self.scan_forward(pool, from, f),
@@ -42,7 +42,7 @@ impl Tree {
         }
     }
 
-    fn scan_forward(&self, pool: &BufferPool, from: Bound<&[u8]>, f: &mut OnEntry<'_>) -> Step<Resume> {
+    fn scan_forward(&self, pool: &BufferPool, from: Bound<&[u8]>, f: &mut ScanCallback<'_>) -> Step<Resume> {
         let (leaf, first) = self.leaf_from(pool, from)?;
         let node = Node(&leaf);
         if show(node, first..node.count(), f).is_break() {
@@ -69,7 +69,7 @@ impl Tree {
         Ok((leaf, first))
     }
 
-    fn scan_backward(&self, pool: &BufferPool, from: Bound<&[u8]>, f: &mut OnEntry<'_>) -> Step<Resume> {
+    fn scan_backward(&self, pool: &BufferPool, from: Bound<&[u8]>, f: &mut ScanCallback<'_>) -> Step<Resume> {
         let target = match from {
             Bound::Included(key) => Target::At(key),
             Bound::Excluded([]) => return Ok(Resume::Done),
@@ -141,7 +141,7 @@ pub(super) fn resume_after(node: Node<'_>) -> Resume {
     node.high().map_or(Resume::Done, |high| Resume::Continue(Bound::Included(high.to_vec())))
 }
 
-fn show(node: Node<'_>, entries: impl Iterator<Item = usize>, f: &mut OnEntry<'_>) -> ControlFlow<()> {
+fn show(node: Node<'_>, entries: impl Iterator<Item = usize>, f: &mut ScanCallback<'_>) -> ControlFlow<()> {
     let prefix = node.prefix();
     if prefix.is_empty() {
         for n in entries {

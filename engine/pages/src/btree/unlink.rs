@@ -69,7 +69,7 @@ impl Tree {
             return Ok(None);
         };
         let (left, _) = mtr.try_latch(before)?;
-        mtr.refresh(left);
+        mtr.make_staged_visible(left);
         let sibling = Node(mtr.bytes(left));
         let joined = sibling.is_of(self.root) && sibling.level() == 0 && sibling.right() == Some(page);
         Ok(joined.then_some((parent, at, left)))

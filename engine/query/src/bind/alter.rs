@@ -14,7 +14,7 @@ fn mismatch(message: String) -> SqlError {
 
 impl Binder<'_> {
     /// Binds the expression with which ALTER COLUMN TYPE computes the new value of column `n` from the old row.
-    pub fn column_type_conversion(
+    pub fn bind_column_type_conversion(
         &mut self,
         table: &TableInfo,
         n: usize,

@@ -188,7 +188,7 @@ impl Binder<'_> {
     }
 
     /// Binds and validates an index expression.
-    pub fn index_expression(&mut self, table: &TableInfo, expr: &ast::Expr) -> SqlResult<IndexExpr> {
+    pub fn bind_index_expression(&mut self, table: &TableInfo, expr: &ast::Expr) -> SqlResult<IndexExpr> {
         self.no_aggregate = "aggregate functions are not allowed in index expressions";
         let subqueries = self.subqueries.len();
         let (bound, _) = self.row_expression(expr, &Scope::for_table(table, &table.name))?;
@@ -198,7 +198,7 @@ impl Binder<'_> {
     }
 
     /// Binds and validates the predicate of a partial index.
-    pub fn index_predicate(&mut self, table: &TableInfo, expr: &ast::Expr) -> SqlResult<IndexExpr> {
+    pub fn bind_index_predicate(&mut self, table: &TableInfo, expr: &ast::Expr) -> SqlResult<IndexExpr> {
         self.no_aggregate = "aggregate functions are not allowed in index predicates";
         let subqueries = self.subqueries.len();
         let typed = self.expr(expr, &Scope::for_table(table, &table.name))?;

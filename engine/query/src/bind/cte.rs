@@ -23,8 +23,8 @@ pub struct Cte {
     runs_once: bool,
     /// Whether this is a data-modifying CTE, whose rows come from RETURNING.
     pub(super) changes_rows: bool,
-    /// See [`Cte::postponed_rank`].
-    pub(super) postponed_rank: OnceLock<usize>,
+    /// See [`Cte::order_after_main_statement`].
+    pub(super) order_after_main_statement: OnceLock<usize>,
     readers: AtomicUsize,
     /// Whether the CTE is recursive and read below a LIMIT. Without that LIMIT, the recursion might never
     /// end.
@@ -51,7 +51,7 @@ impl Cte {
             materialized,
             runs_once,
             changes_rows: false,
-            postponed_rank: OnceLock::new(),
+            order_after_main_statement: OnceLock::new(),
             readers: AtomicUsize::new(0),
             may_be_endless: AtomicBool::new(false),
             rewrites,
@@ -61,8 +61,8 @@ impl Cte {
     }
 
     /// If this data-modifying CTE runs after the main statement, returns a number that orders it among such CTEs.
-    pub fn postponed_rank(&self) -> Option<usize> {
-        self.postponed_rank.get().copied()
+    pub fn order_after_main_statement(&self) -> Option<usize> {
+        self.order_after_main_statement.get().copied()
     }
 
     pub(super) fn add_reader(&self) {

@@ -6,7 +6,7 @@ use std::collections::HashMap;
 use std::sync::Arc;
 
 use sextant_catalog::ViewInfo;
-use sextant_catalog::stored_expr::Replacements;
+use sextant_catalog::stored_expr::ExprExpansions;
 use sextant_parser::ast;
 use sextant_parser::ast::{FromItem, JoinCondition, SourcePosition};
 use sextant_values::{Datum, SqlResult, SqlType};
@@ -35,7 +35,7 @@ pub(crate) struct DeparseNotes {
     /// The operands of `||` that a user-defined cast converts to text.
     pub(super) cast_operands: Vec<NodeKey>,
     /// The fields that each whole row, `t.*` or `(row).*` stands for.
-    pub(super) row_fields: Replacements,
+    pub(super) row_fields: ExprExpansions,
     /// The column alias lists, by the position of the FROM item and the alias.
     pub(super) alias_lists: HashMap<(u32, String), AliasList>,
     /// The column of a relation or composite type that each column reference reads, or `None` if it reads a subquery's column.

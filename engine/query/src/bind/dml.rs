@@ -43,21 +43,21 @@ pub enum TargetRowSource {
 pub struct BoundUpdate {
     pub table: Arc<TableInfo>,
     pub leaves: LeafTables,
-    pub referential: ForeignKeyGraph,
+    pub foreign_key_graph: ForeignKeyGraph,
     pub found: TargetRowSource,
     /// Each assigned column and its new value, as an expression over the old row and any joined columns.
     pub sets: Vec<(usize, Expr)>,
     pub returning: Returning,
     /// The WITH CHECK OPTION conditions of the views that the statement writes through.
     pub view_checks: Vec<BoundCheck>,
-    pub guards: RowSecurityChecks,
+    pub policy_checks: RowSecurityChecks,
 }
 
 #[derive(Debug)]
 pub struct BoundDelete {
     pub table: Arc<TableInfo>,
     pub leaves: LeafTables,
-    pub referential: ForeignKeyGraph,
+    pub foreign_key_graph: ForeignKeyGraph,
     pub found: TargetRowSource,
     pub returning: Returning,
 }
@@ -88,13 +88,22 @@ impl Binder<'_> {
             let sets = binder.assignments(&update.assignments, &target, &dml_scope)?;
             let wanted = binder.wanted(update.filter.as_ref(), &target, &dml_scope, &others)?;
             let returning = binder.returning(&update.returning, &target, &dml_scope)?;
-            let guards = binder.apply_target_policies(&mut target, Command::Update)?;
+            let policy_checks = binder.apply_target_policies(&mut target, Command::Update)?;
             let found = binder.found(wanted, &target, others);
             let leaves = binder.bind_leaf_tables(&target.table, target.parts.clone())?;
-            let referential = binder.foreign_key_graph(&target.table, target.parts.as_deref())?;
+            let foreign_key_graph = binder.foreign_key_graph(&target.table, target.parts.as_deref())?;
             let table = target.table;
             binder.reject_bypass(&update.table.name, TriggerEventSet::UPDATE, false)?;
-            Ok(BoundUpdate { table, leaves, referential, found, sets, returning, view_checks, guards })
+            Ok(BoundUpdate {
+                table,
+                leaves,
+                foreign_key_graph,
+                found,
+                sets,
+                returning,
+                view_checks,
+                policy_checks,
+            })
         })
     }
 
@@ -110,9 +119,9 @@ impl Binder<'_> {
             binder.apply_target_policies(&mut target, Command::Delete)?;
             let found = binder.found(wanted, &target, others);
             let leaves = binder.bind_leaf_tables(&target.table, target.parts.clone())?;
-            let referential = binder.foreign_key_graph(&target.table, target.parts.as_deref())?;
+            let foreign_key_graph = binder.foreign_key_graph(&target.table, target.parts.as_deref())?;
             binder.reject_bypass(&delete.table.name, TriggerEventSet::DELETE, false)?;
-            Ok(BoundDelete { table: target.table, leaves, referential, found, returning })
+            Ok(BoundDelete { table: target.table, leaves, foreign_key_graph, found, returning })
         })
     }
 

@@ -43,7 +43,7 @@ pub struct ForeignKeyLink {
     /// The table that the key was declared on: `child`, or a partitioned table above it.
     pub owner: Arc<TableInfo>,
     /// The OID of the constraint on `owner`.
-    pub declared_key: u32,
+    pub declared_constraint_oid: u32,
     pub parent: Arc<TableInfo>,
     /// The unique index on the referenced columns.
     pub index: Arc<IndexInfo>,
@@ -172,7 +172,7 @@ impl Binder<'_> {
         parts: Option<&Partitions>,
         counts: fn(&Self, &ForeignKeyInfo, u32) -> bool,
     ) -> SqlResult<ForeignKeyGraph> {
-        let mut referential = ForeignKeyGraph::default();
+        let mut foreign_key_graph = ForeignKeyGraph::default();
         // The rows of a partitioned table are stored in its leaf partitions.
         let mut todo = match parts {
             Some(partitions) => partitions.leaves().into_iter().map(|(leaf, _)| leaf).collect(),
@@ -186,7 +186,7 @@ impl Binder<'_> {
             !table.foreign_keys.is_empty() || !self.view.referencing_foreign_keys(table.oid).is_empty()
         });
         while let Some(table) = todo.pop() {
-            if referential.tables.contains_key(&table.oid) {
+            if foreign_key_graph.tables.contains_key(&table.oid) {
                 continue;
             }
             let mut linked = TableForeignKeys {
@@ -219,16 +219,16 @@ impl Binder<'_> {
                 linked.incoming.push(link);
             }
             // Actions run in the order in which their keys were declared, each on all of its partitions.
-            linked.incoming.sort_by_key(|link| link.declared_key);
-            referential.tables.insert(table.oid, linked);
+            linked.incoming.sort_by_key(|link| link.declared_constraint_oid);
+            foreign_key_graph.tables.insert(table.oid, linked);
         }
-        changed.extend(referential.tables.values().map(|linked| linked.table.clone()));
+        changed.extend(foreign_key_graph.tables.values().map(|linked| linked.table.clone()));
         for table in changed {
             if let Some(triggers) = self.bind_triggers(&table)? {
-                referential.triggers.insert(table.oid, triggers);
+                foreign_key_graph.triggers.insert(table.oid, triggers);
             }
         }
-        Ok(referential)
+        Ok(foreign_key_graph)
     }
 
     pub fn bind_foreign_key(
@@ -251,7 +251,7 @@ impl Binder<'_> {
             Some(partitions) => Some(self.below(&child, key, partitions)?),
             None => None,
         };
-        let (owner, declared_key) = self.declaring_table(&child, key);
+        let (owner, declared_constraint_oid) = self.declaring_table(&child, key);
         let default = |n: &usize| {
             let own = child.columns.get(*n).ok_or_else(missing)?;
             let there = owner.column_position(&own.name).and_then(|n| owner.columns.get(n));
@@ -271,7 +271,7 @@ impl Binder<'_> {
             key,
             child,
             owner,
-            declared_key,
+            declared_constraint_oid,
             parent,
             index,
             child_index,

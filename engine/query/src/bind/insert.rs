@@ -32,13 +32,13 @@ pub enum InsertSource {
 pub struct BoundInsert {
     pub table: Arc<TableInfo>,
     pub leaves: LeafTables,
-    pub referential: ForeignKeyGraph,
+    pub foreign_key_graph: ForeignKeyGraph,
     pub source: InsertSource,
     pub conflict: Option<OnConflict>,
     pub returning: Returning,
     /// The WITH CHECK OPTION conditions of the views that the statement writes through.
     pub view_checks: Vec<BoundCheck>,
-    pub guards: RowSecurityChecks,
+    pub policy_checks: RowSecurityChecks,
 }
 
 /// The target column list of an INSERT.
@@ -200,13 +200,22 @@ impl Binder<'_> {
         let returning = returning?;
         let table = target.table.clone();
         let updates = conflict.as_ref().is_some_and(|conflict| conflict.update.is_some());
-        let guards = self.with_privileges_of(target.whose, |binder| {
+        let policy_checks = self.with_privileges_of(target.whose, |binder| {
             binder.insert_policy_checks(&table, &target.write_path, updates)
         })?;
         let leaves = self.bind_leaf_tables(&table, target.parts.clone())?;
-        let referential = self.foreign_key_graph(&table, target.parts.as_deref())?;
+        let foreign_key_graph = self.foreign_key_graph(&table, target.parts.as_deref())?;
         self.reject_bypass(&insert.table, TriggerEventSet::INSERT, insert.on_conflict.is_some())?;
-        Ok(BoundInsert { table, leaves, referential, source, conflict, returning, view_checks, guards })
+        Ok(BoundInsert {
+            table,
+            leaves,
+            foreign_key_graph,
+            source,
+            conflict,
+            returning,
+            view_checks,
+            policy_checks,
+        })
     }
 
     /// Binds the column list and the source of an INSERT.

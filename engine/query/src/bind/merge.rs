@@ -21,10 +21,10 @@ use crate::expr::Expr;
 pub struct BoundMerge {
     pub table: Arc<TableInfo>,
     pub leaves: LeafTables,
-    pub referential: ForeignKeyGraph,
+    pub foreign_key_graph: ForeignKeyGraph,
     pub found: TargetRowSource,
     pub whens: Vec<MergeWhenClause>,
-    pub guards: RowSecurityChecks,
+    pub policy_checks: RowSecurityChecks,
 }
 
 /// A WHEN clause of MERGE. Its expressions are over the target row, its row ID and the source columns.
@@ -88,7 +88,7 @@ impl Binder<'_> {
             let condition = condition.map(|condition| dml_scope.to_runtime_row(&target, condition));
             whens.push(MergeWhenClause { matched: when.matched, condition, action });
         }
-        let (seen, guards) = self.merge_policy_checks(&target.table)?;
+        let (seen, policy_checks) = self.merge_policy_checks(&target.table)?;
         target.policy_filters = seen;
         let found = TargetRowSource::Joined {
             rel: matches(
@@ -101,8 +101,8 @@ impl Binder<'_> {
             divided: target.parts.is_some(),
         };
         let leaves = self.bind_leaf_tables(&target.table, target.parts.clone())?;
-        let referential = self.foreign_key_graph(&target.table, target.parts.as_deref())?;
-        Ok(BoundMerge { table: target.table, leaves, referential, found, whens, guards })
+        let foreign_key_graph = self.foreign_key_graph(&target.table, target.parts.as_deref())?;
+        Ok(BoundMerge { table: target.table, leaves, foreign_key_graph, found, whens, policy_checks })
     }
 
     fn merge_action(

@@ -59,7 +59,7 @@ impl Binder<'_> {
         if let (Some(spellings), Some(_)) = (&self.spellings, self.source) {
             spellings.record_null_test(at);
         }
-        stored_expr::null_test(first, rest)
+        stored_expr::rewrite_as_null_test(first, rest)
     }
 
     /// Binds the first operation of a chain if it is a row comparison such as `(a, b) < (c, d)`, where one side may be a subquery.

@@ -80,7 +80,7 @@ impl Policies {
         if let Some((_, known)) = self.bound.iter().find(|(known, _)| *known == key) {
             return Ok(Some(known.clone()));
         }
-        let expr = binder.policy_condition(&self.table, condition)?;
+        let expr = binder.bind_policy_condition(&self.table, condition)?;
         self.bound.push((key, expr.clone()));
         Ok(Some(expr))
     }
@@ -292,7 +292,7 @@ impl Binder<'_> {
     }
 
     /// Binds a stored policy condition over the table's row.
-    pub fn policy_condition(
+    pub fn bind_policy_condition(
         &mut self,
         table: &Arc<TableInfo>,
         condition: &PolicyCondition,

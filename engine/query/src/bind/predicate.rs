@@ -7,7 +7,7 @@ use sextant_values::{SqlError, SqlResult, SqlType, oids, sqlstate};
 use super::operator::is_integer;
 use super::{Binder, Scope, TypedExpr};
 use crate::expr::cast::Context;
-use crate::expr::{Call, Comparison, Expr, Function, ListId, Quantified as QuantifiedExpr};
+use crate::expr::{Call, Comparison, Expr, Function, InListId, Quantified as QuantifiedExpr};
 use crate::functions::{ILIKE, LIKE, MATCH, MATCH_ANY_CASE, common_type};
 
 impl Binder<'_> {
@@ -243,7 +243,7 @@ impl Binder<'_> {
         let other = TypedExpr { expr: Expr::Column(1), ty: element.without_modifier(), ..array.clone() };
         let test = self.implied_comparison(symbol, one, other)?;
         let test = self.condition(test, "ANY/ALL")?;
-        let of = QuantifiedExpr { id: ListId::generate(), all, left: left.expr, array: array.expr, test };
+        let of = QuantifiedExpr { id: InListId::generate(), all, left: left.expr, array: array.expr, test };
         Ok(condition(Expr::Quantified(Box::new(of))))
     }
 

@@ -11,7 +11,7 @@ use super::cte::Cte;
 use super::{AggregateCall, Frame, WindowGroup};
 pub use crate::expr::SortKey;
 use crate::expr::{Expr, FunctionScanItem};
-use crate::system::{SystemRelation, SystemSize};
+use crate::system::{SystemRelation, SystemRelationSize};
 
 /// A join type. A RIGHT join is represented as a left join with its inputs swapped.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -108,7 +108,7 @@ pub enum Rel {
     /// Evaluates set-returning functions for each input row, and appends their values as columns.
     ProjectSet(Box<Rel>, Vec<FunctionScanItem>),
     /// A system catalog or system view, with its size when the query was bound.
-    System(&'static SystemRelation, SystemSize),
+    System(&'static SystemRelation, SystemRelationSize),
     Filter(Box<Rel>, Expr),
     /// A security barrier: filters rows by the condition before any other expression may see them.
     SecurityBarrier(Box<Rel>, Expr),

@@ -402,14 +402,14 @@ impl Binder<'_> {
             true => None,
             false => self.direct(routine, &types, result),
         };
-        let waits = direct.as_ref().is_none_or(Expr::may_suspend);
+        let may_suspend = direct.as_ref().is_none_or(Expr::may_suspend);
         Ok(Arc::new(Callee {
             routine: routine.clone(),
             types,
             result,
             shape,
             inlined_body: direct,
-            waits,
+            may_suspend,
             for_each_element: false,
         }))
     }

@@ -9,7 +9,7 @@ use sextant_values::{Datum, RowShape, SqlError, SqlResult, SqlType, oids, sqlsta
 use super::rel::Rel;
 use super::{Binder, BoundQuery, Scope, Subquery, SubqueryKind, TypedExpr};
 use crate::expr::cast::Context;
-use crate::expr::{Arm, Comparison, Expr, ListId, Quantified, SimpleCase};
+use crate::expr::{Arm, Comparison, Expr, InListId, Quantified, SimpleCase};
 use crate::subquery::{CorrelatedSubquery, SubPlan};
 
 impl Binder<'_> {
@@ -140,7 +140,7 @@ impl Binder<'_> {
         let array = self.subquery_expr(elements, args);
         let test = Expr::Compare(Comparison::Eq, ty, Box::new((Expr::Column(0), Expr::Column(1))));
         let any = Expr::Quantified(Box::new(Quantified {
-            id: ListId::generate(),
+            id: InListId::generate(),
             all: false,
             left: needle,
             array,
@@ -189,7 +189,7 @@ impl Binder<'_> {
         let elements = Subquery { rel: bound.rel, kind: SubqueryKind::Elements, ty };
         let array = self.subquery_expr(elements, args);
         Ok(condition(Expr::Quantified(Box::new(Quantified {
-            id: ListId::generate(),
+            id: InListId::generate(),
             all,
             left: left.expr,
             array,
@@ -234,7 +234,7 @@ impl Binder<'_> {
         let array = Expr::SubPlan(Box::new(SubPlan { query, args }));
         let test = test.expr;
         Ok(condition(Expr::Quantified(Box::new(Quantified {
-            id: ListId::generate(),
+            id: InListId::generate(),
             all,
             left,
             array,

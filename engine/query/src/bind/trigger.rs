@@ -73,7 +73,7 @@ fn exclusion_trigger(table: &TableInfo, index: &IndexInfo) -> BoundTrigger {
     };
     BoundTrigger {
         info: Arc::new(info),
-        does: TriggerAction::CheckExclusion,
+        action: TriggerAction::CheckExclusion,
         condition: None,
         columns: Vec::new(),
     }
@@ -88,7 +88,7 @@ pub(super) fn function_of(info: &TriggerInfo, view: &CatalogSnapshot) -> SqlResu
 #[derive(Debug)]
 pub struct BoundTrigger {
     pub info: Arc<TriggerInfo>,
-    pub does: TriggerAction,
+    pub action: TriggerAction,
     /// The WHEN condition, over the old row followed by the new row.
     pub condition: Option<Expr>,
     /// The columns listed in UPDATE OF, as positions in the table.
@@ -163,7 +163,7 @@ impl Binder<'_> {
                 if !is_own && !info.each_row || is_own && table.partitioning.is_some() && info.each_row {
                     continue;
                 }
-                let does = match SystemTrigger::of_oid(info.routine) {
+                let action = match SystemTrigger::of_oid(info.routine) {
                     Some(of) => self.system_trigger(of, info, table)?,
                     None => TriggerAction::Call(function_of(info, &view)?),
                 };
@@ -179,7 +179,7 @@ impl Binder<'_> {
                     None => None,
                 };
                 let columns = info.columns.iter().filter_map(named).collect();
-                all.push(BoundTrigger { info: info.clone(), does, condition, columns });
+                all.push(BoundTrigger { info: info.clone(), action, condition, columns });
             }
             of = from.partition_of.as_ref().and_then(|of| view.table(of.parent)).cloned();
             is_own = false;
@@ -203,7 +203,7 @@ impl Binder<'_> {
 
     fn stored_trigger_condition(&mut self, relation: u32, text: &str) -> SqlResult<Expr> {
         let tree = stored_expr::parse_stored_expression(text)?;
-        self.bind_stored(|binder| binder.trigger_condition(relation, &tree))
+        self.bind_stored(|binder| binder.bind_trigger_condition(relation, &tree))
     }
 
     /// Makes a trigger for UPDATE OF a generated column fire when one of its inputs is assigned. As in PostgreSQL, it fires for
@@ -238,13 +238,13 @@ impl Binder<'_> {
             if !self.should_fire(&info.state) {
                 continue;
             }
-            let does = TriggerAction::Call(function_of(info, &view)?);
+            let action = TriggerAction::Call(function_of(info, &view)?);
             let condition = info
                 .condition
                 .as_deref()
                 .map(|text| self.stored_trigger_condition(of.oid, text))
                 .transpose()?;
-            all.push(BoundTrigger { info: info.clone(), does, condition, columns: info.columns.clone() });
+            all.push(BoundTrigger { info: info.clone(), action, condition, columns: info.columns.clone() });
         }
         if all.is_empty() { Ok(None) } else { self.view_triggers(of, all).map(Some) }
     }
@@ -270,7 +270,7 @@ impl Binder<'_> {
     }
 
     /// Binds a trigger's WHEN condition over OLD and NEW.
-    pub fn trigger_condition(&mut self, relation: u32, condition: &ast::Expr) -> SqlResult<Expr> {
+    pub fn bind_trigger_condition(&mut self, relation: u32, condition: &ast::Expr) -> SqlResult<Expr> {
         let subqueries = self.subqueries.len();
         let scope = self.trigger_scope(relation);
         // Reject `tableoid` on a partitioned table, because OLD and NEW do not identify their partition.

@@ -81,7 +81,7 @@ impl Binder<'_> {
     }
 
     /// Binds the call of an aggregate's support function for the given argument types. Also returns its result type.
-    pub fn aggregate_support_call(
+    pub fn bind_aggregate_support_call(
         &mut self,
         call: &ast::Expr,
         types: &[SqlType],
@@ -127,7 +127,7 @@ impl Binder<'_> {
         let all: Vec<SqlType> = std::iter::once(state).chain(types.iter().copied()).collect();
         let of_rows = [&all[..1], &all[1 + direct..]].concat();
         let mut bound = |text: &String, types: &[SqlType]| {
-            self.aggregate_support_call(&stored_expr::parse_stored_expression(text)?, types)
+            self.bind_aggregate_support_call(&stored_expr::parse_stored_expression(text)?, types)
                 .map(|(step, _)| step)
         };
         let transition = bound(&steps.transition, &of_rows)?;

@@ -43,7 +43,7 @@ impl Binder<'_> {
         }
         match &trigger.condition {
             Some(condition) => self
-                .trigger_condition(trigger.relation, &stored_expr::parse_stored_expression(condition)?)
+                .bind_trigger_condition(trigger.relation, &stored_expr::parse_stored_expression(condition)?)
                 .map(drop),
             None => Ok(()),
         }
@@ -64,7 +64,7 @@ impl Binder<'_> {
             _ => None,
         };
         call.map_or(Ok(()), |call| {
-            self.aggregate_support_call(&stored_expr::parse_stored_expression(call)?, &types).map(drop)
+            self.bind_aggregate_support_call(&stored_expr::parse_stored_expression(call)?, &types).map(drop)
         })
     }
 }

@@ -335,7 +335,7 @@ impl Binder<'_> {
     }
 
     /// Binds the query of a new view, and returns what its names resolved to.
-    pub fn view_query(&mut self, query: &ast::Query) -> SqlResult<(BoundQuery, Vec<ViewReference>)> {
+    pub fn bind_view_query(&mut self, query: &ast::Query) -> SqlResult<(BoundQuery, Vec<ViewReference>)> {
         self.recording_dependencies(|binder| binder.query(query))
     }
 

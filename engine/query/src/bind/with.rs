@@ -302,6 +302,6 @@ fn postpone_unread_changes(ctes: &[CteBinding]) {
     };
     let order = (0..ctes.len()).rev().filter(|n| change(*n).is_some()).flat_map(|n| schedule(vec![n]));
     for (rank, cte) in order.filter_map(change).enumerate() {
-        cte.postponed_rank.get_or_init(|| rank);
+        cte.order_after_main_statement.get_or_init(|| rank);
     }
 }

@@ -148,7 +148,7 @@ impl OpenDatabase {
             None if view.has_database_list() => None,
             None => Some(self.name().unwrap_or_else(|| name::DEFAULT.into())),
         };
-        let all = self.catalog.broken_in_all_databases().into_iter();
+        let all = self.catalog.broken_definitions_in_all_databases().into_iter();
         all.filter_map(|(database, broken)| Some((name_of(database)?, broken))).collect()
     }
 

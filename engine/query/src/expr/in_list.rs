@@ -17,26 +17,26 @@ const SHORT: usize = 16;
 
 /// The identity of a list in the cache of hashed lists. A clone shares the ID because it has the same values.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Hash)]
-pub struct ListId(u64);
+pub struct InListId(u64);
 
-impl ListId {
+impl InListId {
     /// Returns an ID that no other list has.
-    pub fn generate() -> ListId {
+    pub fn generate() -> InListId {
         static NEXT: AtomicU64 = AtomicU64::new(0);
-        ListId(NEXT.fetch_add(1, Ordering::Relaxed))
+        InListId(NEXT.fetch_add(1, Ordering::Relaxed))
     }
 }
 
 /// The items of an IN list.
 #[derive(Debug, Clone)]
 pub struct InListItems {
-    id: ListId,
+    id: InListId,
     items: Vec<Expr>,
 }
 
 impl From<Vec<Expr>> for InListItems {
     fn from(items: Vec<Expr>) -> InListItems {
-        InListItems { id: ListId::generate(), items }
+        InListItems { id: InListId::generate(), items }
     }
 }
 
@@ -50,7 +50,7 @@ impl Deref for InListItems {
 
 impl DerefMut for InListItems {
     fn deref_mut(&mut self) -> &mut Vec<Expr> {
-        self.id = ListId::generate();
+        self.id = InListId::generate();
         &mut self.items
     }
 }
@@ -82,7 +82,7 @@ impl InListItems {
 
 /// Returns an array's elements as a hash set, if the array is long and the same for all rows.
 pub(super) fn set_of_array(
-    id: ListId,
+    id: InListId,
     (array, items): (&Expr, &[Datum]),
     ty: SqlType,
     cx: &EvalCx<'_>,
@@ -132,12 +132,12 @@ impl ValueSet {
 
 /// The hashed lists of one execution, by list ID. A list that varies from row to row maps to `None`.
 #[derive(Debug, Default)]
-pub struct ValueSets(Mutex<HashMap<ListId, Option<Arc<ValueSet>>>>);
+pub struct HashedInListCache(Mutex<HashMap<InListId, Option<Arc<ValueSet>>>>);
 
 impl EvalCx<'_> {
     fn value_set(
         &self,
-        id: ListId,
+        id: InListId,
         make: impl FnOnce() -> SqlResult<Option<ValueSet>>,
     ) -> SqlResult<Option<Arc<ValueSet>>> {
         let Some(sets) = self.subplan_cache.map(|of| of.value_sets()) else { return Ok(None) };

@@ -27,7 +27,7 @@ pub use domain::DomainConstraints;
 pub(crate) use function::SessionBody;
 pub use function::{Function, FunctionImpl};
 pub(crate) use implies::implies;
-pub use in_list::{InListItems, ListId, ValueSets};
+pub use in_list::{HashedInListCache, InListId, InListItems};
 pub use large_object::LargeObjectOp;
 pub use routine::{Callee, RoutineCall};
 pub use row_codec::encode_values;
@@ -41,7 +41,7 @@ use sextant_values::operators::{Binary, Unary};
 pub use sextant_values::{Comparison, cast};
 use sextant_values::{Datum, EnumType, FormatContext, RowShape, SqlError, SqlResult, SqlType, compare};
 pub use sort_key::SortKey;
-pub use subquery_result::{SubqueryResult, ValueList, ValueListBuilder};
+pub use subquery_result::{SubqueryResult, SubqueryValueSet, SubqueryValueSetBuilder};
 pub(crate) use switch::Arm;
 pub use switch::SimpleCase;
 pub use volatile_memo::{
@@ -128,7 +128,7 @@ pub struct Call {
 /// A comparison with any or all elements of an array.
 #[derive(Debug, Clone)]
 pub struct Quantified {
-    pub id: ListId,
+    pub id: InListId,
     pub all: bool,
     pub left: Expr,
     pub array: Expr,
@@ -177,7 +177,7 @@ pub trait SubplanResults: Sync {
     fn row_done(&self);
 
     /// Returns the hashed IN lists of the statement.
-    fn value_sets(&self) -> &ValueSets;
+    fn value_sets(&self) -> &HashedInListCache;
 }
 
 /// An asynchronous call that the executor must perform before evaluation can be retried.
@@ -281,7 +281,7 @@ impl<'a> EvalCx<'a> {
     }
 
     /// Returns the value set of the uncorrelated IN subquery number `n`.
-    pub fn subquery_values(&self, n: usize) -> SqlResult<&'a ValueList> {
+    pub fn subquery_values(&self, n: usize) -> SqlResult<&'a SubqueryValueSet> {
         match self.subqueries.get(n) {
             Some(SubqueryResult::List(list)) => Ok(list),
             Some(SubqueryResult::Failed(error)) => Err(SqlError::clone(error)),

@@ -25,7 +25,7 @@ pub struct Callee {
     /// The inlined body, if it is a single expression over the arguments.
     pub inlined_body: Option<Expr>,
     /// Whether the routine runs asynchronously in the middle of expression evaluation.
-    pub waits: bool,
+    pub may_suspend: bool,
     /// Whether the first argument is an array, and the routine is a cast that converts each of its elements.
     pub(crate) for_each_element: bool,
 }

@@ -134,7 +134,7 @@ fn put_type(ty: SqlType, out: &mut Vec<u8>) {
     out.extend_from_slice(&ty.oid.to_le_bytes());
     out.extend_from_slice(&ty.typmod.to_le_bytes());
     out.extend_from_slice(&ty.collation.oid.to_le_bytes());
-    out.extend_from_slice(&ty.collation.order.number().to_le_bytes());
+    out.extend_from_slice(&ty.collation.order.process_local_id().to_le_bytes());
 }
 
 fn put_string(kind: u8, bytes: &[u8], out: &mut Vec<u8>) {
@@ -247,7 +247,7 @@ impl<'b> Rest<'b> {
             typmod: i32::from_le_bytes(self.fixed()?),
             collation: Collation {
                 oid: u32::from_le_bytes(self.fixed()?),
-                order: TextOrder::from_number(u16::from_le_bytes(self.fixed()?)),
+                order: TextOrder::from_process_local_id(u16::from_le_bytes(self.fixed()?)),
             },
         })
     }

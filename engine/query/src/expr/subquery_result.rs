@@ -1,6 +1,6 @@
 //! The results of uncorrelated subqueries, which run once before their statement.
 
-use sextant_tables::spill::{Budget, InsertOutcome, KeySet, SetBuilder};
+use sextant_tables::spill::{Budget, InsertOutcome, KeySet, KeySetBuilder};
 use sextant_values::{Datum, SqlError, SqlResult, SqlType, key};
 
 /// The maximum number of distinct values that are also retained as datums, for index lookups.
@@ -14,15 +14,15 @@ const OVERHEAD: usize = size_of::<Datum>();
 #[derive(Debug)]
 pub enum SubqueryResult {
     Value(Datum),
-    List(Box<ValueList>),
+    List(Box<SubqueryValueSet>),
     /// The subquery failed. The error is raised only if the result is used, because the subquery may be in a CASE branch that is
     /// never taken.
     Failed(Box<SqlError>),
 }
 
 /// A builder that collects the values of `IN (SELECT ...)`.
-pub struct ValueListBuilder {
-    keys: SetBuilder,
+pub struct SubqueryValueSetBuilder {
+    keys: KeySetBuilder,
     has_null: bool,
     few: RetainedValues,
 }
@@ -35,7 +35,7 @@ struct RetainedValues {
 
 /// The set of values returned by the subquery of `IN (SELECT ...)`.
 #[derive(Debug)]
-pub struct ValueList {
+pub struct SubqueryValueSet {
     keys: KeySet,
     has_null: bool,
     retained_values: Option<Vec<Datum>>,
@@ -58,10 +58,10 @@ impl RetainedValues {
     }
 }
 
-impl ValueListBuilder {
-    pub fn new(budget: Budget) -> ValueListBuilder {
+impl SubqueryValueSetBuilder {
+    pub fn new(budget: Budget) -> SubqueryValueSetBuilder {
         let few = RetainedValues { values: Some(Vec::new()), budget: budget.divided_by(FEW_PART) };
-        ValueListBuilder { keys: SetBuilder::new(budget), has_null: false, few }
+        SubqueryValueSetBuilder { keys: KeySetBuilder::new(budget), has_null: false, few }
     }
 
     /// Adds a value, which must have the subquery's result type.
@@ -82,9 +82,9 @@ impl ValueListBuilder {
     }
 
     /// Finishes the set after the last value was added.
-    pub async fn finish(self) -> SqlResult<ValueList> {
+    pub async fn finish(self) -> SqlResult<SubqueryValueSet> {
         let RetainedValues { values, budget } = self.few;
-        Ok(ValueList {
+        Ok(SubqueryValueSet {
             keys: self.keys.finish().await?,
             has_null: self.has_null,
             retained_values: values,
@@ -93,7 +93,7 @@ impl ValueListBuilder {
     }
 }
 
-impl ValueList {
+impl SubqueryValueSet {
     /// Returns the distinct non-NULL values, or `None` if there were too many to retain.
     pub fn retained_values(&self) -> Option<&[Datum]> {
         self.retained_values.as_deref()
@@ -124,8 +124,8 @@ mod tests {
 
     use super::*;
 
-    async fn list(values: &[Datum], ty: SqlType) -> ValueList {
-        let mut list = ValueListBuilder::new(Budget::new(&Spill::new(std::env::temp_dir()), 1 << 20));
+    async fn list(values: &[Datum], ty: SqlType) -> SubqueryValueSet {
+        let mut list = SubqueryValueSetBuilder::new(Budget::new(&Spill::new(std::env::temp_dir()), 1 << 20));
         for value in values {
             list.add(value, ty).await.unwrap();
         }
@@ -135,7 +135,7 @@ mod tests {
     #[tokio::test]
     async fn in_follows_sqls_logic_of_three_values() {
         let (int4, int8) = (SqlType::INT4, SqlType::INT8);
-        let is_in = |list: &ValueList, value: Datum| list.contains(&value, int4).unwrap();
+        let is_in = |list: &SubqueryValueSet, value: Datum| list.contains(&value, int4).unwrap();
         let nothing = list(&[], int4).await;
         assert_eq!(is_in(&nothing, Datum::Null), Some(false), "nothing is in an empty list");
         let seven = list(&[Datum::Int8(7), Datum::Int8(7)], int8).await;

@@ -212,7 +212,7 @@ impl Expr {
     pub fn may_suspend(&self) -> bool {
         self.any(&mut |part| match part {
             Expr::SubPlan(_) => true,
-            Expr::Routine(call) => call.callee.waits,
+            Expr::Routine(call) => call.callee.may_suspend,
             Expr::Call(call) => SUSPENDING_FUNCTIONS.contains(&call.function.name),
             _ => false,
         })
@@ -228,7 +228,7 @@ impl Expr {
     pub fn is_stable(&self) -> bool {
         !self.any(&mut |part| match part {
             Expr::SubPlan(_) => true,
-            Expr::Routine(call) => call.callee.waits || call.volatility() == Volatility::Volatile,
+            Expr::Routine(call) => call.callee.may_suspend || call.volatility() == Volatility::Volatile,
             Expr::Column(_) | Expr::Aggregate(_) | Expr::Window(_) | Expr::Grouping(_) => true,
             Expr::SetReturning(_) | Expr::NextVal(_) => true,
             Expr::Call(call) => call.function.volatility == Volatility::Volatile,
@@ -246,7 +246,7 @@ impl Expr {
     /// earlier rows, so each row must be finished before the expression is evaluated for the next.
     pub fn can_see_earlier_row_changes(&self) -> bool {
         self.any(&mut |part| match part {
-            Expr::Routine(call) => call.callee.waits && call.volatility() == Volatility::Volatile,
+            Expr::Routine(call) => call.callee.may_suspend && call.volatility() == Volatility::Volatile,
             Expr::SubPlan(plan) => plan.query.is_volatile,
             Expr::Domain(_, rules) => rules.has_check(&Expr::can_see_earlier_row_changes),
             _ => false,

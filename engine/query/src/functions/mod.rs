@@ -37,7 +37,7 @@ pub(crate) use sextant_values::cast::common_type;
 use sextant_values::functions::resolve::{OverloadError, ResolvedBuiltin, resolve};
 use sextant_values::functions::{ScalarBody, SetReturningFunction};
 use sextant_values::{
-    Datum, SqlError, SqlResult, SqlType, function, functions, like, matches, oids, sqlstate,
+    Datum, SqlError, SqlResult, SqlType, function, functions, like, oids, regex_matches, sqlstate,
 };
 pub(crate) use transactions::{FIRST_MULTIXACT_ID, frozen_id};
 pub use trigrams::similarity_threshold;
@@ -178,5 +178,5 @@ fn run_like(a: &[Datum], ignore_case: bool) -> SqlResult<Datum> {
 
 fn run_matches(a: &[Datum], ignore_case: bool) -> SqlResult<Datum> {
     let text = |n: usize| a.get(n).and_then(Datum::as_str).unwrap_or_default();
-    matches(text(0), text(1), ignore_case).map(Datum::Bool)
+    regex_matches(text(0), text(1), ignore_case).map(Datum::Bool)
 }

@@ -6,7 +6,7 @@ use sextant_catalog::{IndexInfo, TableInfo};
 use sextant_values::functions::Volatility;
 use sextant_values::key::KeyOrder;
 
-use super::inverted::InvertedAccess;
+use super::inverted::GinIndexAccess;
 use super::term::{Term, TermKind, terms};
 use super::{OrderedBy, Ordering, estimate, inverted};
 use crate::expr::immutable::index_expr_tree;
@@ -22,7 +22,7 @@ pub enum AccessPath {
     /// An adaptive choice made at run time: the index scan if there are few values to look up, otherwise the fallback path.
     Adaptive(IndexAccess, Box<AccessPath>),
     /// An inverted (GIN) index scan. It falls back to a sequential scan if too many rows match.
-    Inverted(InvertedAccess),
+    Inverted(GinIndexAccess),
 }
 
 impl AccessPath {

@@ -11,46 +11,46 @@ use crate::expr::{Comparison, Expr, implies};
 
 /// A scan of an inverted index.
 #[derive(Debug)]
-pub struct InvertedAccess {
+pub struct GinIndexAccess {
     pub index: Arc<IndexInfo>,
     /// The row conditions that the index answers, each with its index query. All of them must hold.
-    pub conditions: Vec<(Expr, InvertedQuery)>,
+    pub conditions: Vec<(Expr, GinIndexQuery)>,
 }
 
 /// A query against an inverted index.
 #[derive(Debug)]
-pub enum InvertedQuery {
+pub enum GinIndexQuery {
     /// A single test: the index column (0-based), the operator and its argument.
     One(usize, GinStrategy, Expr),
-    All(Vec<InvertedQuery>),
-    Any(Vec<InvertedQuery>),
+    All(Vec<GinIndexQuery>),
+    Any(Vec<GinIndexQuery>),
 }
 
 /// Chooses the inverted index that answers the most conditions.
-pub(super) fn choose(table: &TableInfo, filters: &[Expr]) -> Option<InvertedAccess> {
-    let mut best: Option<InvertedAccess> = None;
+pub(super) fn choose(table: &TableInfo, filters: &[Expr]) -> Option<GinIndexAccess> {
+    let mut best: Option<GinIndexAccess> = None;
     for index in table.indexes.iter().filter(|index| index.is_inverted()) {
         if index.predicate.as_ref().is_some_and(|predicate| !implies(filters, index_expr_tree(predicate))) {
             continue;
         }
         let asked = filters.iter().filter_map(|filter| Some((filter.clone(), index_query(index, filter)?)));
-        let asked: Vec<(Expr, InvertedQuery)> = asked.collect();
+        let asked: Vec<(Expr, GinIndexQuery)> = asked.collect();
         if asked.len() > best.as_ref().map_or(0, |best| best.conditions.len()) {
-            best = Some(InvertedAccess { index: index.clone(), conditions: asked });
+            best = Some(GinIndexAccess { index: index.clone(), conditions: asked });
         }
     }
     best
 }
 
-fn index_query(index: &IndexInfo, filter: &Expr) -> Option<InvertedQuery> {
+fn index_query(index: &IndexInfo, filter: &Expr) -> Option<GinIndexQuery> {
     match filter {
         Expr::And(parts) => {
-            let parts: Vec<InvertedQuery> =
+            let parts: Vec<GinIndexQuery> =
                 parts.iter().filter_map(|part| index_query(index, part)).collect();
-            (!parts.is_empty()).then_some(InvertedQuery::All(parts))
+            (!parts.is_empty()).then_some(GinIndexQuery::All(parts))
         }
         Expr::Or(ways) => {
-            ways.iter().map(|way| index_query(index, way)).collect::<Option<_>>().map(InvertedQuery::Any)
+            ways.iter().map(|way| index_query(index, way)).collect::<Option<_>>().map(GinIndexQuery::Any)
         }
         // GIN keys are hashes of bytes, so they cannot serve a nondeterministic collation, under which different bytes may be
         // equal.
@@ -66,7 +66,7 @@ fn index_query(index: &IndexInfo, filter: &Expr) -> Option<InvertedQuery> {
     }
 }
 
-fn one(index: &IndexInfo, question: GinStrategy, left: &Expr, right: &Expr) -> Option<InvertedQuery> {
+fn one(index: &IndexInfo, question: GinStrategy, left: &Expr, right: &Expr) -> Option<GinIndexQuery> {
     let (of, question, about) = match (left.is_stable(), right.is_stable()) {
         (false, true) => (left, question, right),
         (true, false) => (right, question.commutator()?, left),
@@ -76,5 +76,5 @@ fn one(index: &IndexInfo, question: GinStrategy, left: &Expr, right: &Expr) -> O
         part.class.is_some_and(|class| class.supports(question)) && is_value_of(part, of)
     };
     let column = index.columns.iter().position(helps)?;
-    Some(InvertedQuery::One(column, question, about.clone()))
+    Some(GinIndexQuery::One(column, question, about.clone()))
 }

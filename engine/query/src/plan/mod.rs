@@ -35,9 +35,9 @@ pub use access::{AccessPath, Bounds, IndexAccess, KeyValues};
 pub(crate) use estimate::{Estimate, estimate};
 pub use explain::{ExplainOutput, Format, Value};
 pub use instrumentation::{Instrumentation, NodeStatistics, format_millis};
-pub use inverted::{InvertedAccess, InvertedQuery};
+pub use inverted::{GinIndexAccess, GinIndexQuery};
 pub use lookup::{IndexLookupJoin, LookupTarget};
-pub use prune::Pruning;
+pub use prune::PartitionPruning;
 use sextant_catalog::{Partitions, TableInfo};
 use sextant_values::key::KeyOrder;
 use sextant_values::{Datum, SqlType, TextOrder};
@@ -74,7 +74,7 @@ pub struct Scan {
     /// Whether the scan finds the rows that the statement modifies.
     pub is_target: bool,
     /// Whether rows may be fetched in table order, for locality, because the index order is not needed.
-    pub in_row_order: bool,
+    pub may_fetch_in_table_order: bool,
 }
 
 /// The kind, conditions and strategies of a join.
@@ -163,7 +163,7 @@ pub enum Plan {
     Distinct(Box<Plan>, Arc<Vec<SqlType>>),
     DistinctOn(Box<Plan>, Arc<Vec<(Expr, SqlType)>>),
     /// The concatenation of several inputs, with optional run-time partition pruning.
-    Append(Vec<Plan>, Option<Arc<Pruning>>),
+    Append(Vec<Plan>, Option<Arc<PartitionPruning>>),
 }
 
 impl Plan {
@@ -280,7 +280,7 @@ pub fn plan_target_scan(
         locking: None,
         with_id: false,
         is_target: true,
-        in_row_order: true,
+        may_fetch_in_table_order: true,
     })
 }
 
@@ -473,7 +473,7 @@ fn common(query: Arc<Cte>, args: Vec<Expr>, request: Request) -> Plan {
 
 /// Plans the partitions of a table that may contain matching rows.
 fn partitions(of: &Arc<Partitions>, inputs: Vec<Rel>, width: usize, request: &Request) -> Plan {
-    let pruning = Pruning::new(of, &request.filters);
+    let pruning = PartitionPruning::new(of, &request.filters);
     let planned = pruning.planned();
     let inputs = inputs.into_iter().enumerate().filter(|(n, _)| planned.contains(n));
     let each = |(_, input)| build(input, Request { order: Vec::new(), ..request.clone() });
@@ -519,7 +519,7 @@ fn scan(
     let answered = access.enforces_all(&filters);
     let filter = Expr::and(filters);
     let fetched = wanted.clone();
-    let in_row_order = request.order.is_empty() || !access.ordering().starts_with(&request.order);
+    let may_fetch_in_table_order = request.order.is_empty() || !access.ordering().starts_with(&request.order);
     let scan = Scan {
         table,
         alias,
@@ -531,7 +531,7 @@ fn scan(
         locking,
         with_id,
         is_target: false,
-        in_row_order,
+        may_fetch_in_table_order,
     };
     filtered(Plan::Scan(Arc::new(scan)), above)
 }
@@ -635,7 +635,9 @@ fn sort(input: Rel, keys: Vec<SortKey>, mut request: Request) -> Plan {
 /// Returns the known order of a plan's output.
 fn ordering(plan: &Plan) -> Ordering {
     match plan {
-        Plan::Scan(scan) if scan.locking.is_none() && !scan.in_row_order => scan.access.ordering(),
+        Plan::Scan(scan) if scan.locking.is_none() && !scan.may_fetch_in_table_order => {
+            scan.access.ordering()
+        }
         Plan::Filter(input, _) | Plan::Limit(input, _, _) => ordering(input),
         // A window node keeps its input's order and appends its own columns.
         Plan::Window(input, _) => ordering(input),

@@ -23,7 +23,7 @@ enum Restriction {
 
 /// The restrictions on a table's partition key, and the partitions that remain after plan-time pruning.
 #[derive(Debug)]
-pub struct Pruning {
+pub struct PartitionPruning {
     of: Arc<Partitions>,
     /// The restrictions for each key column.
     restrictions: Vec<Vec<Restriction>>,
@@ -34,8 +34,8 @@ pub struct Pruning {
 /// Returns the value of an expression, if it is known yet.
 type Known<'a> = &'a dyn Fn(&Expr) -> Option<Datum>;
 
-impl Pruning {
-    pub(super) fn new(of: &Arc<Partitions>, filters: &[Expr]) -> Pruning {
+impl PartitionPruning {
+    pub(super) fn new(of: &Arc<Partitions>, filters: &[Expr]) -> PartitionPruning {
         let terms: Vec<Term<'_>> = filters.iter().flat_map(terms).collect();
         let restrictions = of.partitioning.keys.iter().map(|key| {
             let own = terms.iter().filter(|term| term.matches_index_column(key));
@@ -53,7 +53,7 @@ impl Pruning {
             .collect()
         });
         let mut pruning =
-            Pruning { of: of.clone(), restrictions: restrictions.collect(), planned: Vec::new() };
+            PartitionPruning { of: of.clone(), restrictions: restrictions.collect(), planned: Vec::new() };
         if of.inherited {
             pruning.planned = (0..of.parts.len()).collect();
             return pruning;

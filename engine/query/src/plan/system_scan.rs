@@ -14,7 +14,7 @@ use super::{KeyValues, Plan, Request, filtered};
 use crate::expr::{Comparison, EvalCx, Expr};
 use crate::functions::{LIKE, MATCH};
 use crate::system::keys::{Key, KeyValue, NamePattern};
-use crate::system::{SystemRelation, SystemSize};
+use crate::system::{SystemRelation, SystemRelationSize};
 
 /// The assumed selectivity of a condition that uses no key.
 const OTHER_SHARE: f64 = 0.7;
@@ -60,7 +60,11 @@ enum Test {
     Regex(Expr),
 }
 
-pub(super) fn build(relation: &'static SystemRelation, size: SystemSize, mut request: Request) -> Plan {
+pub(super) fn build(
+    relation: &'static SystemRelation,
+    size: SystemRelationSize,
+    mut request: Request,
+) -> Plan {
     let width = relation.columns.len();
     let filters = request.keep_filters(width);
     let conditions = key_conditions(relation, size, &filters);
@@ -77,7 +81,7 @@ pub(super) fn build(relation: &'static SystemRelation, size: SystemSize, mut req
 /// Returns the key conditions among `filters`, most selective first.
 fn key_conditions(
     relation: &'static SystemRelation,
-    size: SystemSize,
+    size: SystemRelationSize,
     filters: &[Expr],
 ) -> Vec<KeyCondition> {
     let listed = |column: usize| {

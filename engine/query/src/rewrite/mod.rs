@@ -35,9 +35,9 @@ pub struct RewrittenStatements {
     /// The statements in execution order.
     pub steps: Vec<(Statement, Arc<RuleExpansion>)>,
     /// The index of the statement whose row count is reported.
-    pub counted: Option<usize>,
+    pub row_count_step: Option<usize>,
     /// The index of the statement that provides the RETURNING rows.
-    pub returned: Option<usize>,
+    pub returning_step: Option<usize>,
     /// A query over all values that the original statement assigns, used to infer parameter types.
     pub parameter_query: Option<Query>,
     /// The kind of rule that prevents use in WITH or COPY, if any, for the error message.
@@ -145,12 +145,12 @@ fn put_together(
         }
         for action in &rule.actions {
             let (step, answers) = change.action(rule, action, returning)?;
-            if answers && made.returned.replace(made.steps.len()).is_some() {
+            if answers && made.returning_step.replace(made.steps.len()).is_some() {
                 let message = "cannot have RETURNING lists in multiple rules";
                 return Err(SqlError::new(sqlstate::FEATURE_NOT_SUPPORTED, message));
             }
             if rule.instead && change_of(&step).is_some_and(|(_, event, _)| event == rule.event) {
-                made.counted = Some(made.steps.len());
+                made.row_count_step = Some(made.steps.len());
             }
             made.steps.push((step, of(false)));
         }
@@ -162,7 +162,7 @@ fn put_together(
         _ if made.steps.len() > 1 => Some("multi-statement DO INSTEAD rules"),
         _ => None,
     };
-    if !returning.is_empty() && (instead || !conditions.is_empty()) && made.returned.is_none() {
+    if !returning.is_empty() && (instead || !conditions.is_empty()) && made.returning_step.is_none() {
         let (word, on) = (rules[0].event.name(), relation.name().1);
         let message = format!("cannot perform {word} RETURNING on relation \"{on}\"");
         return Err(SqlError::new(sqlstate::FEATURE_NOT_SUPPORTED, message)
@@ -174,11 +174,11 @@ fn put_together(
     let own = (change.restricted_original(&conditions)?, of(true));
     let place = if rules[0].event == TriggerEventSet::INSERT { 0 } else { made.steps.len() };
     made.steps.insert(place, own);
-    made.counted = Some(place);
-    if made.returned.is_none() && !returning.is_empty() {
-        made.returned = Some(place);
-    } else if let Some(returned) = &mut made.returned {
-        *returned += usize::from(place == 0);
+    made.row_count_step = Some(place);
+    if made.returning_step.is_none() && !returning.is_empty() {
+        made.returning_step = Some(place);
+    } else if let Some(returning_step) = &mut made.returning_step {
+        *returning_step += usize::from(place == 0);
     }
     Ok(made)
 }

@@ -51,7 +51,7 @@ impl ChangedSettings {
 /// Applies to `ctx` the setting changes made since the last call.
 pub fn apply_setting_changes(ctx: &mut SessionContext, view: &CatalogSnapshot) -> SqlResult<()> {
     let now = ctx.changed_settings().count();
-    let seen = std::mem::replace(&mut ctx.changes_seen, now);
+    let seen = std::mem::replace(&mut ctx.applied_setting_changes, now);
     if seen == now {
         return Ok(());
     }
@@ -115,7 +115,7 @@ impl SavedValue {
 fn set_path(ctx: &mut SessionContext, value: &str) {
     let path = sextant_catalog::search_path(value, &ctx.session().user);
     ctx.update_session_info(|session| session.search_path = path);
-    ctx.routine_path = Some((ctx.changes_seen, value.into()));
+    ctx.routine_path = Some((ctx.applied_setting_changes, value.into()));
 }
 
 /// Applies a routine's own search path, for validating the routine without running it.

@@ -278,8 +278,8 @@ pub struct SessionContext {
     /// The event that fired the running event trigger.
     event: Option<Arc<CatalogEvent>>,
     /// The number of entries of the session's `ChangedSettings` log that the running routine has applied.
-    pub changes_seen: u64,
-    /// The routine's own `search_path`, and the value of `changes_seen` when it was set.
+    pub applied_setting_changes: u64,
+    /// The routine's own `search_path`, and the value of `applied_setting_changes` when it was set.
     pub(crate) routine_path: Option<(u64, Arc<str>)>,
     /// The settings undo log of the innermost block with EXCEPTION.
     pub settings_undo_log: Option<Arc<SettingsUndoLog>>,
@@ -426,7 +426,7 @@ impl SessionContext {
             calls: 0,
             triggers: 0,
             event: None,
-            changes_seen: 0,
+            applied_setting_changes: 0,
             routine_path: None,
             settings_undo_log: None,
             transaction_start: now,
@@ -589,7 +589,11 @@ impl SessionContext {
     pub fn for_nested_call(&self) -> SqlResult<SessionContext> {
         let calls = self.calls + 1;
         limits::check_limit(calls as usize, CALL_DEPTH_MAX as usize, "function calls are nested too deeply")?;
-        Ok(SessionContext { calls, changes_seen: self.own.changed_settings.count(), ..self.clone() })
+        Ok(SessionContext {
+            calls,
+            applied_setting_changes: self.own.changed_settings.count(),
+            ..self.clone()
+        })
     }
 
     /// Returns the context for a nested trigger call.

@@ -81,7 +81,7 @@ pub struct SystemRelation {
 
 /// The estimated number of rows of a system relation, and the number of schemas over which they are spread.
 #[derive(Debug, Clone, Copy)]
-pub struct SystemSize {
+pub struct SystemRelationSize {
     pub(crate) rows: f64,
     schemas: f64,
 }

@@ -2,7 +2,7 @@
 
 use std::sync::Arc;
 
-use sextant_catalog::{PolicyInfo, condition_text};
+use sextant_catalog::{PolicyInfo, policy_condition_datum};
 use sextant_values::{Array, Datum, SqlType};
 
 use super::Definition;
@@ -22,8 +22,8 @@ pub(super) const ALL: &[Definition] = &[(
                 ("polcmd", Datum::text(policy.command.letter())),
                 ("polpermissive", Datum::Bool(policy.permissive)),
                 ("polroles", Datum::array(Array::from_items(SqlType::OID, roles))),
-                ("polqual", condition_text(policy.using.as_ref())),
-                ("polwithcheck", condition_text(policy.check.as_ref())),
+                ("polqual", policy_condition_datum(policy.using.as_ref())),
+                ("polwithcheck", policy_condition_datum(policy.check.as_ref())),
             ])
         };
         Ok(seen.policies().map(row).collect())

@@ -496,7 +496,12 @@ fn constraints(relation: &SystemRelation, seen: &SystemScanContext<'_>) -> SqlRe
             continue;
         }
         let name = table.checks.iter().find(|check| check.oid == oid).map_or("", |check| &check.name);
-        put(relation, row, "coninhcount", Datum::Int4(seen.view.check_inheritance_count(table, name) as i32));
+        put(
+            relation,
+            row,
+            "coninhcount",
+            Datum::Int4(seen.view.check_constraint_parent_count(table, name) as i32),
+        );
         put(relation, row, "conislocal", Datum::Bool(seen.view.is_local_check(table, name)));
         if seen.reads("conkey")
             && let Some(columns) = checked_columns(table, oid, seen)?

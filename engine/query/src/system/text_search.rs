@@ -56,7 +56,7 @@ pub(super) const ALL: &[Definition] = &[
                     false => (of.name.to_owned(), SIMPLE, Datum::Null),
                 };
                 relation.row(&[
-                    ("oid", Datum::Oid(of.dictionary())),
+                    ("oid", Datum::Oid(of.dictionary_oid())),
                     ("dictname", Datum::text(name)),
                     ("dictnamespace", Datum::Oid(PG_CATALOG)),
                     ("dictowner", Datum::Oid(BOOTSTRAP_OWNER)),

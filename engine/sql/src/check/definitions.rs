@@ -167,7 +167,7 @@ impl Checker<'_> {
             self.bind(format!("policy {on}"), format!("DROP POLICY {on};"), |mut binder| {
                 policy
                     .conditions()
-                    .try_for_each(|condition| binder.policy_condition(table, condition).map(drop))
+                    .try_for_each(|condition| binder.bind_policy_condition(table, condition).map(drop))
             });
         }
     }

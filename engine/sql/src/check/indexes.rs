@@ -27,7 +27,7 @@ pub(super) async fn check(
         let mut key = Vec::new();
         let keys = index
             .encode_key(row.values, &mut key)
-            .and_then(|has_null| Ok((has_null, index.inverted_keys(table, row.values)?)));
+            .and_then(|has_null| Ok((has_null, index.gin_keys(table, row.values)?)));
         let (has_null, mut keys) = match violation(keys)? {
             Ok(keys) => keys,
             Err(error) => {

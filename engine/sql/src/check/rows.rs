@@ -4,7 +4,7 @@ use std::sync::Arc;
 
 use sextant_catalog::{CatalogSnapshot, ColumnInfo, ObjectAddress, TableInfo, quote_if_needed, stored};
 use sextant_executor::{
-    EnforceConstraints, ExecCx, check_key_visible, check_not_null, check_row, referenced_key,
+    EnforceConstraints, ExecCx, check_key_visible, check_not_null, enforce_check_constraints, referenced_key,
 };
 use sextant_query::SessionContext;
 use sextant_query::bind::{Binder, ForeignKeyLink, RowConstraints};
@@ -157,11 +157,13 @@ impl CheckedTable {
         let columns: Vec<usize> = self.rules.domains.iter().map(|(n, _)| *n).collect();
         let mut outcomes = vec![
             ("not_null_violation", check_not_null(table, values)),
-            ("domain_violation", self.rules.ask_domains(&columns, values, cx).await),
+            ("domain_violation", self.rules.check_domain_constraints(&columns, values, cx).await),
         ];
         for check in &self.rules.checks {
-            outcomes
-                .push(("check_violation", check_row(table, std::slice::from_ref(check), values, cx).await));
+            outcomes.push((
+                "check_violation",
+                enforce_check_constraints(table, std::slice::from_ref(check), values, cx).await,
+            ));
         }
         for link in &self.foreign_keys {
             let outcome = match referenced_key(link, values) {
@@ -252,7 +254,7 @@ impl CheckedTable {
         }
         let rules = Binder::new(cx.db, cx.ctx, self.view.clone(), &[])?.row_constraints(target);
         if let Ok(rules) = rules
-            && let Err(error) = violation(rules.ask(target, &values, cx).await)?
+            && let Err(error) = violation(rules.validate_row(target, &values, cx).await)?
         {
             return Ok(Some(self.bad_row(
                 KIND,

@@ -72,9 +72,12 @@ fn owner_lock(catalog: &CatalogSnapshot, object: ObjectId) -> Option<(u32, Table
 
 /// Lists the objects that need CASCADE, one line each. Returns the text and the number of objects.
 fn list_cascaded(deletion: &DeletionPlan, line: impl Fn(ObjectId, ObjectId) -> String) -> (String, usize) {
-    let count = deletion.cascaded().count();
-    let mut lines: Vec<String> =
-        deletion.cascaded().take(REPORTED_MAX).map(|(object, on)| line(object, on)).collect();
+    let count = deletion.objects_requiring_cascade().count();
+    let mut lines: Vec<String> = deletion
+        .objects_requiring_cascade()
+        .take(REPORTED_MAX)
+        .map(|(object, on)| line(object, on))
+        .collect();
     match count - lines.len() {
         0 => {}
         1 => lines.push("and 1 other object".to_owned()),
@@ -133,7 +136,8 @@ impl Ddl<'_> {
         loop {
             let (catalog, held) = (self.view(), locked.len());
             let deletion = catalog.plan_deletion(named, &self.names(&catalog))?;
-            let is_refused = behavior == DropBehavior::Restrict && deletion.cascaded().next().is_some();
+            let is_refused =
+                behavior == DropBehavior::Restrict && deletion.objects_requiring_cascade().next().is_some();
             // Iterate in reverse, to lock each relation before its dependents. Queries lock in the same
             // order.
             for object in deletion.objects().rev() {
@@ -165,7 +169,7 @@ impl Ddl<'_> {
     pub(super) fn check_droppable(&mut self, object: ObjectId) -> SqlResult<()> {
         let catalog = self.view();
         let deletion = catalog.plan_deletion(&[object], &self.names(&catalog))?;
-        let is_refused = deletion.cascaded().next().is_some();
+        let is_refused = deletion.objects_requiring_cascade().next().is_some();
         if is_refused { Err(self.dependents_error(&[object], &deletion)) } else { Ok(()) }
     }
 

@@ -180,7 +180,7 @@ impl Ddl<'_> {
         for object in named {
             if let Some(Relation::Index(index)) = catalog.relation(object.base_oid())
                 && let Some(above) =
-                    catalog.dependent_parent_index(index).map(|above| ObjectId::Relation(above.oid))
+                    catalog.parent_index_requiring(index).map(|above| ObjectId::Relation(above.oid))
                 && !named.contains(&above)
             {
                 let (own, above) = (self.describe(&catalog, *object), self.describe(&catalog, above));

@@ -380,7 +380,7 @@ impl Ddl<'_> {
     /// Generates an unused name for an index, constraint or sequence: `t_a_key`, `t_a_key1` and so on.
     fn free_name(&mut self, namespace: u32, table: &str, columns: &str, label: &str) -> String {
         let view = self.view();
-        let mut names = identifiers::generated_names(table, columns, label);
+        let mut names = identifiers::default_name_candidates(table, columns, label);
         names.find(|name| view.find_relation(namespace, name).is_none()).unwrap_or_default()
     }
 
@@ -390,7 +390,7 @@ impl Ddl<'_> {
         let is_free = |name: &String| {
             !table.has_constraint(name) && view.find_relation(table.namespace, name).is_none()
         };
-        identifiers::generated_names(&table.name, columns, label).find(is_free).unwrap_or_default()
+        identifiers::default_name_candidates(&table.name, columns, label).find(is_free).unwrap_or_default()
     }
 }
 

@@ -447,7 +447,7 @@ fn in_trigger(edit: &DefinitionEditor<'_>, old: &TriggerInfo) -> Option<TriggerI
 
     let condition = edit
         .in_schema(relation.name().0)
-        .edit_expression(text, |binder, expr| binder.trigger_condition(old.relation, expr))?;
+        .edit_expression(text, |binder, expr| binder.bind_trigger_condition(old.relation, expr))?;
     Some(TriggerInfo { condition: Some(condition), ..old.clone() })
 }
 

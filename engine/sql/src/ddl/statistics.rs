@@ -92,7 +92,7 @@ impl Ddl<'_> {
         columns.sort_unstable();
         names.extend(original.expressions.iter().map(|_| "expr"));
         let (all, namespace) = (self.view().extended_statistics(), table.namespace);
-        let name = identifiers::generated_names(&table.name, &names.join("_"), "stat")
+        let name = identifiers::default_name_candidates(&table.name, &names.join("_"), "stat")
             .find(|name| !all.iter().any(|one| one.namespace == namespace && one.name == *name))
             .unwrap_or_default();
         let renaming = Renaming::Table { from: &original.table.name, to: &table.name };

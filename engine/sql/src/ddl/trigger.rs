@@ -99,7 +99,7 @@ impl Ddl<'_> {
         };
         let condition = match &create.condition {
             Some(condition) => {
-                let bound = binder.trigger_condition(relation.oid(), condition)?;
+                let bound = binder.bind_trigger_condition(relation.oid(), condition)?;
                 let (mut used, width) = (Vec::new(), columns.len());
                 bound.collect_columns(&mut used);
                 check_condition(create, events, &used, width)?;

@@ -35,7 +35,7 @@ impl Ddl<'_> {
             let version = view.version;
             let mut binder = self.binder()?;
             binder.describe_only = true;
-            let bound = binder.view_query(&query);
+            let bound = binder.bind_view_query(&query);
             let tables: Vec<(u32, TableLock)> =
                 binder.tables.iter().filter(|(oid, _)| *oid >= FIRST_USER_OID).copied().collect();
             let old = view.find_relation(namespace, &name).cloned();

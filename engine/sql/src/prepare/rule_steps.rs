@@ -20,8 +20,8 @@ use crate::routines::plain_cx;
 /// The statements produced by rule rewriting, in execution order.
 pub(crate) struct RuleSteps {
     steps: Vec<Step>,
-    counted: Option<usize>,
-    returned: Option<usize>,
+    row_count_step: Option<usize>,
+    returning_step: Option<usize>,
 }
 
 struct Step {
@@ -145,7 +145,7 @@ impl RuleSteps {
         statement: &ParsedStatement,
         (made, types): (RewrittenStatements, Vec<u32>),
     ) -> SqlResult<(RuleSteps, RuleParameters)> {
-        let (counted, returned) = (made.counted, made.returned);
+        let (row_count_step, returning_step) = (made.row_count_step, made.returning_step);
         let (mut steps, mut all) = (Vec::with_capacity(made.steps.len()), RuleParameters::default());
         for (tree, fired) in made.steps {
             let step = parsed(&tree, fired, statement)?;
@@ -153,12 +153,12 @@ impl RuleSteps {
             let prepared = prepared.map_err(SqlError::without_position)?;
             steps.push(Step { params: all.take(&prepared), prepared });
         }
-        Ok((RuleSteps { steps, counted, returned }, all))
+        Ok((RuleSteps { steps, row_count_step, returning_step }, all))
     }
 
     /// Returns the RETURNING columns.
     pub(crate) fn columns(&self) -> Vec<Column> {
-        self.returned.map_or_else(Vec::new, |n| self.steps[n].prepared.columns.clone())
+        self.returning_step.map_or_else(Vec::new, |n| self.steps[n].prepared.columns.clone())
     }
 
     /// Runs all steps. Returns the row count for the command tag and the RETURNING rows.
@@ -175,16 +175,16 @@ impl RuleSteps {
             let mut execution = execute(db, ctx, txn, &step.prepared, own);
             let mut rows = ReturnedRowsBuilder::new(step.prepared.columns.len());
             while let Some(batch) = execution.next_batch(txn).await.map_err(SqlError::without_position)? {
-                if self.returned == Some(n) {
+                if self.returning_step == Some(n) {
                     let snapshot = txn.snapshot();
                     rows.add(batch, &plain_cx(db, ctx, txn, &snapshot)).await?;
                 }
             }
             execution.forward_notices();
-            if self.counted == Some(n) {
+            if self.row_count_step == Some(n) {
                 count = execution.count();
             }
-            if self.returned == Some(n) {
+            if self.returning_step == Some(n) {
                 answer = rows.finish().await?;
             }
         }

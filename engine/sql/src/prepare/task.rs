@@ -84,7 +84,7 @@ pub(super) fn task(binder: &mut Binder<'_>, tree: &ast::Statement) -> SqlResult<
                 _ => return Err(SqlError::unsupported("EXPLAIN of this statement")),
             };
             let column = options.result_column();
-            let explain = Explain { explained, options, planning: began.elapsed() };
+            let explain = Explain { explained, options, planning_time: began.elapsed() };
             (Task::Explain(Box::new(explain)), vec![column])
         }
         ast::Statement::LockTable(_) => (Task::Lock, Vec::new()),

@@ -25,7 +25,7 @@ impl Runner<'_> {
         let chained = if chain { self.modes("") } else { TransactionModes::default() };
         // Start a placeholder transaction. The modes of the next transaction are known only after the
         // session's settings have been committed or rolled back.
-        let next = self.txn.successor(self.txn.isolation());
+        let next = self.txn.begin_next_in_session(self.txn.isolation());
         let ended = std::mem::replace(self.txn, next);
         if commit {
             let committed = Box::pin(async { Ok(ended.commit().await?) });
@@ -66,7 +66,7 @@ impl Runner<'_> {
         if self.db.is_replica() {
             modes.read_only = Some(true);
         }
-        let next = modes.begin(|isolation| self.txn.successor(isolation));
+        let next = modes.begin(|isolation| self.txn.begin_next_in_session(isolation));
         std::mem::replace(self.txn, next).rollback();
         for (name, value) in modes.settings() {
             self.ctx.settings().map(|settings| settings.set(name, Some(value), true)).transpose()?;

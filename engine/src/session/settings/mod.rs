@@ -299,11 +299,11 @@ impl Settings {
 
     /// Returns the current position in the undo log, for a savepoint.
     #[must_use]
-    pub fn mark(&self) -> usize {
+    pub fn savepoint_mark(&self) -> usize {
         self.log.len()
     }
 
-    /// Undoes the changes made since [`Settings::mark`] returned `mark`.
+    /// Undoes the changes made since [`Settings::savepoint_mark`] returned `mark`.
     pub fn rollback_to(&mut self, mark: usize) {
         while self.log.len() > mark
             && let Some((key, value, saved)) = self.log.pop()
@@ -438,7 +438,7 @@ impl Settings {
     }
 
     /// Calls `report` for each ParameterStatus setting that has changed since it was last reported.
-    pub fn report(&mut self, mut report: impl FnMut(&'static str, &str)) {
+    pub fn report_changed_parameters(&mut self, mut report: impl FnMut(&'static str, &str)) {
         if self.changed.replace(false) == Some(false) {
             return;
         }

@@ -81,7 +81,7 @@ fn a_rollback_takes_set_back_and_a_commit_takes_set_local_back() {
 fn a_savepoint_takes_back_what_was_set_behind_it() {
     let mut settings = Settings::default();
     settings.set("application_name", Some("a"), false).unwrap();
-    let mark = settings.mark();
+    let mark = settings.savepoint_mark();
     settings.set("application_name", Some("b"), false).unwrap();
     settings.set("application_name", Some("c"), true).unwrap();
     settings.set("work_mem", Some("8MB"), false).unwrap();
@@ -120,12 +120,12 @@ fn a_path_is_split_at_commas_outside_of_quotes() {
 fn only_changes_are_reported() {
     let mut settings = Settings::default();
     let mut names = Vec::new();
-    settings.report(|name, _| names.push(name));
+    settings.report_changed_parameters(|name, _| names.push(name));
     assert_eq!(names.len(), 13, "{names:?}");
     settings.set("application_name", Some("x"), false).unwrap();
     settings.set("work_mem", Some("8MB"), false).unwrap();
     let mut changes = Vec::new();
-    settings.report(|name, value| changes.push((name, value.to_owned())));
+    settings.report_changed_parameters(|name, value| changes.push((name, value.to_owned())));
     assert_eq!(changes, [("application_name", "x".to_owned())]);
 }
 

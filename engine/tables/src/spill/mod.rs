@@ -27,7 +27,7 @@ use prometheus::{IntCounter, IntGauge, register_int_counter, register_int_gauge}
 use sextant_values::{SqlError, sqlstate};
 
 pub use file::{Run, RunReader, RunWriter, SpillFile};
-pub use set::{InsertOutcome, KeySet, SetBuilder};
+pub use set::{InsertOutcome, KeySet, KeySetBuilder};
 pub use sorter::{Payload, SortedReader, Sorter};
 
 static BYTES: LazyLock<IntCounter> = LazyLock::new(|| {
@@ -278,5 +278,7 @@ fn failed(what: &str, error: &io::Error) -> SqlError {
 // Names that release 0.2.0 exported.
 #[deprecated(since = "0.3.0", note = "renamed to `InsertOutcome`")]
 pub use self::InsertOutcome as Inserted;
+#[deprecated(since = "0.3.0", note = "renamed to `KeySetBuilder`")]
+pub use self::KeySetBuilder as SetBuilder;
 #[deprecated(since = "0.3.0", note = "renamed to `SortedReader`")]
 pub use self::SortedReader as Sorted;

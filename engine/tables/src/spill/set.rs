@@ -17,7 +17,7 @@ const OVERHEAD: usize = 48;
 const PLACE: usize = size_of::<u64>() + 16;
 
 /// A builder for a [`KeySet`].
-pub struct SetBuilder {
+pub struct KeySetBuilder {
     keys: HashSet<Vec<u8>>,
     budget: Budget,
     /// Holds all keys once they no longer fit in memory.
@@ -91,10 +91,10 @@ fn hashed(key: &[u8]) -> Vec<u8> {
     entry
 }
 
-impl SetBuilder {
+impl KeySetBuilder {
     #[must_use]
-    pub fn new(budget: Budget) -> SetBuilder {
-        SetBuilder { keys: HashSet::new(), budget, sorter: None, bytes: 0 }
+    pub fn new(budget: Budget) -> KeySetBuilder {
+        KeySetBuilder { keys: HashSet::new(), budget, sorter: None, bytes: 0 }
     }
 
     /// Adds a key, and reports whether it was already present.

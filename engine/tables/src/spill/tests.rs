@@ -63,7 +63,7 @@ proptest! {
 }
 
 async fn set_of(spill: &Arc<Spill>, limit: usize, keys: &[Vec<u8>]) -> KeySet {
-    let mut set = SetBuilder::new(Budget::new(spill, limit));
+    let mut set = KeySetBuilder::new(Budget::new(spill, limit));
     for key in keys {
         set.insert(key.clone()).await.unwrap();
     }

@@ -21,14 +21,14 @@ use crate::txn::{Outcome, Transaction, TxnError};
 use crate::yielding;
 
 /// A row with the versions that a snapshot may still see.
-pub struct RowHistory {
+pub struct RowVersions {
     /// The row's id in the table that it was read from.
     pub row: RowId,
     /// At least one version, oldest first.
     versions: Vec<(Header, Vec<u8>)>,
 }
 
-impl RowHistory {
+impl RowVersions {
     /// Returns the encoded rows of all versions except deletions.
     pub fn rows_mut(&mut self) -> impl Iterator<Item = &mut Vec<u8>> {
         self.versions.iter_mut().filter(|(header, _)| !header.deleted).map(|(_, bytes)| bytes)
@@ -37,21 +37,21 @@ impl RowHistory {
 
 /// A scan that returns each row of a table with its older versions, including deleted rows. The caller must
 /// block the table's writers.
-pub struct HistoryScan {
+pub struct RowVersionScan {
     /// The key at which the next leaf starts, or `None` after the last leaf.
     from: Option<Bound<Vec<u8>>>,
 }
 
-impl Default for HistoryScan {
-    fn default() -> HistoryScan {
-        HistoryScan { from: Some(Bound::Unbounded) }
+impl Default for RowVersionScan {
+    fn default() -> RowVersionScan {
+        RowVersionScan { from: Some(Bound::Unbounded) }
     }
 }
 
-impl HistoryScan {
+impl RowVersionScan {
     /// Returns the next leaf's rows with their versions, skipping leaves that have none. Returns `None` at
     /// the end of the table.
-    pub async fn next_batch(&mut self, table: &Table) -> Result<Option<Vec<RowHistory>>, TxnError> {
+    pub async fn next_batch(&mut self, table: &Table) -> Result<Option<Vec<RowVersions>>, TxnError> {
         while let Some(start) = self.from.take() {
             let (rows, next) = copy_rows(table.system.pool(), &table.tree, start).await?;
             self.from = next;
@@ -103,7 +103,7 @@ impl Table {
     /// Appends the deleted rows of `source` that an older snapshot may still see.
     pub async fn copy_deleted_from(&self, txn: &mut Transaction, source: &Table) -> Result<(), TxnError> {
         txn.pinned();
-        let mut scan = HistoryScan::default();
+        let mut scan = RowVersionScan::default();
         while let Some(mut histories) = scan.next_batch(source).await? {
             histories.retain(|history| history.versions.last().is_some_and(|(newest, _)| newest.deleted));
             self.copy_histories(txn, source, &histories).await?;
@@ -117,7 +117,7 @@ impl Table {
         &self,
         txn: &mut Transaction,
         first: RowId,
-        mut histories: Vec<RowHistory>,
+        mut histories: Vec<RowVersions>,
     ) -> Result<(), TxnError> {
         txn.pinned();
         for (header, bytes) in histories.iter_mut().flat_map(|history| &mut history.versions) {
@@ -127,7 +127,7 @@ impl Table {
     }
 
     /// Returns the versions of a stored row that a snapshot may still see, or `None` if there are none.
-    async fn history(&self, row: RowId, value: &[u8]) -> Result<Option<RowHistory>, TxnError> {
+    async fn history(&self, row: RowId, value: &[u8]) -> Result<Option<RowVersions>, TxnError> {
         yielding::yield_if_due_amortized().await;
         let horizon = self.system.horizon();
         let step = || {
@@ -141,7 +141,7 @@ impl Table {
         let mut versions = self.system.pool().run(step).await?;
         versions.pop_if(|(oldest, _)| oldest.deleted);
         versions.reverse();
-        Ok((!versions.is_empty()).then_some(RowHistory { row, versions }))
+        Ok((!versions.is_empty()).then_some(RowVersions { row, versions }))
     }
 
     /// Appends rows of `source` unchanged, with their older versions and large values.
@@ -149,7 +149,7 @@ impl Table {
         &self,
         txn: &mut Transaction,
         source: &Table,
-        histories: &[RowHistory],
+        histories: &[RowVersions],
     ) -> Result<(), TxnError> {
         if histories.is_empty() {
             return Ok(());
@@ -168,7 +168,7 @@ impl Table {
         &self,
         txn: &mut Transaction,
         RowId(first): RowId,
-        histories: &[RowHistory],
+        histories: &[RowVersions],
     ) -> Result<(), TxnError> {
         let mut oldest = Vec::with_capacity(histories.len());
         for (id, history) in (first..).zip(histories) {

@@ -43,7 +43,7 @@ use std::sync::Arc;
 pub use batch::RowBatch;
 pub use build::BuildError;
 pub use cleaner::{CleanupTarget, ListTablesFn};
-pub use copy::{HistoryScan, RowHistory};
+pub use copy::{RowVersionScan, RowVersions};
 pub(crate) use garbage::Shared;
 pub use index::{Index, IndexKey, KeyExtractor};
 pub use index_scan::IndexScan;

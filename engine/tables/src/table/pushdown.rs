@@ -137,7 +137,7 @@ impl PushdownScan {
 /// Whether every transaction that wrote a newest row version in the leaf had committed when the snapshot was taken.
 async fn sees_writers(table: &Table, snapshot: &Snapshot, excerpt: &FilteredPage) -> Result<bool, TxnError> {
     let system = &table.system;
-    for writer in excerpt.writers().map(TxId) {
+    for writer in excerpt.writer_xids().map(TxId) {
         let outcome = match system.cached_outcome(writer) {
             Some(outcome) => outcome,
             None => system.pool().run(|| system.outcome(writer)).await?,

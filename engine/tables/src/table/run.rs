@@ -32,7 +32,7 @@ pub(super) async fn put_run(pool: &BufferPool, tree: &Tree, run: &[RunEntry<'_>]
         if log > FEW_PAGES {
             space::prefetch_free_pages(pool, (log / PAGE_SIZE as u64) as usize + 1).await?;
         }
-        let step = |mtr: &mut MiniTxn<'_>| tree.insert_run(mtr, rest, &mut RunFilter::New);
+        let step = |mtr: &mut MiniTxn<'_>| tree.insert_sorted(mtr, rest, &mut RunFilter::New);
         let done = pool.write_with_reservation(log, step).await?.0;
         rest = &rest[done..];
     }
@@ -53,7 +53,7 @@ async fn put_unique_run(
         let mut here = Vec::new();
         let step = |mtr: &mut MiniTxn<'_>| {
             here.clear();
-            tree.insert_run(mtr, rest, &mut RunFilter::Alone(ROW, &mut here))
+            tree.insert_sorted(mtr, rest, &mut RunFilter::Alone(ROW, &mut here))
         };
         let done = pool.write_with_reservation(max_run_log_bytes(rest), step).await?.0;
         refused.extend(here.iter().map(|n| at + n));

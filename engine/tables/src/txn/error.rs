@@ -46,9 +46,7 @@ pub enum TxnError {
     #[error("the outcome of the transaction is unknown: {0}")]
     CommitUnknown(StorageError),
     /// The caller wrote a row that it had not locked, which is a bug in a higher layer. Nothing was changed.
-    #[error(
-        "cannot write row {row} of table {table}: it was not locked first, and {by:?} is changing it"
-    )]
+    #[error("cannot write row {row} of table {table}: it was not locked first, and {by:?} is changing it")]
     NotLocked {
         /// The OID of the table.
         table: u32,

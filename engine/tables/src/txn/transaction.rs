@@ -119,7 +119,7 @@ impl Transaction {
 
     /// Creates the next transaction of the same session, for a statement that continues after ending this one.
     #[must_use]
-    pub fn successor(&self, isolation: Isolation) -> Transaction {
+    pub fn begin_next_in_session(&self, isolation: Isolation) -> Transaction {
         let mut next = Transaction::new(self.system.clone(), self.owner, isolation);
         next.session.clone_from(&self.session);
         (next.lock_timeout, next.successions) = (self.lock_timeout, self.successions + 1);

@@ -69,13 +69,13 @@ impl TextOrder {
 
     /// Returns the ID of this sort order, which is valid only within this process.
     #[must_use]
-    pub fn number(self) -> u16 {
+    pub fn process_local_id(self) -> u16 {
         self.0
     }
 
-    /// Returns the sort order for an ID from [`TextOrder::number`].
+    /// Returns the sort order for an ID from [`TextOrder::process_local_id`].
     #[must_use]
-    pub fn from_number(number: u16) -> TextOrder {
+    pub fn from_process_local_id(number: u16) -> TextOrder {
         TextOrder(number)
     }
 

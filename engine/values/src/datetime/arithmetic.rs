@@ -32,7 +32,7 @@ pub(crate) fn timestamptz_plus_interval(utc: i64, by: Interval, zone: &TimeZone)
             utc = zone.to_utc(timestamp_plus_interval(zone.to_local(utc), step)?);
         }
     }
-    timestamp_plus_interval(utc, Interval::of_micros(by.micros))
+    timestamp_plus_interval(utc, Interval::from_micros(by.micros))
 }
 
 /// Subtracts timestamp `b` from `a`. The result has whole 24-hour periods as days.
@@ -42,7 +42,7 @@ pub(crate) fn timestamp_difference(a: i64, b: i64) -> SqlResult<Interval> {
         return Err(SqlError::new(sqlstate::DATETIME_OVERFLOW, message));
     }
     let micros = a.checked_sub(b).ok_or_else(super::interval::out_of_range)?;
-    Interval::of_micros(micros).justify_hours()
+    Interval::from_micros(micros).justify_hours()
 }
 
 /// Adds microseconds to a time of day, wrapping around at midnight.

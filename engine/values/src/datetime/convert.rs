@@ -43,7 +43,7 @@ pub(crate) fn cast_datetime(value: &Datum, to: SqlType, zone: &TimeZone) -> SqlR
             Datum::Time(time) => Datum::TimeTz(TimeTz { time, west: -zone.offset_at(*t) }),
             infinite => infinite,
         },
-        (Datum::Time(time), oids::INTERVAL) => Datum::Interval(super::Interval::of_micros(*time)),
+        (Datum::Time(time), oids::INTERVAL) => Datum::Interval(super::Interval::from_micros(*time)),
         (Datum::Time(time), oids::TIMETZ) => {
             let today = zone.to_local(super::now_micros()).div_euclid(USECS_PER_DAY) * USECS_PER_DAY;
             Datum::TimeTz(TimeTz { time: *time, west: -zone.offset_at(zone.to_utc(today + time)) })

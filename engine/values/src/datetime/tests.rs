@@ -206,7 +206,7 @@ fn arithmetic_follows_the_calendar() {
     assert_eq!(timestamptz_plus_interval(before, day, &berlin), Ok(before + 23 * 3_600_000_000));
     assert_eq!(truncate("century", at("2000-06-01")), Ok(at("1901-01-01")));
     assert_eq!(
-        date_bin(Interval::of_micros(900_000_000), at("2024-01-01 12:44"), 0),
+        date_bin(Interval::from_micros(900_000_000), at("2024-01-01 12:44"), 0),
         Ok(at("2024-01-01 12:30"))
     );
 }

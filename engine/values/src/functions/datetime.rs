@@ -222,7 +222,7 @@ pub(super) static ALL: &[Function<ScalarBody>] = &[
     function!("-", [TIMESTAMP, TIMESTAMP] -> INTERVAL, difference),
     function!("-", [TIMESTAMPTZ, TIMESTAMPTZ] -> INTERVAL, difference),
     function!("-", [TIME, TIME] -> INTERVAL, |_, a| {
-        Ok(Datum::Interval(Interval::of_micros(raw_integer(&a[0]) - raw_integer(&a[1]))))
+        Ok(Datum::Interval(Interval::from_micros(raw_integer(&a[0]) - raw_integer(&a[1]))))
     }),
     function!("+", [INTERVAL, INTERVAL] -> INTERVAL, |_, a| {
         interval(&a[0]).add(interval(&a[1])).map(Datum::Interval)

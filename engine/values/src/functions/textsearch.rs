@@ -335,7 +335,7 @@ fn shown(cx: &CallContext<'_>, a: &[Datum]) -> SqlResult<Datum> {
 
 fn lexize(a: &[Datum]) -> SqlResult<Datum> {
     let Datum::Oid(oid) = a[0] else { return Err(wrong()) };
-    let Some(configuration) = Configuration::all().find(|of| of.dictionary() == oid) else {
+    let Some(configuration) = Configuration::all().find(|of| of.dictionary_oid() == oid) else {
         let message = format!("cache lookup failed for text search dictionary {oid}");
         return Err(SqlError::new(sqlstate::UNDEFINED_OBJECT, message));
     };

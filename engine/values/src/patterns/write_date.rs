@@ -33,7 +33,7 @@ impl BrokenDownTime {
         let local = zone.map_or(us, |zone| zone.to_local(us));
         let date = local.div_euclid(USECS_PER_DAY) as i32;
         let (year, month, day) = date_parts(date);
-        let of_day = BrokenDownTime::of_interval(Interval::of_micros(local.rem_euclid(USECS_PER_DAY)));
+        let of_day = BrokenDownTime::of_interval(Interval::from_micros(local.rem_euclid(USECS_PER_DAY)));
         let zone = zone.map(|zone| (zone.offset_at(us), zone.abbreviation_at(us)));
         BrokenDownTime { year, month: month.into(), day: day.into(), date: Some(date), zone, ..of_day }
     }

@@ -182,7 +182,9 @@ fn decrypt_and_verify(mut message: &[u8], password: &str) -> SqlResult<(u8, Vec<
                 return Err(SqlError::unsupported("a public-key encrypted PGP message"));
             }
             ((packet::UNPROTECTED, _), Some(_)) => {
-                return Err(SqlError::unsupported("a PGP message without integrity protection (disable-mdc=1)"));
+                return Err(SqlError::unsupported(
+                    "a PGP message without integrity protection (disable-mdc=1)",
+                ));
             }
             ((packet::PROTECTED, mut body), Some(cipher)) if message.is_empty() => {
                 let [1, data @ ..] = &mut body[..] else { return Err(corrupt()) };

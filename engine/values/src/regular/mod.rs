@@ -90,7 +90,7 @@ pub(crate) fn compile(pattern: &str, flags: Flags) -> SqlResult<Arc<Regex>> {
 }
 
 /// Whether the regular expression matches anywhere in `text`.
-pub fn matches(text: &str, pattern: &str, ignore_case: bool) -> SqlResult<bool> {
+pub fn regex_matches(text: &str, pattern: &str, ignore_case: bool) -> SqlResult<bool> {
     compile(pattern, Flags { ignore_case, ..Flags::default() })?.is_match(text)
 }
 
@@ -105,28 +105,28 @@ mod tests {
 
     #[test]
     fn parts_match_and_anchors_are_the_ends() {
-        let is = |text, pattern| matches(text, pattern, false).unwrap();
+        let is = |text, pattern| regex_matches(text, pattern, false).unwrap();
         assert!(is("pg_toast_1", "^pg_") && is("a\nb", "a.b") && is("abc", "") && is("table", "^(table)$"));
         assert!(!is("x\npg_", "^pg_") && !is("PG_", "^pg_"));
-        assert!(matches("PG_", "^pg_", true).unwrap());
+        assert!(regex_matches("PG_", "^pg_", true).unwrap());
     }
 
     #[test]
     fn a_bad_pattern_is_refused_and_many_are_kept_apart() {
-        let refused = matches("a", "a(", false).unwrap_err();
+        let refused = regex_matches("a", "a(", false).unwrap_err();
         assert_eq!(refused.sqlstate, sqlstate::INVALID_REGULAR_EXPRESSION);
         assert_eq!(refused.message, "invalid regular expression: parentheses () not balanced");
         for n in 0..100 {
-            assert!(matches(&n.to_string(), &format!("^{n}$"), false).unwrap());
-            assert!(!matches("x", &format!("^{n}$"), false).unwrap());
-            assert!(matches("a", "^A$", true).unwrap() && !matches("a", "^A$", false).unwrap());
+            assert!(regex_matches(&n.to_string(), &format!("^{n}$"), false).unwrap());
+            assert!(!regex_matches("x", &format!("^{n}$"), false).unwrap());
+            assert!(regex_matches("a", "^A$", true).unwrap() && !regex_matches("a", "^A$", false).unwrap());
         }
         COMPILED.with_borrow(|kept| assert_eq!(kept.len(), CACHE_CAPACITY));
     }
 
     #[test]
     fn postgresqls_syntax_is_understood() {
-        let is = |text, pattern| matches(text, pattern, false).unwrap();
+        let is = |text, pattern| regex_matches(text, pattern, false).unwrap();
         assert!(is("a word", r"\mword\M") && !is("swords", r"\mword") && is("a word", "[[:<:]]word"));
         assert!(is("x{y", "x{y") && is("aa", "^a{2}$") && is("a.b", "***=a.b") && !is("axb", "***=a.b"));
         assert!(is("ABC", "(?i)abc") && is("a\tb", r"a\tb") && is("]", "[]]") && is("a-b", "a[x-]b"));
@@ -138,15 +138,16 @@ mod tests {
     #[test]
     fn going_back_is_bounded_and_other_patterns_never_do() {
         let text = "a".repeat(60);
-        let refused = matches(&text, r"^(a|aa)+\1b", false).unwrap_err();
+        let refused = regex_matches(&text, r"^(a|aa)+\1b", false).unwrap_err();
         assert_eq!(refused.sqlstate, sqlstate::PROGRAM_LIMIT);
-        assert!(!matches(&text.repeat(1000), "^(a|aa)+b", false).unwrap());
-        assert!(matches(&format!("{}xy", text.repeat(20_000)), "(?<=x)y", false).unwrap());
+        assert!(!regex_matches(&text.repeat(1000), "^(a|aa)+b", false).unwrap());
+        assert!(regex_matches(&format!("{}xy", text.repeat(20_000)), "(?<=x)y", false).unwrap());
     }
 
     #[test]
     fn similar_to_is_anchored_and_divides_in_three() {
-        let is = |text, pattern| matches(text, &similar_to_regex(pattern, "\\").unwrap(), false).unwrap();
+        let is =
+            |text, pattern| regex_matches(text, &similar_to_regex(pattern, "\\").unwrap(), false).unwrap();
         assert!(is("abc", "_b%") && !is("abc", "b%") && is("abc", "a(b|x)c") && is("a.c", "a.c"));
         assert!(!is("axc", "a.c") && is("a%", r"a\%") && is("]", "[]]") && is("ab", "[^x]b"));
         let parts = similar_to_regex("a#\"%#\"g", "#").unwrap();

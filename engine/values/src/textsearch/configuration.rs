@@ -136,7 +136,7 @@ impl Configuration {
 
     /// Returns the OID of the dictionary that the configuration uses for words.
     #[must_use]
-    pub fn dictionary(&self) -> u32 {
+    pub fn dictionary_oid(&self) -> u32 {
         if self.has_stemmer() { self.oid - 1 } else { 3765 }
     }
 
@@ -156,7 +156,7 @@ impl Configuration {
                 None
             }
             Some(language) if is_ascii && language.has_own_letters => Some(Configuration::ENGLISH - 1),
-            Some(_) if is_word => Some(self.dictionary()),
+            Some(_) if is_word => Some(self.dictionary_oid()),
             _ => Some(3765),
         }
     }

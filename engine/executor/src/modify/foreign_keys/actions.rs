@@ -29,11 +29,11 @@ pub(super) async fn apply_action(
     old: &[Datum],
     new: Option<&[Datum]>,
     action: ForeignAction,
-    referential: &ForeignKeyGraph,
+    foreign_key_graph: &ForeignKeyGraph,
     made: &mut AfterEventQueue,
     cx: &mut ExecCx<'_>,
 ) -> SqlResult<()> {
-    let Some(linked) = referential.tables.get(&link.child.oid) else { return Ok(()) };
+    let Some(linked) = foreign_key_graph.tables.get(&link.child.oid) else { return Ok(()) };
     let child = &linked.table;
     let deletes = action == ForeignAction::Cascade && new.is_none();
     let following = ActionContext { link, linked, new, action, newest: cx.txn.unbounded_snapshot() };
@@ -44,43 +44,48 @@ pub(super) async fn apply_action(
             if !same_key(link, &link.key_from_referencing_row(&row)?, old) {
                 continue;
             }
-            let before = referential.triggers.get(&child.oid);
+            let before = foreign_key_graph.triggers.get(&child.oid);
             if let Some(triggers) =
-                before.filter(|triggers| triggers.come_before(TriggerEventSet::DELETE, None))
+                before.filter(|triggers| triggers.has_before_row_triggers(TriggerEventSet::DELETE, None))
             {
-                if triggers.before_row(TriggerEventSet::DELETE, Some(&row), None, None, cx).await?.is_none() {
+                if triggers
+                    .fire_before_row(TriggerEventSet::DELETE, Some(&row), None, None, cx)
+                    .await?
+                    .is_none()
+                {
                     continue;
                 }
                 check_unchanged(child, id, "deleted", cx).await?;
             }
             child.store.delete(cx.txn, id).await?;
-            made.record_row_change(referential, child.oid, Some(&row), None, cx).await?;
+            made.record_row_change(foreign_key_graph, child.oid, Some(&row), None, cx).await?;
             continue;
         }
         let Some((row, mut changed)) = following.lock_to_change(id, old, cx).await? else { continue };
-        let (set, before) = (assigned_columns(link, new.is_none()), referential.triggers.get(&child.oid));
+        let (set, before) =
+            (assigned_columns(link, new.is_none()), foreign_key_graph.triggers.get(&child.oid));
         if let Some(triggers) =
-            before.filter(|triggers| triggers.come_before(TriggerEventSet::UPDATE, Some(set)))
+            before.filter(|triggers| triggers.has_before_row_triggers(TriggerEventSet::UPDATE, Some(set)))
         {
             let seen = triggers
-                .before_row(TriggerEventSet::UPDATE, Some(&row), Some(changed), Some(set), cx)
+                .fire_before_row(TriggerEventSet::UPDATE, Some(&row), Some(changed), Some(set), cx)
                 .await?;
             let Some(seen) = seen else { continue };
             check_unchanged(child, id, "updated", cx).await?;
             changed = seen;
-            linked.rules.complete(&mut changed, cx).await?;
+            linked.rules.compute_generated_columns(&mut changed, cx).await?;
         }
-        following.ask(&changed, cx).await?;
-        if let Some((to, new)) = following.elsewhere(&changed, referential)? {
+        following.validate_row(&changed, cx).await?;
+        if let Some((to, new)) = following.elsewhere(&changed, foreign_key_graph)? {
             if following.lock(id, RowLock::Update, cx).await?.is_some() {
                 let (gone, come) = ((&**child, id, &row[..]), (&*to.table, &to.rules, new));
                 let stays = |row: &[Datum]| to.rules.satisfies_partition_bounds(row);
-                Box::pin(move_row(referential, gone, come, &stays, cx, made)).await?;
+                Box::pin(move_row(foreign_key_graph, gone, come, &stays, cx, made)).await?;
             }
             continue;
         }
         relation::update(cx.txn, child, id, &row, &changed).await?;
-        made.record_row_change(referential, child.oid, Some(&row), Some(&changed), cx).await?;
+        made.record_row_change(foreign_key_graph, child.oid, Some(&row), Some(&changed), cx).await?;
     }
     Ok(())
 }
@@ -167,18 +172,18 @@ impl ActionContext<'_> {
         let rules = &self.linked.rules;
         let mut changed = row.to_vec();
         follow(self.link, self.new, self.action, &mut changed, cx).await?;
-        rules.ask_domains(&self.link.key.columns, &changed, cx).await?;
-        rules.complete(&mut changed, cx).await?;
+        rules.check_domain_constraints(&self.link.key.columns, &changed, cx).await?;
+        rules.compute_generated_columns(&mut changed, cx).await?;
         Ok(changed)
     }
 
     /// Checks the constraints of a new row, unless the row will move to another partition.
-    async fn ask(&self, row: &[Datum], cx: &mut ExecCx<'_>) -> SqlResult<()> {
+    async fn validate_row(&self, row: &[Datum], cx: &mut ExecCx<'_>) -> SqlResult<()> {
         let rules = &self.linked.rules;
         if self.is_shared() && !rules.satisfies_partition_bounds(row)? {
             return Ok(());
         }
-        rules.ask(&self.linked.table, row, cx).await
+        rules.validate_row(&self.linked.table, row, cx).await
     }
 
     /// Whether a partitioned ancestor has the same foreign key, in which case rows may move between its partitions.
@@ -206,13 +211,13 @@ impl ActionContext<'_> {
     fn elsewhere<'r>(
         &self,
         row: &[Datum],
-        referential: &'r ForeignKeyGraph,
+        foreign_key_graph: &'r ForeignKeyGraph,
     ) -> SqlResult<Option<(&'r TableForeignKeys, Vec<Datum>)>> {
         if self.linked.rules.satisfies_partition_bounds(row)? {
             return Ok(None);
         }
         let place = self.linked.rules.route_from_ancestor(row, |table| self.has_key(table))?;
-        Ok(place.and_then(|(oid, new)| Some((referential.tables.get(&oid)?, new))))
+        Ok(place.and_then(|(oid, new)| Some((foreign_key_graph.tables.get(&oid)?, new))))
     }
 }
 

@@ -87,15 +87,15 @@ impl AfterEventQueue {
     /// Queues the checks and triggers for a row that was inserted (no `old`), updated or deleted (no `new`).
     pub async fn record_row_change(
         &mut self,
-        referential: &ForeignKeyGraph,
+        foreign_key_graph: &ForeignKeyGraph,
         table: u32,
         old: Option<&[Datum]>,
         new: Option<&[Datum]>,
         cx: &mut ExecCx<'_>,
     ) -> SqlResult<()> {
-        let triggers = referential.triggers.get(&table);
+        let triggers = foreign_key_graph.triggers.get(&table);
         self.queue_triggers(triggers, old, new, true, cx).await?;
-        if let Some(linked) = referential.tables.get(&table) {
+        if let Some(linked) = foreign_key_graph.tables.get(&table) {
             if let Some(old) = old {
                 self.note_gone(linked, old, new);
             }
@@ -103,10 +103,10 @@ impl AfterEventQueue {
                 self.note_new(linked, old, new)?;
             }
         }
-        self.note_for_owner(referential, old.map(|row| (table, row)), new.map(|row| (table, row)));
+        self.note_for_owner(foreign_key_graph, old.map(|row| (table, row)), new.map(|row| (table, row)));
         if let Some(triggers) = triggers.filter(|all| all.uses_transition_tables() && !self.has_child_tables)
         {
-            triggers.note_moved(self.transition_tables.get_or_insert_default(), old, new);
+            triggers.add_to_transition_tables(self.transition_tables.get_or_insert_default(), old, new);
         }
         self.queue_triggers(triggers, old, new, false, cx).await?;
         Ok(())
@@ -145,47 +145,53 @@ impl AfterEventQueue {
         let shared =
             |row: Option<(usize, &[Datum])>| row.map(|(n, row)| leaves.get(n).to_target_layout(row.to_vec()));
         let moved = self.transition_tables.get_or_insert_default();
-        triggers.note_moved(moved, shared(old).as_deref(), shared(new).as_deref());
+        triggers.add_to_transition_tables(moved, shared(old).as_deref(), shared(new).as_deref());
     }
 
     /// Adds a partition's row to the transition tables of [`AfterEventQueue::owner`].
     fn note_for_owner(
         &mut self,
-        referential: &ForeignKeyGraph,
+        foreign_key_graph: &ForeignKeyGraph,
         old: Option<(u32, &[Datum])>,
         new: Option<(u32, &[Datum])>,
     ) {
         let Some(owner) = &self.owner else { return };
-        let Some(triggers) = referential.triggers.get(&owner.oid).filter(|all| all.uses_transition_tables())
+        let Some(triggers) =
+            foreign_key_graph.triggers.get(&owner.oid).filter(|all| all.uses_transition_tables())
         else {
             return;
         };
         let of_owner = |(table, row): (u32, &[Datum])| -> Option<Vec<Datum>> {
-            let partition = &referential.tables.get(&table)?.table;
+            let partition = &foreign_key_graph.tables.get(&table)?.table;
             let places = owner.columns.iter().map(|column| partition.column_position(&column.name));
             Some(places.map(|at| at.map_or(Datum::Null, |at| row[at].clone())).collect())
         };
         let (old, new) = (old.and_then(of_owner), new.and_then(of_owner));
-        triggers.note_moved(self.transition_tables.get_or_insert_default(), old.as_deref(), new.as_deref());
+        triggers.add_to_transition_tables(
+            self.transition_tables.get_or_insert_default(),
+            old.as_deref(),
+            new.as_deref(),
+        );
     }
 
     /// Queues the checks and triggers for a row that moved from one partition to another.
     pub(crate) async fn record_row_move(
         &mut self,
-        referential: &ForeignKeyGraph,
+        foreign_key_graph: &ForeignKeyGraph,
         (from, old): (u32, &[Datum]),
         (to, new): (u32, &[Datum]),
         cx: &mut ExecCx<'_>,
     ) -> SqlResult<()> {
-        self.note_for_owner(referential, Some((from, old)), Some((to, new)));
-        let there = referential.tables.get(&to);
+        self.note_for_owner(foreign_key_graph, Some((from, old)), Some((to, new)));
+        let there = foreign_key_graph.tables.get(&to);
         for before_keys in [true, false] {
-            self.queue_triggers(referential.triggers.get(&from), Some(old), None, before_keys, cx).await?;
+            self.queue_triggers(foreign_key_graph.triggers.get(&from), Some(old), None, before_keys, cx)
+                .await?;
         }
-        self.queue_triggers(referential.triggers.get(&to), None, Some(new), true, cx).await?;
+        self.queue_triggers(foreign_key_graph.triggers.get(&to), None, Some(new), true, cx).await?;
         there.map_or(Ok(()), |linked| self.note_new(linked, None, new))?;
-        self.queue_triggers(referential.triggers.get(&to), None, Some(new), false, cx).await?;
-        if let Some(linked) = referential.tables.get(&from) {
+        self.queue_triggers(foreign_key_graph.triggers.get(&to), None, Some(new), false, cx).await?;
+        if let Some(linked) = foreign_key_graph.tables.get(&from) {
             let same =
                 |link: &ForeignKeyLink| there?.incoming.iter().find(|other| other.key.oid == link.key.oid);
             self.note_keys_gone(linked, old, &|link| {
@@ -217,7 +223,8 @@ impl AfterEventQueue {
                 continue;
             }
             let action = if after.is_some() { link.key.on_update } else { link.key.on_delete };
-            let continues_command = previous.replace(link.declared_key) == Some(link.declared_key);
+            let continues_command =
+                previous.replace(link.declared_constraint_oid) == Some(link.declared_constraint_oid);
             self.todo.push(AfterEvent::Gone(RemovedKey {
                 link: link.clone(),
                 old: before,

@@ -44,14 +44,16 @@ pub(crate) async fn run_queues(
         statements: StatementTriggers::default(),
         may_be_outdated: has_run_others(cx),
     };
-    for (referential, queue) in queues {
-        runner.push(referential, queue);
+    for (foreign_key_graph, queue) in queues {
+        runner.push(foreign_key_graph, queue);
     }
     // Unique keys are checked first, because foreign key checks look them up.
     deferred::end_statement(cx).await?;
     while let Some(step) = runner.steps.pop_front() {
         match step {
-            Step::Rows(referential, queue) => runner.run_row_events(referential, *queue, cx).await?,
+            Step::Rows(foreign_key_graph, queue) => {
+                runner.run_row_events(foreign_key_graph, *queue, cx).await?
+            }
             Step::AfterStatement(group) => {
                 runner.may_be_outdated = true;
                 runner.statements.fire_after(group, cx).await?;
@@ -63,11 +65,11 @@ pub(crate) async fn run_queues(
 }
 
 impl<'a> EventRunner<'a> {
-    fn push(&mut self, referential: &'a ForeignKeyGraph, mut queue: AfterEventQueue) {
+    fn push(&mut self, foreign_key_graph: &'a ForeignKeyGraph, mut queue: AfterEventQueue) {
         let statement = queue.statement.take().zip(queue.transition_tables.clone());
         if !queue.is_empty() {
             queue.asked.clear();
-            self.steps.push_back(Step::Rows(referential, Box::new(queue)));
+            self.steps.push_back(Step::Rows(foreign_key_graph, Box::new(queue)));
         }
         let Some((statement, tables)) = statement else { return };
         for event in statement.events.iter().rev() {
@@ -78,7 +80,7 @@ impl<'a> EventRunner<'a> {
 
     async fn run_row_events(
         &mut self,
-        referential: &'a ForeignKeyGraph,
+        foreign_key_graph: &'a ForeignKeyGraph,
         queue: AfterEventQueue,
         cx: &mut ExecCx<'_>,
     ) -> SqlResult<()> {
@@ -102,7 +104,7 @@ impl<'a> EventRunner<'a> {
                 AfterEvent::Refers(link, key) => lock_referenced_row(&link, &key, cx).await?,
                 AfterEvent::Gone(key) if key.action.modifies_referencing_rows() => {
                     self.may_be_outdated = true;
-                    Box::pin(self.run_action(referential, key, cx)).await?;
+                    Box::pin(self.run_action(foreign_key_graph, key, cx)).await?;
                 }
                 // Only NO ACTION can be deferred; RESTRICT is always checked at once.
                 AfterEvent::Gone(key)
@@ -122,7 +124,7 @@ impl<'a> EventRunner<'a> {
                     for _ in 0..count {
                         yielding::yield_if_due().await;
                         cx.txn.begin_statement();
-                        stored.next(referential).await?.fire(tables, cx).await?;
+                        stored.next(foreign_key_graph).await?.fire(tables, cx).await?;
                     }
                 }
             }
@@ -133,7 +135,7 @@ impl<'a> EventRunner<'a> {
     /// Applies a referential action, and queues the events of the rows that it modifies.
     async fn run_action(
         &mut self,
-        referential: &'a ForeignKeyGraph,
+        foreign_key_graph: &'a ForeignKeyGraph,
         key: RemovedKey,
         cx: &mut ExecCx<'_>,
     ) -> SqlResult<()> {
@@ -142,7 +144,7 @@ impl<'a> EventRunner<'a> {
         let set = assigned_columns(&link, new.is_none());
         // In PostgreSQL an action is a trigger, so it counts in `pg_trigger_depth()`.
         let nested =
-            if referential.triggers.is_empty() { None } else { Some(Box::new(cx.ctx.for_trigger()?)) };
+            if foreign_key_graph.triggers.is_empty() { None } else { Some(Box::new(cx.ctx.for_trigger()?)) };
         let cx = &mut ExecCx { ctx: nested.as_deref().unwrap_or(cx.ctx), ..cx.reborrow() };
         let owner = (link.owner.oid != link.child.oid).then(|| link.owner.clone());
         let mut queue = AfterEventQueue {
@@ -151,12 +153,12 @@ impl<'a> EventRunner<'a> {
             owner,
             ..AfterEventQueue::default()
         };
-        if let Some(statement) = TriggeringStatement::for_action(&link, deletes, set, referential) {
+        if let Some(statement) = TriggeringStatement::for_action(&link, deletes, set, foreign_key_graph) {
             queue.transition_tables = Some(self.statements.begin_action(&statement, cx).await?);
             queue.statement = Some(Box::new(statement));
         }
-        apply_action(&link, &old, new.as_deref(), action, referential, &mut queue, cx).await?;
-        self.push(referential, queue);
+        apply_action(&link, &old, new.as_deref(), action, foreign_key_graph, &mut queue, cx).await?;
+        self.push(foreign_key_graph, queue);
         if action == ForeignAction::SetDefault {
             // Check that the removed key is no longer referenced. If the default equals that key, the action
             // left the rows' keys unchanged and so queued no check for them.

@@ -26,11 +26,11 @@ impl TriggeringStatement {
         link: &ForeignKeyLink,
         deletes: bool,
         set: &[usize],
-        referential: &ForeignKeyGraph,
+        foreign_key_graph: &ForeignKeyGraph,
     ) -> Option<TriggeringStatement> {
         let of_owner = |n: &usize| link.owner.column_position(&link.child.columns[*n].name);
         Some(TriggeringStatement {
-            triggers: referential.triggers.get(&link.owner.oid)?.clone(),
+            triggers: foreign_key_graph.triggers.get(&link.owner.oid)?.clone(),
             events: if deletes { &[TriggerEventSet::DELETE] } else { &[TriggerEventSet::UPDATE] },
             assigned_columns: set.iter().filter_map(of_owner).collect(),
         })
@@ -73,7 +73,13 @@ impl StatementTriggers {
         }
         action
             .triggers
-            .statement(TriggerFiringTime::Before, event, Some(&action.assigned_columns), None, cx)
+            .fire_statement_triggers(
+                TriggerFiringTime::Before,
+                event,
+                Some(&action.assigned_columns),
+                None,
+                cx,
+            )
             .await?;
         Ok(Arc::default())
     }
@@ -102,6 +108,14 @@ impl StatementTriggers {
         let Group { triggers, event, assigned_columns, tables, queued: 0 } = &self.0[group] else {
             return Ok(());
         };
-        triggers.statement(TriggerFiringTime::After, *event, Some(assigned_columns), Some(tables), cx).await
+        triggers
+            .fire_statement_triggers(
+                TriggerFiringTime::After,
+                *event,
+                Some(assigned_columns),
+                Some(tables),
+                cx,
+            )
+            .await
     }
 }

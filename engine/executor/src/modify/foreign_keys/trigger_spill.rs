@@ -83,7 +83,7 @@ fn record(row: AfterRowEvent) -> Vec<Datum> {
 pub(super) struct TriggerSpillReader(Option<SpilledRowReader>);
 
 impl TriggerSpillReader {
-    pub(super) async fn next(&mut self, referential: &ForeignKeyGraph) -> SqlResult<AfterRowEvent> {
+    pub(super) async fn next(&mut self, foreign_key_graph: &ForeignKeyGraph) -> SqlResult<AfterRowEvent> {
         let lost = || SqlError::internal("could not read a spilled AFTER trigger event");
         let mut row = match &mut self.0 {
             Some(rows) => rows.next_row().await?.ok_or_else(lost)?,
@@ -92,7 +92,7 @@ impl TriggerSpillReader {
         let &[Datum::Oid(table), Datum::Int2(event), Datum::Int4(old), ref places, ..] = &row[..] else {
             return Err(lost());
         };
-        let triggers = referential.triggers.get(&table).cloned().ok_or_else(lost)?;
+        let triggers = foreign_key_graph.triggers.get(&table).cloned().ok_or_else(lost)?;
         let places = places
             .as_array()
             .ok_or_else(lost)?

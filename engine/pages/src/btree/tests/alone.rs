@@ -38,7 +38,7 @@ async fn no_two_entries_of_a_run_share_a_stem() {
             let (rest, mut refused) = (&run[at..], Vec::new());
             let step = |mtr: &mut MiniTxn<'_>| {
                 refused.clear();
-                tree.insert_run(mtr, rest, &mut RunFilter::Alone(TAIL, &mut refused))
+                tree.insert_sorted(mtr, rest, &mut RunFilter::Alone(TAIL, &mut refused))
             };
             let (done, _) = pool.write_with_reservation(max_run_log_bytes(rest), step).await.unwrap();
             assert!(done > 0 && refused.iter().all(|n| *n < done), "{done}: {refused:?}");

@@ -100,7 +100,7 @@ async fn a_run_of_rows_logs_little_more_than_the_rows() {
     let payload: usize = run.iter().map(|(k, v)| k.len() + v.len()).sum();
     let mut rest = &run[..];
     while !rest.is_empty() {
-        let step = |mtr: &mut MiniTxn<'_>| tree.insert_run(mtr, rest, &mut RunFilter::New);
+        let step = |mtr: &mut MiniTxn<'_>| tree.insert_sorted(mtr, rest, &mut RunFilter::New);
         let (done, _) = pool.write_with_reservation(max_run_log_bytes(rest), step).await.unwrap();
         rest = &rest[done..];
     }

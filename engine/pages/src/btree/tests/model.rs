@@ -70,7 +70,7 @@ async fn put_run(
         keys.iter().map(|k| (&k[..], &value[..value.len().min(max_value(k.len()))])).collect();
     let mut rest = &entries[..];
     while !rest.is_empty() {
-        let step = |mtr: &mut MiniTxn<'_>| tree.insert_run(mtr, rest, &mut RunFilter::New);
+        let step = |mtr: &mut MiniTxn<'_>| tree.insert_sorted(mtr, rest, &mut RunFilter::New);
         let (done, _) = answered!(pool.write_with_reservation(max_run_log_bytes(rest), step));
         assert!(done > 0, "a run comes to its end");
         rest = &rest[done..];

@@ -11,7 +11,7 @@ pub use structured::{Field, Format, Value};
 use self::columns::{Columns, reads_several_relations};
 use super::estimate::{Estimate, estimate, width};
 use super::{
-    AccessPath, Bounds, IndexAccess, Instrumentation, InvertedAccess, Join, KeyValues, NodeStatistics, Plan,
+    AccessPath, Bounds, GinIndexAccess, IndexAccess, Instrumentation, Join, KeyValues, NodeStatistics, Plan,
     Scan,
 };
 use crate::bind::{JoinKind, SetOperation, SortKey};
@@ -264,7 +264,7 @@ fn add_plans(fields: &mut Vec<Field>, plans: Vec<Vec<Field>>) {
 /// Adds the nodes of an inverted (GIN) index scan.
 fn explain_inverted(
     scan: &Scan,
-    access: &InvertedAccess,
+    access: &GinIndexAccess,
     place: usize,
     depth: usize,
     shown: &mut ExplainOutput<'_>,

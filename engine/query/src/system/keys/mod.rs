@@ -10,7 +10,7 @@ use sextant_values::like;
 
 use self::Reach::{All, OneSchema, Rows, SameName};
 use self::find::Finder;
-use super::{SystemRelation, SystemSize};
+use super::{SystemRelation, SystemRelationSize};
 
 /// Estimates assume at least this many relations, so that a plan remains good while a small catalog grows.
 const RELATIONS_MIN: usize = 1000;
@@ -90,7 +90,7 @@ impl Key {
     }
 
     /// Estimates the number of rows that are computed for one value.
-    pub(crate) fn rows(&self, size: SystemSize, has_scope: bool) -> f64 {
+    pub(crate) fn rows(&self, size: SystemRelationSize, has_scope: bool) -> f64 {
         match self.reach {
             Rows(rows) => f64::from(rows),
             SameName if has_scope => 1.0,
@@ -275,13 +275,13 @@ impl SystemRelation {
     }
 
     /// Estimates the relation's size from the number of objects in a catalog.
-    pub(crate) fn size(&self, view: &CatalogSnapshot) -> SystemSize {
+    pub(crate) fn size(&self, view: &CatalogSnapshot) -> SystemRelationSize {
         let (relations, schemas) = view.relation_and_schema_counts();
         let schemas = schemas.max(SCHEMAS_MIN) as f64;
         let rows = match self.name {
             "pg_namespace" => schemas,
             _ => self.keys.rows_per_relation * relations.max(RELATIONS_MIN) as f64,
         };
-        SystemSize { rows: rows.max(self.keys.least_rows).max(1.0), schemas }
+        SystemRelationSize { rows: rows.max(self.keys.least_rows).max(1.0), schemas }
     }
 }

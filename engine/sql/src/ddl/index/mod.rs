@@ -310,7 +310,7 @@ impl Ddl<'_> {
             check_key_covers_partition_key(table, by, &columns, key.primary)?;
         }
         let predicate = match &key.predicate {
-            Some(expr) => Some(Arc::new(self.binder()?.index_predicate(table, expr)?)),
+            Some(expr) => Some(Arc::new(self.binder()?.bind_index_predicate(table, expr)?)),
             None => None,
         };
         let name = match key.name {
@@ -397,7 +397,7 @@ impl Ddl<'_> {
     ) -> SqlResult<(IndexColumn, KeyClauses)> {
         let (source, ty) = match &part.expr {
             Some(expr) => {
-                let formula = Arc::new(self.binder()?.index_expression(table, expr)?);
+                let formula = Arc::new(self.binder()?.bind_index_expression(table, expr)?);
                 (KeySource::Expr(formula.clone()), formula.ty())
             }
             None => {

@@ -1,6 +1,6 @@
 //! ALTER DEFAULT PRIVILEGES, which sets the privileges on objects that a role creates in the future.
 
-use sextant_catalog::{Acl, AclChange, AclObjectKind, INVALID_GRANT, PrivilegeSet};
+use sextant_catalog::{Acl, AclChange, AclObjectKind, INVALID_GRANT_OPERATION, PrivilegeSet};
 use sextant_parser::ast::{AlterDefaultPrivileges, GrantTarget, ObjectKind};
 use sextant_values::{SqlError, SqlResult};
 
@@ -28,7 +28,7 @@ impl Ddl<'_> {
         for privilege in &grant.privileges {
             if !privilege.columns.is_empty() {
                 let message = "default privileges cannot be set for columns";
-                return Err(SqlError::new(INVALID_GRANT, message));
+                return Err(SqlError::new(INVALID_GRANT_OPERATION, message));
             }
             privileges = privileges | parse_privilege(&privilege.name, kind.all_privileges(), word)?;
         }
@@ -41,7 +41,7 @@ impl Ddl<'_> {
         for schema in &alter.schemas {
             if kind == AclObjectKind::Schema {
                 let message = "cannot use IN SCHEMA clause when using GRANT/REVOKE ON SCHEMAS";
-                return Err(SqlError::new(INVALID_GRANT, message));
+                return Err(SqlError::new(INVALID_GRANT_OPERATION, message));
             }
             schemas.push(
                 view.namespace(self.ctx.resolve_schema_alias(schema))

@@ -1,8 +1,8 @@
 //! GRANT and REVOKE of privileges on existing objects.
 
 use sextant_catalog::{
-    Acl, AclChange, AclObjectKind, INVALID_GRANT, Language, ObjectAddress, PUBLIC_GRANTEE, PrivilegeSet,
-    Relation, operators,
+    Acl, AclChange, AclObjectKind, INVALID_GRANT_OPERATION, Language, ObjectAddress, PUBLIC_GRANTEE,
+    PrivilegeSet, Relation, operators,
 };
 use sextant_parser::ast::{Grant, GrantTarget, ObjectKind, ObjectName, ObjectReference, Privilege, RoleName};
 use sextant_query::bind::{find_type, undefined_table, undefined_type};
@@ -41,7 +41,7 @@ fn word(kind: ObjectKind) -> &'static str {
 }
 
 fn invalid(message: String) -> SqlError {
-    SqlError::new(INVALID_GRANT, message)
+    SqlError::new(INVALID_GRANT_OPERATION, message)
 }
 
 /// Parses a privilege name and checks that it is in `all`, the privileges valid for the object kind `what`.
@@ -326,7 +326,7 @@ impl Ddl<'_> {
         }
         if reported != of && !of.all_privileges().contains(wanted.whole) {
             let message = format!("sequence \"{name}\" only supports USAGE, SELECT, and UPDATE privileges");
-            self.warn(INVALID_GRANT, message);
+            self.warn(INVALID_GRANT_OPERATION, message);
             wanted.whole = wanted.whole & of.all_privileges();
         }
         if !wanted.whole.is_empty() {

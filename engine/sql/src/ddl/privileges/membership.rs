@@ -1,6 +1,6 @@
 //! GRANT and REVOKE of role membership.
 
-use sextant_catalog::{INVALID_GRANT, Membership, ROLE_PG_DATABASE_OWNER, RoleInfo};
+use sextant_catalog::{INVALID_GRANT_OPERATION, Membership, ROLE_PG_DATABASE_OWNER, RoleInfo};
 use sextant_parser::ast::{GrantRole, RoleName};
 use sextant_query::Notice;
 use sextant_values::{SqlError, SqlResult};
@@ -73,7 +73,7 @@ impl Ddl<'_> {
             }
             if view.is_member_ignoring_superuser(role.oid, *member) {
                 let message = format!("role \"{}\" is a member of role \"{shown}\"", role.name);
-                return Err(SqlError::new(INVALID_GRANT, message));
+                return Err(SqlError::new(INVALID_GRANT_OPERATION, message));
             }
             if view.membership(role.oid, *member).is_some_and(|known| known.admin || !admin) {
                 let message = format!("role \"{shown}\" is already a member of role \"{}\"", role.name);

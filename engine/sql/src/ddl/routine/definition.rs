@@ -94,7 +94,7 @@ impl Ddl<'_> {
         variadic: bool,
     ) -> SqlResult<SupportFunction> {
         let call = call_of(name.clone(), types.len(), variadic);
-        let (step, given) = self.binder()?.aggregate_support_call(&call, types)?;
+        let (step, given) = self.binder()?.bind_aggregate_support_call(&call, types)?;
         let plain = |ty: SqlType| DeclaredType { ty, oid: ty.oid };
         let systems = || vec!["pg_catalog".to_owned(), name.name().to_owned()];
         // Store the call so that neither a rename nor a new overload changes which function it refers to.

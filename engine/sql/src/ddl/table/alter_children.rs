@@ -137,12 +137,12 @@ impl Ddl<'_> {
                 };
                 let above = self.view().parents_of(&table);
                 match table.checks.iter().any(|check| check.name == *name)
-                    && self.view().check_inheritance_count(&table, name) > 0
+                    && self.view().check_constraint_parent_count(&table, name) > 0
                     || above.iter().any(gives)
                     || table.indexes.iter().any(|index| {
                         index.constraint
                             && index.name == *name
-                            && self.view().dependent_parent_index(index).is_some()
+                            && self.view().parent_index_requiring(index).is_some()
                     }) {
                     true => {
                         let on = &table.name;
@@ -339,7 +339,7 @@ impl Ddl<'_> {
                 let stays = table.checks.iter().any(|check| check.name == *name && check.merged);
                 Ok(stays
                     || !table.has_constraint(name)
-                    || self.view().check_inheritance_count(table, name) > 0)
+                    || self.view().check_constraint_parent_count(table, name) > 0)
             }
             Action::DropConstraint { name, .. }
             | Action::ValidateConstraint { name }

@@ -1,10 +1,10 @@
 //! Adding CHECK constraints, and dropping constraints of any kind. Writers enforce CHECK constraints with
-//! [`sextant_executor::check_row`].
+//! [`sextant_executor::enforce_check_constraints`].
 
 use std::sync::Arc;
 
 use sextant_catalog::{TableInfo, identifiers, stored};
-use sextant_executor::check_row;
+use sextant_executor::enforce_check_constraints;
 use sextant_parser::ast;
 use sextant_query::Notice;
 use sextant_query::bind::BoundCheck;
@@ -64,7 +64,8 @@ impl Ddl<'_> {
         while scan.next_batch(&table.store, &mut batch).await? {
             for (id, bytes) in batch.iter() {
                 let row = stored::decode(table, id, bytes, |n| wanted.contains(&n)).await?;
-                let asked = check_row(table, std::slice::from_ref(check), &row, &mut cx).await;
+                let asked =
+                    enforce_check_constraints(table, std::slice::from_ref(check), &row, &mut cx).await;
                 asked.map_err(|error| existing_row_violation(error, table, check))?;
             }
         }
@@ -125,7 +126,7 @@ pub(crate) fn name_of_constraint(
         Some(name) => Ok(name),
         None => {
             let (columns, label) = usual();
-            let mut names = identifiers::generated_names(&table.name, &columns, label);
+            let mut names = identifiers::default_name_candidates(&table.name, &columns, label);
             Ok(names.find(|name| !table.has_constraint(name)).unwrap_or_default())
         }
     }

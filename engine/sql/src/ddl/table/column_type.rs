@@ -166,7 +166,7 @@ impl Ddl<'_> {
                     true,
                 )?
             }
-            None => self.binder()?.column_type_conversion(table, n, &to, using)?,
+            None => self.binder()?.bind_column_type_conversion(table, n, &to, using)?,
         };
         let column = ColumnInfo { default: self.binder()?.retyped_default(column, to.ty), ..column.clone() };
         if !column.generated {

@@ -105,7 +105,7 @@ impl Ddl<'_> {
                         binder.spellings = None;
                         binder.query(query).map(|bound| (bound, Vec::new()))
                     }
-                    SourceQuery::NewView(query) => binder.view_query(query),
+                    SourceQuery::NewView(query) => binder.bind_view_query(query),
                     SourceQuery::View(view) => binder.bind_view_scan(view).map(|bound| (bound, Vec::new())),
                 };
                 let bound = bound.and_then(|bound| binder.check_privileges().map(|()| bound));

@@ -128,11 +128,12 @@ impl Ddl<'_> {
     /// Fails with 23503 if a foreign key references a row of a partition that is being detached.
     pub(crate) async fn check_partition_unreferenced(&mut self, table: &Arc<TableInfo>) -> SqlResult<()> {
         let parts = self.view().partitions(table);
-        let referential =
+        let foreign_key_graph =
             self.binder()?.filtered_foreign_key_graph(table, parts.as_deref(), |_, _, _| true)?;
         let view = self.view();
         let detached = view.table_and_descendants(table.oid);
-        for linked in referential.tables.values().filter(|linked| detached.contains(&linked.table.oid)) {
+        for linked in foreign_key_graph.tables.values().filter(|linked| detached.contains(&linked.table.oid))
+        {
             // Foreign keys that reference the partition directly remain valid.
             let keys = view.referencing_foreign_keys(linked.table.oid).into_iter();
             let above = keys.filter(|(_, key)| !detached.contains(&key.parent));

@@ -37,9 +37,10 @@ fn keeps_bytes(from: SqlType, to: SqlType, is_utc: bool) -> bool {
         TIMESTAMP | TIMESTAMPTZ | oids::TIME | oids::TIMETZ => digits(to) >= digits(from),
         oids::INTERVAL => fields(from) & !fields(to) == 0 && digits(to) >= digits(from),
         VARCHAR | VARBIT => from.typmod >= 0 && to.typmod >= from.typmod,
-        oids::NUMERIC => {
-            from.precision().zip(to.precision()).is_some_and(|(old, new)| old.1 == new.1 && old.0 <= new.0)
-        }
+        oids::NUMERIC => from
+            .precision_and_scale()
+            .zip(to.precision_and_scale())
+            .is_some_and(|(old, new)| old.1 == new.1 && old.0 <= new.0),
         _ => false,
     }
 }

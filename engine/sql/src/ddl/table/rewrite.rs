@@ -7,10 +7,10 @@
 use std::sync::Arc;
 
 use sextant_catalog::{TableInfo, relation, stored, validate_exclusion};
-use sextant_executor::{EnforceConstraints, check_row};
+use sextant_executor::{EnforceConstraints, enforce_check_constraints};
 use sextant_query::bind::RowConstraints;
 use sextant_query::expr::Expr;
-use sextant_tables::table::{HistoryScan, RowBatch, RowId, TableScan};
+use sextant_tables::table::{RowBatch, RowId, RowVersionScan, TableScan};
 use sextant_values::{Datum, SqlResult};
 
 use super::alter::contains_nulls_error;
@@ -63,7 +63,7 @@ impl Ddl<'_> {
         values: &[(usize, Expr)],
     ) -> SqlResult<Arc<TableInfo>> {
         let changed = self.empty_copy(table, changed).await?;
-        let mut scan = HistoryScan::default();
+        let mut scan = RowVersionScan::default();
         while let Some(mut histories) = scan.next_batch(&table.store).await? {
             let first = changed.store.allocate_row_ids(histories.len() as u64).await?;
             for (id, history) in (first.0..).map(RowId).zip(&mut histories) {
@@ -71,7 +71,7 @@ impl Ddl<'_> {
                 for bytes in history.rows_mut() {
                     let old = stored::decode(table, old_id, bytes, |_| true).await?;
                     let new = self.with_new_values(&old, &changed, values).await?;
-                    *bytes = stored::encode_new(self.txn, &changed, id, &new).await?;
+                    *bytes = stored::encode_new_row(self.txn, &changed, id, &new).await?;
                 }
             }
             changed.store.insert_reencoded(self.txn, first, histories).await?;
@@ -127,12 +127,12 @@ impl Ddl<'_> {
     ) -> SqlResult<Vec<Datum>> {
         let snapshot = self.txn.snapshot();
         let mut cx = plain_cx(self.db, self.ctx, self.txn, &snapshot);
-        rules.complete(&mut new, &mut cx).await?;
+        rules.compute_generated_columns(&mut new, &mut cx).await?;
         if let Some((n, _)) = changed.live_columns().find(|(n, c)| c.not_null && new[*n].is_null()) {
             return Err(contains_nulls_error(changed, n));
         }
         for check in &rules.checks {
-            let asked = check_row(changed, std::slice::from_ref(check), &new, &mut cx).await;
+            let asked = enforce_check_constraints(changed, std::slice::from_ref(check), &new, &mut cx).await;
             asked.map_err(|error| existing_row_violation(error, changed, check))?;
         }
         Ok(new)

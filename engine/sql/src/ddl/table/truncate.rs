@@ -73,7 +73,7 @@ impl Ddl<'_> {
             let Some(triggers) = self.binder()?.bind_triggers(table)? else { continue };
             let snapshot = self.txn.snapshot();
             let mut cx = plain_cx(self.db, self.ctx, self.txn, &snapshot);
-            triggers.statement(time, TriggerEventSet::TRUNCATE, None, None, &mut cx).await?;
+            triggers.fire_statement_triggers(time, TriggerEventSet::TRUNCATE, None, None, &mut cx).await?;
         }
         Ok(())
     }

@@ -96,9 +96,9 @@ impl Ddl<'_> {
                 return Err(SqlError::new(sqlstate::DUPLICATE_OBJECT, message));
             }
             Some(given) => given,
-            None => {
-                identifiers::generated_names(name, "", "check").find(|one| !taken(one)).unwrap_or_default()
-            }
+            None => identifiers::default_name_candidates(name, "", "check")
+                .find(|one| !taken(one))
+                .unwrap_or_default(),
         };
         let condition = self.binder()?.stored_expr_text(condition)?;
         Ok(DomainCheck { oid: self.db.catalog.allocate_type_member_oid(), name, condition, valid })

@@ -48,7 +48,7 @@ fn whole(f: f64) -> SqlResult<i32> {
 impl Interval {
     /// Creates an interval that has only a time part, in microseconds.
     #[must_use]
-    pub const fn of_micros(micros: i64) -> Interval {
+    pub const fn from_micros(micros: i64) -> Interval {
         Interval { months: 0, days: 0, micros }
     }
 
