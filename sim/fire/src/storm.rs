@@ -158,8 +158,7 @@ impl<'a> FaultInjector<'a> {
         Ok(())
     }
 
-    /// Ends expired faults, restarts processes that have exited, and sleeps for one tick.
-    pub async fn tick(&mut self) -> io::Result<()> {
+    fn end_expired_faults(&mut self) -> io::Result<()> {
         let now = Instant::now();
         let (over, active) =
             std::mem::take(&mut self.active).into_iter().partition(|a: &ActiveFault| a.until <= now);
@@ -167,6 +166,12 @@ impl<'a> FaultInjector<'a> {
         for ActiveFault { strike, .. } in over {
             self.end_fault(strike)?;
         }
+        Ok(())
+    }
+
+    /// Ends expired faults, restarts processes that have exited, and sleeps for one tick.
+    pub async fn tick(&mut self) -> io::Result<()> {
+        self.end_expired_faults()?;
         self.restart_exited_processes()?;
         self.recover().await;
         self.watch_commits();
@@ -215,6 +220,7 @@ impl<'a> FaultInjector<'a> {
             if bank::try_connect_to_writer(port).await.is_some() {
                 return Ok(());
             }
+            self.end_expired_faults()?;
             self.restart_exited_processes()?;
             sleep(TICK).await;
         }
