@@ -191,6 +191,9 @@ async fn an_archive_that_is_unmounted_is_named_and_a_lost_one_is_begun_anew() {
     let client = cluster.connect().await;
     run(&client, "create table t as select 1 as a").await;
     sextant(&cluster, &["history", "keep", "main", "--name", "begun"]).expect("archived");
+    for name in ["old", "older"] {
+        sextant(&cluster, &["clone", "main", "--to", name]).expect("cloned");
+    }
     // Let writes in progress finish, because a busy file system cannot be unmounted.
     tokio::time::sleep(Duration::from_secs(3)).await;
     let archive = cluster.data().join("archive");
@@ -205,6 +208,12 @@ async fn an_archive_that_is_unmounted_is_named_and_a_lost_one_is_begun_anew() {
         sextant(&cluster, &["history", "verify"]).expect_err("an empty folder is no intact archive");
     assert!(refusal.contains("contains no archive"), "{refusal}");
     sextant(&cluster, &["history", "init", "--yes"]).expect("begun anew");
+    sextant(&cluster, &["history", "keep", "main", "--name", "again"]).expect("archived");
+    wait_until(TIMEOUT, "the starting points of the clones are retained again", || {
+        sextant(&cluster, &["history", "kept"])
+            .is_ok_and(|pins| pins.contains("\"old\"") && pins.contains("\"older\""))
+    });
+    assert_eq!(rows_of(&cluster, "old").await, "1");
     sextant(&cluster, &["clone", "main", "--to", "test"]).expect("cloned");
     assert_eq!(rows_of(&cluster, "test").await, "1,2");
     wait_until(TIMEOUT, "health is content", || !is_named());

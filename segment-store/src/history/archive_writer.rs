@@ -34,7 +34,7 @@ use super::archive_schedule::ListSummary;
 use super::audit::Scrubbed;
 use super::identity::Identity;
 use super::retention_policy;
-use super::retention_policy::{BranchPoints, Described, Describer, IsEncrypted};
+use super::retention_policy::{Described, Describer, IsEncrypted};
 use super::volume_chain::LastLsns;
 
 /// A page with this many bytes of records in a run also gets an image, so that readers need not replay them.
@@ -171,7 +171,6 @@ pub(crate) struct ArchiveWriter {
     /// When each group's unreferenced objects were last deleted.
     cleaned: RefCell<BTreeMap<SegmentId, u64>>,
     describe: Option<Describer>,
-    branch_points: BranchPoints,
     /// Looks up whether a volume is encrypted. `None` on an unencrypted node, which holds no encrypted volumes.
     is_encrypted: Option<IsEncrypted>,
     /// Volumes for which archive encryption has been set up.
@@ -208,7 +207,6 @@ impl ArchiveWriter {
             swept: RefCell::default(),
             cleaned: RefCell::default(),
             describe: None,
-            branch_points: Box::new(|_| Box::pin(std::future::ready(Some(Vec::new())))),
             is_encrypted: None,
             protected: RefCell::default(),
             recorded: RefCell::default(),
@@ -236,11 +234,6 @@ impl ArchiveWriter {
     /// Sets the source of volume descriptions.
     pub(crate) fn with_describer(self, describe: Describer) -> ArchiveWriter {
         ArchiveWriter { describe: Some(describe), ..self }
-    }
-
-    /// Sets the callback that returns the LSNs at which clones were branched, which must stay restorable.
-    pub(crate) fn with_branch_points(self, branch_points: BranchPoints) -> ArchiveWriter {
-        ArchiveWriter { branch_points, ..self }
     }
 
     /// Sets the encryption lookup, for a node that may hold encrypted volumes.
@@ -464,11 +457,12 @@ impl ArchiveWriter {
             .unwrap_or(ContiguousChain::ending_at(whole))
     }
 
-    /// Writes the volume's current name and description to the archive.
+    /// Writes the volume's current name and description to the archive, and the pins that its clones lack.
     pub(super) async fn describe(&self, volume: VolumeId) -> Result<(), HistoryError> {
         let Some(describe) = &self.describe else { return Ok(()) };
-        let Some(Described { about, epoch, swaps }) = describe(volume).await else { return Ok(()) };
+        let Some(Described { about, epoch, swaps, branches }) = describe(volume).await else { return Ok(()) };
         self.ensure_encryption(volume).await?;
+        self.restore_lost_pins(&branches).await?;
         let sighting =
             DescriptionTimestamp { micros: self.now() * MICROS_PER_SECOND, epoch, is_new_name: false };
         Ok(list::publish_description(
@@ -594,12 +588,8 @@ impl ArchiveWriter {
             // it for group 0, because reading that group's policy also deletes expired retention marks.
             let shortest = RetentionPolicy { floor: Lsn::MAX, points: Vec::new() };
             if (segment.pg == PgId(0) || apply_retention_policy(&list, &shortest) != list)
-                && let Some(mut needs) =
-                    retention_policy::retention_needs(&*archive, group, &list, now).await?
-                && apply_retention_policy(&list, &needs) != list
-                && let Some(points) = (self.branch_points)(segment.volume).await
+                && let Some(needs) = retention_policy::retention_needs(&*archive, group, &list, now).await?
             {
-                needs.points.extend(points);
                 let kept = apply_retention_policy(&list, &needs);
                 if kept != list {
                     return self.publish(segment, NewestVersion { number: number + 1, document: kept }).await;

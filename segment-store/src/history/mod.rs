@@ -10,6 +10,7 @@
 //! | `retention_policy` | volume descriptions and the retention window |
 //! | `volume_chain` | advances the LSN up to which a whole volume is archived |
 //! | `audit` | finds and repairs missing or damaged objects |
+//! | `lost_pins` | restores the retention marks of clones |
 //! | `identity` | the marker of the archive that this node writes to |
 //! | `report` | the archive status for operators |
 //! | `hold` | retains log for the archive |
@@ -30,6 +31,7 @@ mod audit;
 mod gather;
 mod hold;
 mod identity;
+mod lost_pins;
 mod report;
 mod retention_policy;
 #[cfg(test)]
@@ -158,9 +160,7 @@ pub(crate) fn start(node: &Rc<Node>, config: &SegmentConfig, peers: Rc<TcpPeers>
     let writer = move || {
         let writer =
             ArchiveWriter::new(of, opener(address), Box::new(unix_time), random).with_identity(identity);
-        let writer = writer
-            .with_describer(retention_policy::describer(meta.clone(), hours))
-            .with_branch_points(retention_policy::branch_point_lookup(meta.clone()));
+        let writer = writer.with_describer(retention_policy::describer(meta.clone(), hours));
         if may_be_encrypted {
             writer.with_encryption_lookup(retention_policy::encryption_lookup(meta))
         } else {

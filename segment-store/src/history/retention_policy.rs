@@ -18,7 +18,9 @@ use sextant_history::name::{Group, volume_folder};
 use sextant_history::retention::{RetentionPolicy, delete_expired_marks, marked_lsns};
 use sextant_history::volume::VolumeHistory;
 use sextant_meta::{MetaClient, MetaError, VolumeInfo, name_swaps_of};
-use sextant_redo::{BranchCopyMode, Feature, Lsn, PgId, SegmentId, VolumeEpoch, VolumeId};
+use sextant_redo::{Feature, Lsn, PgId, SegmentId, VolumeEpoch, VolumeId};
+
+use super::lost_pins::{DependentBranch, dependent_branches};
 
 /// Restore points expire this many seconds after leaving the window, so that a client that just selected one has time to mark it
 /// as retained.
@@ -35,29 +37,6 @@ pub(crate) fn encryption_lookup(meta: MetaClient) -> IsEncrypted {
     })
 }
 
-/// A callback that returns the LSNs of a volume from which the cluster's other volumes still read pages, or `None` if the
-/// metadata service is unavailable.
-pub(crate) type BranchPoints = Box<dyn Fn(VolumeId) -> LocalFuture<'static, Option<Vec<Lsn>>>>;
-
-/// Returns a lookup of branch points that queries the metadata service. Retention marks in the archive
-/// protect the same LSNs; this lookup is a safeguard in case those marks are lost.
-pub(crate) fn branch_point_lookup(meta: MetaClient) -> BranchPoints {
-    Box::new(move |volume| {
-        let meta = meta.clone();
-        Box::pin(async move {
-            let view = meta.cluster().await.ok()?;
-            let point = |branch: &VolumeInfo| {
-                let origin = branch.origin.as_ref()?;
-                // The metadata does not record whether a full copy has finished. Once such a copy has begun,
-                // only its retention mark in the archive protects the branch point.
-                let reads = origin.copying == BranchCopyMode::OnWrite || branch.epoch == VolumeEpoch(0);
-                (reads && (origin.cluster, origin.volume) == (view.cluster, volume)).then_some(origin.lsn)
-            };
-            Some(view.volumes.iter().filter_map(point).collect())
-        })
-    })
-}
-
 /// A volume's current description and epoch.
 #[derive(Debug, Clone)]
 pub(crate) struct Described {
@@ -66,11 +45,13 @@ pub(crate) struct Described {
     /// The volume's past renamings (such as by a rewind), as far as the cluster's event history still has
     /// them.
     pub(crate) swaps: Vec<NameSwap>,
+    /// The volume itself and its clones, as far as they read pages from their origin.
+    pub(crate) branches: Vec<DependentBranch>,
 }
 
 impl From<VolumeDescription> for Described {
     fn from(about: VolumeDescription) -> Described {
-        Described { about, epoch: VolumeEpoch(0), swaps: Vec::new() }
+        Described { about, epoch: VolumeEpoch(0), swaps: Vec::new(), branches: Vec::new() }
     }
 }
 
@@ -84,7 +65,8 @@ pub(crate) fn describer(meta: MetaClient, window_h: u32) -> Describer {
     Box::new(move |volume| {
         let (meta, renamed) = (meta.clone(), renamed.clone());
         Box::pin(async move {
-            let volumes = meta.cluster().await.ok()?.volumes;
+            let view = meta.cluster().await.ok()?;
+            let (branches, volumes) = (dependent_branches(&view, volume), view.volumes);
             renamed.borrow_mut().retain(|id, _| volumes.iter().any(|info| info.id == *id));
             let VolumeInfo { name, geometry, segments, origin, epoch, .. } =
                 volumes.into_iter().find(|info| info.id == volume)?;
@@ -100,7 +82,7 @@ pub(crate) fn describer(meta: MetaClient, window_h: u32) -> Describer {
             }
             let about =
                 VolumeDescription { format: DESCRIPTION_FORMAT, name, geometry, segments, window_h, origin };
-            Some(Described { about, epoch, swaps })
+            Some(Described { about, epoch, swaps, branches })
         })
     })
 }

@@ -16,7 +16,7 @@ use sextant_history::volume::VolumeHistory;
 use sextant_redo::{Geometry, Lsn, NodeId, PageId, PgId, SegmentId, SegmentLayout};
 
 use super::archive_worker::ArchiveWorker;
-use super::archive_writer::{ArchiveWriter, RunLog, Swept};
+use super::archive_writer::{ArchiveWriter, RunLog};
 use super::identity::Identity;
 use super::{Archiver, ArchiverSetup, Options, start_archiver};
 use crate::NodeError;
@@ -278,40 +278,6 @@ fn a_run_that_ends_inside_a_mini_transaction_is_not_read_back() {
             assert!(!archive_writer.has_chain_to_follow(segment, &Default::default()));
         }
     });
-}
-
-#[test]
-fn the_starting_point_of_a_clone_is_retained_without_its_pin() {
-    // Archives three runs with a sweep each, all outside the retention window, and returns whether the first is retained.
-    let retains_first_run = |branch_points: fn(Lsn) -> Option<Vec<Lsn>>| {
-        block_on(async move {
-            let (archive, segment) = (Rc::new(MemoryArchive::new()), SegmentId { pg: PgId(0), ..SEGMENT });
-            let (archive_writer, mut writer) = (archive_writer_of(&archive), Writer::of(segment, 1));
-            archive_writer.claim(segment, 0, Lsn::ZERO).await.expect("claimed");
-            for _ in 0..3 {
-                let batch = writer.batch(&[(1, 1)]);
-                archive_writer
-                    .begin(segment, &RunLog { batches: vec![(batch, writer.last)] })
-                    .expect("begun");
-                archive_writer
-                    .add_images(&[(writer.page(1, writer.last), writer.last)], true)
-                    .expect("added");
-                let swept = Swept { pages: PageId(0)..PageId(2), is_complete: true };
-                archive_writer.finish(segment, Some(swept)).await.expect("stored");
-            }
-            let first_run =
-                |of: &ArchiveWriter| of.own_list(segment).expect("a list").document.runs.remove(0);
-            let point = first_run(&archive_writer).to;
-            let archive_writer = archive_writer
-                .with_branch_points(Box::new(move |_| Box::pin(std::future::ready(branch_points(point)))));
-            archive_writer.describe(segment.volume).await.expect("described");
-            archive_writer.run_maintenance(segment, false).await.expect("maintained");
-            first_run(&archive_writer).from < point
-        })
-    };
-    assert!(!retains_first_run(|_| Some(Vec::new())));
-    assert!(retains_first_run(|point| Some(vec![point])));
-    assert!(retains_first_run(|_| None), "nothing expires while the clones are unknown");
 }
 
 #[test]
