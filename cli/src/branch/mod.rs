@@ -149,6 +149,10 @@ pub(crate) enum BranchError {
     NoSuchTime { first: String, last: String },
     #[error("the archive has no volume \"{name}\". It has: {names}")]
     NotArchived { name: String, names: String },
+    #[error(
+        "that point reads pages from volume {volume}, whose archive no longer has them; nothing was changed: {source}"
+    )]
+    OriginGone { volume: VolumeId, source: VolumeHistoryError },
     #[error("there is no restore point named \"{name}\": see `sextant history kept`")]
     NoRestorePoint { name: String },
     #[error(

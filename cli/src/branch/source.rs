@@ -1,6 +1,7 @@
 //! Finds the source volume and LSN that a command refers to, and records volume names in the archive.
 
 use std::cell::Cell;
+use std::collections::BTreeSet;
 use std::path::Path;
 use std::time::Duration;
 
@@ -11,8 +12,9 @@ use sextant_history::list::{
 };
 use sextant_history::retention::retention_marks;
 use sextant_history::run::MICROS_PER_SECOND;
+use sextant_history::volume::{VolumeHistory, VolumeHistoryError};
 use sextant_meta::{ClusterView, Event, MetaClient, MetaError, VolumeInfo};
-use sextant_redo::{ClusterId, Lsn, VolumeId};
+use sextant_redo::{BranchCopyMode, ClusterId, Lsn, Origin, VolumeId};
 use sextant_volume::past::{
     LiveCluster, PointError, RecoveryTarget, now_micros, restore_point_at_lsn, restore_point_at_time,
     restore_point_of_live_volume,
@@ -206,6 +208,7 @@ impl ArchiveLocation {
         asked: Option<u64>,
     ) -> Result<BranchPoint, BranchError> {
         let place = ArchiveLocation::open(&found.archive)?;
+        place.check_origins(found.description.origin.clone()).await?;
         let is_encrypted = place.archive.is_encrypted(found.volume).await?;
         let RecoveryTarget { volume: of, description: about, lsn: point, time, .. } = found;
         if asked.is_some() && asked != time {
@@ -224,6 +227,23 @@ impl ArchiveLocation {
             is_present: asked.is_none(),
             is_encrypted,
         })
+    }
+
+    /// Checks that the starting points from which a copy-on-write clone reads pages have not expired in this archive.
+    async fn check_origins(&self, mut next: Option<Origin>) -> Result<(), BranchError> {
+        let mut seen = BTreeSet::new();
+        while let Some(Origin { cluster, volume, lsn, copying: BranchCopyMode::OnWrite, .. }) = next
+            && seen.insert((cluster, volume))
+        {
+            let history = match VolumeHistory::open_for_pages(&self.archive, (cluster, volume)).await {
+                // The origin may be in another archive.
+                Err(VolumeHistoryError::Unknown { .. }) => break,
+                history => history.map_err(PointError::from)?,
+            };
+            history.check_restorable(lsn).map_err(|source| BranchError::OriginGone { volume, source })?;
+            next = history.description().origin.clone();
+        }
+        Ok(())
     }
 
     /// Records in the archive that a volume received `name` at `micros` (Unix time). A failure only prints a warning.
