@@ -98,7 +98,7 @@ impl Network {
     #[deprecated(since = "0.3.0", note = "renamed to `from_interface`")]
     pub fn around(address: IpAddr, mask: IpAddr) -> Network { Self::from_interface(address, mask) }
     #[deprecated(since = "0.3.0", note = "renamed to `has_address`")]
-    pub fn is_at(&self, address: IpAddr) -> bool { self.has_address(address) }
+    pub fn is_at(&self, address: IpAddr) -> bool { self.address_equals(address) }
     #[deprecated(since = "0.3.0", note = "renamed to `contains_all_addresses`")]
     pub fn is_everywhere(&self) -> bool { self.contains_all_addresses() }
     #[deprecated(since = "0.3.0", note = "renamed to `parse_with_mask`")]
@@ -144,7 +144,7 @@ impl Session {
     #[deprecated(since = "0.3.0", note = "renamed to `set_session_registry`")]
     pub fn join(&mut self, sessions: Arc<dyn Sessions>) { self.set_session_registry(sessions) }
     #[deprecated(since = "0.3.0", note = "renamed to `block_lock_count`")]
-    pub fn locks_in_block(&self) -> Option<usize> { self.block_lock_count() }
+    pub fn locks_in_block(&self) -> Option<usize> { self.transaction_lock_count() }
     #[deprecated(since = "0.3.0", note = "renamed to `wait_for_notifications`")]
     pub fn news(&self) -> impl Future<Output = ()> + Send + use<> { self.wait_for_notifications() }
     #[deprecated(since = "0.3.0", note = "renamed to `set_audit_trail`")]

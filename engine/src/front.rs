@@ -290,7 +290,7 @@ fn broken_definitions(server: &Server) -> Value {
     const LISTED_MAX: usize = 100;
     let first = server.database().broken_definitions().into_iter().take(LISTED_MAX);
     first
-        .map(|(database, one)| json!({ "database": *database, "object": one.object, "effect": one.effect }))
+        .map(|(database, one)| json!({ "database": *database, "object": one.object_description, "effect": one.effect }))
         .collect()
 }
 

@@ -72,8 +72,13 @@ impl TimeTravel {
             micros,
         )
         .await;
-        let RecoveryTarget { archive, volume: of, description: about, lsn, time } =
-            found.map_err(point_error)?;
+        let RecoveryTarget {
+            archive_location: archive,
+            volume_key: of,
+            description: about,
+            lsn,
+            unix_micros: time,
+        } = found.map_err(point_error)?;
         let warning = (time != Some(micros)).then(|| earlier_state_warning(time));
         let mut open = self.open.lock().await;
         open.retain(|_, database| database.strong_count() > 0);

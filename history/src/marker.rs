@@ -17,17 +17,17 @@ const BYTES: u64 = FRONT.len() as u64 + 2 * 17 + 5 + 1;
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct ArchiveMarker {
     /// The creation time, as Unix time in seconds.
-    pub created: u64,
+    pub created_at_secs: u64,
     /// A random number that makes the marker unique.
-    pub random: u64,
+    pub nonce: u64,
     /// Whether an operator created the marker to replace a lost archive.
-    pub by_operator: bool,
+    pub is_operator_created: bool,
 }
 
 impl fmt::Display for ArchiveMarker {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        let maker = if self.by_operator { "init" } else { "node" };
-        write!(f, "{FRONT} {:016x} {:016x} {maker}", self.created, self.random)
+        let maker = if self.is_operator_created { "init" } else { "node" };
+        write!(f, "{FRONT} {:016x} {:016x} {maker}", self.created_at_secs, self.nonce)
     }
 }
 
@@ -45,9 +45,9 @@ impl ArchiveMarker {
             return None;
         };
         Some(ArchiveMarker {
-            created: parse_hex_u64(created)?,
-            random: parse_hex_u64(random)?,
-            by_operator: maker == "init",
+            created_at_secs: parse_hex_u64(created)?,
+            nonce: parse_hex_u64(random)?,
+            is_operator_created: maker == "init",
         })
     }
 
@@ -80,7 +80,7 @@ impl ArchiveMarker {
     /// accepted, because the node may have created its own, newer marker in an empty mount point before the
     /// real archive was mounted.
     fn accepts(self, found: ArchiveMarker) -> bool {
-        found == self || found.created < self.created || found.by_operator
+        found == self || found.created_at_secs < self.created_at_secs || found.is_operator_created
     }
 }
 
@@ -119,7 +119,7 @@ mod tests {
     fn an_empty_mount_point_is_not_taken_for_the_archive() {
         let (cluster, archive, mount_point) = (ClusterId(3), MemoryArchive::new(), MemoryArchive::new());
         let [first, second, third] =
-            [1, 2, 3].map(|n| ArchiveMarker { created: n, random: n, by_operator: false });
+            [1, 2, 3].map(|n| ArchiveMarker { created_at_secs: n, nonce: n, is_operator_created: false });
         let check =
             |archive, known, fresh| block_on(verify_or_adopt_marker(archive, cluster, known, fresh)).ok();
         assert_eq!((check(&archive, None, first), check(&archive, None, second)), (Some(first), Some(first)));
@@ -132,7 +132,7 @@ mod tests {
             (check(&mount_point, Some(first), third), check(&archive, Some(second), third)),
             (None, Some(first))
         );
-        let anew = ArchiveMarker { by_operator: true, ..third };
+        let anew = ArchiveMarker { is_operator_created: true, ..third };
         block_on(anew.replace(&mount_point, cluster)).expect("written");
         assert_eq!(check(&mount_point, Some(first), second), Some(anew));
     }

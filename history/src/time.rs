@@ -76,10 +76,10 @@ impl<'a> VolumeHistory<'a> {
                 break;
             }
             let times = group.seal_times(run).await?;
-            let earlier = times.batches.iter().filter(|batch| batch.micros < micros);
-            point = earlier.map(|batch| batch.last).fold(point, Lsn::max);
-            if times.from > run.from {
-                untimed_to = untimed_to.max(times.from);
+            let earlier = times.batch_times.iter().filter(|batch| batch.sealed_at_micros < micros);
+            point = earlier.map(|batch| batch.last_consistency_point).fold(point, Lsn::max);
+            if times.start_lsn > run.from {
+                untimed_to = untimed_to.max(times.start_lsn);
             }
         }
         let is_untimed =
@@ -110,13 +110,16 @@ impl<'a> VolumeHistory<'a> {
         let mut nearest = None;
         for (group, run) in runs {
             let times = group.seal_times(run).await?;
-            if times.from >= point {
+            if times.start_lsn >= point {
                 let seconds = group.seconds_of(run).await?;
                 let second = seconds.iter().rfind(|second| second.cpl <= point).or(seconds.first());
                 return Ok(second.map(|second| (u64::from(second.second) + 1) * MICROS_PER_SECOND));
             }
-            let batch = times.batches.iter().find(|batch| batch.last >= point);
-            nearest = nearest.into_iter().chain(batch.map(|batch| (batch.last, batch.micros))).min();
+            let batch = times.batch_times.iter().find(|batch| batch.last_consistency_point >= point);
+            nearest = nearest
+                .into_iter()
+                .chain(batch.map(|batch| (batch.last_consistency_point, batch.sealed_at_micros)))
+                .min();
             if nearest.is_some_and(|(last, _)| last == point) {
                 break;
             }

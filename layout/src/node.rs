@@ -41,7 +41,7 @@ pub const CELL_HEADER_SIZE: usize = 4;
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Cell {
     /// The offset of the cell's header in the page.
-    pub at: usize,
+    pub header_offset: usize,
     /// The length of the key, excluding the node's common prefix.
     pub key_len: usize,
     /// The length of the value.
@@ -53,22 +53,22 @@ impl Cell {
     #[inline]
     pub fn locate(page: &[u8], n: usize) -> Cell {
         let at = u16_at(page, SLOTS_OFFSET + SLOT_SIZE * n);
-        Cell { at, key_len: u16_at(page, at), value_len: u16_at(page, at + 2) }
+        Cell { header_offset: at, key_len: u16_at(page, at), value_len: u16_at(page, at + 2) }
     }
 
     #[inline]
     pub fn key_offset(&self) -> usize {
-        self.at + CELL_HEADER_SIZE
+        self.header_offset + CELL_HEADER_SIZE
     }
 
     #[inline]
     pub fn value_offset(&self) -> usize {
-        self.at + CELL_HEADER_SIZE + self.key_len
+        self.header_offset + CELL_HEADER_SIZE + self.key_len
     }
 
     /// Returns the size of the cell in bytes, excluding its slot.
     #[inline]
-    pub fn size(&self) -> usize {
+    pub fn size_bytes(&self) -> usize {
         CELL_HEADER_SIZE + self.key_len + self.value_len
     }
 }

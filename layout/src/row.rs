@@ -90,7 +90,7 @@ impl RowOffsets {
 
     /// Whether a row is plain: it has all columns, and neither wide offsets nor out-of-line values.
     #[inline]
-    pub fn is_plain(&self, row: &[u8]) -> bool {
+    pub fn is_plain_row(&self, row: &[u8]) -> bool {
         header(row).map(usize::from) == Some(self.column_locations.len())
             && row.len() >= self.var_data_offset(false)
     }
@@ -100,13 +100,13 @@ impl RowOffsets {
     pub fn plain_row_column_bytes<'r>(&self, row: &'r [u8], column: usize) -> Option<&'r [u8]> {
         match *self.column_locations.get(column)? {
             ColumnLocation::Fixed { at, len } => row.get(at..at + len),
-            ColumnLocation::Var { ordinal } => self.var_value(row, ordinal, false),
+            ColumnLocation::Var { ordinal } => self.var_column_bytes(row, ordinal, false),
         }
     }
 
     /// Returns the bytes of a variable-length value; `None` if the row is damaged.
     #[inline]
-    pub fn var_value<'r>(&self, row: &'r [u8], ordinal: usize, wide: bool) -> Option<&'r [u8]> {
+    pub fn var_column_bytes<'r>(&self, row: &'r [u8], ordinal: usize, wide: bool) -> Option<&'r [u8]> {
         let end = |n: usize| {
             let raw = row.get(self.end_offsets_start + n * end_offset_size(wide)..)?;
             Some(if wide {
@@ -130,7 +130,7 @@ mod tests {
     #[test]
     fn columns_are_found_in_a_plain_row() {
         let offsets = RowOffsets::new([2, 0, 2, 0].into_iter());
-        assert!(offsets.is_plain(&ROW));
+        assert!(offsets.is_plain_row(&ROW));
         let values: Vec<_> = (0..4).map(|n| offsets.plain_row_column_bytes(&ROW, n).unwrap()).collect();
         assert_eq!(values, [&[7, 0][..], b"ab", &[0, 0], b"c"]);
         assert_eq!((is_null(&ROW, 1), is_null(&ROW, 2)), (Some(false), Some(true)));
@@ -140,6 +140,6 @@ mod tests {
     fn a_truncated_or_older_row_is_noticed() {
         let offsets = RowOffsets::new([2, 0, 2, 0].into_iter());
         assert!((0..ROW.len()).all(|len| offsets.plain_row_column_bytes(&ROW[..len], 3).is_none()));
-        assert!(!RowOffsets::new([2, 0, 2, 0, 1].into_iter()).is_plain(&ROW));
+        assert!(!RowOffsets::new([2, 0, 2, 0, 1].into_iter()).is_plain_row(&ROW));
     }
 }

@@ -72,7 +72,7 @@ fn includes(catalog: &Catalog, entry: &Entry, of: (ClusterId, VolumeId), lsn: Ls
         catalog.get((origin.cluster, origin.volume))
     });
     // Limit the number of steps, because the origins in a damaged archive could form a cycle.
-    origins.take(catalog.volumes.len()).any(|entry| entry.volume == of)
+    origins.take(catalog.volumes.len()).any(|entry| entry.volume_key == of)
 }
 
 /// An open archive and the address under which engines find it.
@@ -109,7 +109,7 @@ impl ArchiveLocation {
     ) -> Result<BranchPoint, BranchError> {
         let found = restore_point_of_live_volume(
             &self.address,
-            LiveCluster { view, events, progress: &reporter() },
+            LiveCluster { view, events, on_progress: &reporter() },
             volume,
             at,
         )
@@ -128,7 +128,7 @@ impl ArchiveLocation {
         view: &ClusterView,
         events: &[Event],
     ) -> Result<BranchPoint, BranchError> {
-        let destination = LiveCluster { view, events, progress: &reporter() };
+        let destination = LiveCluster { view, events, on_progress: &reporter() };
         let catalog = destination.read_catalog(&self.archive, cluster, text).await?;
         // The archive may not have recorded yet that a rewind swapped two volumes' names. Avoid choosing the volume that the
         // rewind replaced.
@@ -136,12 +136,13 @@ impl ArchiveLocation {
         let unrecorded =
             live.and_then(|live| catalog.get((view.cluster, live.id))).filter(|live| live.name() != text);
         let entry = match catalog.resolve(text, at) {
-            Ok(entry) if entry.volume.0 == view.cluster => unrecorded.unwrap_or(entry),
+            Ok(entry) if entry.volume_key.0 == view.cluster => unrecorded.unwrap_or(entry),
             Ok(entry) => entry,
             Err(ResolveError::Ambiguous(candidates)) => {
                 // Several archived volumes have had this name. If no time is given and all belong to this cluster, choose the one
                 // that has the name now.
-                let is_here = at.is_none() && candidates.iter().all(|entry| entry.volume.0 == view.cluster);
+                let is_here =
+                    at.is_none() && candidates.iter().all(|entry| entry.volume_key.0 == view.cluster);
                 let live = find(view, text).ok().filter(|_| is_here);
                 live.and_then(|live| catalog.get((view.cluster, live.id)))
                     .ok_or_else(|| PointError::ambiguous(text, &candidates))?
@@ -150,22 +151,22 @@ impl ArchiveLocation {
                 let names: Vec<_> = catalog
                     .volumes
                     .iter()
-                    .map(|entry| format!("{} (ID {})", entry.name(), entry.volume.1))
+                    .map(|entry| format!("{} (ID {})", entry.name(), entry.volume_key.1))
                     .collect();
                 let unknown = BranchError::NotArchived { name: text.to_owned(), names: names.join(", ") };
                 return Err(catalog.key_error.clone().map_or(unknown, Into::into));
             }
         };
         let found =
-            match restore_point_at_time(&self.address, entry.volume, at, at.map(|_| destination)).await {
+            match restore_point_at_time(&self.address, entry.volume_key, at, at.map(|_| destination)).await {
                 // A restore must work when storage is down, so fall back to what the archive already has. The printed time shows
                 // how far the archive reaches.
                 Err(PointError::Behind { .. } | PointError::NoQuorum { .. }) => {
-                    restore_point_at_time(&self.address, entry.volume, at, None).await
+                    restore_point_at_time(&self.address, entry.volume_key, at, None).await
                 }
                 found => found,
             };
-        let had_name = entry.names.iter().any(|naming| naming.name == text);
+        let had_name = entry.name_history.iter().any(|naming| naming.name == text);
         let begin = ArchiveLocation::begin(found?, if had_name { text } else { entry.name() }, at).await?;
         Ok(BranchPoint { is_present: false, ..begin })
     }
@@ -180,21 +181,21 @@ impl ArchiveLocation {
     ) -> Result<BranchPoint, BranchError> {
         let catalog = Catalog::read(&self.archive, cluster, text).await?;
         let is_named = |entry: &&Entry| {
-            entry.names.iter().any(|naming| naming.name == text)
-                || parse_volume_id(text) == Some(entry.volume.1)
+            entry.name_history.iter().any(|naming| naming.name == text)
+                || parse_volume_id(text) == Some(entry.volume_key.1)
         };
         for owner in &catalog.volumes {
-            let marks = retention_marks(&self.archive, owner.volume).await?;
+            let marks = retention_marks(&self.archive, owner.volume_key).await?;
             let Some(mark) = marks.iter().find(|mark| mark.why == name) else { continue };
             let mut named = catalog.volumes.iter().filter(is_named);
-            if !named.any(|entry| includes(&catalog, entry, owner.volume, mark.point)) {
+            if !named.any(|entry| includes(&catalog, entry, owner.volume_key, mark.point)) {
                 let (name, owner, volume) = (name.to_owned(), owner.name().to_owned(), text.to_owned());
                 return Err(BranchError::ForeignRestorePoint { name, owner, volume });
             }
-            let found = restore_point_at_lsn(&self.address, owner.volume, mark.point).await?;
+            let found = restore_point_at_lsn(&self.address, owner.volume_key, mark.point).await?;
             let mut begin = ArchiveLocation::begin(found, text, None).await?;
             begin.is_encrypted |=
-                owner.volume.0 == view.cluster && view.encryption.volumes.contains(&owner.volume.1);
+                owner.volume_key.0 == view.cluster && view.encryption.volumes.contains(&owner.volume_key.1);
             return Ok(BranchPoint { is_present: false, ..begin });
         }
         Err(catalog
@@ -207,10 +208,10 @@ impl ArchiveLocation {
         name: &str,
         asked: Option<u64>,
     ) -> Result<BranchPoint, BranchError> {
-        let place = ArchiveLocation::open(&found.archive)?;
+        let place = ArchiveLocation::open(&found.archive_location)?;
         place.check_origins(found.description.origin.clone()).await?;
-        let is_encrypted = place.archive.is_encrypted(found.volume).await?;
-        let RecoveryTarget { volume: of, description: about, lsn: point, time, .. } = found;
+        let is_encrypted = place.archive.is_encrypted(found.volume_key).await?;
+        let RecoveryTarget { volume_key: of, description: about, lsn: point, unix_micros: time, .. } = found;
         if asked.is_some() && asked != time {
             eprintln!(
                 "sextant: the archive's log of \"{name}\" ends before the requested time, or the volume did not exist yet. Commits \
@@ -269,7 +270,7 @@ impl ArchiveLocation {
                     &self.archive,
                     of,
                     &about,
-                    DescriptionTimestamp { micros, epoch, is_new_name: true },
+                    DescriptionTimestamp { unix_micros: micros, epoch, is_new_name: true },
                     &[],
                 )
                 .await?,

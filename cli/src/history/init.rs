@@ -42,7 +42,7 @@ pub(super) async fn run(Init { yes, how }: &Init) -> Result<(), HistoryError> {
             return Err(HistoryError::NotLost);
         }
         let random = RandomState::new().build_hasher().finish();
-        ArchiveMarker { created: now().into(), random, by_operator: true }
+        ArchiveMarker { created_at_secs: now().into(), nonce: random, is_operator_created: true }
             .replace(&place.archive, cluster)
             .await?;
     }

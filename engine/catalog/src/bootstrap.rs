@@ -111,7 +111,7 @@ pub(super) async fn tables(
         let mut table = load::system_table(txn.system(), def, root);
         for def_index in def.indexes {
             let columns: Vec<IndexColumn> = def_index
-                .columns
+                .column_names
                 .iter()
                 .map(|name| {
                     IndexColumn::from_table_column(

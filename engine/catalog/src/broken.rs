@@ -42,22 +42,23 @@ pub(super) type LoadFailures = BTreeMap<DefinitionId, SqlError>;
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct BrokenDefinition {
     /// The kind and the qualified name of the object: `index public.orders_total`.
-    pub object: String,
+    pub object_description: String,
     /// The reason why the definition could not be loaded.
     pub cause: String,
     /// A description of the statements that fail because of the broken definition.
     pub effect: &'static str,
     /// The statement that drops or replaces the definition. The operator fills in the parts in angle brackets.
-    pub repair: String,
+    pub repair_statement: String,
 }
 
 impl BrokenDefinition {
     /// Returns the error for a statement that needs the broken definition.
     fn error(&self) -> SqlError {
-        let message = format!("the definition of {} cannot be loaded: {}", self.object, self.cause);
+        let message =
+            format!("the definition of {} cannot be loaded: {}", self.object_description, self.cause);
         SqlError::new(sqlstate::OBJECT_NOT_IN_STATE, message)
             .detail(format!("No rows are lost. {}", self.effect))
-            .hint(format!("Repair it with: {}", self.repair))
+            .hint(format!("Repair it with: {}", self.repair_statement))
     }
 }
 
@@ -235,6 +236,6 @@ impl CatalogSnapshot {
                 )
             }
         };
-        Some(BrokenDefinition { object, cause, effect, repair })
+        Some(BrokenDefinition { object_description: object, cause, effect, repair_statement: repair })
     }
 }

@@ -27,9 +27,9 @@ use crate::system_tables::SystemRow;
 #[derive(Debug, Clone, Copy)]
 pub struct CopiedDatabase {
     /// The root page of the copy's pg_class.
-    pub catalog: PageId,
+    pub pg_class_root: PageId,
     /// The root page of the copy's sequence values.
-    pub sequences: PageId,
+    pub sequences_root: PageId,
 }
 
 impl Catalog {
@@ -66,7 +66,7 @@ impl Catalog {
             }
         }
         let sequences = self.copy_sequences(txn).await?.root;
-        Ok(CopiedDatabase { catalog: roots[&system_tables::PG_CLASS.oid], sequences })
+        Ok(CopiedDatabase { pg_class_root: roots[&system_tables::PG_CLASS.oid], sequences_root: sequences })
     }
 
     async fn copy_table(

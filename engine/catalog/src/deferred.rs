@@ -27,21 +27,21 @@ pub trait PendingCheck: Any + Send + Sync {
     }
 }
 
-/// Checks that no other row has the key of `row` in a deferrable unique index.
+/// Checks that no other row has the key of `row_id` in a deferrable unique index.
 pub struct UniqueCheck {
-    pub table: u32,
-    pub index: u32,
-    pub row: RowId,
+    pub table_oid: u32,
+    pub index_oid: u32,
+    pub row_id: RowId,
 }
 
 impl PendingCheck for UniqueCheck {
     /// A unique constraint has the same OID as its index.
     fn constraint(&self) -> u32 {
-        self.index
+        self.index_oid
     }
 
     fn table(&self) -> u32 {
-        self.table
+        self.table_oid
     }
 }
 

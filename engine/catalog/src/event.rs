@@ -18,8 +18,8 @@ pub struct CatalogEvent {
     /// The command tag, such as `CREATE TABLE`.
     pub tag: String,
     /// The created or altered objects, each with the command tag that describes its own change.
-    pub changed: Vec<(String, EventObject)>,
-    pub dropped: Vec<EventObject>,
+    pub changed_objects: Vec<(String, EventObject)>,
+    pub dropped_objects: Vec<EventObject>,
 }
 
 /// A catalog object as reported to an event trigger.
@@ -28,24 +28,30 @@ pub struct EventObject {
     /// The object's address: system table OID, object OID and column number.
     pub object_key: (u32, u32, i32),
     /// The object type, such as `table`.
-    pub kind: &'static str,
+    pub object_type: &'static str,
     /// The schema name, the object name and, for a column, the column name.
-    pub address: Vec<String>,
+    pub address_names: Vec<String>,
     /// The fully qualified name in SQL syntax.
     pub identity: String,
     /// The types of a function's arguments.
-    pub args: Vec<String>,
+    pub argument_types: Vec<String>,
 }
 
 impl EventObject {
     fn new(place: (u32, u32, i32), kind: &'static str, address: Vec<String>) -> EventObject {
         let identity = address.iter().map(|part| quote_if_needed(part)).collect::<Vec<_>>().join(".");
-        EventObject { object_key: place, kind, address, identity, args: Vec::new() }
+        EventObject {
+            object_key: place,
+            object_type: kind,
+            address_names: address,
+            identity,
+            argument_types: Vec::new(),
+        }
     }
 
     /// Returns the object's schema, or `None` if the object is itself a schema.
     pub fn schema(&self) -> Option<&str> {
-        self.address.first().filter(|_| self.kind != "schema").map(String::as_str)
+        self.address_names.first().filter(|_| self.object_type != "schema").map(String::as_str)
     }
 
     pub fn is_temporary(&self) -> bool {
@@ -136,7 +142,7 @@ impl CatalogSnapshot {
                 let shown = |of: u32| names.object_name(sextant_values::SqlType::REGTYPE, of);
                 let args = routine.inputs().filter_map(|input| shown(input.of.oid)).collect();
                 let identity = signature(&names, routine);
-                found.push((known.is_none(), EventObject { identity, args, ..object }));
+                found.push((known.is_none(), EventObject { identity, argument_types: args, ..object }));
             }
         }
         for trigger in oids.iter().filter_map(|oid| self.trigger(*oid)) {

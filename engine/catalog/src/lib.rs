@@ -133,7 +133,7 @@ pub struct Catalog {
     pub sequences: Sequences,
     shared: Arc<SharedCatalog>,
     /// The volume's other engines, which must understand every format that this engine writes.
-    pub other_engines: OnceLock<Arc<dyn Replication>>,
+    pub replication: OnceLock<Arc<dyn Replication>>,
     /// Whether the other engines are known to support large objects.
     pub(crate) large_objects_supported: AtomicBool,
 }
@@ -227,7 +227,7 @@ impl Catalog {
             state,
             sequences,
             shared: joint,
-            other_engines: others,
+            replication: others,
             large_objects_supported: has_objects,
         })
     }
@@ -235,12 +235,12 @@ impl Catalog {
     /// Returns the catalog snapshot that `txn` sees: the latest committed state plus its own changes.
     #[must_use]
     pub fn view(&self, txn: Option<&mut Transaction>) -> Arc<CatalogSnapshot> {
-        self.view_of(txn.as_deref())
+        self.snapshot_for(txn.as_deref())
     }
 
     /// Like [`Catalog::view`], for a caller that has only a shared reference to the transaction.
     #[must_use]
-    pub fn view_of(&self, txn: Option<&Transaction>) -> Arc<CatalogSnapshot> {
+    pub fn snapshot_for(&self, txn: Option<&Transaction>) -> Arc<CatalogSnapshot> {
         if let Some(pinned) = self.pinned_on_replica(txn) {
             return pinned.clone();
         }
@@ -294,7 +294,7 @@ impl Catalog {
         self.state.committed.read().current_database_address()
     }
 
-    pub fn fresh_oid(&self) -> u32 {
+    pub fn allocate_oid(&self) -> u32 {
         self.shared.fresh_oid()
     }
 

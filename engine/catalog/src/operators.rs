@@ -19,12 +19,12 @@ pub struct Operator {
     pub symbol: &'static str,
     /// The operand types: one for a prefix operator, otherwise two.
     pub operand_types: Vec<SqlType>,
-    pub result: SqlType,
-    pub function: &'static str,
-    pub commutator: u32,
-    pub negator: u32,
-    pub merges: bool,
-    pub hashes: bool,
+    pub result_type: SqlType,
+    pub function_name: &'static str,
+    pub commutator_oid: u32,
+    pub negator_oid: u32,
+    pub can_merge: bool,
+    pub can_hash: bool,
     pub extension: Option<&'static Extension>,
 }
 
@@ -42,7 +42,7 @@ impl Callable for Operator {
     }
 
     fn result(&self) -> SqlType {
-        self.result
+        self.result_type
     }
 }
 
@@ -55,7 +55,7 @@ static OF_EXTENSIONS: LazyLock<Vec<Operator>> =
 
 static BY_FUNCTION: LazyLock<HashMap<&'static str, Vec<&'static Operator>>> = LazyLock::new(|| {
     let mut by_function: HashMap<_, Vec<_>> = HashMap::new();
-    ALL.iter().for_each(|operator| by_function.entry(operator.function).or_default().push(operator));
+    ALL.iter().for_each(|operator| by_function.entry(operator.function_name).or_default().push(operator));
     by_function
 });
 
@@ -73,12 +73,12 @@ fn read(line: &'static str) -> Option<Operator> {
         oid,
         symbol,
         operand_types: sides,
-        result,
-        function,
-        commutator,
-        negator,
-        merges,
-        hashes,
+        result_type: result,
+        function_name: function,
+        commutator_oid: commutator,
+        negator_oid: negator,
+        can_merge: merges,
+        can_hash: hashes,
         extension: words.next().and_then(Extension::by_name),
     })
 }
@@ -142,7 +142,7 @@ mod tests {
         assert_eq!((found.function.symbol, found.result), ("+", SqlType::INT4));
         assert!(resolve_by_function("int4pl", &[SqlType::TEXT, SqlType::INT2]).is_none());
         assert_eq!(find_exact("=", &[SqlType::INT4, SqlType::INT8]).unwrap().oid, 15);
-        assert_eq!(by_oid(96).unwrap().function, "int4eq");
-        assert!(all().iter().all(|one| one.commutator == 0 || by_oid(one.commutator).is_some()));
+        assert_eq!(by_oid(96).unwrap().function_name, "int4eq");
+        assert!(all().iter().all(|one| one.commutator_oid == 0 || by_oid(one.commutator_oid).is_some()));
     }
 }

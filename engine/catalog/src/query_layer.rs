@@ -30,11 +30,11 @@ pub struct BoundRowExpr {
     pub expr: Box<dyn RowExpr>,
     pub ty: SqlType,
     /// The positions of the columns that the expression reads, ascending.
-    pub inputs: Vec<usize>,
+    pub input_columns: Vec<usize>,
     /// The text that error messages print for this expression when they show an index key.
     pub display_text: String,
     /// The user-defined routines whose bodies are part of `expr`, including those that they call.
-    pub routines: Vec<Arc<RoutineInfo>>,
+    pub embedded_routines: Vec<Arc<RoutineInfo>>,
 }
 
 /// The names that a stored expression can refer to.

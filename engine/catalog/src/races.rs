@@ -59,9 +59,9 @@ pub enum DependencyTarget {
 #[derive(Default)]
 pub struct DdlDependencies {
     /// The pre-existing objects on which the statement created a dependency.
-    pub needed: BTreeSet<DependencyTarget>,
+    pub referenced_objects: BTreeSet<DependencyTarget>,
     /// The objects that the statement removed.
-    pub removed: BTreeSet<DependencyTarget>,
+    pub removed_objects: BTreeSet<DependencyTarget>,
 }
 
 impl Catalog {
@@ -88,7 +88,7 @@ impl Catalog {
         let changes = txn.attached::<Overlay>().and_then(|overlay| overlay.changes.get(first..));
         let (mut new, mut made) = (BTreeSet::new(), BTreeSet::new());
         for change in changes.unwrap_or_default() {
-            concerned.removed.extend(removed_by(change, before));
+            concerned.removed_objects.extend(removed_by(change, before));
             new.extend(roles_and_targets(change));
             let Some(definition) = changed_definition(change) else { continue };
             if matches!(change, Change::Put(_) | Change::PutType(_)) {
@@ -103,7 +103,8 @@ impl Catalog {
         }
         new.retain(|oid| !made.contains(oid));
         let needed = new.into_iter().filter_map(|oid| before.object(oid).or_else(|| now.object(oid)));
-        concerned.needed = needed.filter(|object| !concerned.removed.contains(object)).collect();
+        concerned.referenced_objects =
+            needed.filter(|object| !concerned.removed_objects.contains(object)).collect();
         concerned
     }
 
@@ -112,7 +113,7 @@ impl Catalog {
     /// may use them.
     pub fn table_with_latest_types(&self, txn: &Transaction, table: &TableInfo) -> Option<Arc<TableInfo>> {
         table.columns.iter().find(|column| column.declared.is_some())?;
-        let view = self.view_of(Some(txn));
+        let view = self.snapshot_for(Some(txn));
         let now = view.table(table.oid).filter(|now| !std::ptr::eq(&***now, table))?;
         (now.store.tree == table.store.tree && now.columns.len() == table.columns.len()).then(|| now.clone())
     }

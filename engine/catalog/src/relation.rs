@@ -178,7 +178,7 @@ pub async fn insert_index_entry(
     if index.unique && index.timing.is_deferrable() && !has_null {
         let entered = index.store.insert_with_deferred_check(txn, &table.store, key, id).await;
         if entered.map_err(|error| index_insert_error(error, table, index))? {
-            let check = UniqueCheck { table: table.oid, index: index.oid, row: id };
+            let check = UniqueCheck { table_oid: table.oid, index_oid: index.oid, row_id: id };
             DeferredChecks::for_transaction(txn).enqueue(check, index.timing);
         }
         return Ok(());

@@ -23,11 +23,11 @@ pub struct SystemTable {
 pub struct SystemIndex {
     pub oid: u32,
     pub name: &'static str,
-    pub columns: &'static [&'static str],
+    pub column_names: &'static [&'static str],
 }
 
 pub(crate) const fn index(oid: u32, name: &'static str, columns: &'static [&'static str]) -> SystemIndex {
-    SystemIndex { oid, name, columns }
+    SystemIndex { oid, name, column_names: columns }
 }
 
 pub(crate) const BOOL: SqlType = SqlType::BOOL;

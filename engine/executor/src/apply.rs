@@ -62,7 +62,7 @@ impl ApplyNode {
             let running = match &mut self.running {
                 Some(running) => running,
                 None => {
-                    let args = &self.apply.args;
+                    let args = &self.apply.outer_refs;
                     let args = cx.eval_with_retry(&mut |eval| values_of(args, left, eval)).await?;
                     let mut node = Node::instrumented(&self.right, self.watch.as_ref());
                     if gives_left {
@@ -71,7 +71,7 @@ impl ApplyNode {
                     self.running.insert(Running { args, node, matched: false })
                 }
             };
-            let mut inner = ExecCx { outer: &running.args, ..cx.reborrow() };
+            let mut inner = ExecCx { outer_values: &running.args, ..cx.reborrow() };
             let found = running.node.next_boxed(&mut inner).await?;
             running.matched |= found.is_some();
             // Semi and anti joins return no right columns, so they stop after the first match.

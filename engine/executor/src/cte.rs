@@ -49,7 +49,7 @@ impl CteRows {
 
     /// Reads the next batch of the CTE and caches it.
     async fn read_on(&self, mut source: Box<Node>, cx: &mut ExecCx<'_>) -> SqlResult<()> {
-        let mut inner = ExecCx { outer: &self.args, epq_rows: &[], ..cx.reborrow() };
+        let mut inner = ExecCx { outer_values: &self.args, epq_rows: &[], ..cx.reborrow() };
         let Some(batch) = source.next_boxed(&mut inner).await? else { return Ok(()) };
         let overflowing = {
             let mut kept = self.kept.lock();
@@ -137,7 +137,7 @@ impl CteScanNode {
                     let (file, skip) = match &mut self.file {
                         Some(file) => file,
                         None => {
-                            let rows = stored.read(self.query.width, budget(cx).block_size());
+                            let rows = stored.read(self.query.column_count, budget(cx).block_size());
                             self.file.insert((rows, self.read))
                         }
                     };

@@ -18,7 +18,7 @@ pub enum ExplainTarget {
 
 /// A planned EXPLAIN.
 pub struct Explain {
-    pub explained: ExplainTarget,
+    pub target: ExplainTarget,
     pub options: ExplainOptions,
     /// The planning time of the explained statement.
     pub planning_time: Duration,
@@ -36,7 +36,7 @@ impl Explain {
         }
         let took = began.elapsed();
         let mut shown = ExplainOutput::new(watch.as_ref(), self.options.costs);
-        match &self.explained {
+        match &self.target {
             ExplainTarget::Query(plan) => shown.add_plan(plan),
             ExplainTarget::Change(change) => change.explain(&mut shown),
         }
@@ -67,11 +67,11 @@ impl Explain {
 
     async fn run(&self, before: &InitPlans, cx: &mut ExecCx<'_>, watch: &Instrumentation) -> SqlResult<()> {
         let (answers, made) = before.run_deferring_events(cx, Some(watch)).await?;
-        let mut cx = ExecCx { subqueries: &answers, ..cx.reborrow() };
-        match &self.explained {
+        let mut cx = ExecCx { subquery_results: &answers, ..cx.reborrow() };
+        match &self.target {
             ExplainTarget::Query(plan) => {
                 let mut node = Node::instrumented(plan, Some(watch));
-                while node.next(&mut cx).await?.is_some() {}
+                while node.next_batch(&mut cx).await?.is_some() {}
                 made.run_queued(&mut cx).await
             }
             ExplainTarget::Change(change) => change.run_instrumented(&mut cx, watch, made).await,

@@ -29,7 +29,8 @@ enum Source {
 
 impl Running {
     fn begin(items: &[FunctionScanItem], row: &[Datum], eval: &EvalCx<'_>) -> SqlResult<Running> {
-        let begin = |item: &FunctionScanItem| Ok(Some(Source::BuiltIn(Mutex::new(item.begin(row, eval)?))));
+        let begin =
+            |item: &FunctionScanItem| Ok(Some(Source::BuiltIn(Mutex::new(item.begin_scan(row, eval)?))));
         items.iter().map(begin).collect::<SqlResult<_>>().map(Running)
     }
 
@@ -42,11 +43,11 @@ impl Running {
         let mut sources = Vec::with_capacity(items.len());
         for item in items {
             let RowsSource::Routine(call, declared) = &item.source else {
-                let rows = cx.eval_with_retry(&mut |eval| item.begin(row, eval)).await?;
+                let rows = cx.eval_with_retry(&mut |eval| item.begin_scan(row, eval)).await?;
                 sources.push(Some(Source::BuiltIn(Mutex::new(rows))));
                 continue;
             };
-            let args = cx.eval_with_retry(&mut |eval| call.arguments(row, eval)).await?;
+            let args = cx.eval_with_retry(&mut |eval| call.eval_args(row, eval)).await?;
             if call.callee.routine.strict && args.iter().any(Datum::is_null) {
                 sources.push(None);
                 continue;
@@ -62,7 +63,7 @@ impl Running {
         for source in self.0.iter_mut().flatten() {
             if let Source::UserDefined(at_hand, rows) = source
                 && at_hand.is_empty()
-                && let Some(batch) = rows.next().await?
+                && let Some(batch) = rows.next_batch().await?
             {
                 at_hand.extend(batch.into_rows());
             }

@@ -98,9 +98,9 @@ pub struct ExecCx<'a> {
     pub routines: &'static dyn Routines,
     pub params: &'a [Datum],
     /// The results of the uncorrelated subqueries, which ran before the main plan.
-    pub subqueries: &'a [SubqueryResult],
+    pub subquery_results: &'a [SubqueryResult],
     /// The values of the outer references of the subquery being executed.
-    pub outer: &'a [Datum],
+    pub outer_values: &'a [Datum],
     /// The statement's cache of subquery and CTE results, or `None` if it has no subqueries.
     pub subplan_cache: Option<&'a SubplanCache>,
     /// The temporary storage for rows that do not fit in memory.
@@ -149,8 +149,8 @@ impl<'a> ExecCx<'a> {
             snapshot,
             routines,
             params: &[],
-            subqueries: &[],
-            outer: &[],
+            subquery_results: &[],
+            outer_values: &[],
             subplan_cache: None,
             spill: &db.spill,
             epq_rows: &[],
@@ -167,8 +167,8 @@ impl<'a> ExecCx<'a> {
             snapshot: self.snapshot,
             routines: self.routines,
             params: self.params,
-            subqueries: self.subqueries,
-            outer: self.outer,
+            subquery_results: self.subquery_results,
+            outer_values: self.outer_values,
             subplan_cache: self.subplan_cache,
             spill: self.spill,
             epq_rows: self.epq_rows,
@@ -179,8 +179,8 @@ impl<'a> ExecCx<'a> {
     /// Returns a context for evaluating expressions. It must not be held across an await.
     pub fn eval_context(&self) -> EvalCx<'_> {
         EvalCx {
-            subqueries: self.subqueries,
-            outer: self.outer,
+            subquery_results: self.subquery_results,
+            outer_values: self.outer_values,
             subplan_cache: self.subplan_cache.map(|cache| cache as &dyn SubplanResults),
             ..EvalCx::new(self.db, self.ctx, self.params)
         }

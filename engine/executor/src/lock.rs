@@ -32,9 +32,9 @@ pub(super) async fn lock_row(
         RowLock::KeyShare => {
             let keys: Vec<_> =
                 table.indexes.iter().filter(|i| i.can_be_referenced()).map(|i| &i.store).collect();
-            table.store.lock_row_key_share(cx.txn, id, &keys, locking.wait, bytes).await
+            table.store.lock_row_key_share(cx.txn, id, &keys, locking.wait_policy, bytes).await
         }
-        lock => table.store.lock_row(cx.txn, id, lock, locking.wait, bytes).await,
+        lock => table.store.lock_row(cx.txn, id, lock, locking.wait_policy, bytes).await,
     };
     match locked {
         Ok(LockOutcome::Locked) => Ok(Some(false)),
@@ -89,8 +89,8 @@ impl LockRowsNode {
         let mut parts = Vec::with_capacity(self.marks.len());
         let mut changed = false;
         for mark in self.marks.iter() {
-            let row = match &mark.of {
-                LockMarkKind::Copy => EpqTuple::Copy(match &row[mark.column] {
+            let row = match &mark.kind {
+                LockMarkKind::Copy => EpqTuple::Copy(match &row[mark.row_identity_column] {
                     Datum::Record(whole) => Some(whole.clone()),
                     _ => None,
                 }),
@@ -98,7 +98,7 @@ impl LockRowsNode {
                     let oid = table.map_or(Some(0), |column| row[column].as_i64());
                     let table = oid.and_then(|oid| tables.get(&(oid as u32)));
                     let mut part = None;
-                    if let Some((id, table)) = row[mark.column].as_i64().zip(table) {
+                    if let Some((id, table)) = row[mark.row_identity_column].as_i64().zip(table) {
                         let (id, mut bytes) = (RowId(id as u64), Vec::new());
                         match *locking {
                             Some(locking) => match lock_row(cx, table, locking, id, &mut bytes).await? {

@@ -286,15 +286,15 @@ impl Node {
     }
 
     /// Returns the next non-empty batch, or `None` at the end. The most common nodes run without boxing a future.
-    pub async fn next(&mut self, cx: &mut ExecCx<'_>) -> SqlResult<Option<RowBatch>> {
+    pub async fn next_batch(&mut self, cx: &mut ExecCx<'_>) -> SqlResult<Option<RowBatch>> {
         match self {
-            Node::Scan(scanner) => scanner.next(cx).await,
+            Node::Scan(scanner) => scanner.next_batch(cx).await,
             Node::Project(projection) => projection.next(cx).await,
             other => other.next_boxed(cx).await,
         }
     }
 
-    /// Like [`Node::next`], but returns a boxed future, which allows recursion.
+    /// Like [`Node::next_batch`], but returns a boxed future, which allows recursion.
     pub(crate) fn next_boxed<'a>(
         &'a mut self,
         cx: &'a mut ExecCx<'_>,
@@ -328,8 +328,8 @@ impl Node {
                 Node::CteScan(common) => common.next(cx).await,
                 Node::Recursive(recursive) => recursive.next(cx).await,
                 Node::WorkTableScan(working) => working.next(cx).await,
-                Node::LoadedBuildRows(rows) => rows.next(cx).await,
-                Node::Returned(rows) => rows.next().await,
+                Node::LoadedBuildRows(rows) => rows.next_batch(cx).await,
+                Node::Returned(rows) => rows.next_batch().await,
                 Node::ReadAhead(batches, rest) => match (batches.pop_front(), rest) {
                     (Some(batch), _) => Ok(Some(batch)),
                     (None, Some(rest)) => rest.next_boxed(cx).await,
@@ -360,7 +360,7 @@ impl Node {
                 }
                 Node::Set(set) => set.next(cx).await,
                 Node::Instrumented(node) => node.next(cx, None).await,
-                Node::Scan(_) | Node::Project(..) => self.next(cx).await,
+                Node::Scan(_) | Node::Project(..) => self.next_batch(cx).await,
             }
         })
     }
@@ -404,7 +404,7 @@ impl Projection {
     async fn next(&mut self, cx: &mut ExecCx<'_>) -> SqlResult<Option<RowBatch>> {
         if self.done == self.batch.len() {
             let next = match &mut self.input {
-                Node::Scan(scanner) => scanner.next(cx).await?,
+                Node::Scan(scanner) => scanner.next_batch(cx).await?,
                 other => other.next_boxed(cx).await?,
             };
             let Some(batch) = next else { return Ok(None) };

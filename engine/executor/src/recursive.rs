@@ -117,7 +117,7 @@ impl RecursiveNode {
             if let Some(working) = &self.working {
                 // Install this node's working table again: another execution of the same CTE may have
                 // replaced it.
-                cx.subplan_cache()?.set_working(&self.recursion.working, working.clone());
+                cx.subplan_cache()?.set_working(&self.recursion.working_table, working.clone());
             }
             if let Some(mut batch) = running.next_boxed(cx).await? {
                 self.keep_new(&mut batch, cx)?;
@@ -142,7 +142,7 @@ impl RecursiveNode {
 
     /// For UNION without ALL, removes the rows that were seen before.
     fn keep_new(&mut self, batch: &mut RowBatch, cx: &ExecCx<'_>) -> SqlResult<()> {
-        let Some(types) = &self.recursion.distinct else { return Ok(()) };
+        let Some(types) = &self.recursion.distinct_types else { return Ok(()) };
         let budget = self.budget.get_or_insert_with(|| hash_budget(cx));
         let seen = &mut self.seen;
         batch.retain(|row| {
@@ -171,7 +171,7 @@ impl WorkTableScanNode {
     }
 
     pub(super) async fn next(&mut self, cx: &mut ExecCx<'_>) -> SqlResult<Option<RowBatch>> {
-        let width = self.table.width;
+        let width = self.table.column_count;
         let rows = match &self.rows {
             Some(rows) => rows.clone(),
             None => {

@@ -48,11 +48,11 @@ pub struct TriggerCall<'a> {
     pub routine: &'a Arc<RoutineInfo>,
     pub event: TriggerEventSet,
     /// The schema, name and OID of the relation.
-    pub relation: &'a (String, String, u32),
+    pub relation_identity: &'a (String, String, u32),
     /// The transition tables, under the names from the REFERENCING clause.
-    pub tables: Vec<TransitionTable>,
+    pub transition_tables: Vec<TransitionTable>,
     /// The row type of the relation.
-    pub shape: &'a Arc<RowShape>,
-    pub old: Option<&'a [Datum]>,
-    pub new: Option<&'a [Datum]>,
+    pub row_shape: &'a Arc<RowShape>,
+    pub old_row: Option<&'a [Datum]>,
+    pub new_row: Option<&'a [Datum]>,
 }

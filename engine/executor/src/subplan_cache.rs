@@ -175,7 +175,7 @@ pub(crate) async fn run(
     cx: &mut ExecCx<'_>,
 ) -> SqlResult<()> {
     let remembered = cx.subplan_cache()?;
-    let mut inner = ExecCx { outer: &args, epq_rows: &[], ..cx.reborrow() };
+    let mut inner = ExecCx { outer_values: &args, epq_rows: &[], ..cx.reborrow() };
     let value = subquery::value(query.planned(), &mut inner, remembered.watch.as_ref()).await?;
     remembered.remember(&query, &args, value, cx);
     Ok(())

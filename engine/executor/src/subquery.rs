@@ -27,7 +27,7 @@ async fn answer(
     }
     let mut node = Node::instrumented(&subquery.plan, watch);
     let mut list = SubqueryValueSetBuilder::new(hash_budget(cx));
-    while let Some(batch) = node.next(cx).await? {
+    while let Some(batch) = node.next_batch(cx).await? {
         for row in batch.rows() {
             list.add(&row[0], subquery.ty).await?;
         }
@@ -112,7 +112,7 @@ impl InitPlans {
         changes.sort_by_key(|(reader, ..)| reader.order_after_main_statement());
         let change = |(reader, bound, subqueries)| ModifyingCte {
             reader,
-            change: ModifyTable::from_cte(bound, rewrites),
+            change: ModifyTable::from_modifying_cte(bound, rewrites),
             subqueries,
         };
         InitPlans {
@@ -139,7 +139,7 @@ impl InitPlans {
             (Vec::with_capacity(self.subqueries.len()), PendingCteEvents::new(postponed));
         let mut changes = first.iter().peekable();
         loop {
-            let mut cx = ExecCx { subqueries: &answers, ..cx.reborrow() };
+            let mut cx = ExecCx { subquery_results: &answers, ..cx.reborrow() };
             if let Some(change) = changes.next_if(|change| change.subqueries <= answers.len()) {
                 Box::pin(made.run_cte(change, &mut cx)).await?;
                 continue;

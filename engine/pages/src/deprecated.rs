@@ -60,7 +60,7 @@ impl PendingFilteredPages {
 #[rustfmt::skip]
 impl PositionHint {
     #[deprecated(since = "0.3.0", note = "renamed to `is_scattered`")]
-    pub fn is_apart(&self) -> bool { self.is_scattered() }
+    pub fn is_apart(&self) -> bool { self.is_random_access() }
 }
 
 #[rustfmt::skip]

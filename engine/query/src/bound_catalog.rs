@@ -35,7 +35,7 @@ impl BoundCatalog {
 
 /// Collects the routines that an expression calls, also from the bodies of other routines.
 fn collect_routines(expr: &Expr, routines: &mut Vec<Arc<RoutineInfo>>) {
-    expr.any(&mut |part| {
+    expr.any_subexpr(&mut |part| {
         if let Expr::Routine(call) = part {
             routines.push(call.callee.routine.clone());
             call.callee.inlined_body.iter().for_each(|body| collect_routines(body, routines));
@@ -61,7 +61,7 @@ impl QueryLayer for BuiltinQueryLayer {
     ) -> SqlResult<BoundRowExpr> {
         let types = Arc::new(view.without_relations());
         let mut binder = Binder::detached(&DETACHED_SESSION, types.clone());
-        let (expr, ty) = binder.row_expression(
+        let (expr, ty) = binder.bind_row_expression(
             &stored_expr::parse_stored_expression(text)?,
             &Scope::of_columns(columns, table, 0),
         )?;
@@ -79,7 +79,13 @@ impl QueryLayer for BuiltinQueryLayer {
         inputs.dedup();
         let cx = EvalCx::detached(&DETACHED_SESSION).with_view(&types);
         let shown = deparse::index_key(&cx, &types, DeparseScope::Columns(0, table, columns), text, true)?;
-        Ok(BoundRowExpr { expr: Box::new(expr), ty, inputs, display_text: shown, routines })
+        Ok(BoundRowExpr {
+            expr: Box::new(expr),
+            ty,
+            input_columns: inputs,
+            display_text: shown,
+            embedded_routines: routines,
+        })
     }
 
     fn bind_operator(
@@ -111,7 +117,7 @@ impl QueryLayer for BuiltinQueryLayer {
     }
 
     fn view_columns(&self, query: &Query, view: &Arc<CatalogSnapshot>) -> SqlResult<Vec<ColumnInfo>> {
-        view_columns(&Binder::detached(&DETACHED_SESSION, view.clone()).query(query)?.columns, &[])
+        view_columns(&Binder::detached(&DETACHED_SESSION, view.clone()).bind_query(query)?.columns, &[])
     }
 
     fn system_views(&self) -> Vec<&'static SystemView> {

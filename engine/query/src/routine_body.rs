@@ -14,7 +14,7 @@ use crate::parse::parse;
 /// The parsed body of a routine.
 pub struct ParsedBody {
     /// A unique ID, under which the plans of the body's statements are cached.
-    pub number: u64,
+    pub plan_cache_id: u64,
     pub kind: BodyKind,
     /// Whether the body may end a transaction, because its text contains COMMIT, ROLLBACK or CALL.
     pub may_end_transaction: bool,
@@ -32,7 +32,7 @@ static NEXT_BODY_NUMBER: AtomicU64 = AtomicU64::new(0);
 impl ParsedBody {
     fn new(kind: BodyKind, may_end_transaction: bool) -> ParsedBody {
         let number = NEXT_BODY_NUMBER.fetch_add(1, Ordering::Relaxed);
-        ParsedBody { number, kind, may_end_transaction, references: None }
+        ParsedBody { plan_cache_id: number, kind, may_end_transaction, references: None }
     }
 
     /// Parses statements that were bound when their routine, operator or cast was created.
@@ -61,7 +61,7 @@ pub(crate) fn recorded_references(routine: &RoutineInfo) -> Option<Arc<[ViewRefe
 
 /// Returns the parsed body of a routine, parsing it on first use.
 pub fn parsed_body(routine: &RoutineInfo) -> SqlResult<Arc<ParsedBody>> {
-    routine.program.get_or_init(|| parse_body(routine)).clone()
+    routine.parsed_body.get_or_init(|| parse_body(routine)).clone()
 }
 
 pub fn parse_body(routine: &RoutineInfo) -> SqlResult<Arc<ParsedBody>> {

@@ -29,13 +29,13 @@ pub struct PlannedSubquery {
 #[derive(Debug, Clone)]
 pub struct SubPlan {
     pub query: Arc<CorrelatedSubquery>,
-    pub args: Vec<Expr>,
+    pub outer_refs: Vec<Expr>,
 }
 
 /// The query of a `SubPlan`, which is planned on first use.
 #[derive(Debug)]
 pub struct CorrelatedSubquery {
-    pub bound: Subquery,
+    pub bound_subquery: Subquery,
     /// Whether the subquery may return a different result each time.
     pub is_volatile: bool,
     /// The working tables of enclosing recursive CTEs that the subquery reads. Its results are valid for only one of their
@@ -51,14 +51,14 @@ impl CorrelatedSubquery {
         CorrelatedSubquery {
             is_volatile,
             outer_working_tables: working,
-            bound,
+            bound_subquery: bound,
             rewrites,
             planned: OnceLock::new(),
         }
     }
 
     pub fn planned(&self) -> &PlannedSubquery {
-        self.planned.get_or_init(|| PlannedSubquery::new(self.bound.clone(), self.rewrites))
+        self.planned.get_or_init(|| PlannedSubquery::new(self.bound_subquery.clone(), self.rewrites))
     }
 }
 

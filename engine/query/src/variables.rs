@@ -16,13 +16,13 @@ pub struct Variables {
     /// The domain of each variable. Variables beyond the end of the list have an unknown domain.
     pub domains: Vec<crate::bind::ValueDomain>,
     /// The variable indexes of `$1`, `$2` and so on.
-    pub arguments: Vec<usize>,
+    pub argument_indexes: Vec<usize>,
     /// How to resolve a name that is both a variable and a column.
-    pub conflict: VariableConflict,
+    pub conflict_resolution: VariableConflict,
     /// The transition tables that are visible.
-    pub tables: Vec<TransitionTable>,
+    pub transition_tables: Vec<TransitionTable>,
     /// The objects that the names in a SQL-standard body resolved to when the routine was created.
-    pub references: Option<Arc<[ViewReference]>>,
+    pub resolved_references: Option<Arc<[ViewReference]>>,
 }
 
 /// A transition table: a named set of rows that a trigger function can query.
@@ -38,7 +38,7 @@ pub struct TransitionTable {
 pub struct VariableScope {
     pub label: Option<String>,
     /// Each variable's name and its index among all variables.
-    pub all: Vec<(String, usize)>,
+    pub variables: Vec<(String, usize)>,
 }
 
 /// The type of a routine variable.
@@ -53,8 +53,8 @@ pub enum VariableType {
 /// A variable, or a field of it, that a statement uses.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct VariableUse {
-    pub variable: usize,
-    pub field: Option<usize>,
+    pub variable_index: usize,
+    pub field_index: Option<usize>,
 }
 
 impl Variables {
@@ -68,7 +68,7 @@ impl Variables {
 pub(crate) fn find<'n>(scopes: &[VariableScope], names: &'n [String]) -> Option<(usize, &'n [String])> {
     let (first, rest) = names.split_first()?;
     let named = |scope: &VariableScope, name: &String| {
-        scope.all.iter().rfind(|(own, _)| own == name).map(|one| one.1)
+        scope.variables.iter().rfind(|(own, _)| own == name).map(|one| one.1)
     };
     for scope in scopes.iter().rev() {
         if let Some(place) = named(scope, first) {

@@ -122,7 +122,7 @@ impl CopyIn {
             let view = db.catalog.view(Some(txn));
             let parts = view.partitions(&table);
             let mut binder = Binder::new(db, ctx, view, &[])?;
-            let rules = binder.row_constraints(&table)?;
+            let rules = binder.bind_row_constraints(&table)?;
             let leaves = TargetLeafTables::new(binder.bind_leaf_tables(&table, parts.clone())?);
             let defaults = binder.bind_copy_defaults(&table, &targets)?;
             let foreign_key_graph = binder.foreign_key_graph(&table, parts.as_deref())?;
@@ -130,7 +130,7 @@ impl CopyIn {
                 spec.filter.as_ref().map(|filter| condition(&mut binder, &table, filter)).transpose()?;
             binder.check_privileges()?;
             binder.reject_copy_with_row_security(&table)?;
-            let others = binder.tables;
+            let others = binder.table_locks;
             lock_tables(txn, &others).await?;
             if db.catalog.version(Some(txn)) != version {
                 continue;
@@ -363,7 +363,7 @@ impl CopyIn {
         let snapshot = txn.snapshot();
         let mut cx = plain_cx(&self.db, &self.ctx, txn, &snapshot);
         for (n, target) in self.targets.iter().enumerate() {
-            if self.rules.domains.iter().any(|(column, _)| column == target) {
+            if self.rules.domain_columns.iter().any(|(column, _)| column == target) {
                 self.error_location = CopyErrorLocation::Column(n);
                 self.rules.check_domain_constraints(&[*target], &row, &mut cx).await?;
             }
@@ -378,7 +378,7 @@ impl CopyIn {
         if !cx.eval_with_retry(&mut asked).await? {
             return Ok(None);
         }
-        let mut at = self.leaves.route(&row)?;
+        let mut at = self.leaves.route_row(&row)?;
         let before = self.foreign_key_graph.triggers.get(&self.leaves.get(at).table.oid);
         if let Some(triggers) =
             before.filter(|triggers| triggers.has_before_row_triggers(TriggerEventSet::INSERT, None))
@@ -408,7 +408,7 @@ impl CopyIn {
         }
         (self.bytes, self.waiting) = (0, 0);
         let batches = std::mem::replace(&mut self.batches, empty(&self.leaves));
-        let batches = self.leaves.all().iter().zip(batches).enumerate();
+        let batches = self.leaves.as_slice().iter().zip(batches).enumerate();
         let batches = batches.filter(|(_, (_, batch))| !batch.rows.is_empty());
         let most = self.ctx.maintenance_memory();
         for (n, (leaf, Batch { rows, numbers })) in batches {
@@ -491,15 +491,15 @@ fn fast_path_not_null_columns(
 ) -> Option<Vec<usize>> {
     let leaf = leaves.get(0);
     let asks_nothing = |rules: &RowConstraints| {
-        rules.generated.is_empty()
+        rules.generated_columns.is_empty()
             && rules.checks.is_empty()
-            && rules.partition.is_none()
-            && rules.domains.is_empty()
+            && rules.partition_constraint.is_none()
+            && rules.domain_columns.is_empty()
     };
     let is_plain = is_whole
         && !leaves.has_child_tables()
         && asks_nothing(rules)
-        && asks_nothing(&leaf.rules)
+        && asks_nothing(&leaf.constraints)
         && foreign_key_graph.triggers.is_empty();
     let not_null = leaf.table.live_columns().filter(|(_, column)| column.not_null).map(|(n, _)| n);
     is_plain.then(|| not_null.collect())
@@ -512,7 +512,7 @@ fn no_null() -> SqlError {
 fn empty(leaves: &TargetLeafTables) -> Vec<Batch> {
     let batch =
         |leaf: &LeafTable| Batch { rows: RowBatch::new(leaf.table.columns.len()), numbers: Vec::new() };
-    leaves.all().iter().map(batch).collect()
+    leaves.as_slice().iter().map(batch).collect()
 }
 
 /// Returns the columns to copy: the listed ones, or by default all that are not generated.
@@ -539,7 +539,7 @@ fn forced(table: &TableInfo, columns: &[Column], named: &[String], option: &str)
 
 /// Binds the WHERE condition against the table's columns.
 fn condition(binder: &mut Binder<'_>, table: &TableInfo, filter: &CopyFilter) -> SqlResult<Expr> {
-    let (condition, ty) = binder.row_expression(&filter.0, &Scope::for_table(table, &table.name))?;
+    let (condition, ty) = binder.bind_row_expression(&filter.0, &Scope::for_table(table, &table.name))?;
     if !binder.subqueries.is_empty() {
         let message = "cannot use subquery in COPY FROM WHERE condition";
         return Err(SqlError::new(sqlstate::FEATURE_NOT_SUPPORTED, message));

@@ -220,7 +220,7 @@ impl Session {
 
     /// Returns the number of locks that the transaction block holds, or `None` outside a block.
     #[must_use]
-    pub fn block_lock_count(&self) -> Option<usize> {
+    pub fn transaction_lock_count(&self) -> Option<usize> {
         let locks = || self.block.txn.as_ref().map_or(0, Transaction::lock_mark);
         self.block.is_explicit().then(locks)
     }
@@ -471,7 +471,7 @@ impl Session {
         }
         self.ready(&mut wire.out);
         // Update the activity before the flush, because the client may immediately query it from another session.
-        self.activity.mark_idle(self.block_lock_count());
+        self.activity.mark_idle(self.transaction_lock_count());
         let start = self.stopwatch.start();
         wire.flush().await?;
         self.stopwatch.count(Part::Client, start);

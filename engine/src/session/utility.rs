@@ -359,7 +359,7 @@ impl Session {
         }
         let given = plan.columns.iter().map(|column| column.ty);
         let session = self.context.session();
-        let view = statement.plan.as_ref().map(|_| self.db.catalog.view_of(self.block.txn.as_ref()));
+        let view = statement.plan.as_ref().map(|_| self.db.catalog.snapshot_for(self.block.txn.as_ref()));
         let names = NameResolver::new(view.as_deref(), &session.search_path);
         for ((value, from), to) in values.iter_mut().zip(given).zip(types) {
             if from.oid != to.oid && !value.is_null() {

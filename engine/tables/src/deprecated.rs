@@ -95,7 +95,7 @@ impl SessionLocks {
     #[deprecated(since = "0.3.0", note = "renamed to `has_session_locks`")]
     pub fn holds_some(&self) -> bool { self.has_session_locks() }
     #[deprecated(since = "0.3.0", note = "renamed to `finish_row`")]
-    pub fn row_done(&self) { self.finish_row() }
+    pub fn row_done(&self) { self.finish_row_evaluation() }
 }
 
 #[rustfmt::skip]

@@ -120,7 +120,7 @@ fn play(name: &str, cases: &[Case], mode: Mode) -> Result<(), Failed> {
                 writeln!(
                     differences,
                     "before {}{} cannot be loaded: {}\n",
-                    case.sql, broken.object, broken.cause
+                    case.sql, broken.object_description, broken.cause
                 )?;
             }
         }

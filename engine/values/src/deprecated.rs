@@ -163,7 +163,7 @@ impl Numeric {
     #[deprecated(since = "0.3.0", note = "renamed to `apply_typmod`")]
     pub fn fit(&self, precision: u16, scale: i16) -> SqlResult<Numeric> { self.apply_typmod(precision, scale) }
     #[deprecated(since = "0.3.0", note = "renamed to `to_i64_parts`")]
-    pub fn small_parts(&self) -> Option<(i64, u32)> { self.to_i64_parts() }
+    pub fn small_parts(&self) -> Option<(i64, u32)> { self.to_unscaled_and_scale() }
     #[deprecated(since = "0.3.0", note = "renamed to `trim_scale`")]
     pub fn trimmed(self) -> Numeric { self.trim_scale() }
 }
@@ -199,7 +199,7 @@ impl RowLayout {
 #[rustfmt::skip]
 impl RowShape {
     #[deprecated(since = "0.3.0", note = "renamed to `check_matches`")]
-    pub fn must_be(&self, declared: &RowShape) -> SqlResult<()> { self.check_matches(declared) }
+    pub fn must_be(&self, declared: &RowShape) -> SqlResult<()> { self.check_column_definitions(declared) }
 }
 
 #[rustfmt::skip]

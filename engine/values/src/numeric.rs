@@ -84,7 +84,7 @@ impl Numeric {
 
     /// Returns the unscaled integer and the scale, if the number is finite and the integer fits in an `i64`.
     #[must_use]
-    pub fn to_i64_parts(&self) -> Option<(i64, u32)> {
+    pub fn to_unscaled_and_scale(&self) -> Option<(i64, u32)> {
         match &self.0 {
             Repr::Finite { unscaled, scale } => Some((unscaled.try_into().ok()?, *scale)),
             _ => None,

@@ -36,7 +36,7 @@ impl RowShape {
     }
 
     /// Checks that the fields match the query's column definition list for a function, and raises 42804 otherwise.
-    pub fn check_matches(&self, declared: &RowShape) -> SqlResult<()> {
+    pub fn check_column_definitions(&self, declared: &RowShape) -> SqlResult<()> {
         let (got, wanted) = (self.fields.len(), declared.fields.len());
         let mut pairs = self.fields.iter().zip(&declared.fields).enumerate();
         let detail = if got != wanted {

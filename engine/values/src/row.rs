@@ -134,7 +134,7 @@ impl RowLayout {
     #[must_use]
     pub fn stored_bytes<'d>(&self, column: usize, datum: &'d Datum) -> Cow<'d, [u8]> {
         match datum {
-            Datum::Text(s) if self.types[column].is_padded() => trim_blanks(s).as_bytes().into(),
+            Datum::Text(s) if self.types[column].is_blank_padded() => trim_blanks(s).as_bytes().into(),
             Datum::Text(s) => s.as_bytes().into(),
             Datum::Bytea(b) => (&**b).into(),
             Datum::Jsonb(json) => json.bytes().into(),
@@ -259,7 +259,7 @@ impl RowReader<'_> {
             }
             ColumnLocation::Var { ordinal } => match self.large.iter().find(|(column, _)| *column == n) {
                 None => get_var(
-                    places.var_value(self.bytes, ordinal, self.wide).ok_or_else(corrupt_row_error)?,
+                    places.var_column_bytes(self.bytes, ordinal, self.wide).ok_or_else(corrupt_row_error)?,
                     ty,
                     user_types,
                 ),
@@ -370,7 +370,7 @@ pub(crate) fn get_fixed(bytes: &[u8], ty: SqlType, user_types: &UserTypes) -> Sq
 
 pub(crate) fn put_var(datum: &Datum, ty: SqlType, out: &mut Vec<u8>) {
     match datum {
-        Datum::Text(s) if ty.is_padded() => out.extend_from_slice(trim_blanks(s).as_bytes()),
+        Datum::Text(s) if ty.is_blank_padded() => out.extend_from_slice(trim_blanks(s).as_bytes()),
         Datum::Text(s) => out.extend_from_slice(s.as_bytes()),
         Datum::Bytea(b) => out.extend_from_slice(b),
         // A tid is the only `Int8` datum that is stored as a variable-length column.

@@ -400,7 +400,7 @@ impl SqlType {
     /// Whether this is `char(n)`, whose values are stored without their padding. `bpchar` without a length keeps its trailing blanks.
     #[inline]
     #[must_use]
-    pub fn is_padded(self) -> bool {
+    pub fn is_blank_padded(self) -> bool {
         self.oid == oids::BPCHAR && self.typmod >= 0
     }
 

@@ -20,23 +20,25 @@ const SET_ASIDE: [&str; 2] = [".before-rewind-", ".before-follow-"];
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Entry {
     /// The volume's cluster and ID.
-    pub volume: (ClusterId, VolumeId),
+    pub volume_key: (ClusterId, VolumeId),
     /// The volume's newest description.
     pub description: VolumeDescription,
     /// The volume's names, oldest first.
-    pub names: Vec<VolumeNameRecord>,
+    pub name_history: Vec<VolumeNameRecord>,
 }
 
 impl Entry {
     /// Returns the volume's most recent name.
     #[must_use]
     pub fn name(&self) -> &str {
-        self.names.last().map_or(&self.description.name, |last| &last.name)
+        self.name_history.last().map_or(&self.description.name, |last| &last.name)
     }
 
     /// Returns each of the volume's names with the time at which it was replaced, or `None` for the most recent name.
     pub fn name_periods(&self) -> impl Iterator<Item = (&VolumeNameRecord, Option<u64>)> {
-        self.names.iter().zip(self.names.iter().skip(1).map(|next| Some(next.since)).chain([None]))
+        self.name_history
+            .iter()
+            .zip(self.name_history.iter().skip(1).map(|next| Some(next.named_at_micros)).chain([None]))
     }
 }
 
@@ -88,19 +90,19 @@ impl Catalog {
     /// Returns the volume with this cluster and ID.
     #[must_use]
     pub fn get(&self, of: (ClusterId, VolumeId)) -> Option<&Entry> {
-        self.volumes.iter().find(|entry| entry.volume == of)
+        self.volumes.iter().find(|entry| entry.volume_key == of)
     }
 
     /// Returns the volume that had the name `text` at time `at` (Unix time in microseconds; `None` means now). If no volume ever
     /// had that name, `text` is parsed as a volume ID.
     pub fn resolve(&self, text: &str, at: Option<u64>) -> Result<&Entry, ResolveError<'_>> {
-        let had_name = |entry: &&Entry| entry.names.iter().any(|naming| naming.name == text);
+        let had_name = |entry: &&Entry| entry.name_history.iter().any(|naming| naming.name == text);
         let holders: Vec<&Entry> = self.volumes.iter().filter(had_name).collect();
         if holders.is_empty() {
-            let found = self.volumes.iter().filter(|entry| Some(entry.volume.1) == parse_volume_id(text));
+            let found = self.volumes.iter().filter(|entry| Some(entry.volume_key.1) == parse_volume_id(text));
             return single(found.collect());
         }
-        if holders.iter().map(|entry| entry.volume.0).collect::<BTreeSet<_>>().len() > 1 {
+        if holders.iter().map(|entry| entry.volume_key.0).collect::<BTreeSet<_>>().len() > 1 {
             return Err(ResolveError::Ambiguous(holders));
         }
         // A name that contains a `SET_ASIDE` substring was generated for one replaced volume. It identifies
@@ -112,18 +114,20 @@ impl Catalog {
             all.filter(|(_, (naming, _))| naming.name == text)
         };
         let covering = || {
-            periods()
-                .filter(|(_, (naming, until))| naming.since <= at && until.is_none_or(|until| at < until))
+            periods().filter(|(_, (naming, until))| {
+                naming.named_at_micros <= at && until.is_none_or(|until| at < until)
+            })
         };
         // Names are unique within a cluster. If several volumes claim this name, choose the one that was most
         // recently known to have it: the others must have been dropped.
-        let seen = covering()
-            .filter_map(|(entry, (naming, _))| Some((naming.seen.filter(|seen| *seen <= at)?, entry)));
+        let seen = covering().filter_map(|(entry, (naming, _))| {
+            Some((naming.observed_at_micros.filter(|seen| *seen <= at)?, entry))
+        });
         if let Some((_, entry)) = seen.max_by_key(|(seen, _)| *seen) {
             return Ok(entry);
         }
-        match periods().min_by_key(|(_, (naming, _))| naming.since) {
-            Some((first, (naming, _))) if at < naming.since => Ok(first),
+        match periods().min_by_key(|(_, (naming, _))| naming.named_at_micros) {
+            Some((first, (naming, _))) if at < naming.named_at_micros => Ok(first),
             _ if covering().next().is_none() => Err(ResolveError::Ambiguous(holders.clone())),
             _ => single(covering().map(|(entry, _)| entry).collect()),
         }
@@ -155,10 +159,10 @@ impl Catalog {
         let origin = |of: &(ClusterId, VolumeId)| {
             self.get(*of)?.description.origin.as_ref().map(|origin| (origin.cluster, origin.volume))
         };
-        std::iter::successors(Some(entry.volume), origin)
+        std::iter::successors(Some(entry.volume_key), origin)
             .take(self.volumes.len() + 1)
             .last()
-            .unwrap_or(entry.volume)
+            .unwrap_or(entry.volume_key)
     }
 }
 
@@ -202,7 +206,7 @@ pub async fn read_entry(
     if names.is_empty() {
         names.push(VolumeNameRecord::from_description(&about.document));
     }
-    Ok(Some(Entry { volume: of, description: about.document, names }))
+    Ok(Some(Entry { volume_key: of, description: about.document, name_history: names }))
 }
 
 #[cfg(test)]

@@ -31,7 +31,7 @@ fn about(name: &str, origin: Option<u64>) -> VolumeDescription {
 
 /// Records the volume's description at time `micros`, which also serves as its epoch.
 fn see(archive: &MemoryArchive, volume: u64, about: &VolumeDescription, micros: u64, is_new_name: bool) {
-    let sighting = DescriptionTimestamp { micros, epoch: VolumeEpoch(micros), is_new_name };
+    let sighting = DescriptionTimestamp { unix_micros: micros, epoch: VolumeEpoch(micros), is_new_name };
     block_on(publish_description(archive, (CLUSTER, VolumeId(volume)), about, sighting, &[]))
         .expect("recorded");
 }
@@ -39,9 +39,9 @@ fn see(archive: &MemoryArchive, volume: u64, about: &VolumeDescription, micros: 
 /// Resolves a name to a volume ID, or returns the candidate IDs as the error.
 fn resolve(archive: &MemoryArchive, text: &str, at: Option<u64>) -> Result<u64, Vec<u64>> {
     match block_on(Catalog::read(archive, None, text)).expect("readable").resolve(text, at) {
-        Ok(entry) => Ok(entry.volume.1.0),
+        Ok(entry) => Ok(entry.volume_key.1.0),
         Err(ResolveError::Unknown) => Err(Vec::new()),
-        Err(ResolveError::Ambiguous(all)) => Err(all.iter().map(|entry| entry.volume.1.0).collect()),
+        Err(ResolveError::Ambiguous(all)) => Err(all.iter().map(|entry| entry.volume_key.1.0).collect()),
     }
 }
 
@@ -109,7 +109,7 @@ fn swaps_that_the_archive_missed_are_inserted_once() {
     {
         let swaps = [(first, 20), (second, 30), (first, 40), (second, 50)];
         let swaps = swaps.map(|(name, at)| (name.to_owned(), VolumeEpoch(at), at));
-        let now = DescriptionTimestamp { micros: 60, epoch: VolumeEpoch(60), is_new_name: false };
+        let now = DescriptionTimestamp { unix_micros: 60, epoch: VolumeEpoch(60), is_new_name: false };
         block_on(publish_description(
             &archive,
             (CLUSTER, VolumeId(volume)),
@@ -121,7 +121,7 @@ fn swaps_that_the_archive_missed_are_inserted_once() {
     }
     assert_eq!([15, 25, 35, 45, 55].map(|at| resolve(&archive, "main", Some(at))), [1, 2, 1, 2, 1].map(Ok));
     let catalog = block_on(Catalog::read(&archive, None, "main")).expect("readable");
-    assert_eq!(catalog.volumes.iter().map(|entry| entry.names.len()).collect::<Vec<_>>(), [5, 4]);
+    assert_eq!(catalog.volumes.iter().map(|entry| entry.name_history.len()).collect::<Vec<_>>(), [5, 4]);
 }
 
 #[test]

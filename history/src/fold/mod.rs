@@ -34,8 +34,8 @@ pub async fn fold(
         parts.push(Run::open(archive, &group.object(object), id, *bytes).await?);
         if run.has_records() {
             match SealTimes::read(archive, &group.object(object), id, *bytes).await? {
-                part if part.from > *from => times = part,
-                part => times.batches.extend(part.batches),
+                part if part.start_lsn > *from => times = part,
+                part => times.batch_times.extend(part.batch_times),
             }
         }
     }

@@ -13,26 +13,34 @@ use crate::name::{ObjectName, volume_folder};
 
 const NAMES_FORMAT: u32 = 1;
 
-/// One name of a volume, valid from `since` until the volume's next name.
+/// One name of a volume, valid from `named_at_micros` until the volume's next name.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub struct VolumeNameRecord {
     pub name: String,
     /// When the volume received the name, as Unix time in microseconds, or 0 if unknown.
-    pub since: u64,
+    #[serde(rename = "since")]
+    pub named_at_micros: u64,
     /// A time at which the volume is known to have had the name. `None` if the name comes from a description written by an older
     /// build.
-    pub seen: Option<u64>,
-    /// The volume epoch at time `seen`. Swapping names raises the epoch, so the epoch orders these records without relying on
+    #[serde(rename = "seen")]
+    pub observed_at_micros: Option<u64>,
+    /// The volume epoch at time `observed_at_micros`. Swapping names raises the epoch, so the epoch orders these records without relying on
     /// clocks.
-    pub epoch: VolumeEpoch,
+    #[serde(rename = "epoch")]
+    pub observed_epoch: VolumeEpoch,
 }
 
 impl VolumeNameRecord {
     /// Returns the name record for a volume that has a description but no name history.
     #[must_use]
     pub fn from_description(about: &VolumeDescription) -> VolumeNameRecord {
-        VolumeNameRecord { name: about.name.clone(), since: 0, seen: None, epoch: VolumeEpoch(0) }
+        VolumeNameRecord {
+            name: about.name.clone(),
+            named_at_micros: 0,
+            observed_at_micros: None,
+            observed_epoch: VolumeEpoch(0),
+        }
     }
 }
 
@@ -69,7 +77,7 @@ impl VersionedDocument for VolumeNameHistory {
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct DescriptionTimestamp {
     /// Unix time in microseconds.
-    pub micros: u64,
+    pub unix_micros: u64,
     pub epoch: VolumeEpoch,
     /// Whether the volume received its name at exactly this time.
     pub is_new_name: bool,
@@ -85,12 +93,17 @@ pub fn add_name_swaps(names: &mut Vec<VolumeNameRecord>, swaps: &[NameSwap]) {
         // An existing record of this swap may carry any epoch from the swap's own up to that of the next
         // swap.
         let epochs = *epoch..swaps.get(index + 1).map_or(VolumeEpoch(u64::MAX), |(_, next, _)| *next);
-        if !names.iter().any(|known| known.name == *name && epochs.contains(&known.epoch)) {
-            let at = names.partition_point(|known| known.epoch < *epoch);
-            let since = names[..at].last().map_or(*micros, |previous| previous.since.max(*micros));
+        if !names.iter().any(|known| known.name == *name && epochs.contains(&known.observed_epoch)) {
+            let at = names.partition_point(|known| known.observed_epoch < *epoch);
+            let since = names[..at].last().map_or(*micros, |previous| previous.named_at_micros.max(*micros));
             names.insert(
                 at,
-                VolumeNameRecord { name: name.clone(), since, seen: Some(*micros), epoch: *epoch },
+                VolumeNameRecord {
+                    name: name.clone(),
+                    named_at_micros: since,
+                    observed_at_micros: Some(*micros),
+                    observed_epoch: *epoch,
+                },
             );
         }
     }
@@ -148,7 +161,7 @@ pub async fn publish_description(
     archive: &dyn Archive,
     of: (ClusterId, VolumeId),
     about: &VolumeDescription,
-    DescriptionTimestamp { micros, epoch, is_new_name }: DescriptionTimestamp,
+    DescriptionTimestamp { unix_micros: micros, epoch, is_new_name }: DescriptionTimestamp,
     swaps: &[NameSwap],
 ) -> Result<(), DocumentError> {
     let (number, described) = match read_newest::<VolumeDescription>(archive, &of).await {
@@ -166,10 +179,16 @@ pub async fn publish_description(
         add_name_swaps(&mut names, swaps);
         match names.last() {
             Some(last) if last.name == about.name => {}
-            Some(last) if last.epoch > epoch => return Ok(()),
+            Some(last) if last.observed_epoch > epoch => return Ok(()),
             last => {
-                let since = last.map_or(if is_new_name { micros } else { 0 }, |last| micros.max(last.since));
-                names.push(VolumeNameRecord { name: about.name.clone(), since, seen: Some(micros), epoch });
+                let since = last
+                    .map_or(if is_new_name { micros } else { 0 }, |last| micros.max(last.named_at_micros));
+                names.push(VolumeNameRecord {
+                    name: about.name.clone(),
+                    named_at_micros: since,
+                    observed_at_micros: Some(micros),
+                    observed_epoch: epoch,
+                });
             }
         }
         let is_current = names == stored.names && stored.damage.is_none();

@@ -95,9 +95,9 @@ impl RunBuilder {
                 .is_ok_and(|record| record.links.is_cpl)
         };
         let cpl = batch.record_locations().iter().rev().filter(|at| at.lsn <= last).find(is_cpl);
-        let before = self.times.batches.last().map_or(Lsn::ZERO, |before| before.last);
+        let before = self.times.batch_times.last().map_or(Lsn::ZERO, |before| before.last_consistency_point);
         let last = cpl.map_or(batch.header().vdl, |at| at.lsn).max(before);
-        self.times.batches.push(SealTime { last, micros });
+        self.times.batch_times.push(SealTime { last_consistency_point: last, sealed_at_micros: micros });
     }
 
     /// Returns the pages that have at least `bytes` of records, so that an image would save readers much

@@ -32,9 +32,9 @@ const BYTES_MAX: u64 = 256 << 20;
 pub struct SealTime {
     /// The batch's last consistency point that was not truncated. If the batch has none, this is the last consistency point that
     /// was durable when the batch was sealed.
-    pub last: Lsn,
+    pub last_consistency_point: Lsn,
     /// Unix time in microseconds, by the writer's clock.
-    pub micros: u64,
+    pub sealed_at_micros: u64,
 }
 
 /// The seal times of all batches in one run.
@@ -42,35 +42,38 @@ pub struct SealTime {
 pub struct SealTimes {
     /// Only batches above this LSN have seal times. Earlier log was archived by an older build, which stored
     /// whole seconds for group 0 only.
-    pub from: Lsn,
+    pub start_lsn: Lsn,
     /// The seal time of each batch, in log order.
-    pub batches: Vec<SealTime>,
+    pub batch_times: Vec<SealTime>,
 }
 
 impl SealTimes {
     /// Creates an empty set of seal times that covers the log above `from`.
     #[must_use]
     pub fn starting_after(from: Lsn) -> SealTimes {
-        SealTimes { from, batches: Vec::new() }
+        SealTimes { start_lsn: from, batch_times: Vec::new() }
     }
 
     /// Returns the earliest and the latest seal time, in whole seconds.
     pub(super) fn seconds(&self) -> impl Iterator<Item = u32> {
         let all = || {
-            self.batches
+            self.batch_times
                 .iter()
-                .map(|batch| u32::try_from(batch.micros / MICROS_PER_SECOND).unwrap_or(u32::MAX))
+                .map(|batch| u32::try_from(batch.sealed_at_micros / MICROS_PER_SECOND).unwrap_or(u32::MAX))
         };
         all().min().into_iter().chain(all().max())
     }
 
     pub(super) fn encode(&self, id: &RunId) -> Vec<u8> {
         let mut body = Vec::new();
-        put_varint(&mut body, self.from.0);
-        let mut before = SealTime { last: self.from, micros: 0 };
-        for batch in &self.batches {
-            let step = batch.micros.wrapping_sub(before.micros) as i64;
-            put_varint(&mut body, batch.last.0.wrapping_sub(before.last.0));
+        put_varint(&mut body, self.start_lsn.0);
+        let mut before = SealTime { last_consistency_point: self.start_lsn, sealed_at_micros: 0 };
+        for batch in &self.batch_times {
+            let step = batch.sealed_at_micros.wrapping_sub(before.sealed_at_micros) as i64;
+            put_varint(
+                &mut body,
+                batch.last_consistency_point.0.wrapping_sub(before.last_consistency_point.0),
+            );
             put_varint(&mut body, ((step << 1) ^ (step >> 63)) as u64);
             before = *batch;
         }
@@ -81,17 +84,19 @@ impl SealTimes {
     fn decode(body: &[u8]) -> Result<SealTimes, DecodeError> {
         let mut reader = Reader::new(body);
         let mut times = SealTimes::starting_after(Lsn(reader.varint()?));
-        let mut batch = SealTime { last: times.from, micros: 0 };
+        let mut batch = SealTime { last_consistency_point: times.start_lsn, sealed_at_micros: 0 };
         while !reader.is_empty() {
-            batch.last = Lsn(batch.last.0.wrapping_add(reader.varint()?));
+            batch.last_consistency_point = Lsn(batch.last_consistency_point.0.wrapping_add(reader.varint()?));
             let step = reader.varint()?;
-            batch.micros = batch.micros.wrapping_add((step >> 1) ^ (step & 1).wrapping_neg());
-            times.batches.push(batch);
+            batch.sealed_at_micros =
+                batch.sealed_at_micros.wrapping_add((step >> 1) ^ (step & 1).wrapping_neg());
+            times.batch_times.push(batch);
         }
         Ok(times)
     }
 
-    /// Reads the seal times of a run whose size in the run list is `size`. If the run has none, the result covers none of its log.
+    /// Reads the seal times that are stored after a run, at offset `size` (the run's size in the run list). The result is empty if
+    /// the run has no seal times.
     pub async fn read(archive: &dyn Archive, object: &str, id: RunId, size: u64) -> Result<Self, ReadError> {
         let header = match archive.read(object, size..size + HEADER).await {
             Ok(header) if header.first() != Some(&PADDING) => header,

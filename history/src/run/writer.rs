@@ -171,7 +171,7 @@ impl RunWriter {
 
     /// Appends the seal times, if there are any, after the finished run.
     pub fn add_seal_times(&mut self, finished: FinishedRun, times: &SealTimes) -> FinishedRun {
-        if !times.batches.is_empty() {
+        if !times.batch_times.is_empty() {
             self.out.extend_from_slice(&times.encode(&self.id));
         }
         let all: Vec<u32> = finished.seconds.into_iter().flatten().chain(times.seconds()).collect();

@@ -80,7 +80,7 @@ impl<'s> PageFilter<'s> {
             if self.writers.last() != Some(writer) {
                 self.writers.push(*writer);
             }
-            let is_plain = shape.offsets.is_plain(row);
+            let is_plain = shape.offsets.is_plain_row(row);
             if version[0] & FLAG_DELETED != 0 || is_plain && !self.passes(row)? {
                 continue;
             }

@@ -58,7 +58,7 @@ impl Shape {
     pub(super) fn pack(&self, row: &[u8], out: &mut Vec<u8>) -> Option<()> {
         self.fixed.iter().for_each(|place| out.extend_from_slice(&row[place.clone()]));
         for ordinal in &self.varying {
-            put_byte_string(out, self.offsets.var_value(row, *ordinal, false)?);
+            put_byte_string(out, self.offsets.var_column_bytes(row, *ordinal, false)?);
         }
         Some(())
     }

@@ -257,7 +257,8 @@ impl ArchiveWriter {
 
     async fn identify(&self, archive: &dyn Archive) -> Result<(), HistoryError> {
         let Some(identity) = &self.identity else { return Ok(()) };
-        let fresh = ArchiveMarker { created: self.now(), random: self.random(), by_operator: false };
+        let fresh =
+            ArchiveMarker { created_at_secs: self.now(), nonce: self.random(), is_operator_created: false };
         identity.check(archive, self.cluster, fresh).await
     }
 
@@ -464,7 +465,7 @@ impl ArchiveWriter {
         self.ensure_encryption(volume).await?;
         self.restore_lost_pins(&branches).await?;
         let sighting =
-            DescriptionTimestamp { micros: self.now() * MICROS_PER_SECOND, epoch, is_new_name: false };
+            DescriptionTimestamp { unix_micros: self.now() * MICROS_PER_SECOND, epoch, is_new_name: false };
         Ok(list::publish_description(
             &*self.archive().await?,
             (self.cluster, volume),

@@ -45,7 +45,11 @@ fn main() -> ExitCode {
         FireConfig { sextant: arguments.sextant.unwrap_or_else(beside), limit, seed: arguments.seed };
     match sextant_fire::run_with_options(
         &config,
-        ExtraOptions { backups: arguments.backups, tls: arguments.tls, short: arguments.short },
+        ExtraOptions {
+            uses_backups: arguments.backups,
+            uses_tls: arguments.tls,
+            is_short_run: arguments.short,
+        },
     ) {
         Ok(report) => {
             println!("\n{report}");

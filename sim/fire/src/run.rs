@@ -55,12 +55,12 @@ pub struct FireConfig {
 #[derive(Debug, Clone, Copy, Default)]
 pub struct ExtraOptions {
     /// Adds an archive, a spare storage node, and a simulated operator that uses both.
-    pub backups: bool,
+    pub uses_backups: bool,
     /// Enables TLS between the processes. The calling process keeps using that certificate, so it can do only one such run.
-    pub tls: bool,
+    pub uses_tls: bool,
     /// Makes the run cheap enough to run many in parallel: skips the fixed initial faults, adds client think
     /// time, and compares fewer pages.
-    pub short: bool,
+    pub is_short_run: bool,
 }
 
 /// The reason why a run ended without a result. Cleanup has been done.
@@ -124,14 +124,14 @@ pub fn run_with_options(config: &FireConfig, extras: ExtraOptions) -> Result<Rep
         let mut rng = Rng::new(config.seed).fork();
         let mut cluster =
             Cluster::new(&config.sextant, folder.path(), place, Ports::reserve(), &mut rng).await?;
-        if extras.tls {
+        if extras.uses_tls {
             cluster.use_tls(&certificate(&config.sextant, folder.path())?);
         }
-        if extras.backups {
+        if extras.uses_backups {
             cluster.use_archive(&config.sextant, folder.path())?;
         }
         tokio::select! {
-            outcome = under_fire(config, extras.short, &mut cluster, disk.as_ref(), &mut report) => outcome,
+            outcome = under_fire(config, extras.is_short_run, &mut cluster, disk.as_ref(), &mut report) => outcome,
             () = shutdown::wait_for_signal() => Err(FireError::Interrupted),
         }
         // Dropping the cluster kills its remaining processes.

@@ -64,7 +64,7 @@ impl World {
         self.stats.acked
     }
 
-    /// Whether the volume under test still depends on an origin.
+    /// Whether the volume under test is a branch that has not yet copied all pages from its source volume.
     pub(crate) fn has_origin(&self) -> bool {
         self.meta
             .info()

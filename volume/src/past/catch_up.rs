@@ -36,7 +36,7 @@ pub struct LiveCluster<'a> {
     /// The cluster's event history. It is needed only to resolve a volume name at a past time.
     pub events: &'a [Event],
     /// A callback that periodically receives the time waited so far and the number of log bytes not yet archived.
-    pub progress: &'a dyn Fn(Duration, u64),
+    pub on_progress: &'a dyn Fn(Duration, u64),
 }
 
 impl LiveCluster<'_> {
@@ -52,8 +52,8 @@ impl LiveCluster<'_> {
         wanted: &str,
     ) -> Result<Catalog, DocumentError> {
         let mut catalog = Catalog::read(archive, cluster, wanted).await?;
-        for entry in catalog.volumes.iter_mut().filter(|entry| entry.volume.0 == self.view.cluster) {
-            add_name_swaps(&mut entry.names, &name_swaps_of(self.events, entry.volume.1));
+        for entry in catalog.volumes.iter_mut().filter(|entry| entry.volume_key.0 == self.view.cluster) {
+            add_name_swaps(&mut entry.name_history, &name_swaps_of(self.events, entry.volume_key.1));
         }
         Ok(catalog)
     }
@@ -135,7 +135,7 @@ pub(super) async fn catch_up<'a>(
             moved = (Instant::now(), progress);
         }
         let highest = volume.pgs.iter().map(reached).max().unwrap_or(Lsn::ZERO).max(begins);
-        (live.progress)(began.elapsed(), goal.map_or(0, |goal| goal.0.saturating_sub(highest.0)));
+        (live.on_progress)(began.elapsed(), goal.map_or(0, |goal| goal.0.saturating_sub(highest.0)));
         if moved.0.elapsed() > TIMEOUT {
             let name = volume.name.clone();
             return Err(match goal {

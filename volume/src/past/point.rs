@@ -1,7 +1,7 @@
 //! Resolves a volume name and a time to a volume and an LSN, across rewinds, clones and restores. The CLI
 //! commands and the `sextant.as_of` setting both use this module.
 //!
-//! Invariant: the resulting point includes every commit that was acknowledged before [`RecoveryTarget::time`], and none that began after
+//! Invariant: the resulting point includes every commit that was acknowledged before [`RecoveryTarget::unix_micros`], and none that began after
 //! it.
 
 use std::time::{Duration, SystemTime, UNIX_EPOCH};
@@ -102,8 +102,8 @@ impl PointError {
                 origin.map(|origin| format!(", branch of volume {} at LSN {}", origin.volume, origin.lsn));
             format!(
                 "ID {} of cluster {} (last named \"{}\"{})",
-                entry.volume.1,
-                entry.volume.0,
+                entry.volume_key.1,
+                entry.volume_key.0,
                 entry.name(),
                 origin.unwrap_or_default()
             )
@@ -116,16 +116,16 @@ impl PointError {
 #[derive(Debug, Clone)]
 pub struct RecoveryTarget {
     /// The archive that contains the point.
-    pub archive: String,
+    pub archive_location: String,
     /// The cluster and volume whose log contains the point. This may be an origin of the requested volume.
-    pub volume: VolumeKey,
-    /// The archived description of `volume`.
+    pub volume_key: VolumeKey,
+    /// The archived description of `volume_key`.
     pub description: VolumeDescription,
     /// The point's LSN.
     pub lsn: Lsn,
     /// A Unix time in microseconds at which the data had this state. It is the requested time, unless the archive ends earlier or
     /// the volume did not exist yet. It is `None` for the present, or if the archive has no timestamps.
-    pub time: Option<u64>,
+    pub unix_micros: Option<u64>,
 }
 
 /// Returns the current Unix time in microseconds.
@@ -166,13 +166,13 @@ pub async fn restore_point_of_live_volume(
             // case, use this volume or one of its origins, if its archive covers exactly that time.
             Err(ResolveError::Ambiguous(all)) => {
                 let own = restore_point_at_time(address, of, Some(at), Some(live)).await?;
-                return if own.time == Some(at) {
+                return if own.unix_micros == Some(at) {
                     Ok(own)
                 } else {
                     Err(PointError::ambiguous(&volume.name, &all))
                 };
             }
-            found => of = found.ok().flatten().map_or(of, |entry| entry.volume),
+            found => of = found.ok().flatten().map_or(of, |entry| entry.volume_key),
         }
     }
     restore_point_at_time(address, of, at, Some(live)).await
@@ -226,7 +226,8 @@ pub async fn restore_point_at_time(
             (Err(error), _) => error.into(),
         });
     };
-    let created = entry.and_then(|entry| entry.names.first().and_then(|first| first.seen));
+    let created =
+        entry.and_then(|entry| entry.name_history.first().and_then(|first| first.observed_at_micros));
     let existed = at.is_none_or(|at| created.is_some_and(|created| created <= at));
     in_origin(address, origin, at.filter(|_| !existed), (existed && is_complete).then_some(at)).await
 }
@@ -312,11 +313,11 @@ async fn checked(
         None => history.time_at_lsn(lsn).await?,
     };
     Ok(RecoveryTarget {
-        archive: address.to_owned(),
-        volume: of,
+        archive_location: address.to_owned(),
+        volume_key: of,
         description: history.description().clone(),
         lsn,
-        time,
+        unix_micros: time,
     })
 }
 
@@ -338,7 +339,7 @@ pub async fn restore_point_for_engine(
             let volume = volume.ok_or(MetaError::UnknownVolume { name })?;
             restore_point_of_live_volume(
                 &archive,
-                LiveCluster { view: &view, events: &events.unwrap_or_default(), progress: &|_, _| () },
+                LiveCluster { view: &view, events: &events.unwrap_or_default(), on_progress: &|_, _| () },
                 volume,
                 Some(micros),
             )
@@ -349,10 +350,14 @@ pub async fn restore_point_for_engine(
             let Ok(entry) = catalog.resolve_across_rewinds(of, &name, micros) else {
                 return Err(error.into());
             };
-            let found =
-                restore_point_at_time(&archive, entry.map_or(of, |entry| entry.volume), Some(micros), None)
-                    .await?;
-            if found.time == Some(micros) { Ok(found) } else { Err(error.into()) }
+            let found = restore_point_at_time(
+                &archive,
+                entry.map_or(of, |entry| entry.volume_key),
+                Some(micros),
+                None,
+            )
+            .await?;
+            if found.unix_micros == Some(micros) { Ok(found) } else { Err(error.into()) }
         }
     };
     on_blocking_thread(address, find).await?

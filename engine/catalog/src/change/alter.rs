@@ -22,7 +22,7 @@ pub(crate) type CatalogRowKey = (u32, Vec<u8>);
 pub(crate) fn catalog_row_key(row: &CatalogRow) -> (CatalogRowKey, Vec<Datum>) {
     let (def, row) = row;
     let values: Vec<Datum> =
-        def.indexes[0].columns.iter().map(|column| row[def.column_position(column)].clone()).collect();
+        def.indexes[0].column_names.iter().map(|column| row[def.column_position(column)].clone()).collect();
     let mut bytes = Vec::new();
     // These keys consist only of numbers and names, so one type serves to encode all their values.
     values.iter().for_each(|value| key::encode(value, SqlType::INT8, Default::default(), &mut bytes));
@@ -60,8 +60,10 @@ impl Catalog {
         for index in &new.indexes {
             self.put(txn, Relation::Index(index.clone()));
             // A column's new type may not accept its operator class or collation.
-            let clauses =
-                IndexClauses::from_stored(view.index_clauses(index.oid).to_stored(), &index.columns);
+            let clauses = IndexClauses::from_stored(
+                view.index_definition_clauses(index.oid).to_stored(),
+                &index.columns,
+            );
             self.set_index_clauses(txn, index, clauses).await?;
         }
         let new = Arc::new(new);

@@ -18,7 +18,7 @@ impl Catalog {
         (name, condition): (String, String),
         (valid, alone): (bool, bool),
     ) -> SqlResult<Arc<TableInfo>> {
-        let check = CheckInfo { oid: self.fresh_oid(), name, condition, valid, alone, merged: false };
+        let check = CheckInfo { oid: self.allocate_oid(), name, condition, valid, alone, merged: false };
         self.add(txn, vec![rows::check_constraint_row(table, &check)]).await?;
         let mut changed = table.clone();
         changed.checks.push(check);

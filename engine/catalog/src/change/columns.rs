@@ -16,7 +16,7 @@ fn key(table: &TableInfo, n: usize) -> [Datum; 2] {
 impl Catalog {
     /// Fails for a column that could not be loaded, because its type is a placeholder that must not be stored.
     fn require_column_loaded(&self, txn: &Transaction, table: &TableInfo, n: usize) -> SqlResult<()> {
-        self.view_of(Some(txn)).require_loaded(crate::DefinitionId::Column(table.oid, n))
+        self.snapshot_for(Some(txn)).require_loaded(crate::DefinitionId::Column(table.oid, n))
     }
 
     /// Sets or clears NOT NULL on the given zero-based columns and returns the changed table. Before setting it, the caller

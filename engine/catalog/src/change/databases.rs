@@ -155,8 +155,8 @@ impl Catalog {
         copied: CopiedDatabase,
         (owner, locale): (u32, &DatabaseLocale),
     ) -> SqlResult<()> {
-        let CopiedDatabase { catalog, sequences } = copied;
-        let oid = self.fresh_oid();
+        let CopiedDatabase { pg_class_root: catalog, sequences_root: sequences } = copied;
+        let oid = self.allocate_oid();
         let new = DatabaseInfo { oid, catalog, sequences, ..new };
         self.register_database(txn, new, owner, None).await?;
         self.set_locale(txn, oid, locale).await

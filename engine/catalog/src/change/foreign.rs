@@ -42,7 +42,7 @@ impl Catalog {
         new: NewForeignKey,
     ) -> SqlResult<Arc<TableInfo>> {
         let key = Arc::new(ForeignKeyInfo {
-            oid: self.fresh_oid(),
+            oid: self.allocate_oid(),
             name: new.name,
             columns: new.columns,
             parent: new.parent,

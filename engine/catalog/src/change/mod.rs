@@ -215,7 +215,7 @@ impl Catalog {
     /// Creates a table without indexes.
     pub async fn create_table(&self, txn: &mut Transaction, new: NewTable) -> SqlResult<Arc<TableInfo>> {
         let tree = txn.create_tree().await?;
-        let oid = self.fresh_oid();
+        let oid = self.allocate_oid();
         let view = self.view(Some(txn));
         let columns: Vec<ColumnInfo> = new
             .columns
@@ -290,7 +290,7 @@ impl Catalog {
     ) -> SqlResult<Arc<IndexInfo>> {
         self.view(Some(txn)).require_readable(table)?;
         let tree = txn.create_tree().await?;
-        let oid = self.fresh_oid();
+        let oid = self.allocate_oid();
         let entries = self.prepare_entry_kind(new.method, &new.columns).await?;
         let predicate = new.predicate.as_ref();
         let store = index::store(
@@ -427,7 +427,8 @@ impl Catalog {
         for index in &mut changed.indexes {
             let tree = self.fresh_tree(txn, index.store.tree).await?;
             *index = index.with_root_and_columns(tree.root, &table.columns);
-            let row = rows::index_pg_class_row(index, self.view(Some(txn)).index_clauses(index.oid));
+            let row =
+                rows::index_pg_class_row(index, self.view(Some(txn)).index_definition_clauses(index.oid));
             self.replace(txn, 0, &[Datum::Oid(index.oid)], row).await?;
         }
         self.replace(txn, 0, &[Datum::Oid(table.oid)], rows::table_pg_class_row(&changed)).await?;
@@ -526,7 +527,7 @@ impl Catalog {
         txn: &mut Transaction,
         new: NewSequence,
     ) -> SqlResult<Arc<SequenceInfo>> {
-        let oid = self.fresh_oid();
+        let oid = self.allocate_oid();
         let sequence = Arc::new(SequenceInfo {
             oid,
             file: oid,
@@ -590,7 +591,7 @@ impl Catalog {
         new: SequenceInfo,
         (value, is_called): (i64, bool),
     ) -> SqlResult<()> {
-        let new = SequenceInfo { file: self.fresh_oid(), ..new };
+        let new = SequenceInfo { file: self.allocate_oid(), ..new };
         self.sequences.set_value(&new, value, is_called).await?;
         self.alter_sequence(txn, old, new).await
     }
@@ -607,7 +608,7 @@ impl Catalog {
 
     /// Restarts a sequence at its start value.
     pub async fn restart_sequence(&self, txn: &mut Transaction, sequence: &SequenceInfo) -> SqlResult<()> {
-        let again = Arc::new(SequenceInfo { file: self.fresh_oid(), ..sequence.clone() });
+        let again = Arc::new(SequenceInfo { file: self.allocate_oid(), ..sequence.clone() });
         self.sequences.restart_at(&again, Some(again.start)).await?;
         for row in rows::sequence_rows(&again) {
             self.replace(txn, 0, &[Datum::Oid(again.oid)], row).await?;
@@ -628,7 +629,7 @@ impl Catalog {
 
     /// Creates a schema.
     pub async fn create_namespace(&self, txn: &mut Transaction, name: &str) -> SqlResult<()> {
-        let oid = self.fresh_oid();
+        let oid = self.allocate_oid();
         self.add(txn, vec![rows::namespace_row(name, oid)]).await?;
         self.change(txn, Change::PutNamespace(name.to_owned(), oid));
         txn.begin_statement();

@@ -14,7 +14,7 @@ impl Catalog {
     pub async fn put_policy(&self, txn: &mut Transaction, new: PolicyInfo) -> SqlResult<()> {
         let new = match new.oid {
             0 => {
-                let new = PolicyInfo { oid: self.fresh_oid(), ..new };
+                let new = PolicyInfo { oid: self.allocate_oid(), ..new };
                 self.add(txn, vec![new.to_catalog_row()]).await?;
                 new
             }

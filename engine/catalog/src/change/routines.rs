@@ -14,7 +14,7 @@ use crate::{Catalog, ObjectAddress, RoutineBody, RoutineInfo, TriggerInfo, syste
 impl Catalog {
     /// Creates a routine and returns its new OID.
     pub async fn create_routine(&self, txn: &mut Transaction, new: RoutineInfo) -> SqlResult<u32> {
-        let new = RoutineInfo { oid: self.fresh_oid(), ..new };
+        let new = RoutineInfo { oid: self.allocate_oid(), ..new };
         let (oid, namespace) = (new.oid, new.namespace);
         let added = self.add(txn, vec![catalog_row(&new)]).await;
         added.map_err(|error| routine_taken(error, &new.name))?;
@@ -62,7 +62,7 @@ impl Catalog {
         new: TriggerInfo,
         old: Option<u32>,
     ) -> SqlResult<()> {
-        let new = TriggerInfo { oid: old.unwrap_or_else(|| self.fresh_oid()), ..new };
+        let new = TriggerInfo { oid: old.unwrap_or_else(|| self.allocate_oid()), ..new };
         let row = pg_trigger_row(&new);
         let written = match old {
             Some(oid) => self.replace(txn, 0, &[Datum::Oid(oid)], row).await,

@@ -95,7 +95,9 @@ pub fn index_pg_class_row(index: &IndexInfo, clauses: &IndexClauses) -> CatalogR
 /// Returns the catalog rows of a table, including its indexes and constraints.
 pub(crate) fn all_table_rows(table: &TableInfo, view: &CatalogSnapshot) -> Vec<CatalogRow> {
     let mut rows = table_rows(table);
-    rows.extend(table.indexes.iter().flat_map(|index| index_rows(index, view.index_clauses(index.oid))));
+    rows.extend(
+        table.indexes.iter().flat_map(|index| index_rows(index, view.index_definition_clauses(index.oid))),
+    );
     rows.extend(table.checks.iter().map(|check| check_constraint_row(table, check)));
     rows.extend(table.foreign_keys.iter().map(|key| foreign_key_row(table, key)));
     rows

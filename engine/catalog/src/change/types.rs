@@ -21,12 +21,12 @@ impl Catalog {
         (namespace, name): (u32, String),
         labels: &[String],
     ) -> SqlResult<()> {
-        let oid = self.fresh_oid();
+        let oid = self.allocate_oid();
         let schema = self.view(Some(txn)).namespace_name(namespace).unwrap_or_default().to_owned();
         let mut made: Vec<EnumLabel> = Vec::with_capacity(labels.len());
         for (n, label) in labels.iter().enumerate() {
             made.push(EnumLabel {
-                oid: self.fresh_oid(),
+                oid: self.allocate_oid(),
                 key: order_key::between(made.last().map(|label| &*label.key), None).into(),
                 sort_order: n as f32 + 1.0,
                 name: label.as_str().into(),
@@ -47,7 +47,7 @@ impl Catalog {
         domain: DomainInfo,
     ) -> SqlResult<()> {
         let schema = self.view(Some(txn)).namespace_name(namespace).unwrap_or_default().to_owned();
-        let (oid, kind) = (self.fresh_oid(), TypeKind::Domain(Arc::new(domain)));
+        let (oid, kind) = (self.allocate_oid(), TypeKind::Domain(Arc::new(domain)));
         self.create_type(txn, TypeInfo { oid, namespace, schema, name, kind }).await?;
         // Release 0.2.0 would take the array type in a signature for that of an enum.
         if self.view(Some(txn)).has_object_tables() {
@@ -65,7 +65,7 @@ impl Catalog {
     ) -> SqlResult<()> {
         let schema = self.view(Some(txn)).namespace_name(namespace).unwrap_or_default().to_owned();
         let kind = TypeKind::Composite(fields.into());
-        self.create_type(txn, TypeInfo { oid: self.fresh_oid(), namespace, schema, name, kind }).await
+        self.create_type(txn, TypeInfo { oid: self.allocate_oid(), namespace, schema, name, kind }).await
     }
 
     async fn create_type(&self, txn: &mut Transaction, info: TypeInfo) -> SqlResult<()> {
@@ -79,7 +79,7 @@ impl Catalog {
     /// Allocates an OID for a new enum label or domain constraint.
     #[must_use]
     pub fn allocate_type_member_oid(&self) -> u32 {
-        self.fresh_oid()
+        self.allocate_oid()
     }
 
     /// Replaces the definition of a type with `new`.
@@ -116,7 +116,7 @@ impl Catalog {
         // All attributes of a composite type share the same leading key, so one delete removes them all.
         let mut done: Vec<(u32, Datum)> = Vec::new();
         for (def, row) in rows::type_rows(info) {
-            let key = row[def.column_position(def.indexes[0].columns[0])].clone();
+            let key = row[def.column_position(def.indexes[0].column_names[0])].clone();
             if !done.contains(&(def.oid, key.clone())) {
                 self.delete(txn, def, 0, std::slice::from_ref(&key)).await?;
                 done.push((def.oid, key));

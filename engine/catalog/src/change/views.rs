@@ -19,7 +19,7 @@ impl Catalog {
         (definition, options): (ViewDefinition, Vec<String>),
     ) -> SqlResult<()> {
         let view = ViewInfo {
-            oid: self.fresh_oid(),
+            oid: self.allocate_oid(),
             namespace,
             schema: self.view(Some(txn)).namespace_name(namespace).unwrap_or_default().to_owned(),
             name,

@@ -53,7 +53,7 @@ impl DeletionPlan {
     }
 
     /// Excludes one object from the deletion. Its dependents are still dropped.
-    pub fn keep(&mut self, object: ObjectId) {
+    pub fn exclude(&mut self, object: ObjectId) {
         self.targets.remove(&object);
         self.order.retain(|other| *other != object);
     }

@@ -12,7 +12,7 @@ use crate::{
 #[derive(Debug, Clone)]
 pub struct ObjectIdentity {
     /// The kind of object, such as `table column`.
-    pub kind: String,
+    pub object_type: String,
     pub schema: Option<String>,
     /// The name, if it identifies the object within its schema.
     pub name: Option<String>,
@@ -66,7 +66,7 @@ impl CatalogSnapshot {
                 format!(
                     "operator class {} for access method {}",
                     names.qualify_builtin(class.extension, class.name),
-                    class.method.name()
+                    class.access_method.name()
                 )
             }
             ObjectId::Collation(oid) => format!("collation {}", names.collation_display_name(oid)?),
@@ -82,13 +82,13 @@ impl CatalogSnapshot {
         let names = NameResolver::new(Some(self), &[]);
         let schema = |namespace| self.namespace_name(namespace).map(quote_if_needed);
         let named = |kind: &str, (namespace, name): (u32, &str)| ObjectIdentity {
-            kind: kind.to_owned(),
+            object_type: kind.to_owned(),
             schema: schema(namespace),
             name: Some(quote_if_needed(name)),
             identity: self.qualified_name((namespace, name)),
         };
         let unnamed = |kind: &str, schema, identity| ObjectIdentity {
-            kind: kind.to_owned(),
+            object_type: kind.to_owned(),
             schema,
             name: None,
             identity,
@@ -103,7 +103,7 @@ impl CatalogSnapshot {
                 let whole = self.identify_object(ObjectId::Relation(oid))?;
                 let identity =
                     format!("{}.{}", whole.identity, quote_if_needed(&self.column_at(oid, n)?.name));
-                ObjectIdentity { kind: format!("{} column", whole.kind), identity, ..whole }
+                ObjectIdentity { object_type: format!("{} column", whole.object_type), identity, ..whole }
             }
             ObjectId::Default(oid, n) => unnamed(
                 "default value",

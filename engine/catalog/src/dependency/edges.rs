@@ -50,7 +50,7 @@ impl Collector<'_> {
 
     fn definition(&mut self, object: ObjectId) -> Option<()> {
         let catalog = self.catalog;
-        if object.key().1 < FIRST_USER_OID {
+        if object.object_key().1 < FIRST_USER_OID {
             return None;
         }
         match object {
@@ -76,7 +76,7 @@ impl Collector<'_> {
                 self.add(object, ObjectId::Relation(table), Auto);
             }
             ObjectId::Statistics(table, oid) => self.statistics(table, oid)?,
-            ObjectId::Collation(oid) => self.in_schema(object, catalog.user_collation(oid)?.namespace),
+            ObjectId::Collation(oid) => self.in_schema(object, catalog.user_collation(oid)?.namespace_oid),
             ObjectId::Extension(oid) => {
                 let extension = EXTENSIONS.iter().find(|one| one.oid == oid)?;
                 self.in_schema(object, catalog.extension_schema(extension)?);
@@ -85,7 +85,7 @@ impl Collector<'_> {
                 }
             }
             ObjectId::EventTrigger(oid) => {
-                self.on_oid(object, catalog.event_triggers().iter().find(|one| one.oid == oid)?.function);
+                self.on_oid(object, catalog.event_triggers().iter().find(|one| one.oid == oid)?.function_oid);
             }
             _ => return None,
         }
@@ -209,11 +209,15 @@ impl Collector<'_> {
                 self.add(object, ObjectId::Relation(table.oid), Auto);
             }
         }
-        let clauses = self.catalog.index_clauses(index.oid);
-        index.columns.iter().enumerate().for_each(|(n, key)| self.key(object, table, key, clauses.key(n)));
+        let clauses = self.catalog.index_definition_clauses(index.oid);
+        index
+            .columns
+            .iter()
+            .enumerate()
+            .for_each(|(n, key)| self.key(object, table, key, clauses.for_key_column(n)));
         let method = index.display_method();
         for (n, key) in index.columns.iter().enumerate() {
-            if clauses.key(n).class.is_none()
+            if clauses.for_key_column(n).opclass.is_none()
                 && !method.has_default_opclass(key.ty)
                 && let Some(class) = OperatorClass::default_for(method, key.ty)
                 && let Some(extension) = class.extension
@@ -270,7 +274,7 @@ impl Collector<'_> {
         let scope = ExpressionScope::Row(&table.name, &table.columns);
         key.expression().into_iter().for_each(|expr| self.expression(object, expr.text(), scope));
         self.on_collation(object, key.ty.collation.oid);
-        clauses.collation.into_iter().for_each(|oid| self.on_collation(object, oid));
+        clauses.collation_oid.into_iter().for_each(|oid| self.on_collation(object, oid));
         if let Some(class) = clauses.explicit_operator_class(key)
             && let Some(extension) = class.extension
         {

@@ -34,7 +34,7 @@ fn creation_order(object: ObjectId) -> (u32, u8, Reverse<usize>) {
         ObjectId::Type(oid) if oid >= ROW_TYPE_OID_OFFSET => (object.base_oid(), 2, 0),
         ObjectId::Default(relation, n) => (relation, 3, usize::MAX - n),
         ObjectId::Rule(_, oid) | ObjectId::Constraint(_, oid) => (oid, 4, 0),
-        other => (other.key().1, 0, 0),
+        other => (other.object_key().1, 0, 0),
     };
     (oid, step, Reverse(position))
 }
@@ -193,7 +193,7 @@ impl CatalogSnapshot {
             graph.load(self.containing_definition(object));
             graph.search_field_users(object.base_oid());
         }
-        graph.loaded.into_iter().map(|definition| definition.key().1).collect()
+        graph.loaded.into_iter().map(|definition| definition.object_key().1).collect()
     }
 
     fn edges_of_all(&self, definitions: impl Iterator<Item = ObjectId>) -> Vec<Dependency> {

@@ -27,7 +27,7 @@ pub(crate) struct DependencyIndex {
 }
 
 fn key_of(definition: ObjectId) -> DefinitionKey {
-    let (class, oid, _) = definition.key();
+    let (class, oid, _) = definition.object_key();
     (class, oid)
 }
 
@@ -110,7 +110,7 @@ impl CatalogSnapshot {
         let Some(definition) = definition else { return };
         let oids = self.edges_of(definition, Detail::Mentions).map(|edges| {
             let all = edges.iter().map(|edge| edge.referenced.base_oid());
-            let mut oids: Vec<u32> = all.filter(|oid| *oid != definition.key().1).collect();
+            let mut oids: Vec<u32> = all.filter(|oid| *oid != definition.object_key().1).collect();
             oids.sort_unstable();
             oids.dedup();
             oids

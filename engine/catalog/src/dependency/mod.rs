@@ -46,7 +46,7 @@ pub enum DependencyKind {
 
 impl DependencyKind {
     /// Returns the letter that `pg_depend` shows.
-    pub fn letter(self) -> &'static str {
+    pub fn deptype(self) -> &'static str {
         match self {
             DependencyKind::Normal => "n",
             DependencyKind::Auto => "a",

@@ -96,7 +96,7 @@ impl ObjectId {
     }
 
     /// Returns PostgreSQL's `classid`, `objid` and `objsubid`.
-    pub fn key(self) -> ObjectKey {
+    pub fn object_key(self) -> ObjectKey {
         match self {
             ObjectId::Schema(oid) => (PG_NAMESPACE, oid, 0),
             ObjectId::Relation(oid) => (PG_CLASS, oid, 0),
@@ -138,7 +138,7 @@ impl ObjectId {
             | ObjectId::Statistics(owner, _)
             | ObjectId::Rule(owner, _) => owner,
             ObjectId::Type(oid) => defining_oid(oid),
-            other => other.key().1,
+            other => other.object_key().1,
         }
     }
 }

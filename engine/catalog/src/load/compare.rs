@@ -97,7 +97,7 @@ fn describe(view: &CatalogSnapshot) -> Descriptions {
     view.databases().for_each(|database| add("database", &database.oid, format!("{database:?}")));
     view.broken_definitions()
         .into_iter()
-        .for_each(|broken| add("broken", &broken.object, broken.cause.clone()));
+        .for_each(|broken| add("broken", &broken.object_description, broken.cause.clone()));
     all
 }
 

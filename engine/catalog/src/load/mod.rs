@@ -194,7 +194,10 @@ fn build(loader: &Loader<'_>, pg_class: PageId, view: &mut CatalogSnapshot) -> S
         last_oid = last_oid.max(row.oid("oid"));
         let policy = PolicyInfo::from_row(&row);
         for condition in policy.conditions() {
-            loader.attempt(DefinitionId::Policy(policy.table, policy.oid), condition.definition.condition());
+            loader.attempt(
+                DefinitionId::Policy(policy.table, policy.oid),
+                condition.definition.policy_condition(),
+            );
         }
         loader.apply(view, Change::PutPolicy(Arc::new(policy)));
     }

@@ -92,7 +92,11 @@ impl RowOwner {
                 use ObjectId as O;
                 matches!(user, O::Relation(_) | O::Type(_) | O::Routine(_) | O::Trigger(..) | O::Policy(..))
             };
-            view.dependencies.mentioning(oid).filter(is_stored_by_oid).map(|user| user.key().1).collect()
+            view.dependencies
+                .mentioning(oid)
+                .filter(is_stored_by_oid)
+                .map(|user| user.object_key().1)
+                .collect()
         };
         let oids = match self {
             RowOwner::Row(RowKey { table: PG_COLLATION, ids: [oid, ..] }) | RowOwner::Schema(oid) => {

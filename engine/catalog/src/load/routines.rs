@@ -84,7 +84,7 @@ pub(crate) fn routine(
         rows: real("prorows"),
         settings: row.texts("proconfig"),
         body,
-        program: CacheSlot::default(),
+        parsed_body: CacheSlot::default(),
         name: row.text("proname"),
     }
 }

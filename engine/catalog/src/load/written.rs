@@ -63,7 +63,8 @@ impl Catalog {
             if owners.iter().any(was_broken) {
                 return Ok(());
             }
-            let message = format!("cannot store the definition of {}: {}", broken.object, broken.cause);
+            let message =
+                format!("cannot store the definition of {}: {}", broken.object_description, broken.cause);
             return Err(SqlError::new(sqlstate::FEATURE_NOT_SUPPORTED, message)
                 .detail("The definition would fail to load after a restart. Nothing was changed."));
         }

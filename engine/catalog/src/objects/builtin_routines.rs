@@ -73,7 +73,7 @@ fn routine(
         rows: 10_000.0,
         settings: Vec::new(),
         body: RoutineBody::Text(body),
-        program: CacheSlot::default(),
+        parsed_body: CacheSlot::default(),
     })
 }
 

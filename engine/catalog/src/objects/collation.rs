@@ -23,12 +23,12 @@ pub(crate) const PG_COLLATION: u32 = 3456;
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct CollationInfo {
     pub oid: u32,
-    pub namespace: u32,
+    pub namespace_oid: u32,
     pub name: String,
     /// The ICU locale, or `None` for byte order.
-    pub locale: Option<String>,
+    pub icu_locale: Option<String>,
     /// Whether only strings with identical bytes compare equal.
-    pub deterministic: bool,
+    pub is_deterministic: bool,
     /// The collation version recorded at creation or at the last REFRESH VERSION.
     pub version: Option<String>,
 }
@@ -39,9 +39,9 @@ impl CollationInfo {
         let row = COLLATIONS.build_row(&[
             ("oid", Datum::Oid(self.oid)),
             ("collname", Datum::text(self.name.as_str())),
-            ("collnamespace", Datum::Oid(self.namespace)),
-            ("colliculocale", optional_text(&self.locale)),
-            ("collisdeterministic", Datum::Bool(self.deterministic)),
+            ("collnamespace", Datum::Oid(self.namespace_oid)),
+            ("colliculocale", optional_text(&self.icu_locale)),
+            ("collisdeterministic", Datum::Bool(self.is_deterministic)),
             ("collversion", optional_text(&self.version)),
         ]);
         (&COLLATIONS, row)
@@ -50,19 +50,19 @@ impl CollationInfo {
     fn from_row(row: SystemRow<'_>) -> CollationInfo {
         CollationInfo {
             oid: row.oid("oid"),
-            namespace: row.oid("collnamespace"),
+            namespace_oid: row.oid("collnamespace"),
             name: row.text("collname"),
-            locale: row.optional_text("colliculocale"),
-            deterministic: row.flag("collisdeterministic"),
+            icu_locale: row.optional_text("colliculocale"),
+            is_deterministic: row.flag("collisdeterministic"),
             version: row.optional_text("collversion"),
         }
     }
 
     /// Returns the collation with its resolved sort order.
-    pub fn collation(&self) -> SqlResult<Collation> {
-        let locale = self.locale.as_deref();
+    pub fn resolve(&self) -> SqlResult<Collation> {
+        let locale = self.icu_locale.as_deref();
         let order =
-            locale.map_or(Ok(TextOrder::BYTES), |locale| TextOrder::icu(locale, self.deterministic))?;
+            locale.map_or(Ok(TextOrder::BYTES), |locale| TextOrder::icu(locale, self.is_deterministic))?;
         Ok(Collation { oid: self.oid, order })
     }
 }
@@ -73,13 +73,13 @@ pub struct DatabaseLocale {
     /// The locale provider: `i` for ICU or `c` for libc. A libc locale name is also sorted with ICU here.
     pub provider: char,
     /// The LC_COLLATE option.
-    pub collate: String,
+    pub lc_collate: String,
     /// The LC_CTYPE option.
-    pub ctype: String,
+    pub lc_ctype: String,
     /// The ICU_LOCALE option.
-    pub icu: Option<String>,
+    pub icu_locale_option: Option<String>,
     /// The collation version recorded at creation or at the last refresh.
-    pub version: Option<String>,
+    pub collation_version: Option<String>,
 }
 
 /// Whether the type is `name` or `name[]`.
@@ -101,7 +101,13 @@ pub fn icu_locale_for_libc(name: &str) -> Option<&'static str> {
 impl Default for DatabaseLocale {
     fn default() -> DatabaseLocale {
         let c = || "C".to_owned();
-        DatabaseLocale { provider: 'c', collate: c(), ctype: c(), icu: None, version: None }
+        DatabaseLocale {
+            provider: 'c',
+            lc_collate: c(),
+            lc_ctype: c(),
+            icu_locale_option: None,
+            collation_version: None,
+        }
     }
 }
 
@@ -110,10 +116,10 @@ impl DatabaseLocale {
         let row = DATABASE_LOCALES.build_row(&[
             ("datid", Datum::Oid(database)),
             ("datlocprovider", Datum::text(self.provider.to_string())),
-            ("datcollate", Datum::text(self.collate.as_str())),
-            ("datctype", Datum::text(self.ctype.as_str())),
-            ("daticulocale", optional_text(&self.icu)),
-            ("datcollversion", optional_text(&self.version)),
+            ("datcollate", Datum::text(self.lc_collate.as_str())),
+            ("datctype", Datum::text(self.lc_ctype.as_str())),
+            ("daticulocale", optional_text(&self.icu_locale_option)),
+            ("datcollversion", optional_text(&self.collation_version)),
         ]);
         (&DATABASE_LOCALES, row)
     }
@@ -121,27 +127,27 @@ impl DatabaseLocale {
     fn from_row(row: SystemRow<'_>) -> DatabaseLocale {
         DatabaseLocale {
             provider: row.text("datlocprovider").chars().next().unwrap_or('c'),
-            collate: row.text("datcollate"),
-            ctype: row.text("datctype"),
-            icu: row.optional_text("daticulocale"),
-            version: row.optional_text("datcollversion"),
+            lc_collate: row.text("datcollate"),
+            lc_ctype: row.text("datctype"),
+            icu_locale_option: row.optional_text("daticulocale"),
+            collation_version: row.optional_text("datcollversion"),
         }
     }
 
     /// Returns the ICU locale used for sorting, or `None` for byte order.
     pub fn icu_locale(&self) -> Option<&str> {
-        match &self.icu {
+        match &self.icu_locale_option {
             Some(icu) if self.provider == 'i' => Some(icu),
-            _ if is_byte_order_locale(&self.collate) => None,
-            _ => icu_locale_for_libc(&self.collate),
+            _ if is_byte_order_locale(&self.lc_collate) => None,
+            _ => icu_locale_for_libc(&self.lc_collate),
         }
     }
 
     /// Whether the locale is supported.
     pub fn is_supported(&self) -> bool {
         self.provider == 'i'
-            || is_byte_order_locale(&self.collate)
-            || icu_locale_for_libc(&self.collate).is_some()
+            || is_byte_order_locale(&self.lc_collate)
+            || icu_locale_for_libc(&self.lc_collate).is_some()
     }
 
     /// Returns the locale's sort order.
@@ -185,7 +191,7 @@ impl CatalogSnapshot {
                 Some(known) => known.collation(),
                 None => self.user_collation(oid).map_or_else(
                     || Err(SqlError::corrupt(format!("collation with OID {oid} does not exist"))),
-                    |made| made.collation(),
+                    |made| made.resolve(),
                 ),
             },
         }
@@ -193,7 +199,7 @@ impl CatalogSnapshot {
 
     /// Looks up a user-defined collation by schema OID and name.
     pub fn find_collation(&self, namespace: u32, name: &str) -> Option<CollationInfo> {
-        self.collations().find(|made| (made.namespace, made.name.as_str()) == (namespace, name))
+        self.collations().find(|made| (made.namespace_oid, made.name.as_str()) == (namespace, name))
     }
 
     /// Returns the schema OID and name of a collation.
@@ -201,7 +207,7 @@ impl CatalogSnapshot {
         if let Some(known) = known::by_oid(oid) {
             return Some((PG_CATALOG, known.name.clone()));
         }
-        self.user_collation(oid).map(|made| (made.namespace, made.name))
+        self.user_collation(oid).map(|made| (made.namespace_oid, made.name))
     }
 
     /// Returns the locale of a database.
@@ -255,12 +261,12 @@ pub(crate) fn needs_icu_support(def: &SystemTable, row: &[Datum]) -> bool {
 impl Catalog {
     pub async fn create_collation(&self, txn: &mut Transaction, made: &CollationInfo) -> SqlResult<()> {
         self.put_object(txn, made.to_catalog_row()).await?;
-        self.init_owner_and_acl(txn, ObjectAddress::Collation(made.oid), made.namespace).await
+        self.init_owner_and_acl(txn, ObjectAddress::Collation(made.oid), made.namespace_oid).await
     }
 
     /// Raises the volume format to exclude builds without ICU collations. Call it before the first use of such a collation.
     pub(crate) async fn enable_icu_collations(&self) -> SqlResult<()> {
-        if let Some(others) = self.other_engines.get() {
+        if let Some(others) = self.replication.get() {
             others.adopt_collations().await?;
         }
         let raised = space::raise_format(self.system.pool(), space::FORMAT_WITH_COLLATIONS).await;

@@ -18,10 +18,10 @@ pub struct EventTrigger {
     /// The event: `ddl_command_start`, `ddl_command_end` or `sql_drop`.
     pub event: String,
     /// The command tags for which the trigger fires. An empty list means all commands.
-    pub tags: Vec<String>,
-    pub function: u32,
+    pub command_tags: Vec<String>,
+    pub function_oid: u32,
     /// The enabled state: `O` enabled, `D` disabled, `R` replica only, `A` always.
-    pub state: String,
+    pub enabled_state: String,
 }
 
 impl EventTrigger {
@@ -31,9 +31,9 @@ impl EventTrigger {
             ("oid", Datum::Oid(self.oid)),
             ("evtname", Datum::text(self.name.as_str())),
             ("evtevent", Datum::text(self.event.as_str())),
-            ("evttags", json_text(self.tags.clone())),
-            ("evtfoid", Datum::Oid(self.function)),
-            ("evtenabled", Datum::text(self.state.as_str())),
+            ("evttags", json_text(self.command_tags.clone())),
+            ("evtfoid", Datum::Oid(self.function_oid)),
+            ("evtenabled", Datum::text(self.enabled_state.as_str())),
         ]);
         (&EVENT_TRIGGERS, row)
     }
@@ -43,15 +43,16 @@ impl EventTrigger {
             oid: row.oid("oid"),
             name: row.text("evtname"),
             event: row.text("evtevent"),
-            tags: row.texts("evttags"),
-            function: row.oid("evtfoid"),
-            state: row.text("evtenabled"),
+            command_tags: row.texts("evttags"),
+            function_oid: row.oid("evtfoid"),
+            enabled_state: row.text("evtenabled"),
         }
     }
 
     /// Whether the trigger applies to this event and command tag.
     pub fn applies_to(&self, event: &str, tag: &str) -> bool {
-        self.event == event && (self.tags.is_empty() || self.tags.iter().any(|one| one == tag))
+        self.event == event
+            && (self.command_tags.is_empty() || self.command_tags.iter().any(|one| one == tag))
     }
 }
 

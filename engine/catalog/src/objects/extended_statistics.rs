@@ -20,12 +20,12 @@ pub const PG_STATISTIC_EXT: u32 = 3381;
 pub struct ExtendedStatistics {
     pub oid: u32,
     pub table: Arc<TableInfo>,
-    pub namespace: u32,
+    pub namespace_oid: u32,
     pub name: String,
     /// The `stxkind` letters: any of `d`, `f`, `m` and `e`.
-    pub kinds: String,
+    pub kind_letters: String,
     /// The attribute numbers of the columns, starting at 1.
-    pub columns: Vec<i16>,
+    pub attnums: Vec<i16>,
     /// The expressions, in the catalog's stored form.
     pub expressions: Vec<String>,
 }
@@ -36,10 +36,10 @@ impl ExtendedStatistics {
         let row = STATISTICS_OBJECTS.build_row(&[
             ("oid", Datum::Oid(self.oid)),
             ("stxrelid", Datum::Oid(self.table.oid)),
-            ("stxnamespace", Datum::Oid(self.namespace)),
+            ("stxnamespace", Datum::Oid(self.namespace_oid)),
             ("stxname", Datum::text(self.name.as_str())),
-            ("stxkind", Datum::text(self.kinds.as_str())),
-            ("stxkeys", json_text(self.columns.clone())),
+            ("stxkind", Datum::text(self.kind_letters.as_str())),
+            ("stxkeys", json_text(self.attnums.clone())),
             ("stxexprs", json_text(self.expressions.clone())),
         ]);
         (&STATISTICS_OBJECTS, row)
@@ -51,7 +51,7 @@ impl ExtendedStatistics {
             let place = usize::try_from(*n - 1).ok();
             place.and_then(|n| self.table.columns.get(n)).is_some_and(|column| !column.dropped)
         };
-        self.columns.iter().all(is_there)
+        self.attnums.iter().all(is_there)
     }
 }
 
@@ -88,8 +88,15 @@ impl CatalogSnapshot {
     pub fn statistics_object(&self, oid: u32) -> Option<ExtendedStatistics> {
         let table = self.table(self.linked(LinkKind::StatisticsTable, oid).next()?)?;
         let (namespace, name, kinds, columns, expressions) = self.stored_statistics_object(table.oid, oid)?;
-        let found =
-            ExtendedStatistics { oid, table: table.clone(), namespace, name, kinds, columns, expressions };
+        let found = ExtendedStatistics {
+            oid,
+            table: table.clone(),
+            namespace_oid: namespace,
+            name,
+            kind_letters: kinds,
+            attnums: columns,
+            expressions,
+        };
         found.is_whole().then_some(found)
     }
 }

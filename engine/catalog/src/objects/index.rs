@@ -130,7 +130,7 @@ impl IndexColumn {
         }
     }
 
-    pub fn inputs(&self) -> &[usize] {
+    pub fn input_columns(&self) -> &[usize] {
         match &self.source {
             KeySource::Column(n) => std::slice::from_ref(n),
             KeySource::Expr(formula) => formula.input_columns(),
@@ -150,7 +150,7 @@ impl IndexColumn {
 #[must_use]
 pub(crate) fn inputs(columns: &[IndexColumn], predicate: Option<&IndexExpr>) -> Vec<usize> {
     let of_predicate = predicate.map_or(&[][..], IndexExpr::input_columns);
-    let all = columns.iter().flat_map(IndexColumn::inputs).chain(of_predicate);
+    let all = columns.iter().flat_map(IndexColumn::input_columns).chain(of_predicate);
     let mut inputs = Vec::new();
     all.for_each(|n| {
         if !inputs.contains(n) {

@@ -21,23 +21,23 @@ use crate::{Catalog, CatalogSnapshot, TableInfo, rows};
 #[derive(Debug, Clone, Default)]
 pub struct KeyClauses {
     /// The OID of the collation, if it is not that of the column or expression.
-    pub collation: Option<u32>,
+    pub collation_oid: Option<u32>,
     /// The operator class, if it is not the default or has parameters.
-    pub class: Option<&'static OperatorClass>,
+    pub opclass: Option<&'static OperatorClass>,
     /// The parameters of the operator class, as `name=value`.
-    pub class_options: Vec<String>,
+    pub opclass_options: Vec<String>,
 }
 
 impl KeyClauses {
     /// Returns the operator class to print after `column` in the index definition, if any.
     pub fn explicit_operator_class(&self, column: &IndexColumn) -> Option<&'static OperatorClass> {
-        self.class.or_else(|| OperatorClass::by_name(AccessMethod::Gin, column.non_default_opclass()?))
+        self.opclass.or_else(|| OperatorClass::by_name(AccessMethod::Gin, column.non_default_opclass()?))
     }
 
     /// Returns the OID of the collation to print after `column` in the index definition, if any.
     pub fn explicit_collation(&self, column: &IndexColumn) -> Option<u32> {
-        let is_implied = self.class.is_some_and(OperatorClass::compares_bytes);
-        self.collation.or((column.recollated && !is_implied).then_some(column.ty.collation.oid))
+        let is_implied = self.opclass.is_some_and(OperatorClass::compares_bytes);
+        self.collation_oid.or((column.recollated && !is_implied).then_some(column.ty.collation.oid))
     }
 }
 
@@ -45,24 +45,29 @@ impl KeyClauses {
 #[derive(Debug, Clone, Default)]
 pub struct IndexClauses {
     /// The storage parameters, such as `fillfactor=70`.
-    pub options: Vec<String>,
+    pub storage_parameters: Vec<String>,
     /// The clauses of the key columns. Columns after the end of the list have none.
-    pub keys: Vec<KeyClauses>,
+    pub key_clauses: Vec<KeyClauses>,
 }
 
-static NO_CLAUSES: IndexClauses = IndexClauses { options: Vec::new(), keys: Vec::new() };
-static NO_KEY_CLAUSES: KeyClauses = KeyClauses { collation: None, class: None, class_options: Vec::new() };
+static NO_CLAUSES: IndexClauses = IndexClauses { storage_parameters: Vec::new(), key_clauses: Vec::new() };
+static NO_KEY_CLAUSES: KeyClauses =
+    KeyClauses { collation_oid: None, opclass: None, opclass_options: Vec::new() };
 
 impl IndexClauses {
     /// Returns the clauses of the zero-based key column `n`.
-    pub fn key(&self, n: usize) -> &KeyClauses {
-        self.keys.get(n).unwrap_or(&NO_KEY_CLAUSES)
+    pub fn for_key_column(&self, n: usize) -> &KeyClauses {
+        self.key_clauses.get(n).unwrap_or(&NO_KEY_CLAUSES)
     }
 
     /// Returns the stored form: a list of `name=value` entries.
     pub fn to_stored(&self) -> Vec<String> {
-        let mut stored = self.options.clone();
-        for (number, KeyClauses { collation, class, class_options }) in (1..).zip(&self.keys) {
+        let mut stored = self.storage_parameters.clone();
+        for (
+            number,
+            KeyClauses { collation_oid: collation, opclass: class, opclass_options: class_options },
+        ) in (1..).zip(&self.key_clauses)
+        {
             stored.extend(collation.map(|oid| format!("{number}.collation={oid}")));
             stored.extend(class.map(|class| format!("{number}.class={}", class.oid)));
             stored.extend(class_options.iter().map(|option| format!("{number}.{option}")));
@@ -78,20 +83,20 @@ impl IndexClauses {
             stored.retain(|entry| {
                 let Some(clause) = entry.strip_prefix(&prefix) else { return true };
                 match clause.split_once('=') {
-                    Some(("collation", oid)) => key.collation = oid.parse().ok(),
-                    Some(("class", oid)) => key.class = oid.parse().ok().and_then(OperatorClass::by_oid),
-                    _ => key.class_options.push(clause.to_owned()),
+                    Some(("collation", oid)) => key.collation_oid = oid.parse().ok(),
+                    Some(("class", oid)) => key.opclass = oid.parse().ok().and_then(OperatorClass::by_oid),
+                    _ => key.opclass_options.push(clause.to_owned()),
                 }
                 false
             });
-            if key.class.is_some_and(|class| !class.accepts(column.ty)) {
-                (key.class, key.class_options) = (None, Vec::new());
+            if key.opclass.is_some_and(|class| !class.accepts_type(column.ty)) {
+                (key.opclass, key.opclass_options) = (None, Vec::new());
             }
             if !column.ty.is_collatable() {
-                key.collation = None;
+                key.collation_oid = None;
             }
         }
-        IndexClauses { options: stored, keys }
+        IndexClauses { storage_parameters: stored, key_clauses: keys }
     }
 }
 
@@ -113,7 +118,7 @@ impl IndexInfo {
 
 impl CatalogSnapshot {
     /// Returns the clauses of the index with this OID.
-    pub fn index_clauses(&self, index: u32) -> &IndexClauses {
+    pub fn index_definition_clauses(&self, index: u32) -> &IndexClauses {
         self.index_clauses.get(&index).map_or(&NO_CLAUSES, |clauses| clauses)
     }
 
@@ -139,7 +144,7 @@ impl Catalog {
         index: &IndexInfo,
         clauses: IndexClauses,
     ) -> SqlResult<()> {
-        if self.view(Some(txn)).index_clauses(index.oid).to_stored() == clauses.to_stored() {
+        if self.view(Some(txn)).index_definition_clauses(index.oid).to_stored() == clauses.to_stored() {
             return Ok(());
         }
         txn.begin_statement();

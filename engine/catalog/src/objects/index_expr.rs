@@ -39,8 +39,13 @@ impl IndexExpr {
         columns: &[ColumnInfo],
         view: &Arc<CatalogSnapshot>,
     ) -> SqlResult<IndexExpr> {
-        let BoundRowExpr { expr, ty, inputs, display_text: shown, routines } =
-            view.query_layer()?.bind_row_expr(text, table, columns, view)?;
+        let BoundRowExpr {
+            expr,
+            ty,
+            input_columns: inputs,
+            display_text: shown,
+            embedded_routines: routines,
+        } = view.query_layer()?.bind_row_expr(text, table, columns, view)?;
         let types = reachable_types(text, inputs.iter().filter_map(|n| columns.get(*n)), view);
         Ok(IndexExpr {
             types,

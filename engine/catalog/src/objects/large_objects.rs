@@ -24,7 +24,7 @@ impl Catalog {
         if self.large_objects_supported.load(Ordering::Relaxed) {
             return Ok(());
         }
-        if let Some(others) = self.other_engines.get() {
+        if let Some(others) = self.replication.get() {
             others.adopt_large_objects().await?;
         }
         let raised = space::raise_format(self.system.pool(), space::FORMAT_WITH_LARGE_OBJECTS).await;

@@ -53,7 +53,7 @@ impl RowKey {
     /// Returns the key of a row, or `None` if its table is not in [`KINDS`].
     pub(crate) fn of(row: &SystemRow<'_>) -> Option<RowKey> {
         KINDS.iter().find(|(table, _)| table.oid == row.table.oid)?;
-        let columns = row.table.indexes[0].columns;
+        let columns = row.table.indexes[0].column_names;
         let ids = std::array::from_fn(|n| columns.get(n).map_or(0, |column| row.number(column) as u32));
         Some(RowKey { table: row.table.oid, ids })
     }

@@ -14,10 +14,10 @@ use super::extension::Extension;
 #[derive(Debug)]
 pub struct OperatorClass {
     pub oid: u32,
-    pub method: AccessMethod,
+    pub access_method: AccessMethod,
     pub name: &'static str,
     /// The type of the indexed values, which may be polymorphic.
-    pub input: SqlType,
+    pub input_type: SqlType,
     pub is_default: bool,
     pub extension: Option<&'static Extension>,
 }
@@ -29,9 +29,9 @@ fn read(line: &'static str) -> Option<OperatorClass> {
     let mut words = line.split(' ');
     Some(OperatorClass {
         oid: words.next()?.parse().ok()?,
-        method: AccessMethod::from_name(words.next()?).ok()?,
+        access_method: AccessMethod::from_name(words.next()?).ok()?,
         name: words.next()?,
-        input: SqlType::from_name(words.next()?)?,
+        input_type: SqlType::from_name(words.next()?)?,
         is_default: words.next()? == "default",
         extension: words.next().and_then(Extension::by_name),
     })
@@ -68,21 +68,25 @@ impl OperatorClass {
     }
 
     pub fn by_name(method: AccessMethod, name: &str) -> Option<&'static OperatorClass> {
-        ALL.iter().find(|class| class.method == method && class.name == name)
+        ALL.iter().find(|class| class.access_method == method && class.name == name)
     }
 
     /// Returns the class that an index uses for values of type `ty` if it names none.
     pub fn default_for(method: AccessMethod, ty: SqlType) -> Option<&'static OperatorClass> {
         let of = |input: u32| {
-            ALL.iter().find(|class| class.input.oid == input && class.method == method && class.is_default)
+            ALL.iter().find(|class| {
+                class.input_type.oid == input && class.access_method == method && class.is_default
+            })
         };
         of(ty.oid).or_else(|| of(substitute(ty)))
     }
 
     /// Whether the class can index values of type `ty`.
-    pub fn accepts(&self, ty: SqlType) -> bool {
-        let is_for_strings = matches!(self.input.oid, oids::BPCHAR | oids::VARCHAR);
-        self.input.oid == ty.oid || self.input.oid == substitute(ty) || is_for_strings && ty.is_string()
+    pub fn accepts_type(&self, ty: SqlType) -> bool {
+        let is_for_strings = matches!(self.input_type.oid, oids::BPCHAR | oids::VARCHAR);
+        self.input_type.oid == ty.oid
+            || self.input_type.oid == substitute(ty)
+            || is_for_strings && ty.is_string()
     }
 
     /// Whether the class orders strings by their bytes, whatever their collation is.

@@ -100,12 +100,12 @@ pub fn new_policy_condition(table: u32, definition: ViewDefinition) -> PolicyCon
 /// Parses the text in a `pg_policy` condition column. Returns `None` if it is not a stored condition.
 pub fn parse_policy_condition(table: u32, stored: &str) -> Option<PolicyCondition> {
     let definition = stored.starts_with('[').then(|| ViewDefinition::from_stored(stored))?;
-    definition.condition().is_ok().then(|| new_policy_condition(table, definition))
+    definition.policy_condition().is_ok().then(|| new_policy_condition(table, definition))
 }
 
 impl ViewDefinition {
     /// Returns the expression of a policy condition, and the name by which it refers to the table.
-    pub fn condition(&self) -> SqlResult<(&ast::Expr, &str)> {
+    pub fn policy_condition(&self) -> SqlResult<(&ast::Expr, &str)> {
         let damaged = || SqlError::corrupt("a stored policy condition is malformed");
         let ast::QueryBody::Select(select) = &self.query()?.body else { return Err(damaged()) };
         match (&select.targets[..], &select.from[..]) {

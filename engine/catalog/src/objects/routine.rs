@@ -194,7 +194,7 @@ pub struct RoutineInfo {
     pub settings: Vec<String>,
     pub body: RoutineBody,
     /// The cached, parsed form of the body.
-    pub program: CacheSlot,
+    pub parsed_body: CacheSlot,
 }
 
 impl RoutineInfo {

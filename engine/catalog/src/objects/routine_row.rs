@@ -122,7 +122,7 @@ pub(crate) fn signature_of(row: &SystemRow<'_>, declared: &dyn Fn(u32) -> Declar
         rows: 0.0,
         settings: Vec::new(),
         body: RoutineBody::Text(String::new()),
-        program: CacheSlot::default(),
+        parsed_body: CacheSlot::default(),
     };
     if row.table.oid == OPERATORS.oid {
         RoutineInfo {

@@ -47,7 +47,7 @@ impl RuleInfo {
     }
 
     /// Returns the relation's columns that the rule can refer to: the name in the rule's text, the position and the type.
-    pub fn columns(&self, view: &CatalogSnapshot) -> Vec<(String, usize, SqlType)> {
+    pub fn referenceable_columns(&self, view: &CatalogSnapshot) -> Vec<(String, usize, SqlType)> {
         let columns = match view.relation(self.relation) {
             Some(Relation::Table(table)) => &table.columns[..],
             Some(Relation::View(view)) => &view.columns[..],

@@ -84,11 +84,11 @@ impl CatalogSnapshot {
         above: (&TableInfo, &IndexInfo),
     ) -> bool {
         let clauses = |index: &IndexInfo| -> Vec<(Option<u32>, Option<u32>)> {
-            let all = self.index_clauses(index.oid);
+            let all = self.index_definition_clauses(index.oid);
             let of = |(n, part): (usize, &IndexColumn)| {
                 (
-                    all.key(n).explicit_collation(part),
-                    all.key(n).explicit_operator_class(part).map(|class| class.oid),
+                    all.for_key_column(n).explicit_collation(part),
+                    all.for_key_column(n).explicit_operator_class(part).map(|class| class.oid),
                 )
             };
             index.columns.iter().enumerate().map(of).collect()

@@ -94,16 +94,21 @@ impl CatalogSnapshot {
                 if column.dropped { None } else { own.column_position(&column.name) }
             };
             let columns = table.columns.iter().map(place).collect();
-            PartitionEntry { table: own, bound: PartitionBound::Default, columns, subpartitions: None }
+            PartitionEntry {
+                table: own,
+                bound: PartitionBound::Default,
+                column_map: columns,
+                subpartitions: None,
+            }
         };
         let partitioning = Arc::new(Partitioning { strategy: Strategy::List, keys: Vec::new() });
         let parts = all.into_iter().map(part).collect();
         Some(Arc::new(Partitions {
-            table: table.clone(),
+            parent_table: table.clone(),
             partitioning,
-            parts,
-            inherited: true,
-            broken: None,
+            children: parts,
+            is_inheritance: true,
+            load_error: None,
         }))
     }
 }

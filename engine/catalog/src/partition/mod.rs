@@ -75,14 +75,14 @@ pub struct PartitionOf {
 /// A partitioned table with its partitions, in the order of their bounds.
 #[derive(Debug)]
 pub struct Partitions {
-    pub table: Arc<TableInfo>,
+    pub parent_table: Arc<TableInfo>,
     pub partitioning: Arc<Partitioning>,
-    pub parts: Vec<PartitionEntry>,
-    /// True for table inheritance: `parts` then lists the table itself and its child tables, and an UPDATE
+    pub children: Vec<PartitionEntry>,
+    /// True for table inheritance: `children` then lists the table itself and its child tables, and an UPDATE
     /// never moves a row between them.
-    pub inherited: bool,
+    pub is_inheritance: bool,
     /// The error to raise when routing a row, if the key or a bound could not be loaded. No partition may be pruned in that case.
-    pub broken: Option<SqlError>,
+    pub load_error: Option<SqlError>,
 }
 
 /// Maps each column of a partitioned table to its position in a partition, or to `None` if it was dropped.
@@ -94,7 +94,7 @@ pub struct PartitionEntry {
     pub table: Arc<TableInfo>,
     pub bound: PartitionBound,
     /// Maps the parent's column `n` to its position in this partition, or to `None` if it was dropped.
-    pub columns: Arc<[Option<usize>]>,
+    pub column_map: Arc<[Option<usize>]>,
     /// The sub-partitions, if this partition is itself partitioned.
     pub subpartitions: Option<Arc<Partitions>>,
 }
@@ -163,7 +163,7 @@ pub fn compare_range_bounds(a: &[RangeLimit], b: &[RangeLimit], keys: &[IndexCol
 
 impl Partitioning {
     /// Returns the partition key values of a row.
-    pub fn key(&self, row: &[Datum]) -> SqlResult<Vec<Datum>> {
+    pub fn key_values(&self, row: &[Datum]) -> SqlResult<Vec<Datum>> {
         self.keys.iter().map(|key| key.value(row)).collect()
     }
 }
@@ -231,11 +231,11 @@ impl PartitionBound {
 impl PartitionEntry {
     /// Converts a row of the parent table to the partition's column order.
     pub fn to_partition_layout<'r>(&self, row: &'r [Datum]) -> Cow<'r, [Datum]> {
-        if is_identity_mapping(&self.columns, self.table.columns.len()) {
+        if is_identity_mapping(&self.column_map, self.table.columns.len()) {
             return Cow::Borrowed(row);
         }
         let mut own = vec![Datum::Null; self.table.columns.len()];
-        for (n, at) in self.columns.iter().enumerate() {
+        for (n, at) in self.column_map.iter().enumerate() {
             if let Some(at) = at {
                 own[*at] = row[n].clone();
             }
@@ -260,19 +260,19 @@ impl Partitions {
                     PartitionBound::Range(_, to) => compare_to_range_bound(key, to, &by.keys).is_ge(),
                     _ => false,
                 };
-                self.parts.get(self.parts.partition_point(ends_before))
+                self.children.get(self.children.partition_point(ends_before))
             }
-            _ => self.parts.iter().find(|part| part.bound.contains(key, by)),
+            _ => self.children.iter().find(|part| part.bound.contains(key, by)),
         };
         let found = found.filter(|part| part.bound.contains(key, by));
-        found.or_else(|| self.parts.last().filter(|part| part.bound == PartitionBound::Default))
+        found.or_else(|| self.children.last().filter(|part| part.bound == PartitionBound::Default))
     }
 
     /// Returns the partition for a row, and the row's partition key. Fails if a broken definition makes the partition uncertain.
-    pub fn route(&self, row: &[Datum]) -> SqlResult<(Option<&PartitionEntry>, Vec<Datum>)> {
-        let key = self.partitioning.key(row);
+    pub fn route_row(&self, row: &[Datum]) -> SqlResult<(Option<&PartitionEntry>, Vec<Datum>)> {
+        let key = self.partitioning.key_values(row);
         let part = key.as_ref().ok().and_then(|key| self.partition_for_key(key));
-        match &self.broken {
+        match &self.load_error {
             Some(error) if part.is_none_or(|part| part.bound == PartitionBound::Default) => {
                 Err(error.clone())
             }
@@ -284,7 +284,7 @@ impl Partitions {
     pub fn leaf_for_row(&self, row: &[Datum]) -> SqlResult<&Arc<TableInfo>> {
         let (mut level, mut row) = (self, Cow::Borrowed(row));
         loop {
-            let (part, key) = level.route(&row)?;
+            let (part, key) = level.route_row(&row)?;
             let Some(part) = part else { return Err(level.no_part(&key)) };
             match &part.subpartitions {
                 None => return Ok(&part.table),
@@ -298,13 +298,14 @@ impl Partitions {
 
     fn no_part(&self, key: &[Datum]) -> SqlError {
         let keys = &self.partitioning.keys;
-        let names: Vec<String> = keys.iter().map(|key| key.display_text(&self.table.columns)).collect();
+        let names: Vec<String> =
+            keys.iter().map(|key| key.display_text(&self.parent_table.columns)).collect();
         let value = |(value, key): (&Datum, &IndexColumn)| match value {
             Datum::Null => "null".to_owned(),
             value => to_text(value, key.ty, &FormatContext::default()),
         };
         let values: Vec<String> = key.iter().zip(keys).map(value).collect();
-        let message = format!("no partition of relation \"{}\" found for row", self.table.name);
+        let message = format!("no partition of relation \"{}\" found for row", self.parent_table.name);
         SqlError::new(sqlstate::CHECK_VIOLATION, message).detail(format!(
             "Partition key of the failing row contains ({}) = ({}).",
             names.join(", "),
@@ -313,15 +314,15 @@ impl Partitions {
     }
 
     /// Returns all leaf partitions, each with the positions of the parent's columns in it.
-    pub fn leaves(&self) -> Vec<(Arc<TableInfo>, PartitionColumnMap)> {
+    pub fn leaf_partitions(&self) -> Vec<(Arc<TableInfo>, PartitionColumnMap)> {
         let mut leaves = Vec::new();
-        for part in &self.parts {
+        for part in &self.children {
             let Some(below) = &part.subpartitions else {
-                leaves.push((part.table.clone(), part.columns.clone()));
+                leaves.push((part.table.clone(), part.column_map.clone()));
                 continue;
             };
-            for (table, columns) in below.leaves() {
-                let through = part.columns.iter().map(|at| columns[(*at)?]);
+            for (table, columns) in below.leaf_partitions() {
+                let through = part.column_map.iter().map(|at| columns[(*at)?]);
                 leaves.push((table, through.collect()));
             }
         }
@@ -342,7 +343,12 @@ impl CatalogSnapshot {
                     if column.dropped { None } else { part.column_position(&column.name) }
                 };
                 let columns = table.columns.iter().map(place).collect();
-                Some(PartitionEntry { subpartitions: self.partitions(&part), table: part, bound, columns })
+                Some(PartitionEntry {
+                    subpartitions: self.partitions(&part),
+                    table: part,
+                    bound,
+                    column_map: columns,
+                })
             })
             .collect();
         let rank = |part: &PartitionEntry| match part.bound {
@@ -361,6 +367,12 @@ impl CatalogSnapshot {
             .into_iter()
             .chain(bounds)
             .find_map(|one| self.require_loaded(one).err());
-        Some(Arc::new(Partitions { table: table.clone(), partitioning, parts, inherited: false, broken }))
+        Some(Arc::new(Partitions {
+            parent_table: table.clone(),
+            partitioning,
+            children: parts,
+            is_inheritance: false,
+            load_error: broken,
+        }))
     }
 }

@@ -34,9 +34,9 @@ pub struct Acl(pub Vec<AclItem>);
 #[derive(Debug, Clone, Copy)]
 pub struct AclChange<'a> {
     /// True for GRANT, false for REVOKE.
-    pub grant: bool,
+    pub is_grant: bool,
     /// Whether WITH GRANT OPTION or GRANT OPTION FOR was specified.
-    pub grant_option: bool,
+    pub has_grant_option: bool,
     /// Whether REVOKE also removes dependent privileges (CASCADE).
     pub cascade: bool,
     pub grantees: &'a [u32],
@@ -101,16 +101,17 @@ impl Acl {
     pub fn with_change(&self, what: &AclChange<'_>, owner: u32, inherits: &Inherits<'_>) -> SqlResult<Acl> {
         let mut acl = self.clone();
         for to in what.grantees {
-            if what.grant && what.grant_option && *to == PUBLIC_GRANTEE {
+            if what.is_grant && what.has_grant_option && *to == PUBLIC_GRANTEE {
                 let message = "grant options can only be granted to roles";
                 return Err(SqlError::new(INVALID_GRANT_OPERATION, message));
             }
             // REVOKE removes both the privilege and its grant option. GRANT OPTION FOR removes only the option.
             let privileges =
-                if what.grant || !what.grant_option { what.privileges } else { PrivilegeSet::NONE };
-            let options = if !what.grant || what.grant_option { what.privileges } else { PrivilegeSet::NONE };
+                if what.is_grant || !what.has_grant_option { what.privileges } else { PrivilegeSet::NONE };
+            let options =
+                if !what.is_grant || what.has_grant_option { what.privileges } else { PrivilegeSet::NONE };
             let change = AclItem { grantee: *to, grantor: what.grantor, privileges, grant_options: options };
-            if what.grant {
+            if what.is_grant {
                 acl.check_circularity(&change, owner, inherits)?;
                 acl.add(change);
             } else {
@@ -326,7 +327,14 @@ mod tests {
     }
 
     fn granting(by: u32, to: &[u32], privileges: PrivilegeSet) -> AclChange<'_> {
-        AclChange { grant: true, grant_option: false, cascade: false, grantees: to, privileges, grantor: by }
+        AclChange {
+            is_grant: true,
+            has_grant_option: false,
+            cascade: false,
+            grantees: to,
+            privileges,
+            grantor: by,
+        }
     }
 
     fn after(acl: &Acl, what: AclChange<'_>) -> SqlResult<Acl> {
@@ -372,15 +380,16 @@ mod tests {
 
     #[test]
     fn what_was_given_on_goes_with_the_option() {
-        let with_option = AclChange { grant_option: true, ..granting(OWNER, &[ANNA], PrivilegeSet::SELECT) };
+        let with_option =
+            AclChange { has_grant_option: true, ..granting(OWNER, &[ANNA], PrivilegeSet::SELECT) };
         let acl = after(&Acl::default_for(AclObjectKind::Table, OWNER), with_option).unwrap();
         let acl = after(&acl, granting(ANNA, &[BERT], PrivilegeSet::SELECT)).unwrap();
         assert_eq!(acl.to_stored(), "10=arwdDxt/10 20=r*/10 21=r/20");
 
-        let revoke = AclChange { grant: false, ..granting(OWNER, &[ANNA], PrivilegeSet::SELECT) };
+        let revoke = AclChange { is_grant: false, ..granting(OWNER, &[ANNA], PrivilegeSet::SELECT) };
         let error = after(&acl, revoke).unwrap_err();
         assert_eq!((error.sqlstate, error.message.as_str()), ("2BP01", "dependent privileges exist"));
-        let option_alone = AclChange { grant_option: true, cascade: true, ..revoke };
+        let option_alone = AclChange { has_grant_option: true, cascade: true, ..revoke };
         assert_eq!(after(&acl, option_alone).unwrap().to_stored(), "10=arwdDxt/10 20=r/10");
         let cascade = AclChange { cascade: true, ..revoke };
         assert_eq!(after(&acl, cascade).unwrap().to_stored(), "10=arwdDxt/10");
@@ -388,7 +397,7 @@ mod tests {
 
     #[test]
     fn options_are_not_given_in_a_circle() {
-        let option = |by, to| AclChange { grant_option: true, ..granting(by, to, PrivilegeSet::SELECT) };
+        let option = |by, to| AclChange { has_grant_option: true, ..granting(by, to, PrivilegeSet::SELECT) };
         let acl = after(&Acl::default_for(AclObjectKind::Table, OWNER), option(OWNER, &[ANNA])).unwrap();
         let acl = after(&acl, option(ANNA, &[BERT])).unwrap();
         assert_eq!(after(&acl, option(BERT, &[ANNA])).unwrap_err().sqlstate, INVALID_GRANT_OPERATION);

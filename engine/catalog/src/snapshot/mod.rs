@@ -292,7 +292,7 @@ impl CatalogSnapshot {
     pub fn transitive_dependent_oids(&self, oid: u32) -> BTreeSet<u32> {
         let (mut found, mut pending) = (BTreeSet::from([oid]), vec![oid]);
         while let Some(used) = pending.pop() {
-            let users = self.dependencies.mentioning(used).map(|user| user.key().1);
+            let users = self.dependencies.mentioning(used).map(|user| user.object_key().1);
             pending.extend(users.filter(|user| found.insert(*user)));
         }
         self.count_scan(found.len());

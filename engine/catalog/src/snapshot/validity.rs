@@ -140,13 +140,13 @@ impl PlanValidity {
     /// Whether the plan is valid in the snapshot that `txn` sees. If the catalog is unchanged, this only
     /// compares two version numbers.
     pub fn is_current(&self, catalog: &Catalog, txn: Option<&Transaction>) -> bool {
-        self.version() == catalog.version(txn) || self.revalidate(&catalog.view_of(txn))
+        self.catalog_version() == catalog.version(txn) || self.revalidate(&catalog.snapshot_for(txn))
     }
 
     /// Whether the plan is valid in the snapshot `now`. If it is, that snapshot becomes
-    /// [`PlanValidity::view`].
+    /// [`PlanValidity::catalog_snapshot`].
     pub fn revalidate(&self, now: &Arc<CatalogSnapshot>) -> bool {
-        if self.version() == now.version {
+        if self.catalog_version() == now.version {
             return true;
         }
         let mut view = self.view.lock();
@@ -162,12 +162,12 @@ impl PlanValidity {
 
     /// Returns the latest snapshot in which the plan was found to be valid. The plan must run with this
     /// snapshot, because functions and system relations read objects that were not looked up during planning.
-    pub fn view(&self) -> Arc<CatalogSnapshot> {
+    pub fn catalog_snapshot(&self) -> Arc<CatalogSnapshot> {
         self.view.lock().clone()
     }
 
-    /// Returns the version of [`PlanValidity::view`].
-    pub fn version(&self) -> u64 {
+    /// Returns the version of [`PlanValidity::catalog_snapshot`].
+    pub fn catalog_version(&self) -> u64 {
         self.version.load(Ordering::Acquire)
     }
 }

@@ -135,15 +135,15 @@ pub fn relation_oid_in_schema(schema: &str) -> Option<u32> {
 /// Callbacks that resolve the names in a definition to OIDs before it is stored.
 pub struct OidResolvers<'a> {
     /// Resolves a type name, if the type is user-defined.
-    pub ty: &'a dyn Fn(&TypeName) -> SqlResult<Option<u32>>,
+    pub resolve_type: &'a dyn Fn(&TypeName) -> SqlResult<Option<u32>>,
     /// Resolves a relation name in a string literal, as in `nextval('s')`.
-    pub literal: &'a dyn Fn(&str) -> Option<u32>,
-    pub routine: &'a dyn Fn(&FunctionCall) -> Option<u32>,
+    pub resolve_regclass_literal: &'a dyn Fn(&str) -> Option<u32>,
+    pub resolve_routine: &'a dyn Fn(&FunctionCall) -> Option<u32>,
     /// Resolves a relation name in a query. Returns `None` for a CTE.
-    pub relation: &'a dyn Fn(&ObjectName) -> Option<u32>,
+    pub resolve_relation: &'a dyn Fn(&ObjectName) -> Option<u32>,
     /// Resolves a collation name, if the collation is user-defined.
-    pub collation: &'a dyn Fn(&ObjectName) -> Option<u32>,
-    pub spellings: Option<&'a BinderResolutions>,
+    pub resolve_collation: &'a dyn Fn(&ObjectName) -> Option<u32>,
+    pub binder_resolutions: Option<&'a BinderResolutions>,
 }
 
 impl OidResolvers<'_> {
@@ -157,7 +157,7 @@ impl OidResolvers<'_> {
         };
         if let Some([.., schema, table]) = qualifier
             && let Some(oid) =
-                (self.relation)(&ObjectName { parts: vec![schema.clone(), table.clone()], at: *at })
+                (self.resolve_relation)(&ObjectName { parts: vec![schema.clone(), table.clone()], at: *at })
         {
             *schema = format!("{RELATION_BY_OID}{oid}");
         }
@@ -170,39 +170,39 @@ impl OidResolvers<'_> {
         }
         // A type is resolved first, because normalizing removes the schema of an extension's type.
         if let Node::Type(ty) = &mut node {
-            match (self.ty)(ty) {
+            match (self.resolve_type)(ty) {
                 Ok(None) => {}
                 Ok(Some(oid)) => ty.name.parts = vec![BY_OID.to_owned(), oid.to_string()],
                 Err(error) => *result = Err(error),
             }
         }
-        if let Some(spellings) = self.spellings {
+        if let Some(spellings) = self.binder_resolutions {
             spellings.normalize_literal(&mut node);
         }
         match node {
             Node::Type(_) => {}
             Node::Expr(expr) => {
-                if let Some(resolutions) = self.spellings {
+                if let Some(resolutions) = self.binder_resolutions {
                     operators::replace_user_operators(expr, resolutions);
                 }
                 if let ExprKind::Call(call) = &mut expr.kind
-                    && let Some(oid) = (self.routine)(call)
+                    && let Some(oid) = (self.resolve_routine)(call)
                 {
                     call.name.parts = stored_routine_name(oid);
                 }
                 if let ExprKind::Collate { collation, .. } = &mut expr.kind
-                    && let Some(oid) = (self.collation)(collation)
+                    && let Some(oid) = (self.resolve_collation)(collation)
                 {
                     collation.parts = vec![COLLATION_BY_OID.to_owned(), oid.to_string()];
                 }
                 if let Some(name) = relation_name(expr)
-                    && let Some(oid) = (self.literal)(name)
+                    && let Some(oid) = (self.resolve_regclass_literal)(name)
                 {
                     *name = oid.to_string();
                 }
             }
             Node::Relation(name) => {
-                if let Some(oid) = (self.relation)(name) {
+                if let Some(oid) = (self.resolve_relation)(name) {
                     name.parts = vec![format!("{RELATION_BY_OID}{oid}"), name.name().to_owned()];
                 }
             }
@@ -223,7 +223,7 @@ pub fn statement_to_stored_text(statement: &Statement, meanings: &OidResolvers<'
     walk_statement(&mut statement, &mut |node| meanings.keep(node, &mut result));
     walk_statement(&mut statement, &mut |node| meanings.keep_qualifier(node));
     for collation in conflict_collations(&mut statement) {
-        if let Some(oid) = (meanings.collation)(collation) {
+        if let Some(oid) = (meanings.resolve_collation)(collation) {
             collation.parts = vec![COLLATION_BY_OID.to_owned(), oid.to_string()];
         }
     }
@@ -309,12 +309,12 @@ mod tests {
     #[test]
     fn only_types_of_users_are_written_anew() {
         let nothing = OidResolvers {
-            ty: &|_| Ok(None),
-            literal: &|_| None,
-            routine: &|_| None,
-            relation: &|_| None,
-            collation: &|name| (name.name() == "loose").then_some(16_402),
-            spellings: None,
+            resolve_type: &|_| Ok(None),
+            resolve_regclass_literal: &|_| None,
+            resolve_routine: &|_| None,
+            resolve_relation: &|_| None,
+            resolve_collation: &|name| (name.name() == "loose").then_some(16_402),
+            binder_resolutions: None,
         };
         let find = |ty: &TypeName| Ok((ty.name.name() == "mood").then_some(16_400));
         for (text, wanted) in [
@@ -326,7 +326,7 @@ mod tests {
         ] {
             let kept = expr_to_stored_text(
                 &parse_stored_expression(text).unwrap(),
-                &OidResolvers { ty: &find, ..nothing },
+                &OidResolvers { resolve_type: &find, ..nothing },
             )
             .unwrap();
             assert_eq!(kept, wanted);
@@ -340,7 +340,7 @@ mod tests {
             assert_eq!(
                 expr_to_stored_text(
                     &parse_stored_expression(text).unwrap(),
-                    &OidResolvers { literal: &sequence, ..nothing }
+                    &OidResolvers { resolve_regclass_literal: &sequence, ..nothing }
                 )
                 .unwrap(),
                 wanted

@@ -158,7 +158,7 @@ impl Pass {
             return 0;
         }
         let mut bytes = Vec::with_capacity(16);
-        for (value, (_, ty)) in keys.iter().zip(&self.plan.keys) {
+        for (value, (_, ty)) in keys.iter().zip(&self.plan.group_keys) {
             key::encode(value, *ty, KeyOrder::default(), &mut bytes);
         }
         if let Some(n) = self.by_key.get(&bytes) {

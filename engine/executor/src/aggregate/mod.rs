@@ -63,7 +63,7 @@ impl AggregateNode {
         loop {
             finish_user_defined(self.groups.as_mut_slice(), &self.plan.calls, cx).await?;
             let calls = &self.plan.calls;
-            let mut out = RowBatch::new(self.plan.keys.len() + calls.len());
+            let mut out = RowBatch::new(self.plan.group_keys.len() + calls.len());
             {
                 let (eval, mut pace) = (cx.eval_context(), YieldCheck::default());
                 while out.len() < BATCH
@@ -118,9 +118,9 @@ async fn finish_user_defined(
         let Some(made) = &call.user_defined else { continue };
         for group in groups.iter_mut().take(BATCH) {
             let keys = &group.keys;
-            let direct = cx.eval_with_retry(&mut |eval| values_of(&call.direct, keys, eval)).await?;
+            let direct = cx.eval_with_retry(&mut |eval| values_of(&call.direct_args, keys, eval)).await?;
             if let Some(folded) = group.slots[n].state.folded() {
-                folded.finish(made.active_functions(), (&direct, call.types.len()), cx).await?;
+                folded.finish(made.active_functions(), (&direct, call.arg_types.len()), cx).await?;
             }
         }
     }
@@ -163,7 +163,7 @@ impl Pass {
         let (mut groups, mut by_key) = (Vec::new(), HashMap::default());
         for keys in plan.empty_input_groups.iter().filter(|_| is_first) {
             let mut bytes = Vec::new();
-            for (value, (_, ty)) in keys.iter().zip(&plan.keys) {
+            for (value, (_, ty)) in keys.iter().zip(&plan.group_keys) {
                 key::encode(value, *ty, KeyOrder::default(), &mut bytes);
             }
             by_key.insert(bytes, groups.len());
@@ -243,12 +243,12 @@ impl Pass {
     /// Returns the index of the row's group, or `None` if the group is new and does not fit in memory.
     fn group_of(&mut self, row: &[Datum], eval: &EvalCx<'_>) -> SqlResult<Option<usize>> {
         let Pass { plan, keys, key, .. } = self;
-        if plan.keys.is_empty() {
+        if plan.group_keys.is_empty() {
             return Ok(Some(0));
         }
         keys.clear();
         key.clear();
-        for (expr, ty) in &plan.keys {
+        for (expr, ty) in &plan.group_keys {
             let value = expr.eval(row, eval)?;
             key::encode(&value, *ty, KeyOrder::default(), key);
             keys.push(value.into_owned());
@@ -316,7 +316,7 @@ impl Pass {
                 if !call.is_ordered_set() {
                     continue;
                 }
-                let direct = cx.eval_with_retry(&mut |eval| values_of(&call.direct, keys, eval)).await?;
+                let direct = cx.eval_with_retry(&mut |eval| values_of(&call.direct_args, keys, eval)).await?;
                 slot.state.expect(&direct, slot.sorted, &state_cx(call, &cx.eval_context()))?;
             }
         }

@@ -34,7 +34,7 @@ pub(super) struct Slot {
 impl Slot {
     pub(super) fn new(call: &AggregateCall) -> Slot {
         let seen = (call.distinct && !is_sorted(call)).then(HashSet::new);
-        Slot { state: (call.aggregate.run.start)(), sorted: 0, seen }
+        Slot { state: (call.aggregate.run.init_state)(), sorted: 0, seen }
     }
 
     /// Decides whether to aggregate these arguments. A DISTINCT aggregate skips arguments that it has already seen.
@@ -61,7 +61,7 @@ impl Slot {
 
 /// Whether the input rows of an aggregate call must be sorted first.
 pub(super) fn is_sorted(call: &AggregateCall) -> bool {
-    !call.order.is_empty() || (call.distinct && call.aggregate.run.input_order != InputOrder::AnyOrder)
+    !call.sort_keys.is_empty() || (call.distinct && call.aggregate.run.input_order != InputOrder::AnyOrder)
 }
 
 /// Appends the sort key for an input row of an aggregate call. With DISTINCT, equal keys imply equal arguments.
@@ -72,7 +72,7 @@ pub(super) fn put_sort_key(
     eval: &EvalCx<'_>,
     out: &mut Vec<u8>,
 ) -> SqlResult<()> {
-    for by in &call.order {
+    for by in &call.sort_keys {
         key::encode(&*by.expr.eval(row, eval)?, by.ty, by.order, out);
     }
     if call.distinct {
@@ -82,16 +82,17 @@ pub(super) fn put_sort_key(
 }
 
 fn put_args(call: &AggregateCall, args: &[Datum], out: &mut Vec<u8>) {
-    for (arg, ty) in args.iter().zip(&call.types) {
+    for (arg, ty) in args.iter().zip(&call.arg_types) {
         key::encode(arg, *ty, KeyOrder::default(), out);
     }
 }
 
 /// Builds the context that is passed to the state of an aggregate call.
 pub(crate) fn state_cx<'a>(call: &'a AggregateCall, eval: &'a EvalCx<'_>) -> AggregateContext<'a> {
-    let formatting = eval.formatting();
-    let call_cx = CallContext { formatting, types: &call.types, result: call.result, declared: None };
-    AggregateContext { call: call_cx, order: &call.order }
+    let formatting = eval.format_context();
+    let call_cx =
+        CallContext { formatting, types: &call.arg_types, result: call.result_type, declared: None };
+    AggregateContext { call: call_cx, sort_keys: &call.sort_keys }
 }
 
 /// Evaluates the aggregate's arguments for a row and calls `f` with them. Returns `None` if FILTER rejects the row, or if the

@@ -71,19 +71,19 @@ impl RunAggregate for UserAggregateState {
         args: &[Datum],
         cx: &mut ExecCx<'_>,
     ) -> SqlResult<usize> {
-        let before = self.state.take().unwrap_or_else(|| steps.initial.clone());
-        if steps.transition.strict && (args.iter().any(Datum::is_null) || before.is_null()) {
-            let begins = self.rows == 0 && !args.iter().any(Datum::is_null);
-            self.state = Some(match &steps.first {
+        let before = self.state.take().unwrap_or_else(|| steps.initial_state.clone());
+        if steps.transition.is_strict && (args.iter().any(Datum::is_null) || before.is_null()) {
+            let begins = self.row_count == 0 && !args.iter().any(Datum::is_null);
+            self.state = Some(match &steps.first_arg_as_state {
                 Some(first) if begins => {
-                    self.rows = 1;
+                    self.row_count = 1;
                     cx.eval_with_retry(&mut |eval| first.eval(args, eval).map(Cow::into_owned)).await?
                 }
                 _ => before,
             });
             return Ok(0);
         }
-        self.rows += 1;
+        self.row_count += 1;
         let before = match appended(&steps.transition, before, args) {
             Ok(state) => {
                 self.state = Some(state);
@@ -94,7 +94,7 @@ impl RunAggregate for UserAggregateState {
         let held = before.heap_bytes();
         let row: Vec<Datum> = std::iter::once(before).chain(args.iter().cloned()).collect();
         let state = call(&steps.transition, &row, cx).await?;
-        if steps.inverse.is_some() && state.is_null() {
+        if steps.inverse_transition.is_some() && state.is_null() {
             let message = "moving-aggregate transition function must not return null";
             return Err(SqlError::new(sqlstate::NULL_NOT_ALLOWED, message));
         }
@@ -109,18 +109,18 @@ impl RunAggregate for UserAggregateState {
         args: &[Datum],
         cx: &mut ExecCx<'_>,
     ) -> SqlResult<bool> {
-        let Some(inverse) = &steps.inverse else { return Ok(false) };
-        if inverse.strict && args.iter().any(Datum::is_null) {
+        let Some(inverse) = &steps.inverse_transition else { return Ok(false) };
+        if inverse.is_strict && args.iter().any(Datum::is_null) {
             return Ok(true);
         }
-        if self.rows <= 1 {
+        if self.row_count <= 1 {
             *self = UserAggregateState::default();
             return Ok(true);
         }
         let state = self.state.take().unwrap_or_default();
         let row: Vec<Datum> = std::iter::once(state).chain(args.iter().cloned()).collect();
         let state = call(inverse, &row, cx).await?;
-        self.rows -= 1;
+        self.row_count -= 1;
         let is_done = !state.is_null();
         self.state = Some(state);
         Ok(is_done)
@@ -132,17 +132,17 @@ impl RunAggregate for UserAggregateState {
         (direct, args): (&[Datum], usize),
         cx: &mut ExecCx<'_>,
     ) -> SqlResult<Datum> {
-        let state = self.state.as_ref().unwrap_or(&steps.initial).clone();
-        match &steps.finish {
+        let state = self.state.as_ref().unwrap_or(&steps.initial_state).clone();
+        match &steps.final_function {
             None => Ok(state),
-            Some(finish) if finish.strict && state.is_null() => Ok(Datum::Null),
+            Some(finish) if finish.is_strict && state.is_null() => Ok(Datum::Null),
             Some(finish) => {
                 // With FINALFUNC_EXTRA, the final function receives NULLs in place of the aggregated arguments, so that it sees
                 // their types.
                 let mut row = vec![Datum::Null; args + 1];
                 row[0] = state;
                 row[1..=direct.len()].clone_from_slice(direct);
-                if finish.strict && direct.iter().any(Datum::is_null) {
+                if finish.is_strict && direct.iter().any(Datum::is_null) {
                     return Ok(Datum::Null);
                 }
                 call(finish, &row, cx).await

@@ -85,10 +85,10 @@ enum Pass {
 impl JoinNode {
     pub(super) fn new(left: Node, right: Node, join: Arc<Join>, watch: Option<&Instrumentation>) -> JoinNode {
         // A join without keys cannot be partitioned, so it starts at the maximum partitioning depth.
-        let level = if join.keys.is_empty() { LEVELS } else { 0 };
+        let level = if join.hash_keys.is_empty() { LEVELS } else { 0 };
         let (left, right) = (Side::Node(Box::new(left)), Side::Node(Box::new(right)));
         let later = vec![Pair { left, right, level }];
-        let is_decided = join.lookup.is_none();
+        let is_decided = join.index_lookup.is_none();
         JoinNode {
             join,
             pass: None,
@@ -133,10 +133,10 @@ impl JoinNode {
         self.is_decided = true;
         let Some(Pair { left: Side::Node(left), .. }) = self.later.first_mut() else { return Ok(()) };
         let look_up = |left: Node| {
-            let (right, apply) = (lookup.right.clone(), lookup.apply.clone());
+            let (right, apply) = (lookup.right_plan.clone(), lookup.apply.clone());
             Some(Box::new(ApplyNode::new(left, right, apply, self.watch.as_ref())))
         };
-        if lookup.always {
+        if lookup.always_uses_lookup {
             self.lookups = look_up(std::mem::replace(&mut **left, Node::One(true)));
             self.later.clear();
             return Ok(());
@@ -160,7 +160,7 @@ impl JoinNode {
     pub(super) async fn next(&mut self, cx: &mut ExecCx<'_>) -> SqlResult<Option<RowBatch>> {
         if !self.is_decided {
             let join = self.join.clone();
-            if let Some(lookup) = &join.lookup {
+            if let Some(lookup) = &join.index_lookup {
                 Box::pin(self.decide(lookup, cx)).await?;
             }
         }
@@ -197,7 +197,7 @@ pub(super) async fn lookup_threshold(lookup: &IndexLookupJoin) -> SqlResult<usiz
 
 /// Reads the right input and, depending on its size, starts a hash probe or a block nested loop.
 async fn begin(join: &Arc<Join>, mut pair: Pair, cx: &mut ExecCx<'_>) -> SqlResult<Pass> {
-    let budget = if join.keys.is_empty() { budget(cx) } else { hash_budget_at(cx, pair.level) };
+    let budget = if join.hash_keys.is_empty() { budget(cx) } else { hash_budget_at(cx, pair.level) };
     let block = budget.block_size();
     let mut build = Build::new(join.clone(), budget, pair.level);
     let mut right = pair.right.source(join.right_width, block);

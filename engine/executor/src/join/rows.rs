@@ -80,11 +80,11 @@ impl JoinRows for Join {
     }
 
     fn left_key(&self, row: &[Datum], eval: &EvalCx<'_>, out: &mut Vec<u8>) -> SqlResult<bool> {
-        join_key(self.keys.iter().map(|(left, _, ty)| (left, *ty)), row, eval, out)
+        join_key(self.hash_keys.iter().map(|(left, _, ty)| (left, *ty)), row, eval, out)
     }
 
     fn right_key(&self, row: &[Datum], eval: &EvalCx<'_>, out: &mut Vec<u8>) -> SqlResult<bool> {
-        join_key(self.keys.iter().map(|(_, right, ty)| (right, *ty)), row, eval, out)
+        join_key(self.hash_keys.iter().map(|(_, right, ty)| (right, *ty)), row, eval, out)
     }
 
     fn pair(

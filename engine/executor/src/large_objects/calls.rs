@@ -155,7 +155,7 @@ impl Calls<'_> {
         self.db.catalog.enable_large_objects().await?;
         let mut oid = wanted;
         while oid == 0 {
-            let fresh = self.db.catalog.fresh_oid();
+            let fresh = self.db.catalog.allocate_oid();
             let newest = txn.unbounded_snapshot();
             if look_up(self.view, &newest, fresh).await?.is_none() {
                 oid = fresh;

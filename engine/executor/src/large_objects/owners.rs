@@ -15,16 +15,16 @@ use super::missing;
 #[derive(Debug, Clone)]
 pub struct LargeObjectMetadata {
     pub oid: u32,
-    pub owner: u32,
+    pub owner_oid: u32,
     /// The granted privileges, or `None` if the defaults apply.
     pub acl: Option<Acl>,
     /// The id of the metadata row, if the object was looked up by OID.
-    pub row: Option<RowId>,
+    pub row_id: Option<RowId>,
 }
 
 impl LargeObjectMetadata {
     pub(super) fn new(oid: u32, owner: u32) -> LargeObjectMetadata {
-        LargeObjectMetadata { oid, owner, acl: None, row: None }
+        LargeObjectMetadata { oid, owner_oid: owner, acl: None, row_id: None }
     }
 
     fn read(row: RowId, values: &[Datum]) -> SqlResult<LargeObjectMetadata> {
@@ -34,17 +34,17 @@ impl LargeObjectMetadata {
         let damaged =
             || SqlError::corrupt(format!("the stored privileges of large object {oid} are corrupt"));
         let acl = acl.as_str().map(|text| Acl::from_stored(text).ok_or_else(damaged)).transpose()?;
-        Ok(LargeObjectMetadata { oid: *oid, owner: *owner, acl, row: Some(row) })
+        Ok(LargeObjectMetadata { oid: *oid, owner_oid: *owner, acl, row_id: Some(row) })
     }
 
     fn values(&self) -> [Datum; 3] {
         let acl = self.acl.as_ref().map_or(Datum::Null, |acl| Datum::text(acl.to_stored()));
-        [Datum::Oid(self.oid), Datum::Oid(self.owner), acl]
+        [Datum::Oid(self.oid), Datum::Oid(self.owner_oid), acl]
     }
 
     /// Returns the effective ACL, which is the default ACL if none is stored.
     pub fn effective_acl(&self) -> Acl {
-        self.acl.clone().unwrap_or_else(|| Acl::default_for(AclObjectKind::LargeObject, self.owner))
+        self.acl.clone().unwrap_or_else(|| Acl::default_for(AclObjectKind::LargeObject, self.owner_oid))
     }
 
     /// Fails with 42501 unless the session's role has the given privilege on the object.
@@ -73,7 +73,7 @@ pub fn check_owner(
     ctx: &SessionContext,
     object: &LargeObjectMetadata,
 ) -> SqlResult<()> {
-    match view.inherits_privileges(ctx.role(), object.owner) || view.is_superuser(ctx.role()) {
+    match view.inherits_privileges(ctx.role(), object.owner_oid) || view.is_superuser(ctx.role()) {
         true => Ok(()),
         false => Err(denied(format!("must be owner of large object {}", object.oid))),
     }
@@ -110,7 +110,7 @@ pub async fn put_metadata(
     object: &LargeObjectMetadata,
 ) -> SqlResult<()> {
     let table = table(view)?;
-    match object.row {
+    match object.row_id {
         Some(row) => {
             if !relation::lock(txn, table, row).await? {
                 return Err(missing(object.oid));
@@ -131,7 +131,7 @@ pub(super) async fn remove(
     object: &LargeObjectMetadata,
 ) -> SqlResult<()> {
     let table = table(view)?;
-    if let Some(row) = object.row
+    if let Some(row) = object.row_id
         && relation::lock(txn, table, row).await?
     {
         table.store.delete(txn, row).await?;
@@ -151,8 +151,8 @@ pub async fn find_objects_depending_on_role(
     let mut found = Vec::new();
     for values in relation::scan(snapshot, table).await? {
         let object = LargeObjectMetadata::read(RowId(0), &values)?;
-        if object.owner == role || object.acl.as_ref().is_some_and(|acl| acl.mentions_role(role)) {
-            found.push(LargeObjectMetadata { row: None, ..object });
+        if object.owner_oid == role || object.acl.as_ref().is_some_and(|acl| acl.mentions_role(role)) {
+            found.push(LargeObjectMetadata { row_id: None, ..object });
         }
     }
     Ok(found)

@@ -79,17 +79,19 @@ impl ModifyTable {
         cx: &mut ExecCx<'_>,
     ) -> SqlResult<Option<RoutedRow>> {
         let row = self.run_update_triggers(triggers, from, sets, old, cx).await?;
-        let leaf = self.leaves.get(from.0);
+        let leaf = self.leaf_tables.get(from.0);
         let finished = match row {
-            Some(row) if self.leaves.is_inheritance_parent() => {
-                self.leaves.validate_in_leaf(from.0, row, &self.policy_checks.updated, cx).await
+            Some(row) if self.leaf_tables.is_inheritance_parent() => {
+                self.leaf_tables
+                    .validate_in_leaf(from.0, row, &self.policy_checks.updated_row_checks, cx)
+                    .await
             }
             Some(row) => {
-                self.leaves
+                self.leaf_tables
                     .route_and_validate(
                         leaf.to_target_layout(row),
                         Some(from),
-                        &self.policy_checks.updated,
+                        &self.policy_checks.updated_row_checks,
                         cx,
                     )
                     .await
@@ -109,7 +111,7 @@ impl ModifyTable {
         cx: &mut ExecCx<'_>,
     ) -> SqlResult<Option<Vec<Datum>>> {
         let new = self.set_row(sets, old, cx).await?;
-        let leaf = self.leaves.get(from.0);
+        let leaf = self.leaf_tables.get(from.0);
         let own =
             leaf.to_leaf_layout_with_stored_columns(from.1, &old[..self.table.columns.len()], cx).await?;
         let set = leaf.to_leaf_columns(&self.set_columns());

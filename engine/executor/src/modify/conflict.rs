@@ -52,7 +52,8 @@ impl ModifyTable {
         if rows.is_empty() {
             return Ok(());
         }
-        for (leaf, rows) in self.leaves.route_and_validate_all(rows, &self.policy_checks.inserted, cx).await?
+        for (leaf, rows) in
+            self.leaf_tables.route_and_validate_all(rows, &self.policy_checks.inserted_row_checks, cx).await?
         {
             for row in rows.into_rows() {
                 self.insert_or(leaf, row, conflict, cx, changed).await?;
@@ -70,14 +71,14 @@ impl ModifyTable {
         changed: &mut ModifyProgress,
     ) -> SqlResult<()> {
         let (table, arbiters) =
-            (&self.leaves.get(leaf).table, conflict.arbiters[leaf].as_ref().map_err(Clone::clone)?);
+            (&self.leaf_tables.get(leaf).table, conflict.arbiters[leaf].as_ref().map_err(Clone::clone)?);
         loop {
             let Some(other) = relation::insert_or_find(cx.txn, table, arbiters, &row).await? else {
                 let mut one = RowBatch::new(row.len());
                 one.push(row);
                 return self.after_insert(leaf, one, cx, changed).await;
             };
-            match &conflict.update {
+            match &conflict.do_update {
                 None => return check_conflict_visible(table, other, cx).await,
                 Some((sets, filter)) => {
                     let there = self.lock_other((leaf, other), &row, arbiters, sets, cx).await?;
@@ -100,9 +101,9 @@ impl ModifyTable {
         sets: &SetClause,
         cx: &mut ExecCx<'_>,
     ) -> SqlResult<Option<Vec<Datum>>> {
-        let (mut bytes, leaf) = (Vec::new(), self.leaves.get(leaf));
-        let sets_key =
-            !sets.keys.is_empty() || sets.assigned_columns().any(|column| leaf.keys.contains(&column));
+        let (mut bytes, leaf) = (Vec::new(), self.leaf_tables.get(leaf));
+        let sets_key = !sets.affected_key_columns.is_empty()
+            || sets.assigned_columns().any(|column| leaf.unique_key_columns.contains(&column));
         let lock = if sets_key { RowLock::Update } else { RowLock::NoKeyUpdate };
         let outcome = match leaf.table.store.lock_row(cx.txn, other, lock, LockWait::Block, &mut bytes).await
         {
@@ -142,14 +143,19 @@ impl ModifyTable {
         {
             return Ok(());
         }
-        check_policies(&self.table, &self.policy_checks.to_update, (&there, PolicyRowKind::Conflicting), cx)
-            .await?;
+        check_policies(
+            &self.table,
+            &self.policy_checks.pre_update_checks,
+            (&there, PolicyRowKind::Conflicting),
+            cx,
+        )
+        .await?;
         let new = match self.before_row_triggers(other.0, TriggerEventSet::UPDATE).cloned() {
             Some(triggers) => self.run_update_triggers(&triggers, other, sets, &there, cx).await?,
             None => {
                 let new = self.set_row(sets, &there, cx).await?;
                 Some(
-                    self.leaves
+                    self.leaf_tables
                         .get(other.0)
                         .to_leaf_layout_with_stored_columns(other.1, &new, cx)
                         .await?
@@ -158,11 +164,16 @@ impl ModifyTable {
             }
         };
         let Some(new) = new else { return Ok(()) };
-        if !self.leaves.is_inheritance_parent() && !self.leaves.is_row_in_partition(other.0, &new)? {
+        if !self.leaf_tables.is_inheritance_parent()
+            && !self.leaf_tables.is_row_in_partition(other.0, &new)?
+        {
             return Err(SqlError::new(sqlstate::FEATURE_NOT_SUPPORTED, "invalid ON UPDATE specification")
                 .detail("The result tuple would appear in a different partition than the original tuple."));
         }
-        let new = self.leaves.validate_in_leaf(other.0, new, &self.policy_checks.updated, cx).await?;
+        let new = self
+            .leaf_tables
+            .validate_in_leaf(other.0, new, &self.policy_checks.updated_row_checks, cx)
+            .await?;
         self.update_locked_row(other, &there, new, cx, changed).await
     }
 }

@@ -37,11 +37,11 @@ pub trait EnforceConstraints {
 
 impl EnforceConstraints for RowConstraints {
     async fn compute_generated_columns(&self, row: &mut [Datum], cx: &mut ExecCx<'_>) -> SqlResult<()> {
-        if self.generated.is_empty() {
+        if self.generated_columns.is_empty() {
             return Ok(());
         }
         cx.eval_with_retry(&mut |eval| {
-            for (column, value) in &self.generated {
+            for (column, value) in &self.generated_columns {
                 let value = value.eval(row, eval)?.into_owned();
                 row[*column] = value;
             }
@@ -55,7 +55,7 @@ impl EnforceConstraints for RowConstraints {
         rows: RowBatch,
         cx: &mut ExecCx<'_>,
     ) -> SqlResult<RowBatch> {
-        if self.generated.is_empty() {
+        if self.generated_columns.is_empty() {
             return Ok(rows);
         }
         let mut whole = RowBatch::new(rows.width());
@@ -72,21 +72,21 @@ impl EnforceConstraints for RowConstraints {
         row: &[Datum],
         cx: &mut ExecCx<'_>,
     ) -> SqlResult<()> {
-        if self.domains.is_empty() {
+        if self.domain_columns.is_empty() {
             return Ok(());
         }
         cx.eval_with_retry(&mut |eval| {
-            let mut asked = self.domains.iter().filter(|(n, _)| columns.contains(n));
+            let mut asked = self.domain_columns.iter().filter(|(n, _)| columns.contains(n));
             asked.try_for_each(|(n, rules)| rules.check(&row[*n], eval))
         })
         .await
     }
 
     async fn validate_row(&self, table: &TableInfo, row: &[Datum], cx: &mut ExecCx<'_>) -> SqlResult<()> {
-        if let Some(error) = &self.broken {
+        if let Some(error) = &self.definition_error {
             return Err(error.clone());
         }
-        if let Some(membership) = &self.partition {
+        if let Some(membership) = &self.partition_constraint {
             check_bound(membership, table, row)?;
         }
         check_not_null(table, row)?;

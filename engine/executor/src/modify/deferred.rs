@@ -28,22 +28,24 @@ pub enum DeferredCheck {
 impl PendingCheck for DeferredCheck {
     fn constraint(&self) -> u32 {
         match self {
-            DeferredCheck::KeyExists(link, _) | DeferredCheck::KeyUnreferenced(link, _) => link.key.oid,
-            DeferredCheck::Trigger(row, n) => row.triggers.all[*n].info.oid,
+            DeferredCheck::KeyExists(link, _) | DeferredCheck::KeyUnreferenced(link, _) => {
+                link.foreign_key.oid
+            }
+            DeferredCheck::Trigger(row, n) => row.triggers.in_firing_order[*n].info.oid,
         }
     }
 
     fn table(&self) -> u32 {
         match self {
-            DeferredCheck::KeyExists(link, _) => link.child.oid,
-            DeferredCheck::KeyUnreferenced(link, _) => link.parent.oid,
-            DeferredCheck::Trigger(row, _) => row.triggers.relation.2,
+            DeferredCheck::KeyExists(link, _) => link.referencing_table.oid,
+            DeferredCheck::KeyUnreferenced(link, _) => link.referenced_table.oid,
+            DeferredCheck::Trigger(row, _) => row.triggers.relation_identity.2,
         }
     }
 
     fn is_exclusion_check(&self) -> bool {
         let DeferredCheck::Trigger(row, n) = self else { return false };
-        matches!(row.triggers.all[*n].action, TriggerAction::CheckExclusion)
+        matches!(row.triggers.in_firing_order[*n].action, TriggerAction::CheckExclusion)
     }
 }
 
@@ -69,7 +71,7 @@ pub async fn run_checks(checks: Vec<Arc<dyn PendingCheck>>, cx: &mut ExecCx<'_>)
         // Start a new command, so that the check sees all changes so far.
         cx.txn.begin_statement();
         let check: &(dyn Any + Send + Sync) = &*check;
-        if let Some(UniqueCheck { table, index, row }) = check.downcast_ref() {
+        if let Some(UniqueCheck { table_oid: table, index_oid: index, row_id: row }) = check.downcast_ref() {
             let view = cx.db.catalog.view(Some(cx.txn));
             let Some(table) = view.table(*table) else { continue };
             let Some(index) = table.indexes.iter().find(|i| i.oid == *index) else { continue };
@@ -114,11 +116,17 @@ impl CurrentLinks {
         if view.version != self.catalog_version {
             *self = CurrentLinks { catalog_version: view.version, rebound: BTreeMap::new() };
         }
-        Ok(match self.rebound.entry((queued.key.oid, queued.child.oid, queued.parent.oid)) {
-            Entry::Occupied(known) => known.get().clone(),
-            Entry::Vacant(new) => {
-                new.insert(Binder::new(cx.db, cx.ctx, view, &[])?.rebind_foreign_key(queued)?).clone()
-            }
-        })
+        Ok(
+            match self.rebound.entry((
+                queued.foreign_key.oid,
+                queued.referencing_table.oid,
+                queued.referenced_table.oid,
+            )) {
+                Entry::Occupied(known) => known.get().clone(),
+                Entry::Vacant(new) => {
+                    new.insert(Binder::new(cx.db, cx.ctx, view, &[])?.rebind_foreign_key(queued)?).clone()
+                }
+            },
+        )
     }
 }

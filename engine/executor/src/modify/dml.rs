@@ -40,7 +40,7 @@ pub struct ModifyTable {
     pub table: Arc<TableInfo>,
     pub kind: ModifyKind,
     /// The tables that store the target's rows: the table itself, or its partitions or child tables.
-    pub leaves: TargetLeafTables,
+    pub leaf_tables: TargetLeafTables,
     /// The foreign keys and triggers that the statement may invoke.
     pub foreign_key_graph: ForeignKeyGraph,
     /// The RETURNING expressions, over the target row followed by the joined columns. Empty without RETURNING.
@@ -68,9 +68,9 @@ pub enum ModifyKind {
 #[derive(Debug)]
 pub struct SetClause {
     /// Each assigned column with its new value, an expression over the old row and the joined columns.
-    pub values: Vec<(usize, Expr)>,
+    pub assignments: Vec<(usize, Expr)>,
     /// The unique-key columns that the UPDATE may change, because they are assigned or generated.
-    pub keys: Vec<usize>,
+    pub affected_key_columns: Vec<usize>,
 }
 
 /// The plan of an ON CONFLICT clause.
@@ -79,7 +79,7 @@ pub struct OnConflictPlan {
     /// For each leaf table, the OIDs of its arbiter indexes, or the error to raise if a row is routed to it.
     pub(crate) arbiters: Vec<SqlResult<Vec<u32>>>,
     /// The SET clause and WHERE condition of DO UPDATE, over the existing row followed by the proposed row.
-    pub update: Option<(SetClause, Option<Expr>)>,
+    pub do_update: Option<(SetClause, Option<Expr>)>,
 }
 
 /// The index of the leaf table that receives a new row, and the row in that table's column order.
@@ -87,8 +87,8 @@ pub(crate) type RoutedRow = (usize, Vec<Datum>);
 
 /// The result of a data-modifying statement: its row count and its RETURNING rows.
 pub struct ModifyResult {
-    pub count: u64,
-    pub returned: ReturnedRows,
+    pub row_count: u64,
+    pub returned_rows: ReturnedRows,
 }
 
 /// The row count, RETURNING rows and pending foreign key and trigger work that a running statement has accumulated.
@@ -105,48 +105,50 @@ impl SetClause {
         };
         let generated = table.live_columns().filter(|(_, column)| column.generated).map(|(n, _)| n);
         let changed = values.iter().map(|(column, _)| *column).chain(generated);
-        SetClause { keys: changed.filter(of_key).collect(), values }
+        SetClause { affected_key_columns: changed.filter(of_key).collect(), assignments: values }
     }
 
     /// Returns the columns that are assigned.
     pub fn assigned_columns(&self) -> impl Iterator<Item = usize> {
-        self.values.iter().map(|(column, _)| *column)
+        self.assignments.iter().map(|(column, _)| *column)
     }
 
     /// Appends the columns that the assigned expressions read.
     pub fn collect_input_columns(&self, columns: &mut Vec<usize>) {
-        self.values.iter().for_each(|(_, value)| value.collect_columns(columns));
+        self.assignments.iter().for_each(|(_, value)| value.collect_columns(columns));
     }
 }
 
 impl ModifyTable {
-    pub fn from_cte(bound: BoundModifyingCte, rewrites: RewriteMode) -> ModifyTable {
+    pub fn from_modifying_cte(bound: BoundModifyingCte, rewrites: RewriteMode) -> ModifyTable {
         match bound {
-            BoundModifyingCte::Insert(bound) => ModifyTable::insert(bound, rewrites),
-            BoundModifyingCte::Update(bound) => ModifyTable::update(bound, rewrites),
-            BoundModifyingCte::Delete(bound) => ModifyTable::delete(bound, rewrites),
+            BoundModifyingCte::Insert(bound) => ModifyTable::plan_insert(bound, rewrites),
+            BoundModifyingCte::Update(bound) => ModifyTable::plan_update(bound, rewrites),
+            BoundModifyingCte::Delete(bound) => ModifyTable::plan_delete(bound, rewrites),
         }
     }
 
-    pub fn insert(bound: BoundInsert, rewrites: RewriteMode) -> ModifyTable {
+    pub fn plan_insert(bound: BoundInsert, rewrites: RewriteMode) -> ModifyTable {
         let width = bound.table.columns.len();
         let source = match bound.source {
             InsertSource::Values(rows) => Plan::Values(Arc::new(rows), width),
             InsertSource::Query(rel) => plan::plan(rel, rewrites),
         };
-        let leaves = TargetLeafTables::new(bound.leaves);
-        let conflict = bound.conflict.map(|OnConflict { arbiters, has_target, update }| OnConflictPlan {
-            arbiters: leaves
-                .all()
-                .iter()
-                .map(|leaf| arbiters_of(&leaf.table, &bound.table, has_target.then_some(&arbiters)))
-                .collect(),
-            update: update.map(|(sets, filter)| (SetClause::new(&bound.table, sets), filter)),
-        });
+        let leaves = TargetLeafTables::new(bound.leaf_tables);
+        let conflict = bound.on_conflict.map(
+            |OnConflict { arbiter_index_oids: arbiters, has_target, do_update: update }| OnConflictPlan {
+                arbiters: leaves
+                    .as_slice()
+                    .iter()
+                    .map(|leaf| arbiters_of(&leaf.table, &bound.table, has_target.then_some(&arbiters)))
+                    .collect(),
+                do_update: update.map(|(sets, filter)| (SetClause::new(&bound.table, sets), filter)),
+            },
+        );
         ModifyTable {
             table: bound.table,
             kind: ModifyKind::Insert(source, conflict),
-            leaves,
+            leaf_tables: leaves,
             foreign_key_graph: bound.foreign_key_graph,
             replaced: replaced(&bound.returning.exprs),
             returning: bound.returning.exprs,
@@ -155,23 +157,23 @@ impl ModifyTable {
         }
     }
 
-    pub fn update(bound: BoundUpdate, rewrites: RewriteMode) -> ModifyTable {
+    pub fn plan_update(bound: BoundUpdate, rewrites: RewriteMode) -> ModifyTable {
         let sees_all = sees_all(&bound.table, &bound.foreign_key_graph);
-        let sets = SetClause::new(&bound.table, bound.sets);
-        let leaves = TargetLeafTables::new(bound.leaves);
+        let sets = SetClause::new(&bound.table, bound.assignments);
+        let leaves = TargetLeafTables::new(bound.leaf_tables);
         let mut looked_at = constraint_columns(&bound.table, &bound.foreign_key_graph);
-        leaves.all().iter().for_each(|leaf| looked_at.extend(leaf.rules.referenced_columns()));
+        leaves.as_slice().iter().for_each(|leaf| looked_at.extend(leaf.constraints.referenced_columns()));
         sets.collect_input_columns(&mut looked_at);
         bound.returning.exprs.iter().for_each(|expr| expr.collect_columns(&mut looked_at));
         bound.view_checks.iter().for_each(|check| check.condition.collect_columns(&mut looked_at));
         bound.policy_checks.collect_columns(&mut looked_at);
         ModifyTable {
             kind: ModifyKind::Update(
-                TargetRows::new(&bound.table, bound.found, (!sees_all).then_some(&looked_at), rewrites),
+                TargetRows::new(&bound.table, bound.row_source, (!sees_all).then_some(&looked_at), rewrites),
                 sets,
             ),
             table: bound.table,
-            leaves,
+            leaf_tables: leaves,
             foreign_key_graph: bound.foreign_key_graph,
             returning: bound.returning.exprs,
             replaced: Vec::new(),
@@ -180,19 +182,19 @@ impl ModifyTable {
         }
     }
 
-    pub fn delete(bound: BoundDelete, rewrites: RewriteMode) -> ModifyTable {
+    pub fn plan_delete(bound: BoundDelete, rewrites: RewriteMode) -> ModifyTable {
         let sees_all = sees_all(&bound.table, &bound.foreign_key_graph);
         let mut looked_at = constraint_columns(&bound.table, &bound.foreign_key_graph);
         bound.returning.exprs.iter().for_each(|expr| expr.collect_columns(&mut looked_at));
         ModifyTable {
             kind: ModifyKind::Delete(TargetRows::new(
                 &bound.table,
-                bound.found,
+                bound.row_source,
                 (!sees_all).then_some(&looked_at),
                 rewrites,
             )),
             table: bound.table,
-            leaves: TargetLeafTables::new(bound.leaves),
+            leaf_tables: TargetLeafTables::new(bound.leaf_tables),
             foreign_key_graph: bound.foreign_key_graph,
             returning: bound.returning.exprs,
             replaced: Vec::new(),
@@ -201,12 +203,12 @@ impl ModifyTable {
         }
     }
 
-    pub fn merge(bound: BoundMerge, rewrites: RewriteMode) -> ModifyTable {
-        let merge = Merge::new(&bound.table, bound.found, bound.whens, rewrites);
+    pub fn plan_merge(bound: BoundMerge, rewrites: RewriteMode) -> ModifyTable {
+        let merge = Merge::new(&bound.table, bound.row_source, bound.when_clauses, rewrites);
         ModifyTable {
             table: bound.table,
             kind: ModifyKind::Merge(Box::new(merge)),
-            leaves: TargetLeafTables::new(bound.leaves),
+            leaf_tables: TargetLeafTables::new(bound.leaf_tables),
             foreign_key_graph: bound.foreign_key_graph,
             returning: Vec::new(),
             replaced: Vec::new(),
@@ -223,7 +225,7 @@ impl ModifyTable {
             }
             ModifyKind::Update(rows, _) => ("Update", rows),
             ModifyKind::Delete(rows) => ("Delete", rows),
-            ModifyKind::Merge(merge) => ("Merge", &merge.rows),
+            ModifyKind::Merge(merge) => ("Merge", &merge.joined_rows),
         };
         match rows {
             TargetRows::Scan(scan) | TargetRows::Current(scan, _) => {
@@ -250,11 +252,11 @@ impl ModifyTable {
     ) -> SqlResult<(ModifyResult, AfterEventQueue)> {
         let returned = ReturnedRowsBuilder::new(self.returning.len());
         let mut changed = ModifyProgress { count: 0, returned, keys: AfterEventQueue::default() };
-        changed.keys.has_child_tables = self.leaves.has_child_tables();
+        changed.keys.has_child_tables = self.leaf_tables.has_child_tables();
         if let Some(triggers) = self.foreign_key_graph.triggers.get(&self.table.oid) {
             changed.keys.statement = Some(Box::new(TriggeringStatement {
                 triggers: triggers.clone(),
-                events: self.events(),
+                events: self.trigger_events(),
                 assigned_columns: self.set_columns(),
             }));
             changed.keys.transition_tables = Some(earlier.transition_tables(self.table.oid));
@@ -263,7 +265,7 @@ impl ModifyTable {
         self.change_rows(cx, watch, &mut changed).await?;
         if !matches!(self.kind, ModifyKind::Insert(..)) {
             // Spread the count evenly over the partitions; the statistics need not be exact.
-            let leaves = self.leaves.all();
+            let leaves = self.leaf_tables.as_slice();
             let each = changed.count.div_ceil(leaves.len().max(1) as u64);
             leaves.iter().for_each(|leaf| leaf.table.activity.record_changes(each));
         }
@@ -271,14 +273,14 @@ impl ModifyTable {
             true => ReturnedRows::empty(),
             false => Box::pin(changed.returned.finish()).await?,
         };
-        Ok((ModifyResult { count: changed.count, returned }, changed.keys))
+        Ok((ModifyResult { row_count: changed.count, returned_rows: returned }, changed.keys))
     }
 
     /// Returns the columns that the statement's UPDATE actions assign.
     pub(crate) fn set_columns(&self) -> Vec<usize> {
         match &self.kind {
             ModifyKind::Update(_, sets)
-            | ModifyKind::Insert(_, Some(OnConflictPlan { update: Some((sets, _)), .. })) => {
+            | ModifyKind::Insert(_, Some(OnConflictPlan { do_update: Some((sets, _)), .. })) => {
                 sets.assigned_columns().collect()
             }
             ModifyKind::Merge(merge) => merge.updates().flat_map(SetClause::assigned_columns).collect(),
@@ -288,7 +290,7 @@ impl ModifyTable {
 
     /// Returns the triggers of a leaf table if any of them is a BEFORE ROW trigger for `event`.
     pub fn before_row_triggers(&self, leaf: usize, event: TriggerEventSet) -> Option<&Arc<Triggers>> {
-        let triggers = self.foreign_key_graph.triggers.get(&self.leaves.get(leaf).table.oid)?;
+        let triggers = self.foreign_key_graph.triggers.get(&self.leaf_tables.get(leaf).table.oid)?;
         triggers.has_before_row_triggers(event, None).then_some(triggers)
     }
 
@@ -296,17 +298,17 @@ impl ModifyTable {
     pub(crate) async fn before_insert(&self, rows: RowBatch, cx: &mut ExecCx<'_>) -> SqlResult<RowBatch> {
         let mut left = RowBatch::new(rows.width());
         for row in rows.into_rows() {
-            let at = self.leaves.route(&row)?;
+            let at = self.leaf_tables.route_row(&row)?;
             let Some(triggers) = self.before_row_triggers(at, TriggerEventSet::INSERT) else {
                 left.push(row);
                 continue;
             };
-            let leaf = self.leaves.get(at);
+            let leaf = self.leaf_tables.get(at);
             let own = leaf.to_leaf_layout(&row).into_owned();
             if let Some(new) =
                 triggers.fire_before_row(TriggerEventSet::INSERT, None, Some(own), None, cx).await?
             {
-                self.leaves.check_partition_after_triggers(triggers, at, &row, &new)?;
+                self.leaf_tables.check_partition_after_triggers(triggers, at, &row, &new)?;
                 left.push(leaf.to_target_layout(new));
             }
         }
@@ -316,15 +318,21 @@ impl ModifyTable {
     /// Whether any leaf table has a BEFORE INSERT row trigger. Rows are then inserted one at a time, so that the trigger sees the
     /// earlier ones.
     pub(crate) fn has_before_insert_triggers(&self) -> bool {
-        (0..self.leaves.all().len())
+        (0..self.leaf_tables.as_slice().len())
             .any(|leaf| self.before_row_triggers(leaf, TriggerEventSet::INSERT).is_some())
     }
 
     /// Whether a function that is evaluated for each new row must see the rows that were inserted before it.
     pub(crate) fn sees_earlier_rows(&self) -> bool {
-        let checks = self.leaves.all().iter().flat_map(|leaf| &leaf.rules.checks).chain(&self.view_checks);
-        let triggers = self.foreign_key_graph.triggers.values().flat_map(|triggers| &triggers.all);
-        let policies = self.policy_checks.inserted.iter().map(|policy| &policy.condition);
+        let checks = self
+            .leaf_tables
+            .as_slice()
+            .iter()
+            .flat_map(|leaf| &leaf.constraints.checks)
+            .chain(&self.view_checks);
+        let triggers =
+            self.foreign_key_graph.triggers.values().flat_map(|triggers| &triggers.in_firing_order);
+        let policies = self.policy_checks.inserted_row_checks.iter().map(|policy| &policy.condition);
         checks
             .map(|check| &check.condition)
             .chain(policies)
@@ -344,7 +352,7 @@ impl ModifyTable {
         let mut cx = ExecCx { spill: seen.spill(), ..cx.reborrow() };
         let began = seen.begin_call();
         let changed = self.run(&mut cx, Some(watch), before).await?;
-        let given = if self.returning.is_empty() { 0 } else { changed.count };
+        let given = if self.returning.is_empty() { 0 } else { changed.row_count };
         seen.end_call(began, usize::try_from(given).unwrap_or(usize::MAX));
         Ok(())
     }
@@ -366,13 +374,14 @@ impl ModifyTable {
             ModifyKind::Update(rows, _) | ModifyKind::Delete(rows) => rows,
             ModifyKind::Merge(merge) => return Box::pin(self.run_merge(merge, cx, watch, changed)).await,
         };
-        let (event, verb) = (self.events()[0], self.verb());
+        let (event, verb) = (self.trigger_events()[0], self.verb());
         let mut finder = rows.open_reader(&self.table, watch);
         let (mut ids, mut bytes) = (Vec::new(), Vec::new());
-        while let Some(found) = finder.next(&self.leaves, cx, &mut ids).await? {
+        while let Some(found) = finder.next_batch(&self.leaf_tables, cx, &mut ids).await? {
             for (id, seen) in ids.iter().zip(found.rows()) {
                 let Some(at) = *id else { continue };
-                let target = Target { at: at.0, leaf: self.leaves.get(at.0), rows, id: at.1, seen, verb };
+                let target =
+                    Target { at: at.0, leaf: self.leaf_tables.get(at.0), rows, id: at.1, seen, verb };
                 if let Some(triggers) = self.before_row_triggers(at.0, event) {
                     let triggers = triggers.clone();
                     Box::pin(self.change_triggered(&triggers, &target, cx, changed)).await?;
@@ -423,7 +432,7 @@ impl ModifyTable {
         changed: &mut ModifyProgress,
     ) -> SqlResult<()> {
         let (old, beside) = old.split_at(self.table.columns.len());
-        let leaf = self.leaves.get(from);
+        let leaf = self.leaf_tables.get(from);
         check_unchanged(&leaf.table, id, self.verb(), cx).await?;
         self.record_modified(leaf, id, cx);
         let old = leaf.to_leaf_layout_with_stored_columns(id, old, cx).await?;
@@ -436,9 +445,9 @@ impl ModifyTable {
             }
             self.note(from, changed, Some(&old), Some(&new), cx).await?;
         } else {
-            let there = self.leaves.get(to);
-            let (gone, come) = ((&*leaf.table, id, &old[..]), (&*there.table, &there.rules, new));
-            let stays = |row: &[Datum]| self.leaves.is_row_in_partition(to, row);
+            let there = self.leaf_tables.get(to);
+            let (gone, come) = ((&*leaf.table, id, &old[..]), (&*there.table, &there.constraints, new));
+            let stays = |row: &[Datum]| self.leaf_tables.is_row_in_partition(to, row);
             let moved =
                 Box::pin(move_row(&self.foreign_key_graph, gone, come, &stays, cx, &mut changed.keys))
                     .await?;
@@ -446,14 +455,19 @@ impl ModifyTable {
             new = moved;
             place = Some([Datum::Int8(id.0.cast_signed()), Datum::Int8(there.table.oid.into())]);
             let triggers = self.foreign_key_graph.triggers.get(&self.table.oid);
-            changed.keys.record_transition_row(triggers, &self.leaves, Some((from, &old)), Some((to, &new)));
+            changed.keys.record_transition_row(
+                triggers,
+                &self.leaf_tables,
+                Some((from, &old)),
+                Some((to, &new)),
+            );
         }
         changed.count += 1;
         if self.returning.is_empty() && self.view_checks.is_empty() {
             return Ok(());
         }
         Box::pin(async {
-            let mut row = self.leaves.get(to).to_target_layout(new);
+            let mut row = self.leaf_tables.get(to).to_target_layout(new);
             check_views(&self.table, &self.view_checks, &row, cx).await?;
             row.extend_from_slice(beside);
             if let Some(place) = place {
@@ -474,7 +488,7 @@ impl ModifyTable {
         cx: &mut ExecCx<'_>,
         changed: &mut ModifyProgress,
     ) -> SqlResult<()> {
-        let leaf = self.leaves.get(from);
+        let leaf = self.leaf_tables.get(from);
         check_unchanged(&leaf.table, id, self.verb(), cx).await?;
         self.record_modified(leaf, id, cx);
         let own = leaf.to_leaf_layout_with_stored_columns(id, &old[..self.table.columns.len()], cx).await?;
@@ -496,13 +510,13 @@ impl ModifyTable {
         let triggers = self.foreign_key_graph.triggers.get(&self.table.oid);
         changed.keys.record_transition_row(
             triggers,
-            &self.leaves,
+            &self.leaf_tables,
             old.map(|row| (leaf, row)),
             new.map(|row| (leaf, row)),
         );
         changed
             .keys
-            .record_row_change(&self.foreign_key_graph, self.leaves.get(leaf).table.oid, old, new, cx)
+            .record_row_change(&self.foreign_key_graph, self.leaf_tables.get(leaf).table.oid, old, new, cx)
             .await
     }
 
@@ -553,9 +567,10 @@ impl ModifyTable {
         if rows.is_empty() {
             return Ok(());
         }
-        for (leaf, rows) in self.leaves.route_and_validate_all(rows, &self.policy_checks.inserted, cx).await?
+        for (leaf, rows) in
+            self.leaf_tables.route_and_validate_all(rows, &self.policy_checks.inserted_row_checks, cx).await?
         {
-            let table = &self.leaves.get(leaf).table;
+            let table = &self.leaf_tables.get(leaf).table;
             if rows.len() == 1 && !bulk_insert::has_pending_keys(cx.txn) {
                 relation::insert(cx.txn, table, rows.row(0)).await?;
             } else {
@@ -582,17 +597,17 @@ impl ModifyTable {
         }
         changed.keys.spill_if_needed(cx.db, cx.ctx).await?;
         for row in rows.rows().filter(|_| !self.view_checks.is_empty()) {
-            let row = self.leaves.get(leaf).to_target_layout(row.to_vec());
+            let row = self.leaf_tables.get(leaf).to_target_layout(row.to_vec());
             check_views(&self.table, &self.view_checks, &row, cx).await?;
         }
         if self.returning.is_empty() {
             return Ok(());
         }
-        if !self.leaves.has_child_tables() {
+        if !self.leaf_tables.has_child_tables() {
             return returned(&self.returning, &rows, cx, changed).await;
         }
         let mut shared = RowBatch::new(self.table.columns.len());
-        rows.into_rows().for_each(|row| shared.push(self.leaves.get(leaf).to_target_layout(row)));
+        rows.into_rows().for_each(|row| shared.push(self.leaf_tables.get(leaf).to_target_layout(row)));
         returned(&self.returning, &shared, cx, changed).await
     }
 
@@ -605,7 +620,7 @@ impl ModifyTable {
         bytes: &mut Vec<u8>,
         cx: &mut ExecCx<'_>,
     ) -> SqlResult<Option<(Vec<Datum>, RoutedRow)>> {
-        if sets.keys.is_empty() && !self.leaves.has_child_tables() {
+        if sets.affected_key_columns.is_empty() && !self.leaf_tables.has_child_tables() {
             let Some(old) = target.lock(RowLock::NoKeyUpdate, bytes, cx).await? else { return Ok(None) };
             let new = self.new_row((target.at, target.id), sets, &old, cx).await?;
             return Ok(Some((old, new)));
@@ -629,13 +644,13 @@ impl ModifyTable {
         old: &[Datum],
         (to, new): &RoutedRow,
     ) -> RowLock {
-        let to = self.leaves.get(*to);
+        let to = self.leaf_tables.get(*to);
         match () {
             () if !std::ptr::eq(from, to) => RowLock::Update,
-            () if self.leaves.has_child_tables() => {
-                lock_for(&from.keys, old, &to.to_target_layout(new.clone()))
+            () if self.leaf_tables.has_child_tables() => {
+                lock_for(&from.unique_key_columns, old, &to.to_target_layout(new.clone()))
             }
-            () => lock_for(&sets.keys, old, new),
+            () => lock_for(&sets.affected_key_columns, old, new),
         }
     }
 
@@ -669,7 +684,7 @@ impl ModifyTable {
         cx: &mut ExecCx<'_>,
     ) -> SqlResult<RoutedRow> {
         let new = self.set_row(sets, old, cx).await?;
-        self.leaves.route_and_validate(new, Some(from), &self.policy_checks.updated, cx).await
+        self.leaf_tables.route_and_validate(new, Some(from), &self.policy_checks.updated_row_checks, cx).await
     }
 
     /// Returns the row that results from applying SET to `old`.
@@ -681,7 +696,7 @@ impl ModifyTable {
     ) -> SqlResult<Vec<Datum>> {
         let mut new = old[..self.table.columns.len()].to_vec();
         cx.eval_with_retry(&mut |eval| {
-            for (column, value) in &sets.values {
+            for (column, value) in &sets.assignments {
                 new[*column] = value.eval(old, eval)?.into_owned();
             }
             eval.finish_row();
@@ -715,7 +730,7 @@ async fn returned(
     let mut done = 0;
     while done < rows.len() {
         let returned = project(rows, &mut done, returning, cx).await?;
-        changed.returned.add(returned, cx).await?;
+        changed.returned.push_batch(returned, cx).await?;
     }
     Ok(())
 }
@@ -733,7 +748,7 @@ fn replaced(returning: &[Expr]) -> Vec<Expr> {
         }
         expr.for_each_child_mut(&mut replace);
     }
-    if !returning.iter().any(|expr| expr.any(&mut |part| is_asked(part))) {
+    if !returning.iter().any(|expr| expr.any_subexpr(&mut |part| is_asked(part))) {
         return Vec::new();
     }
     let mut replaced = returning.to_vec();

@@ -29,7 +29,7 @@ pub struct InsteadOfPlan {
 
 impl InsteadOfPlan {
     pub fn new(bound: BoundInsteadOfDml, rewrites: RewriteMode) -> InsteadOfPlan {
-        let BoundInsteadOfDml { triggers, event, assigned_columns, rel, returning } = bound;
+        let BoundInsteadOfDml { triggers, event, assigned_columns, row_source: rel, returning } = bound;
         InsteadOfPlan {
             triggers,
             event,
@@ -50,7 +50,7 @@ impl InsteadOfPlan {
         while let Some(batch) = node.next_boxed(cx).await? {
             for row in batch.rows() {
                 yielding::yield_if_due().await;
-                let width = triggers.width;
+                let width = triggers.column_count;
                 let (old, new, beside) = match event {
                     TriggerEventSet::INSERT => (None, Some(row), &[][..]),
                     TriggerEventSet::DELETE => (Some(&row[..width]), None, &row[width..]),
@@ -65,13 +65,13 @@ impl InsteadOfPlan {
                     let mut one = RowBatch::new(made.len());
                     one.push(made);
                     let rows = project(&one, &mut 0, &self.returning, cx).await?;
-                    returned.add(rows, cx).await?;
+                    returned.push_batch(rows, cx).await?;
                 }
             }
         }
         triggers
             .fire_statement_triggers(TriggerFiringTime::After, event, Some(&self.assigned_columns), None, cx)
             .await?;
-        Ok(ModifyResult { count, returned: returned.finish().await? })
+        Ok(ModifyResult { row_count: count, returned_rows: returned.finish().await? })
     }
 }

@@ -20,13 +20,13 @@ use crate::ExecCx;
 pub struct LeafTable {
     pub table: Arc<TableInfo>,
     /// The generated columns and constraints that apply to each new row.
-    pub rules: RowConstraints,
+    pub constraints: RowConstraints,
     /// The position in this table of each target column, or `None` if the two layouts are identical.
     columns: Option<Arc<[Option<usize>]>>,
     /// Whether this table has columns that the target table lacks.
     has_more: bool,
     /// The target's columns that belong to a unique key of this table.
-    pub keys: Vec<usize>,
+    pub unique_key_columns: Vec<usize>,
 }
 
 /// All tables that store rows of a statement's target.
@@ -98,12 +98,12 @@ impl TargetLeafTables {
         let leaf =
             |(table, rules, columns): (Arc<TableInfo>, RowConstraints, Arc<[Option<usize>]>)| LeafTable {
                 has_more: (0..table.columns.len()).any(|n| !columns.contains(&Some(n))),
-                keys: (0..columns.len())
+                unique_key_columns: (0..columns.len())
                     .filter(|n| columns[*n].is_some_and(|own| is_in_key(&table, own)))
                     .collect(),
                 columns: (!is_identity_mapping(&columns, table.columns.len())).then_some(columns),
                 table,
-                rules,
+                constraints: rules,
             };
         TargetLeafTables {
             partitions: bound.partitions,
@@ -112,7 +112,7 @@ impl TargetLeafTables {
         }
     }
 
-    pub fn all(&self) -> &[LeafTable] {
+    pub fn as_slice(&self) -> &[LeafTable] {
         &self.all
     }
 
@@ -122,7 +122,7 @@ impl TargetLeafTables {
 
     /// Returns the statement's target table.
     fn table(&self) -> &TableInfo {
-        self.partitions.as_ref().map_or(&self.all[0].table, |partitions| &partitions.table)
+        self.partitions.as_ref().map_or(&self.all[0].table, |partitions| &partitions.parent_table)
     }
 
     /// Whether the target has partitions or child tables, so that each row carries the OID of its table.
@@ -139,13 +139,13 @@ impl TargetLeafTables {
     }
 
     /// Routes a row of the target to a leaf table and returns its index. Fails with 23514 if no partition accepts the row.
-    pub fn route(&self, row: &[Datum]) -> SqlResult<usize> {
+    pub fn route_row(&self, row: &[Datum]) -> SqlResult<usize> {
         match &self.partitions {
             None => Ok(0),
             // With inheritance, new rows go to the parent table, which is the first leaf.
-            Some(partitions) if partitions.inherited => Ok(0),
+            Some(partitions) if partitions.is_inheritance => Ok(0),
             Some(partitions) => {
-                self.above.iter().try_for_each(|above| check_bound(above, &partitions.table, row))?;
+                self.above.iter().try_for_each(|above| check_bound(above, &partitions.parent_table, row))?;
                 self.index_of(i64::from(partitions.leaf_for_row(row)?.oid))
             }
         }
@@ -153,15 +153,15 @@ impl TargetLeafTables {
 
     /// Whether the target is an inheritance parent, in which case rows never move between tables.
     pub fn is_inheritance_parent(&self) -> bool {
-        self.partitions.as_ref().is_some_and(|partitions| partitions.inherited)
+        self.partitions.as_ref().is_some_and(|partitions| partitions.is_inheritance)
     }
 
     /// Whether a row that a trigger has modified still belongs to the partition at index `at`.
     pub fn is_row_in_partition(&self, at: usize, own: &[Datum]) -> SqlResult<bool> {
         if !self.has_child_tables() {
-            return self.all[at].rules.satisfies_partition_bounds(own);
+            return self.all[at].constraints.satisfies_partition_bounds(own);
         }
-        match self.route(&self.all[at].to_target_layout(own.to_vec())) {
+        match self.route_row(&self.all[at].to_target_layout(own.to_vec())) {
             Err(error) if error.sqlstate == sqlstate::CHECK_VIOLATION => Ok(false),
             place => Ok(place? == at),
         }
@@ -200,7 +200,7 @@ impl TargetLeafTables {
                 (from, self.all[from].to_leaf_layout_with_stored_columns(id, &row, cx).await?.into_owned())
             }
             _ => {
-                let at = self.route(&row)?;
+                let at = self.route_row(&row)?;
                 let own = match &self.all[at].columns {
                     None => row,
                     Some(_) => self.all[at].to_leaf_layout(&row).into_owned(),
@@ -211,7 +211,7 @@ impl TargetLeafTables {
         self.complete_in_leaf(at, &mut own, policies, cx).await?;
         // The constraints of a row that moves are checked after the BEFORE INSERT triggers of its new partition.
         if from.is_none_or(|(from, _)| from == at) {
-            self.all[at].rules.validate_row(&self.all[at].table, &own, cx).await?;
+            self.all[at].constraints.validate_row(&self.all[at].table, &own, cx).await?;
         }
         Ok((at, own))
     }
@@ -225,7 +225,7 @@ impl TargetLeafTables {
         cx: &mut ExecCx<'_>,
     ) -> SqlResult<(usize, Vec<Datum>)> {
         self.complete_in_leaf(at, &mut own, policies, cx).await?;
-        self.all[at].rules.validate_row(&self.all[at].table, &own, cx).await?;
+        self.all[at].constraints.validate_row(&self.all[at].table, &own, cx).await?;
         Ok((at, own))
     }
 
@@ -238,7 +238,7 @@ impl TargetLeafTables {
         cx: &mut ExecCx<'_>,
     ) -> SqlResult<()> {
         let leaf = &self.all[at];
-        leaf.rules.compute_generated_columns(own, cx).await?;
+        leaf.constraints.compute_generated_columns(own, cx).await?;
         if !policies.is_empty() {
             let shared = leaf.to_target_layout(own.to_vec());
             check_policies(self.table(), policies, (&shared, PolicyRowKind::New), cx).await?;
@@ -255,10 +255,10 @@ impl TargetLeafTables {
     ) -> SqlResult<Vec<(usize, RowBatch)>> {
         if !self.has_child_tables() {
             let leaf = &self.all[0];
-            let rows = leaf.rules.compute_generated_columns_for_batch(rows, cx).await?;
+            let rows = leaf.constraints.compute_generated_columns_for_batch(rows, cx).await?;
             for row in rows.rows() {
                 check_policies(&leaf.table, policies, (row, PolicyRowKind::New), cx).await?;
-                leaf.rules.validate_row(&leaf.table, row, cx).await?;
+                leaf.constraints.validate_row(&leaf.table, row, cx).await?;
             }
             return Ok(vec![(0, rows)]);
         }

@@ -23,7 +23,7 @@ use crate::ExecCx;
 #[derive(Debug)]
 pub struct Merge {
     /// The source rows, each preceded by the target row that it matches, if any.
-    pub rows: TargetRows,
+    pub joined_rows: TargetRows,
     whens: Vec<(bool, Option<Expr>, Action)>,
 }
 
@@ -49,8 +49,8 @@ impl Merge {
             MergeAction::Delete => Action::Delete,
             MergeAction::Nothing => Action::Nothing,
         };
-        let whens = whens.into_iter().map(|when| (when.matched, when.condition, action(when.action)));
-        Merge { rows: TargetRows::new(table, found, None, rewrites), whens: whens.collect() }
+        let whens = whens.into_iter().map(|when| (when.is_matched, when.condition, action(when.action)));
+        Merge { joined_rows: TargetRows::new(table, found, None, rewrites), whens: whens.collect() }
     }
 
     /// Returns the SET clauses of the UPDATE actions.
@@ -61,7 +61,7 @@ impl Merge {
     }
 
     /// Returns the trigger events that this MERGE can cause.
-    pub fn events(&self) -> &'static [TriggerEventSet] {
+    pub fn trigger_events(&self) -> &'static [TriggerEventSet] {
         let has = |wanted: fn(&Action) -> bool| self.whens.iter().any(|(.., action)| wanted(action));
         let inserts = has(|action| matches!(action, Action::Insert(_)));
         let updates = has(|action| matches!(action, Action::Update(_)));
@@ -103,9 +103,9 @@ impl ModifyTable {
         watch: Option<&Instrumentation>,
         changed: &mut ModifyProgress,
     ) -> SqlResult<()> {
-        let mut finder = merge.rows.open_reader(&self.table, watch);
+        let mut finder = merge.joined_rows.open_reader(&self.table, watch);
         let mut ids = Vec::new();
-        while let Some(found) = finder.next(&self.leaves, cx, &mut ids).await? {
+        while let Some(found) = finder.next_batch(&self.leaf_tables, cx, &mut ids).await? {
             for (id, seen) in ids.iter().zip(found.rows()) {
                 let is_done = match id {
                     Some(id) => self.merge_matched(merge, *id, seen, cx, changed).await?,
@@ -123,8 +123,8 @@ impl ModifyTable {
     /// Checks that row-level security allows the action on a target row.
     async fn ask_target(&self, action: &Action, row: &[Datum], cx: &mut ExecCx<'_>) -> SqlResult<()> {
         let checks = match action {
-            Action::Update(_) => &self.policy_checks.to_update,
-            Action::Delete => &self.policy_checks.to_delete,
+            Action::Update(_) => &self.policy_checks.pre_update_checks,
+            Action::Delete => &self.policy_checks.pre_delete_checks,
             Action::Insert(_) | Action::Nothing => return Ok(()),
         };
         check_policies(&self.table, checks, (row, PolicyRowKind::Target), cx).await
@@ -157,7 +157,7 @@ impl ModifyTable {
             let (new, lock) = match action {
                 Action::Update(sets) => {
                     let new = self.new_row(at, sets, &row, cx).await?;
-                    let lock = self.lock_for(sets, self.leaves.get(at.0), &row, &new);
+                    let lock = self.lock_for(sets, self.leaf_tables.get(at.0), &row, &new);
                     (Some(new), lock)
                 }
                 Action::Delete => (None, RowLock::Update),
@@ -167,8 +167,8 @@ impl ModifyTable {
             if held != Some(RowLock::Update) && held != Some(lock) {
                 let target = Target {
                     at: at.0,
-                    leaf: self.leaves.get(at.0),
-                    rows: &merge.rows,
+                    leaf: self.leaf_tables.get(at.0),
+                    rows: &merge.joined_rows,
                     id: at.1,
                     seen: &row,
                     verb: self.verb(),
@@ -205,8 +205,8 @@ impl ModifyTable {
     ) -> SqlResult<bool> {
         let target = Target {
             at: at.0,
-            leaf: self.leaves.get(at.0),
-            rows: &merge.rows,
+            leaf: self.leaf_tables.get(at.0),
+            rows: &merge.joined_rows,
             id: at.1,
             seen,
             verb: self.verb(),
@@ -251,8 +251,11 @@ impl ModifyTable {
         let mut one = RowBatch::new(row.len());
         one.push(row);
         let Some(row) = self.before_insert(one, cx).await?.into_rows().next() else { return Ok(()) };
-        let (leaf, row) = self.leaves.route_and_validate(row, None, &self.policy_checks.inserted, cx).await?;
-        relation::insert(cx.txn, &self.leaves.get(leaf).table, &row).await?;
+        let (leaf, row) = self
+            .leaf_tables
+            .route_and_validate(row, None, &self.policy_checks.inserted_row_checks, cx)
+            .await?;
+        relation::insert(cx.txn, &self.leaf_tables.get(leaf).table, &row).await?;
         let mut one = RowBatch::new(row.len());
         one.push(row);
         self.after_insert(leaf, one, cx, changed).await

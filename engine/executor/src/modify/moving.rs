@@ -70,13 +70,19 @@ fn refuse_leaving_referenced_table(
     // `link.key` points to the leaf partition, so look up the table that the constraint was declared to
     // reference.
     let referenced = |link: &ForeignKeyLink| {
-        link.child.foreign_keys.iter().find(|key| key.oid == link.key.oid).map_or(from.oid, |key| key.parent)
+        link.referencing_table
+            .foreign_keys
+            .iter()
+            .find(|key| key.oid == link.foreign_key.oid)
+            .map_or(from.oid, |key| key.parent)
     };
     let mut of_ancestors = incoming(from).filter(|link| referenced(link) != from.oid);
-    let Some(left) = of_ancestors.find(|link| incoming(to).all(|other| other.key.oid != link.key.oid)) else {
+    let Some(left) =
+        of_ancestors.find(|link| incoming(to).all(|other| other.foreign_key.oid != link.foreign_key.oid))
+    else {
         return Ok(());
     };
-    let view = cx.db.catalog.view_of(Some(cx.txn));
+    let view = cx.db.catalog.snapshot_for(Some(cx.txn));
     let name = |oid: u32| view.table(oid).map_or_else(String::new, |table| table.name.clone());
     let (ancestor, root) =
         (name(referenced(left)), name(view.partition_ancestors(from.oid).pop().unwrap_or_default()));

@@ -57,7 +57,7 @@ pub async fn refresh_concurrently(
                 None => new.push(row),
             }
         }
-        come.add(new, cx).await?;
+        come.push_batch(new, cx).await?;
     }
     // Delete first, because obsolete rows may have the same keys as new rows.
     let mut scan = TableScan::new(cx.snapshot.clone());
@@ -71,7 +71,7 @@ pub async fn refresh_concurrently(
         }
     }
     let mut come = come.finish().await?;
-    while let Some(rows) = come.next().await? {
+    while let Some(rows) = come.next_batch().await? {
         bulk_insert::insert(cx.txn, table, &rows, None, cx.ctx.maintenance_memory()).await?;
     }
     bulk_insert::flush_pending_keys(cx.txn).await

@@ -22,7 +22,7 @@ impl ReturnedRowsBuilder {
         ReturnedRowsBuilder { width, rows: Vec::new(), budget: None, spool: None }
     }
 
-    pub async fn add(&mut self, rows: RowBatch, cx: &ExecCx<'_>) -> SqlResult<()> {
+    pub async fn push_batch(&mut self, rows: RowBatch, cx: &ExecCx<'_>) -> SqlResult<()> {
         let budget = self.budget.get_or_insert_with(|| budget(cx));
         for row in rows.into_rows() {
             if let Some(spool) = &mut self.spool {
@@ -66,7 +66,7 @@ impl ReturnedRows {
     }
 
     /// Returns the next non-empty batch, or `None` at the end.
-    pub async fn next(&mut self) -> SqlResult<Option<RowBatch>> {
+    pub async fn next_batch(&mut self) -> SqlResult<Option<RowBatch>> {
         match self {
             ReturnedRows::Memory { width, rows } => {
                 let mut batch = RowBatch::new(*width);

@@ -35,7 +35,7 @@ pub(crate) fn check_own_change(table: &TableInfo, id: RowId, verb: &str, cx: &Ex
 
 /// Whether other commands, such as those of a trigger, have run since the statement began.
 pub(crate) fn has_run_others(cx: &ExecCx<'_>) -> bool {
-    cx.txn.command() > cx.snapshot.command
+    cx.txn.command_id() > cx.snapshot.command
 }
 
 /// Checks, just before a row is written, that no trigger or function has changed it since the statement locked it.

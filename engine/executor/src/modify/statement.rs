@@ -36,7 +36,7 @@ impl<'c> PendingCteEvents<'c> {
     pub(crate) async fn run_cte(&mut self, cte: &'c ModifyingCte, cx: &mut ExecCx<'_>) -> SqlResult<()> {
         let (changed, keys) = cte.change.modify_rows(cx, None, self).await?;
         self.finished.push((&cte.change, keys));
-        cx.store_cte_rows(&cte.reader, changed.returned)
+        cx.store_cte_rows(&cte.reader, changed.returned_rows)
     }
 
     /// Returns the transition tables of a table, which all parts of a statement share.
@@ -84,15 +84,15 @@ impl ModifyTable {
     }
 
     /// Returns the trigger events that this statement can cause.
-    pub fn events(&self) -> &'static [TriggerEventSet] {
+    pub fn trigger_events(&self) -> &'static [TriggerEventSet] {
         match &self.kind {
-            ModifyKind::Insert(_, Some(OnConflictPlan { update: Some(_), .. })) => {
+            ModifyKind::Insert(_, Some(OnConflictPlan { do_update: Some(_), .. })) => {
                 &[TriggerEventSet::INSERT, TriggerEventSet::UPDATE]
             }
             ModifyKind::Insert(..) => &[TriggerEventSet::INSERT],
             ModifyKind::Update(..) => &[TriggerEventSet::UPDATE],
             ModifyKind::Delete(_) => &[TriggerEventSet::DELETE],
-            ModifyKind::Merge(merge) => merge.events(),
+            ModifyKind::Merge(merge) => merge.trigger_events(),
         }
     }
 
@@ -105,11 +105,11 @@ impl ModifyTable {
         cx: &mut ExecCx<'_>,
     ) -> SqlResult<()> {
         let set = self.set_columns();
-        for event in self.events() {
+        for event in self.trigger_events() {
             let has_fired = earlier
                 .finished
                 .iter()
-                .any(|(part, _)| part.table.oid == self.table.oid && part.events().contains(event));
+                .any(|(part, _)| part.table.oid == self.table.oid && part.trigger_events().contains(event));
             if !has_fired {
                 triggers
                     .fire_statement_triggers(TriggerFiringTime::Before, *event, Some(&set), None, cx)

@@ -129,7 +129,7 @@ impl TargetRows {
 impl TargetRowReader {
     /// Returns the next batch, and fills `ids` with each row's leaf index and row id. An entry is `None` where an outer join found
     /// no target row.
-    pub async fn next(
+    pub async fn next_batch(
         &mut self,
         leaves: &TargetLeafTables,
         cx: &mut ExecCx<'_>,
@@ -139,10 +139,10 @@ impl TargetRowReader {
         match self {
             TargetRowReader::Scan(scanner, seen) => {
                 let rows = match seen {
-                    None => scanner.next(cx).await?,
-                    Some(seen) => Box::pin(measured(seen, scanner.next(cx))).await?,
+                    None => scanner.next_batch(cx).await?,
+                    Some(seen) => Box::pin(measured(seen, scanner.next_batch(cx))).await?,
                 };
-                ids.extend(scanner.ids.iter().map(|id| Some((0, *id))));
+                ids.extend(scanner.batch_row_ids.iter().map(|id| Some((0, *id))));
                 Ok(rows)
             }
             TargetRowReader::Current(scan, cursor) => {
@@ -179,7 +179,7 @@ fn reject_ctid_matches(condition: &mut Expr, id: usize) {
         Expr::And(parts) | Expr::Or(parts) => parts.iter_mut().for_each(|part| reject_ctid_matches(part, id)),
         Expr::Not(inner) if matches!(**inner, Expr::SubPlan(_)) => reject_ctid_matches(inner, id),
         Expr::SubPlan(subquery) => {
-            let moved = subquery.args.iter_mut().filter(|arg| **arg == Expr::Column(id));
+            let moved = subquery.outer_refs.iter_mut().filter(|arg| **arg == Expr::Column(id));
             moved.for_each(|arg| *arg = Expr::Const(Datum::Int8(i64::MAX)));
         }
         _ if condition.requires_equality_on(id) => *condition = Expr::Const(Datum::Bool(false)),
@@ -304,8 +304,8 @@ pub(crate) fn constraint_columns(table: &TableInfo, foreign_key_graph: &ForeignK
     let mut columns: Vec<usize> =
         table.indexes.iter().flat_map(|index| index.store.reads.iter().copied()).collect();
     if let Some(linked) = foreign_key_graph.tables.get(&table.oid) {
-        columns.extend(linked.incoming.iter().flat_map(|link| &link.key.parent_columns));
-        columns.extend(linked.outgoing.iter().flat_map(|link| &link.key.columns));
+        columns.extend(linked.incoming.iter().flat_map(|link| &link.foreign_key.parent_columns));
+        columns.extend(linked.outgoing.iter().flat_map(|link| &link.foreign_key.columns));
     }
     columns
 }

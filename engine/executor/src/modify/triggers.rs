@@ -89,7 +89,7 @@ impl FireTriggers for Triggers {
             if event == TriggerEventSet::UPDATE && matches!(one.action, TriggerAction::Call(_)) {
                 // Set generated columns to NULL: they are computed after the triggers, which must not see
                 // stale values.
-                self.generated.iter().for_each(|n| row[*n] = Datum::Null);
+                self.generated_columns.iter().for_each(|n| row[*n] = Datum::Null);
             }
             let new = (event != TriggerEventSet::DELETE).then_some(&row[..]);
             let Some(given) = call(self, one, event, (old, new), None, cx).await? else { return Ok(None) };
@@ -154,7 +154,7 @@ async fn passes_when(
     cx: &mut ExecCx<'_>,
 ) -> SqlResult<bool> {
     let Some(condition) = &one.condition else { return Ok(true) };
-    let nulls = vec![Datum::Null; triggers.width];
+    let nulls = vec![Datum::Null; triggers.column_count];
     let row = [old.unwrap_or(&nulls), new.unwrap_or(&nulls)].concat();
     cx.eval_with_retry(&mut |eval| condition.is_true(&row, eval)).await
 }
@@ -196,11 +196,11 @@ async fn call(
         trigger: &one.info,
         routine,
         event,
-        relation: &triggers.relation,
-        tables: moved.map(|moved| tables(triggers, one, event, moved)).unwrap_or_default(),
-        shape: &triggers.shape,
-        old: old.as_deref(),
-        new: new.as_deref(),
+        relation_identity: &triggers.relation_identity,
+        transition_tables: moved.map(|moved| tables(triggers, one, event, moved)).unwrap_or_default(),
+        row_shape: &triggers.row_shape,
+        old_row: old.as_deref(),
+        new_row: new.as_deref(),
     };
     cx.routines.fire(fired, cx).await
 }
@@ -214,7 +214,7 @@ async fn exclude(
     cx: &mut ExecCx<'_>,
 ) -> SqlResult<()> {
     let view = cx.db.catalog.view(Some(cx.txn));
-    let Some(table) = view.table(triggers.relation.2) else { return Ok(()) };
+    let Some(table) = view.table(triggers.relation_identity.2) else { return Ok(()) };
     let Some(index) = table.indexes.iter().find(|one| one.oid == index) else { return Ok(()) };
     // Flush the buffered index keys first, because the row's own key may be among them.
     bulk_insert::flush_pending_keys(cx.txn).await?;
@@ -237,7 +237,7 @@ fn tables(
         moved.closed.fetch_or(event.0, Ordering::Relaxed);
     }
     let table = |(name, rows): (&Option<String>, GivenRows)| {
-        Some(TransitionTable { name: name.clone()?, shape: triggers.shape.clone(), rows })
+        Some(TransitionTable { name: name.clone()?, shape: triggers.row_shape.clone(), rows })
     };
     names.into_iter().zip(rows).filter_map(table).collect()
 }
@@ -273,7 +273,7 @@ fn is_unchanged(triggers: &Triggers, old: &[Datum], new: &[Datum]) -> bool {
     are_identical(
         &triggers.without_dropped_columns(old),
         &triggers.without_dropped_columns(new),
-        triggers.shape.fields.iter().map(|field| field.ty),
+        triggers.row_shape.fields.iter().map(|field| field.ty),
     )
 }
 
@@ -299,8 +299,8 @@ fn is_deferred(one: &BoundTrigger, cx: &ExecCx<'_>) -> bool {
 pub struct AfterRowEvent {
     pub triggers: Arc<Triggers>,
     pub event: TriggerEventSet,
-    pub old: Option<Vec<Datum>>,
-    pub new: Option<Vec<Datum>>,
+    pub old_row: Option<Vec<Datum>>,
+    pub new_row: Option<Vec<Datum>>,
     /// The triggers to fire, as indexes into `triggers`.
     pub(crate) places: Vec<usize>,
 }
@@ -325,23 +325,23 @@ impl AfterRowEvent {
         let (event, mut places) = (event_of(old, new), Vec::new());
         for one in triggers.matching_triggers(TriggerFiringTime::After, true, event, set) {
             if fires_before_keys(one) == before_keys && passes_when(triggers, one, old, new, cx).await? {
-                places.extend(triggers.all.iter().position(|other| std::ptr::eq(other, one)));
+                places.extend(triggers.in_firing_order.iter().position(|other| std::ptr::eq(other, one)));
             }
         }
         Ok((!places.is_empty()).then(|| AfterRowEvent {
             triggers: triggers.clone(),
             event,
-            old: old.map(<[Datum]>::to_vec),
-            new: new.map(<[Datum]>::to_vec),
+            old_row: old.map(<[Datum]>::to_vec),
+            new_row: new.map(<[Datum]>::to_vec),
             places,
         }))
     }
 
     /// Fires the row's AFTER triggers, and queues the deferred ones for COMMIT.
     pub async fn fire(self, moved: Option<&TransitionTables>, cx: &mut ExecCx<'_>) -> SqlResult<()> {
-        let (rows, mut later) = ((self.old.as_deref(), self.new.as_deref()), Vec::new());
+        let (rows, mut later) = ((self.old_row.as_deref(), self.new_row.as_deref()), Vec::new());
         for place in &self.places {
-            let one = &self.triggers.all[*place];
+            let one = &self.triggers.in_firing_order[*place];
             if is_deferred(one, cx) {
                 later.push((*place, one.info.timing()));
                 continue;
@@ -360,8 +360,8 @@ impl AfterRowEvent {
 
     /// Fires a deferred trigger, unless it has been dropped.
     pub(crate) async fn fire_deferred(&self, place: usize, cx: &mut ExecCx<'_>) -> SqlResult<()> {
-        let rows = (self.old.as_deref(), self.new.as_deref());
-        let one = &self.triggers.all[place];
+        let rows = (self.old_row.as_deref(), self.new_row.as_deref());
+        let one = &self.triggers.in_firing_order[place];
         let view = cx.db.catalog.view(Some(cx.txn));
         let is_it = |there: &Arc<TriggerInfo>| there.oid == one.info.oid;
         if matches!(one.action, TriggerAction::Call(_))

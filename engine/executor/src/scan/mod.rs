@@ -45,7 +45,7 @@ pub struct Scanner {
     scan: Arc<Scan>,
     state: State,
     /// The row ids of the last batch.
-    pub ids: Vec<RowId>,
+    pub batch_row_ids: Vec<RowId>,
     /// The ids of matching rows that are not locked yet, in reverse order.
     unlocked: Vec<RowId>,
     /// The extra filter set by [`Scanner::hint_filter`].
@@ -102,7 +102,15 @@ struct IndexState {
 impl Scanner {
     pub fn new(scan: Arc<Scan>) -> Scanner {
         let (ids, unlocked, bytes) = (Vec::new(), Vec::new(), Vec::new());
-        Scanner { scan, state: State::Start, ids, unlocked, wanted: None, first_rows: FIRST_ROWS, bytes }
+        Scanner {
+            scan,
+            state: State::Start,
+            batch_row_ids: ids,
+            unlocked,
+            wanted: None,
+            first_rows: FIRST_ROWS,
+            bytes,
+        }
     }
 
     /// Hints that the consumer discards rows that fail `condition`. Such rows may still be returned, because only sequential scans
@@ -132,7 +140,7 @@ impl Scanner {
     /// Returns the scan's plan if it can feed a vectorized pipeline, which needs an unstarted sequential scan without row locking.
     pub(super) fn vectorizable_scan(&self, cx: &ExecCx<'_>) -> Option<Arc<Scan>> {
         let is_whole = matches!((&self.state, &self.scan.access), (State::Start, AccessPath::Table));
-        (is_whole && !self.scan.with_id && self.scan.locking.is_none() && cx.epq_rows.is_empty())
+        (is_whole && !self.scan.outputs_row_id && self.scan.locking.is_none() && cx.epq_rows.is_empty())
             .then(|| self.scan.clone())
     }
 
@@ -182,8 +190,8 @@ impl Scanner {
         }
     }
 
-    /// Returns the next batch of rows that pass the filter, and puts their row ids in `ids`.
-    pub async fn next(&mut self, cx: &mut ExecCx<'_>) -> SqlResult<Option<RowBatch>> {
+    /// Returns the next batch of rows that pass the filter, and puts their row ids in `batch_row_ids`.
+    pub async fn next_batch(&mut self, cx: &mut ExecCx<'_>) -> SqlResult<Option<RowBatch>> {
         match self.scan.locking {
             Some(locking) => Box::pin(self.next_locked(cx, locking)).await,
             None => self.next_unlocked(cx).await,
@@ -206,15 +214,17 @@ impl Scanner {
                         self.state = State::Done;
                         continue;
                     }
-                    let rows = take(&self.scan, reading, &mut self.ids, cx).await?;
+                    let rows = take(&self.scan, reading, &mut self.batch_row_ids, cx).await?;
                     if !rows.is_empty() {
                         return Ok(Some(rows));
                     }
                 }
                 State::Index(index) => {
                     let mut out = RowBatch::new(self.scan.width());
-                    self.ids.clear();
-                    let more = index.fill(&self.scan, cx, &mut self.bytes, &mut self.ids, &mut out).await?;
+                    self.batch_row_ids.clear();
+                    let more = index
+                        .fill(&self.scan, cx, &mut self.bytes, &mut self.batch_row_ids, &mut out)
+                        .await?;
                     if !more {
                         self.state = State::Done;
                     }
@@ -225,8 +235,8 @@ impl Scanner {
                 State::Inverted(finder) => {
                     let AccessPath::Inverted(access) = &self.scan.access else { return Ok(None) };
                     let mut out = RowBatch::new(self.scan.width());
-                    self.ids.clear();
-                    let found = (&mut self.ids, &mut out);
+                    self.batch_row_ids.clear();
+                    let found = (&mut self.batch_row_ids, &mut out);
                     if !Box::pin(finder.fill(&self.scan, access, cx, &mut self.bytes, found)).await? {
                         self.state = State::Done;
                     }
@@ -245,8 +255,8 @@ impl Scanner {
             while let Some(id) = self.unlocked.pop() {
                 let mut row = RowBatch::new(self.scan.width());
                 if lock(&self.scan, cx, locking, id, &mut self.bytes, &mut row).await? {
-                    self.ids.clear();
-                    self.ids.push(id);
+                    self.batch_row_ids.clear();
+                    self.batch_row_ids.push(id);
                     return Ok(Some(row));
                 }
             }
@@ -254,7 +264,7 @@ impl Scanner {
                 return Ok(None);
             }
             self.unlocked.clear();
-            self.unlocked.extend(self.ids.iter().rev());
+            self.unlocked.extend(self.batch_row_ids.iter().rev());
         }
     }
 }
@@ -296,13 +306,15 @@ async fn start(scan: &Scan, first_rows: usize, cx: &ExecCx<'_>) -> SqlResult<Sta
 fn is_ruled_out(scan: &Scan, cx: &ExecCx<'_>) -> bool {
     let mut conditions = Vec::new();
     scan.filter.iter().for_each(|filter| filter.clone().collect_conjuncts(&mut conditions));
-    conditions.iter().any(|one| one.is_stable() && matches!(one.is_true(&[], &cx.eval_context()), Ok(false)))
+    conditions
+        .iter()
+        .any(|one| one.is_runtime_constant() && matches!(one.is_true(&[], &cx.eval_context()), Ok(false)))
 }
 
 /// Whether a list of lookup values is short enough for index lookups to beat the alternative access path.
 async fn prefers_lookups(scan: &Scan, cx: &ExecCx<'_>) -> SqlResult<bool> {
     let AccessPath::Adaptive(access, _) = &scan.access else { return Ok(false) };
-    let few = match access.fixed.last() {
+    let few = match access.equality_prefix.last() {
         Some(KeyValues::Subquery(n)) => {
             cx.eval_context().subquery_values(*n)?.retained_values().map(<[Datum]>::len)
         }
@@ -378,7 +390,7 @@ impl DecodeRows for Scan {
             return Ok(None);
         }
         out.pop();
-        let fetched = |n: usize| self.fetched.get(n).copied().unwrap_or(false);
+        let fetched = |n: usize| self.detoasted_columns.get(n).copied().unwrap_or(false);
         let row = table.inline_large_values(id, &row, fetched).await?;
         self.decode_whole(id, &row, cx, out)?;
         Ok(Some(row.len()))
@@ -395,7 +407,7 @@ impl DecodeRows for Scan {
             return self.decode(id, bytes, cx, out).await;
         };
         let mut row = stored::decode(&table, id, bytes, |_| true).await?;
-        row.extend(self.with_id.then_some(Datum::Int8(id.0.cast_signed())));
+        row.extend(self.outputs_row_id.then_some(Datum::Int8(id.0.cast_signed())));
         if let Some(filter) = &self.filter
             && !filter.is_true(&row, &cx.eval_context())?
         {
@@ -436,8 +448,8 @@ fn decode_to(
 
 /// Decodes a row without applying the filter.
 fn decode_any(scan: &Scan, id: RowId, bytes: &[u8], data: &mut Vec<Datum>) -> SqlResult<bool> {
-    scan.table.layout.decode_into(bytes, &scan.wanted, data)?;
-    if scan.with_id {
+    scan.table.layout.decode_into(bytes, &scan.needed_columns, data)?;
+    if scan.outputs_row_id {
         data.push(Datum::Int8(id.0 as i64));
     }
     Ok(true)
@@ -603,7 +615,7 @@ impl IndexState {
                 let place = |at: usize| self.by_row.get(at).map_or(at, |n| *n as usize);
                 let (id, entry_key) = self.entries.get(place(self.at));
                 self.at += 1;
-                if self.near.is_scattered() {
+                if self.near.is_random_access() {
                     let ahead = |rows: usize| self.entries.id(place(self.at + rows));
                     scan.table.store.prefetch(ahead(FAR), ahead(SOON));
                 }
@@ -666,7 +678,7 @@ impl IndexState {
                 self.entries.clear();
                 return Ok(false);
             };
-            let direction = if access.backward { Direction::Backward } else { Direction::Forward };
+            let direction = if access.is_backward { Direction::Backward } else { Direction::Forward };
             self.current = Some(IndexScan::new(cx.snapshot, &access.index.store, lower, upper, direction));
         }
     }

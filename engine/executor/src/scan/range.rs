@@ -49,7 +49,7 @@ fn to_key(datum: &Datum, ty: SqlType) -> Key {
 /// Returns the key ranges to read, in scan order. The list is empty if no row can match.
 pub(crate) fn ranges(access: &IndexAccess, cx: &EvalCx<'_>) -> SqlResult<Vec<KeyRange>> {
     let mut prefixes: Vec<Vec<u8>> = vec![Vec::with_capacity(16)];
-    for (alternatives, part) in access.fixed.iter().zip(&access.index.columns) {
+    for (alternatives, part) in access.equality_prefix.iter().zip(&access.index.columns) {
         let values = values(alternatives, cx)?;
         let mut longer = Vec::with_capacity(values.len());
         for value in &values {
@@ -65,23 +65,23 @@ pub(crate) fn ranges(access: &IndexAccess, cx: &EvalCx<'_>) -> SqlResult<Vec<Key
     if prefixes.len() > 1 {
         prefixes.sort_unstable();
         prefixes.dedup();
-        if access.backward {
+        if access.is_backward {
             prefixes.reverse();
         }
     }
-    let next = access.index.columns.get(access.fixed.len());
+    let next = access.index.columns.get(access.equality_prefix.len());
     let mut ranges = Vec::with_capacity(prefixes.len());
     for prefix in prefixes {
         match next {
-            Some(part) if !access.bounds.is_empty() => {
-                let mut of_prefix = Vec::with_capacity(access.bounds.len());
-                for bounds in &access.bounds {
+            Some(part) if !access.next_column_ranges.is_empty() => {
+                let mut of_prefix = Vec::with_capacity(access.next_column_ranges.len());
+                for bounds in &access.next_column_ranges {
                     of_prefix.extend(bounded(bounds, part, &prefix, cx)?);
                 }
                 if of_prefix.len() > 1 {
                     of_prefix = union(of_prefix);
                 }
-                if access.backward {
+                if access.is_backward {
                     of_prefix.reverse();
                 }
                 ranges.append(&mut of_prefix);

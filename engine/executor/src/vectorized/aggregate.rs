@@ -64,9 +64,9 @@ impl VectorAggregation {
         eval: &EvalCx<'_>,
     ) -> Option<VectorAggregation> {
         let compiler = Compiler { columns: pipeline.columns(), eval };
-        let keys = plan.keys.iter().map(|(key, ty)| {
+        let keys = plan.group_keys.iter().map(|(key, ty)| {
             let mut key = key.clone();
-            key.substitute(given);
+            key.substitute_columns(given);
             let (code, of) = compiler.compile(&key)?;
             // Use the compiled expression's type, because it carries the length to which char(n) values are padded.
             (of.oid == ty.oid && for_equality(*ty).is_some()).then_some((code, of))
@@ -74,7 +74,7 @@ impl VectorAggregation {
         let keys = keys.collect::<Option<_>>()?;
         let calls = plan.calls.iter().map(|call| {
             let mut call = call.clone();
-            call.args.iter_mut().chain(&mut call.filter).for_each(|expr| expr.substitute(given));
+            call.args.iter_mut().chain(&mut call.filter).for_each(|expr| expr.substitute_columns(given));
             Call::new(&call, &compiler)
         });
         let (calls, totals) = calls.collect::<Option<Vec<_>>>()?.into_iter().unzip();

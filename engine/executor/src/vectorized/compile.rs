@@ -62,7 +62,7 @@ impl Compiler<'_> {
             Expr::Column(n) => {
                 self.ty(*n).and_then(|ty| Some((VectorExpr::Column(*n, VectorKind::of_column(ty)?), ty)))
             }
-            Expr::Binary(f, pair) if !expr.is_stable() => self.calculation(f, pair),
+            Expr::Binary(f, pair) if !expr.is_runtime_constant() => self.calculation(f, pair),
             Expr::Compare(op, ty, pair) => self.comparison(*op, *ty, pair),
             Expr::And(parts) => Some((VectorExpr::All(self.conditions(parts)?), SqlType::BOOL)),
             Expr::Or(parts) => Some((VectorExpr::Any(self.conditions(parts)?), SqlType::BOOL)),
@@ -73,9 +73,9 @@ impl Compiler<'_> {
             },
             Expr::In(needle, list, ty, not) => self.members(needle, list, *ty, *not),
             Expr::Case(whens, otherwise) => self.case(whens, otherwise),
-            Expr::Cast(cast) if !expr.is_stable() => self.cast(cast),
-            Expr::Call(call) if !expr.is_stable() => match (call.function.name, &call.args[..]) {
-                ("~~", [text, pattern]) if call.types.iter().all(|ty| is_unpadded(*ty)) => {
+            Expr::Cast(cast) if !expr.is_runtime_constant() => self.cast(cast),
+            Expr::Call(call) if !expr.is_runtime_constant() => match (call.function.name, &call.args[..]) {
+                ("~~", [text, pattern]) if call.arg_types.iter().all(|ty| is_unpadded(*ty)) => {
                     let (text, ty) = self.any(text)?;
                     let pattern = Pattern::new(self.fixed(pattern)?.as_str()?);
                     is_unpadded(ty).then(|| (VectorExpr::Like(false, text.into(), pattern), SqlType::BOOL))
@@ -93,7 +93,7 @@ impl Compiler<'_> {
     /// Evaluates a row-independent expression. Returns `None` if it fails or needs an asynchronous call, which is left to the row
     /// executor.
     fn fixed(&self, expr: &Expr) -> Option<Datum> {
-        if !expr.is_stable() || expr.may_suspend() {
+        if !expr.is_runtime_constant() || expr.may_suspend() {
             return None;
         }
         expr.eval(&[], self.eval).ok().map(std::borrow::Cow::into_owned)
@@ -219,12 +219,13 @@ impl Compiler<'_> {
         let (code, from) = self.any(&cast.expr)?;
         // A text constant is compiled without its original type. Check that the compiled operand has the cast's source type,
         // because that type's cast rules may differ from those of `text`.
-        let is_as_bound = from.oid == cast.from.oid || (is_unpadded(from) && is_unpadded(cast.from));
-        if !is_as_bound || cast.enum_type.is_some() || cast.to.typmod >= 0 {
+        let is_as_bound =
+            from.oid == cast.source_type.oid || (is_unpadded(from) && is_unpadded(cast.source_type));
+        if !is_as_bound || cast.enum_type.is_some() || cast.target_type.typmod >= 0 {
             return None;
         }
         let is_int = |ty: SqlType| matches!(ty.oid, oids::INT2 | oids::INT4 | oids::INT8);
-        let code = match (from.oid, cast.to.oid) {
+        let code = match (from.oid, cast.target_type.oid) {
             // Keep the source type, so that char(n) retains its padded length.
             (a, b) if a == b => return Some((code, from)),
             (oids::INT2, oids::INT4 | oids::INT8) | (oids::INT4, oids::INT8) => code,
@@ -235,7 +236,7 @@ impl Compiler<'_> {
             (oids::TEXT | oids::VARCHAR | oids::BPCHAR, oids::TEXT | oids::VARCHAR) => code,
             _ => return None,
         };
-        Some((code, cast.to))
+        Some((code, cast.target_type))
     }
 }
 

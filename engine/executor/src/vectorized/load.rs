@@ -144,7 +144,7 @@ impl<'a> Rows<'a> {
     #[inline]
     fn find_null(&self, row: u32, column: usize) -> Result<bool, &'a [u8]> {
         let (_, bytes) = self.batch.get(row as usize);
-        is_null(bytes, column).filter(|_| self.layout.offsets().is_plain(bytes)).ok_or(bytes)
+        is_null(bytes, column).filter(|_| self.layout.offsets().is_plain_row(bytes)).ok_or(bytes)
     }
 
     #[inline]

@@ -70,16 +70,16 @@ impl Pipeline {
             JoinKind::Left | JoinKind::Semi | JoinKind::Anti => join.filter.is_none(),
             JoinKind::Full => false,
         };
-        if !is_known || join.keys.is_empty() {
+        if !is_known || join.hash_keys.is_empty() {
             return None;
         }
         let below = |expr: &Expr, columns: &[Expr]| {
             let mut expr = expr.clone();
-            expr.substitute(columns);
+            expr.substitute_columns(columns);
             expr
         };
         let compiler = Compiler { columns: &self.columns, eval };
-        let keys = join.keys.iter().map(|(key, _, ty)| compiler.key(&below(key, &left), *ty));
+        let keys = join.hash_keys.iter().map(|(key, _, ty)| compiler.key(&below(key, &left), *ty));
         let keys = keys.collect::<Option<Vec<_>>>()?;
         let first = self.columns.len();
         let columns = [&self.columns[..], right].concat();

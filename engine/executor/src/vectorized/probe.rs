@@ -45,7 +45,8 @@ impl VectorJoin {
         first: usize,
         right: &[PipelineColumn],
     ) -> Option<VectorJoin> {
-        let is_int = matches!(&join.keys[..], [(_, _, ty)] if VectorKind::of(*ty) == Some(VectorKind::Int));
+        let is_int =
+            matches!(&join.hash_keys[..], [(_, _, ty)] if VectorKind::of(*ty) == Some(VectorKind::Int));
         Some(VectorJoin {
             join,
             keys,
@@ -61,7 +62,7 @@ impl VectorJoin {
     pub(crate) fn push(&mut self, row: &[Datum], eval: &EvalCx<'_>) -> Result<(), UnsupportedRow> {
         let mut key = None;
         self.bytes.clear();
-        for (_, expr, ty) in &self.join.keys {
+        for (_, expr, ty) in &self.join.hash_keys {
             // On an error, fall back to the row executor, which evaluates the key again and reports the
             // error.
             let value = expr.eval(row, eval).map_err(|_| UnsupportedRow)?;

@@ -33,14 +33,18 @@ pub(super) fn selection(
     conditions: &[VectorExpr],
     switch: ExecutionPathSwitch,
 ) -> Option<Arc<Selection>> {
-    if switch == ExecutionPathSwitch::Off || scan.is_target || scan.with_id || scan.locking.is_some() {
+    if switch == ExecutionPathSwitch::Off
+        || scan.is_dml_target
+        || scan.outputs_row_id
+        || scan.locking.is_some()
+    {
         return None;
     }
     let types = scan.table.columns.iter().map(|column| column.ty);
     let column = |(ty, is_wanted): (_, &bool)| {
         Some(Column { size: fixed_len(ty).try_into().ok()?, is_wanted: *is_wanted })
     };
-    let mut selection = Selection::new(types.zip(&scan.wanted).map(column).collect::<Option<_>>()?)?;
+    let mut selection = Selection::new(types.zip(&scan.needed_columns).map(column).collect::<Option<_>>()?)?;
     add_predicates(&mut selection, scan, conditions);
     (!selection.is_unfiltered()).then(|| Arc::new(selection))
 }

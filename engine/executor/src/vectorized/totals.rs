@@ -50,14 +50,18 @@ pub(super) struct CallInput<'v, 'a> {
 impl Call {
     /// Compiles an aggregate call and creates its accumulator. Returns `None` if the call cannot be vectorized.
     pub(super) fn new(call: &AggregateCall, compiler: &Compiler<'_>) -> Option<(Call, Accumulator)> {
-        if call.user_defined.is_some() || call.distinct || !call.order.is_empty() || !call.direct.is_empty() {
+        if call.user_defined.is_some()
+            || call.distinct
+            || !call.sort_keys.is_empty()
+            || !call.direct_args.is_empty()
+        {
             return None;
         }
         let filter = match &call.filter {
             Some(filter) => Some(compiler.condition(filter)?),
             None => None,
         };
-        let ty = call.types.first().copied().unwrap_or(SqlType::INT8);
+        let ty = call.arg_types.first().copied().unwrap_or(SqlType::INT8);
         let (arg, total) = match (call.aggregate.name, &call.args[..]) {
             ("count", []) => (None, Accumulator::Count(Vec::new())),
             ("count", [arg]) => (Some(compiler.presence(arg)?), Accumulator::Count(Vec::new())),

@@ -31,7 +31,7 @@ pub struct LoadedBuildRows {
 }
 
 impl LoadedBuildRows {
-    pub async fn next(&mut self, cx: &mut ExecCx<'_>) -> SqlResult<Option<RowBatch>> {
+    pub async fn next_batch(&mut self, cx: &mut ExecCx<'_>) -> SqlResult<Option<RowBatch>> {
         if self.done < self.held.len() {
             let rows = self.held.rows(self.done, BATCH);
             let rows = rows.map_err(|_| {
@@ -66,7 +66,7 @@ pub(crate) fn pipeline(node: &Node, cx: &ExecCx<'_>) -> Option<(Pipeline, Vec<Ex
             }
             let (pipeline, given) = pipeline(input, cx)?;
             let mut exprs = exprs.as_ref().clone();
-            exprs.iter_mut().for_each(|expr| expr.substitute(&given));
+            exprs.iter_mut().for_each(|expr| expr.substitute_columns(&given));
             Some((pipeline, exprs))
         }
         Node::Join(join) => {
@@ -105,21 +105,21 @@ fn types(node: &Node) -> Option<Vec<PipelineColumn>> {
         Node::Filter(input, _) => types(input),
         Node::Aggregate(aggregate) => {
             let plan = aggregate.plan();
-            let calls = plan.calls.iter().map(|call| call.result);
-            Some(plan.keys.iter().map(|(_, ty)| *ty).chain(calls).map(PipelineColumn::Used).collect())
+            let calls = plan.calls.iter().map(|call| call.result_type);
+            Some(plan.group_keys.iter().map(|(_, ty)| *ty).chain(calls).map(PipelineColumn::Used).collect())
         }
         _ => None,
     }
 }
 
 fn scan_types(scan: &Scan) -> Vec<PipelineColumn> {
-    let is_wanted = |n: usize| scan.wanted.get(n).copied().unwrap_or(false);
+    let is_wanted = |n: usize| scan.needed_columns.get(n).copied().unwrap_or(false);
     let columns = scan.table.columns.iter().enumerate();
     let columns =
         columns.map(
             |(n, column)| if is_wanted(n) { PipelineColumn::Used(column.ty) } else { PipelineColumn::Unused },
         );
-    columns.chain(scan.with_id.then_some(PipelineColumn::Used(SqlType::INT8))).collect()
+    columns.chain(scan.outputs_row_id.then_some(PipelineColumn::Used(SqlType::INT8))).collect()
 }
 
 /// Returns the table at the bottom of a tree's left spine.
@@ -231,8 +231,8 @@ async fn has_many(
         .nth(above)
         .map(|(join, _, _)| join.clone());
     let Some(join) = join else { return Ok(false) };
-    let Some(lookup) = &join.lookup else { return Ok(true) };
-    if lookup.always {
+    let Some(lookup) = &join.index_lookup else { return Ok(true) };
+    if lookup.always_uses_lookup {
         return Ok(false);
     }
     if cx.ctx.execution_paths().vectorized == ExecutionPathSwitch::Force {

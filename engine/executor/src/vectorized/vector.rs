@@ -37,7 +37,7 @@ impl VectorKind {
     /// Returns the representation of a column. Vectors hold `bpchar` values without trailing blanks, so such a column needs a
     /// declared length from which to restore the padding.
     pub(super) fn of_column(ty: SqlType) -> Option<VectorKind> {
-        VectorKind::of(ty).filter(|_| ty.oid != oids::BPCHAR || ty.is_padded())
+        VectorKind::of(ty).filter(|_| ty.oid != oids::BPCHAR || ty.is_blank_padded())
     }
 }
 

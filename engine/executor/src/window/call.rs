@@ -36,7 +36,7 @@ struct Running {
 
 impl Running {
     fn new(call: &AggregateCall, start: usize) -> Running {
-        Running { state: (call.aggregate.run.start)(), rows: start..start, result: None }
+        Running { state: (call.aggregate.run.init_state)(), rows: start..start, result: None }
     }
 
     /// Adds a range of rows to the aggregate, or removes them if `is_back` is set. Returns false if they cannot be removed.
@@ -91,7 +91,7 @@ impl Running {
 
     async fn result(&mut self, call: &AggregateCall, cx: &mut ExecCx<'_>) -> SqlResult<Datum> {
         if let (Some(made), Some(folded)) = (&call.user_defined, self.state.folded()) {
-            return Box::pin(folded.outcome(made.active_functions(), (&[], call.types.len()), cx)).await;
+            return Box::pin(folded.outcome(made.active_functions(), (&[], call.arg_types.len()), cx)).await;
         }
         self.state.result(&state_cx(call, &cx.eval_context()))
     }

@@ -18,19 +18,20 @@ impl Offsets {
     pub(super) fn of(frame: &Frame, eval: &EvalCx<'_>) -> SqlResult<Offsets> {
         let offset = |edge: &FrameEdge, which: &str| {
             let FrameEdge::Offset(offset) = edge else { return Ok(Datum::Null) };
-            let value = offset.by.eval(&[], eval)?.into_owned();
+            let value = offset.offset.eval(&[], eval)?.into_owned();
             if value.is_null() {
                 let message = format!("frame {which} offset must not be null");
                 return Err(SqlError::new(sqlstate::NULL_NOT_ALLOWED, message));
             }
-            let is_negative = match &offset.distance {
+            let is_negative = match &offset.range_exprs {
                 Some(distance) => {
-                    distance.negative.is_true(std::slice::from_ref(&value), eval)? || is_nan(&value)
+                    distance.negative_offset_test.is_true(std::slice::from_ref(&value), eval)?
+                        || is_nan(&value)
                 }
                 None => value.as_i64().is_some_and(|n| n < 0),
             };
             if is_negative {
-                let message = match offset.distance {
+                let message = match offset.range_exprs {
                     Some(_) => "invalid preceding or following size in window function".to_owned(),
                     None => format!("frame {which} offset must not be negative"),
                 };
@@ -126,11 +127,11 @@ impl FrameBounds {
             FrameEdge::CurrentRow => return Ok(rows.group_start),
             FrameEdge::Offset(of) => of,
         };
-        if let Some(distance) = &of.distance {
+        if let Some(distance) = &of.range_exprs {
             return self.by_distance((of, distance), is_end, offset, rows, cx).await;
         }
         let count = offset.as_i64().and_then(|n| usize::try_from(n).ok()).unwrap_or(usize::MAX);
-        let moved = |from: usize| match of.preceding {
+        let moved = |from: usize| match of.is_preceding {
             // The frame's end is exclusive, so one is added to it. Do that before subtracting, because the subtraction saturates
             // at the partition's start.
             true => (from + behind).saturating_sub(count),
@@ -167,7 +168,7 @@ impl FrameBounds {
         let value = rows.current().await?[column].clone();
         let limit = {
             let pair = [value, offset.clone()];
-            let limit = match distance.limit.eval(&pair, &cx.eval_context()).map(Cow::into_owned) {
+            let limit = match distance.boundary.eval(&pair, &cx.eval_context()).map(Cow::into_owned) {
                 Ok(limit) => Limit::At(limit),
                 // The bound overflowed, so it lies beyond all values of the type.
                 Err(error)
@@ -176,15 +177,15 @@ impl FrameBounds {
                         sqlstate::NUMERIC_OUT_OF_RANGE | sqlstate::DATETIME_OVERFLOW
                     ) =>
                 {
-                    Limit::Beyond(is_end != of.preceding)
+                    Limit::Beyond(is_end != of.is_preceding)
                 }
                 Err(error) => return Err(error),
             };
             match limit {
                 _ if pair[0].is_null() => Limit::Null,
                 // A time of day must not wrap around midnight.
-                Limit::At(_) if leaves_day(&pair, of.preceding != order.descending) => {
-                    Limit::Beyond(is_end != of.preceding)
+                Limit::At(_) if leaves_day(&pair, of.is_preceding != order.descending) => {
+                    Limit::Beyond(is_end != of.is_preceding)
                 }
                 // Infinity minus infinity gave NaN, so every value counts as within the bound.
                 Limit::At(limit) if is_nan(&limit) && !is_nan(&pair[0]) => Limit::Beyond(true),
@@ -204,7 +205,9 @@ impl FrameBounds {
                     (true, true) => is_null || !current_is_null,
                     (true, false) => !is_null || current_is_null,
                 },
-                Limit::At(limit) => distance.within.is_true(&[value, limit.clone()], &cx.eval_context())?,
+                Limit::At(limit) => {
+                    distance.in_range_test.is_true(&[value, limit.clone()], &cx.eval_context())?
+                }
                 Limit::Beyond(_) if is_nan(&value) => is_nan_within,
                 Limit::Beyond(within) => *within,
                 Limit::Null => false,

@@ -84,8 +84,8 @@ impl Partition {
     /// Starts the next partition. Returns false if there is none.
     pub(super) async fn begin(&mut self, cx: &mut ExecCx<'_>) -> SqlResult<bool> {
         let Some(first) = self.read(cx).await? else { return Ok(false) };
-        self.key = values(&first, self.plan.partition.iter().map(|(n, _)| *n));
-        self.group_key = values(&first, self.plan.order.iter().map(|(n, _)| *n));
+        self.key = values(&first, self.plan.partition_by.iter().map(|(n, _)| *n));
+        self.group_key = values(&first, self.plan.order_by.iter().map(|(n, _)| *n));
         (self.at, self.group, self.group_start, self.group_end) = (0, 0, 0, None);
         self.is_whole = false;
         let mut rows = PartitionBuffer::new(first.len(), budget(cx));
@@ -105,7 +105,9 @@ impl Partition {
             yielding::yield_if_due_amortized().await;
             let row = self.read(cx).await?;
             match (row, &mut self.rows) {
-                (Some(row), Some(rows)) if is_same(&row, self.plan.partition.iter().copied(), &self.key) => {
+                (Some(row), Some(rows))
+                    if is_same(&row, self.plan.partition_by.iter().copied(), &self.key) =>
+                {
                     rows.push(row).await?;
                 }
                 (other, _) => (self.ahead, self.is_whole) = (other, true),
@@ -148,7 +150,7 @@ impl Partition {
         };
         if !is_peer {
             let plan = self.plan.clone();
-            self.group_key = values(self.row(next).await?, plan.order.iter().map(|(n, _)| *n));
+            self.group_key = values(self.row(next).await?, plan.order_by.iter().map(|(n, _)| *n));
             (self.group, self.group_start, self.group_end) = (self.group + 1, next, None);
         }
         Ok(true)
@@ -168,7 +170,7 @@ impl Partition {
         if let Some(end) = self.group_end {
             return Ok(end);
         }
-        let end = match self.plan.order.is_empty() {
+        let end = match self.plan.order_by.is_empty() {
             true => self.count(cx).await?,
             false => {
                 let mut end = self.at + 1;
@@ -185,7 +187,7 @@ impl Partition {
     /// Returns the first row of the peer group that follows the group of `row`.
     pub(super) async fn next_group(&mut self, row: usize, cx: &mut ExecCx<'_>) -> SqlResult<usize> {
         let plan = self.plan.clone();
-        let key = values(self.row(row).await?, plan.order.iter().map(|(n, _)| *n));
+        let key = values(self.row(row).await?, plan.order_by.iter().map(|(n, _)| *n));
         let mut next = row + 1;
         while self.reaches(next, cx).await? && is_same(self.row(next).await?, order_columns(&plan), &key) {
             next += 1;
@@ -195,7 +197,7 @@ impl Partition {
 
     /// Returns the ORDER BY column to which RANGE offsets apply, and its sort order.
     pub(super) fn distance_column(&self) -> Option<(usize, KeyOrder)> {
-        self.plan.order.first().map(|(n, by)| (*n, by.order))
+        self.plan.order_by.first().map(|(n, by)| (*n, by.order))
     }
 
     /// Discards the rows before position `n`, but never the current row.
@@ -208,5 +210,5 @@ impl Partition {
 }
 
 fn order_columns(plan: &WindowGroup) -> impl Iterator<Item = (usize, SqlType)> + '_ {
-    plan.order.iter().map(|(n, by)| (*n, by.ty))
+    plan.order_by.iter().map(|(n, by)| (*n, by.ty))
 }

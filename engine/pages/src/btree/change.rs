@@ -153,7 +153,7 @@ fn write_slots(
 /// Removes entry `n`.
 pub(super) fn remove(mtr: &mut MiniTxn<'_>, h: PageHandle, n: usize) {
     let node = Node(mtr.bytes(h));
-    let (count, heap, garbage) = (node.count(), node.heap(), node.garbage() + node.cell(n).size());
+    let (count, heap, garbage) = (node.count(), node.heap(), node.garbage() + node.cell(n).size_bytes());
     if n + 1 < count {
         mtr.copy_within(h, slot_at(n + 1), slot_at(n), SLOT_SIZE * (count - n - 1));
     }
@@ -173,7 +173,7 @@ pub(super) fn replace(mtr: &mut MiniTxn<'_>, h: PageHandle, n: usize, value: &[u
         replace_elsewhere(mtr, h, n, old, value);
         return true;
     }
-    if node.free() + old.size() < new {
+    if node.free() + old.size_bytes() < new {
         return false;
     }
     let mut suffix = Vec::with_capacity(old.key_len);
@@ -189,7 +189,7 @@ fn replace_in_place(mtr: &mut MiniTxn<'_>, h: PageHandle, old: Cell, value: &[u8
     if value.len() < old.value_len {
         let node = Node(mtr.bytes(h));
         let (count, heap, garbage) = (node.count(), node.heap(), node.garbage());
-        mtr.set(h, old.at + 2, &u16_bytes(value.len()));
+        mtr.set(h, old.header_offset + 2, &u16_bytes(value.len()));
         set_counts(mtr, h, count, heap, garbage + old.value_len - value.len());
     }
 }
@@ -199,15 +199,15 @@ fn replace_elsewhere(mtr: &mut MiniTxn<'_>, h: PageHandle, n: usize, old: Cell, 
     let node = Node(mtr.bytes(h));
     let (count, garbage) = (node.count(), node.garbage());
     let new = Cell {
-        at: node.heap() - (CELL_HEADER_SIZE + old.key_len + value.len()),
+        header_offset: node.heap() - (CELL_HEADER_SIZE + old.key_len + value.len()),
         value_len: value.len(),
         ..old
     };
-    mtr.copy_within(h, old.at, new.at, CELL_HEADER_SIZE + old.key_len);
+    mtr.copy_within(h, old.header_offset, new.header_offset, CELL_HEADER_SIZE + old.key_len);
     stage_value(mtr, h, new.value_offset(), old.value_offset(), old.value_len, value);
-    mtr.set(h, new.at + 2, &u16_bytes(value.len()));
-    mtr.set(h, slot_at(n), &u16_bytes(new.at));
-    set_counts(mtr, h, count, new.at, garbage + old.size());
+    mtr.set(h, new.header_offset + 2, &u16_bytes(value.len()));
+    mtr.set(h, slot_at(n), &u16_bytes(new.header_offset));
+    set_counts(mtr, h, count, new.header_offset, garbage + old.size_bytes());
 }
 
 /// Moves all cells and fences to the end of the page, so that the free space is contiguous. It logs a few bytes for each run of
@@ -219,7 +219,7 @@ pub(super) fn compact(mtr: &mut MiniTxn<'_>, h: PageHandle) {
     // Each piece is (offset, length, index). The index is the entry's, `count` for the low fence, or `count + 1` for the high
     // fence.
     let mut pieces: Vec<(usize, usize, usize)> = Vec::with_capacity(count + 2);
-    pieces.extend((0..count).map(|n| (node.cell(n).at, node.cell(n).size(), n)));
+    pieces.extend((0..count).map(|n| (node.cell(n).header_offset, node.cell(n).size_bytes(), n)));
     let (low, high) = node.fences();
     pieces.extend((low.0 != 0).then_some((low.0, low.1, count)));
     pieces.extend((high.0 != 0).then_some((high.0, high.1, count + 1)));
@@ -264,7 +264,7 @@ fn move_run(mtr: &mut MiniTxn<'_>, h: PageHandle, (at, len, distance): (usize, u
 /// Removes all but the first `keep` entries.
 pub(super) fn truncate(mtr: &mut MiniTxn<'_>, h: PageHandle, keep: usize) {
     let node = Node(mtr.bytes(h));
-    let dropped: usize = (keep..node.count()).map(|n| node.cell(n).size()).sum();
+    let dropped: usize = (keep..node.count()).map(|n| node.cell(n).size_bytes()).sum();
     let (heap, garbage) = (node.heap(), node.garbage());
     set_counts(mtr, h, keep, heap, garbage + dropped);
 }

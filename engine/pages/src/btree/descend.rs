@@ -31,7 +31,7 @@ pub struct PositionHint {
 impl PositionHint {
     /// Whether the last two keys looked up are far apart in the tree, which suggests a random access pattern.
     #[must_use]
-    pub fn is_scattered(&self) -> bool {
+    pub fn is_random_access(&self) -> bool {
         self.apart
     }
 }

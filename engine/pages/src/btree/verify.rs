@@ -34,10 +34,10 @@ pub(crate) fn verify(page: &[u8; PAGE_SIZE]) -> Result<(), &'static str> {
     let mut used = low.1 + high.1;
     for n in 0..count {
         let cell = node.cell(n);
-        if !inside(cell.at, cell.size()) || (node.level() > 0 && cell.value_len != 8) {
+        if !inside(cell.header_offset, cell.size_bytes()) || (node.level() > 0 && cell.value_len != 8) {
             return Err("a tree node's cell lies outside its cell area or is not a valid child pointer");
         }
-        used += cell.size();
+        used += cell.size_bytes();
     }
     if used + node.garbage() != PAGE_SIZE - node.heap() {
         return Err("a tree node's used and free bytes do not add up to the size of its cell area");

@@ -7,7 +7,7 @@ use sextant_values::{Datum, SqlResult, function, key};
 use super::{Aggregate, AggregateContext, AggregateImpl, InputOrder, Start, TransitionState};
 
 const fn hypothetical(start: Start) -> AggregateImpl {
-    AggregateImpl { input_order: InputOrder::Hypothetical, start }
+    AggregateImpl { input_order: InputOrder::Hypothetical, init_state: start }
 }
 
 pub(super) const ALL: &[Aggregate] = &[
@@ -53,7 +53,7 @@ impl HypotheticalRank {
 
 fn key_of(values: &[Datum], cx: &AggregateContext<'_>) -> Vec<u8> {
     let mut bytes = Vec::with_capacity(16);
-    for (value, by) in values.iter().zip(cx.order) {
+    for (value, by) in values.iter().zip(cx.sort_keys) {
         key::encode(value, by.ty, by.order, &mut bytes);
     }
     bytes

@@ -99,7 +99,7 @@ pub enum PartialAggregate {
 pub struct AggregateContext<'a> {
     pub call: CallContext<'a>,
     /// The sort order of the aggregate's input.
-    pub order: &'a [SortKey],
+    pub sort_keys: &'a [SortKey],
 }
 
 impl<'a> Deref for AggregateContext<'a> {
@@ -128,21 +128,21 @@ pub enum InputOrder {
 pub struct AggregateImpl {
     pub input_order: InputOrder,
     /// Creates the initial state.
-    pub start: Start,
+    pub init_state: Start,
 }
 
 type Start = fn() -> Box<dyn TransitionState>;
 
 const fn any_order(start: Start) -> AggregateImpl {
-    AggregateImpl { input_order: InputOrder::AnyOrder, start }
+    AggregateImpl { input_order: InputOrder::AnyOrder, init_state: start }
 }
 
 const fn in_order(start: Start) -> AggregateImpl {
-    AggregateImpl { input_order: InputOrder::OrderSensitive, start }
+    AggregateImpl { input_order: InputOrder::OrderSensitive, init_state: start }
 }
 
 const fn sorted(direct: usize, start: Start) -> AggregateImpl {
-    AggregateImpl { input_order: InputOrder::OrderedSet(direct), start }
+    AggregateImpl { input_order: InputOrder::OrderedSet(direct), init_state: start }
 }
 
 /// A built-in aggregate: its signature and implementation.

@@ -15,7 +15,7 @@ pub struct UserAggregateState {
     /// The transition value, or `None` before the first row.
     pub state: Option<Datum>,
     /// The number of rows accumulated into `state`.
-    pub rows: u64,
+    pub row_count: u64,
     pub result: Option<Datum>,
 }
 

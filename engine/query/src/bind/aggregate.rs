@@ -26,22 +26,24 @@ pub struct AggregateCall {
     /// The aggregated arguments, evaluated for each input row.
     pub args: Vec<Expr>,
     /// The direct arguments of an ordered-set aggregate, evaluated once per group. After grouping they refer to the group keys.
-    pub direct: Vec<Expr>,
+    pub direct_args: Vec<Expr>,
     /// The types of all arguments, the direct ones first.
-    pub types: Vec<SqlType>,
+    pub arg_types: Vec<SqlType>,
     pub distinct: bool,
     /// The order of the input rows. Empty if the order does not affect the result.
-    pub order: Vec<SortKey>,
+    pub sort_keys: Vec<SortKey>,
     pub filter: Option<Expr>,
-    pub result: SqlType,
+    pub result_type: SqlType,
 }
 
 impl PartialEq for AggregateCall {
     fn eq(&self, other: &AggregateCall) -> bool {
         std::ptr::eq(self.aggregate, other.aggregate)
             && self.user_defined == other.user_defined
-            && (&self.args, &self.direct, &self.types) == (&other.args, &other.direct, &other.types)
-            && (self.distinct, &self.order, &self.filter) == (other.distinct, &other.order, &other.filter)
+            && (&self.args, &self.direct_args, &self.arg_types)
+                == (&other.args, &other.direct_args, &other.arg_types)
+            && (self.distinct, &self.sort_keys, &self.filter)
+                == (other.distinct, &other.sort_keys, &other.filter)
     }
 }
 
@@ -53,18 +55,18 @@ impl AggregateCall {
 
     /// Returns the expressions evaluated for each input row: arguments, FILTER and ORDER BY.
     pub fn exprs(&self) -> impl Iterator<Item = &Expr> {
-        self.args.iter().chain(&self.filter).chain(self.order.iter().map(|by| &by.expr))
+        self.args.iter().chain(&self.filter).chain(self.sort_keys.iter().map(|by| &by.expr))
     }
 
     /// Mutable version of `exprs`.
     pub(crate) fn exprs_mut(&mut self) -> impl Iterator<Item = &mut Expr> {
-        self.args.iter_mut().chain(&mut self.filter).chain(self.order.iter_mut().map(|by| &mut by.expr))
+        self.args.iter_mut().chain(&mut self.filter).chain(self.sort_keys.iter_mut().map(|by| &mut by.expr))
     }
 
     /// Returns all expressions of the call, including the direct arguments.
     pub(super) fn all_exprs_mut(&mut self) -> Vec<&mut Expr> {
-        let own = self.args.iter_mut().chain(&mut self.filter).chain(&mut self.direct);
-        own.chain(self.order.iter_mut().map(|by| &mut by.expr)).collect()
+        let own = self.args.iter_mut().chain(&mut self.filter).chain(&mut self.direct_args);
+        own.chain(self.sort_keys.iter_mut().map(|by| &mut by.expr)).collect()
     }
 }
 
@@ -91,7 +93,7 @@ impl Binder<'_> {
         self.no_aggregate = outer;
         self.aggregates = calls;
         let call = call?;
-        let result = call.result;
+        let result = call.result_type;
         let call = match self.assign_aggregate_level(call, &before)? {
             Ok(passed) => return Ok(TypedExpr::new(passed, result)),
             Err(own) => own,
@@ -146,7 +148,7 @@ impl Binder<'_> {
                 if types.is_empty() && !function.star {
                     return Err(needs_star(name));
                 }
-                if made.direct.is_some() {
+                if made.direct_arg_count.is_some() {
                     let message = format!("WITHIN GROUP is required for ordered-set aggregate {name}");
                     return Err(SqlError::new(sqlstate::WRONG_OBJECT_TYPE, message));
                 }
@@ -157,12 +159,12 @@ impl Binder<'_> {
                     aggregate,
                     user_defined: made,
                     args,
-                    direct,
-                    types,
+                    direct_args: direct,
+                    arg_types: types,
                     distinct,
-                    order,
+                    sort_keys: order,
                     filter,
-                    result,
+                    result_type: result,
                 });
             }
             Err(args) => args,
@@ -191,19 +193,19 @@ impl Binder<'_> {
             aggregate,
             user_defined: made,
             args,
-            direct,
-            types,
+            direct_args: direct,
+            arg_types: types,
             distinct,
-            order,
+            sort_keys: order,
             filter,
-            result,
+            result_type: result,
         };
         if call.is_ordered_set() {
             let message = format!("WITHIN GROUP is required for ordered-set aggregate {name}");
             return Err(SqlError::new(sqlstate::WRONG_OBJECT_TYPE, message));
         }
         if aggregate.run.input_order == InputOrder::AnyOrder {
-            call.order.clear();
+            call.sort_keys.clear();
         }
         Ok(call)
     }
@@ -233,7 +235,7 @@ impl Binder<'_> {
         else {
             return Ok(Err((direct, order, filter)));
         };
-        let Some(count) = made.direct else {
+        let Some(count) = made.direct_arg_count else {
             let name = function.name.name();
             let message = format!("{name} is not an ordered-set aggregate, so it cannot have WITHIN GROUP");
             return Err(SqlError::new(sqlstate::WRONG_OBJECT_TYPE, message));
@@ -243,12 +245,12 @@ impl Binder<'_> {
             aggregate: &aggregates::USER_DEFINED_AGGREGATE,
             user_defined: Some(Arc::new(made)),
             args: sorted,
-            direct: args,
-            types,
+            direct_args: args,
+            arg_types: types,
             distinct: false,
-            order: Vec::new(),
+            sort_keys: Vec::new(),
             filter,
-            result,
+            result_type: result,
         }))
     }
 
@@ -341,12 +343,12 @@ impl Binder<'_> {
             aggregate,
             user_defined: made,
             args,
-            direct,
-            types,
+            direct_args: direct,
+            arg_types: types,
             distinct,
-            order,
+            sort_keys: order,
             filter,
-            result,
+            result_type: result,
         })
     }
 

@@ -21,7 +21,7 @@ impl Binder<'_> {
         to: &ResolvedType,
         using: Option<&ast::Expr>,
     ) -> SqlResult<Expr> {
-        let ResolvedType { ty: to, user } = to;
+        let ResolvedType { ty: to, user_type: user } = to;
         let to = *to;
         let column = &table.columns[n];
         let scope = Scope::for_table(table, &table.name);
@@ -66,7 +66,7 @@ impl Binder<'_> {
                 column.name
             ))
         };
-        let new = ColumnInfo { ty: to.ty, declared: to.user.clone(), ..column.clone() };
+        let new = ColumnInfo { ty: to.ty, declared: to.user_type.clone(), ..column.clone() };
         self.bind_column_default(&new).map(|_| ()).map_err(|_| cannot())
     }
 }

@@ -71,8 +71,13 @@ impl Binder<'_> {
             SqlError::new(sqlstate::UNDEFINED_OBJECT, message)
         })?;
         let types = vec![element; count];
-        let call =
-            crate::expr::Call { function: &functions::ARRAY, args, types, result, expands_variadic: false };
+        let call = crate::expr::Call {
+            function: &functions::ARRAY,
+            args,
+            arg_types: types,
+            result_type: result,
+            expands_variadic: false,
+        };
         Ok(self.fold(TypedExpr::new(Expr::Call(Box::new(call)), result)))
     }
 

@@ -38,7 +38,7 @@ pub(super) trait AssignmentTarget {
 
     /// Looks up a column of the scope by name.
     fn find(&self, name: &str) -> Option<usize> {
-        self.scope().columns.iter().position(|c| c.name == name && !c.merged)
+        self.scope().columns.iter().position(|c| c.name == name && !c.is_qualified_only)
     }
 }
 
@@ -74,7 +74,7 @@ impl DmlScope {
         }
         let own = (0..target.scope().columns.len())
             .map(|n| view.map_or(Expr::Column(n), |view| view.over_table(Expr::Column(n))));
-        expr.substitute(&own.chain(self.extra_columns.iter().cloned()).collect::<Vec<_>>());
+        expr.substitute_columns(&own.chain(self.extra_columns.iter().cloned()).collect::<Vec<_>>());
         expr
     }
 }
@@ -431,7 +431,13 @@ fn call(
     types: Vec<SqlType>,
     result: SqlType,
 ) -> Expr {
-    Expr::Call(Box::new(Call { function, args, types, result, expands_variadic: false }))
+    Expr::Call(Box::new(Call {
+        function,
+        args,
+        arg_types: types,
+        result_type: result,
+        expands_variadic: false,
+    }))
 }
 
 /// Returns the error (`0A000`) for assigning DEFAULT to an array element or a subfield.

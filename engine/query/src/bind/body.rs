@@ -19,7 +19,7 @@ impl Binder<'_> {
         self.variables = Some(arguments);
         self.describe_only = true;
         let ((), references) = self.recording_dependencies(|binder| binder.action(statement))?;
-        let statement = self.spellings.unwrap_or_default().normalized_statement(statement);
+        let statement = self.resolutions.unwrap_or_default().normalized_statement(statement);
         Ok(body_statement_text(&statement, &references))
     }
 }

@@ -20,7 +20,9 @@ impl Binder<'_> {
         event: TriggerEventSet,
         has_on_conflict: bool,
     ) -> SqlResult<()> {
-        if self.is_stored_action || !(self.view.has_rules() || self.view.has_triggers()) {
+        if self.is_stored_action
+            || !(self.catalog_snapshot.has_rules() || self.catalog_snapshot.has_triggers())
+        {
             return Ok(());
         }
         let Some(Relation::View(view)) = self.find_relation(name)? else { return Ok(()) };
@@ -76,7 +78,7 @@ impl Binder<'_> {
 
     /// Describes the first rule of a relation that fires for `event`.
     pub(super) fn firing_rule(&self, relation: u32, event: TriggerEventSet) -> Option<String> {
-        let found = self.view.rules_on(relation).iter().find(|routine| {
+        let found = self.catalog_snapshot.rules_on(relation).iter().find(|routine| {
             routine.rule().is_some_and(|rule| rule.event == event && self.should_fire(&rule.state))
         })?;
         Some(format!("rule \"{}\"", found.rule_name()))
@@ -84,7 +86,7 @@ impl Binder<'_> {
 
     /// Describes the first INSTEAD OF trigger of a relation that fires for `event`.
     fn firing_instead_of_trigger(&self, relation: u32, event: TriggerEventSet) -> Option<String> {
-        let found = self.view.triggers_on(relation).iter().find(|trigger| {
+        let found = self.catalog_snapshot.triggers_on(relation).iter().find(|trigger| {
             trigger.time == TriggerFiringTime::Instead
                 && trigger.events.contains(event)
                 && self.should_fire(&trigger.state)

@@ -54,7 +54,7 @@ impl Binder<'_> {
             _ => self.names_extension_function(&call.name),
         };
         if let Some(schema) = schema.filter(|schema| !is_there(schema)) {
-            if self.view.namespace(self.ctx.resolve_schema_alias(schema)).is_none() {
+            if self.catalog_snapshot.namespace(self.ctx.resolve_schema_alias(schema)).is_none() {
                 let message = format!("schema \"{schema}\" does not exist");
                 return Err(SqlError::new(sqlstate::INVALID_SCHEMA, message));
             }
@@ -175,7 +175,13 @@ impl Binder<'_> {
         let args = args.into_iter().zip(&types);
         let args = args.map(|(arg, ty)| self.coerce(arg, *ty, Context::Implicit).map(|typed| typed.expr));
         let args = args.collect::<SqlResult<_>>()?;
-        let call = Expr::Call(Box::new(Call { function, args, types, result, expands_variadic: spread }));
+        let call = Expr::Call(Box::new(Call {
+            function,
+            args,
+            arg_types: types,
+            result_type: result,
+            expands_variadic: spread,
+        }));
         let call = TypedExpr::new(call, result).collated(collated);
         // These functions parse the fields of their result from JSON or hstore text.
         if function.name.ends_with("populate_record") { self.check_input_fields(call) } else { Ok(call) }
@@ -243,7 +249,7 @@ impl Binder<'_> {
         let expr = if compared.is_volatile() {
             let converted = convert(TypedExpr::new(Expr::Column(0), value.ty), ty, false).expr;
             let arms = vec![Arm { converted, ty, when: b, then: null }];
-            Expr::Switch(Box::new(SimpleCase { operand: value.expr, arms, otherwise: None }))
+            Expr::Switch(Box::new(SimpleCase { operand: value.expr, arms, else_result: None }))
         } else {
             let equal = Expr::Compare(crate::expr::Comparison::Eq, ty, Box::new((compared, b)));
             Expr::Case(vec![(equal, null)], Box::new(value.expr))
@@ -262,9 +268,9 @@ impl Binder<'_> {
         let typed = self.call("setval", args)?;
         if let Expr::Call(call) = &typed.expr
             && let Some(Expr::Const(Datum::Oid(oid))) = call.args.first()
-            && matches!(self.view.relation(*oid), Some(Relation::Sequence(_)))
+            && matches!(self.catalog_snapshot.relation(*oid), Some(Relation::Sequence(_)))
         {
-            self.tables.push((*oid, TableLock::AccessShare));
+            self.table_locks.push((*oid, TableLock::AccessShare));
         }
         Ok(typed)
     }
@@ -276,12 +282,12 @@ impl Binder<'_> {
         };
         let typed = self.coerce(arg, SqlType::REGCLASS, Context::Explicit)?;
         let Expr::Const(Datum::Oid(oid)) = typed.expr else { return self.call("nextval", vec![typed]) };
-        match self.view.relation(oid) {
+        match self.catalog_snapshot.relation(oid) {
             Some(Relation::Sequence(sequence)) => {
                 self.use_sequence(oid);
                 // ALTER SEQUENCE copies the sequence's position. Without this lock, a value allocated between that copy and the
                 // commit of the ALTER would be allocated a second time.
-                self.tables.push((oid, TableLock::AccessShare));
+                self.table_locks.push((oid, TableLock::AccessShare));
                 Ok(TypedExpr::new(Expr::NextVal(sequence.clone()), SqlType::INT8))
             }
             other => {

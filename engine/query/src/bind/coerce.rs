@@ -65,14 +65,15 @@ impl Binder<'_> {
     /// Converts a table's row to the row type of one of its inheritance or partition ancestors.
     fn to_ancestor_row(&self, row: &TypedExpr, to: SqlType) -> Option<TypedExpr> {
         let table = |ty: SqlType| {
-            self.view.table(ty.oid.checked_sub(ROW_TYPE_OID_OFFSET).filter(|_| ty.is_composite())?)
+            self.catalog_snapshot
+                .table(ty.oid.checked_sub(ROW_TYPE_OID_OFFSET).filter(|_| ty.is_composite())?)
         };
         let (own, wanted) = (table(row.ty)?, table(to)?);
-        let mut above = self.view.parents_of(own);
+        let mut above = self.catalog_snapshot.parents_of(own);
         loop {
             match above.pop()? {
                 parent if parent.oid == wanted.oid => break,
-                parent => above.extend(self.view.parents_of(&parent)),
+                parent => above.extend(self.catalog_snapshot.parents_of(&parent)),
             }
         }
         let (from, shape) = (row_shape(own), row_shape(wanted));
@@ -94,7 +95,7 @@ impl Binder<'_> {
     pub(super) fn note_field_positions(&mut self, row: SourcePosition, fields: &[ast::Expr]) {
         let is_star = |field: &ast::Expr| matches!(field.kind, ExprKind::Star(_) | ExprKind::AllFields(_));
         // The positions do not line up with the values if a `*` is expanded.
-        if (self.notes.is_some() || self.spellings.is_some()) && !fields.iter().any(is_star) {
+        if (self.notes.is_some() || self.resolutions.is_some()) && !fields.iter().any(is_star) {
             let positions = fields.iter().map(|field| (field.start_position(), NodeKey::of(field)));
             self.field_positions.insert(row.0, positions.collect());
         }
@@ -112,8 +113,9 @@ impl Binder<'_> {
             let message = format!("cannot cast type record to {}", binder.type_display_name(to));
             SqlError::new(sqlstate::CANNOT_COERCE, message)
         };
-        let shape =
-            NameResolver::new(Some(&self.view), &[]).row_shape(to.oid).ok_or_else(|| refused(self))?;
+        let shape = NameResolver::new(Some(&self.catalog_snapshot), &[])
+            .row_shape(to.oid)
+            .ok_or_else(|| refused(self))?;
         self.note_in(|notes| notes.constructed_rows.extend(at.map(|at| (at.0, to.oid))));
 
         let positions =
@@ -150,7 +152,7 @@ impl Binder<'_> {
     fn padded_literal(&self, text: &str, ty: SqlType) -> Option<Datum> {
         let open =
             text.trim_end().strip_suffix(')').filter(|_| ty.is_composite() && self.is_in_stored_text())?;
-        let shape = NameResolver::new(Some(&self.view), &[]).row_shape(ty.oid)?;
+        let shape = NameResolver::new(Some(&self.catalog_snapshot), &[]).row_shape(ty.oid)?;
         (1..shape.fields.len())
             .find_map(|added| self.literal(&format!("{open}{})", ",".repeat(added)), ty).ok())
     }
@@ -161,11 +163,11 @@ impl Binder<'_> {
         let to_kind = SqlType { typmod: -1, ..to };
         let settled = match typed.expr {
             Expr::Param(n) => {
-                if self.params[n].is_none() && to.oid != oids::UNKNOWN {
-                    self.params[n] = Some(to_kind);
+                if self.param_types[n].is_none() && to.oid != oids::UNKNOWN {
+                    self.param_types[n] = Some(to_kind);
                 }
                 // An earlier use may have given the parameter another type. In that case, cast from that type.
-                let known = self.params[n].unwrap_or(to_kind);
+                let known = self.param_types[n].unwrap_or(to_kind);
                 let param = TypedExpr::new(Expr::Param(n), known);
                 return self.convert_with_enum(param, to, explicit);
             }
@@ -180,7 +182,7 @@ impl Binder<'_> {
                         .literal(&text, read_as)
                         .or_else(|error| self.padded_literal(&text, read_as).ok_or(error))?,
                 };
-                if let (Some(spellings), Some(at), Some(_)) = (&self.spellings, typed.at, self.source) {
+                if let (Some(spellings), Some(at), Some(_)) = (&self.resolutions, typed.at, self.source) {
                     spellings.record_literal(at, &text, &value, read_as);
                 }
                 Expr::Const(value)
@@ -202,10 +204,10 @@ impl Binder<'_> {
         let ty = typed.ty.with_collation(self.implicit_collation(typed.ty));
         let mut typed = convert(TypedExpr { ty, ..typed }, to, explicit);
         if let Expr::Cast(cast) = &mut typed.expr
-            && cast.to.is_enum()
+            && cast.target_type.is_enum()
             && cast.enum_type.is_none()
         {
-            cast.enum_type = Some(self.enum_type(cast.to)?);
+            cast.enum_type = Some(self.enum_type(cast.target_type)?);
         }
         Ok(typed)
     }
@@ -216,7 +218,7 @@ impl Binder<'_> {
             self.note_value_type(of.oid);
         }
         let cx = self.eval_cx();
-        decode_text(text, ty, &cx.formatting())
+        decode_text(text, ty, &cx.format_context())
     }
 
     /// Resolves a literal such as `'mood'::regtype` to the type's OID.
@@ -228,9 +230,9 @@ impl Binder<'_> {
                 let named = sextant_parser::parse_types(text).map_err(|_| invalid())?;
                 let [ty] = &named[..] else { return Err(invalid()) };
                 let declared = self.declared_type(ty)?;
-                match declared.user {
+                match declared.user_type {
                     Some(user) if !user.is_element_of(declared.ty) => user.oid,
-                    _ => self.view.type_oid(declared.ty),
+                    _ => self.catalog_snapshot.type_oid(declared.ty),
                 }
             }
         };
@@ -253,9 +255,8 @@ impl Binder<'_> {
                 let path = &self.ctx.session().search_path;
                 match found {
                     Some(found) => found.oid(),
-                    None => {
-                        NameResolver::new(Some(&self.view), path).object_named(SqlType::REGCLASS, text)?
-                    }
+                    None => NameResolver::new(Some(&self.catalog_snapshot), path)
+                        .object_named(SqlType::REGCLASS, text)?,
                 }
             }
         };
@@ -373,8 +374,8 @@ pub(super) fn convert(typed: TypedExpr, to: SqlType, explicit: bool) -> TypedExp
     let (plain_from, plain_to) = (from.with_collation(Collation::NONE), to.with_collation(Collation::NONE));
     let cast = Cast {
         expr: typed.expr,
-        from: plain_from,
-        to: plain_to,
+        source_type: plain_from,
+        target_type: plain_to,
         explicit,
         is_compared: false,
         enum_type: None,

@@ -73,7 +73,7 @@ pub fn find_collation(
             return known(found.oid);
         }
         if let Some(made) = view.find_collation(namespace, bare) {
-            return made.collation();
+            return made.resolve();
         }
     }
     Err(undefined())
@@ -114,9 +114,9 @@ impl Binder<'_> {
     /// Resolves a collation name. Inside a view, the name resolves as it did when the view was created.
     pub(super) fn collation_named(&self, name: &ast::ObjectName) -> SqlResult<Collation> {
         if let Some(meant) = self.recorded_collation(name) {
-            return self.view.collation(meant);
+            return self.catalog_snapshot.collation(meant);
         }
-        let found = find_collation(&self.view, self.ctx, name)?;
+        let found = find_collation(&self.catalog_snapshot, self.ctx, name)?;
         if found.oid >= FIRST_USER_OID {
             self.note_type(name.schema(), name.name(), found.oid);
         }
@@ -145,7 +145,7 @@ impl Binder<'_> {
             Collation { oid: 0, .. } if is_name_type(ty) => Datum::text("\"C\""),
             Collation { oid: 0, .. } => Datum::text("\"default\""),
             Collation { oid, .. } => {
-                let names = NameResolver::new(Some(&self.view), &self.ctx.session().search_path);
+                let names = NameResolver::new(Some(&self.catalog_snapshot), &self.ctx.session().search_path);
                 names.collation_display_name(oid).map_or(Datum::Null, Datum::text)
             }
         };
@@ -162,7 +162,9 @@ impl Binder<'_> {
             let (own, collation) = (self.implicit_collation(typed.ty), found.collation);
             match (found.explicit, typed.explicit) {
                 (Some(_), Some(at)) if own.oid != collation.oid => {
-                    let name = |oid| self.view.collation_name(oid).map_or_else(String::new, |(_, name)| name);
+                    let name = |oid| {
+                        self.catalog_snapshot.collation_name(oid).map_or_else(String::new, |(_, name)| name)
+                    };
                     let message = format!(
                         "collation mismatch between explicit collations \"{}\" and \"{}\"",
                         name(collation.oid),
@@ -199,7 +201,8 @@ impl Binder<'_> {
     /// "C" in every database. That rule is not applied to index expressions and partition keys, which are bound without a
     /// database, so that their stored keys keep their order.
     pub(super) fn implicit_collation(&self, ty: SqlType) -> Collation {
-        let is_linguistic = || self.db.is_some() && !self.view.default_collation().order.is_byte_order();
+        let is_linguistic =
+            || self.db.is_some() && !self.catalog_snapshot.default_collation().order.is_byte_order();
         if ty.collation.oid == 0 && is_name_type(ty) && is_linguistic() { Collation::C } else { ty.collation }
     }
 
@@ -210,7 +213,7 @@ impl Binder<'_> {
     /// ordered by their text's bytes, so the planner uses such an index for equality only.
     pub(crate) fn comparison_type(&self, ty: SqlType) -> SqlResult<SqlType> {
         let order = match ty.element().unwrap_or(ty).oid {
-            oids::JSONB => self.view.default_collation().order,
+            oids::JSONB => self.catalog_snapshot.default_collation().order,
             oids::CHAR => TextOrder::SINGLE_BYTE,
             _ => return self.with_default_collation(ty),
         };
@@ -221,7 +224,7 @@ impl Binder<'_> {
     /// indeterminate.
     pub(crate) fn with_default_collation(&self, ty: SqlType) -> SqlResult<SqlType> {
         if ty.collation.oid == 0 {
-            let default = self.view.default_collation();
+            let default = self.catalog_snapshot.default_collation();
             let is_its = !default.order.is_byte_order() && ty.is_collatable() && !is_name_type(ty);
             return Ok(if is_its { ty.with_collation(default) } else { ty });
         }
@@ -241,8 +244,9 @@ impl Binder<'_> {
     }
 
     fn implicit_mismatch(&self, a: Collation, b: Collation) -> SqlError {
-        let name =
-            |of: Collation| self.view.collation_name(of.oid).map_or_else(String::new, |(_, name)| name);
+        let name = |of: Collation| {
+            self.catalog_snapshot.collation_name(of.oid).map_or_else(String::new, |(_, name)| name)
+        };
         let message =
             format!("collation mismatch between implicit collations \"{}\" and \"{}\"", name(a), name(b));
         SqlError::new(MISMATCH, message)

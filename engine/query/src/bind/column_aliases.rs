@@ -81,7 +81,7 @@ impl Binder<'_> {
         // The columns of USING come first in `alias.*`. Stored definitions keep the order in which earlier releases expanded it.
         let is_stored = self.recorder.is_some() || self.recorded_references().is_some();
         if let Some(mut order) = item.1.order.take_if(|_| !is_stored) {
-            order.extend((0..item.1.columns.len()).filter(|n| item.1.columns[*n].merged));
+            order.extend((0..item.1.columns.len()).filter(|n| item.1.columns[*n].is_qualified_only));
             item.1.columns = order.iter().map(|n| item.1.columns[*n].clone()).collect();
             item.0 = Rel::Project(Box::new(item.0), order.into_iter().map(Expr::Column).collect());
         }
@@ -115,7 +115,7 @@ impl Binder<'_> {
         if self.tracks_origins() {
             let all = scope.columns.iter().zip(origins.into_iter().chain(std::iter::repeat(None)));
             self.column_origins.extend(all.map(|(column, origin)| NamedOrigin {
-                table: column.table.clone(),
+                table: column.table_alias.clone(),
                 name: column.name.clone(),
                 origin,
             }));
@@ -137,7 +137,7 @@ impl Binder<'_> {
     /// Returns the origins of all FROM item columns bound so far that have the same table and column name as
     /// `column`, in binding order.
     pub(super) fn origins_of(&self, column: &ScopeColumn) -> impl Iterator<Item = Option<ColumnOrigin>> {
-        let is_it = |known: &&NamedOrigin| known.table == column.table && known.name == column.name;
+        let is_it = |known: &&NamedOrigin| known.table == column.table_alias && known.name == column.name;
         self.column_origins.iter().filter(is_it).map(|known| known.origin)
     }
 }

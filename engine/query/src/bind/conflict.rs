@@ -18,11 +18,11 @@ use crate::expr::{Expr, implies};
 #[derive(Debug)]
 pub struct OnConflict {
     /// The OIDs of the arbiter indexes.
-    pub arbiters: Vec<u32>,
+    pub arbiter_index_oids: Vec<u32>,
     /// False if the statement has no conflict target, in which case every index of a partition is considered.
     pub has_target: bool,
     /// The SET list and WHERE condition of DO UPDATE, as expressions over the existing row followed by the `excluded` row.
-    pub update: Option<(NewValues, Option<Expr>)>,
+    pub do_update: Option<(NewValues, Option<Expr>)>,
 }
 
 /// Returns the error (55000) for a deferrable arbiter. Such an index may temporarily hold duplicates, so it cannot decide a
@@ -49,13 +49,13 @@ struct InferenceElement<'a> {
 impl InferenceElement<'_> {
     /// Whether the zero-based column `n` of an index is what this element describes.
     fn matches(&self, index: &IndexInfo, clauses: &IndexClauses, n: usize) -> bool {
-        let (part, key) = (&index.columns[n], clauses.key(n));
+        let (part, key) = (&index.columns[n], clauses.for_key_column(n));
         let is_same = match &part.source {
             KeySource::Column(n) => self.expr == Expr::Column(*n),
             KeySource::Expr(formula) => *index_expr_tree(formula) == self.expr,
         };
         let collation = key.explicit_collation(part).unwrap_or(part.ty.collation.oid).max(DEFAULT_COLLATION);
-        let class = || key.class.or_else(|| OperatorClass::default_for(index.method, part.ty));
+        let class = || key.opclass.or_else(|| OperatorClass::default_for(index.method, part.ty));
         // The varchar operator classes are aliases of the text ones.
         let is_class = |name: &str| {
             class()
@@ -104,9 +104,9 @@ impl Binder<'_> {
             }
         };
         Ok(OnConflict {
-            arbiters: arbiters.iter().map(|index| index.oid).collect(),
+            arbiter_index_oids: arbiters.iter().map(|index| index.oid).collect(),
             has_target: conflict.target.is_some(),
-            update,
+            do_update: update,
         })
     }
 
@@ -162,7 +162,7 @@ impl Binder<'_> {
         let fits = |index: &&Arc<IndexInfo>| {
             let columns = || 0..index.columns.len();
             let is_part = |element: &InferenceElement<'_>, n| {
-                element.matches(index, self.view.index_clauses(index.oid), n)
+                element.matches(index, self.catalog_snapshot.index_definition_clauses(index.oid), n)
             };
             columns().all(|n| wanted.iter().any(|element| is_part(element, n)))
                 && wanted.iter().all(|element| columns().any(|n| is_part(element, n)))
@@ -186,7 +186,7 @@ impl DmlTarget {
         scope.lacks_table_oid = self.parts.is_some() && !self.is_view();
         let first = self.table.columns.len();
         let mut excluded = self.scope.columns.clone();
-        excluded.iter_mut().for_each(|column| "excluded".clone_into(&mut column.table));
+        excluded.iter_mut().for_each(|column| "excluded".clone_into(&mut column.table_alias));
         let behind = (0..excluded.len()).map(|n| {
             let mut expr = self.over_table(Expr::Column(n));
             expr.shift_columns(&|n| n + first);

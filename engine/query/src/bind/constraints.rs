@@ -16,28 +16,28 @@ use crate::expr::{DomainConstraints, Expr};
 #[derive(Debug, Default)]
 pub struct RowConstraints {
     /// Each generated column and its expression over the other columns.
-    pub generated: Vec<(usize, Expr)>,
+    pub generated_columns: Vec<(usize, Expr)>,
     /// The CHECK constraints, evaluated in name order.
     pub checks: Vec<BoundCheck>,
     /// The partition constraint, if the table is a partition.
-    pub partition: Option<PartitionConstraint>,
+    pub partition_constraint: Option<PartitionConstraint>,
     /// The columns of domain types, with their constraints. These are used to check values that did not pass through a bound
     /// expression's domain check.
-    pub domains: Vec<(usize, Arc<DomainConstraints>)>,
+    pub domain_columns: Vec<(usize, Arc<DomainConstraints>)>,
     /// The error to raise for every new row if a definition that is needed to write the table could not be loaded.
-    pub broken: Option<SqlError>,
+    pub definition_error: Option<SqlError>,
 }
 
 impl RowConstraints {
     /// Returns the columns that the generation expressions, CHECK constraints and partition constraint reference.
     pub fn referenced_columns(&self) -> Vec<usize> {
-        let generated = self.generated.iter().map(|(_, value)| value);
+        let generated = self.generated_columns.iter().map(|(_, value)| value);
         let mut columns = Vec::new();
         let all = generated.chain(self.checks.iter().map(|check| &check.condition));
         all.for_each(|expr| expr.collect_columns(&mut columns));
-        for (ancestor, _, places) in self.partition.iter().flat_map(|levels| &levels.0) {
-            let keys = ancestor.table.partitioning.iter().flat_map(|by| &by.keys);
-            columns.extend(keys.flat_map(|key| key.inputs()).filter_map(|n| places[*n]));
+        for (ancestor, _, places) in self.partition_constraint.iter().flat_map(|levels| &levels.0) {
+            let keys = ancestor.parent_table.partitioning.iter().flat_map(|by| &by.keys);
+            columns.extend(keys.flat_map(|key| key.input_columns()).filter_map(|n| places[*n]));
         }
         columns
     }
@@ -60,8 +60,11 @@ pub struct BoundCheck {
 
 impl Binder<'_> {
     /// Binds a table's generated columns and constraints.
-    pub fn row_constraints(&mut self, table: &TableInfo) -> SqlResult<RowConstraints> {
-        Ok(RowConstraints { partition: self.partition_constraint(table), ..self.rules_without_bound(table)? })
+    pub fn bind_row_constraints(&mut self, table: &TableInfo) -> SqlResult<RowConstraints> {
+        Ok(RowConstraints {
+            partition_constraint: self.partition_constraint(table),
+            ..self.rules_without_bound(table)?
+        })
     }
 
     /// Returns the columns whose values must satisfy domain constraints, each with these constraints.
@@ -75,14 +78,16 @@ impl Binder<'_> {
         Ok(domains)
     }
 
-    /// Like `row_constraints`, but without the partition constraint, which rows routed to the table already satisfy.
+    /// Like `bind_row_constraints`, but without the partition constraint, which rows routed to the table already satisfy.
     pub(super) fn rules_without_bound(&mut self, table: &TableInfo) -> SqlResult<RowConstraints> {
-        let mut rules =
-            RowConstraints { broken: self.view.require_writable(table).err(), ..RowConstraints::default() };
+        let mut rules = RowConstraints {
+            definition_error: self.catalog_snapshot.require_writable(table).err(),
+            ..RowConstraints::default()
+        };
         for (n, column) in table.live_columns().filter(|(_, column)| column.generated) {
-            rules.generated.push((n, self.bind_stored_generation_expr(table, column)?));
+            rules.generated_columns.push((n, self.bind_stored_generation_expr(table, column)?));
         }
-        rules.domains = self.column_domains(table)?;
+        rules.domain_columns = self.column_domains(table)?;
         for check in &table.checks {
             rules.checks.push(BoundCheck {
                 name: check.name.clone(),
@@ -124,9 +129,9 @@ impl Binder<'_> {
         let mut levels = Vec::new();
         let (mut child, mut of) = (table.oid, table.partition_of.clone());
         while let Some(up) = of {
-            let parent = self.view.table(up.parent)?;
+            let parent = self.catalog_snapshot.table(up.parent)?;
             let places = parent.columns.iter().map(|column| table.column_position(&column.name)).collect();
-            levels.push((self.view.partitions(parent)?, child, places));
+            levels.push((self.catalog_snapshot.partitions(parent)?, child, places));
             (child, of) = (parent.oid, parent.partition_of.clone());
         }
         (!levels.is_empty()).then_some(PartitionConstraint(levels))
@@ -181,7 +186,7 @@ impl Binder<'_> {
     }
 
     /// Binds an expression over a row, without checking that it is valid in an index.
-    pub fn row_expression(&mut self, expr: &ast::Expr, scope: &Scope) -> SqlResult<(Expr, SqlType)> {
+    pub fn bind_row_expression(&mut self, expr: &ast::Expr, scope: &Scope) -> SqlResult<(Expr, SqlType)> {
         let typed = self.expr(expr, scope)?;
         let typed = self.unknown_to_text(typed)?;
         Ok((typed.expr, typed.ty))
@@ -191,10 +196,10 @@ impl Binder<'_> {
     pub fn bind_index_expression(&mut self, table: &TableInfo, expr: &ast::Expr) -> SqlResult<IndexExpr> {
         self.no_aggregate = "aggregate functions are not allowed in index expressions";
         let subqueries = self.subqueries.len();
-        let (bound, _) = self.row_expression(expr, &Scope::for_table(table, &table.name))?;
+        let (bound, _) = self.bind_row_expression(expr, &Scope::for_table(table, &table.name))?;
         self.reject_subqueries_and_params(subqueries, &bound, "index expression")?;
         refuse_mutable(&bound, "index expression")?;
-        formula(&self.view, table, &self.key_text(table, expr)?, &bound)
+        formula(&self.catalog_snapshot, table, &self.key_text(table, expr)?, &bound)
     }
 
     /// Binds and validates the predicate of a partial index.
@@ -205,7 +210,7 @@ impl Binder<'_> {
         let bound = self.condition(typed, "WHERE")?;
         self.reject_subqueries_and_params(subqueries, &bound, "index predicate")?;
         refuse_mutable(&bound, "index predicate")?;
-        formula(&self.view, table, &self.key_text(table, expr)?, &bound)
+        formula(&self.catalog_snapshot, table, &self.key_text(table, expr)?, &bound)
     }
 
     /// Rejects subqueries and parameters in an expression that may depend only on one row. `subqueries` is the subquery count from
@@ -221,7 +226,7 @@ impl Binder<'_> {
             return Err(SqlError::new(sqlstate::FEATURE_NOT_SUPPORTED, message));
         }
         let mut parameter = None;
-        expr.any(&mut |part| match part {
+        expr.any_subexpr(&mut |part| match part {
             Expr::Param(n) => {
                 parameter = Some(*n + 1);
                 true

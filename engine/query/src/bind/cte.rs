@@ -13,7 +13,7 @@ use crate::session::debug_switches::RewriteMode;
 #[derive(Debug)]
 pub struct Cte {
     pub name: String,
-    pub width: usize,
+    pub column_count: usize,
     rel: Rel,
     /// The working tables of enclosing recursive CTEs that this CTE reads. It is re-evaluated in each of their iterations.
     pub outer_working_tables: Vec<Arc<WorkingTable>>,
@@ -45,7 +45,7 @@ impl Cte {
         let runs_once = runs_once || rel.is_volatile() || rel.locks_rows();
         Cte {
             name: name.to_owned(),
-            width: rel.width(),
+            column_count: rel.width(),
             outer_working_tables: rel.working_tables(),
             rel,
             materialized,

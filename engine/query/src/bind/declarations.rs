@@ -28,7 +28,7 @@ impl Binder<'_> {
                     SqlType::from_oid_unchecked(relation.oid() + sextant_values::types::ROW_TYPE_OID_OFFSET);
                 Ok(ResolvedType {
                     ty: sextant_catalog::identifiers::apply_array_bounds(row, name)?,
-                    user: None,
+                    user_type: None,
                 })
             }
             _ => Err(error),
@@ -76,10 +76,10 @@ impl Binder<'_> {
                         format!("column \"{column}\" of relation \"{}\" does not exist", found.name().1);
                     SqlError::new(sqlstate::UNDEFINED_COLUMN, message)
                 })?;
-                ResolvedType { ty: known.ty, user: known.declared.clone() }
+                ResolvedType { ty: known.ty, user_type: known.declared.clone() }
             }
         };
-        Ok((declared.ty, self.variable_domain_constraints(declared.ty, declared.user.as_deref())?))
+        Ok((declared.ty, self.variable_domain_constraints(declared.ty, declared.user_type.as_deref())?))
     }
 
     /// Applies the COLLATE clause of a variable declaration to its type.
@@ -87,7 +87,7 @@ impl Binder<'_> {
         if !ty.is_collatable() {
             return Err(self.not_collatable_error(ty));
         }
-        Ok(ty.with_collation(super::collation::find_collation(&self.view, self.ctx, collation)?))
+        Ok(ty.with_collation(super::collation::find_collation(&self.catalog_snapshot, self.ctx, collation)?))
     }
 
     /// Builds the new value of a variable when one of its elements or fields is assigned.
@@ -123,7 +123,7 @@ impl Variables {
             .flat_map(|all| all.iter())
             .find_map(|one| one.written.strip_prefix(ROUTINE_LABEL));
         let label = Some(recorded.unwrap_or(&routine.name).to_owned());
-        let scope = VariableScope { label, all: named.collect() };
+        let scope = VariableScope { label, variables: named.collect() };
         Variables {
             scopes: vec![scope],
             types: types.iter().map(of).collect(),
@@ -135,10 +135,10 @@ impl Variables {
                     of => ValueDomain::Of(of.defining_oid()),
                 })
                 .collect(),
-            arguments: (0..types.len()).collect(),
-            conflict: sextant_parser::plpgsql::VariableConflict::Column,
-            tables: Vec::new(),
-            references,
+            argument_indexes: (0..types.len()).collect(),
+            conflict_resolution: sextant_parser::plpgsql::VariableConflict::Column,
+            transition_tables: Vec::new(),
+            resolved_references: references,
         }
     }
 }

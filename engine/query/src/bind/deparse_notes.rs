@@ -151,7 +151,7 @@ impl Binder<'_> {
         query: &ast::Query,
     ) -> SqlResult<DeparseNotes> {
         self.inside_view(view, |binder| {
-            let (bound, notes) = binder.noting(|binder| binder.query(query));
+            let (bound, notes) = binder.noting(|binder| binder.bind_query(query));
             bound.map(|_| notes)
         })
     }

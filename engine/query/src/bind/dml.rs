@@ -42,11 +42,11 @@ pub enum TargetRowSource {
 #[derive(Debug)]
 pub struct BoundUpdate {
     pub table: Arc<TableInfo>,
-    pub leaves: LeafTables,
+    pub leaf_tables: LeafTables,
     pub foreign_key_graph: ForeignKeyGraph,
-    pub found: TargetRowSource,
+    pub row_source: TargetRowSource,
     /// Each assigned column and its new value, as an expression over the old row and any joined columns.
-    pub sets: Vec<(usize, Expr)>,
+    pub assignments: Vec<(usize, Expr)>,
     pub returning: Returning,
     /// The WITH CHECK OPTION conditions of the views that the statement writes through.
     pub view_checks: Vec<BoundCheck>,
@@ -56,9 +56,9 @@ pub struct BoundUpdate {
 #[derive(Debug)]
 pub struct BoundDelete {
     pub table: Arc<TableInfo>,
-    pub leaves: LeafTables,
+    pub leaf_tables: LeafTables,
     pub foreign_key_graph: ForeignKeyGraph,
-    pub found: TargetRowSource,
+    pub row_source: TargetRowSource,
     pub returning: Returning,
 }
 
@@ -77,7 +77,7 @@ pub(super) enum ValueOrDefault {
 }
 
 impl Binder<'_> {
-    pub fn update(&mut self, update: &ast::Update) -> SqlResult<BoundUpdate> {
+    pub fn bind_update(&mut self, update: &ast::Update) -> SqlResult<BoundUpdate> {
         self.with(update.with.as_ref(), |binder| {
             let alias = update.alias.as_ref().map(|alias| alias.name.as_str());
             let mut target = binder.target(&update.table.name, alias, DmlKind::Update)?;
@@ -96,10 +96,10 @@ impl Binder<'_> {
             binder.reject_bypass(&update.table.name, TriggerEventSet::UPDATE, false)?;
             Ok(BoundUpdate {
                 table,
-                leaves,
+                leaf_tables: leaves,
                 foreign_key_graph,
-                found,
-                sets,
+                row_source: found,
+                assignments: sets,
                 returning,
                 view_checks,
                 policy_checks,
@@ -107,7 +107,7 @@ impl Binder<'_> {
         })
     }
 
-    pub fn delete(&mut self, delete: &ast::Delete) -> SqlResult<BoundDelete> {
+    pub fn bind_delete(&mut self, delete: &ast::Delete) -> SqlResult<BoundDelete> {
         self.with(delete.with.as_ref(), |binder| {
             let alias = delete.alias.as_ref().map(|alias| alias.name.as_str());
             let mut target = binder.target(&delete.table.name, alias, DmlKind::Delete)?;
@@ -121,7 +121,13 @@ impl Binder<'_> {
             let leaves = binder.bind_leaf_tables(&target.table, target.parts.clone())?;
             let foreign_key_graph = binder.foreign_key_graph(&target.table, target.parts.as_deref())?;
             binder.reject_bypass(&delete.table.name, TriggerEventSet::DELETE, false)?;
-            Ok(BoundDelete { table: target.table, leaves, foreign_key_graph, found, returning })
+            Ok(BoundDelete {
+                table: target.table,
+                leaf_tables: leaves,
+                foreign_key_graph,
+                row_source: found,
+                returning,
+            })
         })
     }
 
@@ -146,7 +152,7 @@ impl Binder<'_> {
     /// Adds the hidden columns that the target's system columns need, if the statement may use them.
     pub(super) fn add_target_row_id(&self, target: &DmlTarget, dml_scope: &mut DmlScope) {
         if self.uses_system_columns && !target.is_view() {
-            let alias = target.scope.columns.first().map_or("", |column| &column.table);
+            let alias = target.scope.columns.first().map_or("", |column| &column.table_alias);
             let width = target.table.columns.len();
             dml_scope.scope.columns.push(id_column(&target.table, alias));
             dml_scope.extra_columns.push(Expr::Column(width));
@@ -165,7 +171,7 @@ impl Binder<'_> {
         others: &Option<Rel>,
     ) -> SqlResult<RowSelection> {
         if let Some(ast::Expr { kind: ExprKind::CurrentOf(cursor), .. }) = condition {
-            let is_spread = target.parts.as_ref().is_some_and(|parts| !parts.inherited);
+            let is_spread = target.parts.as_ref().is_some_and(|parts| !parts.is_inheritance);
             if others.is_some() || is_spread || target.uses_system_columns() {
                 return Err(SqlError::unsupported(
                     "WHERE CURRENT OF with a join, on a partitioned table, or on a view that uses ctid",
@@ -186,9 +192,9 @@ impl Binder<'_> {
             }
             RowSelection::Rows(own) => own,
         };
-        let filter = Expr::and(target.conditions().into_iter().chain(own.clone()).collect());
+        let filter = Expr::from_conjuncts(target.conditions().into_iter().chain(own.clone()).collect());
         let of_views = target.view_filter().filter(|_| !target.is_behind_barrier());
-        let wanted = Expr::and(of_views.into_iter().chain(own).collect());
+        let wanted = Expr::from_conjuncts(of_views.into_iter().chain(own).collect());
         let rel = match others {
             None if target.parts.is_none()
                 && !self.uses_system_columns
@@ -214,7 +220,7 @@ impl Binder<'_> {
         let seen = if target.is_behind_barrier() {
             target.conditions()
         } else {
-            Expr::and(target.policy_filters.clone())
+            Expr::from_conjuncts(target.policy_filters.clone())
         };
         match seen {
             Some(seen) => Rel::SecurityBarrier(Box::new(rows), seen),

@@ -17,14 +17,14 @@ impl Scope {
     /// Returns the scope of a domain's CHECK constraints, whose only column is VALUE.
     pub(crate) fn for_domain_check(base: SqlType) -> Scope {
         let value = ScopeColumn {
-            table: String::new(),
+            table_alias: String::new(),
             name: "value".to_owned(),
             // A domain's COLLATE applies to values of the domain, but not to VALUE in its constraints.
             ty: base.with_collation(Collation::NONE),
             table_oid: 0,
             item_oid: 0,
             attnum: 0,
-            merged: false,
+            is_qualified_only: false,
             domain: ValueDomain::Base,
         };
         Scope { columns: vec![value], ..Scope::default() }
@@ -60,7 +60,7 @@ impl Binder<'_> {
             rules.checks.splice(0..0, checks);
             next = match domain.below.as_deref() {
                 Some(below) if below.is_element_of(domain.base) => {
-                    rules.elements = self.domain_rules(below)?.filter(|rules| !rules.is_empty());
+                    rules.element_constraints = self.domain_rules(below)?.filter(|rules| !rules.is_empty());
                     None
                 }
                 below => below.and_then(TypeInfo::domain),
@@ -87,7 +87,7 @@ impl Binder<'_> {
     ) -> SqlResult<Option<Arc<DomainConstraints>>> {
         let Some(declared) = declared else { return Ok(None) };
         // Look up the current definition, because a composite type's field may still refer to an older definition of the domain.
-        let current = self.view.type_info(declared.oid).cloned();
+        let current = self.catalog_snapshot.type_info(declared.oid).cloned();
         let info = current.as_deref().unwrap_or(declared);
         let selected = select.map(|select| select(info));
         let rules = self.domain_rules(selected.as_ref().unwrap_or(info))?.filter(|rules| !rules.is_empty());
@@ -136,8 +136,10 @@ impl Binder<'_> {
         }
         let mut rules = own.as_deref().cloned().unwrap_or_default();
         match ty.element() {
-            Some(_) => Arc::make_mut(rules.elements.get_or_insert_default()).fields = fields,
-            None => rules.fields = fields,
+            Some(_) => {
+                Arc::make_mut(rules.element_constraints.get_or_insert_default()).field_constraints = fields
+            }
+            None => rules.field_constraints = fields,
         }
         Ok(Some(Arc::new(rules)))
     }
@@ -176,7 +178,7 @@ impl Binder<'_> {
         declared: Option<&TypeInfo>,
     ) -> SqlResult<TypedExpr> {
         let Some(info) = declared else { return Ok(typed) };
-        self.view.require_loaded(DefinitionId::Type(info.oid))?;
+        self.catalog_snapshot.require_loaded(DefinitionId::Type(info.oid))?;
         let rules = self.declared_rules(typed.ty, declared)?;
         // A domain with a COLLATE clause passes that collation to its values.
         let own = info.domain().filter(|_| !info.is_element_of(typed.ty)).map(|domain| domain.base.collation);
@@ -210,5 +212,9 @@ fn checked(typed: TypedExpr, rules: Option<Arc<DomainConstraints>>) -> TypedExpr
 /// Returns the constraints of an array whose elements have the constraints `element`.
 fn array_rules(element: Arc<DomainConstraints>) -> Arc<DomainConstraints> {
     let display_name = format!("{}[]", element.display_name);
-    Arc::new(DomainConstraints { display_name, elements: Some(element), ..DomainConstraints::default() })
+    Arc::new(DomainConstraints {
+        display_name,
+        element_constraints: Some(element),
+        ..DomainConstraints::default()
+    })
 }

@@ -154,7 +154,7 @@ impl Binder<'_> {
         };
         self.check_qualifier(&names[..names.len() - 1], scope)?;
         self.with_qualifier(&names[..names.len() - 1], scope, |binder, scope| {
-            match scope.find(table, column) {
+            match scope.resolve_column(table, column) {
                 Ok(n) => {
                     binder.note_column(&scope.columns[n]);
                     Ok(scope.column_ref(n))
@@ -200,10 +200,10 @@ impl Binder<'_> {
             usize::try_from(number).ok().filter(|n| (1..=PARAMETERS_MAX).contains(n)).ok_or_else(|| {
                 SqlError::new(sqlstate::UNDEFINED_PARAMETER, format!("there is no parameter ${number}"))
             })?;
-        if self.params.len() < n {
-            self.params.resize(n, None);
+        if self.param_types.len() < n {
+            self.param_types.resize(n, None);
         }
-        let ty = self.params[n - 1].unwrap_or(SqlType::UNKNOWN);
+        let ty = self.param_types[n - 1].unwrap_or(SqlType::UNKNOWN);
         let of = self.declared.get(n - 1).cloned().flatten();
         let param = self.check_input_fields(TypedExpr::new(Expr::Param(n - 1), ty))?;
         Ok(self.coerce_to_domain(param, of.as_deref())?.with_domain(ValueDomain::declared(of.as_deref())))
@@ -240,8 +240,8 @@ impl Binder<'_> {
             self.coerce(typed, of.ty, if is_assignment { Context::Assignment } else { Context::Explicit })?;
         let typed = self.fold(typed);
         Ok(self
-            .coerce_to_domain(typed, of.user.as_deref())?
-            .with_domain(ValueDomain::declared(of.user.as_deref())))
+            .coerce_to_domain(typed, of.user_type.as_deref())?
+            .with_domain(ValueDomain::declared(of.user_type.as_deref())))
     }
 
     /// Binds SQL value functions that have no parentheses, such as CURRENT_DATE.
@@ -314,7 +314,7 @@ impl Binder<'_> {
                 then,
             });
             let switch =
-                SimpleCase { operand: operand.expr, arms: arms.collect(), otherwise: Some(otherwise) };
+                SimpleCase { operand: operand.expr, arms: arms.collect(), else_result: Some(otherwise) };
             return Ok(TypedExpr::new(Expr::Switch(Box::new(switch)), ty)
                 .collated(collated)
                 .with_domain(domain));

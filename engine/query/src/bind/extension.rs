@@ -14,22 +14,24 @@ impl Binder<'_> {
     /// Whether `schema`, written at position `at`, is a valid qualifier for an extension's members. Any
     /// qualifier in stored text is valid, because the extension may have moved since release 0.2.0 stored it.
     pub(super) fn finds_extension(&self, extension: &Extension, schema: &str, at: SourcePosition) -> bool {
-        let namespace = self.view.namespace(self.ctx.resolve_schema_alias(schema));
+        let namespace = self.catalog_snapshot.namespace(self.ctx.resolve_schema_alias(schema));
         is_from_stored_text(at)
             || schema == Extension::QUALIFIER
-            || namespace.is_some_and(|namespace| self.view.accepts_extension_qualifier(extension, namespace))
+            || namespace.is_some_and(|namespace| {
+                self.catalog_snapshot.accepts_extension_qualifier(extension, namespace)
+            })
     }
 
     /// Records that the name at `at` is that of an extension's member, so that a definition is stored without its qualifier.
     fn note_extension_member(&self, name: &str, at: SourcePosition) {
-        if let (Some(spellings), Some(_)) = (&self.spellings, self.source) {
+        if let (Some(spellings), Some(_)) = (&self.resolutions, self.source) {
             spellings.record_extension_member(name, at);
         }
     }
 
     /// Records the qualifier to store for a call of an extension's function whose name another function also has.
     pub(super) fn note_shadowed_function(&self, name: &ObjectName, qualifier: &str) {
-        if let (Some(spellings), Some(_)) = (&self.spellings, self.source) {
+        if let (Some(spellings), Some(_)) = (&self.resolutions, self.source) {
             spellings.record_extension_member(name.name(), name.at);
             spellings.record_shadowed_function(name, qualifier);
         }
@@ -49,8 +51,8 @@ impl Binder<'_> {
 
     /// Whether an extension is installed in a schema that the search path lists before `schema`.
     pub(super) fn extension_precedes(&self, extension: &Extension, schema: u32) -> bool {
-        let path = std::iter::once(PG_CATALOG).chain(self.ctx.effective_search_path(&self.view));
-        self.view
+        let path = std::iter::once(PG_CATALOG).chain(self.ctx.effective_search_path(&self.catalog_snapshot));
+        self.catalog_snapshot
             .extension_schema(extension)
             .is_some_and(|own| path.take_while(|one| *one != schema).any(|one| one == own))
     }
@@ -61,11 +63,11 @@ impl Binder<'_> {
         if is_from_stored_text(name.at) || !self.within.is_empty() {
             return None;
         }
-        let found = super::find_type(&self.view, self.ctx, name.schema(), name.name()).ok()??;
+        let found = super::find_type(&self.catalog_snapshot, self.ctx, name.schema(), name.name()).ok()??;
         if name.schema().is_none() && self.extension_precedes(extension, found.namespace) {
             return None;
         }
-        if let (Some(spellings), Some(_)) = (&self.spellings, self.source) {
+        if let (Some(spellings), Some(_)) = (&self.resolutions, self.source) {
             spellings.record_shadowing_type(name, found.oid);
         }
         Some(found)
@@ -77,9 +79,9 @@ impl Binder<'_> {
         let is_member =
             extension.is_some_and(|(extension, schema)| self.finds_extension(extension, schema, name.at));
         let is_copy = Extension::providing_copy_of(name.name()).is_some();
-        if is_member && is_copy && self.view.has_object_tables() {
+        if is_member && is_copy && self.catalog_snapshot.has_object_tables() {
             self.note_shadowed_function(name, Extension::QUALIFIER);
-        } else if is_member && self.view.routines_named(name.name()).is_empty() {
+        } else if is_member && self.catalog_snapshot.routines_named(name.name()).is_empty() {
             self.note_extension_member(name.name(), name.at);
         } else if is_member {
             self.note_shadowed_function(name, "pg_catalog");

@@ -28,7 +28,7 @@ pub struct ForeignKeyGraph {
 pub struct TableForeignKeys {
     pub table: Arc<TableInfo>,
     /// The constraints and generated columns to apply to a row that a referential action modifies.
-    pub rules: RowConstraints,
+    pub row_constraints: RowConstraints,
     /// The foreign keys that reference this table.
     pub incoming: Vec<Arc<ForeignKeyLink>>,
     /// The foreign keys defined on this table.
@@ -38,20 +38,20 @@ pub struct TableForeignKeys {
 /// A foreign key, with the tables and indexes needed to check it in both directions.
 #[derive(Debug)]
 pub struct ForeignKeyLink {
-    pub key: Arc<ForeignKeyInfo>,
-    pub child: Arc<TableInfo>,
-    /// The table that the key was declared on: `child`, or a partitioned table above it.
-    pub owner: Arc<TableInfo>,
-    /// The OID of the constraint on `owner`.
+    pub foreign_key: Arc<ForeignKeyInfo>,
+    pub referencing_table: Arc<TableInfo>,
+    /// The table that the key was declared on: `referencing_table`, or a partitioned table above it.
+    pub declaring_table: Arc<TableInfo>,
+    /// The OID of the constraint on `declaring_table`.
     pub declared_constraint_oid: u32,
-    pub parent: Arc<TableInfo>,
+    pub referenced_table: Arc<TableInfo>,
     /// The unique index on the referenced columns.
-    pub index: Arc<IndexInfo>,
+    pub referenced_index: Arc<IndexInfo>,
     /// An index of the referencing table whose leading columns are the foreign key's, if there is one.
-    pub child_index: Option<Arc<IndexInfo>>,
+    pub referencing_index: Option<Arc<IndexInfo>>,
     /// The DEFAULT of each of the key's columns, for SET DEFAULT.
-    pub defaults: Vec<Expr>,
-    /// Descriptions of an ON DELETE and an ON UPDATE rule of `owner`, if it has them. Referential actions
+    pub column_defaults: Vec<Expr>,
+    /// Descriptions of an ON DELETE and an ON UPDATE rule of `declaring_table`, if it has them. Referential actions
     /// cannot fire rules.
     rules: [Option<String>; 2],
     /// The partitions of the referenced table, if it is partitioned.
@@ -70,10 +70,14 @@ struct ReferencedPartitions {
 impl ForeignKeyLink {
     /// Extracts the key from a referencing row, converted to the types of the referenced columns.
     pub fn key_from_referencing_row(&self, row: &[Datum]) -> SqlResult<Vec<Datum>> {
-        let pairs = self.key.columns.iter().zip(&self.key.parent_columns);
+        let pairs = self.foreign_key.columns.iter().zip(&self.foreign_key.parent_columns);
         pairs
             .map(|(own, other)| {
-                as_key(&row[*own], self.child.columns[*own].ty, self.parent.columns[*other].ty)
+                as_key(
+                    &row[*own],
+                    self.referencing_table.columns[*own].ty,
+                    self.referenced_table.columns[*other].ty,
+                )
             })
             .collect()
     }
@@ -81,22 +85,24 @@ impl ForeignKeyLink {
     /// Converts a key that was extracted with `old`, an earlier binding of the same foreign key, to the current types of the
     /// referenced columns.
     pub fn retyped_key(&self, old: &ForeignKeyLink, key: &[Datum]) -> SqlResult<Vec<Datum>> {
-        let pairs = old.key.parent_columns.iter().zip(&self.key.parent_columns).zip(key);
+        let pairs = old.foreign_key.parent_columns.iter().zip(&self.foreign_key.parent_columns).zip(key);
         pairs
-            .map(|((was, is), value)| as_key(value, old.parent.columns[*was].ty, self.parent.columns[*is].ty))
+            .map(|((was, is), value)| {
+                as_key(value, old.referenced_table.columns[*was].ty, self.referenced_table.columns[*is].ty)
+            })
             .collect()
     }
 
     /// Extracts the key from a row of the referenced table.
     pub fn key_from_referenced_row(&self, row: &[Datum]) -> Vec<Datum> {
-        self.key.parent_columns.iter().map(|n| row[*n].clone()).collect()
+        self.foreign_key.parent_columns.iter().map(|n| row[*n].clone()).collect()
     }
 
     /// Returns the link to the table or leaf partition that would hold the referenced row with this key.
     pub fn link_for_key(&self, key: &[Datum]) -> Option<&ForeignKeyLink> {
         let Some(below) = &self.below else { return Some(self) };
-        let mut row = vec![Datum::Null; self.parent.columns.len()];
-        for (n, value) in self.key.parent_columns.iter().zip(key) {
+        let mut row = vec![Datum::Null; self.referenced_table.columns.len()];
+        for (n, value) in self.foreign_key.parent_columns.iter().zip(key) {
             row[*n] = value.clone();
         }
         // If no partition accepts the key, the referenced row cannot exist.
@@ -113,7 +119,7 @@ impl ForeignKeyLink {
     /// Fails with 0A000 if the referential action would skip a rule of the referencing table.
     pub fn refuse_skipped_rule(&self, deletes: bool) -> SqlResult<()> {
         let Some(rule) = &self.rules[usize::from(!deletes)] else { return Ok(()) };
-        let (key, table) = (&self.key.name, &self.owner.name);
+        let (key, table) = (&self.foreign_key.name, &self.declaring_table.name);
         let message = format!("the action of foreign key \"{key}\" would skip {rule} on table \"{table}\"");
         Err(SqlError::new(sqlstate::FEATURE_NOT_SUPPORTED, message)
             .detail("Referential actions do not support rules.")
@@ -121,7 +127,7 @@ impl ForeignKeyLink {
     }
 
     fn actions(&self) -> [ForeignAction; 2] {
-        [self.key.on_delete, self.key.on_update]
+        [self.foreign_key.on_delete, self.foreign_key.on_update]
     }
 }
 
@@ -161,7 +167,7 @@ impl Binder<'_> {
         parts: Option<&Partitions>,
     ) -> SqlResult<ForeignKeyGraph> {
         self.filtered_foreign_key_graph(table, parts, |binder, key, table| {
-            binder.should_fire(binder.view.foreign_key_state(key, table))
+            binder.should_fire(binder.catalog_snapshot.foreign_key_state(key, table))
         })
     }
 
@@ -175,22 +181,23 @@ impl Binder<'_> {
         let mut foreign_key_graph = ForeignKeyGraph::default();
         // The rows of a partitioned table are stored in its leaf partitions.
         let mut todo = match parts {
-            Some(partitions) => partitions.leaves().into_iter().map(|(leaf, _)| leaf).collect(),
+            Some(partitions) => partitions.leaf_partitions().into_iter().map(|(leaf, _)| leaf).collect(),
             None => vec![table.clone()],
         };
         let mut changed = todo.clone();
-        if !parts.is_some_and(|parts| parts.inherited) {
+        if !parts.is_some_and(|parts| parts.is_inheritance) {
             changed.push(table.clone());
         }
         todo.retain(|table| {
-            !table.foreign_keys.is_empty() || !self.view.referencing_foreign_keys(table.oid).is_empty()
+            !table.foreign_keys.is_empty()
+                || !self.catalog_snapshot.referencing_foreign_keys(table.oid).is_empty()
         });
         while let Some(table) = todo.pop() {
             if foreign_key_graph.tables.contains_key(&table.oid) {
                 continue;
             }
             let mut linked = TableForeignKeys {
-                rules: self.row_constraints(&table)?,
+                row_constraints: self.bind_row_constraints(&table)?,
                 table: table.clone(),
                 incoming: Vec::new(),
                 outgoing: Vec::new(),
@@ -200,9 +207,9 @@ impl Binder<'_> {
                     continue;
                 }
                 linked.outgoing.push(self.bind_foreign_key(table.clone(), key)?);
-                self.tables.push((key.parent, TableLock::RowShare));
+                self.table_locks.push((key.parent, TableLock::RowShare));
             }
-            for (child, key) in self.view.referencing_foreign_keys(table.oid) {
+            for (child, key) in self.catalog_snapshot.referencing_foreign_keys(table.oid) {
                 if !counts(self, &key, table.oid) {
                     continue;
                 }
@@ -212,7 +219,7 @@ impl Binder<'_> {
                 }
                 let changes = link.actions().into_iter().any(ForeignAction::modifies_referencing_rows);
                 let lock = if changes { TableLock::RowExclusive } else { TableLock::RowShare };
-                self.tables.push((child.oid, lock));
+                self.table_locks.push((child.oid, lock));
                 if changes {
                     todo.push(child);
                 }
@@ -244,10 +251,10 @@ impl Binder<'_> {
         };
         let recorder = LookupRecorder::start();
         // Repeat the caller's lookup of the referencing table, so that this recorder tracks it too.
-        let _ = self.view.table(child.oid);
-        let parent = self.view.table(key.parent).cloned().ok_or_else(missing)?;
+        let _ = self.catalog_snapshot.table(child.oid);
+        let parent = self.catalog_snapshot.table(key.parent).cloned().ok_or_else(missing)?;
         let index = parent.indexes.iter().find(|i| i.oid == key.index).cloned().ok_or_else(missing)?;
-        let below = match self.view.partitions(&parent) {
+        let below = match self.catalog_snapshot.partitions(&parent) {
             Some(partitions) => Some(self.below(&child, key, partitions)?),
             None => None,
         };
@@ -266,16 +273,16 @@ impl Binder<'_> {
         let child_index = comparable.then(|| index_over(&child, &key.columns, &orders)).flatten();
         let rules = [TriggerEventSet::DELETE, TriggerEventSet::UPDATE]
             .map(|event| self.firing_rule(owner.oid, event));
-        let (key, validity) = (key.clone(), recorder.finish(self.view.clone()));
+        let (key, validity) = (key.clone(), recorder.finish(self.catalog_snapshot.clone()));
         Ok(Arc::new(ForeignKeyLink {
-            key,
-            child,
-            owner,
+            foreign_key: key,
+            referencing_table: child,
+            declaring_table: owner,
             declared_constraint_oid,
-            parent,
-            index,
-            child_index,
-            defaults,
+            referenced_table: parent,
+            referenced_index: index,
+            referencing_index: child_index,
+            column_defaults: defaults,
             rules,
             below,
             validity,
@@ -284,13 +291,17 @@ impl Binder<'_> {
 
     /// Binds a foreign key again after the catalog has changed. Returns `None` if the key or one of its tables is gone.
     pub fn rebind_foreign_key(&mut self, old: &ForeignKeyLink) -> SqlResult<Option<Arc<ForeignKeyLink>>> {
-        let Some(child) = self.view.table(old.child.oid).cloned() else { return Ok(None) };
-        let Some(key) = child.foreign_keys.iter().find(|key| key.oid == old.key.oid).cloned() else {
+        let Some(child) = self.catalog_snapshot.table(old.referencing_table.oid).cloned() else {
+            return Ok(None);
+        };
+        let Some(key) = child.foreign_keys.iter().find(|key| key.oid == old.foreign_key.oid).cloned() else {
             return Ok(None);
         };
         let link = self.bind_foreign_key(child, &key)?;
         Ok(match &link.below {
-            Some(below) if link.parent.oid != old.parent.oid => below.links.get(&old.parent.oid).cloned(),
+            Some(below) if link.referenced_table.oid != old.referenced_table.oid => {
+                below.links.get(&old.referenced_table.oid).cloned()
+            }
             _ => Some(link),
         })
     }
@@ -299,7 +310,7 @@ impl Binder<'_> {
     /// and SET DEFAULT uses its defaults.
     fn declaring_table(&self, child: &Arc<TableInfo>, key: &ForeignKeyInfo) -> (Arc<TableInfo>, u32) {
         let above = |(table, oid): &(Arc<TableInfo>, u32)| {
-            let parent = self.view.table(table.partition_of.as_ref()?.parent)?;
+            let parent = self.catalog_snapshot.table(table.partition_of.as_ref()?.parent)?;
             let gives = |above: &&Arc<ForeignKeyInfo>| {
                 table.inherited_foreign_key(parent, above).is_some_and(|own| own.oid == *oid)
             };
@@ -317,7 +328,7 @@ impl Binder<'_> {
         partitions: Arc<Partitions>,
     ) -> SqlResult<ReferencedPartitions> {
         let mut links = BTreeMap::new();
-        for (leaf, places) in partitions.leaves() {
+        for (leaf, places) in partitions.leaf_partitions() {
             let missing = || {
                 let (name, leaf) = (&key.name, &leaf.name);
                 SqlError::corrupt(format!("partition \"{leaf}\" has no index for foreign key \"{name}\""))
@@ -338,7 +349,7 @@ impl Binder<'_> {
                 .min_by_key(|index| index.rank_for_foreign_key())
                 .ok_or_else(missing)?
                 .oid;
-            self.tables.push((leaf.oid, TableLock::RowShare));
+            self.table_locks.push((leaf.oid, TableLock::RowShare));
             let own = ForeignKeyInfo { parent: leaf.oid, parent_columns, index, ..(**key).clone() };
             links.insert(leaf.oid, self.bind_foreign_key(child.clone(), &Arc::new(own))?);
         }

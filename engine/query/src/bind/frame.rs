@@ -31,29 +31,29 @@ pub enum FrameEdge {
 /// An `offset PRECEDING` or `offset FOLLOWING` bound, in rows, peer groups or a value distance.
 #[derive(Debug, Clone, PartialEq)]
 pub struct FrameOffset {
-    pub preceding: bool,
+    pub is_preceding: bool,
     /// The offset, which is constant for all rows.
-    pub by: Expr,
+    pub offset: Expr,
     /// The expressions that compare sort keys with the offset, in RANGE mode only.
-    pub distance: Option<RangeOffsetExprs>,
+    pub range_exprs: Option<RangeOffsetExprs>,
 }
 
 /// The expressions that test whether a sort key lies within a RANGE offset.
 #[derive(Debug, Clone, PartialEq)]
 pub struct RangeOffsetExprs {
     /// Computes the boundary value from the current row's sort key (column 0) and the offset (column 1).
-    pub limit: Expr,
+    pub boundary: Expr,
     /// Tests whether a sort key (column 0) is on the frame's side of the boundary value (column 1).
-    pub within: Expr,
+    pub in_range_test: Expr,
     /// Tests whether the offset (column 0) is negative.
-    pub negative: Expr,
+    pub negative_offset_test: Expr,
 }
 
 impl Frame {
     /// Returns the offset expressions of the frame's bounds.
     pub fn offsets(&self) -> impl Iterator<Item = &Expr> {
         [&self.start, &self.end].into_iter().filter_map(|edge| match edge {
-            FrameEdge::Offset(offset) => Some(&offset.by),
+            FrameEdge::Offset(offset) => Some(&offset.offset),
             FrameEdge::Unbounded | FrameEdge::CurrentRow => None,
         })
     }
@@ -118,7 +118,11 @@ impl Binder<'_> {
             _ => {
                 let shown = self.type_display_name(typed.ty);
                 self.coerce(typed, SqlType::INT8, Context::Assignment)
-                    .map(|typed| FrameOffset { preceding, by: typed.expr, distance: None })
+                    .map(|typed| FrameOffset {
+                        is_preceding: preceding,
+                        offset: typed.expr,
+                        range_exprs: None,
+                    })
                     .map_err(|error| match error.sqlstate {
                         sqlstate::CANNOT_COERCE => {
                             let message =
@@ -152,8 +156,12 @@ impl Binder<'_> {
         let within = self.compare(op, side(0, by.ty), side(1, limit.ty))?.expr;
         let zero = TypedExpr::new(Expr::Const(Datum::text("0")), SqlType::UNKNOWN);
         let negative = self.compare(Comparison::Lt, side(0, ty), zero)?.expr;
-        let distance = Some(RangeOffsetExprs { limit: limit.expr, within, negative });
-        Ok(FrameOffset { preceding, by: offset.expr, distance })
+        let distance = Some(RangeOffsetExprs {
+            boundary: limit.expr,
+            in_range_test: within,
+            negative_offset_test: negative,
+        });
+        Ok(FrameOffset { is_preceding: preceding, offset: offset.expr, range_exprs: distance })
     }
 
     /// Chooses the type of a RANGE offset, like PostgreSQL's `transformFrameOffset`.

@@ -97,7 +97,7 @@ impl Binder<'_> {
                 locks.refuse(alias.map_or("", |alias| &alias.name), "a function")?;
                 let copied = |found: (Rel, Scope)| {
                     let name =
-                        found.1.columns.first().map_or_else(String::new, |column| column.table.clone());
+                        found.1.columns.first().map_or_else(String::new, |column| column.table_alias.clone());
                     locks.with_row_copy(found, &name)
                 };
                 if let ([(function, _)], false) = (&functions[..], *ordinality)
@@ -105,7 +105,8 @@ impl Binder<'_> {
                     && call.args.is_empty()
                     && let Some(relation) = system::relation_of_function(call.name.schema(), call.name.name())
                 {
-                    return aliased(of_system(relation, &self.view, call.name.name()), alias).map(copied);
+                    return aliased(of_system(relation, &self.catalog_snapshot, call.name.name()), alias)
+                        .map(copied);
                 }
                 let functions = TableFunctions { functions, ordinality: *ordinality, alias, columns };
                 self.table_functions(&functions).map(copied)
@@ -243,7 +244,7 @@ impl Binder<'_> {
             let lacking = [(swap || kind == JoinKind::Full, &left.1), (!swap, &right.1)];
             for (_, scope) in lacking.iter().filter(|(lacks, _)| *lacks) {
                 locks.refuse_nullable(&scope.columns)?;
-                left_out.extend(scope.columns.iter().map(|column| column.table.clone()));
+                left_out.extend(scope.columns.iter().map(|column| column.table_alias.clone()));
             }
             left_out.dedup();
         }
@@ -320,7 +321,7 @@ impl Binder<'_> {
             let is_right = swap || kind == JoinKind::Inner && !has_type(a) && has_type(b);
             let (kept, other) = if is_right { (b, a) } else { (a, b) };
             if kind != JoinKind::Full && alias.is_none() && has_type(kept) {
-                scope.columns[other].merged = true;
+                scope.columns[other].is_qualified_only = true;
                 first.push(kept);
                 continue;
             }
@@ -329,24 +330,24 @@ impl Binder<'_> {
                 JoinKind::Full => either,
                 _ => self.coerce(scope.column_ref(kept), either.ty.without_modifier(), Context::Implicit)?,
             };
-            [a, b].into_iter().for_each(|n| scope.columns[n].merged = true);
+            [a, b].into_iter().for_each(|n| scope.columns[n].is_qualified_only = true);
             first.push(scope.columns.len());
             let table = alias.unwrap_or_default().to_owned();
             let column = ScopeColumn {
-                table,
+                table_alias: table,
                 name,
                 ty: value.ty,
                 table_oid: 0,
                 item_oid: 0,
                 attnum: 0,
-                merged: false,
+                is_qualified_only: false,
                 domain,
             };
             scope.columns.push(column);
             merged.push(value.expr);
         }
         scope.show_first(first);
-        Ok((Expr::and(parts), merged))
+        Ok((Expr::from_conjuncts(parts), merged))
     }
 
     fn named(
@@ -360,10 +361,10 @@ impl Binder<'_> {
             && let Some((rel, mut scope)) = self.cte_reference(name.name())?
         {
             locks.refuse(shown, "a WITH query")?;
-            if let (Some(spellings), Some(_)) = (&self.spellings, self.source) {
+            if let (Some(spellings), Some(_)) = (&self.resolutions, self.source) {
                 spellings.record_cte_reference(name);
             }
-            scope.columns.iter_mut().for_each(|c| shown.clone_into(&mut c.table));
+            scope.columns.iter_mut().for_each(|c| shown.clone_into(&mut c.table_alias));
             return self.alias_item(name.at, locks.with_row_copy((rel, scope), shown), Vec::new(), alias);
         }
         if name.schema().is_none()
@@ -380,10 +381,11 @@ impl Binder<'_> {
             self.note_in(|notes| {
                 notes.relations.insert(name.at.0, relation.oid);
             });
-            let read = match self.view.table(relation.oid).filter(|_| is_read_on_demand(relation.oid)) {
-                Some(table) => self.large_object_catalog(relation, table.clone(), shown)?,
-                None => of_system(relation, &self.view, shown),
-            };
+            let read =
+                match self.catalog_snapshot.table(relation.oid).filter(|_| is_read_on_demand(relation.oid)) {
+                    Some(table) => self.large_object_catalog(relation, table.clone(), shown)?,
+                    None => of_system(relation, &self.catalog_snapshot, shown),
+                };
             return aliased(locks.with_row_copy(read, shown), alias);
         }
         let found =
@@ -423,7 +425,7 @@ impl Binder<'_> {
                 self.call("_shown_acl", vec![value])?.expr
             });
         }
-        let (_, scope) = of_system(relation, &self.view, shown);
+        let (_, scope) = of_system(relation, &self.catalog_snapshot, shown);
         Ok((Rel::Project(Box::new(rows), values), scope))
     }
 
@@ -439,7 +441,11 @@ impl Binder<'_> {
         let table = self.resolve_table(name, lock)?;
         self.use_relation(table.oid, read_privileges(is_locked));
         let secured = table.clone();
-        let parts = if only { self.view.partitions(&table) } else { self.view.expand_hierarchy(&table) };
+        let parts = if only {
+            self.catalog_snapshot.partitions(&table)
+        } else {
+            self.catalog_snapshot.expand_hierarchy(&table)
+        };
         let (rel, scope) = match parts {
             None => locks.table(table, shown.to_owned()),
             Some(partitions) => {
@@ -464,13 +470,13 @@ impl Binder<'_> {
 
 fn of_system(relation: &'static SystemRelation, view: &CatalogSnapshot, table: &str) -> (Rel, Scope) {
     let column = |(n, (name, ty)): (usize, &(&str, SqlType))| ScopeColumn {
-        table: table.to_owned(),
+        table_alias: table.to_owned(),
         name: (*name).to_owned(),
         ty: *ty,
         table_oid: relation.oid,
         item_oid: relation.oid,
         attnum: n as i16 + 1,
-        merged: false,
+        is_qualified_only: false,
         domain: ValueDomain::Unknown,
     };
     let columns = relation.columns.iter().enumerate().map(column).collect();
@@ -483,7 +489,8 @@ fn without_left(right: Box<Rel>, args: Vec<Expr>, left: &[ScopeColumn]) -> SqlRe
     let mut columns = Vec::new();
     args.iter().for_each(|arg| arg.collect_columns(&mut columns));
     if let Some(first) = columns.iter().min() {
-        let message = format!("invalid reference to FROM-clause entry for table \"{}\"", left[*first].table);
+        let message =
+            format!("invalid reference to FROM-clause entry for table \"{}\"", left[*first].table_alias);
         return Err(SqlError::new(sqlstate::INVALID_COLUMN_REFERENCE, message)
             .detail("The combining JOIN type must be INNER or LEFT for a LATERAL reference."));
     }
@@ -504,7 +511,7 @@ fn common_names(left: &Scope, right: &Scope) -> Vec<String> {
 
 /// Finds a USING column on one side of a join.
 fn side_column(scope: &Scope, side: Range<usize>, name: &str, which: &str) -> SqlResult<usize> {
-    let mut found = side.filter(|n| scope.columns[*n].name == name && !scope.columns[*n].merged);
+    let mut found = side.filter(|n| scope.columns[*n].name == name && !scope.columns[*n].is_qualified_only);
     match (found.next(), found.next()) {
         (Some(n), None) => Ok(n),
         (None, _) => {
@@ -521,13 +528,14 @@ fn side_column(scope: &Scope, side: Range<usize>, name: &str, which: &str) -> Sq
 
 /// Improves the "missing FROM-clause entry" error when the table exists but is not visible without LATERAL.
 fn add_lateral_hint(error: SqlError, left: &Scope) -> SqlError {
-    let is_missing =
-        |c: &&ScopeColumn| error.message == format!("missing FROM-clause entry for table \"{}\"", c.table);
+    let is_missing = |c: &&ScopeColumn| {
+        error.message == format!("missing FROM-clause entry for table \"{}\"", c.table_alias)
+    };
     if error.sqlstate != sqlstate::UNDEFINED_TABLE {
         return error;
     }
     let Some(column) = left.columns.iter().find(is_missing) else { return error };
-    let table = &column.table;
+    let table = &column.table_alias;
     let message = format!("invalid reference to FROM-clause entry for table \"{table}\"");
     let hint = format!(
         "There is an entry for table \"{table}\", but it cannot be referenced from this part of the query."
@@ -554,16 +562,22 @@ fn of_sequence(sequence: &SequenceInfo, shown: &str) -> (Rel, Scope) {
     let asked = |function: &'static functions::Function| {
         let args = vec![Expr::Const(Datum::Oid(sequence.oid))];
         let types = vec![SqlType::OID];
-        Expr::Call(Box::new(Call { function, args, types, result: function.result, expands_variadic: false }))
+        Expr::Call(Box::new(Call {
+            function,
+            args,
+            arg_types: types,
+            result_type: function.result,
+            expands_variadic: false,
+        }))
     };
     let column = |(n, (name, ty)): (usize, (&str, SqlType))| ScopeColumn {
-        table: shown.to_owned(),
+        table_alias: shown.to_owned(),
         name: name.to_owned(),
         ty,
         table_oid: sequence.oid,
         item_oid: sequence.oid,
         attnum: n as i16 + 1,
-        merged: false,
+        is_qualified_only: false,
         domain: ValueDomain::Unknown,
     };
     let names = [("last_value", SqlType::INT8), ("log_cnt", SqlType::INT8), ("is_called", SqlType::BOOL)];
@@ -574,13 +588,13 @@ fn of_sequence(sequence: &SequenceInfo, shown: &str) -> (Rel, Scope) {
 
 pub(super) fn scope_from_columns(columns: &[crate::Column], domains: &[ValueDomain], table: &str) -> Scope {
     let columns = columns.iter().enumerate().map(|(n, c)| ScopeColumn {
-        table: table.to_owned(),
+        table_alias: table.to_owned(),
         name: c.name.clone(),
         ty: c.ty,
         table_oid: c.table_oid,
         item_oid: 0,
         attnum: c.attnum,
-        merged: false,
+        is_qualified_only: false,
         domain: domains.get(n).copied().unwrap_or_default(),
     });
     Scope { columns: columns.collect(), ..Scope::default() }
@@ -589,9 +603,13 @@ pub(super) fn scope_from_columns(columns: &[crate::Column], domains: &[ValueDoma
 /// Applies a table alias and its column names to a scope.
 pub(super) fn aliased((rel, mut scope): (Rel, Scope), alias: Option<&Alias>) -> SqlResult<(Rel, Scope)> {
     let Some(alias) = alias else { return Ok((rel, scope)) };
-    let hidden = |c: &ScopeColumn| c.merged && !c.name.is_empty() && !is_hidden(c);
+    let hidden = |c: &ScopeColumn| c.is_qualified_only && !c.name.is_empty() && !is_hidden(c);
     for column in &mut scope.columns {
-        if hidden(column) { column.table.clear() } else { alias.name.clone_into(&mut column.table) }
+        if hidden(column) {
+            column.table_alias.clear()
+        } else {
+            alias.name.clone_into(&mut column.table_alias)
+        }
     }
     renamed((rel, scope), &alias.name, &alias.columns)
 }
@@ -618,13 +636,13 @@ pub(super) fn renamed(
 }
 
 pub(super) fn joined(left: Scope, right: Scope) -> SqlResult<Scope> {
-    let tables: HashSet<&str> = left.columns.iter().map(|c| c.table.as_str()).collect();
+    let tables: HashSet<&str> = left.columns.iter().map(|c| c.table_alias.as_str()).collect();
     if let Some(twice) =
-        right.columns.iter().find(|c| !c.table.is_empty() && tables.contains(c.table.as_str()))
+        right.columns.iter().find(|c| !c.table_alias.is_empty() && tables.contains(c.table_alias.as_str()))
     {
         return Err(SqlError::new(
             sqlstate::DUPLICATE_ALIAS,
-            format!("table name \"{}\" specified more than once", twice.table),
+            format!("table name \"{}\" specified more than once", twice.table_alias),
         ));
     }
     Ok(left.beside(right))

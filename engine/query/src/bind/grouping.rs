@@ -141,10 +141,10 @@ impl Binder<'_> {
                 None => other?,
             },
         };
-        if bound.expr.any(&mut |e| matches!(e, Expr::Aggregate(_))) {
+        if bound.expr.any_subexpr(&mut |e| matches!(e, Expr::Aggregate(_))) {
             return Err(SqlError::new(sqlstate::GROUPING_ERROR, self.no_aggregate));
         }
-        if bound.expr.any(&mut |e| matches!(e, Expr::Window(_))) {
+        if bound.expr.any_subexpr(&mut |e| matches!(e, Expr::Window(_))) {
             return Err(self.no_window_here());
         }
         self.unknown_to_text(bound)
@@ -188,7 +188,10 @@ impl Binder<'_> {
     fn add_dependent(&self, grouping: &mut Grouping, columns: &[usize], scope: &Scope) {
         for n in columns.iter().copied() {
             let column = &scope.columns[n];
-            let Some(key) = self.view.table(column.table_oid).and_then(|t| t.primary_key()) else { continue };
+            let Some(key) = self.catalog_snapshot.table(column.table_oid).and_then(|t| t.primary_key())
+            else {
+                continue;
+            };
             if !key.is_always_unique() {
                 continue;
             }
@@ -196,7 +199,7 @@ impl Binder<'_> {
                 grouping.keys.iter().enumerate().any(|(at, (key, _))| match key {
                     Expr::Column(k) => {
                         let other = &scope.columns[*k];
-                        other.table == column.table
+                        other.table_alias == column.table_alias
                             && part.column() == usize::try_from(other.attnum - 1).ok()
                             && grouping.sets.iter().all(|set| set.contains(&at))
                     }
@@ -265,7 +268,7 @@ impl Grouping {
             Expr::Aggregate(n) => *expr = Expr::Column(self.width() + *n),
             Expr::Grouping(args) => *expr = self.grouping_bitmask(args)?,
             Expr::SubPlan(plan) => {
-                return plan.args.iter_mut().try_for_each(|arg| {
+                return plan.outer_refs.iter_mut().try_for_each(|arg| {
                     self.regroup(arg, scope).map_err(|error| {
                         let Some(column) = error.message.split('"').nth(1) else { return error };
                         let message = format!("subquery uses ungrouped column \"{column}\" from outer query");
@@ -277,7 +280,7 @@ impl Grouping {
                 let column = &scope.columns[*n];
                 let message = format!(
                     "column \"{}.{}\" must appear in the GROUP BY clause or be used in an aggregate function",
-                    column.table, column.name
+                    column.table_alias, column.name
                 );
                 return Err(SqlError::new(sqlstate::GROUPING_ERROR, message));
             }
@@ -313,15 +316,15 @@ impl Grouping {
         Ok(Expr::Call(Box::new(Call {
             function: &functions::SUBSCRIPT,
             args: vec![of_sets, Expr::Column(self.keys.len())],
-            types: vec![ty, SqlType::INT4],
-            result: SqlType::INT4,
+            arg_types: vec![ty, SqlType::INT4],
+            result_type: SqlType::INT4,
             expands_variadic: false,
         })))
     }
 
     /// Builds the aggregation. Its output is the keys, then the set number if there are several sets, then the aggregates.
     fn apply(self, mut input: Rel, mut calls: Vec<AggregateCall>, scope: &Scope) -> SqlResult<Rel> {
-        for direct in calls.iter_mut().flat_map(|call| &mut call.direct) {
+        for direct in calls.iter_mut().flat_map(|call| &mut call.direct_args) {
             self.regroup(direct, scope).map_err(|error| {
                 error.detail("Direct arguments of an ordered-set aggregate must use only grouped columns.")
             })?;

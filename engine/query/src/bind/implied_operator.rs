@@ -27,14 +27,17 @@ impl Binder<'_> {
         [a, b]: [SqlType; 2],
     ) -> Option<Arc<RoutineInfo>> {
         let given = [(a, b), (b, a)].map(|(own, other)| if own.oid == oids::UNKNOWN { other } else { own });
-        let types = given.map(|ty| self.view.type_oid(ty));
+        let types = given.map(|ty| self.catalog_snapshot.type_oid(ty));
         let found = candidates.iter().find(|one| one.operator().is_some() && one.input_oids() == types)?;
         operators::find_exact(&found.name, &given).is_none().then(|| found.clone())
     }
 
     /// Returns the user-defined operator that a construct implies for these operand types.
     pub(super) fn implied_operator(&self, symbol: &str, given: [SqlType; 2]) -> Option<Arc<RoutineInfo>> {
-        if self.view.routines_named(symbol).is_empty() || self.is_stored_node || self.is_in_stored_text() {
+        if self.catalog_snapshot.routines_named(symbol).is_empty()
+            || self.is_stored_node
+            || self.is_in_stored_text()
+        {
             return None;
         }
         self.exact_operator(&self.routines_by_name(&name_of(symbol)), given)
@@ -43,7 +46,7 @@ impl Binder<'_> {
     /// Whether a user-defined operator could make `<> ALL` differ from NOT IN.
     pub(super) fn has_user_equality(&self) -> bool {
         !self.is_in_stored_text()
-            && ["=", "<>"].iter().any(|symbol| !self.view.routines_named(symbol).is_empty())
+            && ["=", "<>"].iter().any(|symbol| !self.catalog_snapshot.routines_named(symbol).is_empty())
     }
 
     /// Binds the implied condition `left symbol right` with a user-defined operator. Returns `None` if the built-in one applies.
@@ -57,7 +60,7 @@ impl Binder<'_> {
         // Constructs such as BETWEEN may evaluate an operand more than once, which is wrong if it is
         // volatile.
         let is_volatile = left.expr.is_volatile() || right.expr.is_volatile();
-        if self.spellings.is_some() || is_volatile {
+        if self.resolutions.is_some() || is_volatile {
             let place = if is_volatile { "with a volatile operand" } else { "in a stored definition" };
             return Err(SqlError::unsupported(format!(
                 "implied use of the user-defined operator {symbol} {place}"

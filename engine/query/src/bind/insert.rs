@@ -31,10 +31,10 @@ pub enum InsertSource {
 #[derive(Debug)]
 pub struct BoundInsert {
     pub table: Arc<TableInfo>,
-    pub leaves: LeafTables,
+    pub leaf_tables: LeafTables,
     pub foreign_key_graph: ForeignKeyGraph,
     pub source: InsertSource,
-    pub conflict: Option<OnConflict>,
+    pub on_conflict: Option<OnConflict>,
     pub returning: Returning,
     /// The WITH CHECK OPTION conditions of the views that the statement writes through.
     pub view_checks: Vec<BoundCheck>,
@@ -184,7 +184,7 @@ impl<'a> InsertColumns<'a> {
 }
 
 impl Binder<'_> {
-    pub fn insert(&mut self, insert: &ast::Insert) -> SqlResult<BoundInsert> {
+    pub fn bind_insert(&mut self, insert: &ast::Insert) -> SqlResult<BoundInsert> {
         self.with(insert.with.as_ref(), |binder| binder.insert_body(insert))
     }
 
@@ -199,7 +199,7 @@ impl Binder<'_> {
         self.sees_inserted = false;
         let returning = returning?;
         let table = target.table.clone();
-        let updates = conflict.as_ref().is_some_and(|conflict| conflict.update.is_some());
+        let updates = conflict.as_ref().is_some_and(|conflict| conflict.do_update.is_some());
         let policy_checks = self.with_privileges_of(target.whose, |binder| {
             binder.insert_policy_checks(&table, &target.write_path, updates)
         })?;
@@ -208,10 +208,10 @@ impl Binder<'_> {
         self.reject_bypass(&insert.table, TriggerEventSet::INSERT, insert.on_conflict.is_some())?;
         Ok(BoundInsert {
             table,
-            leaves,
+            leaf_tables: leaves,
             foreign_key_graph,
             source,
-            conflict,
+            on_conflict: conflict,
             returning,
             view_checks,
             policy_checks,
@@ -303,7 +303,8 @@ impl Binder<'_> {
         };
         let once: Vec<usize> = (0..named.len()).filter(|n| !is_again(*n)).collect();
         let names: Vec<&str> = once.iter().map(|n| named[*n].name.as_str()).collect();
-        let live = target.scope().columns.iter().enumerate().filter(|(_, c)| !c.merged).map(|(n, _)| n);
+        let live =
+            target.scope().columns.iter().enumerate().filter(|(_, c)| !c.is_qualified_only).map(|(n, _)| n);
         let chosen = chosen(live, |name| target.find(name), target.name(), &names);
         let chosen = chosen.map_err(|(n, error)| self.with_position(error, named[once[n]].at))?;
         if named.is_empty() {

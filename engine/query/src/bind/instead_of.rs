@@ -27,7 +27,7 @@ pub struct BoundInsteadOfDml {
     /// The columns that an UPDATE assigns.
     pub assigned_columns: Vec<usize>,
     /// Produces the old row and then the new row, each only if the event has one, followed by any joined columns.
-    pub rel: Rel,
+    pub row_source: Rel,
     /// RETURNING, over the row that the triggers returned and any joined columns.
     pub returning: Returning,
 }
@@ -74,7 +74,7 @@ impl Binder<'_> {
         name: &ast::ObjectName,
         event: TriggerEventSet,
     ) -> SqlResult<Option<Triggered>> {
-        if !self.view.has_triggers() && !self.is_stored_action {
+        if !self.catalog_snapshot.has_triggers() && !self.is_stored_action {
             return Ok(None);
         }
         let Some(Relation::View(view)) = self.find_relation(name)? else { return Ok(None) };
@@ -92,7 +92,7 @@ impl Binder<'_> {
             }
             None => return Ok(None),
         };
-        self.tables.push((view.oid, TableLock::RowExclusive));
+        self.table_locks.push((view.oid, TableLock::RowExclusive));
         let needs = match event {
             TriggerEventSet::INSERT => PrivilegeSet::INSERT,
             TriggerEventSet::UPDATE => PrivilegeSet::UPDATE,
@@ -126,7 +126,7 @@ impl Binder<'_> {
                 triggers,
                 event: TriggerEventSet::INSERT,
                 assigned_columns: Vec::new(),
-                rel,
+                row_source: rel,
                 returning,
             }))
         })
@@ -161,7 +161,7 @@ impl Binder<'_> {
                 triggers,
                 event: TriggerEventSet::UPDATE,
                 assigned_columns,
-                rel,
+                row_source: rel,
                 returning,
             }))
         })
@@ -184,7 +184,7 @@ impl Binder<'_> {
                 triggers,
                 event: TriggerEventSet::DELETE,
                 assigned_columns: Vec::new(),
-                rel,
+                row_source: rel,
                 returning,
             }))
         })
@@ -219,12 +219,12 @@ impl Binder<'_> {
         if let Some(db) = self.db.filter(|_| !self.is_stored_action) {
             // Only the view's query tells the domains of its columns. A separate binder keeps the query's locks and privileges out of
             // the statement.
-            let mut binder = Binder::new(db, self.ctx, self.view.clone(), &[])?;
+            let mut binder = Binder::new(db, self.ctx, self.catalog_snapshot.clone(), &[])?;
             binder.describe_only = true;
             let (_, found) = binder.read_view(view, view.name.clone(), &Locks::none())?;
             for (column, found) in columns.iter_mut().zip(found.columns) {
                 if let ValueDomain::Of(oid) = found.domain {
-                    column.declared = self.view.type_info(oid).cloned();
+                    column.declared = self.catalog_snapshot.type_info(oid).cloned();
                 }
             }
         }

@@ -46,7 +46,7 @@ impl Binder<'_> {
         if notes.open_casts.iter().any(|cast| {
             cast.of_elements
                 && self
-                    .view
+                    .catalog_snapshot
                     .cast(cast.from.oid, cast.to.oid)
                     .and_then(|one| one.cast())
                     .is_some_and(|of| of.coercion_context() <= cast.context)
@@ -76,7 +76,10 @@ impl Binder<'_> {
                 if let Some((_, ty)) =
                     notes.literals.get(&arg.at.0).filter(|(_, ty)| ty.oid != oids::TEXT && ty.is_collatable())
                 {
-                    wrappers.insert(NodeKey::of(arg), format!("$1::{}", stored_type(&self.view, *ty)));
+                    wrappers.insert(
+                        NodeKey::of(arg),
+                        format!("$1::{}", stored_type(&self.catalog_snapshot, *ty)),
+                    );
                 }
             }
             _ => {}
@@ -89,7 +92,7 @@ impl Binder<'_> {
     /// the key.
     pub fn bind_stored_key_expr(&mut self, expr: &Expr, scope: &Scope) -> SqlResult<()> {
         let db = self.db.take();
-        let bound = self.row_expression(expr, scope);
+        let bound = self.bind_row_expression(expr, scope);
         self.db = db;
         bound.map(drop)
     }

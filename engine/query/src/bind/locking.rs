@@ -114,12 +114,12 @@ impl<'a> Locks<'a> {
         let nowait = meant().any(|clause| clause.wait == ast::LockWait::Error);
         let skip_locked = !nowait && meant().any(|clause| clause.wait == ast::LockWait::Skip);
         let wait = if nowait || skip_locked { LockWait::NoWait } else { LockWait::Block };
-        Some(RowLocking { lock, wait, skip_locked, skip_updated: false })
+        Some(RowLocking { lock, wait_policy: wait, skip_locked, skip_updated: false })
     }
 
     /// Returns a clause that applies the locking of the subquery `alias` to all tables in that subquery.
     pub(super) fn clause_for(&self, alias: &str) -> Option<LockingClause> {
-        let RowLocking { lock, wait, skip_locked, .. } = self.lock_for(alias)?;
+        let RowLocking { lock, wait_policy: wait, skip_locked, .. } = self.lock_for(alias)?;
         let strength = match lock {
             RowLock::KeyShare => LockStrength::KeyShare,
             RowLock::Share => LockStrength::Share,
@@ -181,13 +181,13 @@ impl<'a> Locks<'a> {
         let whole = Expr::Row(RowShape::anonymous(&types).into(), columns().collect());
         let rel = Rel::Project(Box::new(rel), columns().chain([whole]).collect());
         scope.columns.push(ScopeColumn {
-            table: alias.to_owned(),
+            table_alias: alias.to_owned(),
             name: COPY_COLUMN.to_owned(),
             ty: SqlType::RECORD,
             table_oid: 0,
             item_oid: 0,
             attnum: 0,
-            merged: true,
+            is_qualified_only: true,
             domain: ValueDomain::Base,
         });
         (Rel::RowCopy(Box::new(rel), alias.to_owned()), scope)
@@ -195,7 +195,9 @@ impl<'a> Locks<'a> {
 
     /// Rejects locking on the nullable side of an outer join.
     pub(super) fn refuse_nullable(&self, side: &[ScopeColumn]) -> SqlResult<()> {
-        if !self.is_empty() && side.iter().any(|c| c.name == ID_COLUMN && self.lock_for(&c.table).is_some()) {
+        if !self.is_empty()
+            && side.iter().any(|c| c.name == ID_COLUMN && self.lock_for(&c.table_alias).is_some())
+        {
             let what = self.spelled();
             return Err(refused(format!("{what} cannot be applied to the nullable side of an outer join")));
         }
@@ -211,7 +213,7 @@ impl<'a> Locks<'a> {
                     return Err(SqlError::syntax(format!("{what} must specify unqualified relation names")));
                 }
                 let name = name.name();
-                if !scope.columns.iter().any(|c| c.table == name) {
+                if !scope.columns.iter().any(|c| c.table_alias == name) {
                     return Err(SqlError::new(
                         sqlstate::UNDEFINED_TABLE,
                         format!("relation \"{name}\" in {what} clause not found in FROM clause"),
@@ -226,13 +228,13 @@ impl<'a> Locks<'a> {
 /// Returns the hidden column that holds a table's row IDs.
 pub(super) fn id_column(table: &TableInfo, alias: &str) -> ScopeColumn {
     ScopeColumn {
-        table: alias.to_owned(),
+        table_alias: alias.to_owned(),
         name: ID_COLUMN.to_owned(),
         ty: SqlType::INT8,
         table_oid: table.oid,
         item_oid: table.oid,
         attnum: 0,
-        merged: true,
+        is_qualified_only: true,
         domain: ValueDomain::Base,
     }
 }
@@ -274,7 +276,7 @@ impl Binder<'_> {
             .iter()
             .enumerate()
             .filter(|(n, column)| is_id(column) && selects_by_column(rel, *n));
-        let by_ctid: Vec<&str> = by_ctid.map(|(_, column)| column.table.as_str()).collect();
+        let by_ctid: Vec<&str> = by_ctid.map(|(_, column)| column.table_alias.as_str()).collect();
         if !locks.above {
             if !by_ctid.is_empty() && !locks.is_empty() {
                 skip_updated_rows(rel);
@@ -284,27 +286,36 @@ impl Binder<'_> {
         let ids: Vec<&ScopeColumn> = scope.columns.iter().filter(|column| is_id(column)).collect();
         for (n, id) in ids.iter().enumerate() {
             let missing = || SqlError::internal("a table in FROM is missing from the catalog");
-            let own = self.view.table(id.table_oid).cloned().ok_or_else(missing)?;
-            let (tables, table) = match scope.hidden(Some(&id.table), is_table) {
+            let own = self.catalog_snapshot.table(id.table_oid).cloned().ok_or_else(missing)?;
+            let (tables, table) = match scope.hidden(Some(&id.table_alias), is_table) {
                 Some(column) => {
-                    let parts = self.view.expand_hierarchy(&own).into_iter().flat_map(|parts| parts.leaves());
+                    let parts = self
+                        .catalog_snapshot
+                        .expand_hierarchy(&own)
+                        .into_iter()
+                        .flat_map(|parts| parts.leaf_partitions());
                     let place = at + ids.len() + behind.len();
                     behind.push(column);
                     (parts.map(|(part, _)| (part.oid, part)).collect(), Some(place))
                 }
                 None => (BTreeMap::from([(0, own)]), None),
             };
-            let skip_updated = by_ctid.contains(&id.table.as_str());
-            let locking = locks.lock_for(&id.table).map(|locking| RowLocking { skip_updated, ..locking });
+            let skip_updated = by_ctid.contains(&id.table_alias.as_str());
+            let locking =
+                locks.lock_for(&id.table_alias).map(|locking| RowLocking { skip_updated, ..locking });
             let of = LockMarkKind::Rows { tables, table, locking };
-            marks.push(LockMark { alias: id.table.clone(), column: at + n, of });
+            marks.push(LockMark { alias: id.table_alias.clone(), row_identity_column: at + n, kind: of });
         }
         if marks.is_empty() {
             return Ok((marks, behind));
         }
         for (n, column) in scope.columns.iter().enumerate().filter(|(_, column)| column.name == COPY_COLUMN) {
             let place = at + ids.len() + behind.len();
-            marks.push(LockMark { alias: column.table.clone(), column: place, of: LockMarkKind::Copy });
+            marks.push(LockMark {
+                alias: column.table_alias.clone(),
+                row_identity_column: place,
+                kind: LockMarkKind::Copy,
+            });
             behind.push(n);
         }
         Ok((marks, behind))

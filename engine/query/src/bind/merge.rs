@@ -20,17 +20,17 @@ use crate::expr::Expr;
 #[derive(Debug)]
 pub struct BoundMerge {
     pub table: Arc<TableInfo>,
-    pub leaves: LeafTables,
+    pub leaf_tables: LeafTables,
     pub foreign_key_graph: ForeignKeyGraph,
-    pub found: TargetRowSource,
-    pub whens: Vec<MergeWhenClause>,
+    pub row_source: TargetRowSource,
+    pub when_clauses: Vec<MergeWhenClause>,
     pub policy_checks: RowSecurityChecks,
 }
 
 /// A WHEN clause of MERGE. Its expressions are over the target row, its row ID and the source columns.
 #[derive(Debug)]
 pub struct MergeWhenClause {
-    pub matched: bool,
+    pub is_matched: bool,
     pub condition: Option<Expr>,
     pub action: MergeAction,
 }
@@ -46,7 +46,7 @@ pub enum MergeAction {
 }
 
 impl Binder<'_> {
-    pub fn merge(&mut self, merge: &ast::Merge) -> SqlResult<BoundMerge> {
+    pub fn bind_merge(&mut self, merge: &ast::Merge) -> SqlResult<BoundMerge> {
         self.with(merge.with.as_ref(), |binder| binder.merge_body(merge))
     }
 
@@ -65,7 +65,7 @@ impl Binder<'_> {
             std::slice::from_ref(&merge.source),
             &Locks::none().with_system_columns(self.uses_system_columns),
         )?;
-        if columns.columns.iter().any(|column| column.table == target.alias) {
+        if columns.columns.iter().any(|column| column.table_alias == target.alias) {
             let message = format!("name \"{}\" specified more than once", target.alias);
             return Err(SqlError::new(sqlstate::DUPLICATE_ALIAS, message)
                 .detail("The name is used both as MERGE target table and data source."));
@@ -86,7 +86,7 @@ impl Binder<'_> {
             });
             let (condition, action) = bound.map_err(|error| add_not_matched_hint(error, &target))?;
             let condition = condition.map(|condition| dml_scope.to_runtime_row(&target, condition));
-            whens.push(MergeWhenClause { matched: when.matched, condition, action });
+            whens.push(MergeWhenClause { is_matched: when.matched, condition, action });
         }
         let (seen, policy_checks) = self.merge_policy_checks(&target.table)?;
         target.policy_filters = seen;
@@ -102,7 +102,14 @@ impl Binder<'_> {
         };
         let leaves = self.bind_leaf_tables(&target.table, target.parts.clone())?;
         let foreign_key_graph = self.foreign_key_graph(&target.table, target.parts.as_deref())?;
-        Ok(BoundMerge { table: target.table, leaves, foreign_key_graph, found, whens, policy_checks })
+        Ok(BoundMerge {
+            table: target.table,
+            leaf_tables: leaves,
+            foreign_key_graph,
+            row_source: found,
+            when_clauses: whens,
+            policy_checks,
+        })
     }
 
     fn merge_action(
@@ -175,9 +182,9 @@ fn add_not_matched_hint(error: SqlError, target: &DmlTarget) -> SqlError {
 fn hidden(scope: &Scope, target: &DmlTarget) -> Scope {
     let mut scope = scope.clone();
     for column in &mut scope.columns[..target.scope.columns.len()] {
-        column.table.clear();
+        column.table_alias.clear();
         column.name.clear();
-        column.merged = true;
+        column.is_qualified_only = true;
     }
     scope
 }

@@ -199,7 +199,7 @@ impl TypedExpr {
 #[derive(Debug, Clone)]
 pub struct ScopeColumn {
     /// The table's alias or name.
-    pub table: String,
+    pub table_alias: String,
     pub name: String,
     pub ty: SqlType,
     pub table_oid: u32,
@@ -208,7 +208,7 @@ pub struct ScopeColumn {
     pub(crate) item_oid: u32,
     /// Whether the column is excluded from `*` and found only by a qualified name, like an input column that JOIN ... USING has
     /// merged.
-    pub merged: bool,
+    pub is_qualified_only: bool,
     domain: ValueDomain,
 }
 
@@ -261,7 +261,7 @@ pub enum SubqueryKind {
 pub struct Binder<'a> {
     db: Option<&'a OpenDatabase>,
     pub ctx: &'a SessionContext,
-    pub view: Arc<CatalogSnapshot>,
+    pub catalog_snapshot: Arc<CatalogSnapshot>,
     /// The statement text that syntax tree positions refer to. `None` while a stored definition is bound.
     source: Option<&'a str>,
     /// Whether the statement text mentions a system column such as `ctid`, so that scans must include row IDs.
@@ -269,13 +269,13 @@ pub struct Binder<'a> {
     /// Whether the RETURNING list of an INSERT is being bound.
     sees_inserted: bool,
     /// The parameter types that are known so far.
-    pub params: Vec<Option<SqlType>>,
+    pub param_types: Vec<Option<SqlType>>,
     /// For each parameter, its declared type if that is user-defined.
     declared: Vec<Option<Arc<TypeInfo>>>,
     /// The subqueries collected during binding.
     pub subqueries: Vec<Subquery>,
     /// The tables that the statement uses, with the lock mode that each needs.
-    pub tables: Vec<(u32, TableLock)>,
+    pub table_locks: Vec<(u32, TableLock)>,
     /// The enclosing query levels, innermost last. `from_base` is the index at which the items of the current FROM clause start.
     around: Vec<outer_refs::OuterLevel>,
     from_base: usize,
@@ -316,7 +316,7 @@ pub struct Binder<'a> {
     no_window: &'static str,
     depth: usize,
     /// For a cursor, the tables whose row IDs follow the output columns.
-    pub cursor_tables: Vec<u32>,
+    pub cursor_table_oids: Vec<u32>,
     /// The views that are being expanded, innermost last.
     within: Vec<Arc<ViewInfo>>,
     /// The number of views in `within` whose recorded names do not apply, because a default or constraint is being bound.
@@ -324,7 +324,7 @@ pub struct Binder<'a> {
     /// Records resolved names while a new view is being defined.
     recorder: Option<view::DependencyRecorder>,
     /// Records the literals of a new definition, so that it can be stored in a canonical spelling.
-    pub spellings: Option<sextant_catalog::stored_expr::BinderResolutions>,
+    pub resolutions: Option<sextant_catalog::stored_expr::BinderResolutions>,
     /// Collects annotations while a definition is bound for deparsing.
     notes: Option<RefCell<DeparseNotes>>,
     /// The variables of the enclosing routine. Each entry of `used_variables` is a variable that the statement references, and becomes a
@@ -374,7 +374,14 @@ impl<'a> Binder<'a> {
         let declared =
             declared.iter().map(|oid| view.type_info(*oid & !ARRAY_TYPE_OID_OFFSET).cloned()).collect();
         let whose = privileges::privilege_role(&view, ctx.role());
-        Ok(Binder { db: Some(db), params, declared, session: whose, whose, ..Binder::detached(ctx, view) })
+        Ok(Binder {
+            db: Some(db),
+            param_types: params,
+            declared,
+            session: whose,
+            whose,
+            ..Binder::detached(ctx, view)
+        })
     }
 
     /// Creates a binder without a database, for expressions that read only a single row.
@@ -382,14 +389,14 @@ impl<'a> Binder<'a> {
         Binder {
             db: None,
             ctx,
-            view,
+            catalog_snapshot: view,
             source: None,
             uses_system_columns: false,
             sees_inserted: false,
-            params: Vec::new(),
+            param_types: Vec::new(),
             declared: Vec::new(),
             subqueries: Vec::new(),
-            tables: Vec::new(),
+            table_locks: Vec::new(),
             around: Vec::new(),
             from_base: 0,
             whole_rows: HashSet::new(),
@@ -410,11 +417,11 @@ impl<'a> Binder<'a> {
             windows: None,
             no_window: "",
             depth: 0,
-            cursor_tables: Vec::new(),
+            cursor_table_oids: Vec::new(),
             within: Vec::new(),
             outer_views: 0,
             recorder: None,
-            spellings: None,
+            resolutions: None,
             notes: None,
             variables: None,
             used_variables: Vec::new(),
@@ -468,12 +475,12 @@ impl<'a> Binder<'a> {
     /// Returns a context for evaluating constant expressions.
     fn eval_cx(&self) -> EvalCx<'_> {
         let cx = self.db.map_or_else(|| EvalCx::detached(self.ctx), |db| EvalCx::new(db, self.ctx, &[]));
-        cx.with_view(&self.view)
+        cx.with_view(&self.catalog_snapshot)
     }
 
     /// Returns the types of all parameters. Fails with 42P18 if one is still undetermined.
-    pub fn finish_params(&self) -> SqlResult<Vec<SqlType>> {
-        let all = self.params.iter().enumerate().map(|(n, ty)| {
+    pub fn finish_param_types(&self) -> SqlResult<Vec<SqlType>> {
+        let all = self.param_types.iter().enumerate().map(|(n, ty)| {
             ty.ok_or_else(|| {
                 SqlError::new(
                     sqlstate::INDETERMINATE_DATATYPE,
@@ -502,12 +509,12 @@ impl<'a> Binder<'a> {
         }
         if let Some(oid) = schema.and_then(sextant_catalog::stored_expr::relation_oid_in_schema) {
             return Ok(self
-                .view
+                .catalog_snapshot
                 .relation(oid)
                 .inspect(|found| self.note_relation(schema, name, found))
                 .cloned());
         }
-        let found = find_relation(&self.view, self.ctx, schema, name)?;
+        let found = find_relation(&self.catalog_snapshot, self.ctx, schema, name)?;
         if let Some(found) = &found {
             self.note_relation(schema, name, found);
         }
@@ -522,7 +529,7 @@ impl<'a> Binder<'a> {
             None => return Err(self.with_position(undefined_table(name), name.at)),
         };
         if lock != TableLock::AccessShare && table.is_system() && self.session.is_some() {
-            return Err(self.view.permission_denied(ObjectAddress::Relation(table.oid, 0)));
+            return Err(self.catalog_snapshot.permission_denied(ObjectAddress::Relation(table.oid, 0)));
         }
         if lock != TableLock::AccessShare && table.is_system() {
             return Err(SqlError::new(
@@ -535,8 +542,8 @@ impl<'a> Binder<'a> {
             let message = format!("cannot {what} materialized view \"{}\"", table.name);
             return Err(SqlError::new(sqlstate::WRONG_OBJECT_TYPE, message));
         }
-        self.view.require_readable(&table)?;
-        self.tables.push((table.oid, lock));
+        self.catalog_snapshot.require_readable(&table)?;
+        self.table_locks.push((table.oid, lock));
         Ok(table)
     }
 
@@ -592,13 +599,13 @@ impl ScopeColumn {
     /// Returns a column that no name resolves to.
     fn unnamed(ty: SqlType) -> ScopeColumn {
         ScopeColumn {
-            table: String::new(),
+            table_alias: String::new(),
             name: String::new(),
             ty,
             table_oid: 0,
             item_oid: 0,
             attnum: 0,
-            merged: true,
+            is_qualified_only: true,
             domain: ValueDomain::Base,
         }
     }
@@ -613,13 +620,13 @@ impl Scope {
     /// Returns the scope of a list of column definitions under an alias.
     pub(crate) fn of_columns(columns: &[ColumnInfo], alias: &str, oid: u32) -> Scope {
         let columns = columns.iter().enumerate().map(|(n, c)| ScopeColumn {
-            table: alias.to_owned(),
+            table_alias: alias.to_owned(),
             name: if c.dropped { String::new() } else { c.name.clone() },
             ty: c.ty,
             table_oid: oid,
             item_oid: oid,
             attnum: n as i16 + 1,
-            merged: c.dropped,
+            is_qualified_only: c.dropped,
             domain: ValueDomain::declared(c.declared.as_deref()),
         });
         Scope { columns: columns.collect(), ..Scope::default() }
@@ -627,14 +634,16 @@ impl Scope {
 
     /// Returns the columns that `*` expands to.
     fn star_columns(&self) -> Vec<usize> {
-        let all = || (0..self.columns.len()).filter(|n| !self.columns[*n].merged).collect();
+        let all = || (0..self.columns.len()).filter(|n| !self.columns[*n].is_qualified_only).collect();
         self.order.clone().unwrap_or_else(all)
     }
 
     /// Moves `first` to the start of the expansion of `*`, and omits the columns that were merged into them.
     fn show_first(&mut self, first: Vec<usize>) {
-        let shown =
-            self.star_columns().into_iter().filter(|n| !self.columns[*n].merged && !first.contains(n));
+        let shown = self
+            .star_columns()
+            .into_iter()
+            .filter(|n| !self.columns[*n].is_qualified_only && !first.contains(n));
         let order = first.iter().copied().chain(shown.collect::<Vec<_>>()).collect();
         self.order = Some(order);
     }
@@ -658,15 +667,15 @@ impl Scope {
 
     /// Finds a hidden column of a table, if the scan includes it.
     fn hidden(&self, table: Option<&str>, is_it: fn(&ScopeColumn) -> bool) -> Option<usize> {
-        let is_its = |column: &ScopeColumn| table.is_none_or(|table| column.table == table);
+        let is_its = |column: &ScopeColumn| table.is_none_or(|table| column.table_alias == table);
         self.columns.iter().position(|column| is_it(column) && is_its(column))
     }
 
     /// Resolves a column name, optionally qualified by a table, to its position.
-    pub fn find(&self, table: Option<&str>, name: &str) -> SqlResult<usize> {
+    pub fn resolve_column(&self, table: Option<&str>, name: &str) -> SqlResult<usize> {
         let fits = |c: &ScopeColumn| match table {
-            Some(table) => c.table == table && c.name == name,
-            None => c.name == name && !c.merged,
+            Some(table) => c.table_alias == table && c.name == name,
+            None => c.name == name && !c.is_qualified_only,
         };
         let mut found = self.columns.iter().enumerate().filter(|(_, c)| fits(c)).map(|(n, _)| n);
         match (found.next(), found.next(), table) {
@@ -676,10 +685,9 @@ impl Scope {
                 format!("column reference \"{name}\" is ambiguous"),
             )),
             (None, _, None) => Err(undefined_column(name)),
-            (None, _, Some(table)) if self.columns.iter().any(|c| c.table == table) => Err(SqlError::new(
-                sqlstate::UNDEFINED_COLUMN,
-                format!("column {table}.{name} does not exist"),
-            )),
+            (None, _, Some(table)) if self.columns.iter().any(|c| c.table_alias == table) => Err(
+                SqlError::new(sqlstate::UNDEFINED_COLUMN, format!("column {table}.{name} does not exist")),
+            ),
             (None, _, Some(table)) => Err(SqlError::new(
                 sqlstate::UNDEFINED_TABLE,
                 format!("missing FROM-clause entry for table \"{table}\""),
@@ -689,10 +697,13 @@ impl Scope {
 
     /// Returns the OID of the named table or, without a name, of the only table in scope. Returns `None` if that is not unique.
     pub fn table_oid(&self, table: Option<&str>) -> Option<u32> {
-        let is_meant = |c: &&ScopeColumn| c.table_oid != 0 && table.is_none_or(|table| c.table == table);
+        let is_meant =
+            |c: &&ScopeColumn| c.table_oid != 0 && table.is_none_or(|table| c.table_alias == table);
         let mut found = self.columns.iter().filter(is_meant);
         let first = found.next()?;
-        found.all(|c| (c.table_oid, &c.table) == (first.table_oid, &first.table)).then_some(first.table_oid)
+        found
+            .all(|c| (c.table_oid, &c.table_alias) == (first.table_oid, &first.table_alias))
+            .then_some(first.table_oid)
     }
 
     /// Returns a typed reference to column `n`.

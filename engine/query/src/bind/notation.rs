@@ -41,7 +41,8 @@ fn selection(row: &ast::Expr, is_relation: bool, field: &str) -> ExprKind {
 impl Binder<'_> {
     /// Records the form to store for `written`, which has just been bound.
     pub(super) fn record_notation(&mut self, written: &ast::Expr) {
-        let (Some(notation), Some(spellings), Some(_)) = (self.notation.take(), &self.spellings, self.source)
+        let (Some(notation), Some(spellings), Some(_)) =
+            (self.notation.take(), &self.resolutions, self.source)
         else {
             return;
         };
@@ -72,9 +73,9 @@ impl Binder<'_> {
 
     /// Records that `r.*` in a select list stands for the fields of the routine's argument `r`.
     pub(super) fn record_argument_star(&self, written: &ast::Expr, names: &[String]) {
-        if let (Some(variables), Some(spellings), Some(_)) = (&self.variables, &self.spellings, self.source)
+        if let (Some(variables), Some(spellings), Some(_)) = (&self.variables, &self.resolutions, self.source)
             && let Some((place, [])) = variables.find(names)
-            && let Some(n) = variables.arguments.iter().position(|argument| *argument == place)
+            && let Some(n) = variables.argument_indexes.iter().position(|argument| *argument == place)
         {
             spellings.record_unambiguous_form(
                 written,
@@ -89,7 +90,7 @@ impl Binder<'_> {
         match row.expr {
             Expr::Row(..) | Expr::Case(..) => true,
             Expr::Param(n) => {
-                self.variables.as_ref().is_some_and(|variables| variables.arguments.is_empty())
+                self.variables.as_ref().is_some_and(|variables| variables.argument_indexes.is_empty())
                     && self.shape_of_parameter(n).is_some()
             }
             _ => false,
@@ -99,7 +100,7 @@ impl Binder<'_> {
     /// Records the fields that a whole row, `t.*` or `(row).*` expands to, unless two of them have the same
     /// name.
     pub(super) fn record_fields(&self, written: &ast::Expr, row: &TypedExpr, names: &[&String]) {
-        let spellings = self.spellings.as_ref().filter(|_| self.source.is_some());
+        let spellings = self.resolutions.as_ref().filter(|_| self.source.is_some());
         if spellings.is_none() && self.notes.is_none()
             || names.iter().collect::<HashSet<_>>().len() < names.len()
         {

@@ -56,7 +56,7 @@ impl Binder<'_> {
         {
             return None;
         }
-        if let (Some(spellings), Some(_)) = (&self.spellings, self.source) {
+        if let (Some(spellings), Some(_)) = (&self.resolutions, self.source) {
             spellings.record_null_test(at);
         }
         stored_expr::rewrite_as_null_test(first, rest)
@@ -123,7 +123,7 @@ impl Binder<'_> {
         at: SourcePosition,
         sides: Vec<TypedExpr>,
     ) -> SqlResult<Result<TypedExpr, Vec<TypedExpr>>> {
-        if self.view.routines_named(&op.symbol).is_empty() {
+        if self.catalog_snapshot.routines_named(&op.symbol).is_empty() {
             return Ok(Err(sides));
         }
         let mut parts = op.qualifier.clone();
@@ -346,7 +346,7 @@ impl Binder<'_> {
             return self.concatenation(left, right);
         }
         if left.ty.oid == oids::UNKNOWN && right.ty.oid == oids::UNKNOWN {
-            if symbol == "%" && self.view.has_extension("pg_trgm") {
+            if symbol == "%" && self.catalog_snapshot.has_extension("pg_trgm") {
                 return self.operator(symbol, vec![left, right]);
             }
             return Err(not_unique(&format!("unknown {symbol} unknown")));

@@ -98,7 +98,7 @@ impl Binder<'_> {
     /// `exprs` were bound.
     fn level_of(&mut self, mut exprs: Vec<&mut Expr>, before: &[usize]) -> Option<usize> {
         let looks = |exprs: &[&mut Expr], at: fn(&Expr) -> bool| {
-            exprs.iter().any(|expr| expr.any(&mut |part| at(part)))
+            exprs.iter().any(|expr| expr.any_subexpr(&mut |part| at(part)))
         };
         let is_own: fn(&Expr) -> bool = |part| matches!(part, Expr::Column(_));
         let is_outer: fn(&Expr) -> bool = |part| matches!(part, Expr::Outer(_));
@@ -142,7 +142,7 @@ impl Binder<'_> {
             std::iter::once((self.around.len(), scope)).chain(outer.map(|(n, level)| (n, &level.scope)));
         let found: Vec<(usize, u32)> = scopes
             .filter_map(|(n, scope)| {
-                Some((n, scope.columns.iter().find(|column| column.table == *table)?.table_oid))
+                Some((n, scope.columns.iter().find(|column| column.table_alias == *table)?.table_oid))
             })
             .collect();
         let [(_, closest), _, ..] = found[..] else { return None };
@@ -160,11 +160,12 @@ impl Binder<'_> {
             return Ok(());
         }
         let scopes = std::iter::once(scope).chain(self.around.iter().map(|level| &level.scope));
-        let mut found =
-            scopes.filter_map(|scope| scope.columns.iter().find(|column| column.table == *table)).peekable();
-        let namespace = self.view.namespace(self.ctx.resolve_schema_alias(schema));
+        let mut found = scopes
+            .filter_map(|scope| scope.columns.iter().find(|column| column.table_alias == *table))
+            .peekable();
+        let namespace = self.catalog_snapshot.namespace(self.ctx.resolve_schema_alias(schema));
         let is_elsewhere = |column: &ScopeColumn| {
-            let name = self.view.relation(column.table_oid).map(Relation::name);
+            let name = self.catalog_snapshot.relation(column.table_oid).map(Relation::name);
             name.is_some_and(|(own, name)| name == table && Some(own) != namespace)
         };
         if found.peek().is_none() || !found.all(is_elsewhere) {
@@ -223,7 +224,7 @@ impl Binder<'_> {
             return called.ok_or(error);
         }
         for level in (0..self.around.len()).rev().filter(|n| !self.around[*n].hidden).collect::<Vec<_>>() {
-            match self.around[level].scope.find(table, name) {
+            match self.around[level].scope.resolve_column(table, name) {
                 Ok(n) => {
                     self.note_column(&self.around[level].scope.columns[n]);
                     let typed = self.around[level].scope.column_ref(n);
@@ -288,13 +289,13 @@ impl Binder<'_> {
         oid: u32,
         scope: &'s Scope,
     ) -> Option<(RowShape, Vec<(usize, &'s ScopeColumn)>)> {
-        let columns = match self.view.relation(oid)? {
+        let columns = match self.catalog_snapshot.relation(oid)? {
             Relation::Table(table) => &table.columns,
             Relation::View(view) if oid >= FIRST_USER_OID => &view.columns,
             _ => return None,
         };
         let recorded = self.recorded_columns(oid);
-        let own = scope.columns.iter().enumerate().filter(|(_, c)| c.table == alias && !is_hidden(c));
+        let own = scope.columns.iter().enumerate().filter(|(_, c)| c.table_alias == alias && !is_hidden(c));
         let own: Vec<_> = own.collect();
         let is_in_place = |(n, (_, column)): (usize, &(usize, &ScopeColumn))| {
             let name = recorded.map_or(Some(&columns[n].name), |names| names.get(n));
@@ -311,7 +312,7 @@ impl Binder<'_> {
 
     fn row_of(&self, table: &str, scope: &Scope) -> Option<TypedExpr> {
         let is_of_row =
-            |c: &&(usize, &ScopeColumn)| c.1.table == table && !c.1.name.is_empty() && !is_hidden(c.1);
+            |c: &&(usize, &ScopeColumn)| c.1.table_alias == table && !c.1.name.is_empty() && !is_hidden(c.1);
         let columns: Vec<_> = scope.columns.iter().enumerate().filter(|c| is_of_row(&c)).collect();
         let (_, first) = columns.first()?;
         let (shape, columns) = match self.whole_table_row(table, first.table_oid, scope) {
@@ -327,7 +328,7 @@ impl Binder<'_> {
                     ty: column.ty,
                 };
                 let mut shape = RowShape { ty: SqlType::RECORD, fields: columns.iter().map(field).collect() };
-                let own = self.view.table(first.table_oid).map(|info| row_shape(info));
+                let own = self.catalog_snapshot.table(first.table_oid).map(|info| row_shape(info));
                 shape.ty = own.filter(|own| own.fields == shape.fields).map_or(shape.ty, |own| own.ty);
                 // Column aliases do not rename the fields of a function's composite result.
                 let named = (first.item_oid != 0)

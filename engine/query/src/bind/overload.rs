@@ -95,15 +95,18 @@ impl Binder<'_> {
             let hides = |schema| is_recorded || self.precedes_pg_catalog(schema);
             return call.name.schema().is_none() && builtin.wins(candidates, given, hides);
         };
-        let installed_in = self.view.extension_schema(extension).filter(|_| !is_recorded);
+        let installed_in = self.catalog_snapshot.extension_schema(extension).filter(|_| !is_recorded);
         let competes = match call.name.schema() {
-            Some(schema) => installed_in.is_some() && installed_in == self.view.namespace(schema),
+            Some(schema) => installed_in.is_some() && installed_in == self.catalog_snapshot.namespace(schema),
             // An extension's function competes only if its schema is in the search path. A view from release
             // 0.2.0 may use one name for it and for a user-defined function, so there it also competes if the
             // types match exactly.
             None => {
                 is_recorded && builtin.has_types(given)
-                    || self.ctx.effective_search_path(&self.view).any(|one| Some(one) == installed_in)
+                    || self
+                        .ctx
+                        .effective_search_path(&self.catalog_snapshot)
+                        .any(|one| Some(one) == installed_in)
             }
         };
         let hides = |schema| is_recorded || !self.extension_precedes(extension, schema);
@@ -156,9 +159,10 @@ impl Binder<'_> {
         for (n, (arg, base)) in args.iter().zip(chosen.function.base_oids()).enumerate() {
             if twins.iter().any(|one| one.declared_oids().nth(n) != Some(wanted[n])) {
                 wanted[n] = match arg.domain {
-                    ValueDomain::Of(domain) => {
-                        self.view.type_info(domain).map_or(base, |info| DeclaredType::new(arg.ty, info).oid)
-                    }
+                    ValueDomain::Of(domain) => self
+                        .catalog_snapshot
+                        .type_info(domain)
+                        .map_or(base, |info| DeclaredType::new(arg.ty, info).oid),
                     ValueDomain::Base => base,
                     // Release 0.2.0 chose the first overload here. Do the same in index expressions, so that
                     // its indexes still load.
@@ -180,7 +184,8 @@ impl Binder<'_> {
 
     /// Whether the search path lists a schema before `pg_catalog`, which otherwise is searched first.
     pub(super) fn precedes_pg_catalog(&self, schema: u32) -> bool {
-        let mut after = self.ctx.effective_search_path(&self.view).skip_while(|one| *one != schema);
+        let mut after =
+            self.ctx.effective_search_path(&self.catalog_snapshot).skip_while(|one| *one != schema);
         after.any(|one| one == PG_CATALOG)
     }
 
@@ -193,7 +198,7 @@ impl Binder<'_> {
 
     /// Whether a stored definition calls a built-in function whose name a user-defined routine also has.
     pub(super) fn is_shadowed_builtin(&self, name: &ObjectName) -> bool {
-        !self.view.routines_named(name.name()).is_empty() && self.is_stored_builtin_name(name)
+        !self.catalog_snapshot.routines_named(name.name()).is_empty() && self.is_stored_builtin_name(name)
     }
 
     /// Whether a stored call in FROM is that of a built-in function, although a user-defined routine has the same name.

@@ -33,9 +33,9 @@ impl Binder<'_> {
         marks: bool,
         read: &dyn Fn(Arc<TableInfo>) -> Rel,
     ) -> Rel {
-        let mut inputs = Vec::with_capacity(of.parts.len());
-        for part in &of.parts {
-            self.tables.push((part.table.oid, lock));
+        let mut inputs = Vec::with_capacity(of.children.len());
+        for part in &of.children {
+            self.table_locks.push((part.table.oid, lock));
             let own = part.table.columns.len();
             let (rel, oid) = match &part.subpartitions {
                 Some(below) => (self.scan_partitions(below, lock, marks, read), Expr::Column(own + 1)),
@@ -44,18 +44,18 @@ impl Binder<'_> {
                     (read(part.table.clone()), Expr::Const(Datum::Int8(oid)))
                 }
             };
-            if !marks && is_identity_mapping(&part.columns, own) {
+            if !marks && is_identity_mapping(&part.column_map, own) {
                 inputs.push(rel);
                 continue;
             }
             let column = |at: &Option<usize>| at.map_or(Expr::Const(Datum::Null), Expr::Column);
-            let mut exprs: Vec<Expr> = part.columns.iter().map(column).collect();
+            let mut exprs: Vec<Expr> = part.column_map.iter().map(column).collect();
             if marks {
                 exprs.extend([Expr::Column(own), oid]);
             }
             inputs.push(Rel::Project(Box::new(rel), exprs));
         }
-        let width = of.table.columns.len() + if marks { 2 } else { 0 };
+        let width = of.parent_table.columns.len() + if marks { 2 } else { 0 };
         Rel::Partitions { of: of.clone(), inputs, width }
     }
 
@@ -71,12 +71,12 @@ impl Binder<'_> {
             return Ok(LeafTables {
                 partitions: None,
                 partition_constraint: None,
-                tables: vec![(table.clone(), self.row_constraints(table)?, own)],
+                tables: vec![(table.clone(), self.bind_row_constraints(table)?, own)],
             });
         };
         let mut tables = Vec::new();
-        for (leaf, columns) in partitions.leaves() {
-            self.tables.push((leaf.oid, TableLock::RowExclusive));
+        for (leaf, columns) in partitions.leaf_partitions() {
+            self.table_locks.push((leaf.oid, TableLock::RowExclusive));
             let rules = self.rules_without_bound(&leaf)?;
             tables.push((leaf, rules, columns));
         }
@@ -101,13 +101,13 @@ impl Binder<'_> {
 impl RowConstraints {
     /// Whether a row satisfies the table's partition constraint. Always true if the table is not a partition.
     pub fn satisfies_partition_bounds(&self, row: &[Datum]) -> SqlResult<bool> {
-        self.partition.as_ref().map_or(Ok(true), |membership| membership.is_satisfied_by(row))
+        self.partition_constraint.as_ref().map_or(Ok(true), |membership| membership.is_satisfied_by(row))
     }
 
     /// Returns the topmost partitioned ancestor for which `counts` returns true.
     pub fn topmost_ancestor(&self, counts: impl Fn(&TableInfo) -> bool) -> Option<&PartitionAncestor> {
-        let PartitionConstraint(levels) = self.partition.as_ref()?;
-        levels.iter().rfind(|level| counts(&level.0.table))
+        let PartitionConstraint(levels) = self.partition_constraint.as_ref()?;
+        levels.iter().rfind(|level| counts(&level.0.parent_table))
     }
 
     /// Routes a row to a leaf partition, starting at the topmost ancestor for which `counts` returns true. Returns the leaf's OID
@@ -120,7 +120,7 @@ impl RowConstraints {
         let Some((top, _, places)) = self.topmost_ancestor(counts) else { return Ok(None) };
         let shared = above(places, row);
         let leaf = top.leaf_for_row(&shared)?;
-        let columns = top.leaves().into_iter().find(|(table, _)| table.oid == leaf.oid);
+        let columns = top.leaf_partitions().into_iter().find(|(table, _)| table.oid == leaf.oid);
         let mut own = vec![Datum::Null; leaf.columns.len()];
         for (value, at) in shared.into_iter().zip(columns.iter().flat_map(|(_, columns)| columns.iter())) {
             if let Some(at) = at {
@@ -135,7 +135,7 @@ impl PartitionConstraint {
     /// Whether a row is within the partition bounds at every level.
     pub fn is_satisfied_by(&self, row: &[Datum]) -> SqlResult<bool> {
         for (partitions, own, places) in &self.0 {
-            let (part, _) = partitions.route(&above(places, row))?;
+            let (part, _) = partitions.route_row(&above(places, row))?;
             if part.is_none_or(|part| part.table.oid != *own) {
                 return Ok(false);
             }

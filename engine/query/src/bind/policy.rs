@@ -30,19 +30,24 @@ pub struct PolicyCheck {
 #[derive(Debug, Default)]
 pub struct RowSecurityChecks {
     /// Checks on inserted rows.
-    pub inserted: Vec<PolicyCheck>,
+    pub inserted_row_checks: Vec<PolicyCheck>,
     /// Checks on the new versions of updated rows.
-    pub updated: Vec<PolicyCheck>,
+    pub updated_row_checks: Vec<PolicyCheck>,
     /// Checks on existing rows before ON CONFLICT or MERGE updates them.
-    pub to_update: Vec<PolicyCheck>,
+    pub pre_update_checks: Vec<PolicyCheck>,
     /// Checks on existing rows before MERGE deletes them.
-    pub to_delete: Vec<PolicyCheck>,
+    pub pre_delete_checks: Vec<PolicyCheck>,
 }
 
 impl RowSecurityChecks {
     /// Appends the columns that the checks reference to `columns`.
     pub fn collect_columns(&self, columns: &mut Vec<usize>) {
-        let all = [&self.inserted, &self.updated, &self.to_update, &self.to_delete];
+        let all = [
+            &self.inserted_row_checks,
+            &self.updated_row_checks,
+            &self.pre_update_checks,
+            &self.pre_delete_checks,
+        ];
         all.into_iter().flatten().for_each(|check| check.condition.collect_columns(columns));
     }
 }
@@ -159,7 +164,7 @@ impl Binder<'_> {
         let Some(role) = self.whose.filter(|_| table.security.enabled && !self.describe_only) else {
             return Ok(None);
         };
-        let Some(owns) = self.view.row_security_applies(table, role) else { return Ok(None) };
+        let Some(owns) = self.catalog_snapshot.row_security_applies(table, role) else { return Ok(None) };
         if !self.ctx.row_security_enabled() {
             let message =
                 format!("query would be affected by row-level security policy for table \"{}\"", table.name);
@@ -171,8 +176,12 @@ impl Binder<'_> {
                 false => error,
             });
         }
-        let is_for = |to: &u32| *to == 0 || self.view.inherits_privileges(role, *to);
-        let all = self.view.policies_on(table.oid).iter().filter(|policy| policy.roles.iter().any(is_for));
+        let is_for = |to: &u32| *to == 0 || self.catalog_snapshot.inherits_privileges(role, *to);
+        let all = self
+            .catalog_snapshot
+            .policies_on(table.oid)
+            .iter()
+            .filter(|policy| policy.roles.iter().any(is_for));
         Ok(Some(Policies { table: table.clone(), all: all.cloned().collect(), bound: Vec::new() }))
     }
 
@@ -189,7 +198,7 @@ impl Binder<'_> {
             policies.add_row_filters(self, Command::Update, &mut conditions)?;
         }
         policies.add_row_filters(self, Command::Select, &mut conditions)?;
-        Ok(match Expr::and(conditions) {
+        Ok(match Expr::from_conjuncts(conditions) {
             Some(condition) => Rel::SecurityBarrier(Box::new(rel), condition),
             None => rel,
         })
@@ -206,14 +215,14 @@ impl Binder<'_> {
         let mut guards = RowSecurityChecks::default();
         let Some(mut policies) = self.policies(table)? else { return Ok(guards) };
         let reads = self.reads_target(way);
-        policies.checks(self, Command::Insert, true, &mut guards.inserted)?;
+        policies.checks(self, Command::Insert, true, &mut guards.inserted_row_checks)?;
         if reads {
-            policies.checks(self, Command::Select, false, &mut guards.inserted)?;
+            policies.checks(self, Command::Select, false, &mut guards.inserted_row_checks)?;
         }
         if updates {
-            policies.checks(self, Command::Update, false, &mut guards.to_update)?;
+            policies.checks(self, Command::Update, false, &mut guards.pre_update_checks)?;
             if reads {
-                policies.checks(self, Command::Select, false, &mut guards.to_update)?;
+                policies.checks(self, Command::Select, false, &mut guards.pre_update_checks)?;
             }
             self.guard_updated(&mut policies, reads, &mut guards)?;
         }
@@ -226,9 +235,9 @@ impl Binder<'_> {
         reads: bool,
         guards: &mut RowSecurityChecks,
     ) -> SqlResult<()> {
-        policies.checks(self, Command::Update, true, &mut guards.updated)?;
+        policies.checks(self, Command::Update, true, &mut guards.updated_row_checks)?;
         if reads {
-            policies.checks(self, Command::Select, false, &mut guards.updated)?;
+            policies.checks(self, Command::Select, false, &mut guards.updated_row_checks)?;
         }
         Ok(())
     }
@@ -284,9 +293,9 @@ impl Binder<'_> {
         let (mut found, mut guards) = (Vec::new(), RowSecurityChecks::default());
         let Some(mut policies) = self.policies(table)? else { return Ok((found, guards)) };
         policies.add_row_filters(self, Command::Select, &mut found)?;
-        policies.checks(self, Command::Update, false, &mut guards.to_update)?;
-        policies.checks(self, Command::Delete, false, &mut guards.to_delete)?;
-        policies.checks(self, Command::Insert, true, &mut guards.inserted)?;
+        policies.checks(self, Command::Update, false, &mut guards.pre_update_checks)?;
+        policies.checks(self, Command::Delete, false, &mut guards.pre_delete_checks)?;
+        policies.checks(self, Command::Insert, true, &mut guards.inserted_row_checks)?;
         self.guard_updated(&mut policies, true, &mut guards)?;
         Ok((found, guards))
     }
@@ -301,7 +310,7 @@ impl Binder<'_> {
             let message = format!("infinite recursion detected in policy for relation \"{}\"", table.name);
             return Err(SqlError::new(sqlstate::INVALID_OBJECT_DEFINITION, message));
         }
-        let (expr, shown) = condition.definition.condition()?;
+        let (expr, shown) = condition.definition.policy_condition()?;
         self.with_recorded_names(condition, |binder| {
             let mut scope = Scope::for_table(table, shown);
             scope.lacks_table_oid = true;
@@ -320,7 +329,7 @@ impl Binder<'_> {
         condition: &PolicyCondition,
         expr: &ast::Expr,
     ) -> SqlResult<(DeparseNotes, Vec<(String, SqlType)>)> {
-        let mut scope = Scope::for_table(table, condition.definition.condition()?.1);
+        let mut scope = Scope::for_table(table, condition.definition.policy_condition()?.1);
         let notes = self.with_privileges_of(None, |binder| {
             binder.with_recorded_names(condition, |binder| {
                 binder.apply_recorded_column_names(table.oid, &mut scope);
@@ -331,7 +340,7 @@ impl Binder<'_> {
     }
 
     /// Binds the condition of a new policy, and returns it in the form that the catalog stores.
-    pub fn new_policy_condition(
+    pub fn bind_new_policy_condition(
         &mut self,
         table: &Arc<TableInfo>,
         expr: &ast::Expr,
@@ -366,7 +375,7 @@ impl Binder<'_> {
             at: expr.at,
         };
         ViewDefinition::new(
-            &self.spellings.clone().unwrap_or_default().with_normalized_literals(&query),
+            &self.resolutions.clone().unwrap_or_default().with_normalized_literals(&query),
             meant,
         )
     }

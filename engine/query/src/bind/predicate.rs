@@ -136,7 +136,7 @@ impl Binder<'_> {
         let all_types: Vec<SqlType> = std::iter::once(&needle).chain(&items).map(|typed| typed.ty).collect();
         if !simple
             && items.len() > 1
-            && (needle.expr.is_volatile() || items.iter().all(|item| item.expr.is_stable()))
+            && (needle.expr.is_volatile() || items.iter().all(|item| item.expr.is_runtime_constant()))
             && let Some(ty) = common_type(&all_types).map(SqlType::without_modifier)
             && ty.is_comparable()
         {
@@ -243,7 +243,13 @@ impl Binder<'_> {
         let other = TypedExpr { expr: Expr::Column(1), ty: element.without_modifier(), ..array.clone() };
         let test = self.implied_comparison(symbol, one, other)?;
         let test = self.condition(test, "ANY/ALL")?;
-        let of = QuantifiedExpr { id: InListId::generate(), all, left: left.expr, array: array.expr, test };
+        let of = QuantifiedExpr {
+            in_list_id: InListId::generate(),
+            requires_all: all,
+            left_operand: left.expr,
+            array: array.expr,
+            comparison: test,
+        };
         Ok(condition(Expr::Quantified(Box::new(of))))
     }
 
@@ -267,14 +273,15 @@ impl Binder<'_> {
                 let of = self.resolve_type_name(&element)?;
                 if let Some(array) = of.ty.array() {
                     self.note_in(|notes| {
-                        _ = notes
-                            .declared
-                            .insert(ty.name.at.0, super::ResolvedType { ty: array, user: of.user.clone() })
+                        _ = notes.declared.insert(
+                            ty.name.at.0,
+                            super::ResolvedType { ty: array, user_type: of.user_type.clone() },
+                        )
                     });
                 }
                 let cast = |item| {
                     let typed = self.coerce(item, of.ty, Context::Explicit)?;
-                    self.coerce_to_domain(typed, of.user.as_deref())
+                    self.coerce_to_domain(typed, of.user_type.as_deref())
                 };
                 items.into_iter().map(cast).collect::<SqlResult<_>>().map(Some)
             }
@@ -354,7 +361,13 @@ impl Binder<'_> {
             args.push(self.coerce(arg, SqlType::TEXT, Context::Implicit)?.expr);
         }
         let types = vec![SqlType::TEXT; args.len()];
-        let call = Call { function: operator, args, types, result: SqlType::BOOL, expands_variadic: false };
+        let call = Call {
+            function: operator,
+            args,
+            arg_types: types,
+            result_type: SqlType::BOOL,
+            expands_variadic: false,
+        };
         let call = Expr::Call(Box::new(call));
         Ok(condition(if not { Expr::Not(Box::new(call)) } else { call }))
     }

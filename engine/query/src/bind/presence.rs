@@ -27,7 +27,7 @@ fn has_outer_join(mut item: &FromItem) -> bool {
 impl Scope {
     /// Returns the hidden column that is NULL exactly when an outer join found no row of this relation.
     pub(super) fn presence_of(&self, table: &str) -> Option<usize> {
-        self.columns.iter().rposition(|column| column.name == PRESENT && column.table == table)
+        self.columns.iter().rposition(|column| column.name == PRESENT && column.table_alias == table)
     }
 }
 
@@ -55,15 +55,16 @@ impl Binder<'_> {
     /// Adds the hidden marker column to each relation on the nullable side of an outer join that needs one.
     pub(super) fn with_presence(&self, (rel, mut scope): (Rel, Scope)) -> (Rel, Scope) {
         let is_never_null = |column: &ScopeColumn| {
-            let stored = self.view.table(column.table_oid).zip(usize::try_from(column.attnum - 1).ok());
+            let stored =
+                self.catalog_snapshot.table(column.table_oid).zip(usize::try_from(column.attnum - 1).ok());
             stored.and_then(|(table, n)| table.columns.get(n)).is_some_and(|column| column.not_null)
         };
-        let mut tables: Vec<String> = scope.columns.iter().map(|column| column.table.clone()).collect();
+        let mut tables: Vec<String> = scope.columns.iter().map(|column| column.table_alias.clone()).collect();
         tables.dedup();
         tables.retain(|table| {
             self.whole_rows.contains(table)
                 && !scope.nullable_tables.contains(table)
-                && !scope.columns.iter().any(|column| column.table == *table && is_never_null(column))
+                && !scope.columns.iter().any(|column| column.table_alias == *table && is_never_null(column))
         });
         if tables.is_empty() {
             return (rel, scope);
@@ -72,7 +73,7 @@ impl Binder<'_> {
         for table in tables {
             exprs.push(Expr::Const(Datum::Bool(true)));
             scope.columns.push(ScopeColumn {
-                table,
+                table_alias: table,
                 name: PRESENT.to_owned(),
                 ..ScopeColumn::unnamed(SqlType::BOOL)
             });

@@ -145,7 +145,7 @@ impl RelationUse {
 impl Binder<'_> {
     /// Checks all privileges that the statement requires. Fails with 42501 if one is missing.
     pub fn check_privileges(&self) -> SqlResult<()> {
-        self.uses.borrow().check(&self.view, self.session)
+        self.uses.borrow().check(&self.catalog_snapshot, self.session)
     }
 
     /// Records that the effective role needs the privileges `needs` on a relation. Returns the index of the recorded
@@ -227,7 +227,7 @@ impl Binder<'_> {
     pub(super) fn use_builtin(&self, name: &str, parameters: &[SqlType]) {
         if self.session.is_some()
             && Extension::providing_function(name, parameters).is_some()
-            && let Some(function) = procedures::named(name).iter().find(|one| one.args() == parameters)
+            && let Some(function) = procedures::named(name).iter().find(|one| one.arg_types() == parameters)
         {
             self.uses.borrow_mut().call(Called::Routine(function.oid));
         }
@@ -253,11 +253,11 @@ impl Binder<'_> {
         if self.session.is_none() {
             return;
         }
-        expr.any(&mut |part| {
+        expr.any_subexpr(&mut |part| {
             match part {
                 Expr::Routine(call) => self.use_routine(&call.callee.routine),
                 Expr::Call(call) => self.use_builtin(call.function.name, call.function.args),
-                Expr::NextVal(sequence) if !self.view.is_identity_sequence(sequence) => {
+                Expr::NextVal(sequence) if !self.catalog_snapshot.is_identity_sequence(sequence) => {
                     self.use_sequence(sequence.oid);
                 }
                 _ => {}
@@ -274,7 +274,10 @@ impl Binder<'_> {
     ) -> SqlResult<T> {
         let whose = match view.is_security_invoker() {
             true => self.session,
-            false => privilege_role(&self.view, self.view.owner_of(ObjectAddress::Relation(view.oid, 0))),
+            false => privilege_role(
+                &self.catalog_snapshot,
+                self.catalog_snapshot.owner_of(ObjectAddress::Relation(view.oid, 0)),
+            ),
         };
         self.with_privileges_of(whose, f)
     }

@@ -13,13 +13,13 @@ use crate::expr::Expr;
 use crate::parse::spelled_lock;
 
 impl Binder<'_> {
-    pub fn query(&mut self, query: &ast::Query) -> SqlResult<BoundQuery> {
+    pub fn bind_query(&mut self, query: &ast::Query) -> SqlResult<BoundQuery> {
         self.with(query.with.as_ref(), |binder| binder.body(query))
     }
 
     /// Binds the query of a cursor. Where possible, the IDs of the underlying table rows follow the output columns.
-    pub fn cursor_query(&mut self, query: &ast::Query) -> SqlResult<BoundQuery> {
-        let QueryBody::Select(select) = &query.body else { return self.query(query) };
+    pub fn bind_cursor_query(&mut self, query: &ast::Query) -> SqlResult<BoundQuery> {
+        let QueryBody::Select(select) = &query.body else { return self.bind_query(query) };
         self.note_whole_rows(query);
         self.with(query.with.as_ref(), |binder| {
             let tail = TrailingClauses::of(query)?;

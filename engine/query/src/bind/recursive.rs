@@ -38,7 +38,7 @@ impl Binder<'_> {
                 binder.variables = variables;
                 binder.searched(table, parts.clone())
             })?;
-            if binder.notes.is_some() || binder.spellings.is_some() {
+            if binder.notes.is_some() || binder.resolutions.is_some() {
                 binder.annotate_terms(&table.name, &parts, &bound)?;
                 if let Some((mark, unmarked)) = table.cycle.as_ref().and_then(|cycle| cycle.values.as_deref())
                 {
@@ -53,9 +53,9 @@ impl Binder<'_> {
     /// source positions differ.
     fn annotate_terms(&mut self, name: &str, parts: &RecursiveTerms, bound: &BoundQuery) -> SqlResult<()> {
         let subqueries = self.subqueries.len();
-        let base =
-            self.within_recursion(name, None, |binder| binder.nested(|binder| binder.query(&parts.base)))?;
-        let working = Arc::new(WorkingTable { width: bound.columns.len() });
+        let base = self
+            .within_recursion(name, None, |binder| binder.nested(|binder| binder.bind_query(&parts.base)))?;
+        let working = Arc::new(WorkingTable { column_count: bound.columns.len() });
         let scope = scope_from_columns(&bound.columns, &bound.domains, name);
         let step = self.within_recursion(name, Some((working, scope)), |binder| {
             binder.set_operation_branch(&parts.step)
@@ -73,7 +73,7 @@ impl Binder<'_> {
         names: &[String],
         parts: &RecursiveTerms,
     ) -> SqlResult<BoundQuery> {
-        let base = |binder: &mut Self| binder.nested(|binder| binder.query(&parts.base));
+        let base = |binder: &mut Self| binder.nested(|binder| binder.bind_query(&parts.base));
         let mut base = self.within_recursion(&table.name, None, base)?;
         // Use the generic `record` type, because later iterations may produce records with different fields.
         base.columns
@@ -81,7 +81,7 @@ impl Binder<'_> {
             .filter(|column| column.ty.oid == SqlType::RECORD.oid)
             .for_each(|column| column.ty = SqlType::RECORD);
         let types: Vec<SqlType> = base.columns.iter().map(|column| column.ty).collect();
-        let working = Arc::new(WorkingTable { width: types.len() });
+        let working = Arc::new(WorkingTable { column_count: types.len() });
         let (_, scope) = renamed(
             (Rel::SingleRow, scope_from_columns(&base.columns, &base.domains, &table.name)),
             &table.name,
@@ -128,7 +128,7 @@ impl Binder<'_> {
     /// Binds a recursive query that has a SEARCH or CYCLE clause.
     fn searched(&mut self, table: &CommonTableExpr, parts: RecursiveTerms) -> SqlResult<BoundQuery> {
         let subqueries = self.subqueries.len();
-        let columns = self.nested(|binder| binder.query(&parts.base))?.columns;
+        let columns = self.nested(|binder| binder.bind_query(&parts.base))?.columns;
         // The non-recursive term was bound only for its column names, so discard its subqueries.
         self.subqueries.truncate(subqueries);
         let mut names: Vec<String> = columns.into_iter().map(|column| column.name).collect();

@@ -44,7 +44,7 @@ pub enum SetOperation {
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct RowLocking {
     pub lock: RowLock,
-    pub wait: LockWait,
+    pub wait_policy: LockWait,
     pub skip_locked: bool,
     /// Whether a concurrently updated row is skipped instead of rechecked, because the query selects it by `ctid`.
     pub skip_updated: bool,
@@ -57,8 +57,8 @@ pub struct LockMark {
     /// The item's alias in FROM.
     pub alias: String,
     /// The column that holds the row ID or the whole-row copy.
-    pub column: usize,
-    pub of: LockMarkKind,
+    pub row_identity_column: usize,
+    pub kind: LockMarkKind,
 }
 
 /// How a marked row is fetched again.
@@ -78,7 +78,7 @@ pub enum LockMarkKind {
 /// The working table of a recursive CTE, which holds the rows of the previous iteration.
 #[derive(Debug)]
 pub struct WorkingTable {
-    pub width: usize,
+    pub column_count: usize,
 }
 
 /// A node of the logical query tree. Its expressions refer to the columns of its inputs, numbered from left to right.
@@ -211,8 +211,8 @@ impl Rel {
             Rel::Project(_, exprs) => exprs.len(),
             Rel::Join { kind, left, .. } if kind.outputs_left_only() => left.width(),
             Rel::Join { left, right, .. } | Rel::Apply { left, right, .. } => left.width() + right.width(),
-            Rel::CteScan(query, _) => query.width,
-            Rel::Recursive { working, .. } | Rel::WorkTableScan(working) => working.width,
+            Rel::CteScan(query, _) => query.column_count,
+            Rel::Recursive { working, .. } | Rel::WorkTableScan(working) => working.column_count,
             Rel::Aggregate { keys, calls, .. } => keys.len() + calls.len(),
             Rel::Window { input, windowing } => input.width() + windowing.calls.len(),
             Rel::Append(inputs) => inputs.first().map_or(0, Rel::width),
@@ -268,7 +268,7 @@ impl Rel {
             Rel::Join { on, .. } => on.iter().for_each(f),
             Rel::Apply { args, on, .. } => args.iter().chain(on).for_each(f),
             Rel::Aggregate { keys, calls, .. } => {
-                let of_calls = calls.iter().flat_map(|call| call.exprs().chain(&call.direct));
+                let of_calls = calls.iter().flat_map(|call| call.exprs().chain(&call.direct_args));
                 keys.iter().map(|(key, _)| key).chain(of_calls).for_each(f);
             }
             Rel::Window { windowing, .. } => {
@@ -302,7 +302,7 @@ impl Rel {
     fn outer_count(&self) -> usize {
         let mut count = 0;
         self.each_expr(&mut |expr| {
-            expr.any(&mut |part| {
+            expr.any_subexpr(&mut |part| {
                 if let Expr::Outer(n) = part {
                     count = count.max(n + 1);
                 }
@@ -352,7 +352,7 @@ impl Rel {
             _ => {}
         }
         self.each_expr(&mut |expr| {
-            expr.any(&mut |part| {
+            expr.any_subexpr(&mut |part| {
                 if let Expr::SubPlan(plan) = part {
                     add(&plan.query.outer_working_tables);
                 }

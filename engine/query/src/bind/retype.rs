@@ -23,7 +23,7 @@ impl Binder<'_> {
         let typed = || {
             let text =
                 deparse::shown_default(column).filter(|_| !column.generated && column.ty.oid != to.oid)?;
-            let cast = deparse::with_literal_type(&self.view, text, column.ty);
+            let cast = deparse::with_literal_type(&self.catalog_snapshot, text, column.ty);
             (cast != text).then(|| self.resolved_again(&self.deparsed(&cast, None)?, None).ok())?
         };
         typed().or_else(|| column.default.clone())
@@ -60,12 +60,12 @@ impl Binder<'_> {
         // results are derived again.
         let read = self
             .fresh_binder()?
-            .row_expression(&parse_stored_expression(text)?, &Scope::for_table(old, &old.name));
+            .bind_row_expression(&parse_stored_expression(text)?, &Scope::for_table(old, &old.name));
         let mut columns = Vec::new();
         read.iter().for_each(|(bound, _)| bound.collect_columns(&mut columns));
         if columns.iter().any(|n| old.columns[*n].ty.oid != new.columns[*n].ty.oid) {
             let (expr, scope) = (parse_stored_expression(text)?, Scope::for_table(new, &new.name));
-            refuse_mutable(&self.fresh_binder()?.row_expression(&expr, &scope)?.0, what)?;
+            refuse_mutable(&self.fresh_binder()?.bind_row_expression(&expr, &scope)?.0, what)?;
         }
         match columns.iter().any(|n| old.columns[*n].ty.text_order() != new.columns[*n].ty.text_order()) {
             true => self.spelled_out_key(new, text),
@@ -85,7 +85,7 @@ impl Binder<'_> {
         let bind = |text: &str, table: &TableInfo| -> SqlResult<Expr> {
             let (expr, scope) = (parse_stored_expression(text)?, Scope::for_table(table, &table.name));
             let mut binder = self.fresh_binder()?;
-            Ok(binder.bind_stored(|binder| binder.row_expression(&expr, &scope))?.0)
+            Ok(binder.bind_stored(|binder| binder.bind_row_expression(&expr, &scope))?.0)
         };
         let Ok(bound) = bind(text, old) else { return Ok(None) };
         let mut read = Vec::new();
@@ -115,21 +115,21 @@ impl Binder<'_> {
             sextant_parser::parse_expression(shown).map_err(|error| SqlError::syntax(error.to_string()))?;
         let scope = table.map_or_else(Scope::default, |table| Scope::for_table(table, &table.name));
         let mut binder = self.fresh_binder()?.with_source(shown);
-        binder.spellings = Some(BinderResolutions::default());
-        binder.row_expression(&expr, &scope)?;
+        binder.resolutions = Some(BinderResolutions::default());
+        binder.bind_row_expression(&expr, &scope)?;
         binder.stored_expr_text(&expr)
     }
 
     /// Returns a binder that shares no state with the current statement.
     pub(super) fn fresh_binder(&self) -> SqlResult<Binder<'_>> {
         match self.db {
-            Some(db) => Binder::new(db, self.ctx, self.view.clone(), &[]),
-            None => Ok(Binder::detached(self.ctx, self.view.clone())),
+            Some(db) => Binder::new(db, self.ctx, self.catalog_snapshot.clone(), &[]),
+            None => Ok(Binder::detached(self.ctx, self.catalog_snapshot.clone())),
         }
     }
 
     fn deparsed(&self, text: &str, table: Option<&TableInfo>) -> Option<String> {
         let scope = table.map_or(DeparseScope::NONE, DeparseScope::table);
-        deparse::expression(&self.eval_cx(), &self.view, scope, text, false).ok()
+        deparse::expression(&self.eval_cx(), &self.catalog_snapshot, scope, text, false).ok()
     }
 }

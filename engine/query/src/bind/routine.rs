@@ -126,23 +126,31 @@ impl Binder<'_> {
     /// Returns the routines that a name may refer to, in search path order.
     pub fn routines_by_name(&self, name: &ObjectName) -> Vec<Arc<RoutineInfo>> {
         if let Some(oid) = stored_expr::routine_oid_in_name(name) {
-            return self.view.routine(oid).cloned().into_iter().collect();
+            return self.catalog_snapshot.routine(oid).cloned().into_iter().collect();
         }
         // A routine that a view calls may have been renamed since the view was created.
         if let Some(meant) = self.recorded_routines(name) {
             return meant;
         }
-        let named = self.view.routines_named(name.name());
+        let named = self.catalog_snapshot.routines_named(name.name());
         if named.is_empty() {
             return Vec::new();
         }
         // Temporary functions must be schema-qualified, so that they cannot shadow other functions.
         let is_temporary = |one: &u32| {
-            self.view.namespace_name(*one).is_some_and(|schema| schema.starts_with(TEMP_SCHEMA_PREFIX))
+            self.catalog_snapshot
+                .namespace_name(*one)
+                .is_some_and(|schema| schema.starts_with(TEMP_SCHEMA_PREFIX))
         };
         let namespaces: Vec<u32> = match name.schema() {
-            Some(schema) => self.view.namespace(self.ctx.resolve_schema_alias(schema)).into_iter().collect(),
-            None => self.ctx.effective_search_path(&self.view).filter(|one| !is_temporary(one)).collect(),
+            Some(schema) => {
+                self.catalog_snapshot.namespace(self.ctx.resolve_schema_alias(schema)).into_iter().collect()
+            }
+            None => self
+                .ctx
+                .effective_search_path(&self.catalog_snapshot)
+                .filter(|one| !is_temporary(one))
+                .collect(),
         };
         let mut found: Vec<Arc<RoutineInfo>> = Vec::new();
         for namespace in namespaces.into_iter().filter(|namespace| *namespace != PG_CATALOG) {
@@ -369,7 +377,7 @@ impl Binder<'_> {
                     })?
                 }
             };
-            let info = self.view.type_info(input.of.defining_oid()).cloned();
+            let info = self.catalog_snapshot.type_info(input.of.defining_oid()).cloned();
             let typed = match info.as_ref().and_then(|info| info.domain()) {
                 Some(_) => self.coerce(typed, input.of.ty, Context::Assignment)?,
                 None => typed,
@@ -388,7 +396,7 @@ impl Binder<'_> {
         types: Vec<SqlType>,
         result: SqlType,
     ) -> SqlResult<Arc<Callee>> {
-        self.view.require_loaded(DefinitionId::Routine(routine.oid))?;
+        self.catalog_snapshot.require_loaded(DefinitionId::Routine(routine.oid))?;
         // A result that is declared as a domain has the domain's length or precision.
         let result = SqlType { typmod: result.typmod.max(routine.result.ty.typmod), ..result };
         let shape = routine.result_columns().map(|shape| {
@@ -405,9 +413,9 @@ impl Binder<'_> {
         let may_suspend = direct.as_ref().is_none_or(Expr::may_suspend);
         Ok(Arc::new(Callee {
             routine: routine.clone(),
-            types,
-            result,
-            shape,
+            arg_types: types,
+            result_type: result,
+            result_shape: shape,
             inlined_body: direct,
             may_suspend,
             for_each_element: false,
@@ -426,23 +434,25 @@ impl Binder<'_> {
         }
         let own_path = self.db.is_none().then(|| {
             let mut ctx = self.ctx.clone();
-            let schema = self.view.namespace_name(routine.namespace).map(str::to_owned);
+            let schema = self.catalog_snapshot.namespace_name(routine.namespace).map(str::to_owned);
             ctx.update_session_info(|session| session.search_path.extend(schema));
             apply_routine_search_path(&mut ctx, routine);
             ctx
         });
         let query = body_as_query(routine)?;
-        let variables = Variables::from_arguments(routine, types, &NameResolver::new(Some(&self.view), &[]));
-        let mut inner = Binder::detached(own_path.as_ref().unwrap_or(self.ctx), self.view.clone());
+        let variables =
+            Variables::from_arguments(routine, types, &NameResolver::new(Some(&self.catalog_snapshot), &[]));
+        let mut inner =
+            Binder::detached(own_path.as_ref().unwrap_or(self.ctx), self.catalog_snapshot.clone());
         inner.db = self.db;
         inner.variables = Some(Arc::new(variables));
         inner.direct = self.direct + 1;
         inner.session = self.session;
         let typed = inner.query_as_expression(&query).ok()??;
         let typed = inner.coerce(typed, result, Context::Assignment).ok()?;
-        let info = self.view.type_info(routine.result.defining_oid()).cloned();
+        let info = self.catalog_snapshot.type_info(routine.result.defining_oid()).cloned();
         let typed = inner.coerce_to_domain(typed, info.as_deref()).ok()?;
-        if !inner.subqueries.is_empty() || !inner.tables.is_empty() || typed.expr.has_subquery() {
+        if !inner.subqueries.is_empty() || !inner.table_locks.is_empty() || typed.expr.has_subquery() {
             return None;
         }
         self.use_all_of(&inner);
@@ -481,7 +491,7 @@ impl Binder<'_> {
             let message = "trigger functions can only be called as triggers";
             return Err(SqlError::new(sqlstate::FEATURE_NOT_SUPPORTED, message));
         }
-        let ty = collation.apply_to(callee.result);
+        let ty = collation.apply_to(callee.result_type);
         if !routine.gives_rows {
             let call = TypedExpr::new(Expr::Routine(Box::new(RoutineCall { callee, args })), ty);
             return Ok(if ty.collation == collation.collation { call.collated(collation) } else { call });
@@ -489,7 +499,7 @@ impl Binder<'_> {
         if self.sets.is_none() {
             return Err(SqlError::new(sqlstate::FEATURE_NOT_SUPPORTED, self.no_sets));
         }
-        let shape = callee.shape.clone().or_else(|| self.shape_of_type(ty));
+        let shape = callee.result_shape.clone().or_else(|| self.shape_of_type(ty));
         if ty.oid == oids::RECORD && shape.is_none() {
             let message = "function returning record called in context that cannot accept type record";
             return Err(SqlError::new(sqlstate::FEATURE_NOT_SUPPORTED, message));
@@ -503,7 +513,11 @@ impl Binder<'_> {
 
     fn shape_of_type(&self, ty: SqlType) -> Option<Arc<RowShape>> {
         use sextant_values::TypeCatalog;
-        if ty.is_composite() { NameResolver::new(Some(&self.view), &[]).row_shape(ty.oid) } else { None }
+        if ty.is_composite() {
+            NameResolver::new(Some(&self.catalog_snapshot), &[]).row_shape(ty.oid)
+        } else {
+            None
+        }
     }
 
     /// Binds a routine in FROM that returns a set, a record or named OUT parameters, and returns its columns. Returns `None` for
@@ -541,19 +555,19 @@ impl Binder<'_> {
                 return Err(self.undefined_function(&ast_name(&call.name), &types));
             }
         };
-        let known = callee.shape.clone().or_else(|| self.shape_of_type(callee.result));
+        let known = callee.result_shape.clone().or_else(|| self.shape_of_type(callee.result_type));
         let shape = match (known, declared) {
-            (Some(_), Some(_)) if callee.result.oid == oids::RECORD => {
+            (Some(_), Some(_)) if callee.result_type.oid == oids::RECORD => {
                 let message = "a column definition list is redundant for a function with OUT parameters";
                 return Err(SqlError::syntax(message));
             }
-            (_, Some(_)) if callee.result.oid != oids::RECORD => {
+            (_, Some(_)) if callee.result_type.oid != oids::RECORD => {
                 let message = "a column definition list is only allowed for functions returning \"record\"";
                 return Err(SqlError::syntax(message));
             }
             (Some(shape), _) => Some(shape),
             (None, Some(shape)) => Some(shape.clone()),
-            (None, None) if callee.result.oid == oids::RECORD => {
+            (None, None) if callee.result_type.oid == oids::RECORD => {
                 let message = "a column definition list is required for functions returning \"record\"";
                 return Err(SqlError::syntax(message));
             }
@@ -565,7 +579,7 @@ impl Binder<'_> {
                 let own = callee.routine.outputs().next().and_then(|output| output.name.clone());
                 let field = RowField {
                     name: own.unwrap_or_else(|| name.to_owned()),
-                    ty: collation.apply_to(callee.result),
+                    ty: collation.apply_to(callee.result_type),
                 };
                 RowShape { ty: SqlType::RECORD, fields: vec![field] }
             }
@@ -627,7 +641,7 @@ impl Binder<'_> {
     /// Returns the OID under which a call is stored in the catalog, or `None` if the call must be stored by name.
     pub(super) fn stored_routine_oid(&self, call: &FunctionCall) -> Option<u32> {
         if let Some(chosen) =
-            self.spellings.as_ref().and_then(|spellings| spellings.resolved_routine(&call.name))
+            self.resolutions.as_ref().and_then(|spellings| spellings.resolved_routine(&call.name))
         {
             return Some(chosen);
         }
@@ -649,8 +663,8 @@ impl Binder<'_> {
     }
 
     /// Returns a routine's name with its argument types, such as `f(integer,text)`.
-    pub fn signature(&self, routine: &RoutineInfo) -> String {
-        signature(&NameResolver::new(Some(&self.view), &self.ctx.session().search_path), routine)
+    pub fn routine_signature(&self, routine: &RoutineInfo) -> String {
+        signature(&NameResolver::new(Some(&self.catalog_snapshot), &self.ctx.session().search_path), routine)
     }
 }
 
@@ -693,7 +707,7 @@ pub(super) fn resolve_polymorphic(ty: SqlType, routine: &RoutineInfo, types: &[S
 /// Replaces each parameter reference with the corresponding column of the argument row.
 pub(super) fn params_to_columns(expr: &mut Expr, used: &[VariableUse]) {
     if let Expr::Param(n) = expr {
-        *expr = Expr::Column(used[*n].variable);
+        *expr = Expr::Column(used[*n].variable_index);
         return;
     }
     expr.for_each_child_mut(&mut |part| params_to_columns(part, used));

@@ -52,11 +52,14 @@ impl Binder<'_> {
 
     /// Returns the columns of a table, view or composite type, including dropped ones.
     pub(super) fn columns_of_rows(&self, oid: u32) -> Option<&[ColumnInfo]> {
-        match self.view.relation(oid) {
+        match self.catalog_snapshot.relation(oid) {
             Some(Relation::Table(table)) => Some(&table.columns),
             Some(Relation::View(view)) => Some(&view.columns),
             _ => {
-                match &self.view.user_type_info(SqlType::from_oid_unchecked(oid + ROW_TYPE_OID_OFFSET))?.kind
+                match &self
+                    .catalog_snapshot
+                    .user_type_info(SqlType::from_oid_unchecked(oid + ROW_TYPE_OID_OFFSET))?
+                    .kind
                 {
                     TypeKind::Composite(fields) => Some(fields),
                     _ => None,

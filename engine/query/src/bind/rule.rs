@@ -36,20 +36,20 @@ impl Binder<'_> {
 
     fn validate_action(&mut self, action: &Statement) -> SqlResult<()> {
         let bound = match action {
-            Statement::Query(query) => self.query(query).map(drop),
+            Statement::Query(query) => self.bind_query(query).map(drop),
             Statement::Insert(insert) => match self.bind_instead_of_insert(insert)? {
                 Some(_) => Ok(()),
-                None => self.insert(insert).map(drop),
+                None => self.bind_insert(insert).map(drop),
             },
             Statement::Update(update) => match self.bind_instead_of_update(update)? {
                 Some(_) => Ok(()),
-                None => self.update(update).map(drop),
+                None => self.bind_update(update).map(drop),
             },
             Statement::Delete(delete) => match self.bind_instead_of_delete(delete)? {
                 Some(_) => Ok(()),
-                None => self.delete(delete).map(drop),
+                None => self.bind_delete(delete).map(drop),
             },
-            Statement::Merge(merge) => self.merge(merge).map(drop),
+            Statement::Merge(merge) => self.bind_merge(merge).map(drop),
             _ => Ok(()),
         };
         match bound {
@@ -125,7 +125,7 @@ impl Binder<'_> {
             for output in outputs {
                 let crate::expr::Expr::Column(n) = output.typed.expr else { continue };
                 let column = &scope.columns[n];
-                let kind = ExprKind::Column(vec![column.table.clone(), column.name.clone()]);
+                let kind = ExprKind::Column(vec![column.table_alias.clone(), column.name.clone()]);
                 spelled.push(Target { value: ast::Expr { kind, at: SourcePosition(0) }, alias: None });
             }
         }
@@ -155,16 +155,19 @@ impl Binder<'_> {
 
     /// Returns the number of output columns of a query.
     pub(crate) fn width_of(&self, query: &ast::Query, with: Option<&ast::With>) -> SqlResult<usize> {
-        let mut inner = Binder::detached(self.ctx, self.view.clone());
+        let mut inner = Binder::detached(self.ctx, self.catalog_snapshot.clone());
         (inner.db, inner.variables) = (self.db, self.variables.clone());
         let mut query = query.clone();
         query.with = query.with.or_else(|| with.cloned());
-        Ok(inner.query(&query)?.columns.len())
+        Ok(inner.bind_query(&query)?.columns.len())
     }
 
     /// Makes the binder check privileges as the owner of the rule's relation.
     pub fn use_rule_owner_privileges(&mut self, relation: u32) {
-        self.whose = privilege_role(&self.view, self.view.owner_of(ObjectAddress::Relation(relation, 0)));
+        self.whose = privilege_role(
+            &self.catalog_snapshot,
+            self.catalog_snapshot.owner_of(ObjectAddress::Relation(relation, 0)),
+        );
     }
 
     /// Runs `f` with the session's privileges if the FROM item is the subquery that holds the user's original statement.
@@ -253,10 +256,10 @@ fn expanded_target(star: &ast::Expr, notes: &DeparseNotes) -> Option<Vec<Target>
 /// Returns the `old` and `new` rows of a rule as variables.
 pub fn rule_variables(rule: &RuleInfo, view: &CatalogSnapshot) -> Arc<Variables> {
     let field = |(name, _, ty): (String, usize, SqlType)| RowField { name, ty };
-    let fields = rule.columns(view).into_iter().map(field).collect();
+    let fields = rule.referenceable_columns(view).into_iter().map(field).collect();
     let shape =
         Arc::new(RowShape { ty: SqlType::from_oid_unchecked(rule.relation + ROW_TYPE_OID_OFFSET), fields });
-    let names = VariableNames { label: None, all: vec![("old".to_owned(), 0), ("new".to_owned(), 1)] };
+    let names = VariableNames { label: None, variables: vec![("old".to_owned(), 0), ("new".to_owned(), 1)] };
     let types = vec![VariableType::Row(shape.clone()), VariableType::Row(shape)];
     Arc::new(Variables { scopes: vec![names], types, ..Variables::default() })
 }

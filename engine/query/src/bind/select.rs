@@ -109,7 +109,8 @@ impl Binder<'_> {
         outputs.iter_mut().for_each(|output| self.register_record_type(&mut output.typed));
         let mut windows = self.windows.take().unwrap_or_default();
         let mut sets = SetReturningCalls::new(self.sets.take().unwrap_or_default());
-        let is_grouping = |output: &Output| output.typed.expr.any(&mut |e| matches!(e, Expr::Grouping(_)));
+        let is_grouping =
+            |output: &Output| output.typed.expr.any_subexpr(&mut |e| matches!(e, Expr::Grouping(_)));
         let is_grouped = select.group_by.is_some()
             || !calls.is_empty()
             || having.is_some()
@@ -159,7 +160,7 @@ impl Binder<'_> {
         let ids = scope.columns.iter().enumerate().filter(|(_, column)| is_row && is_id(column));
         // A cursor can locate rows only in a plain table, not in one with partitions or child tables.
         let table_of =
-            |id: &ScopeColumn| if scope.has_table_oid_column(&id.table) { 0 } else { id.table_oid };
+            |id: &ScopeColumn| if scope.has_table_oid_column(&id.table_alias) { 0 } else { id.table_oid };
         let places = locks.needs_cursor_row_ids().then(|| ids.clone().map(|(_, id)| table_of(id)).collect());
         let hidden = ids.map(|(n, _)| n).chain(behind);
         outputs.extend(hidden.map(|n| Output { typed: scope.column_ref(n), name: String::new() }));
@@ -196,7 +197,7 @@ impl Binder<'_> {
             let kept = (0..shown).chain(first_id..first_id + places);
             rel = Rel::Project(Box::new(rel), kept.map(Expr::Column).collect());
         }
-        self.cursor_tables = places.unwrap_or_default();
+        self.cursor_table_oids = places.unwrap_or_default();
         Ok(BoundQuery { rel, columns, domains })
     }
 
@@ -222,7 +223,7 @@ impl Binder<'_> {
                 continue;
             }
             let ExprKind::Star(table) = &value.kind else {
-                let name = alias.clone().unwrap_or_else(|| output_name(&self.view, value));
+                let name = alias.clone().unwrap_or_else(|| output_name(&self.catalog_snapshot, value));
                 outputs.push(Output { typed: self.expr(value, scope)?, name });
                 continue;
             };
@@ -234,7 +235,7 @@ impl Binder<'_> {
             self.note_in(|notes| {
                 let name = |output: &Output| match output.typed.expr {
                     Expr::Column(n) => {
-                        scope.columns.get(n).map(|column| (column.table.clone(), column.name.clone()))
+                        scope.columns.get(n).map(|column| (column.table_alias.clone(), column.name.clone()))
                     }
                     _ => None,
                 };
@@ -449,7 +450,7 @@ pub(super) fn find_or_add_output(typed: TypedExpr, outputs: &mut Vec<Output>) ->
 pub(super) fn all_columns(scope: &Scope, table: Option<&str>, outputs: &mut Vec<Output>) {
     let of_table = |table: &str| {
         // Dropped columns have no name.
-        let is_its = |c: &ScopeColumn| c.table == table && !c.name.is_empty() && !is_hidden(c);
+        let is_its = |c: &ScopeColumn| c.table_alias == table && !c.name.is_empty() && !is_hidden(c);
         (0..scope.columns.len()).filter(|n| is_its(&scope.columns[*n])).collect()
     };
     for n in table.map_or_else(|| scope.star_columns(), of_table) {
@@ -486,7 +487,7 @@ fn reject_select_into(select: &ast::Select) -> SqlResult<()> {
 fn project_for_sort(input: Rel, exprs: Vec<Expr>, order: &[SortKey]) -> Rel {
     let is_key = |n: usize| order.iter().any(|key| key.expr == Expr::Column(n));
     let is_repeated = |key: &Expr| {
-        exprs.iter().enumerate().any(|(n, expr)| !is_key(n) && expr.any(&mut |part| part == key))
+        exprs.iter().enumerate().any(|(n, expr)| !is_key(n) && expr.any_subexpr(&mut |part| part == key))
     };
     let keys: Vec<usize> = (0..exprs.len()).filter(|n| is_key(*n) && exprs[*n].is_volatile()).collect();
     if !keys.iter().any(|n| is_repeated(&exprs[*n])) {

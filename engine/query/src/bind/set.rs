@@ -50,7 +50,7 @@ impl Binder<'_> {
     pub(super) fn set_operation_branch(&mut self, query: &ast::Query) -> SqlResult<BoundQuery> {
         self.nested(|binder| match is_bare(query) {
             true => binder.bare_body(query, true),
-            false => binder.query(query),
+            false => binder.bind_query(query),
         })
     }
 
@@ -212,8 +212,8 @@ fn converted(query: BoundQuery, types: &[SqlType]) -> Rel {
             }
             Expr::Cast(Box::new(Cast {
                 expr: Expr::Column(n),
-                from: c.ty,
-                to: *ty,
+                source_type: c.ty,
+                target_type: *ty,
                 explicit: false,
                 is_compared: false,
                 enum_type: None,

@@ -46,7 +46,7 @@ impl Binder<'_> {
         for (function, columns) in from.functions {
             let columns = if is_one && !from.columns.is_empty() { from.columns } else { columns };
             let alias = from.alias.filter(|_| is_one).map(|alias| alias.name.clone());
-            let name = alias.unwrap_or_else(|| output_name(&self.view, function));
+            let name = alias.unwrap_or_else(|| output_name(&self.catalog_snapshot, function));
             for call in separated(function) {
                 let first_operand = self.operand_domains.len();
                 let bound = self.table_function(&call, columns, &name);
@@ -64,8 +64,11 @@ impl Binder<'_> {
         if from.ordinality {
             fields.push(RowField { name: "ordinality".to_owned(), ty: SqlType::INT8 });
         }
-        let first =
-            from.functions.first().map(|(function, _)| output_name(&self.view, function)).unwrap_or_default();
+        let first = from
+            .functions
+            .first()
+            .map(|(function, _)| output_name(&self.catalog_snapshot, function))
+            .unwrap_or_default();
         let table = from.alias.map_or(first, |alias| alias.name.clone());
         let is_one_row_type = items.len() == 1 && !from.ordinality;
         let item_oid = known
@@ -81,13 +84,13 @@ impl Binder<'_> {
             let merged = name.is_none();
             let name = name.unwrap_or_default();
             ScopeColumn {
-                table: table.clone(),
+                table_alias: table.clone(),
                 name,
                 ty: field.ty,
                 table_oid: 0,
                 item_oid,
                 attnum: 0,
-                merged,
+                is_qualified_only: merged,
                 domain: column_domains.get(n).copied().unwrap_or(ValueDomain::Base),
             }
         };
@@ -124,12 +127,14 @@ impl Binder<'_> {
         if !matches!(&function.kind, ExprKind::Call(call) if builds_rows_from_json(call)) {
             return Ok(Vec::new());
         }
-        let mut fields =
-            self.input_domain_constraints(row, None)?.map_or_else(Vec::new, |rules| rules.fields.clone());
+        let mut fields = self
+            .input_domain_constraints(row, None)?
+            .map_or_else(Vec::new, |rules| rules.field_constraints.clone());
         for (n, column) in columns.iter().enumerate() {
             let declared = self.resolve_type_name(&column.ty)?;
             fields.extend(
-                self.input_domain_constraints(declared.ty, declared.user.as_deref())?.map(|rules| (n, rules)),
+                self.input_domain_constraints(declared.ty, declared.user_type.as_deref())?
+                    .map(|rules| (n, rules)),
             );
         }
         Ok(fields)
@@ -172,16 +177,16 @@ impl Binder<'_> {
                     return Err(SqlError::syntax(message));
                 }
                 Some((form, shape)) => (form, (*shape).clone()),
-                None if call.result.oid == oids::RECORD => {
+                None if call.result_type.oid == oids::RECORD => {
                     let shape = declared.ok_or_else(no_definition)?;
-                    call.declared = Some(shape.clone());
+                    call.column_definitions = Some(shape.clone());
                     (ColumnMapping::Declared(shape.clone()), (*shape).clone())
                 }
                 None if declared.is_some() => return Err(SqlError::syntax(ONLY_RECORD)),
                 None => {
                     let own = call.function.columns.first().map(|(name, _)| *name);
                     let name = own.unwrap_or(name).to_owned();
-                    (ColumnMapping::Values(1), plain(vec![RowField { name, ty: call.result }]))
+                    (ColumnMapping::Values(1), plain(vec![RowField { name, ty: call.result_type }]))
                 }
             };
             return Ok((FunctionScanItem { source: RowsSource::Call(call), form }, fields));
@@ -242,10 +247,10 @@ impl Binder<'_> {
             let form = ColumnMapping::Values(fields.len());
             return Ok(Some((form, Arc::new(RowShape { ty: SqlType::RECORD, fields }))));
         }
-        if !call.result.is_composite() {
+        if !call.result_type.is_composite() {
             return Ok(None);
         }
-        let shape = NameResolver::new(Some(&self.view), &[]).row_shape(call.result.oid);
+        let shape = NameResolver::new(Some(&self.catalog_snapshot), &[]).row_shape(call.result_type.oid);
         let shape =
             shape.ok_or_else(|| SqlError::internal("could not find the fields of a composite type"))?;
         Ok(Some((ColumnMapping::Fields(shape.fields.len()), shape)))
@@ -296,7 +301,13 @@ impl Binder<'_> {
         let args = args.into_iter().zip(&types);
         let args = args.map(|(arg, ty)| self.coerce(arg, *ty, Context::Implicit).map(|typed| typed.expr));
         let args = args.collect::<SqlResult<_>>()?;
-        Ok(SetReturningCall { function: function.run, args, types, result, declared: None })
+        Ok(SetReturningCall {
+            function: function.run,
+            args,
+            arg_types: types,
+            result_type: result,
+            column_definitions: None,
+        })
     }
 
     /// Binds a built-in set-returning function call in a select list.
@@ -313,11 +324,11 @@ impl Binder<'_> {
         let (form, ty) = match self.multi_column_result(&call)? {
             Some(_) if call.function.function.name == "_pg_expandarray" => {
                 let ty = SqlType::from_oid_unchecked(EXPANDARRAY_ROW_TYPE);
-                let shape = NameResolver::new(Some(&self.view), &[]).row_shape(ty.oid);
+                let shape = NameResolver::new(Some(&self.catalog_snapshot), &[]).row_shape(ty.oid);
                 (ColumnMapping::Record(shape.ok_or_else(no_definition)?), ty)
             }
             Some((ColumnMapping::Values(_), shape)) => (ColumnMapping::Record(shape), SqlType::RECORD),
-            _ => (ColumnMapping::Values(1), call.result),
+            _ => (ColumnMapping::Values(1), call.result_type),
         };
         let item = FunctionScanItem { source: RowsSource::Call(call), form };
         let sets = self.sets.get_or_insert_default();
@@ -369,16 +380,16 @@ impl Binder<'_> {
             }
             // A whole-row reference to the nullable side of an outer join.
             Expr::Case(whens, _) if let [(_, Expr::Row(shape, _))] = &whens[..] => Some(shape.clone()),
-            Expr::Routine(call) if call.callee.shape.is_some() => call.callee.shape.clone(),
+            Expr::Routine(call) if call.callee.result_shape.is_some() => call.callee.result_shape.clone(),
             call if let Some(shape) = crate::functions::out_parameters(call) => Some(shape),
             Expr::Param(n) if row.ty.is_row() && self.shape_of_parameter(*n).is_some() => {
                 self.shape_of_parameter(*n)
             }
             Expr::SetReturning(n) => match &self.sets.as_ref()?.get(*n)?.form {
                 ColumnMapping::Record(shape) => Some(shape.clone()),
-                _ => NameResolver::new(Some(&self.view), &[]).row_shape(row.ty.oid),
+                _ => NameResolver::new(Some(&self.catalog_snapshot), &[]).row_shape(row.ty.oid),
             },
-            _ => NameResolver::new(Some(&self.view), &[]).row_shape(row.ty.oid),
+            _ => NameResolver::new(Some(&self.catalog_snapshot), &[]).row_shape(row.ty.oid),
         }
     }
 }
@@ -504,7 +515,7 @@ fn settle(expr: &mut Expr, places: &[Option<usize>]) {
 
 fn sets_in(expr: &Expr) -> Vec<usize> {
     let mut found = Vec::new();
-    expr.any(&mut |part| {
+    expr.any_subexpr(&mut |part| {
         if let Expr::SetReturning(n) = part {
             found.push(*n);
         }

@@ -21,7 +21,7 @@ impl Binder<'_> {
     ) -> SqlResult<(BoundQuery, Vec<Expr>)> {
         self.within_expressions += 1;
         let bound = self.in_target_list(false, |binder| {
-            binder.with_outer_scope(scope, |binder| binder.nested(|binder| binder.query(query)))
+            binder.with_outer_scope(scope, |binder| binder.nested(|binder| binder.bind_query(query)))
         });
         self.within_expressions -= 1;
         if let Ok((bound, _)) = &bound {
@@ -45,7 +45,7 @@ impl Binder<'_> {
             return Expr::Subquery(self.subqueries.len() - 1);
         }
         let query = Arc::new(CorrelatedSubquery::new(subquery, self.ctx.execution_paths().rewrites));
-        Expr::SubPlan(Box::new(SubPlan { query, args }))
+        Expr::SubPlan(Box::new(SubPlan { query, outer_refs: args }))
     }
 
     /// Runs `bind` for an expression that may never be evaluated, such as a CASE branch.
@@ -140,11 +140,11 @@ impl Binder<'_> {
         let array = self.subquery_expr(elements, args);
         let test = Expr::Compare(Comparison::Eq, ty, Box::new((Expr::Column(0), Expr::Column(1))));
         let any = Expr::Quantified(Box::new(Quantified {
-            id: InListId::generate(),
-            all: false,
-            left: needle,
+            in_list_id: InListId::generate(),
+            requires_all: false,
+            left_operand: needle,
             array,
-            test,
+            comparison: test,
         }));
         Ok(condition(if not { Expr::Not(Box::new(any)) } else { any }))
     }
@@ -189,11 +189,11 @@ impl Binder<'_> {
         let elements = Subquery { rel: bound.rel, kind: SubqueryKind::Elements, ty };
         let array = self.subquery_expr(elements, args);
         Ok(condition(Expr::Quantified(Box::new(Quantified {
-            id: InListId::generate(),
-            all,
-            left: left.expr,
+            in_list_id: InListId::generate(),
+            requires_all: all,
+            left_operand: left.expr,
             array,
-            test,
+            comparison: test,
         }))))
     }
 
@@ -231,14 +231,14 @@ impl Binder<'_> {
             Arc::new(RowShape::anonymous(&left_types)),
             left.into_iter().map(|value| value.expr).collect(),
         );
-        let array = Expr::SubPlan(Box::new(SubPlan { query, args }));
+        let array = Expr::SubPlan(Box::new(SubPlan { query, outer_refs: args }));
         let test = test.expr;
         Ok(condition(Expr::Quantified(Box::new(Quantified {
-            id: InListId::generate(),
-            all,
-            left,
+            in_list_id: InListId::generate(),
+            requires_all: all,
+            left_operand: left,
             array,
-            test,
+            comparison: test,
         }))))
     }
 
@@ -320,7 +320,7 @@ impl Binder<'_> {
                 arm(equal.clone(), true, rest),
                 arm(equal, false, boolean(false)),
             ],
-            otherwise: Some(Expr::Const(Datum::Null)),
+            else_result: Some(Expr::Const(Datum::Null)),
         })))
     }
 }

@@ -24,17 +24,19 @@ pub(super) fn may_mention_system_columns(source: &str) -> bool {
 impl Binder<'_> {
     /// Returns the aliases of the FROM items that have system columns and match the qualifier `table`.
     fn tables_with_system_columns<'s>(&self, table: Option<&str>, scope: &'s Scope) -> Vec<&'s str> {
-        let named =
-            scope.columns.iter().filter(|c| !c.name.is_empty() && table.is_none_or(|table| c.table == table));
+        let named = scope
+            .columns
+            .iter()
+            .filter(|c| !c.name.is_empty() && table.is_none_or(|table| c.table_alias == table));
         let mut items: Vec<_> = named
             .filter(|c| c.item_oid != 0 && c.item_oid == c.table_oid)
-            .map(|c| (c.table.as_str(), c.item_oid))
+            .map(|c| (c.table_alias.as_str(), c.item_oid))
             .collect();
         items.sort_unstable();
         items.dedup();
         // A built-in view may stand for one of PostgreSQL's catalog tables.
         if !matches!(items[..], [(_, oid)] if oid < FIRST_USER_OID) {
-            items.retain(|(_, oid)| !matches!(self.view.relation(*oid), Some(Relation::View(_))));
+            items.retain(|(_, oid)| !matches!(self.catalog_snapshot.relation(*oid), Some(Relation::View(_))));
         }
         items.into_iter().map(|(alias, _)| alias).collect()
     }
@@ -59,8 +61,9 @@ impl Binder<'_> {
             }
         };
         // In a null-extended row of an outer join, the row ID is NULL and so are the system columns.
-        let nullable_id =
-            scope.hidden(table, is_id).filter(|n| scope.nullable_tables.contains(&scope.columns[*n].table));
+        let nullable_id = scope
+            .hidden(table, is_id)
+            .filter(|n| scope.nullable_tables.contains(&scope.columns[*n].table_alias));
         let constant = |datum, ty| {
             let Some(id) = nullable_id else { return Some(Ok(TypedExpr::new(Expr::Const(datum), ty))) };
             let when = (Expr::IsNull(true, Box::new(Expr::Column(id))), Expr::Const(datum));
@@ -103,7 +106,8 @@ impl Binder<'_> {
     /// Binds `tableoid` for an inserted row. For a partitioned table, this is the partition that the row is routed to.
     fn table_of_new_row(&mut self, owner: u32) -> SqlResult<TypedExpr> {
         let table = TypedExpr::new(Expr::Const(Datum::Oid(owner)), SqlType::OID);
-        let Some(divided) = self.view.table(owner).filter(|table| table.partitioning.is_some()) else {
+        let Some(divided) = self.catalog_snapshot.table(owner).filter(|table| table.partitioning.is_some())
+        else {
             return Ok(table);
         };
         let values = divided.columns.iter().enumerate().map(|(n, c)| TypedExpr::new(Expr::Column(n), c.ty));
@@ -112,8 +116,11 @@ impl Binder<'_> {
 
     /// Derives `tableoid` from the values of a row. These identify a partition, but not a child table.
     fn table_of_stored_row(&mut self, owner: u32) -> SqlResult<TypedExpr> {
-        let hierarchy = self.view.table(owner).and_then(|table| self.view.expand_hierarchy(table));
-        if hierarchy.is_some_and(|hierarchy| hierarchy.inherited) {
+        let hierarchy = self
+            .catalog_snapshot
+            .table(owner)
+            .and_then(|table| self.catalog_snapshot.expand_hierarchy(table));
+        if hierarchy.is_some_and(|hierarchy| hierarchy.is_inheritance) {
             return Err(SqlError::unsupported("tableoid in a policy on a table with child tables"));
         }
         self.table_of_new_row(owner)

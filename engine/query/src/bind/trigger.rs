@@ -17,17 +17,17 @@ use crate::expr::Expr;
 #[derive(Debug)]
 pub struct Triggers {
     /// Schema, name and OID of the relation.
-    pub relation: (String, String, u32),
+    pub relation_identity: (String, String, u32),
     /// The number of columns, including dropped ones.
-    pub width: usize,
+    pub column_count: usize,
     /// The positions of the columns that are not dropped.
     live: Vec<usize>,
     /// The positions of the generated columns.
-    pub generated: Vec<usize>,
+    pub generated_columns: Vec<usize>,
     /// The row type that trigger functions see.
-    pub shape: Arc<RowShape>,
+    pub row_shape: Arc<RowShape>,
     /// The triggers in firing order: exclusion constraint checks first, then the others by name.
-    pub all: Vec<BoundTrigger>,
+    pub in_firing_order: Vec<BoundTrigger>,
 }
 
 /// The action that a trigger performs.
@@ -75,7 +75,7 @@ fn exclusion_trigger(table: &TableInfo, index: &IndexInfo) -> BoundTrigger {
         info: Arc::new(info),
         action: TriggerAction::CheckExclusion,
         condition: None,
-        columns: Vec::new(),
+        update_of_columns: Vec::new(),
     }
 }
 
@@ -92,7 +92,7 @@ pub struct BoundTrigger {
     /// The WHEN condition, over the old row followed by the new row.
     pub condition: Option<Expr>,
     /// The columns listed in UPDATE OF, as positions in the table.
-    pub columns: Vec<usize>,
+    pub update_of_columns: Vec<usize>,
 }
 
 impl Triggers {
@@ -105,10 +105,10 @@ impl Triggers {
         event: TriggerEventSet,
         set: Option<&'t [usize]>,
     ) -> impl Iterator<Item = &'t BoundTrigger> {
-        self.all.iter().filter(move |one| {
-            let is_meant = one.columns.is_empty()
+        self.in_firing_order.iter().filter(move |one| {
+            let is_meant = one.update_of_columns.is_empty()
                 || event != TriggerEventSet::UPDATE
-                || set.is_none_or(|set| one.columns.iter().any(|n| set.contains(n)));
+                || set.is_none_or(|set| one.update_of_columns.iter().any(|n| set.contains(n)));
             one.info.time == time
                 && one.info.each_row == each_row
                 && one.info.events.contains(event)
@@ -118,12 +118,12 @@ impl Triggers {
 
     /// Whether any trigger uses transition tables.
     pub fn uses_transition_tables(&self) -> bool {
-        self.all.iter().any(|one| one.info.old_table.is_some() || one.info.new_table.is_some())
+        self.in_firing_order.iter().any(|one| one.info.old_table.is_some() || one.info.new_table.is_some())
     }
 
     /// Whether any trigger is a row-level trigger.
     pub fn has_row_triggers(&self) -> bool {
-        self.all.iter().any(|one| one.info.each_row)
+        self.in_firing_order.iter().any(|one| one.info.each_row)
     }
 
     /// Returns a row without its dropped columns, as trigger functions see it.
@@ -133,7 +133,7 @@ impl Triggers {
 
     /// Converts a row returned by a trigger function to the table's layout, with NULL in dropped columns.
     pub fn with_dropped_columns(&self, shown: Vec<Datum>) -> Vec<Datum> {
-        let mut row = vec![Datum::Null; self.width];
+        let mut row = vec![Datum::Null; self.column_count];
         self.live.iter().zip(shown).for_each(|(n, value)| row[*n] = value);
         row
     }
@@ -150,10 +150,10 @@ impl Binder<'_> {
     pub fn bind_triggers(&mut self, table: &Arc<TableInfo>) -> SqlResult<Option<Arc<Triggers>>> {
         let exclusions = table.indexes.iter().filter(|index| index.exclusion.is_some());
         let mut asking: Vec<BoundTrigger> = exclusions.map(|index| exclusion_trigger(table, index)).collect();
-        if !self.view.has_triggers() && asking.is_empty() {
+        if !self.catalog_snapshot.has_triggers() && asking.is_empty() {
             return Ok(None);
         }
-        let view = self.view.clone();
+        let view = self.catalog_snapshot.clone();
         let (mut all, mut of, mut is_own) = (Vec::new(), Some(table.clone()), true);
         while let Some(from) = of {
             for info in view.triggers_on(from.oid) {
@@ -172,14 +172,14 @@ impl Binder<'_> {
                     Some(text) => {
                         let mut bound = self.stored_trigger_condition(from.oid, text)?;
                         if !is_own {
-                            bound.substitute(&old_and_new_in_partition(&from, table));
+                            bound.substitute_columns(&old_and_new_in_partition(&from, table));
                         }
                         Some(bound)
                     }
                     None => None,
                 };
                 let columns = info.columns.iter().filter_map(named).collect();
-                all.push(BoundTrigger { info: info.clone(), action, condition, columns });
+                all.push(BoundTrigger { info: info.clone(), action, condition, update_of_columns: columns });
             }
             of = from.partition_of.as_ref().and_then(|of| view.table(of.parent)).cloned();
             is_own = false;
@@ -192,12 +192,16 @@ impl Binder<'_> {
             return Ok(None);
         }
         Ok(Some(Arc::new(Triggers {
-            relation: (table.schema.clone(), table.name.clone(), table.oid),
-            width: table.columns.len(),
+            relation_identity: (table.schema.clone(), table.name.clone(), table.oid),
+            column_count: table.columns.len(),
             live: table.live_columns().map(|(n, _)| n).collect(),
-            generated: table.live_columns().filter(|(_, column)| column.generated).map(|(n, _)| n).collect(),
-            shape: Arc::new(sextant_catalog::row_shape(table)),
-            all: asking,
+            generated_columns: table
+                .live_columns()
+                .filter(|(_, column)| column.generated)
+                .map(|(n, _)| n)
+                .collect(),
+            row_shape: Arc::new(sextant_catalog::row_shape(table)),
+            in_firing_order: asking,
         })))
     }
 
@@ -209,21 +213,25 @@ impl Binder<'_> {
     /// Makes a trigger for UPDATE OF a generated column fire when one of its inputs is assigned. As in PostgreSQL, it fires for
     /// every update if a BEFORE ROW trigger could change the inputs.
     fn watch_generation_inputs(&mut self, table: &TableInfo, all: &mut [BoundTrigger]) -> SqlResult<()> {
-        if !all.iter().flat_map(|one| &one.columns).any(|n| table.columns[*n].generated) {
+        if !all.iter().flat_map(|one| &one.update_of_columns).any(|n| table.columns[*n].generated) {
             return Ok(());
         }
-        // Also search the catalog, because `all` omits the row triggers of a partitioned table.
+        // Also search the catalog, because `in_firing_order` omits the row triggers of a partitioned table.
         let may_change =
-            all.iter().map(|one| &one.info).chain(self.view.triggers_on(table.oid).iter()).any(|info| {
-                info.each_row
-                    && info.time == TriggerFiringTime::Before
-                    && info.events.contains(TriggerEventSet::UPDATE)
-            });
-        for (n, value) in self.without_recording_calls(|binder| binder.row_constraints(table))?.generated {
-            for one in all.iter_mut().filter(|one| one.columns.contains(&n)) {
+            all.iter().map(|one| &one.info).chain(self.catalog_snapshot.triggers_on(table.oid).iter()).any(
+                |info| {
+                    info.each_row
+                        && info.time == TriggerFiringTime::Before
+                        && info.events.contains(TriggerEventSet::UPDATE)
+                },
+            );
+        for (n, value) in
+            self.without_recording_calls(|binder| binder.bind_row_constraints(table))?.generated_columns
+        {
+            for one in all.iter_mut().filter(|one| one.update_of_columns.contains(&n)) {
                 match may_change {
-                    true => one.columns.clear(),
-                    false => value.collect_columns(&mut one.columns),
+                    true => one.update_of_columns.clear(),
+                    false => value.collect_columns(&mut one.update_of_columns),
                 }
             }
         }
@@ -232,7 +240,7 @@ impl Binder<'_> {
 
     /// Collects the enabled triggers of a view.
     pub(crate) fn triggers_of_view(&mut self, of: &ViewInfo) -> SqlResult<Option<Arc<Triggers>>> {
-        let view = self.view.clone();
+        let view = self.catalog_snapshot.clone();
         let mut all = Vec::new();
         for info in view.triggers_on(of.oid) {
             if !self.should_fire(&info.state) {
@@ -244,7 +252,12 @@ impl Binder<'_> {
                 .as_deref()
                 .map(|text| self.stored_trigger_condition(of.oid, text))
                 .transpose()?;
-            all.push(BoundTrigger { info: info.clone(), action, condition, columns: info.columns.clone() });
+            all.push(BoundTrigger {
+                info: info.clone(),
+                action,
+                condition,
+                update_of_columns: info.columns.clone(),
+            });
         }
         if all.is_empty() { Ok(None) } else { self.view_triggers(of, all).map(Some) }
     }
@@ -254,12 +267,12 @@ impl Binder<'_> {
         let shape = self.name_resolver().row_shape(of.oid + ROW_TYPE_OID_OFFSET);
         let shape = shape.ok_or_else(|| SqlError::internal("could not find the row type of a view"))?;
         Ok(Arc::new(Triggers {
-            relation: (of.schema.clone(), of.name.clone(), of.oid),
-            width: of.columns.len(),
+            relation_identity: (of.schema.clone(), of.name.clone(), of.oid),
+            column_count: of.columns.len(),
             live: (0..of.columns.len()).collect(),
-            generated: Vec::new(),
-            shape,
-            all,
+            generated_columns: Vec::new(),
+            row_shape: shape,
+            in_firing_order: all,
         }))
     }
 
@@ -275,7 +288,7 @@ impl Binder<'_> {
         let scope = self.trigger_scope(relation);
         // Reject `tableoid` on a partitioned table, because OLD and NEW do not identify their partition.
         let mut names_table = false;
-        if self.view.is_partitioned(relation) {
+        if self.catalog_snapshot.is_partitioned(relation) {
             sextant_parser::walk_expression(&mut condition.clone(), &mut |node| {
                 if let sextant_parser::Node::Expr(ast::Expr { kind: ast::ExprKind::Column(names), .. }) = node
                 {
@@ -327,6 +340,6 @@ impl Binder<'_> {
 
     /// Returns a resolver for catalog object names that uses the session's search path.
     pub fn name_resolver(&self) -> NameResolver<'_> {
-        NameResolver::new(Some(&self.view), &self.ctx.session().search_path)
+        NameResolver::new(Some(&self.catalog_snapshot), &self.ctx.session().search_path)
     }
 }

@@ -22,7 +22,7 @@ pub struct ResolvedType {
     /// The type of the values. For a domain, this is the base type.
     pub ty: SqlType,
     /// The type's definition, if it is user-defined.
-    pub user: Option<Arc<TypeInfo>>,
+    pub user_type: Option<Arc<TypeInfo>>,
 }
 
 /// Looks up a user-defined type in the named schema, or else along the search path.
@@ -60,7 +60,7 @@ impl Binder<'_> {
             if let Some(info) = self.row_type(oid) {
                 return Ok(ResolvedType {
                     ty: identifiers::apply_array_bounds(info.value_type(), name)?,
-                    user: Some(info),
+                    user_type: Some(info),
                 });
             }
             // Keys are loaded before relations, and are bound without them.
@@ -70,17 +70,17 @@ impl Binder<'_> {
                 )
                 .hint("Use the columns themselves, or a type from CREATE TYPE."));
             }
-            let user = self.view.type_info(oid).cloned();
+            let user = self.catalog_snapshot.type_info(oid).cloned();
             let user = user.ok_or_else(|| {
                 SqlError::corrupt("a stored definition references a type that no longer exists")
             })?;
             return Ok(ResolvedType {
                 ty: identifiers::apply_array_bounds(user.value_type(), name)?,
-                user: Some(user),
+                user_type: Some(user),
             });
         }
         if let Some(ty) = identifiers::resolve_builtin_type(name)? {
-            return Ok(ResolvedType { ty, user: None });
+            return Ok(ResolvedType { ty, user_type: None });
         }
         let (schema, bare) = (name.name.schema(), name.name.name());
         if let Some(schema) = schema
@@ -91,15 +91,15 @@ impl Binder<'_> {
             own.name.parts.drain(..own.name.parts.len() - 1);
             return Ok(ResolvedType {
                 ty: identifiers::resolve_builtin_type(&own)?.unwrap_or(SqlType::CITEXT),
-                user: None,
+                user_type: None,
             });
         }
-        let find = |name: &str| find_type(&self.view, self.ctx, schema, name);
+        let find = |name: &str| find_type(&self.catalog_snapshot, self.ctx, schema, name);
         if let Some(info) = self.row_type_named(schema, bare)? {
             self.note_type(schema, bare, info.oid);
             return Ok(ResolvedType {
                 ty: identifiers::apply_array_bounds(info.value_type(), name)?,
-                user: Some(info),
+                user_type: Some(info),
             });
         }
         let user = match self.recorded_type(schema, bare) {
@@ -118,7 +118,7 @@ impl Binder<'_> {
                     let user = element.ok_or_else(|| undefined_type(schema, bare))?;
                     self.note_type(schema, &user.name, user.oid);
                     let ty = user.value_type().array().ok_or_else(|| undefined_type(schema, bare))?;
-                    return Ok(ResolvedType { ty, user: Some(user) });
+                    return Ok(ResolvedType { ty, user_type: Some(user) });
                 }
             },
         };
@@ -126,12 +126,15 @@ impl Binder<'_> {
             return Err(identifiers::modifier_not_allowed_error(bare));
         }
         self.note_type(schema, bare, user.oid);
-        Ok(ResolvedType { ty: identifiers::apply_array_bounds(user.value_type(), name)?, user: Some(user) })
+        Ok(ResolvedType {
+            ty: identifiers::apply_array_bounds(user.value_type(), name)?,
+            user_type: Some(user),
+        })
     }
 
     /// Returns a relation's row type, given the OID of that type.
     fn row_type(&self, oid: u32) -> Option<Arc<TypeInfo>> {
-        self.view.row_type(oid.checked_sub(ROW_TYPE_OID_OFFSET)?)
+        self.catalog_snapshot.row_type(oid.checked_sub(ROW_TYPE_OID_OFFSET)?)
     }
 
     /// Looks up a relation's row type by name, unless the search path finds another type of that name first.
@@ -142,14 +145,17 @@ impl Binder<'_> {
         if self.recorded_type(schema, name).is_some() {
             return Ok(None);
         }
-        let other = find_type(&self.view, self.ctx, schema, name)?;
-        let found = super::find_relation(&self.view, self.ctx, schema, name)?.filter(|relation| {
-            other.is_none_or(|other| {
-                let mut before =
-                    self.ctx.effective_search_path(&self.view).take_while(|one| *one != other.namespace);
-                before.any(|one| one == relation.name().0)
-            })
-        });
+        let other = find_type(&self.catalog_snapshot, self.ctx, schema, name)?;
+        let found =
+            super::find_relation(&self.catalog_snapshot, self.ctx, schema, name)?.filter(|relation| {
+                other.is_none_or(|other| {
+                    let mut before = self
+                        .ctx
+                        .effective_search_path(&self.catalog_snapshot)
+                        .take_while(|one| *one != other.namespace);
+                    before.any(|one| one == relation.name().0)
+                })
+            });
         Ok(found.and_then(|of| self.row_type(of.oid() + ROW_TYPE_OID_OFFSET)))
     }
 
@@ -158,12 +164,12 @@ impl Binder<'_> {
         let of_user = |ty: &SqlType| ty.is_enum() || ty.is_composite();
         let of = ty.element().filter(of_user).unwrap_or(ty);
         let brackets = if of == ty { "" } else { "[]" };
-        match self.view.user_type_info(of) {
+        match self.catalog_snapshot.user_type_info(of) {
             Some(info) => self.user_type_display_name(info) + brackets,
             None => match of
                 .oid
                 .checked_sub(ROW_TYPE_OID_OFFSET)
-                .and_then(|relation| self.view.row_type(relation))
+                .and_then(|relation| self.catalog_snapshot.row_type(relation))
             {
                 Some(info) => self.user_type_display_name(&info) + brackets,
                 None => ty.name().to_owned(),
@@ -173,7 +179,7 @@ impl Binder<'_> {
 
     /// Returns a user-defined type's name as error messages spell it.
     pub(super) fn user_type_display_name(&self, info: &TypeInfo) -> String {
-        let names = NameResolver::new(Some(&self.view), &self.ctx.session().search_path);
+        let names = NameResolver::new(Some(&self.catalog_snapshot), &self.ctx.session().search_path);
         let name = names.object_name(SqlType::REGTYPE, info.oid);
         name.unwrap_or_else(|| TypeInfo::format_name(&info.schema, &info.name))
     }
@@ -189,7 +195,7 @@ impl Binder<'_> {
 
     /// Returns the definition of an enum type.
     pub(crate) fn enum_type(&self, ty: SqlType) -> SqlResult<Arc<EnumType>> {
-        let of = self.view.type_info(ty.oid).and_then(|info| info.enum_type()).cloned();
+        let of = self.catalog_snapshot.type_info(ty.oid).and_then(|info| info.enum_type()).cloned();
         of.ok_or_else(|| {
             SqlError::new(sqlstate::UNDEFINED_OBJECT, format!("type with OID {} does not exist", ty.oid))
         })
@@ -207,7 +213,7 @@ impl Binder<'_> {
 
     /// Returns the OID of the user-defined relation that a name refers to, unless a CTE shadows it.
     fn stored_relation_oid(&self, name: &ObjectName) -> Option<u32> {
-        if self.spellings.as_ref().is_some_and(|spellings| spellings.is_cte_reference(name)) {
+        if self.resolutions.as_ref().is_some_and(|spellings| spellings.is_cte_reference(name)) {
             return None;
         }
         self.find_relation(name).ok()?.map(|found| found.oid()).filter(|oid| *oid >= FIRST_USER_OID)
@@ -220,13 +226,13 @@ impl Binder<'_> {
             _ => None,
         };
         f(&OidResolvers {
-            ty: &|name| Ok(self.resolve_type_or_row_type(name)?.user.map(|user| user.oid)),
-            literal: &literal,
-            routine: &|call| self.stored_routine_oid(call),
-            relation: &|name| self.stored_relation_oid(name),
-            spellings: self.spellings.as_ref(),
-            collation: &|name| {
-                let found = find_collation(&self.view, self.ctx, name).ok();
+            resolve_type: &|name| Ok(self.resolve_type_or_row_type(name)?.user_type.map(|user| user.oid)),
+            resolve_regclass_literal: &literal,
+            resolve_routine: &|call| self.stored_routine_oid(call),
+            resolve_relation: &|name| self.stored_relation_oid(name),
+            binder_resolutions: self.resolutions.as_ref(),
+            resolve_collation: &|name| {
+                let found = find_collation(&self.catalog_snapshot, self.ctx, name).ok();
                 found.map(|found| found.oid).filter(|oid| *oid >= FIRST_USER_OID)
             },
         })

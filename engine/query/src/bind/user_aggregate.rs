@@ -19,19 +19,19 @@ use crate::expr::cast::Context;
 pub struct AggregateSupportCall {
     pub expr: Expr,
     /// Whether the function is strict, and so is not called with NULL inputs.
-    pub strict: bool,
+    pub is_strict: bool,
 }
 
 /// The initial state and support functions of an aggregate, in either plain or moving-aggregate mode.
 #[derive(Debug, Clone)]
 pub struct UserAggregateFunctions {
-    pub initial: Datum,
+    pub initial_state: Datum,
     pub transition: AggregateSupportCall,
     /// The first argument cast to the state type. It initializes the state if the transition function is strict and the initial
     /// state is NULL.
-    pub first: Option<Expr>,
-    pub inverse: Option<AggregateSupportCall>,
-    pub finish: Option<AggregateSupportCall>,
+    pub first_arg_as_state: Option<Expr>,
+    pub inverse_transition: Option<AggregateSupportCall>,
+    pub final_function: Option<AggregateSupportCall>,
 }
 
 /// A user-defined aggregate, bound for the argument types of one call.
@@ -43,7 +43,7 @@ pub struct UserAggregate {
     /// Whether the start of the window frame moves, so that moving-aggregate mode is used if the aggregate has one.
     moves: bool,
     /// The number of direct arguments, if this is an ordered-set aggregate.
-    pub direct: Option<usize>,
+    pub direct_arg_count: Option<usize>,
 }
 
 impl UserAggregate {
@@ -88,15 +88,15 @@ impl Binder<'_> {
     ) -> SqlResult<(AggregateSupportCall, SqlType)> {
         let variables = Variables {
             types: types.iter().map(|ty| VariableType::Value(*ty)).collect(),
-            arguments: (0..types.len()).collect(),
+            argument_indexes: (0..types.len()).collect(),
             ..Variables::default()
         };
-        let mut inner = Binder::detached(self.ctx, self.view.clone());
+        let mut inner = Binder::detached(self.ctx, self.catalog_snapshot.clone());
         inner.db = self.db;
         inner.variables = Some(Arc::new(variables));
         let TypedExpr { mut expr, ty, .. } = inner.expr(call, &Scope::default())?;
         params_to_columns(&mut expr, &inner.used_variables);
-        Ok((AggregateSupportCall { strict: is_strict(&expr), expr }, ty))
+        Ok((AggregateSupportCall { is_strict: is_strict(&expr), expr }, ty))
     }
 
     /// Binds a user-defined aggregate for the given argument types.
@@ -114,7 +114,13 @@ impl Binder<'_> {
         };
         let plain = bound(&of.plain)?;
         let moving = of.moving.as_ref().map(bound).transpose()?;
-        Ok(UserAggregate { oid: routine.oid, plain, with_moving_mode: moving, moves: false, direct })
+        Ok(UserAggregate {
+            oid: routine.oid,
+            plain,
+            with_moving_mode: moving,
+            moves: false,
+            direct_arg_count: direct,
+        })
     }
 
     fn user_aggregate_functions(
@@ -138,13 +144,19 @@ impl Binder<'_> {
             None => Datum::Null,
         };
         let first = match types.get(direct) {
-            Some(ty) if transition.strict && initial.is_null() => {
+            Some(ty) if transition.is_strict && initial.is_null() => {
                 let arg = TypedExpr::new(Expr::Column(0), *ty);
                 Some(self.coerce(arg, state, Context::Implicit)?.expr)
             }
             _ => None,
         };
-        Ok(UserAggregateFunctions { initial, transition, first, inverse, finish })
+        Ok(UserAggregateFunctions {
+            initial_state: initial,
+            transition,
+            first_arg_as_state: first,
+            inverse_transition: inverse,
+            final_function: finish,
+        })
     }
 
     /// Parses `text` as a value of an aggregate's state type.

@@ -69,11 +69,11 @@ impl Binder<'_> {
     /// casts that are created or dropped later do not change it.
     fn resolve_user_cast(&self, from: SqlType, to: SqlType, context: Context) -> Option<Arc<RoutineInfo>> {
         if let Some(recorded) = self.recorded_cast(from, to, context) {
-            return self.view.routine(recorded).cloned();
+            return self.catalog_snapshot.routine(recorded).cloned();
         }
         let is_allowed =
             |routine: &&Arc<RoutineInfo>| routine.cast().is_some_and(|of| of.coercion_context() <= context);
-        let current = self.view.cast(from.oid, to.oid).filter(is_allowed);
+        let current = self.catalog_snapshot.cast(from.oid, to.oid).filter(is_allowed);
         let is_builtin =
             || current.is_none() && [from, to].iter().all(|ty| SqlType::from_oid(ty.oid).is_some());
         if self.recorder.is_some() && from.oid != oids::UNKNOWN && !is_builtin() {
@@ -87,7 +87,7 @@ impl Binder<'_> {
     fn plain_cast_function(&self, cast: &RoutineInfo) -> Option<u32> {
         let call = stored_expr::parse_stored_expression(cast.cast()?.call.as_deref()?).ok()?;
         let ExprKind::Call(call) = &call.kind else { return None };
-        let function = self.view.routine(stored_expr::routine_oid_in_name(&call.name)?)?;
+        let function = self.catalog_snapshot.routine(stored_expr::routine_oid_in_name(&call.name)?)?;
         function
             .input_oids()
             .into_iter()
@@ -150,7 +150,7 @@ impl Binder<'_> {
         if self.db.is_none() || operand.ty.is_string() || operand.ty.oid == oids::UNKNOWN {
             return self.coerce(operand, SqlType::TEXT, Context::Assignment);
         }
-        let Some(cast) = self.view.cast(operand.ty.oid, oids::TEXT).cloned() else {
+        let Some(cast) = self.catalog_snapshot.cast(operand.ty.oid, oids::TEXT).cloned() else {
             return self.convert_with_enum(operand, SqlType::TEXT, false);
         };
         self.note_in(|notes| notes.cast_operands.extend(operand.node.map(|(node, _)| node)));
@@ -164,7 +164,7 @@ impl Binder<'_> {
         right: TypedExpr,
     ) -> SqlResult<(TypedExpr, TypedExpr)> {
         if left.ty.oid == right.ty.oid
-            || self.view.routines_named(sextant_catalog::CAST_ROUTINE_NAME).is_empty()
+            || self.catalog_snapshot.routines_named(sextant_catalog::CAST_ROUTINE_NAME).is_empty()
                 && self.recorded_references().is_none()
                 && self.recorder.is_none()
         {

@@ -135,7 +135,7 @@ impl Binder<'_> {
             {
                 self.common_element_domain(rest.iter().map(|one| &one.right).chain([&**first]), operands)
             }
-            (K::Call(call), _) if self.view.routines_named(call.name.name()).is_empty() => {
+            (K::Call(call), _) if self.catalog_snapshot.routines_named(call.name.name()).is_empty() => {
                 self.domain_of_builtin_call(call, operands)
             }
             _ => ValueDomain::Base,
@@ -145,7 +145,7 @@ impl Binder<'_> {
     fn domain_of_result(&self, result: DeclaredType) -> ValueDomain {
         match is_polymorphic(result.ty) {
             true => ValueDomain::Unknown,
-            false => ValueDomain::declared(result.domain(&self.view).map(|info| &**info)),
+            false => ValueDomain::declared(result.domain(&self.catalog_snapshot).map(|info| &**info)),
         }
     }
 
@@ -184,7 +184,8 @@ impl Binder<'_> {
     /// Returns the domain of the elements if `domain` is over an array, and otherwise `domain` itself.
     pub(super) fn element_domain(&self, domain: ValueDomain) -> ValueDomain {
         let ValueDomain::Of(oid) = domain else { return domain };
-        let mut bases = std::iter::successors(self.view.type_info(oid), |info| info.domain()?.below.as_ref());
+        let mut bases =
+            std::iter::successors(self.catalog_snapshot.type_info(oid), |info| info.domain()?.below.as_ref());
         ValueDomain::declared(bases.find(|info| !info.value_type().is_array()).map(|info| &**info))
     }
 
@@ -207,7 +208,9 @@ impl Binder<'_> {
                 .outputs()
                 .nth(n)
                 .map_or(ValueDomain::Unknown, |output| self.domain_of_result(output.of)),
-            (RowsSource::Call(bound), ExprKind::Call(call)) if is_scalar && bound.declared.is_none() => {
+            (RowsSource::Call(bound), ExprKind::Call(call))
+                if is_scalar && bound.column_definitions.is_none() =>
+            {
                 self.domain_of_builtin_call(call, &operands)
             }
             (RowsSource::Value(_), _) if is_scalar => operand_domain(&operands, function),
@@ -227,7 +230,9 @@ impl Binder<'_> {
         let oid =
             row.oid.checked_sub(sextant_values::types::ROW_TYPE_OID_OFFSET).filter(|_| row.is_composite());
         // The columns of a view do not store their domains.
-        let oid = oid.filter(|oid| self.view.relation(*oid).is_none() || self.view.table(*oid).is_some());
+        let oid = oid.filter(|oid| {
+            self.catalog_snapshot.relation(*oid).is_none() || self.catalog_snapshot.table(*oid).is_some()
+        });
         let columns = oid.and_then(|oid| self.columns_of_rows(oid)).unwrap_or_default();
         let column = columns.iter().filter(|column| !column.dropped).nth(n);
         column.map_or(ValueDomain::Unknown, |column| ValueDomain::declared(column.declared.as_deref()))

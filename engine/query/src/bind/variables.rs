@@ -29,7 +29,8 @@ impl Binder<'_> {
     pub(super) fn refuse_ambiguous(&self, names: &[String]) -> SqlResult<()> {
         match self.variables_here() {
             Some(variables)
-                if variables.conflict == VariableConflict::Error && variables.find(names).is_some() =>
+                if variables.conflict_resolution == VariableConflict::Error
+                    && variables.find(names).is_some() =>
             {
                 let message = format!("column reference \"{}\" is ambiguous", names.join("."));
                 Err(SqlError::new(sqlstate::AMBIGUOUS_COLUMN, message)
@@ -41,7 +42,8 @@ impl Binder<'_> {
 
     /// Resolves a name as a variable if variables take precedence over columns.
     pub(super) fn variable_first(&mut self, names: &[String]) -> Option<SqlResult<TypedExpr>> {
-        self.variables_here().filter(|variables| variables.conflict == VariableConflict::Variable)?;
+        self.variables_here()
+            .filter(|variables| variables.conflict_resolution == VariableConflict::Variable)?;
         self.variable(names)
     }
 
@@ -53,7 +55,7 @@ impl Binder<'_> {
             self.note(format!("{ROUTINE_LABEL}{}", names[0]), 0);
         }
         let name = || names[names.len() - rest.len() - 1].clone();
-        let of = |variable, field, ty| (VariableUse { variable, field }, ty);
+        let of = |variable, field, ty| (VariableUse { variable_index: variable, field_index: field }, ty);
         let (used, ty) = match (&variables.types[place], rest) {
             (VariableType::Value(ty), []) => of(place, None, *ty),
             (VariableType::Row(shape), []) => of(place, None, shape.ty),
@@ -63,7 +65,7 @@ impl Binder<'_> {
                     return Some(Err(SqlError::new(sqlstate::UNDEFINED_COLUMN, message)));
                 };
                 self.note_fields(self.known_fields(shape.ty, shape).iter().flat_map(|known| known.get(n)));
-                let number = variables.arguments.iter().position(|argument| *argument == place);
+                let number = variables.argument_indexes.iter().position(|argument| *argument == place);
                 self.notation = number.map(|n| Notation::ArgumentField(n as u32 + 1));
                 of(place, Some(n), shape.fields[n].ty)
             }
@@ -77,29 +79,29 @@ impl Binder<'_> {
     pub(super) fn argument(&mut self, number: u32) -> Option<TypedExpr> {
         let variables = self.variables_here()?;
         let place = usize::try_from(number).ok()?.checked_sub(1)?;
-        let variable = *variables.arguments.get(place)?;
+        let variable = *variables.argument_indexes.get(place)?;
         let ty = match &variables.types[variable] {
             VariableType::Value(ty) => *ty,
             VariableType::Row(shape) => shape.ty,
             VariableType::Unassigned => return None,
         };
-        Some(self.used(VariableUse { variable, field: None }, ty))
+        Some(self.used(VariableUse { variable_index: variable, field_index: None }, ty))
     }
 
     /// Binds a reference to a transition table.
     pub(super) fn transition_table(&self, name: &str, shown: &str) -> Option<(Rel, Scope)> {
         let variables = self.variables_here()?;
-        let table = variables.tables.iter().find(|table| table.name == name)?;
+        let table = variables.transition_tables.iter().find(|table| table.name == name)?;
         let row = |row: &Vec<Datum>| row.iter().cloned().map(Expr::Const).collect();
         let rows = table.rows.iter().map(row).collect();
         let columns = table.shape.fields.iter().map(|field| ScopeColumn {
-            table: shown.to_owned(),
+            table_alias: shown.to_owned(),
             name: field.name.clone(),
             ty: field.ty,
             table_oid: 0,
             item_oid: 0,
             attnum: 0,
-            merged: false,
+            is_qualified_only: false,
             domain: ValueDomain::Unknown,
         });
         let scope = Scope { columns: columns.collect(), ..Scope::default() };
@@ -111,20 +113,21 @@ impl Binder<'_> {
         let known = self.used_variables.iter().position(|other| *other == one);
         let n = known.unwrap_or_else(|| {
             self.used_variables.push(one);
-            self.params.push(Some(ty));
+            self.param_types.push(Some(ty));
             self.used_variables.len() - 1
         });
-        let domain = self.variables.as_ref().and_then(|all| match (&all.types[one.variable], one.field) {
-            (VariableType::Row(shape), Some(field)) => Some(self.domain_of_field(shape.ty, field)),
-            _ => all.domains.get(one.variable).copied(),
-        });
+        let domain =
+            self.variables.as_ref().and_then(|all| match (&all.types[one.variable_index], one.field_index) {
+                (VariableType::Row(shape), Some(field)) => Some(self.domain_of_field(shape.ty, field)),
+                _ => all.domains.get(one.variable_index).copied(),
+            });
         TypedExpr::new(Expr::Param(n), ty).with_domain(domain.unwrap_or_default())
     }
 
     /// Returns the fields of the row variable that parameter `n` passes.
     pub(super) fn shape_of_parameter(&self, n: usize) -> Option<Arc<RowShape>> {
-        let of = self.used_variables.get(n).filter(|used| used.field.is_none())?;
-        match self.variables.as_ref()?.types.get(of.variable)? {
+        let of = self.used_variables.get(n).filter(|used| used.field_index.is_none())?;
+        match self.variables.as_ref()?.types.get(of.variable_index)? {
             VariableType::Row(shape) => Some(shape.clone()),
             _ => None,
         }

@@ -14,18 +14,22 @@ impl Binder<'_> {
     /// Returns the constraints that every stored row of a table must satisfy. Skips NOT VALID constraints, and those that cannot
     /// be bound, which the definition check reports.
     pub fn constraints_to_verify(&mut self, table: &TableInfo) -> RowConstraints {
-        let mut rules =
-            RowConstraints { partition: self.partition_constraint(table), ..RowConstraints::default() };
+        let mut rules = RowConstraints {
+            partition_constraint: self.partition_constraint(table),
+            ..RowConstraints::default()
+        };
         for (n, column) in table.live_columns() {
             if column.generated {
                 rules
-                    .generated
+                    .generated_columns
                     .extend(self.bind_stored_generation_expr(table, column).ok().map(|value| (n, value)));
             }
             let domain =
                 self.nested_rules(column.ty, column.declared.as_deref(), Some(validated)).ok().flatten();
             // A materialized view holds whatever its query returned, such as the NULLs of an outer join.
-            rules.domains.extend(domain.filter(|_| table.materialized.is_none()).map(|domain| (n, domain)));
+            rules
+                .domain_columns
+                .extend(domain.filter(|_| table.materialized.is_none()).map(|domain| (n, domain)));
         }
         for check in table.checks.iter().filter(|check| check.valid) {
             let condition = self.bind_stored_check(table, check).ok();
@@ -39,7 +43,7 @@ impl Binder<'_> {
     /// Binds the function and the WHEN condition of a trigger.
     pub fn check_stored_trigger(&mut self, trigger: &TriggerInfo) -> SqlResult<()> {
         if trigger.routine >= FIRST_USER_OID {
-            super::trigger::function_of(trigger, &self.view)?;
+            super::trigger::function_of(trigger, &self.catalog_snapshot)?;
         }
         match &trigger.condition {
             Some(condition) => self

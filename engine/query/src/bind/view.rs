@@ -129,14 +129,14 @@ impl DmlTarget {
     /// Rewrites an expression over `scope` into one over the table's row.
     pub(super) fn over_table(&self, mut expr: Expr) -> Expr {
         if let Some(through) = &self.through {
-            expr.substitute(&through.exprs);
+            expr.substitute_columns(&through.exprs);
         }
         expr
     }
 
     /// Returns the conditions that precede the statement's own WHERE: first row-level security, then those of the views.
     pub(super) fn conditions(&self) -> Option<Expr> {
-        Expr::and(self.policy_filters.iter().cloned().chain(self.view_filter()).collect())
+        Expr::from_conjuncts(self.policy_filters.iter().cloned().chain(self.view_filter()).collect())
     }
 
     /// Returns the combined WHERE conditions of the views.
@@ -158,7 +158,7 @@ impl DmlTarget {
     /// Returns the full condition on target rows: row-level security, the views' conditions and `own`.
     pub(super) fn filter(&self, own: Option<Expr>) -> Option<Expr> {
         let own = own.map(|expr| self.over_table(expr));
-        Expr::and(self.conditions().into_iter().chain(own).collect())
+        Expr::from_conjuncts(self.conditions().into_iter().chain(own).collect())
     }
 
     /// Maps a column of `scope` to the table's column. Fails with 0A000 if the view computes the column.
@@ -179,14 +179,14 @@ impl DmlTarget {
     pub(super) fn uses_system_columns(&self) -> bool {
         let is_behind = |part: &Expr| matches!(part, Expr::Column(n) if *n >= self.table.columns.len());
         let mut exprs = self.through.iter().flat_map(|through| through.exprs.iter().chain(&through.filter));
-        exprs.any(|expr| expr.any(&mut |part| is_behind(part)))
+        exprs.any(|expr| expr.any_subexpr(&mut |part| is_behind(part)))
     }
 
     /// Applies ONLY, which excludes the rows of child tables and partitions. For a view, only its definition decides.
     pub(super) fn apply_only(&mut self, only: bool) {
         let only = self.through.as_ref().map_or(only, |through| through.only);
         self.only = only;
-        self.parts.take_if(|parts| only && parts.inherited);
+        self.parts.take_if(|parts| only && parts.is_inheritance);
     }
 
     /// Returns a column of the view that the statement names.
@@ -222,7 +222,7 @@ impl Binder<'_> {
     pub(super) fn recorded_references(&self) -> Option<&[ViewReference]> {
         match self.within.last().filter(|_| self.within.len() > self.outer_views) {
             Some(view) => Some(view.definition.references()),
-            None => self.variables.as_ref()?.references.as_deref(),
+            None => self.variables.as_ref()?.resolved_references.as_deref(),
         }
     }
 
@@ -242,14 +242,14 @@ impl Binder<'_> {
     pub(super) fn recorded_relation(&self, schema: Option<&str>, name: &str) -> Option<Relation> {
         let written = written(schema, name);
         let mut meant = self.recorded_references()?.iter().filter(|m| m.written == written);
-        meant.find_map(|meant| self.view.relation(meant.oid)).cloned()
+        meant.find_map(|meant| self.catalog_snapshot.relation(meant.oid)).cloned()
     }
 
     /// Returns the type that a name referred to when the current view was created.
     pub(super) fn recorded_type(&self, schema: Option<&str>, name: &str) -> Option<Arc<TypeInfo>> {
         let written = written(schema, name);
         let mut meant = self.recorded_references()?.iter().filter(|m| m.written == written);
-        meant.find_map(|meant| self.view.type_info(meant.oid)).cloned()
+        meant.find_map(|meant| self.catalog_snapshot.type_info(meant.oid)).cloned()
     }
 
     /// Returns the OID of the row type that a name referred to when the current view was created.
@@ -263,14 +263,15 @@ impl Binder<'_> {
     pub(super) fn recorded_collation(&self, name: &ast::ObjectName) -> Option<u32> {
         let written = written(name.schema(), name.name());
         let mut meant = self.recorded_references()?.iter().filter(|m| m.written == written).map(|m| m.oid);
-        meant.find(|oid| *oid >= FIRST_USER_OID && self.view.collation_name(*oid).is_some())
+        meant.find(|oid| *oid >= FIRST_USER_OID && self.catalog_snapshot.collation_name(*oid).is_some())
     }
 
     /// Returns the routines that a name referred to when the current view was created, or `None` if none were recorded.
     pub(super) fn recorded_routines(&self, name: &ast::ObjectName) -> Option<Vec<Arc<RoutineInfo>>> {
         let written = written(name.schema(), name.name()) + "()";
         let meant = self.recorded_references()?.iter().filter(|m| m.written == written);
-        let found: Vec<_> = meant.filter_map(|meant| self.view.routine(meant.oid)).cloned().collect();
+        let found: Vec<_> =
+            meant.filter_map(|meant| self.catalog_snapshot.routine(meant.oid)).cloned().collect();
         (!found.is_empty()).then_some(found)
     }
 
@@ -279,7 +280,7 @@ impl Binder<'_> {
         self.note_in(|notes| {
             notes.routines.insert(name.at.0, routine.oid);
         });
-        if let (Some(spellings), Some(_)) = (&self.spellings, self.source) {
+        if let (Some(spellings), Some(_)) = (&self.resolutions, self.source) {
             spellings.record_call(name, routine.oid);
         }
         self.note(written(name.schema(), name.name()) + "()", routine.oid);
@@ -316,7 +317,7 @@ impl Binder<'_> {
     pub(super) fn note_column(&self, column: &ScopeColumn) {
         self.use_column(column);
         self.note_in(|notes| {
-            notes.last_column = Some((column.table.clone(), column.name.clone()));
+            notes.last_column = Some((column.table_alias.clone(), column.name.clone()));
             notes.last_origin = self.origin_of(column);
         });
         if let Ok(n) = usize::try_from(column.attnum - 1) {
@@ -336,7 +337,7 @@ impl Binder<'_> {
 
     /// Binds the query of a new view, and returns what its names resolved to.
     pub fn bind_view_query(&mut self, query: &ast::Query) -> SqlResult<(BoundQuery, Vec<ViewReference>)> {
-        self.recording_dependencies(|binder| binder.query(query))
+        self.recording_dependencies(|binder| binder.bind_query(query))
     }
 
     /// Runs `f` to bind a definition that will be stored, and returns what its names resolved to.
@@ -347,7 +348,7 @@ impl Binder<'_> {
         self.recorder = Some(DependencyRecorder::default());
         let bound = f(self)?;
         let recorder = self.recorder.take().unwrap_or_default();
-        if self.params.len() > self.used_variables.len() {
+        if self.param_types.len() > self.used_variables.len() {
             return Err(SqlError::new(sqlstate::UNDEFINED_PARAMETER, "there is no parameter $1"));
         }
         let (relations, columns) = (recorder.relations.into_inner(), recorder.columns.into_inner());
@@ -368,8 +369,8 @@ impl Binder<'_> {
         self.note_in(|notes| _ = notes.recorded_columns.insert(oid, meant.columns.clone()));
         for column in scope.columns.iter_mut().filter(|c| c.table_oid == oid && c.attnum > 0) {
             match meant.columns.get(column.attnum as usize - 1) {
-                Some(name) if !column.merged => column.name.clone_from(name),
-                _ => (column.name, column.merged) = (String::new(), true),
+                Some(name) if !column.is_qualified_only => column.name.clone_from(name),
+                _ => (column.name, column.is_qualified_only) = (String::new(), true),
             }
         }
     }
@@ -487,7 +488,11 @@ impl Binder<'_> {
     /// Returns the partitions or child tables that a statement affects. INSERT ignores child tables, because it adds rows to the
     /// parent itself.
     fn parts_for(&self, table: &Arc<TableInfo>, verb: DmlKind) -> Option<Arc<Partitions>> {
-        if verb == DmlKind::Insert { self.view.partitions(table) } else { self.view.expand_hierarchy(table) }
+        if verb == DmlKind::Insert {
+            self.catalog_snapshot.partitions(table)
+        } else {
+            self.catalog_snapshot.expand_hierarchy(table)
+        }
     }
 
     /// Returns whether each column of a view is updatable. The result is empty if the view is not automatically updatable.
@@ -520,7 +525,7 @@ impl Binder<'_> {
         let query = view.definition.query()?;
         let (select, ast::RelationName { name, only }, alias) =
             single_relation_query(query).map_err(|why| not_updatable(view, verb, why))?;
-        self.tables.push((view.oid, TableLock::RowExclusive));
+        self.table_locks.push((view.oid, TableLock::RowExclusive));
         let cascaded = cascaded || view.check_option() == Some("cascaded");
         let is_checked = cascaded || view.check_option().is_some();
         let (table, through) = self.inside_view(view, |binder| {
@@ -537,7 +542,10 @@ impl Binder<'_> {
                     let mut scope = Scope::for_table(&table, &shown);
                     if binder.uses_system_columns && verb != DmlKind::Insert {
                         scope.columns.push(id_column(&table, &shown));
-                        if binder.parts_for(&table, verb).is_some_and(|parts| !(*only && parts.inherited)) {
+                        if binder
+                            .parts_for(&table, verb)
+                            .is_some_and(|parts| !(*only && parts.is_inheritance))
+                        {
                             scope.columns.push(table_column(&table, &shown));
                         }
                     }
@@ -601,7 +609,7 @@ impl Binder<'_> {
             if let Some(own) = own.clone().filter(|_| is_checked) {
                 let condition = target.over_table(own);
                 let width = target.table.columns.len();
-                if condition.any(&mut |part| matches!(part, Expr::Column(n) if *n >= width)) {
+                if condition.any_subexpr(&mut |part| matches!(part, Expr::Column(n) if *n >= width)) {
                     return Err(SqlError::unsupported("WITH CHECK OPTION on a view that filters by ctid"));
                 }
                 checks.push(BoundCheck { name: view.name.clone(), condition });

@@ -29,7 +29,7 @@ impl Binder<'_> {
     ) -> SqlResult<(Rel, Scope)> {
         let is_locked = locks.lock_for(&alias).is_some();
         let lock = if is_locked { TableLock::RowShare } else { TableLock::AccessShare };
-        self.tables.push((view.oid, lock));
+        self.table_locks.push((view.oid, lock));
         self.use_relation(view.oid, read_privileges(is_locked));
         let bound = self
             .inside_view(view, |binder| binder.subquery_with_locks(view.definition.query()?, &alias, locks));
@@ -93,7 +93,7 @@ impl Binder<'_> {
         let plain =
             |bound: BoundQuery| (bound.rel, scope_from_columns(&bound.columns, &bound.domains, alias));
         if locks.requests_nothing() {
-            return self.query(query).map(plain);
+            return self.bind_query(query).map(plain);
         }
         if let Ok(parts) = single_relation_query(query)
             && query.order_by.is_empty()
@@ -103,15 +103,15 @@ impl Binder<'_> {
             return Ok(found);
         }
         if locks.is_empty() {
-            return self.query(query).map(plain);
+            return self.bind_query(query).map(plain);
         }
         let is_list = matches!(query.body, ast::QueryBody::Values(_));
         let found = match locks.clause_for(alias).filter(|_| !is_list) {
-            None => self.query(query),
+            None => self.bind_query(query),
             Some(clause) => {
                 let mut query = query.clone();
                 query.locking.push(clause);
-                self.query(&query)
+                self.bind_query(&query)
             }
         };
         let found = plain(found?);
@@ -143,7 +143,7 @@ impl Binder<'_> {
         self.apply_recorded_column_names(found.oid(), &mut scope);
         let ids: Vec<_> = scope.columns.iter().filter(|column| is_hidden(column)).cloned().collect();
         let inner = own_alias.map_or(name.name(), |alias| &alias.name);
-        scope.columns.iter_mut().for_each(|column| inner.clone_into(&mut column.table));
+        scope.columns.iter_mut().for_each(|column| inner.clone_into(&mut column.table_alias));
         let (mut rel, scope) = self.alias_relation((&found, name.at), (rel, scope), own_alias)?;
         let (aggregates, windows) = (self.aggregates.replace(Vec::new()), self.windows.take());
         self.windows = Some(super::window::Windows::default());

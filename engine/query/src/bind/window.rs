@@ -87,9 +87,9 @@ pub(super) struct Windows {
 #[derive(Debug, Clone)]
 pub struct WindowGroup {
     /// The PARTITION BY columns.
-    pub partition: Vec<(usize, SqlType)>,
+    pub partition_by: Vec<(usize, SqlType)>,
     /// The ORDER BY columns.
-    pub order: Vec<(usize, SortKey)>,
+    pub order_by: Vec<(usize, SortKey)>,
     pub frames: Vec<Frame>,
     /// Each call, with the index of its frame in `frames`.
     pub calls: Vec<(WindowCall, usize)>,
@@ -190,7 +190,7 @@ impl Binder<'_> {
                 return Err(self.not_for_windows(call, scope));
             }
             let call = self.aggregate_call(call, scope)?;
-            let result = call.result;
+            let result = call.result_type;
             return Ok((WindowCall::Aggregate(call), result));
         }
         if call.filter.is_some() {
@@ -335,8 +335,12 @@ impl Windows {
                 let n = place(&mut columns, by.expr.clone());
                 (n, SortKey { expr: Expr::Column(n), ..by })
             });
-            let wanted =
-                WindowGroup { partition, order: order.collect(), frames: Vec::new(), calls: Vec::new() };
+            let wanted = WindowGroup {
+                partition_by: partition,
+                order_by: order.collect(),
+                frames: Vec::new(),
+                calls: Vec::new(),
+            };
             let step = steps.iter().position(|step| step.has_rows_of(&wanted)).unwrap_or_else(|| {
                 steps.push(wanted);
                 steps.len() - 1
@@ -385,8 +389,8 @@ fn evaluation_order(steps: &[WindowGroup]) -> Vec<usize> {
     let keys: Vec<Vec<SortKey>> = steps.iter().map(WindowGroup::sort_keys).collect();
     let mut known: Vec<usize> = Vec::new();
     for step in steps {
-        let order = step.order.iter().map(|(n, _)| *n);
-        for n in order.chain(step.partition.iter().map(|(n, _)| *n)) {
+        let order = step.order_by.iter().map(|(n, _)| *n);
+        for n in order.chain(step.partition_by.iter().map(|(n, _)| *n)) {
             if !known.contains(&n) {
                 known.push(n);
             }
@@ -408,20 +412,21 @@ fn evaluation_order(steps: &[WindowGroup]) -> Vec<usize> {
 impl WindowGroup {
     /// Whether `other` has the same partition keys and the same ordering.
     fn has_rows_of(&self, other: &WindowGroup) -> bool {
-        let all_in =
-            |a: &WindowGroup, b: &WindowGroup| a.partition.iter().all(|column| b.partition.contains(column));
-        self.order == other.order && all_in(self, other) && all_in(other, self)
+        let all_in = |a: &WindowGroup, b: &WindowGroup| {
+            a.partition_by.iter().all(|column| b.partition_by.contains(column))
+        };
+        self.order_by == other.order_by && all_in(self, other) && all_in(other, self)
     }
 
     /// Returns the sort keys that group the input by partition and order it within each one.
     fn sort_keys(&self) -> Vec<SortKey> {
-        let partition = self.partition.iter().map(|(n, ty)| SortKey {
+        let partition = self.partition_by.iter().map(|(n, ty)| SortKey {
             expr: Expr::Column(*n),
             ty: *ty,
             order: Default::default(),
         });
         let mut keys: Vec<SortKey> = Vec::new();
-        for key in partition.chain(self.order.iter().map(|(_, by)| by.clone())) {
+        for key in partition.chain(self.order_by.iter().map(|(_, by)| by.clone())) {
             // A repeated sort key has no effect.
             if !keys.iter().any(|known| known.expr == key.expr) {
                 keys.push(key);

@@ -130,7 +130,7 @@ impl Binder<'_> {
                 binder.nested(|binder| binder.recursive(table, query)).map(|bound| (bound, true, None))
             }
             Statement::Query(query) => {
-                binder.nested(|binder| binder.query(query)).map(|bound| (bound, false, None))
+                binder.nested(|binder| binder.bind_query(query)).map(|bound| (bound, false, None))
             }
             change => binder.common_change(change).map(|(bound, change)| (bound, true, Some(change))),
         });
@@ -172,17 +172,17 @@ impl Binder<'_> {
         let change = rewritten.as_ref().unwrap_or(change);
         let (change, columns): (BoundModifyingCte, Vec<Column>) = match change {
             Statement::Insert(insert) => {
-                let mut bound = self.insert(insert)?;
+                let mut bound = self.bind_insert(insert)?;
                 let columns = std::mem::take(&mut bound.returning.columns);
                 (BoundModifyingCte::Insert(bound), columns)
             }
             Statement::Update(update) => {
-                let mut bound = self.update(update)?;
+                let mut bound = self.bind_update(update)?;
                 let columns = std::mem::take(&mut bound.returning.columns);
                 (BoundModifyingCte::Update(bound), columns)
             }
             Statement::Delete(delete) => {
-                let mut bound = self.delete(delete)?;
+                let mut bound = self.bind_delete(delete)?;
                 let columns = std::mem::take(&mut bound.returning.columns);
                 (BoundModifyingCte::Delete(bound), columns)
             }

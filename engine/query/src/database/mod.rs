@@ -105,7 +105,7 @@ impl OpenDatabase {
         let catalog = BoundCatalog(first.catalog.open_other_database(txns.clone(), database).await?);
         let replication = OnceLock::new();
         if let Some(known) = first.replication() {
-            let _ = catalog.other_engines.set(known.clone());
+            let _ = catalog.replication.set(known.clone());
             let _ = replication.set(known.clone());
         }
         let opened = Arc::new(OpenDatabase {
@@ -154,7 +154,8 @@ impl OpenDatabase {
 
     fn log_broken_definitions(&self) {
         let database = self.name().unwrap_or_default();
-        for BrokenDefinition { object, cause, effect, repair } in self.catalog.view(None).broken_definitions()
+        for BrokenDefinition { object_description: object, cause, effect, repair_statement: repair } in
+            self.catalog.view(None).broken_definitions()
         {
             tracing::error!(
                 database = &*database,
@@ -251,7 +252,7 @@ impl OpenDatabase {
 
     /// Sets the interface to the other engines of the volume. Call this once, before the first session starts.
     pub fn set_replication(&self, replication: Arc<dyn Replication>) {
-        let _ = self.catalog.other_engines.set(replication.clone());
+        let _ = self.catalog.replication.set(replication.clone());
         let _ = self.replication.set(replication);
     }
 

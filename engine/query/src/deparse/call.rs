@@ -80,7 +80,7 @@ impl Deparser<'_> {
         let is_function = functions::find(call.name.name(), &[*given]).is_ok()
             || given.oid != ty.oid && has_function(*given, ty);
         (given.oid == oids::UNKNOWN || !is_function)
-            .then(|| self.cast_to(&arg.value, &ResolvedType { ty, user: None }))
+            .then(|| self.cast_to(&arg.value, &ResolvedType { ty, user_type: None }))
     }
 
     /// Coerces the arguments of a user-defined routine. Also returns whether the last one is a VARIADIC array.
@@ -169,7 +169,7 @@ impl Deparser<'_> {
             true => format!("information_schema.{name}"),
             false => self
                 .cx
-                .names
+                .name_resolver
                 .qualify_builtin(Extension::providing_function(name, parameters), &quote_if_needed(name)),
         }
     }
@@ -205,7 +205,7 @@ impl Deparser<'_> {
         let oid = sextant_catalog::stored_expr::collation_oid_in_name(name);
         let oid = oid
             .or_else(|| self.notes.collations.get(&name.at.0).copied().filter(|oid| *oid >= FIRST_USER_OID));
-        let shown = oid.and_then(|oid| self.cx.names.collation_display_name(oid));
+        let shown = oid.and_then(|oid| self.cx.name_resolver.collation_display_name(oid));
         shown.unwrap_or_else(|| quote_if_needed(name.name()))
     }
 }

@@ -199,7 +199,7 @@ impl Deparser<'_> {
                             .and_then(|class| class.extension);
                         self.text.push_str(&format!(
                             " {}",
-                            self.cx.names.qualify_builtin(extension, &quote_if_needed(name))
+                            self.cx.name_resolver.qualify_builtin(extension, &quote_if_needed(name))
                         ));
                     }
                 }

@@ -30,11 +30,11 @@ pub(crate) fn builtin_type_name(names: &NameResolver<'_>, ty: SqlType) -> String
 impl Deparser<'_> {
     /// Parses `text` as a value of type `ty`. Returns it as a text value if parsing fails.
     pub(super) fn value_of_text(&self, text: &str, ty: SqlType) -> Datum {
-        decode_text(text, ty, &self.cx.formatting()).unwrap_or_else(|_| Datum::text(text))
+        decode_text(text, ty, &self.cx.format_context()).unwrap_or_else(|_| Datum::text(text))
     }
 
     pub(super) fn value_text(&self, value: &Datum, ty: SqlType) -> String {
-        to_text(value, ty, &self.cx.formatting())
+        to_text(value, ty, &self.cx.format_context())
     }
 
     pub(super) fn constant(&mut self, value: &Datum, ty: SqlType, label: LiteralCast) {
@@ -66,16 +66,18 @@ impl Deparser<'_> {
     /// Returns the name of a type as it is written in a cast.
     pub(super) fn type_shown(&self, ty: SqlType) -> String {
         match ty.oid {
-            _ if SqlType::from_oid(ty.oid).is_some() => builtin_type_name(&self.cx.names, ty),
-            _ => {
-                self.cx.names.object_name(SqlType::REGTYPE, ty.oid).unwrap_or_else(|| ty.name_with_modifier())
-            }
+            _ if SqlType::from_oid(ty.oid).is_some() => builtin_type_name(&self.cx.name_resolver, ty),
+            _ => self
+                .cx
+                .name_resolver
+                .object_name(SqlType::REGTYPE, ty.oid)
+                .unwrap_or_else(|| ty.name_with_modifier()),
         }
     }
 
     pub(super) fn declared_shown(&self, of: &ResolvedType) -> String {
-        let Some(user) = &of.user else { return self.type_shown(of.ty) };
-        let name = self.cx.names.object_name(SqlType::REGTYPE, user.oid).unwrap_or_default();
+        let Some(user) = &of.user_type else { return self.type_shown(of.ty) };
+        let name = self.cx.name_resolver.object_name(SqlType::REGTYPE, user.oid).unwrap_or_default();
         if user.is_element_of(of.ty) { name + "[]" } else { name }
     }
 }

@@ -238,7 +238,7 @@ impl Deparser<'_> {
         let table = of.name.as_deref().filter(|_| self.is_qualified || column.is_none()).map(quote_if_needed);
         let row = matches!(named, ResolvedName::Row(..)).then(|| match of.source {
             Source::Relation(oid) => {
-                let shown = self.cx.names.relation_is_visible(oid).unwrap_or(true);
+                let shown = self.cx.name_resolver.relation_is_visible(oid).unwrap_or(true);
                 let name = quote_if_needed(&self.bare_name(oid));
                 match self.view.relation(oid).filter(|_| !shown) {
                     Some(relation) => {

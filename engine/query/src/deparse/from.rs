@@ -159,7 +159,7 @@ impl Deparser<'_> {
     }
 
     pub(super) fn relation_shown(&self, oid: u32) -> String {
-        let shown = self.cx.names.object_name(SqlType::REGCLASS, oid).unwrap_or_default();
+        let shown = self.cx.name_resolver.object_name(SqlType::REGCLASS, oid).unwrap_or_default();
         let bare = self.bare_name(oid);
         let is_hidden = self.levels.iter().any(|level| level.cte_names.contains(&bare));
         match self.view.relation(oid).filter(|_| is_hidden && shown == quote_if_needed(&bare)) {

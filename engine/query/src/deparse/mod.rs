@@ -175,7 +175,7 @@ pub(crate) fn rule(
             let schema = state.namespace_name(relation.name().0).unwrap_or_default();
             format!("{}.{}", quote_if_needed(schema), quote_if_needed(relation.name().1))
         }
-        _ => cx.names.object_name(SqlType::REGCLASS, of.relation).unwrap_or_default(),
+        _ => cx.name_resolver.object_name(SqlType::REGCLASS, of.relation).unwrap_or_default(),
     };
     let mut whole =
         format!("CREATE RULE {} AS\n    ON {} TO {shown}", quote_if_needed(name), of.event.name());
@@ -199,6 +199,6 @@ pub(crate) fn rule(
 fn rule_rows(rule: &RuleInfo, state: &CatalogSnapshot) -> Vec<RangeEntry> {
     // The columns are indexed by number. Dropped columns keep an empty name.
     let mut columns = vec![(String::new(), SqlType::TEXT); rule.known.len()];
-    rule.columns(state).into_iter().for_each(|(name, n, ty)| columns[n] = (name, ty));
+    rule.referenceable_columns(state).into_iter().for_each(|(name, n, ty)| columns[n] = (name, ty));
     ["old", "new"].map(|name| RangeEntry::row(name, rule.relation, columns.clone())).into()
 }

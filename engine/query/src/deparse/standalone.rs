@@ -105,7 +105,7 @@ pub(crate) fn policy(
     condition: &PolicyCondition,
     pretty: bool,
 ) -> SqlResult<String> {
-    let (expr, name) = condition.definition.condition()?;
+    let (expr, name) = condition.definition.policy_condition()?;
     // Parse the expression again to obtain source positions.
     let expr = stored_expr::parse_stored_expression(&expr.to_string())?;
     let (notes, columns) = binder(cx, state)?.notes_of_policy(table, condition, &expr)?;

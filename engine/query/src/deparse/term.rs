@@ -114,7 +114,7 @@ impl Callable for OperatorCandidate {
     }
 
     fn result(&self) -> SqlType {
-        self.0.result
+        self.0.result_type
     }
 }
 
@@ -343,12 +343,12 @@ impl Deparser<'_> {
     /// type.
     fn cast<'q>(&self, arg: &'q Expr, name: &TypeName, known: SqlType) -> Term<'q> {
         let declared = self.notes.declared.get(&name.name.at.0).cloned();
-        self.cast_to(arg, &declared.unwrap_or(ResolvedType { ty: known, user: None }))
+        self.cast_to(arg, &declared.unwrap_or(ResolvedType { ty: known, user_type: None }))
     }
 
     pub(super) fn cast_to<'q>(&self, arg: &'q Expr, declared: &ResolvedType) -> Term<'q> {
         let to = declared.ty;
-        let is_domain = declared.user.as_ref().is_some_and(|of| of.domain().is_some());
+        let is_domain = declared.user_type.as_ref().is_some_and(|of| of.domain().is_some());
         let mut term = self.term(arg);
         if to.oid == oids::UNKNOWN {
             return term;
@@ -360,7 +360,7 @@ impl Deparser<'_> {
             });
             term = Term::new(Kind::Array(items.collect()), to);
         }
-        if let (Kind::Row(fields), Some(shape)) = (&mut term.kind, self.cx.names.row_shape(to.oid)) {
+        if let (Kind::Row(fields), Some(shape)) = (&mut term.kind, self.cx.name_resolver.row_shape(to.oid)) {
             let pairs = std::mem::take(fields).into_iter().zip(&shape.fields);
             *fields = pairs.map(|(field, of)| self.converted(field, of.ty)).collect();
             // Fields added to the type after the definition was created are NULL.
@@ -390,7 +390,7 @@ impl Deparser<'_> {
         }
         let by_function = has_function(term.ty, to) || term.ty.oid == to.oid && to.typmod >= 0;
         let is_domain =
-            declared.user.as_ref().is_some_and(|of| of.domain().is_some() && !of.is_element_of(to));
+            declared.user_type.as_ref().is_some_and(|of| of.domain().is_some() && !of.is_element_of(to));
         let target =
             CastTarget { ty: self.declared_shown(declared), implicit: false, by_function, is_domain };
         Term::new(Kind::Cast(Box::new(term), target), to)
@@ -399,7 +399,9 @@ impl Deparser<'_> {
     /// Coerces the argument of a routine to the declared type of its parameter, which may be a domain.
     pub(super) fn passed_as<'q>(&self, term: Term<'q>, parameter: DeclaredType) -> Term<'q> {
         let domain = parameter.domain(self.view);
-        let Some(ty) = domain.and_then(|_| self.cx.names.object_name(SqlType::REGTYPE, parameter.oid)) else {
+        let Some(ty) =
+            domain.and_then(|_| self.cx.name_resolver.object_name(SqlType::REGTYPE, parameter.oid))
+        else {
             return self.converted(term, parameter.ty);
         };
         if self.is_of_domain_type(&term) || matches!(&term.kind, Kind::Cast(_, target) if target.ty == ty) {
@@ -521,7 +523,7 @@ impl Deparser<'_> {
         sides: Vec<Term<'q>>,
         ty: SqlType,
     ) -> Term<'q> {
-        let shown = self.cx.names.object_name(SqlType::REGOPERATOR, operator.oid).unwrap_or_default();
+        let shown = self.cx.name_resolver.object_name(SqlType::REGOPERATOR, operator.oid).unwrap_or_default();
         let shown = shown.split('(').next().unwrap_or_default();
         let symbol = if shown.contains('.') { format!("OPERATOR({shown})") } else { shown.to_owned() };
         let sides =
@@ -547,7 +549,7 @@ impl Deparser<'_> {
             (None, [only]) => only.0.extension,
             (None, _) => None,
         };
-        let shown = match self.cx.names.extension_qualifier(extension) {
+        let shown = match self.cx.name_resolver.extension_qualifier(extension) {
             Some(schema) => format!("OPERATOR({schema}.{symbol})"),
             None => symbol.to_owned(),
         };

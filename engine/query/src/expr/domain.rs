@@ -18,20 +18,24 @@ pub struct DomainConstraints {
     /// The CHECK constraints by name. Each is evaluated with the value as its only input column.
     pub checks: Vec<(String, Expr)>,
     /// The constraints of each element, if the value is an array.
-    pub elements: Option<Arc<DomainConstraints>>,
+    pub element_constraints: Option<Arc<DomainConstraints>>,
     /// The constraints of the fields by position, if the value is composite.
-    pub fields: Vec<(usize, Arc<DomainConstraints>)>,
+    pub field_constraints: Vec<(usize, Arc<DomainConstraints>)>,
 }
 
 impl DomainConstraints {
     /// Whether there is nothing to check.
     pub fn is_empty(&self) -> bool {
-        !self.not_null && self.checks.is_empty() && self.elements.is_none() && self.fields.is_empty()
+        !self.not_null
+            && self.checks.is_empty()
+            && self.element_constraints.is_none()
+            && self.field_constraints.is_empty()
     }
 
     /// Whether any CHECK condition, at any level of nesting, satisfies `predicate`.
     pub(crate) fn has_check(&self, predicate: &dyn Fn(&Expr) -> bool) -> bool {
-        let mut nested = self.elements.iter().chain(self.fields.iter().map(|(_, rules)| rules));
+        let mut nested =
+            self.element_constraints.iter().chain(self.field_constraints.iter().map(|(_, rules)| rules));
         self.checks.iter().any(|(_, check)| predicate(check))
             || nested.any(|rules| rules.has_check(predicate))
     }
@@ -39,14 +43,15 @@ impl DomainConstraints {
     /// Calls `f` on each CHECK condition, at any level of nesting.
     pub(crate) fn for_each_check(&self, f: &mut dyn FnMut(&Expr)) {
         self.checks.iter().for_each(|(_, check)| f(check));
-        let nested = self.elements.iter().chain(self.fields.iter().map(|(_, rules)| rules));
+        let nested =
+            self.element_constraints.iter().chain(self.field_constraints.iter().map(|(_, rules)| rules));
         nested.for_each(|rules| rules.for_each_check(f));
     }
 
     /// Checks a value against the constraints, failing with 23502 (NOT NULL) or 23514 (CHECK). A CHECK that evaluates to NULL
     /// passes.
     pub fn check(&self, value: &Datum, cx: &EvalCx<'_>) -> SqlResult<()> {
-        match (value, &self.elements) {
+        match (value, &self.element_constraints) {
             (Datum::Array(array), Some(rules)) => {
                 array.items.iter().try_for_each(|item| rules.check(item, cx))?
             }
@@ -58,7 +63,7 @@ impl DomainConstraints {
 
     /// Checks the fields of a composite value.
     pub fn check_fields(&self, values: &[Datum], cx: &EvalCx<'_>) -> SqlResult<()> {
-        self.fields
+        self.field_constraints
             .iter()
             .try_for_each(|(n, rules)| values.get(*n).map_or(Ok(()), |value| rules.check(value, cx)))
     }

@@ -25,7 +25,7 @@ impl FunctionImpl {
     ) -> SqlResult<Datum> {
         match self {
             FunctionImpl::Values(run) => run(
-                &functions::CallContext { formatting: cx.formatting(), types, result, declared: None },
+                &functions::CallContext { formatting: cx.format_context(), types, result, declared: None },
                 args,
             ),
             FunctionImpl::Session(run) => run(cx, args),

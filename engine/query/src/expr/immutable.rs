@@ -17,7 +17,7 @@ pub(crate) static DETACHED_SESSION: LazyLock<SessionContext> = LazyLock::new(|| 
 pub(crate) fn constant(expr: &Expr) -> Option<Datum> {
     match expr {
         Expr::Const(value) => Some(value.clone()),
-        _ if !expr.is_immutable() || !expr.is_stable() => None,
+        _ if !expr.is_immutable() || !expr.is_runtime_constant() => None,
         _ => eval_immutable(expr, &[]),
     }
 }

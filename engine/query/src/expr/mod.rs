@@ -119,8 +119,8 @@ pub struct Call {
     pub function: &'static Function,
     pub args: Vec<Expr>,
     /// The types of the arguments.
-    pub types: Vec<SqlType>,
-    pub result: SqlType,
+    pub arg_types: Vec<SqlType>,
+    pub result_type: SqlType,
     /// Whether the last argument is a VARIADIC array that is expanded into separate arguments.
     pub expands_variadic: bool,
 }
@@ -128,20 +128,20 @@ pub struct Call {
 /// A comparison with any or all elements of an array.
 #[derive(Debug, Clone)]
 pub struct Quantified {
-    pub id: InListId,
-    pub all: bool,
-    pub left: Expr,
+    pub in_list_id: InListId,
+    pub requires_all: bool,
+    pub left_operand: Expr,
     pub array: Expr,
     /// The comparison, evaluated over a two-column row of the left operand and one element.
-    pub test: Expr,
+    pub comparison: Expr,
 }
 
 /// A type cast.
 #[derive(Debug, Clone)]
 pub struct Cast {
     pub expr: Expr,
-    pub from: SqlType,
-    pub to: SqlType,
+    pub source_type: SqlType,
+    pub target_type: SqlType,
     pub(crate) explicit: bool,
     /// Whether the result is only compared. A date beyond the range of timestamps then sorts after every finite timestamp.
     pub(crate) is_compared: bool,
@@ -155,13 +155,13 @@ pub struct EvalCx<'a> {
     pub ctx: &'a SessionContext,
     pub params: &'a [Datum],
     /// The results of the statement's uncorrelated subqueries.
-    pub subqueries: &'a [SubqueryResult],
+    pub subquery_results: &'a [SubqueryResult],
     /// The outer references of the correlated subquery being run.
-    pub outer: &'a [Datum],
+    pub outer_values: &'a [Datum],
     /// The cached results of correlated subqueries.
     pub subplan_cache: Option<&'a dyn SubplanResults>,
     /// The lookup of catalog object names.
-    pub names: NameResolver<'a>,
+    pub name_resolver: NameResolver<'a>,
     /// The asynchronous call that interrupted evaluation. The caller must perform it and evaluate again.
     pub pending_call: RefCell<Option<PendingCall>>,
     /// The memoized results of the current row's volatile calls.
@@ -232,10 +232,10 @@ impl<'a> EvalCx<'a> {
             db: None,
             ctx,
             params: &[],
-            subqueries: &[],
-            outer: &[],
+            subquery_results: &[],
+            outer_values: &[],
             subplan_cache: None,
-            names: ctx.name_resolver(),
+            name_resolver: ctx.name_resolver(),
             pending_call: RefCell::new(None),
             volatile_memo: RefCell::default(),
         }
@@ -243,7 +243,7 @@ impl<'a> EvalCx<'a> {
 
     /// Returns this context with names resolved in the catalog snapshot `view`.
     pub(crate) fn with_view(self, view: &'a CatalogSnapshot) -> EvalCx<'a> {
-        EvalCx { names: NameResolver::new(Some(view), &self.ctx.session().search_path), ..self }
+        EvalCx { name_resolver: NameResolver::new(Some(view), &self.ctx.session().search_path), ..self }
     }
 
     /// Ends the evaluation of a row and discards its memoized volatile results.
@@ -256,8 +256,8 @@ impl<'a> EvalCx<'a> {
     }
 
     /// Returns the settings for converting values to and from text.
-    pub fn formatting(&self) -> FormatContext<'_> {
-        self.ctx.formatting(&self.names)
+    pub fn format_context(&self) -> FormatContext<'_> {
+        self.ctx.formatting(&self.name_resolver)
     }
 
     /// Returns the statement's catalog snapshot.
@@ -282,7 +282,7 @@ impl<'a> EvalCx<'a> {
 
     /// Returns the value set of the uncorrelated IN subquery number `n`.
     pub fn subquery_values(&self, n: usize) -> SqlResult<&'a SubqueryValueSet> {
-        match self.subqueries.get(n) {
+        match self.subquery_results.get(n) {
             Some(SubqueryResult::List(list)) => Ok(list),
             Some(SubqueryResult::Failed(error)) => Err(SqlError::clone(error)),
             _ => Err(missing_subquery_result()),
@@ -322,8 +322,8 @@ impl Expr {
             Expr::Aggregate(_) => {
                 Err(SqlError::internal("an aggregate function was evaluated outside an aggregation node"))
             }
-            Expr::Outer(n) => cx.outer.get(*n).map(Cow::Borrowed).ok_or_else(missing_subquery_result),
-            Expr::Subquery(n) => match cx.subqueries.get(*n) {
+            Expr::Outer(n) => cx.outer_values.get(*n).map(Cow::Borrowed).ok_or_else(missing_subquery_result),
+            Expr::Subquery(n) => match cx.subquery_results.get(*n) {
                 Some(SubqueryResult::Value(value)) => borrowed(value),
                 Some(SubqueryResult::Failed(error)) => Err(SqlError::clone(error)),
                 _ => Err(missing_subquery_result()),
@@ -510,7 +510,7 @@ impl Call {
         for arg in &self.args {
             values.push(arg.eval(row, cx)?.into_owned());
         }
-        let mut types = Cow::Borrowed(&self.types[..]);
+        let mut types = Cow::Borrowed(&self.arg_types[..]);
         if self.expands_variadic {
             types.to_mut().truncate(self.args.len() - 1);
             match values.pop() {
@@ -526,13 +526,13 @@ impl Call {
         if self.function.strict && values.iter().any(Datum::is_null) {
             return Ok(Datum::Null);
         }
-        self.function.run.call(cx, (&types, self.result), &values)
+        self.function.run.call(cx, (&types, self.result_type), &values)
     }
 }
 
 impl SubPlan {
     fn eval(&self, row: &[Datum], cx: &EvalCx<'_>) -> SqlResult<Datum> {
-        let args = self.args.iter().map(|arg| arg.eval(row, cx).map(Cow::into_owned));
+        let args = self.outer_refs.iter().map(|arg| arg.eval(row, cx).map(Cow::into_owned));
         let args = args.collect::<SqlResult<Vec<Datum>>>()?;
         if let Some(known) = cx.subplan_cache.and_then(|remembered| remembered.answer(&self.query, &args)) {
             return Ok(known);
@@ -545,8 +545,8 @@ impl SubPlan {
 impl Quantified {
     /// Returns the comparison type if this is a membership test, that is `= ANY` or `<> ALL`.
     pub fn membership_test_type(&self) -> Option<SqlType> {
-        let Expr::Compare(op, ty, pair) = &self.test else { return None };
-        let wanted = if self.all { Comparison::Ne } else { Comparison::Eq };
+        let Expr::Compare(op, ty, pair) = &self.comparison else { return None };
+        let wanted = if self.requires_all { Comparison::Ne } else { Comparison::Eq };
         let is_plain = matches!(**pair, (Expr::Column(0), Expr::Column(1)));
         (*op == wanted && is_plain).then_some(*ty)
     }
@@ -555,17 +555,17 @@ impl Quantified {
         let array = self.array.eval(row, cx)?;
         let Some(array) = array.as_array() else { return Ok(None) };
         if let Some(ty) = self.membership_test_type()
-            && let Some(set) = in_list::set_of_array(self.id, (&self.array, &array.items), ty, cx)?
+            && let Some(set) = in_list::set_of_array(self.in_list_id, (&self.array, &array.items), ty, cx)?
         {
-            let found = set.contains(&*self.left.eval(row, cx)?, ty);
-            return Ok(found.map(|found| found != self.all));
+            let found = set.contains(&*self.left_operand.eval(row, cx)?, ty);
+            return Ok(found.map(|found| found != self.requires_all));
         }
-        let mut pair = [self.left.eval(row, cx)?.into_owned(), Datum::Null];
-        let mut result = Some(self.all);
+        let mut pair = [self.left_operand.eval(row, cx)?.into_owned(), Datum::Null];
+        let mut result = Some(self.requires_all);
         for item in &array.items {
             pair[1] = item.clone();
-            match self.test.eval(&pair, cx)?.as_ref() {
-                Datum::Bool(holds) if *holds != self.all => return Ok(Some(*holds)),
+            match self.comparison.eval(&pair, cx)?.as_ref() {
+                Datum::Bool(holds) if *holds != self.requires_all => return Ok(Some(*holds)),
                 Datum::Bool(_) => {}
                 _ => result = None,
             }
@@ -583,10 +583,16 @@ impl Cast {
         if let Some(of) = &self.enum_type {
             return of.parse_value(value.as_str().unwrap_or_default()).map(Cow::Owned);
         }
-        let result = cast::cast(value.as_ref(), self.from, self.to, self.explicit, &cx.formatting());
+        let result = cast::cast(
+            value.as_ref(),
+            self.source_type,
+            self.target_type,
+            self.explicit,
+            &cx.format_context(),
+        );
         match result {
             // A value beyond the range of timestamps becomes `i64::MAX - 1`, which sorts just before infinity (`i64::MAX`).
-            Err(_) if self.is_compared => Ok(Cow::Owned(match self.to.oid {
+            Err(_) if self.is_compared => Ok(Cow::Owned(match self.target_type.oid {
                 sextant_values::oids::TIMESTAMP => Datum::Timestamp(i64::MAX - 1),
                 _ => Datum::TimestampTz(i64::MAX - 1),
             })),

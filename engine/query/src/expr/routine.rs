@@ -18,10 +18,10 @@ use super::{EvalCx, Expr, PendingCall, encode_values, missing_subquery_result};
 pub struct Callee {
     pub routine: Arc<RoutineInfo>,
     /// The type of each input parameter.
-    pub types: Vec<SqlType>,
-    pub result: SqlType,
+    pub arg_types: Vec<SqlType>,
+    pub result_type: SqlType,
     /// The row type of the result, if it has several columns.
-    pub shape: Option<Arc<RowShape>>,
+    pub result_shape: Option<Arc<RowShape>>,
     /// The inlined body, if it is a single expression over the arguments.
     pub inlined_body: Option<Expr>,
     /// Whether the routine runs asynchronously in the middle of expression evaluation.
@@ -43,19 +43,19 @@ impl RoutineCall {
         self.callee.routine.volatility
     }
 
-    pub fn arguments(&self, row: &[Datum], cx: &EvalCx<'_>) -> SqlResult<Vec<Datum>> {
+    pub fn eval_args(&self, row: &[Datum], cx: &EvalCx<'_>) -> SqlResult<Vec<Datum>> {
         self.args.iter().map(|arg| arg.eval(row, cx).map(Cow::into_owned)).collect()
     }
 
     pub(super) fn eval(&self, row: &[Datum], cx: &EvalCx<'_>) -> SqlResult<Datum> {
-        let args = self.arguments(row, cx)?;
+        let args = self.eval_args(row, cx)?;
         if !self.callee.for_each_element {
             return self.call(args, cx);
         }
         let Some(array) = args.first().and_then(Datum::as_array) else { return Ok(Datum::Null) };
         let converted = |item: &Datum| self.call([std::slice::from_ref(item), &args[1..]].concat(), cx);
         let items = array.items.iter().map(converted).collect::<SqlResult<_>>()?;
-        let element = SqlType::from_oid_unchecked(self.callee.result.oid);
+        let element = SqlType::from_oid_unchecked(self.callee.result_type.oid);
         Ok(Datum::array(Array { element, dims: array.dims.clone(), items }))
     }
 

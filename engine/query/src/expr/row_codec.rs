@@ -48,7 +48,7 @@ fn put(datum: &Datum, out: &mut Vec<u8>) {
         Datum::TimestampTz(n) => fixed(10, &n.to_le_bytes()),
         Datum::Text(s) => put_string(11, s.as_bytes(), out),
         Datum::Bytea(b) => put_string(12, b, out),
-        Datum::Numeric(n) if let Some((unscaled, scale)) = n.to_i64_parts() => {
+        Datum::Numeric(n) if let Some((unscaled, scale)) = n.to_unscaled_and_scale() => {
             fixed(40, &unscaled.to_le_bytes());
             out.extend_from_slice(&scale.to_le_bytes());
         }

@@ -13,10 +13,10 @@ pub struct SetReturningCall {
     pub function: &'static SetReturningFunction,
     pub args: Vec<Expr>,
     /// The types of the arguments.
-    pub types: Vec<SqlType>,
-    pub result: SqlType,
+    pub arg_types: Vec<SqlType>,
+    pub result_type: SqlType,
     /// The column definition list that the statement supplies, if any.
-    pub declared: Option<Arc<RowShape>>,
+    pub column_definitions: Option<Arc<RowShape>>,
 }
 
 /// The source of the rows of a function scan or set-returning select list item.
@@ -61,10 +61,10 @@ impl SetReturningCall {
             return Ok(Box::new(std::iter::empty()));
         }
         let call = functions::CallContext {
-            formatting: cx.formatting(),
-            types: &self.types,
-            result: self.result,
-            declared: self.declared.as_ref(),
+            formatting: cx.format_context(),
+            types: &self.arg_types,
+            result: self.result_type,
+            declared: self.column_definitions.as_ref(),
         };
         (function.run)(&call, &values)
     }
@@ -72,7 +72,9 @@ impl SetReturningCall {
 
 impl PartialEq for SetReturningCall {
     fn eq(&self, other: &SetReturningCall) -> bool {
-        std::ptr::eq(self.function, other.function) && self.args == other.args && self.types == other.types
+        std::ptr::eq(self.function, other.function)
+            && self.args == other.args
+            && self.arg_types == other.arg_types
     }
 }
 
@@ -140,7 +142,7 @@ impl FunctionScanItem {
     }
 
     /// Starts the source for one input row and returns its rows.
-    pub fn begin(&self, row: &[Datum], cx: &EvalCx<'_>) -> SqlResult<Rows> {
+    pub fn begin_scan(&self, row: &[Datum], cx: &EvalCx<'_>) -> SqlResult<Rows> {
         match &self.source {
             RowsSource::Call(call) => call.begin(row, cx),
             RowsSource::Routine(..) => {
@@ -161,7 +163,7 @@ impl FunctionScanItem {
             ColumnMapping::Fields(_) | ColumnMapping::Declared(_) => {
                 let record = values.first().and_then(Datum::as_record);
                 if let (ColumnMapping::Declared(declared), Some(record)) = (&self.form, record) {
-                    record.shape.check_matches(declared)?;
+                    record.shape.check_column_definitions(declared)?;
                 }
                 let fields = record.into_iter().flat_map(|record| record.values.iter().cloned());
                 out.extend(fields.chain(std::iter::repeat(Datum::Null)).take(self.width()));

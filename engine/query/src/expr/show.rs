@@ -21,7 +21,7 @@ impl Expr {
             Expr::Grouping(args) => format!("GROUPING({})", list(args, ", ")),
             Expr::Outer(n) => format!("$outer{}", n + 1),
             Expr::Routine(call) => format!("{}({})", call.callee.routine.name, list(&call.args, ", ")),
-            Expr::SubPlan(plan) => format!("SubPlan({})", list(&plan.args, ", ")),
+            Expr::SubPlan(plan) => format!("SubPlan({})", list(&plan.outer_refs, ", ")),
             Expr::Subquery(n) => format!("${}sub", n),
             Expr::Unary(f, a) => format!("({}{})", f.name, a.to_text(names)),
             Expr::Binary(f, ab) => format!("({} {} {})", ab.0.to_text(names), f.name, ab.1.to_text(names)),
@@ -63,7 +63,7 @@ impl Expr {
                     format!(" WHEN {} THEN {}", arm.when.to_text(names), arm.then.to_text(names))
                 };
                 let arms: String = switch.arms.iter().map(arm).collect();
-                let otherwise = switch.otherwise.as_ref().unwrap_or(&switch.operand);
+                let otherwise = switch.else_result.as_ref().unwrap_or(&switch.operand);
                 format!("CASE {}{arms} ELSE {} END", switch.operand.to_text(names), otherwise.to_text(names))
             }
             Expr::Coalesce(args) => format!("COALESCE({})", list(args, ", ")),
@@ -74,7 +74,7 @@ impl Expr {
                 let to = cast
                     .enum_type
                     .as_ref()
-                    .map_or_else(|| cast.to.name_with_modifier(), |of| of.name().to_owned());
+                    .map_or_else(|| cast.target_type.name_with_modifier(), |of| of.name().to_owned());
                 format!("({})::{to}", cast.expr.to_text(names))
             }
             Expr::Domain(a, rules) if rules.display_name.is_empty() => a.to_text(names),
@@ -89,9 +89,9 @@ impl Expr {
                 (name, args) => format!("{name}({})", list(args, ", ")),
             },
             Expr::Quantified(of) => {
-                let quantifier = if of.all { "ALL" } else { "ANY" };
-                let side = |n: usize| if n == 0 { of.left.to_text(names) } else { String::new() };
-                let test = of.test.to_text(&side);
+                let quantifier = if of.requires_all { "ALL" } else { "ANY" };
+                let side = |n: usize| if n == 0 { of.left_operand.to_text(names) } else { String::new() };
+                let test = of.comparison.to_text(&side);
                 let test = test.trim_matches(['(', ')']).trim_end();
                 format!("({test} {quantifier} ({}))", of.array.to_text(names))
             }

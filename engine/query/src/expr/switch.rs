@@ -13,7 +13,7 @@ pub struct SimpleCase {
     pub operand: Expr,
     pub(crate) arms: Vec<Arm>,
     /// The ELSE result. `None` returns the operand itself, as NULLIF does.
-    pub otherwise: Option<Expr>,
+    pub else_result: Option<Expr>,
 }
 
 /// One `WHEN ... THEN ...` branch.
@@ -35,18 +35,18 @@ impl SimpleCase {
                 return arm.then.eval(row, cx);
             }
         }
-        self.otherwise.as_ref().map_or(Ok(operand), |otherwise| otherwise.eval(row, cx))
+        self.else_result.as_ref().map_or(Ok(operand), |otherwise| otherwise.eval(row, cx))
     }
 
     /// Returns the subexpressions that are evaluated over the input row.
     pub(super) fn parts(&self) -> impl Iterator<Item = &Expr> {
         let arms = self.arms.iter().flat_map(|arm| [&arm.when, &arm.then]);
-        std::iter::once(&self.operand).chain(arms).chain(&self.otherwise)
+        std::iter::once(&self.operand).chain(arms).chain(&self.else_result)
     }
 
     /// Returns the subexpressions that are evaluated over the input row, mutably.
     pub(super) fn parts_mut(&mut self) -> impl Iterator<Item = &mut Expr> {
         let arms = self.arms.iter_mut().flat_map(|arm| [&mut arm.when, &mut arm.then]);
-        std::iter::once(&mut self.operand).chain(arms).chain(&mut self.otherwise)
+        std::iter::once(&mut self.operand).chain(arms).chain(&mut self.else_result)
     }
 }

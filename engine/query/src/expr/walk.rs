@@ -68,10 +68,10 @@ impl Expr {
             Expr::MinMax(_, _, parts) | Expr::Row(_, parts) => parts.iter().for_each(f),
             Expr::Call(call) => call.args.iter().for_each(f),
             Expr::Routine(call) => call.args.iter().for_each(f),
-            Expr::SubPlan(plan) => plan.args.iter().for_each(f),
+            Expr::SubPlan(plan) => plan.outer_refs.iter().for_each(f),
             // `test` is not visited, because it does not read the input row.
             Expr::Quantified(of) => {
-                f(&of.left);
+                f(&of.left_operand);
                 f(&of.array);
             }
             Expr::In(a, list, ..) => {
@@ -113,9 +113,9 @@ impl Expr {
             Expr::MinMax(_, _, parts) | Expr::Row(_, parts) => parts.iter_mut().for_each(f),
             Expr::Call(call) => call.args.iter_mut().for_each(f),
             Expr::Routine(call) => call.args.iter_mut().for_each(f),
-            Expr::SubPlan(plan) => plan.args.iter_mut().for_each(f),
+            Expr::SubPlan(plan) => plan.outer_refs.iter_mut().for_each(f),
             Expr::Quantified(of) => {
-                f(&mut of.left);
+                f(&mut of.left_operand);
                 f(&mut of.array);
             }
             Expr::In(a, list, ..) => {
@@ -135,12 +135,12 @@ impl Expr {
     }
 
     /// Whether this expression or any subexpression satisfies `test`.
-    pub fn any(&self, test: &mut dyn FnMut(&Expr) -> bool) -> bool {
+    pub fn any_subexpr(&self, test: &mut dyn FnMut(&Expr) -> bool) -> bool {
         if test(self) {
             return true;
         }
         let mut found = false;
-        self.for_each_child(&mut |part| found = found || part.any(test));
+        self.for_each_child(&mut |part| found = found || part.any_subexpr(test));
         found
     }
 
@@ -161,12 +161,12 @@ impl Expr {
     }
 
     /// Replaces each reference to column `n` with `by[n]`.
-    pub fn substitute(&mut self, by: &[Expr]) {
+    pub fn substitute_columns(&mut self, by: &[Expr]) {
         if let Expr::Column(n) = self {
             *self = by[*n].clone();
             return;
         }
-        self.for_each_child_mut(&mut |part| part.substitute(by));
+        self.for_each_child_mut(&mut |part| part.substitute_columns(by));
     }
 
     /// Replaces each volatile subexpression that equals one of `columns` with a reference to the first such column.
@@ -193,7 +193,9 @@ impl Expr {
             Expr::Or(parts) => parts.iter().all(|part| part.requires_equality_on(n)),
             Expr::Compare(super::Comparison::Eq, _, sides) => has_column(&sides.0) != has_column(&sides.1),
             Expr::In(left, .., false) | Expr::InSubquery(left, .., false) => has_column(left),
-            Expr::Quantified(any) => !any.all && has_column(&any.left) && is_equality(&any.test),
+            Expr::Quantified(any) => {
+                !any.requires_all && has_column(&any.left_operand) && is_equality(&any.comparison)
+            }
             _ => false,
         }
     }
@@ -210,7 +212,7 @@ impl Expr {
     /// Whether evaluation may suspend to run a correlated subquery, a routine or a blocking function. Such an expression can only
     /// be placed in an operator that can wait.
     pub fn may_suspend(&self) -> bool {
-        self.any(&mut |part| match part {
+        self.any_subexpr(&mut |part| match part {
             Expr::SubPlan(_) => true,
             Expr::Routine(call) => call.callee.may_suspend,
             Expr::Call(call) => SUSPENDING_FUNCTIONS.contains(&call.function.name),
@@ -220,19 +222,19 @@ impl Expr {
 
     /// Whether the expression contains a correlated subquery.
     pub fn has_subquery(&self) -> bool {
-        self.any(&mut |part| matches!(part, Expr::SubPlan(_)))
+        self.any_subexpr(&mut |part| matches!(part, Expr::SubPlan(_)))
     }
 
     /// Whether the value is the same for every row of an execution and can be computed in advance: the expression reads no columns
     /// and calls nothing volatile.
-    pub fn is_stable(&self) -> bool {
-        !self.any(&mut |part| match part {
+    pub fn is_runtime_constant(&self) -> bool {
+        !self.any_subexpr(&mut |part| match part {
             Expr::SubPlan(_) => true,
             Expr::Routine(call) => call.callee.may_suspend || call.volatility() == Volatility::Volatile,
             Expr::Column(_) | Expr::Aggregate(_) | Expr::Window(_) | Expr::Grouping(_) => true,
             Expr::SetReturning(_) | Expr::NextVal(_) => true,
             Expr::Call(call) => call.function.volatility == Volatility::Volatile,
-            Expr::Quantified(of) => !of.test.is_pure(Volatility::Stable),
+            Expr::Quantified(of) => !of.comparison.is_pure(Volatility::Stable),
             _ => false,
         })
     }
@@ -245,7 +247,7 @@ impl Expr {
     /// Whether the expression may call a volatile routine that runs statements. Such a routine sees the statement's changes to
     /// earlier rows, so each row must be finished before the expression is evaluated for the next.
     pub fn can_see_earlier_row_changes(&self) -> bool {
-        self.any(&mut |part| match part {
+        self.any_subexpr(&mut |part| match part {
             Expr::Routine(call) => call.callee.may_suspend && call.volatility() == Volatility::Volatile,
             Expr::SubPlan(plan) => plan.query.is_volatile,
             Expr::Domain(_, rules) => rules.has_check(&Expr::can_see_earlier_row_changes),
@@ -261,14 +263,14 @@ impl Expr {
 
     /// Whether the expression is volatile, ignoring calls of the listed functions.
     fn is_volatile_except(&self, functions: &[&str]) -> bool {
-        self.any(&mut |part| match part {
+        self.any_subexpr(&mut |part| match part {
             Expr::NextVal(_) => true,
             Expr::SubPlan(plan) => plan.query.is_volatile,
             Expr::Routine(call) => call.volatility() == Volatility::Volatile,
             Expr::Call(call) => {
                 call.function.volatility == Volatility::Volatile && !functions.contains(&call.function.name)
             }
-            Expr::Quantified(of) => !of.test.is_pure(Volatility::Stable),
+            Expr::Quantified(of) => !of.comparison.is_pure(Volatility::Stable),
             _ => false,
         })
     }
@@ -276,26 +278,26 @@ impl Expr {
     /// Whether the value depends only on the input row.
     pub(crate) fn is_immutable(&self) -> bool {
         // A domain check is not immutable, because the domain's constraints can be altered.
-        self.has_immutable_value() && !self.any(&mut |part| matches!(part, Expr::Domain(..)))
+        self.has_immutable_value() && !self.any_subexpr(&mut |part| matches!(part, Expr::Domain(..)))
     }
 
     /// Like [`Expr::is_immutable`], but allows checks of domain constraints, which can reject a value but never change it.
     pub(crate) fn has_immutable_value(&self) -> bool {
-        !self.any(&mut |part| match part {
+        !self.any_subexpr(&mut |part| match part {
             Expr::Aggregate(_) | Expr::Window(_) | Expr::Grouping(_) | Expr::SetReturning(_) => true,
             Expr::NextVal(_) | Expr::Subquery(_) | Expr::Param(_) => true,
             Expr::Outer(_) | Expr::SubPlan(_) => true,
             Expr::Call(call) => call.function.volatility != Volatility::Immutable,
             Expr::Routine(call) => call.volatility() != Volatility::Immutable,
-            Expr::Quantified(of) => !of.test.is_pure(Volatility::Immutable),
-            Expr::Cast(cast) => depends_on_session(cast.from, cast.to),
+            Expr::Quantified(of) => !of.comparison.is_pure(Volatility::Immutable),
+            Expr::Cast(cast) => depends_on_session(cast.source_type, cast.target_type),
             _ => false,
         })
     }
 
     /// Whether no function in the expression is more volatile than `most`.
     fn is_pure(&self, most: Volatility) -> bool {
-        !self.any(&mut |part| match part {
+        !self.any_subexpr(&mut |part| match part {
             Expr::Call(call) => match most {
                 Volatility::Immutable => call.function.volatility != Volatility::Immutable,
                 _ => call.function.volatility == Volatility::Volatile,
@@ -309,7 +311,7 @@ impl Expr {
     }
 
     /// Combines conditions with AND. Returns `None`, meaning TRUE, if there are none.
-    pub fn and(mut parts: Vec<Expr>) -> Option<Expr> {
+    pub fn from_conjuncts(mut parts: Vec<Expr>) -> Option<Expr> {
         match parts.len() {
             0 => None,
             1 => parts.pop(),
@@ -358,18 +360,24 @@ impl PartialEq for Expr {
             (E::NextVal(a), E::NextVal(b)) => a.oid == b.oid,
             (E::MinMax(g, t, a), E::MinMax(h, u, b)) => g == h && t == u && a == b,
             (E::Cast(a), E::Cast(b)) => {
-                a.to == b.to && a.from == b.from && a.explicit == b.explicit && a.expr == b.expr
+                a.target_type == b.target_type
+                    && a.source_type == b.source_type
+                    && a.explicit == b.explicit
+                    && a.expr == b.expr
             }
             (E::Call(a), E::Call(b)) => {
-                std::ptr::eq(a.function, b.function) && a.args == b.args && a.types == b.types
+                std::ptr::eq(a.function, b.function) && a.args == b.args && a.arg_types == b.arg_types
             }
             (E::Quantified(a), E::Quantified(b)) => {
-                a.all == b.all && a.left == b.left && a.array == b.array && a.test == b.test
+                a.requires_all == b.requires_all
+                    && a.left_operand == b.left_operand
+                    && a.array == b.array
+                    && a.comparison == b.comparison
             }
             (E::Routine(a), E::Routine(b)) => {
                 a.callee.routine.oid == b.callee.routine.oid && a.args == b.args
             }
-            (E::SubPlan(a), E::SubPlan(b)) => Arc::ptr_eq(&a.query, &b.query) && a.args == b.args,
+            (E::SubPlan(a), E::SubPlan(b)) => Arc::ptr_eq(&a.query, &b.query) && a.outer_refs == b.outer_refs,
             (E::Row(s, a), E::Row(t, b)) => s == t && a == b,
             (E::Field(a, n), E::Field(b, m)) => n == m && a == b,
             (E::Domain(a, r), E::Domain(b, s)) => r.oid == s.oid && a == b,

@@ -27,7 +27,7 @@ fn names(table: &TableInfo, columns: &[usize]) -> String {
 
 /// Returns a table's name, qualified with its schema unless the search path finds it.
 fn shown_table(cx: &EvalCx<'_>, table: &TableInfo) -> String {
-    cx.names.object_name(SqlType::REGCLASS, table.oid).unwrap_or_else(|| quote_if_needed(&table.name))
+    cx.name_resolver.object_name(SqlType::REGCLASS, table.oid).unwrap_or_else(|| quote_if_needed(&table.name))
 }
 
 fn of_index(cx: &EvalCx<'_>, index: u32, column: i64, pretty: bool) -> SqlResult<Datum> {
@@ -73,15 +73,16 @@ pub(super) fn key_with_clauses(
     pretty: bool,
 ) -> SqlResult<String> {
     let mut text = key(cx, view, table, part, pretty)?;
-    if let Some(name) = clauses.explicit_collation(part).and_then(|oid| cx.names.collation_display_name(oid))
+    if let Some(name) =
+        clauses.explicit_collation(part).and_then(|oid| cx.name_resolver.collation_display_name(oid))
     {
         text += &format!(" COLLATE {name}");
     }
     if let Some(class) = clauses.explicit_operator_class(part) {
         text += &format!(
             " {}{}",
-            cx.names.qualify_builtin(class.extension, class.name),
-            parameters("", &clauses.class_options)
+            cx.name_resolver.qualify_builtin(class.extension, class.name),
+            parameters("", &clauses.opclass_options)
         );
     }
     Ok(text
@@ -125,8 +126,9 @@ fn definition(
     (table, on): (&TableInfo, &str),
     pretty: bool,
 ) -> SqlResult<String> {
-    let clauses = view.index_clauses(index.oid);
-    let part = |n: usize| key_with_clauses(cx, view, table, (&index.columns[n], clauses.key(n)), pretty);
+    let clauses = view.index_definition_clauses(index.oid);
+    let part =
+        |n: usize| key_with_clauses(cx, view, table, (&index.columns[n], clauses.for_key_column(n)), pretty);
     let parts = index.declared_column_order().into_iter().map(part);
     let parts: Vec<String> = parts.collect::<SqlResult<_>>()?;
     let unique = if index.unique { "UNIQUE " } else { "" };
@@ -139,7 +141,7 @@ fn definition(
         parts.join(", "),
         included(index, table),
         if index.nulls_equal { " NULLS NOT DISTINCT" } else { "" },
-        parameters(" WITH", &clauses.options),
+        parameters(" WITH", &clauses.storage_parameters),
         predicate.unwrap_or_default()
     ))
 }
@@ -196,13 +198,13 @@ fn exclusion_definition(
     (table, of): (&TableInfo, &Exclusion),
     pretty: bool,
 ) -> SqlResult<String> {
-    let clauses = view.index_clauses(index.oid);
+    let clauses = view.index_definition_clauses(index.oid);
     let part = |n: &usize| {
         let (column, symbol) = (&index.columns[*n], &of.operators[*n]);
-        let key = key_with_clauses(cx, view, table, (column, clauses.key(*n)), pretty)?;
+        let key = key_with_clauses(cx, view, table, (column, clauses.for_key_column(*n)), pretty)?;
         let extension =
             operators::resolve_in_extensions(symbol, &[column.ty; 2]).and_then(|operator| operator.extension);
-        Ok(match cx.names.extension_qualifier(extension) {
+        Ok(match cx.name_resolver.extension_qualifier(extension) {
             Some(schema) => format!("{key} WITH OPERATOR({schema}.{symbol})"),
             None => format!("{key} WITH {symbol}"),
         })
@@ -215,7 +217,7 @@ fn exclusion_definition(
         of.method.name(),
         parts.join(", "),
         included(index, table),
-        parameters(" WITH", &clauses.options),
+        parameters(" WITH", &clauses.storage_parameters),
         predicate.unwrap_or_default(),
         shown_timing(index.timing)
     ))
@@ -357,7 +359,7 @@ fn of_statistics(cx: &EvalCx<'_>, oid: u32, whole: bool) -> SqlResult<Datum> {
         return Ok(Datum::Null);
     };
     let column = |n: &i16| quote_if_needed(&of.table.columns[*n as usize - 1].name);
-    let mut on: Vec<String> = of.columns.iter().map(column).collect();
+    let mut on: Vec<String> = of.attnums.iter().map(column).collect();
     on.extend(shown_expressions(cx, &view, &of)?);
     let on = on.join(", ");
     if !whole {
@@ -365,12 +367,12 @@ fn of_statistics(cx: &EvalCx<'_>, oid: u32, whole: bool) -> SqlResult<Datum> {
     }
     let kinds: Vec<&str> = [('d', "ndistinct"), ('f', "dependencies"), ('m', "mcv")]
         .into_iter()
-        .filter(|(kind, _)| of.kinds.contains(*kind))
+        .filter(|(kind, _)| of.kind_letters.contains(*kind))
         .map(|(_, name)| name)
         .collect();
     let kinds = if matches!(kinds.len(), 0 | 3) { String::new() } else { format!(" ({})", kinds.join(", ")) };
-    let schema = quote_if_needed(view.namespace_name(of.namespace).unwrap_or_default());
-    let table = cx.names.object_name(SqlType::REGCLASS, of.table.oid).unwrap_or_default();
+    let schema = quote_if_needed(view.namespace_name(of.namespace_oid).unwrap_or_default());
+    let table = cx.name_resolver.object_name(SqlType::REGCLASS, of.table.oid).unwrap_or_default();
     Ok(Datum::text(format!(
         "CREATE STATISTICS {schema}.{}{kinds} ON {on} FROM {table}",
         quote_if_needed(&of.name)
@@ -387,7 +389,7 @@ fn shown_expressions(
 }
 
 fn relation_named(cx: &EvalCx<'_>, name: &Datum) -> SqlResult<u32> {
-    cx.formatting().catalog.object_named(SqlType::REGCLASS, name.as_str().unwrap_or_default())
+    cx.format_context().catalog.object_named(SqlType::REGCLASS, name.as_str().unwrap_or_default())
 }
 
 /// Implements `pg_relation_is_updatable`. Returns a bit mask: 4 for UPDATE, 8 for INSERT and 16 for DELETE.

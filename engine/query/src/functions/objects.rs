@@ -45,7 +45,7 @@ fn global_object(catalog: &CatalogSnapshot, key: ObjectKey) -> Option<(&'static 
 fn describe(cx: &EvalCx<'_>, args: &[Datum]) -> SqlResult<Datum> {
     let catalog = cx.catalog_snapshot()?;
     let text = match catalog.object_by_key(key(args)) {
-        Some(object) => catalog.describe_object(object, &cx.names),
+        Some(object) => catalog.describe_object(object, &cx.name_resolver),
         None => global_object(&catalog, key(args)).map(|(kind, name)| format!("{kind} {name}")),
     };
     Ok(text.map_or(Datum::Null, Datum::text))
@@ -57,11 +57,17 @@ fn identify(cx: &EvalCx<'_>, args: &[Datum]) -> SqlResult<Datum> {
         Some(object) => catalog.identify_object(object),
         None => global_object(&catalog, key(args)).map(|(kind, name)| {
             let name = quote_if_needed(name);
-            ObjectIdentity { kind: kind.to_owned(), schema: None, name: Some(name.clone()), identity: name }
+            ObjectIdentity {
+                object_type: kind.to_owned(),
+                schema: None,
+                name: Some(name.clone()),
+                identity: name,
+            }
         }),
     };
-    let texts =
-        found.map(|one| [Some(one.kind), one.schema, one.name, Some(one.identity)]).unwrap_or_default();
+    let texts = found
+        .map(|one| [Some(one.object_type), one.schema, one.name, Some(one.identity)])
+        .unwrap_or_default();
     let values = texts.map(|text| text.map_or(Datum::Null, Datum::text)).into();
     Ok(Datum::Record(Arc::new(Record { shape: IDENTITY_SHAPE.clone(), values })))
 }

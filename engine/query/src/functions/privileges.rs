@@ -87,7 +87,7 @@ fn has_privilege(
 
 fn named(cx: &EvalCx<'_>, ty: SqlType, object: &Datum) -> SqlResult<u32> {
     match object {
-        Datum::Text(name) => cx.formatting().catalog.object_named(ty, name),
+        Datum::Text(name) => cx.format_context().catalog.object_named(ty, name),
         number => Ok(oid(number)),
     }
 }

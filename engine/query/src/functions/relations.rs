@@ -36,7 +36,7 @@ fn rule(cx: &EvalCx<'_>, rule: u32, pretty: bool) -> SqlResult<Datum> {
     };
     let schema = view.namespace_name(of.namespace).unwrap_or_default();
     let name = match pretty {
-        true => cx.names.object_name(SqlType::REGCLASS, of.oid).unwrap_or_default(),
+        true => cx.name_resolver.object_name(SqlType::REGCLASS, of.oid).unwrap_or_default(),
         false => format!("{}.{}", quote_if_needed(schema), quote_if_needed(&of.name)),
     };
     Ok(Datum::text(format!("CREATE RULE \"_RETURN\" AS\n    ON SELECT TO {name} DO INSTEAD {query}")))
@@ -116,7 +116,7 @@ pub(super) static ALL: &[SessionFunction] = &[
     }),
     function!(stable "oidvectortypes", [OIDVECTOR] -> TEXT, |cx, a| {
         let Datum::Array(types) = &a[0] else { return Ok(Datum::Null) };
-        let name = |ty: &Datum| cx.names.object_name(SqlType::REGTYPE, oid(ty)).unwrap_or_else(|| "???".to_owned());
+        let name = |ty: &Datum| cx.name_resolver.object_name(SqlType::REGTYPE, oid(ty)).unwrap_or_else(|| "???".to_owned());
         Ok(Datum::text(types.items.iter().map(name).collect::<Vec<_>>().join(", ")))
     }),
     // Relations are stored in the volume's pages and have no files.

@@ -37,7 +37,7 @@ fn arguments(cx: &EvalCx<'_>, routine: &RoutineInfo, defaults: bool) -> SqlResul
         let name = parameter.name.as_ref().map(|name| quote_if_needed(name) + " ").unwrap_or_default();
         let default = if defaults { parameter_default(cx, parameter)? } else { None };
         let default = default.map(|text| format!(" DEFAULT {text}")).unwrap_or_default();
-        Ok(format!("{way}{name}{}{default}", type_name(&cx.names, parameter.of)))
+        Ok(format!("{way}{name}{}{default}", type_name(&cx.name_resolver, parameter.of)))
     };
     let all = routine.parameters.iter().filter(|parameter| parameter.way != ParameterMode::Table);
     let mut all: Vec<String> = all.map(one).collect::<SqlResult<_>>()?;
@@ -77,7 +77,7 @@ fn qualified(cx: &EvalCx<'_>, routine: &RoutineInfo) -> SqlResult<String> {
 }
 
 fn definition(cx: &EvalCx<'_>, routine: &RoutineInfo) -> SqlResult<String> {
-    let (names, word) = (&cx.names, if routine.is_procedure { "PROCEDURE" } else { "FUNCTION" });
+    let (names, word) = (&cx.name_resolver, if routine.is_procedure { "PROCEDURE" } else { "FUNCTION" });
     let args = arguments(cx, routine, true)?;
     let mut text = format!("CREATE OR REPLACE {word} {}({args})\n", qualified(cx, routine)?);
     if let Some(result) = result(names, routine) {
@@ -203,7 +203,7 @@ fn trigger_definition(cx: &EvalCx<'_>, trigger: &TriggerInfo, pretty: bool) -> S
     };
     let events: Vec<String> = events.iter().filter(|one| trigger.events.contains(**one)).map(event).collect();
     let (namespace, name) = relation.map_or((0, ""), |relation| relation.name());
-    let on = match cx.names.relation_is_visible(trigger.relation) {
+    let on = match cx.name_resolver.relation_is_visible(trigger.relation) {
         Some(true) if pretty => quote_if_needed(name),
         _ => format!(
             "{}.{}",
@@ -234,7 +234,7 @@ fn trigger_definition(cx: &EvalCx<'_>, trigger: &TriggerInfo, pretty: bool) -> S
         .filter_map(|(word, name)| Some(format!("{word} TABLE AS {} ", quote_if_needed(name.as_ref()?))));
     let tables: String = tables.collect();
     let referencing = if tables.is_empty() { "" } else { "REFERENCING " };
-    let function = cx.names.object_name(SqlType::REGPROC, trigger.routine).unwrap_or_default();
+    let function = cx.name_resolver.object_name(SqlType::REGPROC, trigger.routine).unwrap_or_default();
     let args: Vec<String> = trigger.args.iter().map(|arg| literal(arg)).collect();
     Ok(format!(
         "CREATE {constraint}TRIGGER {} {time} {} ON {on} {timing}{referencing}{tables}FOR EACH {each} {}EXECUTE FUNCTION {function}({})",
@@ -257,7 +257,8 @@ fn of_trigger(cx: &EvalCx<'_>, wanted: u32, pretty: bool) -> SqlResult<Datum> {
 fn is_visible(cx: &EvalCx<'_>, wanted: u32) -> SqlResult<Datum> {
     let view = cx.catalog_snapshot()?;
     let Some(routine) = view.routine(wanted) else {
-        let is_visible = |builtin: &BuiltinProc| cx.names.extension_qualifier(builtin.extension()).is_none();
+        let is_visible =
+            |builtin: &BuiltinProc| cx.name_resolver.extension_qualifier(builtin.extension()).is_none();
         return Ok(Datum::Bool(procedures::by_oid(wanted).is_some_and(is_visible)));
     };
     Ok(Datum::Bool(is_routine_visible(cx, &view, routine)))
@@ -268,7 +269,8 @@ pub(crate) fn is_routine_visible(cx: &EvalCx<'_>, view: &CatalogSnapshot, routin
     let path = &cx.ctx.session().search_path;
     let mut namespaces = path.iter().filter_map(|schema| view.namespace(schema));
     let types = routine.input_oids();
-    let hides = |builtin: &&BuiltinProc| builtin.args().iter().map(|ty| ty.oid).eq(types.iter().copied());
+    let hides =
+        |builtin: &&BuiltinProc| builtin.arg_types().iter().map(|ty| ty.oid).eq(types.iter().copied());
     if routine.is_builtin() || procedures::named(&routine.name).iter().any(hides) {
         return routine.is_builtin();
     }
@@ -283,8 +285,11 @@ fn argument_list(cx: &EvalCx<'_>, a: &[Datum], defaults: bool) -> SqlResult<Datu
     let Some(builtin) = procedures::by_oid(oid(&a[0])) else {
         return of_routine(cx, a, |routine| arguments(cx, routine, defaults).map(Some));
     };
-    let types: Vec<String> =
-        builtin.args().iter().filter_map(|ty| cx.names.object_name(SqlType::REGTYPE, ty.oid)).collect();
+    let types: Vec<String> = builtin
+        .arg_types()
+        .iter()
+        .filter_map(|ty| cx.name_resolver.object_name(SqlType::REGTYPE, ty.oid))
+        .collect();
     Ok(Datum::text(types.join(", ")))
 }
 
@@ -312,9 +317,9 @@ pub(super) static ALL: &[SessionFunction] = &[
     }),
     function!(stable "pg_get_function_result", [OID] -> TEXT, |cx, a| {
         if let Some(builtin) = procedures::by_oid(oid(&a[0])) {
-            return Ok(Datum::text(builtin.result_text(&cx.names)));
+            return Ok(Datum::text(builtin.result_text(&cx.name_resolver)));
         }
-        of_routine(cx, a, |routine| Ok(result(&cx.names, routine)))
+        of_routine(cx, a, |routine| Ok(result(&cx.name_resolver, routine)))
     }),
     function!(stable "pg_get_function_arg_default", [OID, INT4] -> TEXT, argument_default),
     function!(stable "pg_get_function_sqlbody", [OID] -> TEXT, |cx, a| {

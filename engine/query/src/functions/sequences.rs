@@ -73,7 +73,7 @@ fn of_identity(cx: &EvalCx<'_>, a: &[Datum]) -> SqlResult<Datum> {
 fn of_column(cx: &EvalCx<'_>, a: &[Datum]) -> SqlResult<Datum> {
     let (table, column) = (a[0].as_str().unwrap_or_default(), a[1].as_str().unwrap_or_default());
     let view = cx.catalog_snapshot()?;
-    let oid = cx.formatting().catalog.object_named(sextant_values::SqlType::REGCLASS, table)?;
+    let oid = cx.format_context().catalog.object_named(sextant_values::SqlType::REGCLASS, table)?;
     let n = match view.relation(oid) {
         Some(Relation::Table(table)) => table.column_position(column).ok_or_else(|| {
             let message = format!("column \"{column}\" of relation \"{}\" does not exist", table.name);

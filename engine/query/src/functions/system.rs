@@ -68,7 +68,7 @@ fn partition_key(cx: &EvalCx<'_>, table: u32) -> SqlResult<Datum> {
         .keys
         .iter()
         .enumerate()
-        .map(|(n, part)| key_with_clauses(cx, &view, table, (part, clauses.key(n)), false));
+        .map(|(n, part)| key_with_clauses(cx, &view, table, (part, clauses.for_key_column(n)), false));
     let keys: Vec<String> = keys.collect::<SqlResult<_>>()?;
     Ok(Datum::text(format!("{way} ({})", keys.join(", "))))
 }
@@ -123,18 +123,18 @@ fn format_type(cx: &EvalCx<'_>, ty: &Datum, typmod: &Datum) -> SqlResult<Datum> 
         return Ok(Datum::Null);
     }
     let Some(known) = SqlType::from_oid(oid(ty)) else {
-        let name = cx.formatting().catalog.object_name(SqlType::REGTYPE, oid(ty));
+        let name = cx.format_context().catalog.object_name(SqlType::REGTYPE, oid(ty));
         return Ok(Datum::text(name.unwrap_or_else(|| "???".to_owned())));
     };
     Ok(Datum::text(match typmod.as_i64() {
-        Some(typmod) => builtin_type_name(&cx.names, SqlType { typmod: typmod as i32, ..known }),
-        None => cx.names.qualify_builtin(Extension::providing_type(known.oid), known.name()),
+        Some(typmod) => builtin_type_name(&cx.name_resolver, SqlType { typmod: typmod as i32, ..known }),
+        None => cx.name_resolver.qualify_builtin(Extension::providing_type(known.oid), known.name()),
     }))
 }
 
 /// Whether the search path finds a built-in object that belongs to `extension`.
 fn is_builtin_visible(cx: &EvalCx<'_>, extension: Option<&Extension>) -> bool {
-    cx.names.extension_qualifier(extension).is_none()
+    cx.name_resolver.extension_qualifier(extension).is_none()
 }
 
 fn is_operator_visible(cx: &EvalCx<'_>, oid: u32) -> SqlResult<Datum> {
@@ -147,7 +147,7 @@ fn is_operator_visible(cx: &EvalCx<'_>, oid: u32) -> SqlResult<Datum> {
 
 /// Looks up an object's OID by name. Returns NULL if the object does not exist.
 fn to_oid(cx: &EvalCx<'_>, ty: SqlType, name: &Datum) -> SqlResult<Datum> {
-    match cx.formatting().catalog.object_named(ty, text(name)) {
+    match cx.format_context().catalog.object_named(ty, text(name)) {
         Ok(oid) => Ok(Datum::Oid(oid)),
         Err(error) if matches!(error.sqlstate, sqlstate::SYNTAX_ERROR | sqlstate::INVALID_NAME) => Err(error),
         Err(_) => Ok(Datum::Null),
@@ -205,7 +205,7 @@ pub(super) static ALL: &[SessionFunction] = &[
         strict: false,
         ..function!(volatile "set_config", [TEXT, TEXT, BOOL] -> TEXT, |cx, a| set_config(cx, a))
     },
-    function!(stable "pg_table_is_visible", [OID] -> BOOL, |cx, a| Ok(found(cx.names.relation_is_visible(oid(&a[0]))))),
+    function!(stable "pg_table_is_visible", [OID] -> BOOL, |cx, a| Ok(found(cx.name_resolver.relation_is_visible(oid(&a[0]))))),
     // These objects are always reported as visible, as if they were all in `pg_catalog`.
     function!(stable "pg_collation_is_visible", [OID] -> BOOL, |_, _| Ok(Datum::Bool(true))),
     function!(stable "pg_conversion_is_visible", [OID] -> BOOL, |_, _| Ok(Datum::Bool(true))),
@@ -217,7 +217,7 @@ pub(super) static ALL: &[SessionFunction] = &[
     function!(stable "pg_type_is_visible", [OID] -> BOOL, |cx, a| {
         let ty = oid(&a[0]);
         let builtin = SqlType::from_oid(ty).map(|_| is_builtin_visible(cx, Extension::providing_type(ty)));
-        Ok(found(builtin.or_else(|| cx.names.type_is_visible(ty))))
+        Ok(found(builtin.or_else(|| cx.name_resolver.type_is_visible(ty))))
     }),
     function!(stable "pg_tablespace_location", [OID] -> TEXT, |_, _| Ok(Datum::text(""))),
     function!(stable "obj_description", [OID] -> TEXT, |cx, a| Ok(comment(cx.visible_catalog()?.comment_on(oid(&a[0]))))),

@@ -111,11 +111,11 @@ impl Bounds {
 pub struct IndexAccess {
     pub index: Arc<IndexInfo>,
     /// The equality values of the leading columns: `fixed[n]` is for column `n`. Only the last one may have several values.
-    pub fixed: Vec<KeyValues>,
-    /// The ranges of the first column after the `fixed` ones. They may overlap. An empty list means no restriction.
-    pub bounds: Vec<Bounds>,
+    pub equality_prefix: Vec<KeyValues>,
+    /// The ranges of the first column after `equality_prefix`. They may overlap. An empty list means no restriction.
+    pub next_column_ranges: Vec<Bounds>,
     /// Whether the index is scanned backward.
-    pub backward: bool,
+    pub is_backward: bool,
 }
 
 impl IndexAccess {
@@ -123,12 +123,12 @@ impl IndexAccess {
     /// with one key if it is older than the index, or if another transaction deleted the key after the snapshot was taken and the
     /// snapshot's own transaction then inserted the key again.
     pub(crate) fn is_point(&self) -> bool {
-        self.index.is_always_unique() && self.fixed.len() == self.index.columns.len()
+        self.index.is_always_unique() && self.equality_prefix.len() == self.index.columns.len()
     }
 
     /// Whether `filter` refers only to the index columns that the scan's keys constrain.
     pub(super) fn constrains_key_columns(&self, filter: &Expr) -> bool {
-        let looked_up = self.fixed.len() + usize::from(!self.bounds.is_empty());
+        let looked_up = self.equality_prefix.len() + usize::from(!self.next_column_ranges.is_empty());
         let parts = || self.index.columns.iter().take(looked_up).filter_map(|part| part.column());
         let mut asked = Vec::new();
         filter.collect_columns(&mut asked);
@@ -148,18 +148,19 @@ impl IndexAccess {
             if self.index.columns[at].ty.is_row() {
                 return false;
             }
-            return at < self.fixed.len() || (at == self.fixed.len() && !self.bounds.is_empty());
+            return at < self.equality_prefix.len()
+                || (at == self.equality_prefix.len() && !self.next_column_ranges.is_empty());
         }
         let TermKind::Compare(op, value) = term.kind else { return false };
         if !term.is_of_integers(&self.index.columns[at]) {
             return false;
         }
         let bound = |included| Some((value.clone(), included));
-        match (self.fixed.get(at), self.bounds.as_slice()) {
+        match (self.equality_prefix.get(at), self.next_column_ranges.as_slice()) {
             (Some(KeyValues::Values(values)), _) => {
                 op == Comparison::Eq && values.as_slice() == std::slice::from_ref(value)
             }
-            (None, [bounds]) if at == self.fixed.len() => match op {
+            (None, [bounds]) if at == self.equality_prefix.len() => match op {
                 Comparison::Gt => bounds.lower == bound(false),
                 Comparison::Ge => bounds.lower == bound(true),
                 Comparison::Lt => bounds.upper == bound(false),
@@ -171,21 +172,21 @@ impl IndexAccess {
     }
 
     /// Returns the index of the subquery that supplies the values of the last fixed column, if any.
-    pub fn subquery(&self) -> Option<usize> {
-        match self.fixed.last() {
+    pub fn key_subquery_index(&self) -> Option<usize> {
+        match self.equality_prefix.last() {
             Some(KeyValues::Subquery(n)) => Some(*n),
             _ => None,
         }
     }
 
     fn ordering(&self) -> Ordering {
-        let several = self.fixed.last().is_some_and(KeyValues::may_be_several);
+        let several = self.equality_prefix.last().is_some_and(KeyValues::may_be_several);
         // The last fixed column may have several values. It is then not constant, but still sorted, because the values are looked
         // up in index order.
-        let constant = self.fixed.len() - usize::from(several);
+        let constant = self.equality_prefix.len() - usize::from(several);
         let order = |o: KeyOrder| KeyOrder {
-            descending: o.descending != self.backward,
-            nulls_first: o.nulls_first != self.backward,
+            descending: o.descending != self.is_backward,
+            nulls_first: o.nulls_first != self.is_backward,
         };
         let parts = self.index.columns.iter().skip(constant);
         parts.map_while(|part| Some((part.column()?, order(part.order), part.ty.text_order()))).collect()
@@ -220,7 +221,7 @@ pub(super) fn choose(table: &TableInfo, filters: &[Expr], order: &[OrderedBy]) -
     // Prefer a B-tree scan with an equality, which is assumed to be more selective than a GIN condition. Otherwise prefer a GIN
     // index, because a range or ordered scan may return every row.
     match ordered.index() {
-        Some(access) if !access.fixed.is_empty() => ordered,
+        Some(access) if !access.equality_prefix.is_empty() => ordered,
         _ => inverted::choose(table, filters).map_or(ordered, AccessPath::Inverted),
     }
 }
@@ -238,14 +239,15 @@ fn is_unselective(table: &TableInfo, filters: &[Expr], access: &IndexAccess) -> 
     };
     let mut led = filters.iter().filter(|filter| access.constrains_key_columns(filter)).peekable();
     led.peek().is_some()
-        && led.all(|filter| !filter.any(&mut |part| is_open(part)))
+        && led.all(|filter| !filter.any_subexpr(&mut |part| is_open(part)))
         && estimate::index_scan_cost(table, filters, access) > estimate::rows_of(table) * estimate::ROW
 }
 
 fn choose_ordered(table: &TableInfo, filters: &[Expr], order: &[OrderedBy]) -> AccessPath {
     let mut terms: Vec<Term<'_>> = filters.iter().flat_map(terms).collect();
     let best = best(table, filters, order, &terms);
-    let may_be_many = |access: &IndexAccess| access.fixed.last().is_some_and(KeyValues::may_be_many);
+    let may_be_many =
+        |access: &IndexAccess| access.equality_prefix.last().is_some_and(KeyValues::may_be_many);
     if !best.as_ref().is_some_and(may_be_many) {
         return best.map_or(AccessPath::Table, AccessPath::Index);
     }
@@ -272,7 +274,9 @@ fn best(table: &TableInfo, filters: &[Expr], order: &[OrderedBy], terms: &[Term<
         let score = score(&access) + if has_all { 0 } else { 10 } + u32::from(gives_order);
         let is_better = |(other, found): &(u32, IndexAccess)| {
             // Between two indexes with equality keys, prefer the more selective one if statistics are available.
-            let are_alike = score.max(*other) < POINT && !access.fixed.is_empty() && !found.fixed.is_empty();
+            let are_alike = score.max(*other) < POINT
+                && !access.equality_prefix.is_empty()
+                && !found.equality_prefix.is_empty();
             if are_alike && !gives_order && table.table_statistics().is_some() {
                 let left = |of: &IndexAccess| estimate::index_selectivity(table, filters, of);
                 return left(&access) < left(found);
@@ -287,8 +291,12 @@ fn best(table: &TableInfo, filters: &[Expr], order: &[OrderedBy], terms: &[Term<
 }
 
 fn fit(index: &Arc<IndexInfo>, terms: &[Term<'_>]) -> IndexAccess {
-    let mut access =
-        IndexAccess { index: index.clone(), fixed: Vec::new(), bounds: Vec::new(), backward: false };
+    let mut access = IndexAccess {
+        index: index.clone(),
+        equality_prefix: Vec::new(),
+        next_column_ranges: Vec::new(),
+        is_backward: false,
+    };
     for part in &index.columns {
         let of_column = terms.iter().filter(|t| t.matches_index_column(part));
         let fixed = of_column.clone().find_map(|t| match t.kind {
@@ -304,22 +312,22 @@ fn fit(index: &Arc<IndexInfo>, terms: &[Term<'_>]) -> IndexAccess {
         });
         if let Some(alternatives) = alternatives {
             let are_several = alternatives.may_be_several();
-            access.fixed.push(alternatives);
+            access.equality_prefix.push(alternatives);
             if are_several {
                 break;
             }
             continue;
         }
-        access.bounds = bounds(of_column.clone());
-        if access.bounds.iter().all(|bounds| bounds.ends() == 0) {
+        access.next_column_ranges = bounds(of_column.clone());
+        if access.next_column_ranges.iter().all(|bounds| bounds.ends() == 0) {
             let subquery = of_column.clone().find_map(|t| match t.kind {
                 TermKind::InSubquery(n) => Some(KeyValues::Subquery(n)),
                 _ => None,
             });
             if subquery.is_some() {
-                access.bounds.clear();
+                access.next_column_ranges.clear();
             }
-            access.fixed.extend(subquery);
+            access.equality_prefix.extend(subquery);
         }
         break;
     }
@@ -347,12 +355,12 @@ fn orient_for_order(access: &mut IndexAccess, order: &[OrderedBy]) -> bool {
         return false;
     }
     for backward in [false, true] {
-        access.backward = backward;
+        access.is_backward = backward;
         if access.ordering().starts_with(order) {
             return true;
         }
     }
-    access.backward = false;
+    access.is_backward = false;
     false
 }
 
@@ -361,12 +369,12 @@ const POINT: u32 = 10_000;
 
 /// Scores an index scan: more selective scans score higher, and a useless index scores 0.
 fn score(access: &IndexAccess) -> u32 {
-    if access.is_point() && access.subquery().is_none() {
+    if access.is_point() && access.key_subquery_index().is_none() {
         return POINT;
     }
     // The number of values from a subquery is unknown, so it scores below an equality and above a range.
-    let unknown = if access.subquery().is_some() { 50 } else { 0 };
-    let fixed = access.fixed.len() as u32 * 100 - unknown;
-    let ends = access.bounds.iter().map(Bounds::ends).min().unwrap_or(0);
+    let unknown = if access.key_subquery_index().is_some() { 50 } else { 0 };
+    let fixed = access.equality_prefix.len() as u32 * 100 - unknown;
+    let ends = access.next_column_ranges.iter().map(Bounds::ends).min().unwrap_or(0);
     fixed + ends * 20
 }

@@ -12,19 +12,20 @@ use crate::bind::{AggregateCall, Rel};
 use crate::expr::Expr;
 
 pub(super) fn build(input: Rel, mut of: Aggregation, mut request: Request) -> Plan {
-    let filters = request.keep_filters(of.keys.len() + of.calls.len());
+    let filters = request.keep_filters(of.group_keys.len() + of.calls.len());
     let columns = drop_unread(&mut of, &request);
     let of_calls = of.calls.iter_mut().flat_map(AggregateCall::exprs_mut);
-    let input = precompute_in_projection(input, of.keys.iter_mut().map(|(key, _)| key).chain(of_calls));
+    let input = precompute_in_projection(input, of.group_keys.iter_mut().map(|(key, _)| key).chain(of_calls));
     // Push no condition down if the aggregation returns a group even for empty input, as an empty grouping set does. Filtering
     // the input would not remove that group.
-    let key_type = |n: usize| of.keys.get(n).map(|(_, ty)| *ty).filter(|_| of.empty_input_groups.is_empty());
+    let key_type =
+        |n: usize| of.group_keys.get(n).map(|(_, ty)| *ty).filter(|_| of.empty_input_groups.is_empty());
     let (mut below, above): (Vec<Expr>, Vec<Expr>) = filters
         .into_iter()
         .partition(|filter| !filter.may_suspend() && keeps_groups_whole(filter, &key_type));
     if !below.is_empty() {
-        let keys: Vec<Expr> = of.keys.iter().map(|(key, _)| key.clone()).collect();
-        below.iter_mut().for_each(|filter| filter.substitute(&keys));
+        let keys: Vec<Expr> = of.group_keys.iter().map(|(key, _)| key.clone()).collect();
+        below.iter_mut().for_each(|filter| filter.substitute_columns(&keys));
     }
     let plan = min_max::plan_min_max(&input, &of).unwrap_or_else(|| over_rows(input, of, below));
     match columns {
@@ -36,19 +37,19 @@ pub(super) fn build(input: Rel, mut of: Aggregation, mut request: Request) -> Pl
 fn over_rows(input: Rel, mut of: Aggregation, filters: Vec<Expr>) -> Plan {
     let width = input.width();
     let mut below = Request { filters, needed: Some(vec![false; width]), order: Vec::new() };
-    for expr in of.keys.iter().map(|(e, _)| e).chain(of.calls.iter().flat_map(AggregateCall::exprs)) {
+    for expr in of.group_keys.iter().map(|(e, _)| e).chain(of.calls.iter().flat_map(AggregateCall::exprs)) {
         below.mark(width, expr);
     }
     let input = build_remapped(input, below);
     let of_calls = of.calls.iter_mut().flat_map(AggregateCall::exprs_mut);
-    of.keys.iter_mut().map(|(key, _)| key).chain(of_calls).for_each(|expr| input.remap(expr));
+    of.group_keys.iter_mut().map(|(key, _)| key).chain(of_calls).for_each(|expr| input.remap(expr));
     Plan::Aggregate(Box::new(input.plan), Arc::new(of))
 }
 
 /// Removes unused aggregate calls that could fail. If any were removed, returns the projection that restores the original column
 /// positions.
 fn drop_unread(of: &mut Aggregation, request: &Request) -> Option<Vec<Expr>> {
-    let keys = of.keys.len();
+    let keys = of.group_keys.len();
     let is_dropped = |n: usize, call: &AggregateCall| {
         !request.needs(keys + n) && call_may_fail(call) && !call.exprs().any(Expr::is_volatile)
     };

@@ -44,7 +44,7 @@ pub(super) fn build(lateral: Lateral, request: Request) -> Plan {
     let of = |filters, needed: &[bool]| Request { filters, needed: Some(needed.to_vec()), order: Vec::new() };
     let left = super::build(left, of(to_left, &needed[..left_width]));
     let right = super::build(right, of(to_right, &needed[left_width..]));
-    let apply = Apply { kind, args, left_width, right_width };
+    let apply = Apply { kind, outer_refs: args, left_width, right_width };
     filtered(Plan::Apply(Box::new(left), Arc::new(right), Arc::new(apply)), above)
 }
 

@@ -38,8 +38,10 @@ pub(super) fn as_grouped_join(condition: &Expr, width: usize) -> Option<GroupedJ
     let mut found: Vec<&SubPlan> = Vec::new();
     subplans(condition, &mut found);
     let [plan] = found[..] else { return None };
-    let bound = &plan.query.bound;
-    if bound.kind != SubqueryKind::Scalar || plan.query.is_volatile || plan.args.iter().any(Expr::may_suspend)
+    let bound = &plan.query.bound_subquery;
+    if bound.kind != SubqueryKind::Scalar
+        || plan.query.is_volatile
+        || plan.outer_refs.iter().any(Expr::may_suspend)
     {
         return None;
     }
@@ -49,7 +51,7 @@ pub(super) fn as_grouped_join(condition: &Expr, width: usize) -> Option<GroupedJ
     };
     let is_known =
         |call: &AggregateCall| NULLS.contains(&call.aggregate.name) || call.aggregate.name == COUNT;
-    let looks_out = |expr: &Expr| expr.any(&mut |part| matches!(part, Expr::Outer(_)));
+    let looks_out = |expr: &Expr| expr.any_subexpr(&mut |part| matches!(part, Expr::Outer(_)));
     if !keys.is_empty()
         || !calls.iter().all(is_known)
         || calls.iter().flat_map(AggregateCall::exprs).any(looks_out)
@@ -88,7 +90,7 @@ pub(super) fn as_grouped_join(condition: &Expr, width: usize) -> Option<GroupedJ
         keys.push((inner, ty));
         on.push(Expr::Compare(Comparison::Eq, ty, Box::new((outer, key))));
     }
-    let on = Expr::and(on)?;
+    let on = Expr::from_conjuncts(on)?;
     // The aggregate results follow the keys in the joined row, and are NULL if no group matches.
     let counts = calls.iter().any(|call| call.aggregate.name == COUNT);
     let columns: Vec<Expr> = calls
@@ -101,7 +103,7 @@ pub(super) fn as_grouped_join(condition: &Expr, width: usize) -> Option<GroupedJ
         })
         .collect();
     let mut result = result.clone();
-    result.substitute(&columns);
+    result.substitute_columns(&columns);
     // The join evaluates the outer keys for every row, even where CASE or OR would have skipped the subquery.
     if may_fail(&on) && !always_runs_subplan(condition) {
         return None;
@@ -122,7 +124,7 @@ pub(super) fn as_grouped_join(condition: &Expr, width: usize) -> Option<GroupedJ
     };
     // Use a left join if the condition can fail, so that it is evaluated only for groups that match an outer row.
     let kind = if is_strict && !counts && !may_fail(&condition) { JoinKind::Inner } else { JoinKind::Left };
-    let input = match Expr::and(own) {
+    let input = match Expr::from_conjuncts(own) {
         Some(condition) => Rel::Filter(Box::new(rows.clone()), condition),
         None => rows.clone(),
     };

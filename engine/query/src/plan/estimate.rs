@@ -209,7 +209,7 @@ pub(super) fn origin(plan: &Plan, column: usize) -> Option<TableColumn<'_>> {
         Plan::Join(left, _, join) if column < join.left_width => origin(left, column),
         Plan::Join(_, right, join) => origin(right, column - join.left_width),
         Plan::Apply(left, _, apply) if column < apply.left_width => origin(left, column),
-        Plan::Aggregate(input, of) => match &of.keys.get(column)?.0 {
+        Plan::Aggregate(input, of) => match &of.group_keys.get(column)?.0 {
             Expr::Column(n) => origin(input, *n),
             _ => None,
         },
@@ -237,9 +237,9 @@ fn of_scan(scan: &Scan) -> Estimate {
 
 /// Returns the cost of an index scan.
 pub(super) fn index_scan_cost(table: &TableInfo, filters: &[Expr], access: &IndexAccess) -> f64 {
-    let entered = match access.fixed.last() {
+    let entered = match access.equality_prefix.last() {
         Some(KeyValues::Values(values)) => values.len().max(1) as f64,
-        _ => access.bounds.len().max(1) as f64,
+        _ => access.next_column_ranges.len().max(1) as f64,
     };
     let found = (rows_of(table) * index_selectivity(table, filters, access)).max(1.0);
     // The more the table's order correlates with the index, the more of the fetched rows are adjacent.
@@ -251,7 +251,7 @@ pub(super) fn index_scan_cost(table: &TableInfo, filters: &[Expr], access: &Inde
 
 /// Returns the fraction of the table's rows that an index scan finds.
 pub(super) fn index_selectivity(table: &TableInfo, filters: &[Expr], access: &IndexAccess) -> f64 {
-    if access.is_point() && access.subquery().is_none() {
+    if access.is_point() && access.key_subquery_index().is_none() {
         return 0.0;
     }
     let led: Vec<Expr> =
@@ -261,7 +261,7 @@ pub(super) fn index_selectivity(table: &TableInfo, filters: &[Expr], access: &In
 
 fn of_join(left: &Plan, right: &Plan, join: &Join) -> Estimate {
     let (first, second) = (estimate(left), estimate_beside(left, right));
-    let table = match join.lookup.as_ref().map(|lookup| &lookup.target) {
+    let table = match join.index_lookup.as_ref().map(|lookup| &lookup.target) {
         Some(LookupTarget::Table(table)) => Some(table),
         Some(LookupTarget::Catalog { rows, cost, .. }) => {
             let rows = first.rows * if join.kind.outputs_left_only() { 0.5 } else { *rows };
@@ -275,13 +275,13 @@ fn of_join(left: &Plan, right: &Plan, join: &Join) -> Estimate {
         known.map_or(rows / 10.0, TableColumn::distinct).clamp(1.0, rows.max(1.0))
     };
     let mut share = 1.0;
-    for (a, b, _) in &join.keys {
+    for (a, b, _) in &join.hash_keys {
         share /= distinct(left, a, first.rows).max(distinct(right, b, second.rows));
     }
     // Several join columns are usually parts of one key and not independent, so put a lower limit on their
     // combined selectivity.
-    share =
-        share.max(1.0 / first.rows.max(second.rows).max(1.0) * f64::from(u8::from(!join.keys.is_empty())));
+    share = share
+        .max(1.0 / first.rows.max(second.rows).max(1.0) * f64::from(u8::from(!join.hash_keys.is_empty())));
     if let Some(filter) = &join.filter {
         let columns = |n: usize| match n.checked_sub(join.left_width) {
             None => origin(left, n),
@@ -298,12 +298,12 @@ fn of_join(left: &Plan, right: &Plan, join: &Join) -> Estimate {
         JoinKind::Semi => first.rows * found,
         JoinKind::Anti => first.rows * (1.0 - found).max(0.01),
     };
-    let looked_up = join.lookup.as_ref().zip(table).map(|(lookup, table)| {
+    let looked_up = join.index_lookup.as_ref().zip(table).map(|(lookup, table)| {
         let each = LOOKUP + second.rows * share * LOOKUP;
-        let is_way = lookup.always || first.rows <= max_lookup_rows(rows_of(table));
+        let is_way = lookup.always_uses_lookup || first.rows <= max_lookup_rows(rows_of(table));
         if is_way { first.total + first.rows * each } else { f64::INFINITY }
     });
-    let met = if join.keys.is_empty() { first.rows * second.rows * COMPARE } else { first.rows * PROBE };
+    let met = if join.hash_keys.is_empty() { first.rows * second.rows * COMPARE } else { first.rows * PROBE };
     let startup = first.startup + second.total + second.rows * BUILD;
     let hashed = startup + first.total - first.startup + met + rows * EMIT;
     match looked_up.filter(|cost| cost.is_finite()) {
@@ -319,7 +319,11 @@ pub(super) fn max_lookup_rows(rows: f64) -> f64 {
 }
 
 fn groups(input: &Plan, of: &Aggregation, rows: f64) -> f64 {
-    if of.keys.is_empty() { 1.0 } else { distinct(input, of.keys.iter().map(|(key, _)| key), rows) }
+    if of.group_keys.is_empty() {
+        1.0
+    } else {
+        distinct(input, of.group_keys.iter().map(|(key, _)| key), rows)
+    }
 }
 
 /// Estimates the number of distinct values of `keys` among `rows` rows.
@@ -344,7 +348,7 @@ pub(crate) fn width(plan: &Plan) -> f64 {
     match plan {
         Plan::One => 0.0,
         Plan::Scan(scan) => {
-            let wanted = (0..scan.table.columns.len()).filter(|n| scan.wanted[*n]);
+            let wanted = (0..scan.table.columns.len()).filter(|n| scan.needed_columns[*n]);
             wanted.map(|n| column(origin(plan, n))).sum()
         }
         Plan::Project(input, exprs) => {
@@ -355,7 +359,7 @@ pub(crate) fn width(plan: &Plan) -> f64 {
             exprs.iter().map(of).sum()
         }
         Plan::Aggregate(input, of) => {
-            let keys = of.keys.iter().map(|(key, _)| selectivity::column_of(key));
+            let keys = of.group_keys.iter().map(|(key, _)| selectivity::column_of(key));
             let keys = keys.map(|n| column(n.and_then(|n| origin(input, n)))).sum::<f64>();
             keys + of.calls.len() as f64 * COMPUTED
         }
@@ -375,9 +379,9 @@ pub(crate) fn width(plan: &Plan) -> f64 {
         Plan::ProjectSet(input, sets) => width(input) + sets.len() as f64 * COMPUTED,
         Plan::Append(inputs, _) => inputs.first().map_or(0.0, width),
         Plan::Values(_, columns) => *columns as f64 * COMPUTED,
-        Plan::CteScan(query, _) => query.width as f64 * COMPUTED,
+        Plan::CteScan(query, _) => query.column_count as f64 * COMPUTED,
         Plan::Recursive(base, ..) => width(base),
-        Plan::WorkTableScan(working) => working.width as f64 * COMPUTED,
+        Plan::WorkTableScan(working) => working.column_count as f64 * COMPUTED,
         Plan::Functions(items, _) => items.len() as f64 * COMPUTED,
         Plan::System(scan) => scan.relation.columns.len() as f64 * COMPUTED,
     }

@@ -19,7 +19,7 @@ fn may_fail_as(expr: &Expr, ty: Option<SqlType>) -> bool {
     let is_numeric = ty.is_some_and(|ty| ty.oid == oids::NUMERIC);
     match expr {
         // A stable expression has the same result for all rows, so evaluating it for additional rows cannot cause a new error.
-        _ if expr.is_stable() => false,
+        _ if expr.is_runtime_constant() => false,
         Expr::Column(_) => false,
         Expr::Compare(_, ty, pair) | Expr::Distinct(_, ty, pair) => {
             may_fail_as(&pair.0, Some(*ty)) || may_fail_as(&pair.1, Some(*ty))
@@ -30,7 +30,7 @@ fn may_fail_as(expr: &Expr, ty: Option<SqlType>) -> bool {
         {
             may_fail_as(&pair.0, ty) || may_fail_as(&pair.1, ty)
         }
-        Expr::Cast(cast) => !widens(cast) || may_fail_as(&cast.expr, Some(cast.from)),
+        Expr::Cast(cast) => !widens(cast) || may_fail_as(&cast.expr, Some(cast.source_type)),
         Expr::Coalesce(parts) => parts.iter().any(|part| may_fail_as(part, ty)),
         Expr::Case(whens, otherwise) => {
             whens.iter().any(|(when, then)| may_fail(when) || may_fail_as(then, ty))
@@ -38,7 +38,7 @@ fn may_fail_as(expr: &Expr, ty: Option<SqlType>) -> bool {
         }
         Expr::Call(call) => {
             let is_total = match (call.function.name, &call.args[..]) {
-                ("~~", [_, pattern]) => pattern.is_stable(),
+                ("~~", [_, pattern]) => pattern.is_runtime_constant(),
                 (name, [_]) => TOTAL_FUNCTIONS.contains(&name),
                 _ => false,
             };
@@ -68,7 +68,7 @@ fn is_integer(ty: SqlType) -> bool {
 
 /// Whether the target type has room for every value of the source type.
 fn widens(cast: &Cast) -> bool {
-    let (from, to) = (cast.from, cast.to);
+    let (from, to) = (cast.source_type, cast.target_type);
     let fits = match to.oid {
         oids::INT4 | oids::INT8 => is_integer(from) && from.len() <= to.len(),
         oids::NUMERIC | oids::FLOAT8 => is_integer(from) || from.oid == to.oid || from.oid == oids::FLOAT4,
@@ -82,7 +82,7 @@ fn widens(cast: &Cast) -> bool {
 
 /// Whether an aggregate call or its arguments can fail. Sums of floats, intervals and money can overflow.
 pub(super) fn call_may_fail(call: &AggregateCall) -> bool {
-    let ty = call.types.first().copied();
+    let ty = call.arg_types.first().copied();
     let is_total = match call.aggregate.name {
         "count" | "min" | "max" | "bool_and" | "bool_or" | "every" => true,
         "sum" | "avg" => ty.is_some_and(|ty| is_integer(ty) || ty.oid == oids::NUMERIC),
@@ -91,7 +91,7 @@ pub(super) fn call_may_fail(call: &AggregateCall) -> bool {
     !is_total
         || call.user_defined.is_some()
         || call.args.iter().any(|arg| may_fail_as(arg, ty))
-        || call.filter.iter().chain(call.order.iter().map(|by| &by.expr)).any(may_fail)
+        || call.filter.iter().chain(call.sort_keys.iter().map(|by| &by.expr)).any(may_fail)
 }
 
 /// Whether reading all rows of a relation can fail when reading only some of them would not.

@@ -54,7 +54,7 @@ fn index_query(index: &IndexInfo, filter: &Expr) -> Option<GinIndexQuery> {
         }
         // GIN keys are hashes of bytes, so they cannot serve a nondeterministic collation, under which different bytes may be
         // equal.
-        Expr::Call(call) if call.types.iter().any(|ty| !ty.collation.order.is_deterministic()) => None,
+        Expr::Call(call) if call.arg_types.iter().any(|ty| !ty.collation.order.is_deterministic()) => None,
         Expr::Call(call) => match &call.args[..] {
             [left, right] => one(index, GinStrategy::from_symbol(call.function.name)?, left, right),
             _ => None,
@@ -67,7 +67,7 @@ fn index_query(index: &IndexInfo, filter: &Expr) -> Option<GinIndexQuery> {
 }
 
 fn one(index: &IndexInfo, question: GinStrategy, left: &Expr, right: &Expr) -> Option<GinIndexQuery> {
-    let (of, question, about) = match (left.is_stable(), right.is_stable()) {
+    let (of, question, about) = match (left.is_runtime_constant(), right.is_runtime_constant()) {
         (false, true) => (left, question, right),
         (true, false) => (right, question.commutator()?, left),
         _ => return None,

@@ -110,7 +110,7 @@ pub(super) fn build(
     let mut columns = left.columns(0);
     columns.extend((left.width..left.width + right_width).map(Expr::Column));
     let mut conditions: Vec<Expr> = here.iter().chain(&to_right).cloned().collect();
-    conditions.iter_mut().for_each(|condition| condition.substitute(&columns));
+    conditions.iter_mut().for_each(|condition| condition.substitute_columns(&columns));
     for condition in &mut to_right {
         condition.shift_columns(&|n| n - left_width);
     }
@@ -132,10 +132,17 @@ pub(super) fn build(
     let right = if kind.outputs_left_only() { right } else { right.materialized() };
     let mut columns = left.columns(0);
     columns.extend(right.columns(left.width));
-    here.iter_mut().chain(&mut above).for_each(|condition| condition.substitute(&columns));
+    here.iter_mut().chain(&mut above).for_each(|condition| condition.substitute_columns(&columns));
     let (keys, rest) = keys(here, left.width);
     let (left_width, right_width) = (left.width, right.width);
-    let join = Join { kind, keys, filter: Expr::and(rest), left_width, right_width, lookup };
+    let join = Join {
+        kind,
+        hash_keys: keys,
+        filter: Expr::from_conjuncts(rest),
+        left_width,
+        right_width,
+        index_lookup: lookup,
+    };
     let is_whole = left.columns.is_none() && (kind.outputs_left_only() || right.columns.is_none());
     columns.truncate(given);
     RemappedPlan {

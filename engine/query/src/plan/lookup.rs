@@ -17,11 +17,11 @@ use crate::expr::{Comparison, Expr};
 /// The index nested-loop strategy of a join: the right side, planned for one left row at a time.
 #[derive(Debug)]
 pub struct IndexLookupJoin {
-    pub right: Arc<Plan>,
+    pub right_plan: Arc<Plan>,
     pub apply: Arc<Apply>,
     pub target: LookupTarget,
     /// Whether to use lookups for any number of left rows, because there is no hash key.
-    pub always: bool,
+    pub always_uses_lookup: bool,
 }
 
 /// The relation that a join looks up, which determines for how many left rows lookups are cheaper than a hash join.
@@ -55,7 +55,7 @@ pub(super) fn build(
     for condition in conditions {
         let mut condition = condition.clone();
         parameterize_condition(&mut condition, left_width, &mut args);
-        if condition.any(&mut |part| matches!(part, Expr::Outer(_))) {
+        if condition.any_subexpr(&mut |part| matches!(part, Expr::Outer(_))) {
             match condition {
                 Expr::Compare(Comparison::Eq, ..) => equal.push(condition.clone()),
                 Expr::Compare(..) => ranges.push(condition.clone()),
@@ -64,8 +64,7 @@ pub(super) fn build(
         }
         filters.push(condition);
     }
-    let is_equal =
-        matches!(access::choose(table, &equal, &[]), AccessPath::Index(found) if !found.fixed.is_empty());
+    let is_equal = matches!(access::choose(table, &equal, &[]), AccessPath::Index(found) if !found.equality_prefix.is_empty());
     if !is_equal && (has_keys || !has_both_ends(&access::choose(table, &ranges, &[]))) {
         return None;
     }
@@ -76,15 +75,17 @@ pub(super) fn build(
         None => (plan, right.width()),
     };
     Some(IndexLookupJoin {
-        right: Arc::new(plan),
-        apply: Arc::new(Apply { kind, args, left_width, right_width }),
+        right_plan: Arc::new(plan),
+        apply: Arc::new(Apply { kind, outer_refs: args, left_width, right_width }),
         target: LookupTarget::Table(table.clone()),
-        always: !is_equal,
+        always_uses_lookup: !is_equal,
     })
 }
 
 /// Whether every range of the index scan is bounded on both sides. An open range returns too many rows for lookups to pay off.
 fn has_both_ends(access: &AccessPath) -> bool {
     let AccessPath::Index(found) = access else { return false };
-    found.fixed.is_empty() && !found.bounds.is_empty() && found.bounds.iter().all(|bounds| bounds.ends() == 2)
+    found.equality_prefix.is_empty()
+        && !found.next_column_ranges.is_empty()
+        && found.next_column_ranges.iter().all(|bounds| bounds.ends() == 2)
 }

@@ -15,7 +15,7 @@ const CALLS_MAX: usize = 8;
 
 /// Plans the aggregation as index scans, if it consists only of `min` and `max` calls that indexes can answer.
 pub(super) fn plan_min_max(input: &Rel, of: &Aggregation) -> Option<Plan> {
-    if !of.keys.is_empty() || of.calls.is_empty() || of.calls.len() > CALLS_MAX || !is_of_table(input) {
+    if !of.group_keys.is_empty() || of.calls.is_empty() || of.calls.len() > CALLS_MAX || !is_of_table(input) {
         return None;
     }
     let mut plans = of.calls.iter().map(|call| first_entry(input, call));
@@ -23,7 +23,14 @@ pub(super) fn plan_min_max(input: &Rel, of: &Aggregation) -> Option<Plan> {
     for (n, plan) in plans.enumerate() {
         // Each plan returns exactly one row, so a cross join combines them.
         let (kind, keys) = (JoinKind::Inner, Vec::new());
-        let join = Join { kind, keys, filter: None, left_width: n + 1, right_width: 1, lookup: None };
+        let join = Join {
+            kind,
+            hash_keys: keys,
+            filter: None,
+            left_width: n + 1,
+            right_width: 1,
+            index_lookup: None,
+        };
         all = Plan::Join(Box::new(all), Box::new(plan?), Arc::new(join));
     }
     Some(all)
@@ -55,7 +62,7 @@ fn first_entry(input: &Rel, call: &AggregateCall) -> Option<Plan> {
     let (None, [Expr::Column(n)]) = (&call.filter, &call.args[..]) else { return None };
     // NULLs are filtered out, so an index with either NULL ordering will do.
     [greatest, !greatest].into_iter().find_map(|nulls_first| {
-        let text = call.types.first().map(|ty| ty.text_order()).unwrap_or_default();
+        let text = call.arg_types.first().map(|ty| ty.text_order()).unwrap_or_default();
         let order = vec![(*n, KeyOrder { descending: greatest, nulls_first }, text)];
         let mut request =
             Request { needed: Some(vec![false; input.width()]), order: order.clone(), filters: Vec::new() };
@@ -69,7 +76,8 @@ fn first_entry(input: &Rel, call: &AggregateCall) -> Option<Plan> {
         let one = Arc::new(Expr::Const(Datum::Int8(1)));
         let first = Plan::Limit(Box::new(plan), Some(one), None);
         let keys: Vec<(Expr, SqlType)> = Vec::new();
-        let alone = Aggregation { keys, calls: vec![call.clone()], empty_input_groups: vec![Vec::new()] };
+        let alone =
+            Aggregation { group_keys: keys, calls: vec![call.clone()], empty_input_groups: vec![Vec::new()] };
         Some(Plan::Aggregate(Box::new(first), Arc::new(alone)))
     })
 }

@@ -65,14 +65,14 @@ pub struct Scan {
     /// Whether the access path enforces the whole filter, so that every row with a key in its ranges passes.
     pub index_enforces_filter: bool,
     /// The columns that the query uses. The others are not decoded.
-    pub wanted: Vec<bool>,
+    pub needed_columns: Vec<bool>,
     /// The wanted columns whose out-of-line values are fetched.
-    pub fetched: Vec<bool>,
+    pub detoasted_columns: Vec<bool>,
     pub locking: Option<RowLocking>,
     /// Whether the row ID is appended as the last column.
-    pub with_id: bool,
+    pub outputs_row_id: bool,
     /// Whether the scan finds the rows that the statement modifies.
-    pub is_target: bool,
+    pub is_dml_target: bool,
     /// Whether rows may be fetched in table order, for locality, because the index order is not needed.
     pub may_fetch_in_table_order: bool,
 }
@@ -82,13 +82,13 @@ pub struct Scan {
 pub struct Join {
     pub kind: JoinKind,
     /// The hash keys: an expression over the left row, one over the right row, and the comparison type.
-    pub keys: Vec<(Expr, Expr, SqlType)>,
+    pub hash_keys: Vec<(Expr, Expr, SqlType)>,
     /// The remaining join condition, over the columns of both rows.
     pub filter: Option<Expr>,
     pub left_width: usize,
     pub right_width: usize,
     /// The index lookup strategy, used when there are few left rows.
-    pub lookup: Option<IndexLookupJoin>,
+    pub index_lookup: Option<IndexLookupJoin>,
 }
 
 /// A nested-loop join whose right side is run once for each left row.
@@ -96,7 +96,7 @@ pub struct Join {
 pub struct Apply {
     pub kind: JoinKind,
     /// The outer references of the right side, as expressions over the left row.
-    pub args: Vec<Expr>,
+    pub outer_refs: Vec<Expr>,
     pub left_width: usize,
     pub right_width: usize,
 }
@@ -112,14 +112,14 @@ pub struct WithTiesParams {
 /// The parameters of a recursive CTE.
 #[derive(Debug)]
 pub struct RecursiveUnion {
-    pub working: Arc<WorkingTable>,
+    pub working_table: Arc<WorkingTable>,
     /// The column types for removing duplicates under UNION, or `None` for UNION ALL.
-    pub distinct: Option<Vec<SqlType>>,
+    pub distinct_types: Option<Vec<SqlType>>,
 }
 
 #[derive(Debug)]
 pub struct Aggregation {
-    pub keys: Vec<(Expr, SqlType)>,
+    pub group_keys: Vec<(Expr, SqlType)>,
     pub calls: Vec<AggregateCall>,
     /// The keys of groups that exist even without input rows.
     pub empty_input_groups: Vec<Vec<Datum>>,
@@ -270,22 +270,22 @@ pub fn plan_target_scan(
         RewriteMode::Off => AccessPath::Table,
     };
     Arc::new(Scan {
-        wanted: vec![true; table.columns.len()],
-        fetched: (0..table.columns.len()).map(|n| looked_at.contains(&n)).collect(),
+        needed_columns: vec![true; table.columns.len()],
+        detoasted_columns: (0..table.columns.len()).map(|n| looked_at.contains(&n)).collect(),
         table,
         alias,
         index_enforces_filter: access.enforces_all(&filters),
         access,
-        filter: Expr::and(filters),
+        filter: Expr::from_conjuncts(filters),
         locking: None,
-        with_id: false,
-        is_target: true,
+        outputs_row_id: false,
+        is_dml_target: true,
         may_fetch_in_table_order: true,
     })
 }
 
 fn filtered(plan: Plan, filters: Vec<Expr>) -> Plan {
-    match Expr::and(filters) {
+    match Expr::from_conjuncts(filters) {
         Some(filter) => Plan::Filter(Box::new(plan), Arc::new(filter)),
         None => plan,
     }
@@ -313,16 +313,18 @@ fn build(rel: Rel, mut request: Request) -> Plan {
         Rel::SecurityBarrier(input, condition) => secured(*input, condition, request),
         Rel::Project(input, exprs) => project(*input, exprs, request),
         rel @ (Rel::Join { .. } | Rel::Filter(..)) => build_remapped(rel, request).restored(),
-        Rel::Aggregate { input, keys, calls, always } => {
-            aggregate::build(*input, Aggregation { keys, calls, empty_input_groups: always }, request)
-        }
+        Rel::Aggregate { input, keys, calls, always } => aggregate::build(
+            *input,
+            Aggregation { group_keys: keys, calls, empty_input_groups: always },
+            request,
+        ),
         Rel::Window { input, windowing } => window::build(*input, windowing, request),
         Rel::Apply { kind, left, right, args, on } => {
             apply::build(Lateral { kind, left: *left, right: *right, args, on }, request)
         }
         Rel::CteScan(query, args) => common(query, args, request),
         Rel::Recursive { base, step, working, distinct } => {
-            let recursion = Arc::new(RecursiveUnion { working, distinct });
+            let recursion = Arc::new(RecursiveUnion { working_table: working, distinct_types: distinct });
             let plan = Plan::Recursive(Box::new(whole(*base)), Arc::new(whole(*step)), recursion);
             filtered(plan, request.filters)
         }
@@ -429,7 +431,10 @@ fn filter(input: Rel, condition: Expr, mut request: Request) -> RemappedPlan {
 fn is_never_true(condition: &Expr) -> bool {
     match condition {
         Expr::And(parts) => parts.iter().any(is_never_true),
-        _ => condition.is_stable() && immutable::constant(condition).is_some_and(|value| !value.is_true()),
+        _ => {
+            condition.is_runtime_constant()
+                && immutable::constant(condition).is_some_and(|value| !value.is_true())
+        }
     }
 }
 
@@ -448,7 +453,7 @@ fn secured(input: Rel, condition: Expr, mut request: Request) -> Plan {
     // A policy with a subquery is evaluated above the scan, so the query's own conditions must be evaluated there too. Only plain
     // comparisons, which leak nothing, are pushed down.
     let is_late = is_barrier || request.filters.iter().any(Expr::may_suspend);
-    let is_plain = |part: &Expr| matches!(part, Expr::Column(_)) || part.is_stable();
+    let is_plain = |part: &Expr| matches!(part, Expr::Column(_)) || part.is_runtime_constant();
     let is_silent = |filter: &Expr| match filter {
         Expr::Compare(_, _, pair) => is_plain(&pair.0) && is_plain(&pair.1),
         _ => false,
@@ -506,7 +511,7 @@ fn scan(
         None => vec![true; width],
     };
     // The scan's filter runs before the row ID is appended, so conditions on the ID stay above.
-    let names_id = |filter: &Expr| with_id && filter.any(&mut |part| *part == Expr::Column(width));
+    let names_id = |filter: &Expr| with_id && filter.any_subexpr(&mut |part| *part == Expr::Column(width));
     let is_above = |filter: &Expr| {
         filter.may_suspend() || names_id(filter) || locking.is_none() && filter.has_side_effects()
     };
@@ -517,7 +522,7 @@ fn scan(
         wanted[*n] = true;
     }
     let answered = access.enforces_all(&filters);
-    let filter = Expr::and(filters);
+    let filter = Expr::from_conjuncts(filters);
     let fetched = wanted.clone();
     let may_fetch_in_table_order = request.order.is_empty() || !access.ordering().starts_with(&request.order);
     let scan = Scan {
@@ -526,11 +531,11 @@ fn scan(
         access,
         filter,
         index_enforces_filter: answered,
-        wanted,
-        fetched,
+        needed_columns: wanted,
+        detoasted_columns: fetched,
         locking,
-        with_id,
-        is_target: false,
+        outputs_row_id: with_id,
+        is_dml_target: false,
         may_fetch_in_table_order,
     };
     filtered(Plan::Scan(Arc::new(scan)), above)
@@ -538,7 +543,8 @@ fn scan(
 
 fn project(input: Rel, mut exprs: Vec<Expr>, mut request: Request) -> Plan {
     // Conditions are pushed below the projection unless that would evaluate a volatile function twice.
-    let movable = exprs.iter().all(|e| e.is_stable() || matches!(e, Expr::Column(_)) || has_only_columns(e));
+    let movable =
+        exprs.iter().all(|e| e.is_runtime_constant() || matches!(e, Expr::Column(_)) || has_only_columns(e));
     let (pushed, kept) = match movable {
         true => (std::mem::take(&mut request.filters), Vec::new()),
         false => (take_catalog_keys(&input, &exprs, &mut request), request.keep_filters(exprs.len())),
@@ -547,7 +553,7 @@ fn project(input: Rel, mut exprs: Vec<Expr>, mut request: Request) -> Plan {
         Request { filters: Vec::new(), needed: Some(vec![false; input.width()]), order: Vec::new() };
     let width = input.width();
     for mut filter in pushed {
-        filter.substitute(&exprs);
+        filter.substitute_columns(&exprs);
         below.filters.push(filter);
     }
     for (n, expr) in exprs.iter_mut().enumerate() {
@@ -600,7 +606,7 @@ fn project_set(input: Rel, sets: Vec<FunctionScanItem>, request: Request) -> Pla
 }
 
 fn has_only_columns(expr: &Expr) -> bool {
-    !expr.is_volatile() && !expr.any(&mut |part| matches!(part, Expr::Aggregate(_)))
+    !expr.is_volatile() && !expr.any_subexpr(&mut |part| matches!(part, Expr::Aggregate(_)))
 }
 
 /// Moves the expressions that are volatile, or may suspend evaluation to run a subquery or routine, into a projection over
@@ -656,6 +662,6 @@ fn ordering(plan: &Plan) -> Ordering {
 impl Scan {
     /// Returns the number of output columns.
     pub fn width(&self) -> usize {
-        self.table.columns.len() + usize::from(self.with_id)
+        self.table.columns.len() + usize::from(self.outputs_row_id)
     }
 }

@@ -41,7 +41,7 @@ fn sort_below(inner: Box<Rel>, exprs: &[Expr], keys: &[SortKey]) -> Result<Box<R
     let Rel::ProjectSet(input, sets) = *inner else { return Err(inner) };
     let width = input.width();
     let mut below = keys.to_vec();
-    below.iter_mut().for_each(|key| key.expr.substitute(exprs));
+    below.iter_mut().for_each(|key| key.expr.substitute_columns(exprs));
     let is_below = |key: &SortKey| {
         let mut columns = Vec::new();
         key.expr.collect_columns(&mut columns);

@@ -54,8 +54,8 @@ impl PartitionPruning {
         });
         let mut pruning =
             PartitionPruning { of: of.clone(), restrictions: restrictions.collect(), planned: Vec::new() };
-        if of.inherited {
-            pruning.planned = (0..of.parts.len()).collect();
+        if of.is_inheritance {
+            pruning.planned = (0..of.children.len()).collect();
             return pruning;
         }
         let constant = |expr: &Expr| match expr {
@@ -63,7 +63,7 @@ impl PartitionPruning {
             _ => None,
         };
         pruning.planned =
-            (0..of.parts.len()).filter(|n| pruning.may_have(&of.parts[*n], &constant)).collect();
+            (0..of.children.len()).filter(|n| pruning.may_have(&of.children[*n], &constant)).collect();
         pruning
     }
 
@@ -86,11 +86,11 @@ impl PartitionPruning {
     pub fn prune_at_run_time(&self, cx: &EvalCx<'_>) -> SqlResult<Vec<bool>> {
         // An evaluation error is ignored here. It is raised later, if the expression is evaluated for a row.
         let known = |expr: &Expr| expr.eval(&[], cx).ok().map(std::borrow::Cow::into_owned);
-        Ok(self.planned.iter().map(|n| self.may_have(&self.of.parts[*n], &known)).collect())
+        Ok(self.planned.iter().map(|n| self.may_have(&self.of.children[*n], &known)).collect())
     }
 
     fn may_have(&self, part: &PartitionEntry, known: Known<'_>) -> bool {
-        self.of.broken.is_some() || self.may_go_on(part, &mut Vec::new(), known)
+        self.of.load_error.is_some() || self.may_go_on(part, &mut Vec::new(), known)
     }
 
     /// Whether the partition may contain matching rows whose leading key columns equal `prefix`.

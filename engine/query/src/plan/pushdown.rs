@@ -50,7 +50,9 @@ fn has_one_spelling(ty: SqlType) -> bool {
 pub(super) fn implied(condition: &Expr, (from, to): (usize, usize), ty: SqlType) -> Option<Expr> {
     let Expr::Compare(Comparison::Eq, compared, pair) = condition else { return None };
     let value = match &**pair {
-        (Expr::Column(n), value) | (value, Expr::Column(n)) if *n == from && value.is_stable() => value,
+        (Expr::Column(n), value) | (value, Expr::Column(n)) if *n == from && value.is_runtime_constant() => {
+            value
+        }
         _ => return None,
     };
     let is_integer = |ty: SqlType| matches!(ty.oid, oids::INT2 | oids::INT4 | oids::INT8);

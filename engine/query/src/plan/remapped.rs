@@ -26,7 +26,7 @@ impl RemappedPlan {
     /// Rewrites an expression over the relation into one over the plan's output.
     pub(super) fn remap(&self, expr: &mut Expr) {
         if let Some(columns) = &self.columns {
-            expr.substitute(columns);
+            expr.substitute_columns(columns);
         }
     }
 

@@ -123,8 +123,8 @@ impl Value {
 fn against_value(filter: &Expr) -> Option<(usize, Comparison, Option<Value>)> {
     let Expr::Compare(op, ty, pair) = filter else { return None };
     let (n, op, of, value) = match (column_of(&pair.0), column_of(&pair.1)) {
-        (Some(n), None) if pair.1.is_stable() => (n, *op, &pair.0, &pair.1),
-        (None, Some(n)) if pair.0.is_stable() => (n, op.commutator(), &pair.1, &pair.0),
+        (Some(n), None) if pair.1.is_runtime_constant() => (n, *op, &pair.0, &pair.1),
+        (None, Some(n)) if pair.0.is_runtime_constant() => (n, op.commutator(), &pair.1, &pair.0),
         _ => return None,
     };
     Some((n, op, immutable::constant(value).map(|value| Value { value, ty: *ty, cast: cast_of(of) })))

@@ -24,17 +24,19 @@ pub(super) fn as_join(condition: &Expr, width: usize) -> Option<AsJoin> {
             _ => return None,
         },
         // `x = ANY (SELECT ...)` can be a semi join, because a filter treats NULL like FALSE.
-        Expr::Quantified(of) if !of.all && !of.left.may_suspend() && !of.left.is_volatile() => {
+        Expr::Quantified(of)
+            if !of.requires_all && !of.left_operand.may_suspend() && !of.left_operand.is_volatile() =>
+        {
             match &of.array {
-                Expr::SubPlan(plan) => (JoinKind::Semi, plan, Some((&of.left, &of.test))),
+                Expr::SubPlan(plan) => (JoinKind::Semi, plan, Some((&of.left_operand, &of.comparison))),
                 _ => return None,
             }
         }
         _ => return None,
     };
     let wanted = if equal.is_some() { SubqueryKind::Elements } else { SubqueryKind::Exists };
-    let bound = &plan.query.bound;
-    if bound.kind != wanted || plan.query.is_volatile || plan.args.iter().any(Expr::may_suspend) {
+    let bound = &plan.query.bound_subquery;
+    if bound.kind != wanted || plan.query.is_volatile || plan.outer_refs.iter().any(Expr::may_suspend) {
         return None;
     }
     let (rel, first) = stripped(bound.rel.clone(), equal.is_some())?;
@@ -49,11 +51,11 @@ pub(super) fn as_join(condition: &Expr, width: usize) -> Option<AsJoin> {
         let mut element = first?;
         rewrite_for_join(&mut element, width, plan);
         let mut test = test.clone();
-        test.substitute(&[left.clone(), element]);
+        test.substitute_columns(&[left.clone(), element]);
         take_fields(&mut test);
         test.collect_conjuncts(&mut conditions);
     }
-    Some(AsJoin { kind, right, on: Expr::and(conditions)? })
+    Some(AsJoin { kind, right, on: Expr::from_conjuncts(conditions)? })
 }
 
 /// Strips the nodes that do not affect whether the query returns rows. Also returns the expression of its first output column,
@@ -64,7 +66,7 @@ fn stripped(rel: Rel, wants_column: bool) -> Option<(Rel, Option<Expr>)> {
             let (mut rel, mut first) = (*input, exprs.into_iter().next());
             while let Rel::Project(input, exprs) = rel {
                 if let Some(first) = &mut first {
-                    first.substitute(&exprs);
+                    first.substitute_columns(&exprs);
                 }
                 rel = *input;
             }
@@ -86,7 +88,7 @@ fn without_outer(mut rel: Rel) -> Option<(Rel, Vec<Expr>)> {
         condition.collect_conjuncts(&mut conditions);
         rel = *input;
     }
-    let mut looks_out = |expr: &Expr| expr.any(&mut |part| matches!(part, Expr::Outer(_)));
+    let mut looks_out = |expr: &Expr| expr.any_subexpr(&mut |part| matches!(part, Expr::Outer(_)));
     if rel.locks_rows() || rel.any_expr(&mut looks_out) || conditions.iter().any(Expr::may_suspend) {
         return None;
     }
@@ -103,7 +105,7 @@ fn is_join_with_indexed_correlation(rel: &Rel, conditions: &[Expr]) -> bool {
 pub(super) fn is_outer(expr: &Expr) -> bool {
     let mut columns = Vec::new();
     expr.collect_columns(&mut columns);
-    columns.is_empty() && expr.any(&mut |part| matches!(part, Expr::Outer(_)))
+    columns.is_empty() && expr.any_subexpr(&mut |part| matches!(part, Expr::Outer(_)))
 }
 
 /// Whether one of `conditions` equates an outer value with an indexed column of `rel`.
@@ -138,7 +140,7 @@ fn has_index(rel: &Rel, column: usize) -> bool {
 /// Rewrites an expression of the subquery into one over the joined row, in which the outer columns come first.
 pub(super) fn rewrite_for_join(expr: &mut Expr, width: usize, plan: &SubPlan) {
     match expr {
-        Expr::Outer(n) => *expr = plan.args[*n].clone(),
+        Expr::Outer(n) => *expr = plan.outer_refs[*n].clone(),
         Expr::Column(n) => *n += width,
         _ => expr.for_each_child_mut(&mut |part| rewrite_for_join(part, width, plan)),
     }

@@ -123,14 +123,14 @@ pub(super) fn lookup(
     let request = Request { filters, needed: Some(needed.to_vec()), order: Vec::new() };
     let rows = build_remapped(right.clone(), request).only(needed);
     above.iter_mut().for_each(|condition| rows.remap(condition));
-    let apply = Apply { kind, args, left_width, right_width: rows.width };
+    let apply = Apply { kind, outer_refs: args, left_width, right_width: rows.width };
     let (each, whole) = (estimate(&rows.plan), estimate(whole));
     let always = !is_hashed && each.total < whole.rows * COMPARE;
     let max_rows = (whole.total / each.total) as usize;
     (max_rows > 0).then(|| IndexLookupJoin {
-        right: Arc::new(filtered(rows.plan, above)),
+        right_plan: Arc::new(filtered(rows.plan, above)),
         apply: Arc::new(apply),
         target: LookupTarget::Catalog { rows: each.rows, cost: each.total, max_rows },
-        always,
+        always_uses_lookup: always,
     })
 }

@@ -124,7 +124,9 @@ fn is_number(ty: SqlType) -> bool {
 pub(super) fn key_column(expr: &Expr) -> Option<usize> {
     match expr {
         Expr::Column(n) => Some(*n),
-        Expr::Cast(cast) if is_number(cast.from) && is_number(cast.to) => key_column(&cast.expr),
+        Expr::Cast(cast) if is_number(cast.source_type) && is_number(cast.target_type) => {
+            key_column(&cast.expr)
+        }
         _ => None,
     }
 }
@@ -136,7 +138,7 @@ pub(super) fn tested_column(filter: &Expr) -> Option<usize> {
 }
 
 fn test_of(filter: &Expr) -> Option<(usize, Test)> {
-    let is_known = |value: &Expr| value.is_stable() && !value.may_suspend();
+    let is_known = |value: &Expr| value.is_runtime_constant() && !value.may_suspend();
     let (tested, values, ty) = match filter {
         Expr::Compare(Comparison::Eq, ty, pair) => {
             let (tested, value) = if is_known(&pair.1) { (&pair.0, &pair.1) } else { (&pair.1, &pair.0) };
@@ -146,10 +148,10 @@ fn test_of(filter: &Expr) -> Option<(usize, Test)> {
             (&**tested, KeyValues::Values(list.to_vec()), *ty)
         }
         Expr::InSubquery(tested, n, ty, false) => (&**tested, KeyValues::Subquery(*n), *ty),
-        Expr::Quantified(of) if !of.all && is_known(&of.array) => {
-            let Expr::Compare(Comparison::Eq, ty, pair) = &of.test else { return None };
+        Expr::Quantified(of) if !of.requires_all && is_known(&of.array) => {
+            let Expr::Compare(Comparison::Eq, ty, pair) = &of.comparison else { return None };
             let is_plain = (key_column(&pair.0), key_column(&pair.1)) == (Some(0), Some(1));
-            (&of.left, is_plain.then(|| KeyValues::Elements(of.array.clone()))?, *ty)
+            (&of.left_operand, is_plain.then(|| KeyValues::Elements(of.array.clone()))?, *ty)
         }
         Expr::Call(call) => {
             let [Expr::Column(column), pattern] = &call.args[..] else { return None };

@@ -44,21 +44,25 @@ fn term(filter: &Expr) -> Option<Term<'_>> {
             Some(Term { of, kind: TermKind::Compare(op, value), compared: Some(ty) })
         }
         Expr::In(needle, list, ty, false) => {
-            let answerable = !needle.is_stable() && list.iter().all(Expr::is_stable);
+            let answerable = !needle.is_runtime_constant() && list.iter().all(Expr::is_runtime_constant);
             answerable.then_some(Term { of: needle, kind: TermKind::In(list), compared: Some(*ty) })
         }
-        Expr::InSubquery(needle, n, ty, false) => (!needle.is_stable()).then_some(Term {
+        Expr::InSubquery(needle, n, ty, false) => (!needle.is_runtime_constant()).then_some(Term {
             of: needle,
             kind: TermKind::InSubquery(*n),
             compared: Some(*ty),
         }),
-        Expr::Quantified(of) if !of.all => {
+        Expr::Quantified(of) if !of.requires_all => {
             let ty = of.membership_test_type()?;
-            let answerable = !of.left.is_stable() && of.array.is_stable();
-            answerable.then_some(Term { of: &of.left, kind: TermKind::AnyOf(&of.array), compared: Some(ty) })
+            let answerable = !of.left_operand.is_runtime_constant() && of.array.is_runtime_constant();
+            answerable.then_some(Term {
+                of: &of.left_operand,
+                kind: TermKind::AnyOf(&of.array),
+                compared: Some(ty),
+            })
         }
         Expr::IsNull(true, of) => {
-            (!of.is_stable()).then_some(Term { of, kind: TermKind::NotNull, compared: None })
+            (!of.is_runtime_constant()).then_some(Term { of, kind: TermKind::NotNull, compared: None })
         }
         Expr::Call(call) if call.function.name == LIKE.name => like(&call.args),
         _ => None,
@@ -69,7 +73,7 @@ fn term(filter: &Expr) -> Option<Term<'_>> {
 fn like(args: &[Expr]) -> Option<Term<'_>> {
     let [of, Expr::Const(Datum::Text(pattern))] = args else { return None };
     let (start, is_whole) = literal_start(pattern);
-    if of.is_stable() || start.is_empty() {
+    if of.is_runtime_constant() || start.is_empty() {
         return None;
     }
     let bound = |text: String, included| Some((Expr::Const(Datum::text(text)), included));
@@ -112,7 +116,7 @@ struct Compared<'a> {
 
 fn comparison(filter: &Expr) -> Option<Compared<'_>> {
     let Expr::Compare(op, ty, pair) = filter else { return None };
-    let (of, op, value) = match (pair.0.is_stable(), pair.1.is_stable()) {
+    let (of, op, value) = match (pair.0.is_runtime_constant(), pair.1.is_runtime_constant()) {
         _ if *op == Comparison::Ne => return None,
         (false, true) => (&pair.0, *op, &pair.1),
         (true, false) => (&pair.1, op.commutator(), &pair.0),

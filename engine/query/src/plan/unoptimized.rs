@@ -37,14 +37,14 @@ pub(super) fn build(rel: Rel) -> Plan {
         Rel::Recursive { base, step, working, distinct } => Plan::Recursive(
             boxed(base),
             Arc::new(build(*step)),
-            Arc::new(RecursiveUnion { working, distinct }),
+            Arc::new(RecursiveUnion { working_table: working, distinct_types: distinct }),
         ),
         Rel::Aggregate { input, mut keys, mut calls, always } => {
             let of_calls = calls.iter_mut().flat_map(AggregateCall::exprs_mut);
             let input = precompute_in_projection(*input, keys.iter_mut().map(|(key, _)| key).chain(of_calls));
             Plan::Aggregate(
                 Box::new(build(input)),
-                Arc::new(Aggregation { keys, calls, empty_input_groups: always }),
+                Arc::new(Aggregation { group_keys: keys, calls, empty_input_groups: always }),
             )
         }
         Rel::Window { input, windowing } => window(*input, windowing),
@@ -86,7 +86,14 @@ fn joined(kind: JoinKind, left: Rel, right: Rel, on: Option<Expr>) -> Plan {
     let mut conditions = Vec::new();
     on.into_iter().for_each(|on| on.collect_conjuncts(&mut conditions));
     let (keys, rest) = join::keys(conditions, left_width);
-    let join = Join { kind, keys, filter: Expr::and(rest), left_width, right_width, lookup: None };
+    let join = Join {
+        kind,
+        hash_keys: keys,
+        filter: Expr::from_conjuncts(rest),
+        left_width,
+        right_width,
+        index_lookup: None,
+    };
     Plan::Join(Box::new(build(left)), Box::new(build(right)), Arc::new(join))
 }
 
@@ -97,7 +104,7 @@ fn lateral(kind: JoinKind, left: Rel, right: Rel, mut args: Vec<Expr>, mut on: O
     Plan::Apply(
         Box::new(build(left)),
         Arc::new(right),
-        Arc::new(Apply { kind, args, left_width, right_width }),
+        Arc::new(Apply { kind, outer_refs: args, left_width, right_width }),
     )
 }
 

@@ -18,7 +18,8 @@ pub(super) fn build(input: Rel, mut windowing: WindowGroup, request: Request) ->
         return super::project(Rel::Window { input: Box::new(input), windowing }, columns, request);
     }
     // A condition on the partition keys removes whole partitions and can be pushed down. Any other would change the windows.
-    let key_type = |n: usize| windowing.partition.iter().find(|(column, _)| *column == n).map(|(_, ty)| *ty);
+    let key_type =
+        |n: usize| windowing.partition_by.iter().find(|(column, _)| *column == n).map(|(_, ty)| *ty);
     let is_of_partitions = |filter: &Expr| keeps_groups_whole(filter, &key_type);
     let (below, above): (Vec<Expr>, Vec<Expr>) = request.filters.into_iter().partition(is_of_partitions);
     let mut needed = request.needed.unwrap_or_else(|| vec![true; width]);
@@ -26,7 +27,8 @@ pub(super) fn build(input: Rel, mut windowing: WindowGroup, request: Request) ->
     let mut order = request.order;
     order.truncate(order.iter().take_while(|(n, ..)| *n < width).count());
     let mut inner = Request { filters: below, needed: Some(needed), order };
-    let keys = windowing.partition.iter().map(|(n, _)| *n).chain(windowing.order.iter().map(|(n, _)| *n));
+    let keys =
+        windowing.partition_by.iter().map(|(n, _)| *n).chain(windowing.order_by.iter().map(|(n, _)| *n));
     keys.for_each(|n| inner.mark(width, &Expr::Column(n)));
     windowing.calls.iter().flat_map(|(call, _)| call.exprs()).for_each(|expr| inner.mark(width, expr));
     for filter in &above {

@@ -74,12 +74,12 @@ pub fn rewrite(
     statement: &Statement,
     fired: Option<&Arc<RuleExpansion>>,
 ) -> SqlResult<Option<RewrittenStatements>> {
-    if !binder.view.has_rules() {
+    if !binder.catalog_snapshot.has_rules() {
         return Ok(None);
     }
     if let Statement::Merge(merge) = statement {
         let found = binder.find_relation(&merge.table.name)?;
-        return match found.filter(|found| !binder.view.rules_on(found.oid()).is_empty()) {
+        return match found.filter(|found| !binder.catalog_snapshot.rules_on(found.oid()).is_empty()) {
             Some(found) => {
                 let message = format!("cannot execute MERGE on relation \"{}\"", found.name().1);
                 Err(SqlError::new(sqlstate::FEATURE_NOT_SUPPORTED, message)
@@ -90,7 +90,7 @@ pub fn rewrite(
     }
     let Some((name, event, returning)) = change_of(statement) else { return Ok(None) };
     let Some(relation) = binder.find_relation(name)? else { return Ok(None) };
-    let view = binder.view.clone();
+    let view = binder.catalog_snapshot.clone();
     let all = view.rules_on(relation.oid()).iter().filter_map(|routine| routine.rule());
     let all: Vec<&RuleInfo> = all.filter(|rule| binder.should_fire(&rule.state)).collect();
     if let Statement::Insert(insert) = statement

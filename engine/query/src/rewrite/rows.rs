@@ -62,7 +62,11 @@ pub(super) fn old_new_value(
     let (ExprKind::Column(names) | ExprKind::Star(names)) = &reference.kind else { return None };
     let is_new = side(names)?;
     if let [_, name] = &names[..] {
-        return rule.columns(view).iter().find(|one| one.0 == *name).map(|one| value((is_new, one.1)));
+        return rule
+            .referenceable_columns(view)
+            .iter()
+            .find(|one| one.0 == *name)
+            .map(|one| value((is_new, one.1)));
     }
     if names.len() > 2 {
         return None;
@@ -95,7 +99,7 @@ impl<'a> RuleTargetStatement<'a> {
         relation: &'a Relation,
         statement: &'a Statement,
     ) -> SqlResult<RuleTargetStatement<'a>> {
-        let view = &*binder.view;
+        let view = &*binder.catalog_snapshot;
         let columns = match relation {
             Relation::Table(table) => &table.columns[..],
             Relation::View(view) => &view.columns[..],

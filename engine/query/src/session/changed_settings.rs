@@ -31,7 +31,7 @@ pub struct ChangedSettings {
 
 impl ChangedSettings {
     /// Returns the number of changes so far.
-    pub fn count(&self) -> u64 {
+    pub fn change_count(&self) -> u64 {
         self.count.load(Ordering::Relaxed)
     }
 
@@ -44,13 +44,13 @@ impl ChangedSettings {
     }
 
     fn has_changed(&self, name: &str, since: u64) -> bool {
-        self.count() > since && self.last.lock().get(name).is_some_and(|(n, _)| *n > since)
+        self.change_count() > since && self.last.lock().get(name).is_some_and(|(n, _)| *n > since)
     }
 }
 
 /// Applies to `ctx` the setting changes made since the last call.
 pub fn apply_setting_changes(ctx: &mut SessionContext, view: &CatalogSnapshot) -> SqlResult<()> {
-    let now = ctx.changed_settings().count();
+    let now = ctx.changed_settings().change_count();
     let seen = std::mem::replace(&mut ctx.applied_setting_changes, now);
     if seen == now {
         return Ok(());
@@ -141,7 +141,7 @@ pub fn apply_routine_settings(
     routine: &RoutineInfo,
     view: &CatalogSnapshot,
 ) -> SqlResult<SavedSettings> {
-    let mut before = SavedSettings(Vec::new(), ctx.changed_settings().count());
+    let mut before = SavedSettings(Vec::new(), ctx.changed_settings().change_count());
     for (name, value) in routine.set_clauses() {
         let old = SavedValue::of(ctx, name);
         if name == PATH {

@@ -591,7 +591,7 @@ impl SessionContext {
         limits::check_limit(calls as usize, CALL_DEPTH_MAX as usize, "function calls are nested too deeply")?;
         Ok(SessionContext {
             calls,
-            applied_setting_changes: self.own.changed_settings.count(),
+            applied_setting_changes: self.own.changed_settings.change_count(),
             ..self.clone()
         })
     }
@@ -656,7 +656,7 @@ impl SessionContext {
     /// Notifies the advisory locks that the evaluation of the current row has finished.
     pub fn finish_row(&self) {
         if let Some(locks) = self.advisory_locks() {
-            locks.finish_row();
+            locks.finish_row_evaluation();
         }
     }
 

@@ -44,7 +44,7 @@ fn function(text: Option<&String>) -> Datum {
 }
 
 fn builtin_aggregates(relation: &SystemRelation) -> Vec<Vec<Datum>> {
-    let systems = procedures::all().filter(|known| known.kind == "a").map(|known| {
+    let systems = procedures::all().filter(|known| known.prokind == "a").map(|known| {
         let takes = aggregates::overloads(&known.name).first().map(|of| of.run.input_order);
         let (kind, direct) = match takes {
             Some(InputOrder::OrderedSet(direct)) => ("o", direct as i16),
@@ -133,13 +133,13 @@ fn builtin_operators(relation: &SystemRelation) -> Vec<Vec<Datum>> {
             ("oprnamespace", Datum::Oid(PG_CATALOG)),
             ("oprowner", Datum::Oid(rows::BOOTSTRAP_OWNER)),
             ("oprkind", kind(operator.operand_types.len())),
-            ("oprcanmerge", Datum::Bool(operator.merges)),
-            ("oprcanhash", Datum::Bool(operator.hashes)),
+            ("oprcanmerge", Datum::Bool(operator.can_merge)),
+            ("oprcanhash", Datum::Bool(operator.can_hash)),
             ("oprleft", left),
             ("oprright", right),
-            ("oprresult", Datum::Oid(operator.result.oid)),
-            ("oprcom", Datum::Oid(operator.commutator)),
-            ("oprnegate", Datum::Oid(operator.negator)),
+            ("oprresult", Datum::Oid(operator.result_type.oid)),
+            ("oprcom", Datum::Oid(operator.commutator_oid)),
+            ("oprnegate", Datum::Oid(operator.negator_oid)),
             ("oprcode", Datum::Oid(procedures::of_operator(operator))),
         ])
     });

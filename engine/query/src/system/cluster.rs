@@ -162,10 +162,10 @@ fn databases(relation: &SystemRelation, seen: &SystemScanContext<'_>) -> SqlResu
             ("datfrozenxid", Datum::Oid(frozen)),
             ("datminmxid", Datum::Oid(FIRST_MULTIXACT_ID)),
             ("dattablespace", Datum::Oid(1663)),
-            ("datcollate", Datum::text(locale.collate)),
-            ("datctype", Datum::text(locale.ctype)),
-            ("daticulocale", text(locale.icu)),
-            ("datcollversion", text(locale.version)),
+            ("datcollate", Datum::text(locale.lc_collate)),
+            ("datctype", Datum::text(locale.lc_ctype)),
+            ("daticulocale", text(locale.icu_locale_option)),
+            ("datcollversion", text(locale.collation_version)),
         ])
     };
     match seen.view.has_database_list() {

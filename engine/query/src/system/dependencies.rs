@@ -14,14 +14,14 @@ pub(super) const ALL: &[Definition] = &[(
 
 fn dependencies(_: &SystemRelation, seen: &SystemScanContext<'_>) -> SqlResult<Vec<Vec<Datum>>> {
     let columns = |object: ObjectId| {
-        let (class, oid, part) = object.key();
+        let (class, oid, part) = object.object_key();
         [Datum::Oid(class), Datum::Oid(oid), Datum::Int4(part)]
     };
     let row = |edge: Dependency| {
         columns(edge.dependent)
             .into_iter()
             .chain(columns(edge.referenced))
-            .chain([char(edge.kind.letter())])
+            .chain([char(edge.kind.deptype())])
             .collect()
     };
 

@@ -14,17 +14,17 @@ pub(super) const ALL: &[Definition] = &[
         "oid oid, evtname name, evtevent name, evtowner oid, evtfoid oid, evtenabled char, evttags _text",
         |relation, seen| {
             let row = |one: EventTrigger| {
-                let tags = match one.tags.is_empty() {
+                let tags = match one.command_tags.is_empty() {
                     true => Datum::Null,
-                    false => texts(&one.tags),
+                    false => texts(&one.command_tags),
                 };
                 relation.row(&[
                     ("oid", Datum::Oid(one.oid)),
                     ("evtname", Datum::text(one.name)),
                     ("evtevent", Datum::text(one.event)),
                     ("evtowner", Datum::Oid(seen.view.owner_of(ObjectAddress::EventTrigger(one.oid)))),
-                    ("evtfoid", Datum::Oid(one.function)),
-                    ("evtenabled", Datum::text(one.state)),
+                    ("evtfoid", Datum::Oid(one.function_oid)),
+                    ("evtenabled", Datum::text(one.enabled_state)),
                     ("evttags", tags),
                 ])
             };
@@ -42,7 +42,7 @@ pub(super) const ALL: &[Definition] = &[
                 let own = [("command_tag", Datum::text(tag.as_str())), ("in_extension", Datum::Bool(false))];
                 relation.row(&[&of_object(object)[..], &own].concat())
             };
-            Ok(event.changed.iter().map(row).collect())
+            Ok(event.changed_objects.iter().map(row).collect())
         },
     ),
     (
@@ -53,20 +53,21 @@ pub(super) const ALL: &[Definition] = &[
         |relation, seen| {
             let event = event(seen, "sql_drop", "a sql_drop event trigger function", relation.name)?;
             let row = |object: &EventObject| {
-                let is_part = matches!(object.kind, "index" | "trigger");
+                let is_part = matches!(object.object_type, "index" | "trigger");
                 let is_column = object.object_key.2 != 0;
-                let name = object.address.last().filter(|_| !is_column && object.args.is_empty());
+                let name =
+                    object.address_names.last().filter(|_| !is_column && object.argument_types.is_empty());
                 let own = [
                     ("original", Datum::Bool(!is_part)),
                     ("normal", Datum::Bool(false)),
                     ("is_temporary", Datum::Bool(object.is_temporary())),
                     ("object_name", name.map_or(Datum::Null, |name| Datum::text(name.as_str()))),
-                    ("address_names", texts(&object.address)),
-                    ("address_args", texts(&object.args)),
+                    ("address_names", texts(&object.address_names)),
+                    ("address_args", texts(&object.argument_types)),
                 ];
                 relation.row(&[&of_object(object)[..], &own].concat())
             };
-            Ok(event.dropped.iter().map(row).collect())
+            Ok(event.dropped_objects.iter().map(row).collect())
         },
     ),
 ];
@@ -95,7 +96,7 @@ fn of_object(object: &EventObject) -> [(&'static str, Datum); 6] {
         ("classid", Datum::Oid(class)),
         ("objid", Datum::Oid(oid)),
         ("objsubid", Datum::Int4(part)),
-        ("object_type", Datum::text(object.kind)),
+        ("object_type", Datum::text(object.object_type)),
         ("schema_name", object.schema().map_or(Datum::Null, Datum::text)),
         ("object_identity", Datum::text(object.identity.as_str())),
     ]

@@ -60,7 +60,7 @@ pub struct BuiltinProc {
     pub oid: u32,
     pub name: String,
     /// The value of `prokind`.
-    pub kind: &'static str,
+    pub prokind: &'static str,
     args: Vec<SqlType>,
     result: SqlType,
     is_strict: bool,
@@ -83,7 +83,7 @@ static KNOWN: LazyLock<Vec<BuiltinProc>> = LazyLock::new(|| {
     let called = functions::all().filter(|f| !f.is_operator()).map(|f| BuiltinProc {
         oid: 0,
         name: f.name.to_owned(),
-        kind: "f",
+        prokind: "f",
         args: f.args.to_vec(),
         result: f.result,
         is_strict: f.strict,
@@ -93,7 +93,7 @@ static KNOWN: LazyLock<Vec<BuiltinProc>> = LazyLock::new(|| {
     let rows = sextant_values::functions::all_set_returning().map(|rows| BuiltinProc {
         oid: 0,
         name: rows.function.name.to_owned(),
-        kind: "f",
+        prokind: "f",
         args: rows.function.args.to_vec(),
         result: rows.function.result,
         is_strict: rows.function.strict,
@@ -110,7 +110,7 @@ static KNOWN: LazyLock<Vec<BuiltinProc>> = LazyLock::new(|| {
     let internal = io.into_iter().chain(estimators).map(|name| BuiltinProc {
         oid: 0,
         name,
-        kind: "f",
+        prokind: "f",
         args: vec![SqlType::ANY],
         result: SqlType::ANY,
         is_strict: true,
@@ -118,15 +118,15 @@ static KNOWN: LazyLock<Vec<BuiltinProc>> = LazyLock::new(|| {
         volatility: Volatility::Immutable,
     });
     let mut of_operators: Vec<&operators::Operator> =
-        operators::all().iter().filter(|operator| !functions::exists(operator.function)).collect();
-    of_operators.sort_by_key(|operator| operator.function);
-    of_operators.dedup_by_key(|operator| operator.function);
+        operators::all().iter().filter(|operator| !functions::exists(operator.function_name)).collect();
+    of_operators.sort_by_key(|operator| operator.function_name);
+    of_operators.dedup_by_key(|operator| operator.function_name);
     let of_operators = of_operators.into_iter().map(|operator| BuiltinProc {
         oid: 0,
-        name: operator.function.to_owned(),
-        kind: "f",
+        name: operator.function_name.to_owned(),
+        prokind: "f",
         args: operator.operand_types.clone(),
-        result: operator.result,
+        result: operator.result_type,
         is_strict: true,
         gives_rows: false,
         volatility: Volatility::Immutable,
@@ -136,7 +136,7 @@ static KNOWN: LazyLock<Vec<BuiltinProc>> = LazyLock::new(|| {
     let over_many = over_many.chain(windowed).map(|(name, kind, args, result, is_strict)| BuiltinProc {
         oid: 0,
         name: name.to_owned(),
-        kind,
+        prokind: kind,
         args: args.to_vec(),
         result,
         is_strict,
@@ -155,7 +155,7 @@ static KNOWN: LazyLock<Vec<BuiltinProc>> = LazyLock::new(|| {
     for (procedure, oid) in all.iter_mut().zip(FIRST..) {
         procedure.oid = fixed.get(procedure.signature().as_str()).copied().unwrap_or(oid);
         debug_assert!(
-            procedure.has_privileges() || procedure.extension().is_none() || procedure.name.starts_with('_'),
+            procedure.supports_grants() || procedure.extension().is_none() || procedure.name.starts_with('_'),
             "extension_functions.txt lacks {}",
             procedure.name
         );
@@ -165,7 +165,7 @@ static KNOWN: LazyLock<Vec<BuiltinProc>> = LazyLock::new(|| {
 });
 
 impl BuiltinProc {
-    pub fn args(&self) -> &[SqlType] {
+    pub fn arg_types(&self) -> &[SqlType] {
         &self.args
     }
 
@@ -175,7 +175,7 @@ impl BuiltinProc {
     }
 
     /// Whether GRANT and REVOKE apply to the function, which needs a fixed OID.
-    pub fn has_privileges(&self) -> bool {
+    pub fn supports_grants(&self) -> bool {
         self.oid < FIRST
     }
 
@@ -216,7 +216,7 @@ pub(crate) fn of_extension(extension: &Extension) -> Vec<u32> {
 
 /// Returns the OID of the function that implements a built-in operator.
 pub(super) fn of_operator(operator: &operators::Operator) -> u32 {
-    let named = named(operator.function);
+    let named = named(operator.function_name);
     let exact = named.iter().find(|known| known.args == operator.operand_types);
     exact.or(named.first()).map_or(0, |known| known.oid)
 }
@@ -330,7 +330,8 @@ fn of_user(
         "proargdefaults",
         if defaults.is_empty() { Datum::Null } else { Datum::text(list_to_stored(&defaults)) },
     );
-    let body = seen.reads("prosqlbody").then(|| crate::functions::routine_body(&seen.cx.names, routine));
+    let body =
+        seen.reads("prosqlbody").then(|| crate::functions::routine_body(&seen.cx.name_resolver, routine));
     put("prosqlbody", body.flatten().map_or(Datum::Null, Datum::text));
     if routine.aggregate().is_some() {
         put("prolang", Datum::Oid(INTERNAL));
@@ -386,7 +387,7 @@ fn builtin_procedures(relation: &SystemRelation) -> Vec<Vec<Datum>> {
             ("proowner", Datum::Oid(rows::BOOTSTRAP_OWNER)),
             ("prolang", Datum::Oid(INTERNAL)),
             ("procost", Datum::Float4(1.0)),
-            ("prokind", char(procedure.kind)),
+            ("prokind", char(procedure.prokind)),
             ("proisstrict", Datum::Bool(procedure.is_strict)),
             ("proretset", Datum::Bool(procedure.gives_rows)),
             ("provolatile", char(volatile)),

@@ -19,7 +19,7 @@ pub(super) fn complete_class(relation: &SystemRelation, row: &mut [Datum], view:
     match view.relation(oid) {
         Some(Relation::Index(index)) => {
             stored_in = index.table;
-            put(relation, row, "reloptions", options(&view.index_clauses(oid).options));
+            put(relation, row, "reloptions", options(&view.index_definition_clauses(oid).storage_parameters));
             put(relation, row, "relnatts", Datum::Int2((index.columns.len() + index.include.len()) as i16));
         }
         // Omit the `toast.` parameters. PostgreSQL shows them on the TOAST table, and rejects a dump that has

@@ -313,7 +313,7 @@ fn attributes(relation: &SystemRelation, seen: &SystemScanContext<'_>) -> SqlRes
             let column =
                 seen.view.table(oid).and_then(|table| table.columns.get(usize::try_from(n - 1).ok()?));
             if let Some(column) = column.filter(|column| !column.missing.is_null()) {
-                let text = to_text(&column.missing, column.ty, &seen.cx.formatting());
+                let text = to_text(&column.missing, column.ty, &seen.cx.format_context());
                 row[missing] = Datum::array(Array::from_items(SqlType::TEXT, vec![Datum::text(text)]));
             }
             if let Some(table) = seen.view.table(oid)
@@ -523,7 +523,7 @@ fn checked_columns(
     let mut binder = Binder::detached(seen.cx.ctx, seen.view.clone());
     let scope = Scope::for_table(table, &table.name);
     let (condition, _) =
-        binder.row_expression(&stored_expr::parse_stored_expression(&check.condition)?, &scope)?;
+        binder.bind_row_expression(&stored_expr::parse_stored_expression(&check.condition)?, &scope)?;
     let mut columns = Vec::new();
     condition.collect_columns(&mut columns);
     columns.sort_unstable();
@@ -536,7 +536,7 @@ fn indexes(relation: &SystemRelation, seen: &SystemScanContext<'_>) -> SqlResult
     for row in &mut rows {
         let Datum::Oid(oid) = row[0] else { continue };
         let Some(Relation::Index(index)) = seen.view.relation(oid) else { continue };
-        let clauses = seen.view.index_clauses(oid);
+        let clauses = seen.view.index_definition_clauses(oid);
         let vector = |element: SqlType, of: &dyn Fn(usize) -> Datum| {
             let mut array =
                 Array::from_items(element, index.declared_column_order().into_iter().map(of).collect());
@@ -546,10 +546,18 @@ fn indexes(relation: &SystemRelation, seen: &SystemScanContext<'_>) -> SqlResult
         let class = |n: usize| {
             let part = &index.columns[n];
             let default = || OperatorClass::default_for(index.display_method(), part.ty);
-            clauses.key(n).explicit_operator_class(part).or_else(default).map_or(0, |class| class.oid)
+            clauses
+                .for_key_column(n)
+                .explicit_operator_class(part)
+                .or_else(default)
+                .map_or(0, |class| class.oid)
         };
-        let collation =
-            |n: usize| clauses.key(n).collation.map_or_else(|| collation_of(index.columns[n].ty), Datum::Oid);
+        let collation = |n: usize| {
+            clauses
+                .for_key_column(n)
+                .collation_oid
+                .map_or_else(|| collation_of(index.columns[n].ty), Datum::Oid)
+        };
         put(
             relation,
             row,

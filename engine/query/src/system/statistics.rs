@@ -109,15 +109,15 @@ pub(super) const ALL: &[Definition] = &[
 /// Computes `pg_statistic_ext`, which lists the objects of CREATE STATISTICS.
 fn extended(relation: &SystemRelation, seen: &SystemScanContext<'_>) -> SqlResult<Vec<Vec<Datum>>> {
     let row = |of: ExtendedStatistics| {
-        let keys = of.columns.iter().map(i16::to_string).collect::<Vec<_>>().join(" ");
+        let keys = of.attnums.iter().map(i16::to_string).collect::<Vec<_>>().join(" ");
         let keys = decode_text(&keys, SqlType::INT2VECTOR, &FormatContext::default())?;
-        let kinds = of.kinds.chars().map(|kind| Datum::text(kind.to_string())).collect();
+        let kinds = of.kind_letters.chars().map(|kind| Datum::text(kind.to_string())).collect();
         let expressions = (!of.expressions.is_empty()).then(|| Datum::text(list_to_stored(&of.expressions)));
         Ok(relation.row(&[
             ("oid", Datum::Oid(of.oid)),
             ("stxrelid", Datum::Oid(of.table.oid)),
             ("stxname", Datum::text(of.name.as_str())),
-            ("stxnamespace", Datum::Oid(of.namespace)),
+            ("stxnamespace", Datum::Oid(of.namespace_oid)),
             ("stxowner", Datum::Oid(seen.view.owner_of(ObjectAddress::Relation(of.table.oid, 0)))),
             ("stxstattarget", Datum::Int4(seen.view.extended_statistics_target(of.table.oid, of.oid))),
             ("stxkeys", keys),

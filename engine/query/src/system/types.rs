@@ -191,12 +191,12 @@ fn operator_classes(relation: &SystemRelation, seen: &SystemScanContext<'_>) -> 
     let row = |class: &OperatorClass| {
         Some(relation.row(&[
             ("oid", Datum::Oid(class.oid)),
-            ("opcmethod", Datum::Oid(class.method.oid())),
+            ("opcmethod", Datum::Oid(class.access_method.oid())),
             ("opcname", Datum::text(class.name)),
             ("opcnamespace", Datum::Oid(seen.view.builtin_schema(class.extension)?)),
             ("opcowner", Datum::Oid(rows::BOOTSTRAP_OWNER)),
             ("opcfamily", Datum::Oid(class.oid)),
-            ("opcintype", Datum::Oid(class.input.oid)),
+            ("opcintype", Datum::Oid(class.input_type.oid)),
             ("opcdefault", Datum::Bool(class.is_default)),
         ]))
     };
@@ -219,15 +219,15 @@ fn collations(relation: &SystemRelation, seen: &SystemScanContext<'_>) -> SqlRes
     });
     rows.extend(seen.select(|| seen.view.collations(), |oid| seen.view.user_collation(oid)).map(|made| {
         let (name, owner) = (
-            (made.oid, made.namespace, made.name.as_str()),
+            (made.oid, made.namespace_oid, made.name.as_str()),
             seen.view.owner_of(ObjectAddress::Collation(made.oid)),
         );
         collation_row(
             relation,
             name,
             owner,
-            (made.locale.as_deref(), made.version.as_deref()),
-            made.deterministic,
+            (made.icu_locale.as_deref(), made.version.as_deref()),
+            made.is_deterministic,
         )
     }));
     Ok(rows)

@@ -29,10 +29,10 @@ pub(super) async fn check(cx: &mut ExecCx<'_>) -> SqlResult<Vec<Datum>> {
     let view = cx.db.catalog.view(Some(cx.txn));
     let findings = view.broken_definitions().into_iter().map(|broken| Finding {
         kind: "broken_definition",
-        object: broken.object,
+        object: broken.object_description,
         row: None,
         problem: format!("cannot be loaded: {}. {}", broken.cause, broken.effect),
-        repair: broken.repair,
+        repair: broken.repair_statement,
     });
     let ctx = cx.ctx.with_catalog(view.clone());
     let mut checker =

@@ -63,7 +63,7 @@ pub(crate) async fn run(
     let row = row?;
     let (mut batch, mut result) = (RowBatch::new(row.len()), ReturnedRowsBuilder::new(row.len()));
     batch.push(row);
-    result.add(batch, cx).await?;
+    result.push_batch(batch, cx).await?;
     result.finish().await
 }
 

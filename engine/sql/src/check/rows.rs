@@ -98,8 +98,8 @@ impl CheckedTable {
                 .filter(|key| key.valid && view.require_referenced_key_loaded(key).is_ok());
             let foreign_keys: Vec<Arc<ForeignKeyLink>> =
                 keys.filter_map(|key| binder.bind_foreign_key(table.clone(), key).ok()).collect();
-            let parents = foreign_keys.iter().map(|link| link.parent.oid);
-            let used = [oid].into_iter().chain(parents).chain(binder.tables.iter().map(|(oid, _)| *oid));
+            let parents = foreign_keys.iter().map(|link| link.referenced_table.oid);
+            let used = [oid].into_iter().chain(parents).chain(binder.table_locks.iter().map(|(oid, _)| *oid));
             let locks: Vec<(u32, TableLock)> = used.map(|oid| (oid, TableLock::AccessShare)).collect();
             drop(binder);
             lock_tables(cx.txn, &locks).await?;
@@ -154,7 +154,7 @@ impl CheckedTable {
         findings.extend(self.partition(row, cx).await?);
         self.generated_columns(row, findings, cx).await?;
         let (table, values) = (&self.table, row.values);
-        let columns: Vec<usize> = self.rules.domains.iter().map(|(n, _)| *n).collect();
+        let columns: Vec<usize> = self.rules.domain_columns.iter().map(|(n, _)| *n).collect();
         let mut outcomes = vec![
             ("not_null_violation", check_not_null(table, values)),
             ("domain_violation", self.rules.check_domain_constraints(&columns, values, cx).await),
@@ -192,7 +192,7 @@ impl CheckedTable {
         findings: &mut Vec<Finding>,
         cx: &mut ExecCx<'_>,
     ) -> SqlResult<()> {
-        for (n, expr) in &self.rules.generated {
+        for (n, expr) in &self.rules.generated_columns {
             let (column, stored) = (&self.table.columns[*n], &row.values[*n]);
             let (name, text) = (quote_if_needed(&column.name), |value: &Datum| shown(value, column));
             let computed =
@@ -252,7 +252,7 @@ impl CheckedTable {
                 ),
             )));
         }
-        let rules = Binder::new(cx.db, cx.ctx, self.view.clone(), &[])?.row_constraints(target);
+        let rules = Binder::new(cx.db, cx.ctx, self.view.clone(), &[])?.bind_row_constraints(target);
         if let Ok(rules) = rules
             && let Err(error) = violation(rules.validate_row(target, &values, cx).await)?
         {
@@ -263,15 +263,17 @@ impl CheckedTable {
             )));
         }
         // Repair with an UPDATE of the root table, which moves the row without running ON DELETE actions.
-        let mut settable =
-            root.table.live_columns().filter(|(_, column)| !column.generated && column.identity != Some('a'));
+        let mut settable = root
+            .parent_table
+            .live_columns()
+            .filter(|(_, column)| !column.generated && column.identity != Some('a'));
         let is_key = |n: usize| root.partitioning.keys.iter().any(|key| key.column() == Some(n));
         let column = settable
             .by_ref()
             .max_by_key(|(n, _)| is_key(*n))
             .map(|(_, column)| quote_if_needed(&column.name));
         let Some(column) = column else { return Ok(Some(self.bad_row(KIND, row.id, problem))) };
-        let (root, own, ctid) = (root.table.qualified_name(), self.table.oid, ctid(row.id));
+        let (root, own, ctid) = (root.parent_table.qualified_name(), self.table.oid, ctid(row.id));
         let repair =
             format!("UPDATE {root} SET {column} = {column} WHERE tableoid = {own} AND ctid = '{ctid}';");
         // Disable triggers for the repair, so that they cannot suppress or alter the row that it moves.

@@ -112,7 +112,7 @@ impl Ddl<'_> {
     ) -> SqlResult<()> {
         let mut deletion = self.lock_deletion(&[object], behavior).await?;
         self.note_cascade(&deletion);
-        deletion.keep(object);
+        deletion.exclude(object);
         self.remove_all(&deletion).await
     }
 
@@ -181,7 +181,7 @@ impl Ddl<'_> {
     pub(crate) fn describe(&self, catalog: &CatalogSnapshot, object: ObjectId) -> String {
         catalog
             .describe_object(object, &self.names(catalog))
-            .unwrap_or_else(|| format!("object {}", object.key().1))
+            .unwrap_or_else(|| format!("object {}", object.object_key().1))
     }
 
     fn dependents_error(&mut self, named: &[ObjectId], deletion: &DeletionPlan) -> SqlError {

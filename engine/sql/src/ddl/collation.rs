@@ -118,9 +118,16 @@ impl Ddl<'_> {
             return Ok(());
         }
         let version = version.or_else(|| locale.is_some().then(|| ICU_VERSION.to_owned()));
-        let oid = self.db.catalog.fresh_oid();
-        let made = CollationInfo { oid, namespace, name, locale, deterministic, version };
-        made.collation()?;
+        let oid = self.db.catalog.allocate_oid();
+        let made = CollationInfo {
+            oid,
+            namespace_oid: namespace,
+            name,
+            icu_locale: locale,
+            is_deterministic: deterministic,
+            version,
+        };
+        made.resolve()?;
         self.db.catalog.create_collation(self.txn, &made).await
     }
 
@@ -137,7 +144,7 @@ impl Ddl<'_> {
         }
         let made = view.user_collation(found.oid);
         let made = made.ok_or_else(|| undefined_collation(&display_name(from)))?;
-        Ok((made.locale, made.deterministic, made.version))
+        Ok((made.icu_locale, made.is_deterministic, made.version))
     }
 
     /// Looks up a user-defined collation and checks that the current role owns it. Returns `None` if it does not exist.
@@ -176,10 +183,14 @@ impl Ddl<'_> {
             Some(schema) => {
                 self.ctx.schema_oid_by_name(&view, schema)?.ok_or_else(|| super::undefined_schema(schema))?
             }
-            None => old.namespace,
+            None => old.namespace_oid,
         };
         self.ctx.check_create_privilege(&view, namespace)?;
-        let new = CollationInfo { namespace, name: to.unwrap_or(&old.name).to_owned(), ..old.clone() };
+        let new = CollationInfo {
+            namespace_oid: namespace,
+            name: to.unwrap_or(&old.name).to_owned(),
+            ..old.clone()
+        };
         if view.find_collation(namespace, &new.name).is_some() {
             let schema = view.namespace_name(namespace).unwrap_or_default();
             let message = format!("collation \"{}\" already exists in schema \"{schema}\"", new.name);

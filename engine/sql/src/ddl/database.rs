@@ -114,7 +114,10 @@ impl<'a> Options<'a> {
                 return Err(SqlError::new(sqlstate::INVALID_OBJECT_DEFINITION, message));
             }
         };
-        let icu = self.icu.map(str::to_owned).or_else(|| template.icu.clone().filter(|_| provider == 'i'));
+        let icu = self
+            .icu
+            .map(str::to_owned)
+            .or_else(|| template.icu_locale_option.clone().filter(|_| provider == 'i'));
         if provider == 'i' && icu.is_none() {
             return Err(invalid("ICU locale must be specified"));
         }
@@ -125,10 +128,16 @@ impl<'a> Options<'a> {
             let given = given.or(self.locale).filter(|name| !name.is_empty());
             given.map_or_else(|| template.clone(), str::to_owned)
         };
-        let (collate, ctype) = (or(self.collate, &template.collate), or(self.ctype, &template.ctype));
-        let new = DatabaseLocale { provider, collate, ctype, icu, version: None };
+        let (collate, ctype) = (or(self.collate, &template.lc_collate), or(self.ctype, &template.lc_ctype));
+        let new = DatabaseLocale {
+            provider,
+            lc_collate: collate,
+            lc_ctype: ctype,
+            icu_locale_option: icu,
+            collation_version: None,
+        };
         let version = new.icu_locale().map(|_| self.version.unwrap_or(ICU_VERSION).to_owned());
-        Ok(DatabaseLocale { version, ..new })
+        Ok(DatabaseLocale { collation_version: version, ..new })
     }
 
     fn change(&self, database: &mut DatabaseInfo) {
@@ -295,8 +304,10 @@ impl Ddl<'_> {
         let locale = options.locale_after(&of_template)?;
         let (order, old) = (locale.sort_order()?, of_template.sort_order()?);
         if !locale.is_supported() {
-            let message =
-                format!("locale \"{}\" is not recognized; text will be sorted in byte order", locale.collate);
+            let message = format!(
+                "locale \"{}\" is not recognized; text will be sorted in byte order",
+                locale.lc_collate
+            );
             let told = SqlError::new("01000", message)
                 .hint("Use a name such as \"en_US\", or LOCALE_PROVIDER icu and ICU_LOCALE.");
             self.notices.push(Notice { severity: "WARNING", fields: told });
@@ -304,7 +315,8 @@ impl Ddl<'_> {
         let source = self.db.open_sibling(from).await?;
         let has_tables = || source.catalog.view(None).relations().any(|of| of.oid() >= FIRST_USER_OID);
         if order != old && has_tables() {
-            let shown = |of: &DatabaseLocale| of.icu.clone().unwrap_or_else(|| of.collate.clone());
+            let shown =
+                |of: &DatabaseLocale| of.icu_locale_option.clone().unwrap_or_else(|| of.lc_collate.clone());
             let message = format!(
                 "new collation ({}) is incompatible with the collation of the template database ({})",
                 shown(&locale),
@@ -430,11 +442,14 @@ impl Ddl<'_> {
             }
             DatabaseChange::RefreshCollationVersion => {
                 let locale = self.view().database_locale(oid);
-                match &locale.version {
+                match &locale.collation_version {
                     Some(version) if version != ICU_VERSION => {
                         let message = format!("changing version from {version} to {ICU_VERSION}");
                         self.notices.push(Notice::new(message));
-                        let new = DatabaseLocale { version: Some(ICU_VERSION.to_owned()), ..locale.clone() };
+                        let new = DatabaseLocale {
+                            collation_version: Some(ICU_VERSION.to_owned()),
+                            ..locale.clone()
+                        };
                         self.db.catalog.set_locale(self.txn, oid, &new).await
                     }
                     _ => {

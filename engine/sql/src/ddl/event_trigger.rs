@@ -62,12 +62,12 @@ impl Ddl<'_> {
         let function = self.binder()?.resolve_event_trigger_function(&create.function)?;
         self.db.catalog.enable_large_objects().await?;
         let new = EventTrigger {
-            oid: self.db.catalog.fresh_oid(),
+            oid: self.db.catalog.allocate_oid(),
             name: name.clone(),
             event: create.event.clone(),
-            tags,
-            function: function.oid,
-            state: "O".to_owned(),
+            command_tags: tags,
+            function_oid: function.oid,
+            enabled_state: "O".to_owned(),
         };
         self.db.catalog.put_object(self.txn, new.to_catalog_row()).await?;
         let (on, owner) = (ObjectAddress::EventTrigger(new.oid), self.ctx.role());
@@ -88,7 +88,7 @@ impl Ddl<'_> {
     /// Executes ALTER EVENT TRIGGER ... ENABLE and DISABLE.
     pub(super) async fn alter_event_trigger(&mut self, alter: &AlterEventTrigger) -> SqlResult<()> {
         let mut found = self.event_trigger(&alter.name)?;
-        found.state = match alter.state {
+        found.enabled_state = match alter.state {
             FiringState::Enabled => "O",
             FiringState::Disabled => "D",
             FiringState::Replica => "R",
@@ -172,7 +172,8 @@ pub(super) async fn begin(
 ) -> SqlResult<Option<EventTriggerState>> {
     let before = db.catalog.view(Some(txn));
     let mut triggers = before.event_triggers();
-    triggers.retain(|one| sextant_catalog::should_fire(&one.state, ctx.has_replica_replication_role()));
+    triggers
+        .retain(|one| sextant_catalog::should_fire(&one.enabled_state, ctx.has_replica_replication_role()));
     let Some(tag) = watched_tag(statement).filter(|_| !triggers.is_empty()) else { return Ok(None) };
     let watched = EventTriggerState { triggers, tag, before, earlier_changes: db.catalog.change_count(txn) };
     let event = CatalogEvent { name: START.to_owned(), tag: watched.tag.clone(), ..CatalogEvent::default() };
@@ -213,12 +214,12 @@ impl EventTriggerState {
                 self.before.objects_changed_among(&now, &oids).into_iter().filter(|(is_gone, _)| *is_gone);
             let dropped: Vec<_> = gone.map(|(_, object)| object).collect();
             if !dropped.is_empty() {
-                self.fire(CatalogEvent { dropped, ..event(DROP) }, db, ctx, txn).await?;
+                self.fire(CatalogEvent { dropped_objects: dropped, ..event(DROP) }, db, ctx, txn).await?;
             }
         }
         if is_wanted(END) {
             let changed = self.changed(&now, &oids);
-            self.fire(CatalogEvent { changed, ..event(END) }, db, ctx, txn).await?;
+            self.fire(CatalogEvent { changed_objects: changed, ..event(END) }, db, ctx, txn).await?;
         }
         Ok(())
     }
@@ -233,10 +234,10 @@ impl EventTriggerState {
             now.objects_changed_among(&self.before, oids).into_iter().partition(|(is_new, _)| *is_new);
         let Some((verb, kind)) = self.tag.split_once(' ') else { return Vec::new() };
         let kind = kind.trim_end_matches(" AS").to_lowercase();
-        let is_named = |object: &sextant_catalog::EventObject| object.kind == kind;
+        let is_named = |object: &sextant_catalog::EventObject| object.object_type == kind;
         if verb == "CREATE" && !made.is_empty() {
             let one = |(_, object): (bool, sextant_catalog::EventObject)| {
-                let own = format!("CREATE {}", object.kind.to_uppercase());
+                let own = format!("CREATE {}", object.object_type.to_uppercase());
                 (if is_named(&object) { self.tag.clone() } else { own }, object)
             };
             return made.into_iter().map(one).collect();
@@ -257,7 +258,7 @@ impl EventTriggerState {
     ) -> SqlResult<()> {
         let event = Arc::new(event);
         for trigger in self.triggers.iter().filter(|one| one.applies_to(&event.name, &event.tag)) {
-            let Some(routine) = db.catalog.view(Some(txn)).routine(trigger.function).cloned() else {
+            let Some(routine) = db.catalog.view(Some(txn)).routine(trigger.function_oid).cloned() else {
                 continue;
             };
             txn.begin_statement();

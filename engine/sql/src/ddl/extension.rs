@@ -18,7 +18,7 @@ fn missing(name: &str) -> SqlError {
 /// Returns the extension that has a function with this name and these parameter types.
 fn extension_of_function(name: &str, types: &[u32]) -> Option<&'static Extension> {
     Extension::providing_any_overload_of(name)?;
-    procedures::named(name).iter().find(|one| one.args().iter().map(|ty| &ty.oid).eq(types))?.extension()
+    procedures::named(name).iter().find(|one| one.arg_types().iter().map(|ty| &ty.oid).eq(types))?.extension()
 }
 
 impl Ddl<'_> {
@@ -58,11 +58,11 @@ impl Ddl<'_> {
             return Ok(None);
         }
         let name = signature.name.name();
-        let mut found: Vec<_> = procedures::named(name).iter().filter(|one| one.has_privileges()).collect();
+        let mut found: Vec<_> = procedures::named(name).iter().filter(|one| one.supports_grants()).collect();
         if let Some(types) = signature.input_types() {
             let types =
                 types.into_iter().map(|ty| Ok(self.routine_type(ty)?.oid)).collect::<SqlResult<Vec<_>>>()?;
-            found.retain(|one| one.args().iter().map(|ty| &ty.oid).eq(&types));
+            found.retain(|one| one.arg_types().iter().map(|ty| &ty.oid).eq(&types));
         }
         if found.len() > 1 {
             let message = format!("function name \"{name}\" is not unique");

@@ -32,9 +32,13 @@ impl Ddl<'_> {
         object: LargeObjectMetadata,
         owner: u32,
     ) -> SqlResult<()> {
-        let acl = object.acl.as_ref().map(|acl| acl.with_new_owner(object.owner, owner));
-        large_objects::put_metadata(&self.view(), self.txn, &LargeObjectMetadata { owner, acl, ..object })
-            .await
+        let acl = object.acl.as_ref().map(|acl| acl.with_new_owner(object.owner_oid, owner));
+        large_objects::put_metadata(
+            &self.view(),
+            self.txn,
+            &LargeObjectMetadata { owner_oid: owner, acl, ..object },
+        )
+        .await
     }
 
     /// Executes GRANT or REVOKE on large objects.
@@ -51,23 +55,23 @@ impl Ddl<'_> {
             let inherits = |role: u32, of: u32| view.inherits_privileges(role, of);
             let acl = object.effective_acl();
             let roles = view.roles().map(|role| role.oid);
-            let whose = (self.ctx.role(), object.owner);
+            let whose = (self.ctx.role(), object.owner_oid);
             let (by, may) = acl.select_best_grantor(whose, wanted, roles, &inherits);
             if may.is_empty() {
                 large_objects::check_owner(&view, self.ctx, &object)?;
             }
             let Grant { grant, grant_option: option, cascade, .. } = *grant;
             let what = AclChange {
-                grant,
-                grant_option: option,
+                is_grant: grant,
+                has_grant_option: option,
                 cascade,
                 grantees: to,
                 privileges: wanted & may,
                 grantor: by,
             };
-            let after = acl.with_change(&what, object.owner, &inherits)?;
-            let usual =
-                after == Acl::default_for(AclObjectKind::LargeObject, object.owner) && object.acl.is_none();
+            let after = acl.with_change(&what, object.owner_oid, &inherits)?;
+            let usual = after == Acl::default_for(AclObjectKind::LargeObject, object.owner_oid)
+                && object.acl.is_none();
             if !usual {
                 large_objects::put_metadata(
                     &view,

@@ -161,15 +161,15 @@ impl Ddl<'_> {
     async fn finish_attempt(&mut self, attempt: DdlAttempt, before: &CatalogSnapshot) -> SqlResult<()> {
         let concerned = self.db.catalog.ddl_dependencies(self.txn, attempt.changes, before);
         let held = self.txn.lock_mark();
-        for object in concerned.removed.iter().filter(|object| before.contains_object(**object)) {
+        for object in concerned.removed_objects.iter().filter(|object| before.contains_object(**object)) {
             self.lock_object(*object, true).await?;
         }
         let may_have_dependents = self.txn.lock_mark() > held;
-        for object in &concerned.needed {
+        for object in &concerned.referenced_objects {
             self.lock_object(*object, false).await?;
         }
         let view = self.view();
-        let lacks_needed = concerned.needed.iter().any(|object| !view.contains_object(*object));
+        let lacks_needed = concerned.referenced_objects.iter().any(|object| !view.contains_object(*object));
         if (may_have_dependents || lacks_needed) && self.has_concurrent_ddl() {
             return Err(concurrent_ddl_error());
         }

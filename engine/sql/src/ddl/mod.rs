@@ -291,8 +291,8 @@ impl Ddl<'_> {
     fn binder(&mut self) -> SqlResult<Binder<'_>> {
         let view = self.view();
         let mut binder = Binder::new(self.db, self.ctx, view, &[])?.with_source(self.source);
-        binder.params = self.params.types.iter().copied().map(Some).collect();
-        binder.spellings = Some(self.spellings.clone());
+        binder.param_types = self.params.types.iter().copied().map(Some).collect();
+        binder.resolutions = Some(self.spellings.clone());
         Ok(binder)
     }
 

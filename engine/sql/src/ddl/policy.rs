@@ -42,7 +42,7 @@ impl Ddl<'_> {
         expr: Option<&Expr>,
     ) -> SqlResult<Option<PolicyCondition>> {
         let Some(expr) = expr else { return Ok(None) };
-        let definition = self.binder()?.new_policy_condition(table, expr)?;
+        let definition = self.binder()?.bind_new_policy_condition(table, expr)?;
         Ok(Some(policy_condition(table.oid, definition)))
     }
 

@@ -133,7 +133,7 @@ impl<'a> Ddl<'a> {
         let after = Arc::new(self.view().with_type(new.clone()));
         let edit = self.lock_edited(edit, &users, &after).await?;
         self.db.catalog.alter_type(self.txn, old, new).await?;
-        let all = rewritten(&edit, &users(&edit.before), &self.view())?;
+        let all = rewritten(&edit, &users(&edit.catalog_before_edit), &self.view())?;
         self.store_all(all).await
     }
 
@@ -146,10 +146,10 @@ impl<'a> Ddl<'a> {
         after: &Arc<CatalogSnapshot>,
     ) -> SqlResult<DefinitionEditor<'a>> {
         let mut edit = DefinitionEditor::new(self.db, self.ctx, self.view(), edit);
-        for one in rewritten(&edit, &users(&edit.before), after)? {
+        for one in rewritten(&edit, &users(&edit.catalog_before_edit), after)? {
             self.lock_oid(one.lock_target(), TableLock::AccessExclusive).await?;
         }
-        edit.before = self.view();
+        edit.catalog_before_edit = self.view();
         Ok(edit)
     }
 
@@ -190,10 +190,10 @@ impl<'a> Ddl<'a> {
         let (row_type, old_name, new_name) = (relation + ROW_TYPE_OID_OFFSET, from.to_owned(), to.to_owned());
         let edit = DefinitionEdit::RenameField { row_type, old_name, new_name };
         let edit = DefinitionEditor::new(self.db, self.ctx, before, edit);
-        let mut users = column_users(&edit.before, relation);
+        let mut users = column_users(&edit.catalog_before_edit, relation);
         // Skip the relation itself: its own expressions are checked when the column is renamed.
         users.remove(&relation);
-        self.store_all(rewritten(&edit, &users, &edit.before)?).await
+        self.store_all(rewritten(&edit, &users, &edit.catalog_before_edit)?).await
     }
 
     /// Replaces a constraint's name in the ON CONFLICT ON CONSTRAINT clauses of rules and function bodies.
@@ -201,8 +201,8 @@ impl<'a> Ddl<'a> {
     pub(super) async fn rename_arbiter(&mut self, index: &IndexInfo, to: &str) -> SqlResult<()> {
         let edit = DefinitionEdit::RenameArbiter { index: index.oid, new_name: to.to_owned() };
         let edit = DefinitionEditor::new(self.db, self.ctx, self.view(), edit);
-        let users = queries_using(&edit.before, ObjectId::Constraint(index.table, index.oid));
-        self.store_all(rewritten(&edit, &users, &edit.before)?).await
+        let users = queries_using(&edit.catalog_before_edit, ObjectId::Constraint(index.table, index.oid));
+        self.store_all(rewritten(&edit, &users, &edit.catalog_before_edit)?).await
     }
 
     /// Rewrites stored definitions so that their type conversions keep their meaning when `casts` are created
@@ -224,7 +224,8 @@ impl<'a> Ddl<'a> {
         };
         let view = self.view();
         let edit = self.lock_edited(DefinitionEdit::PinCasts(casts.clone()), &users, &view).await?;
-        self.store_all(rewritten(&edit, &users(&edit.before), &edit.before)?).await?;
+        self.store_all(rewritten(&edit, &users(&edit.catalog_before_edit), &edit.catalog_before_edit)?)
+            .await?;
         self.txn.begin_statement();
         Ok(())
     }
@@ -251,7 +252,7 @@ impl<'a> Ddl<'a> {
             return Ok(false);
         }
         let is_whole = |object: &ObjectId| !matches!(object, ObjectId::Column(..) | ObjectId::Default(..));
-        let dropped = deletion.objects().filter(is_whole).map(|object| object.key().1).collect();
+        let dropped = deletion.objects().filter(is_whole).map(|object| object.object_key().1).collect();
         self.pin_casts(casts, &dropped).await.map(|()| true)
     }
 
@@ -320,7 +321,7 @@ fn rewritten(
     oids: &BTreeSet<u32>,
     after: &Arc<CatalogSnapshot>,
 ) -> SqlResult<Vec<Rewritten>> {
-    let before = &edit.before;
+    let before = &edit.catalog_before_edit;
     let mut all = Vec::new();
     if oids.is_empty() {
         return Ok(all);
@@ -436,14 +437,14 @@ fn in_statistics(
 ) -> Option<ExtendedStatistics> {
     let (scope, mut is_changed) = (Scope::for_table(&statistics.table, &statistics.table.name), false);
     for text in &mut statistics.expressions {
-        let new = edit.edit_expression(text, |binder, expr| binder.row_expression(expr, &scope));
+        let new = edit.edit_expression(text, |binder, expr| binder.bind_row_expression(expr, &scope));
         is_changed |= replace(text, new);
     }
     is_changed.then_some(statistics)
 }
 
 fn in_trigger(edit: &DefinitionEditor<'_>, old: &TriggerInfo) -> Option<TriggerInfo> {
-    let (relation, text) = (edit.before.relation(old.relation)?, old.condition.as_ref()?);
+    let (relation, text) = (edit.catalog_before_edit.relation(old.relation)?, old.condition.as_ref()?);
 
     let condition = edit
         .in_schema(relation.name().0)
@@ -452,7 +453,8 @@ fn in_trigger(edit: &DefinitionEditor<'_>, old: &TriggerInfo) -> Option<TriggerI
 }
 
 fn in_policy(edit: &DefinitionEditor<'_>, old: &PolicyInfo) -> Option<PolicyInfo> {
-    let (table, mut policy, mut is_changed) = (edit.before.table(old.table)?, old.clone(), false);
+    let (table, mut policy, mut is_changed) =
+        (edit.catalog_before_edit.table(old.table)?, old.clone(), false);
     for condition in policy.using.iter_mut().chain(&mut policy.check) {
         let new = edit.edit_policy(table, condition);
         is_changed |= replace(condition, new);
@@ -479,7 +481,8 @@ fn in_domain(edit: &DefinitionEditor<'_>, info: &TypeInfo) -> Option<TypeInfo> {
 fn in_routine(edit: &DefinitionEditor<'_>, old: &RoutineInfo) -> Option<Box<RoutineInfo>> {
     let mut edit = edit.in_schema(old.namespace);
     apply_routine_search_path(&mut edit.ctx, old);
-    let (mut routine, mut is_changed) = (RoutineInfo { program: CacheSlot::default(), ..old.clone() }, false);
+    let (mut routine, mut is_changed) =
+        (RoutineInfo { parsed_body: CacheSlot::default(), ..old.clone() }, false);
     for parameter in &mut routine.parameters {
         let (Some(default), ty) = (&mut parameter.default, parameter.of.ty) else { continue };
         let text = edit.edit_expression(default, |binder, expr| binder.check_parameter_default(expr, ty));
@@ -489,7 +492,11 @@ fn in_routine(edit: &DefinitionEditor<'_>, old: &RoutineInfo) -> Option<Box<Rout
         RoutineBody::Statements(statements, _) => {
             let types: Vec<SqlType> = old.inputs().map(|input| input.of.ty).collect();
             let arguments = || {
-                Arc::new(Variables::from_arguments(old, &types, &NameResolver::new(Some(&edit.before), &[])))
+                Arc::new(Variables::from_arguments(
+                    old,
+                    &types,
+                    &NameResolver::new(Some(&edit.catalog_before_edit), &[]),
+                ))
             };
             for statement in statements {
                 let text = edit.edit_body_statement(statement, &arguments);
@@ -497,7 +504,7 @@ fn in_routine(edit: &DefinitionEditor<'_>, old: &RoutineInfo) -> Option<Box<Rout
             }
         }
         RoutineBody::Rule(rule) => {
-            let rows = rule_variables(rule, &edit.before);
+            let rows = rule_variables(rule, &edit.catalog_before_edit);
             if let Some(condition) = &mut rule.condition {
                 let text = edit.edit_rule_condition(condition, rows.clone());
                 is_changed |= replace(condition, text);

@@ -296,7 +296,7 @@ impl Ddl<'_> {
         let mut write = |text: &mut String| {
             let new = rename(text, what)?;
             let mut bound = |text: &str, scope| {
-                binder.row_expression(&stored_expr::parse_stored_expression(text)?, scope)
+                binder.bind_row_expression(&stored_expr::parse_stored_expression(text)?, scope)
             };
             // Check that the expression keeps its meaning, because the table's new name may equal a column
             // name. A column rename needs no check, because whole-row references are already written as

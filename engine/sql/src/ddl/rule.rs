@@ -181,7 +181,7 @@ impl Ddl<'_> {
             rows: 0.0,
             settings: Vec::new(),
             body: RoutineBody::Rule(Box::new(rule)),
-            program: CacheSlot::default(),
+            parsed_body: CacheSlot::default(),
         };
         match old {
             Some(_) => self.db.catalog.alter_routine(self.txn, new).await,

@@ -25,7 +25,11 @@ impl Ddl<'_> {
         };
         let table = self.lock(&relation.name, TableLock::ShareUpdateExclusive).await?;
         let (namespace, name) = self.creation_namespace(&create.name)?;
-        if self.view().extended_statistics().iter().any(|one| one.namespace == namespace && one.name == name)
+        if self
+            .view()
+            .extended_statistics()
+            .iter()
+            .any(|one| one.namespace_oid == namespace && one.name == name)
         {
             let message = format!("statistics object \"{name}\" already exists");
             if !create.if_not_exists {
@@ -37,7 +41,7 @@ impl Ddl<'_> {
         let (mut columns, mut expressions) = (Vec::new(), Vec::new());
         for one in &create.columns {
             let ExprKind::Column(names) = &one.kind else {
-                self.binder()?.row_expression(one, &Scope::for_table(&table, &table.name))?;
+                self.binder()?.bind_row_expression(one, &Scope::for_table(&table, &table.name))?;
                 expressions.push(self.binder()?.stored_expr_text(one)?);
                 continue;
             };
@@ -72,8 +76,16 @@ impl Ddl<'_> {
         if !expressions.is_empty() {
             kinds.push('e');
         }
-        let oid = self.db.catalog.fresh_oid();
-        let made = ExtendedStatistics { oid, table, namespace, name, kinds, columns, expressions };
+        let oid = self.db.catalog.allocate_oid();
+        let made = ExtendedStatistics {
+            oid,
+            table,
+            namespace_oid: namespace,
+            name,
+            kind_letters: kinds,
+            attnums: columns,
+            expressions,
+        };
         // Reset the statistics target, because a dropped object with the same OID may have left one stored.
         self.store_statistics_target(&made, "").await?;
         self.db.catalog.put_object(self.txn, made.to_catalog_row()).await
@@ -86,21 +98,28 @@ impl Ddl<'_> {
         table: &Arc<TableInfo>,
     ) -> SqlResult<()> {
         let mut names: Vec<&str> =
-            original.columns.iter().map(|n| &*original.table.columns[*n as usize - 1].name).collect();
+            original.attnums.iter().map(|n| &*original.table.columns[*n as usize - 1].name).collect();
         let mut columns: Vec<i16> =
             names.iter().filter_map(|name| Some(table.column_position(name)? as i16 + 1)).collect();
         columns.sort_unstable();
         names.extend(original.expressions.iter().map(|_| "expr"));
         let (all, namespace) = (self.view().extended_statistics(), table.namespace);
         let name = identifiers::default_name_candidates(&table.name, &names.join("_"), "stat")
-            .find(|name| !all.iter().any(|one| one.namespace == namespace && one.name == *name))
+            .find(|name| !all.iter().any(|one| one.namespace_oid == namespace && one.name == *name))
             .unwrap_or_default();
         let renaming = Renaming::Table { from: &original.table.name, to: &table.name };
         let expressions =
             original.expressions.iter().map(|text| rename(text, renaming)).collect::<SqlResult<_>>()?;
-        let (oid, table) = (self.db.catalog.fresh_oid(), table.clone());
-        let copy =
-            ExtendedStatistics { oid, table, namespace, name, kinds: original.kinds, columns, expressions };
+        let (oid, table) = (self.db.catalog.allocate_oid(), table.clone());
+        let copy = ExtendedStatistics {
+            oid,
+            table,
+            namespace_oid: namespace,
+            name,
+            kind_letters: original.kind_letters,
+            attnums: columns,
+            expressions,
+        };
         self.db.catalog.put_object(self.txn, copy.to_catalog_row()).await
     }
 
@@ -112,7 +131,7 @@ impl Ddl<'_> {
         };
         let all = view.extended_statistics();
         let find = |namespace: &u32| {
-            all.iter().find(|one| one.namespace == *namespace && one.name == name.name()).cloned()
+            all.iter().find(|one| one.namespace_oid == *namespace && one.name == name.name()).cloned()
         };
         Ok(namespaces.iter().find_map(find))
     }

@@ -37,7 +37,7 @@ impl Ddl<'_> {
             binder.describe_only = true;
             let bound = binder.bind_view_query(&query);
             let tables: Vec<(u32, TableLock)> =
-                binder.tables.iter().filter(|(oid, _)| *oid >= FIRST_USER_OID).copied().collect();
+                binder.table_locks.iter().filter(|(oid, _)| *oid >= FIRST_USER_OID).copied().collect();
             let old = view.find_relation(namespace, &name).cloned();
             lock_tables(self.txn, &tables).await?;
             if let Some(old) = old.as_ref().filter(|_| create.or_replace) {

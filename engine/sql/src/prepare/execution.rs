@@ -128,7 +128,7 @@ impl Execution {
             }
         }
         if let State::Returned(rows) = &mut self.state {
-            let batch = rows.next().await?;
+            let batch = rows.next_batch().await?;
             if batch.is_none() {
                 self.state = State::Done;
             }
@@ -144,11 +144,11 @@ impl Execution {
         });
         let mut cx = ExecCx {
             params: &self.params,
-            subqueries: &self.subqueries,
+            subquery_results: &self.subqueries,
             subplan_cache: Some(&self.remembered),
             ..plain_cx(&self.db, &self.ctx, txn, snapshot)
         };
-        let batch = node.next(&mut cx).await;
+        let batch = node.next_batch(&mut cx).await;
         if let Some(current) = current {
             txn.resume(current);
         }
@@ -191,7 +191,7 @@ impl Execution {
         // stale.
         let is_ddl = matches!(prepared.task, Task::Ddl);
         self.ctx.set_catalog_snapshot(if is_ddl {
-            self.db.catalog.view_of(Some(txn))
+            self.db.catalog.snapshot_for(Some(txn))
         } else {
             prepared.catalog_snapshot()
         });
@@ -262,14 +262,14 @@ impl Execution {
             // Run the query to completion before the CTEs' queued triggers and checks. Functions in the query
             // must not see the triggers' changes, and may insert rows that the checks need.
             Task::Query(plan) if made.has_queued_events() => {
-                let mut cx = ExecCx { subqueries: &self.subqueries, ..cx.reborrow() };
+                let mut cx = ExecCx { subquery_results: &self.subqueries, ..cx.reborrow() };
                 let returned = Box::pin(async {
                     let (mut node, mut returned) = (Node::new(plan), None);
-                    while let Some(batch) = node.next(&mut cx).await? {
+                    while let Some(batch) = node.next_batch(&mut cx).await? {
                         self.rows += batch.len() as u64;
                         returned
                             .get_or_insert_with(|| ReturnedRowsBuilder::new(batch.width()))
-                            .add(batch, &cx)
+                            .push_batch(batch, &cx)
                             .await?;
                     }
                     made.run_queued(&mut cx).await?;
@@ -287,26 +287,26 @@ impl Execution {
                 Ok(None)
             }
             Task::Change(change) => {
-                let mut cx = ExecCx { subqueries: &self.subqueries, ..cx.reborrow() };
+                let mut cx = ExecCx { subquery_results: &self.subqueries, ..cx.reborrow() };
                 let changed = change.run(&mut cx, None, made).await?;
-                self.rows = changed.count;
-                self.state = State::Returned(changed.returned);
+                self.rows = changed.row_count;
+                self.state = State::Returned(changed.returned_rows);
                 Ok(None)
             }
             Task::Instead(change) => {
-                let mut cx = ExecCx { subqueries: &self.subqueries, ..cx.reborrow() };
+                let mut cx = ExecCx { subquery_results: &self.subqueries, ..cx.reborrow() };
                 let changed = Box::pin(change.run(&mut cx)).await?;
                 made.run_queued(&mut cx).await?;
-                self.rows = changed.count;
-                self.state = State::Returned(changed.returned);
+                self.rows = changed.row_count;
+                self.state = State::Returned(changed.returned_rows);
                 Ok(None)
             }
             Task::Call(call) => {
-                let mut cx = ExecCx { subqueries: &self.subqueries, ..cx.reborrow() };
+                let mut cx = ExecCx { subquery_results: &self.subqueries, ..cx.reborrow() };
                 Box::pin(async {
-                    let args = cx.eval_with_retry(&mut |eval| call.arguments(&[], eval)).await?;
+                    let args = cx.eval_with_retry(&mut |eval| call.eval_args(&[], eval)).await?;
                     let mut rows = cx.routines.rows(&call.callee, args, None, &mut cx).await?;
-                    if call.callee.shape.is_some() { rows.next().await } else { Ok(None) }
+                    if call.callee.result_shape.is_some() { rows.next_batch().await } else { Ok(None) }
                 })
                 .await
             }
@@ -351,7 +351,7 @@ impl Execution {
         loop {
             if !self.prepared.validity.is_current(&self.db.catalog, Some(txn)) {
                 self.prepare_again(txn).await?;
-            } else if self.db.catalog.begin_statement(txn, self.prepared.validity.version())? {
+            } else if self.db.catalog.begin_statement(txn, self.prepared.validity.catalog_version())? {
                 return Ok(());
             }
         }

@@ -29,19 +29,23 @@ pub(super) fn lock_targets(binder: &Binder<'_>, lock: &ast::LockTable) -> SqlRes
     };
     let may = |oid: u32| {
         let on = ObjectAddress::Relation(oid, 0);
-        match (binder.view.privileges_on(binder.ctx.role(), on) & wanted).is_empty() {
-            true => Err(binder.view.permission_denied(on)),
+        match (binder.catalog_snapshot.privileges_on(binder.ctx.role(), on) & wanted).is_empty() {
+            true => Err(binder.catalog_snapshot.permission_denied(on)),
             false => Ok(()),
         }
     };
     let one = |target: &ast::RelationName| match binder.find_relation(&target.name)? {
         Some(Relation::Table(table)) if table.materialized.is_none() => may(table.oid).map(|()| {
-            if target.only { vec![table.oid] } else { binder.view.table_and_descendants(table.oid) }
+            if target.only {
+                vec![table.oid]
+            } else {
+                binder.catalog_snapshot.table_and_descendants(table.oid)
+            }
         }),
         Some(Relation::View(view)) => {
             may(view.oid)?;
             let mut found = vec![view.oid];
-            read_by(&binder.view, &view, &mut found);
+            read_by(&binder.catalog_snapshot, &view, &mut found);
             Ok(found)
         }
         Some(other) => {

@@ -98,7 +98,7 @@ impl PreparedPlan {
     /// parameter and result values.
     #[must_use]
     pub fn catalog_snapshot(&self) -> Arc<CatalogSnapshot> {
-        self.validity.view()
+        self.validity.catalog_snapshot()
     }
 
     /// Returns a resolver for the catalog objects that existed at planning time, using the search path `path`.
@@ -338,11 +338,11 @@ async fn bind(
     let tree = given.as_ref().unwrap_or(tree);
     let bound = match tree {
         ast::Statement::Query(query) if statement.returns_row_ids => binder
-            .cursor_query(query)
+            .bind_cursor_query(query)
             .map(|bound| (Task::Query(plan::plan(bound.rel, ctx.execution_paths().rewrites)), bound.columns)),
         tree => task::task(&mut binder, tree),
     };
-    named.extend(binder.tables.iter().filter(|(oid, _)| *oid >= sextant_catalog::FIRST_USER_OID));
+    named.extend(binder.table_locks.iter().filter(|(oid, _)| *oid >= sextant_catalog::FIRST_USER_OID));
     let (task, mut columns) = bound?;
     let (tables, wait) = match tree {
         ast::Statement::LockTable(lock) => {
@@ -351,7 +351,7 @@ async fn bind(
         }
         _ => (named.clone(), LockWait::Block),
     };
-    let parameters = binder.finish_params()?;
+    let parameters = binder.finish_param_types()?;
     let denied = binder.check_privileges().err();
     // If any rule exists, the plan depends on `session_replication_role`, which decides whether rules fire.
     let is_replica = binder
@@ -359,7 +359,7 @@ async fn bind(
         .get()
         .copied()
         .or_else(|| view.has_rules().then(|| ctx.has_replica_replication_role()));
-    let places = std::mem::take(&mut binder.cursor_tables);
+    let places = std::mem::take(&mut binder.cursor_table_oids);
     let used = std::mem::take(&mut binder.used_variables);
     columns.iter_mut().for_each(|column| column.type_oid = view.type_oid(column.ty));
     let before = InitPlans::new(binder.subqueries, binder.modifying_ctes, ctx.execution_paths().rewrites);
@@ -397,7 +397,7 @@ pub fn type_oids(
 ) -> SqlResult<Vec<u32>> {
     let binder = Binder::new(db, ctx, db.catalog.view(txn), &[])?;
     let oid = |ty| {
-        binder.resolve_type_name(ty).map(|of| match of.user {
+        binder.resolve_type_name(ty).map(|of| match of.user_type {
             Some(user) if user.value_type().oid == of.ty.oid => user.oid,
             Some(element) => element.oid + ARRAY_TYPE_OID_OFFSET,
             None => of.ty.oid,

@@ -110,8 +110,8 @@ fn rewritten(
     if let (true, Some(whole)) =
         (statement.source.contains('$') && statement.variables.is_none(), &made.parameter_query)
     {
-        binder.query(whole).map_err(SqlError::without_position)?;
-        types = binder.params.iter().map(|ty| ty.map_or(0, |ty| ty.oid)).collect();
+        binder.bind_query(whole).map_err(SqlError::without_position)?;
+        types = binder.param_types.iter().map(|ty| ty.map_or(0, |ty| ty.oid)).collect();
     }
     Ok(Some((made, types)))
 }
@@ -131,7 +131,7 @@ fn parsed(tree: &Statement, fired: Arc<RuleExpansion>, of: &ParsedStatement) -> 
     }
     step.rule_expansion = Some(fired);
     step.variables = of.variables.clone().map(|mut variables| {
-        Arc::make_mut(&mut variables).conflict = VariableConflict::Column;
+        Arc::make_mut(&mut variables).conflict_resolution = VariableConflict::Column;
         variables
     });
     Ok(step)
@@ -177,7 +177,7 @@ impl RuleSteps {
             while let Some(batch) = execution.next_batch(txn).await.map_err(SqlError::without_position)? {
                 if self.returning_step == Some(n) {
                     let snapshot = txn.snapshot();
-                    rows.add(batch, &plain_cx(db, ctx, txn, &snapshot)).await?;
+                    rows.push_batch(batch, &plain_cx(db, ctx, txn, &snapshot)).await?;
                 }
             }
             execution.forward_notices();

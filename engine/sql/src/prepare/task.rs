@@ -44,35 +44,35 @@ pub(super) fn task(binder: &mut Binder<'_>, tree: &ast::Statement) -> SqlResult<
     let rewrites = binder.ctx.execution_paths().rewrites;
     Ok(match tree {
         ast::Statement::Query(query) => {
-            let bound = binder.query(query)?;
+            let bound = binder.bind_query(query)?;
             (Task::Query(plan::plan(bound.rel, rewrites)), bound.columns)
         }
         ast::Statement::Insert(insert) => {
             if let Some(bound) = binder.bind_instead_of_insert(insert)? {
                 return Ok(instead(bound, rewrites));
             }
-            let mut bound = binder.insert(insert)?;
+            let mut bound = binder.bind_insert(insert)?;
             let columns = std::mem::take(&mut bound.returning.columns);
-            (Task::Change(Box::new(ModifyTable::insert(bound, rewrites))), columns)
+            (Task::Change(Box::new(ModifyTable::plan_insert(bound, rewrites))), columns)
         }
         ast::Statement::Update(update) => {
             if let Some(bound) = binder.bind_instead_of_update(update)? {
                 return Ok(instead(bound, rewrites));
             }
-            let mut bound = binder.update(update)?;
+            let mut bound = binder.bind_update(update)?;
             let columns = std::mem::take(&mut bound.returning.columns);
-            (Task::Change(Box::new(ModifyTable::update(bound, rewrites))), columns)
+            (Task::Change(Box::new(ModifyTable::plan_update(bound, rewrites))), columns)
         }
         ast::Statement::Delete(delete) => {
             if let Some(bound) = binder.bind_instead_of_delete(delete)? {
                 return Ok(instead(bound, rewrites));
             }
-            let mut bound = binder.delete(delete)?;
+            let mut bound = binder.bind_delete(delete)?;
             let columns = std::mem::take(&mut bound.returning.columns);
-            (Task::Change(Box::new(ModifyTable::delete(bound, rewrites))), columns)
+            (Task::Change(Box::new(ModifyTable::plan_delete(bound, rewrites))), columns)
         }
         ast::Statement::Merge(merge) => {
-            (Task::Change(Box::new(ModifyTable::merge(binder.merge(merge)?, rewrites))), Vec::new())
+            (Task::Change(Box::new(ModifyTable::plan_merge(binder.bind_merge(merge)?, rewrites))), Vec::new())
         }
         ast::Statement::Explain(explain) => {
             let options = ExplainOptions::parse(&explain.options)?;
@@ -84,7 +84,7 @@ pub(super) fn task(binder: &mut Binder<'_>, tree: &ast::Statement) -> SqlResult<
                 _ => return Err(SqlError::unsupported("EXPLAIN of this statement")),
             };
             let column = options.result_column();
-            let explain = Explain { explained, options, planning_time: began.elapsed() };
+            let explain = Explain { target: explained, options, planning_time: began.elapsed() };
             (Task::Explain(Box::new(explain)), vec![column])
         }
         ast::Statement::LockTable(_) => (Task::Lock, Vec::new()),
@@ -92,7 +92,7 @@ pub(super) fn task(binder: &mut Binder<'_>, tree: &ast::Statement) -> SqlResult<
             let call = binder.bind_procedure_call(call)?;
             let columns = call
                 .callee
-                .shape
+                .result_shape
                 .iter()
                 .flat_map(|shape| shape.fields.iter())
                 .map(|field| Column::new(&*field.name, field.ty));
@@ -103,7 +103,7 @@ pub(super) fn task(binder: &mut Binder<'_>, tree: &ast::Statement) -> SqlResult<
             let language = block.language.as_deref().unwrap_or("plpgsql");
             match Language::from_name(language) {
                 Some(Language::PlPgSql) => {
-                    check_language_usage(&binder.view, binder.ctx, Language::PlPgSql)?;
+                    check_language_usage(&binder.catalog_snapshot, binder.ctx, Language::PlPgSql)?;
                     (Task::Do(checked_block(&block.body)?), Vec::new())
                 }
                 Some(_) => {
@@ -118,7 +118,7 @@ pub(super) fn task(binder: &mut Binder<'_>, tree: &ast::Statement) -> SqlResult<
             if let (ast::CreateTableSource::Query(query, _), false) =
                 (&create.source, create.materialized_view)
             {
-                binder.query(query)?;
+                binder.bind_query(query)?;
             }
             (Task::Ddl, Vec::new())
         }

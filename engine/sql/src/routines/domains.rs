@@ -31,7 +31,7 @@ impl Runner<'_> {
             return Ok(rules.clone());
         }
         let mut binder = self.binder(Arc::default())?;
-        let (recorder, view) = (LookupRecorder::start(), binder.view.clone());
+        let (recorder, view) = (LookupRecorder::start(), binder.catalog_snapshot.clone());
         let declared = view.type_info(of.defining_oid()).cloned();
         let rules = binder.variable_domain_constraints(of.ty, declared.as_deref())?;
         drop(binder);
@@ -47,7 +47,7 @@ impl Runner<'_> {
     /// Returns the constraints of the fields of a row type.
     pub(super) fn field_rules(&mut self, ty: SqlType) -> SqlResult<FieldRules> {
         let rules = self.type_rules(DeclaredType { ty, oid: ty.oid })?;
-        Ok(rules.map(|rules| rules.fields.clone()).unwrap_or_default())
+        Ok(rules.map(|rules| rules.field_constraints.clone()).unwrap_or_default())
     }
 
     /// Returns the constraints of each result column.

@@ -64,7 +64,9 @@ fn is_same(one: &Arc<SessionInfo>, other: &Arc<SessionInfo>) -> bool {
 /// Whether an expression calls a non-volatile function. Such a function uses its caller's snapshot, so the expression must run as
 /// a query to see earlier writes.
 fn calls_non_volatile_routine(expr: &Expr) -> bool {
-    expr.any(&mut |part| matches!(part, Expr::Routine(call) if call.volatility() != Volatility::Volatile))
+    expr.any_subexpr(
+        &mut |part| matches!(part, Expr::Routine(call) if call.volatility() != Volatility::Volatile),
+    )
 }
 
 impl Runner<'_> {
@@ -88,16 +90,20 @@ impl Runner<'_> {
     pub(super) fn cached_plan(&mut self, id: u32) -> Option<Arc<CachedFragment>> {
         // Transition tables are embedded in the plan, so such plans are not cached.
         let has_tables = !self.frame.tables.is_empty();
-        let planned = if has_tables { None } else { Plans::of(&self.ctx).get((self.code.number, id)) }?;
+        let planned =
+            if has_tables { None } else { Plans::of(&self.ctx).get((self.code.plan_cache_id, id)) }?;
         let is_current = planned.validity.is_current(&self.db.catalog, Some(&*self.txn))
             && is_same(&planned.session, self.ctx.session_info_arc())
             && self.frame.has_types(&planned.used, &planned.types);
         // Update the catalog snapshot, so that functions called by the cached plan see objects that were
         // created after planning.
         if is_current
-            && self.ctx.catalog_snapshot().is_none_or(|view| view.version != planned.validity.version())
+            && self
+                .ctx
+                .catalog_snapshot()
+                .is_none_or(|view| view.version != planned.validity.catalog_version())
         {
-            self.ctx.set_catalog_snapshot(planned.validity.view());
+            self.ctx.set_catalog_snapshot(planned.validity.catalog_snapshot());
         }
         is_current.then_some(planned)
     }
@@ -129,7 +135,7 @@ impl Runner<'_> {
         let session = self.ctx.session_info_arc().clone();
         let planned = Arc::new(CachedFragment { validity, session, used, types, what });
         if self.frame.tables.is_empty() {
-            Plans::of(&self.ctx).put((self.code.number, id), planned.clone());
+            Plans::of(&self.ctx).put((self.code.plan_cache_id, id), planned.clone());
         }
         planned
     }
@@ -168,10 +174,10 @@ impl Runner<'_> {
         let variables = Arc::new(self.frame.variables());
         if let Some(Statement::Query(query)) = statement.tree.as_deref() {
             let mut binder = self.binder(variables.clone())?;
-            let (recorder, view) = (LookupRecorder::start(), binder.view.clone());
+            let (recorder, view) = (LookupRecorder::start(), binder.catalog_snapshot.clone());
             if let Some(typed) = binder.query_as_expression(query)? {
                 let (expr, ty) = finish(&mut binder, typed)?;
-                let is_alone = binder.subqueries.is_empty() && binder.tables.is_empty();
+                let is_alone = binder.subqueries.is_empty() && binder.table_locks.is_empty();
                 if is_alone && !expr.has_subquery() && !calls_non_volatile_routine(&expr) {
                     binder.check_privileges()?;
                     let used = std::mem::take(&mut binder.used_variables);
@@ -456,7 +462,7 @@ impl Runner<'_> {
             };
         }
         let mut binder = self.binder(Arc::new(variables))?;
-        let (recorder, view) = (LookupRecorder::start(), binder.view.clone());
+        let (recorder, view) = (LookupRecorder::start(), binder.catalog_snapshot.clone());
         let (ty, rules) = binder.variable_type(ty)?;
         drop(binder);
         let holds = match (self.slot_type_for(ty), rules) {
@@ -476,6 +482,6 @@ impl Runner<'_> {
     pub(super) async fn append_result_rows(&mut self, rows: RowBatch) -> SqlResult<()> {
         let Some(returned) = &mut self.rows else { return Ok(()) };
         let snapshot = self.txn.snapshot();
-        returned.add(rows, &plain_cx(self.db, &self.ctx, self.txn, &snapshot)).await
+        returned.push_batch(rows, &plain_cx(self.db, &self.ctx, self.txn, &snapshot)).await
     }
 }

@@ -102,7 +102,7 @@ impl Frame {
     pub(super) fn declare(&mut self, slot: Slot) -> usize {
         let place = self.slots.len();
         if let Some(scope) = self.scopes.last_mut() {
-            scope.all.push((slot.name.clone(), place));
+            scope.variables.push((slot.name.clone(), place));
         }
         self.slots.push(slot);
         place
@@ -111,14 +111,14 @@ impl Frame {
     /// Adds a name for an existing slot to the innermost scope.
     pub(super) fn name(&mut self, name: &str, place: usize) {
         if let Some(scope) = self.scopes.last_mut() {
-            scope.all.push((name.to_owned(), place));
+            scope.variables.push((name.to_owned(), place));
         }
     }
 
     /// Opens a scope. Returns the mark to pass to `close`.
     pub(super) fn open(&mut self, label: Option<&str>) -> (usize, usize) {
         let before = (self.scopes.len(), self.slots.len());
-        self.scopes.push(VariableNames { label: label.map(str::to_owned), all: Vec::new() });
+        self.scopes.push(VariableNames { label: label.map(str::to_owned), variables: Vec::new() });
         before
     }
 
@@ -133,27 +133,27 @@ impl Frame {
             scopes: self.scopes.clone(),
             types: self.slots.iter().map(Slot::of_type).collect(),
             domains: self.slots.iter().map(Slot::domain).collect(),
-            arguments: self.arguments.clone(),
-            conflict: self.conflict,
-            tables: self.tables.clone(),
-            references: None,
+            argument_indexes: self.arguments.clone(),
+            conflict_resolution: self.conflict,
+            transition_tables: self.tables.clone(),
+            resolved_references: None,
         }
     }
 
     /// Returns the names visible to dynamic SQL: only the transition tables, if there are any.
     pub(super) fn only_tables(&self) -> Option<Arc<Variables>> {
-        let given = || Variables { tables: self.tables.clone(), ..Variables::default() };
+        let given = || Variables { transition_tables: self.tables.clone(), ..Variables::default() };
         (!self.tables.is_empty()).then(|| Arc::new(given()))
     }
 
     /// Returns the current types of the variables that a statement uses.
     pub(super) fn types_of(&self, used: &[VariableUse]) -> Vec<VariableType> {
-        used.iter().map(|one| self.slots[one.variable].of_type()).collect()
+        used.iter().map(|one| self.slots[one.variable_index].of_type()).collect()
     }
 
     /// Whether the variables in `used` still have these types.
     pub(super) fn has_types(&self, used: &[VariableUse], types: &[VariableType]) -> bool {
-        used.iter().zip(types).all(|(one, ty)| match (self.slots.get(one.variable), ty) {
+        used.iter().zip(types).all(|(one, ty)| match (self.slots.get(one.variable_index), ty) {
             (Some(Slot { holds: SlotType::Value(own, _), .. }), VariableType::Value(ty)) => own == ty,
             (Some(slot), ty) => match (slot.fields(), ty) {
                 (Some(own), VariableType::Row(shape)) => Arc::ptr_eq(own, shape) || own == shape,
@@ -166,8 +166,8 @@ impl Frame {
     /// Returns the current values of the variables in `used`, as statement parameters.
     pub(super) fn values(&self, used: &[VariableUse]) -> Vec<Datum> {
         let value = |one: &VariableUse| {
-            let value = &self.slots[one.variable].value;
-            match one.field {
+            let value = &self.slots[one.variable_index].value;
+            match one.field_index {
                 None => value.clone(),
                 Some(n) => value.as_record().and_then(|row| row.values.get(n)).cloned().unwrap_or_default(),
             }
@@ -178,7 +178,7 @@ impl Frame {
     /// Returns the slot index of the innermost variable with this unqualified name.
     pub(super) fn find(&self, name: &str) -> Option<usize> {
         let in_scope =
-            |scope: &VariableNames| scope.all.iter().rfind(|(own, _)| own == name).map(|one| one.1);
+            |scope: &VariableNames| scope.variables.iter().rfind(|(own, _)| own == name).map(|one| one.1);
         self.scopes.iter().rev().find_map(in_scope)
     }
 }

@@ -191,7 +191,7 @@ impl Runner<'_> {
         let (mut leads, mut prefetch) = (Flow::Next, FIRST_PREFETCH);
         'rows: loop {
             let batch = match &mut kept {
-                Some(rows) => rows.next().await,
+                Some(rows) => rows.next_batch().await,
                 // PostgreSQL does not prefetch where a procedure could commit.
                 None if self.ctx.may_end_transaction() => execution.next_batch(self.txn).await,
                 None => self.fetch_at_least(&mut execution, std::mem::replace(&mut prefetch, PREFETCH)).await,
@@ -239,7 +239,7 @@ impl Runner<'_> {
         let mut all = ReturnedRowsBuilder::new(width);
         while let Some(batch) = execution.next_batch(self.txn).await? {
             let snapshot = self.txn.snapshot();
-            all.add(batch, &plain_cx(self.db, &self.ctx, self.txn, &snapshot)).await?;
+            all.push_batch(batch, &plain_cx(self.db, &self.ctx, self.txn, &snapshot)).await?;
         }
         all.finish().await
     }

@@ -69,15 +69,15 @@ pub(super) struct Runner<'a> {
 impl ResultSpec {
     /// Returns the expected result of a call to `callee`.
     fn of(callee: &Callee, declared: Option<&Arc<RowShape>>, names: &NameResolver<'_>) -> ResultSpec {
-        let ty = callee.result;
+        let ty = callee.result_type;
         let of_type = || if ty.is_composite() { names.row_shape(ty.oid) } else { None };
         ResultSpec {
             ty,
-            columns: callee.shape.clone().or_else(|| declared.cloned()).or_else(of_type),
+            columns: callee.result_shape.clone().or_else(|| declared.cloned()).or_else(of_type),
             gives_rows: callee.routine.gives_rows,
             outputs: Vec::new(),
             is_trigger: false,
-            declared: match callee.shape {
+            declared: match callee.result_shape {
                 Some(_) => callee.routine.outputs().map(|output| output.of).collect(),
                 None => vec![callee.routine.result],
             },
@@ -204,14 +204,14 @@ impl<'a> Runner<'a> {
     fn enter(&mut self, callee: &Callee, args: Vec<Datum>) -> SqlResult<()> {
         let routine = &callee.routine;
         self.frame.open(Some(&routine.name));
-        let mut given = args.into_iter().zip(&callee.types);
-        let mut columns = callee.shape.iter().flat_map(|shape| shape.fields.iter());
+        let mut given = args.into_iter().zip(&callee.arg_types);
+        let mut columns = callee.result_shape.iter().flat_map(|shape| shape.fields.iter());
         for (n, parameter) in routine.parameters.iter().enumerate() {
             let column = if parameter.way.is_output() { columns.next() } else { None };
             let (value, ty) = match parameter.way.is_input() {
                 true => given.next().map_or((Datum::Null, parameter.of.ty), |(value, ty)| (value, *ty)),
                 false => {
-                    let alone = if routine.outputs().count() == 1 { Some(callee.result) } else { None };
+                    let alone = if routine.outputs().count() == 1 { Some(callee.result_type) } else { None };
                     (Datum::Null, column.map(|column| column.ty).or(alone).unwrap_or(parameter.of.ty))
                 }
             };
@@ -291,7 +291,7 @@ impl<'a> Runner<'a> {
         let mut one = RowBatch::new(row.len());
         one.push(row);
         let snapshot = self.txn.snapshot();
-        rows.add(one, &plain_cx(self.db, &self.ctx, self.txn, &snapshot)).await
+        rows.push_batch(one, &plain_cx(self.db, &self.ctx, self.txn, &snapshot)).await
     }
 
     /// Builds the result of the call.

@@ -10,7 +10,7 @@ use super::runner::Runner;
 impl Runner<'_> {
     /// Applies any settings that have changed since the last call. Call this before each statement.
     pub(super) fn follow_settings(&mut self) -> SqlResult<()> {
-        if self.ctx.applied_setting_changes == self.ctx.changed_settings().count() {
+        if self.ctx.applied_setting_changes == self.ctx.changed_settings().change_count() {
             return Ok(());
         }
         apply_setting_changes(&mut self.ctx, &self.db.catalog.view(Some(self.txn)))

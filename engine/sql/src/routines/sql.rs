@@ -24,13 +24,13 @@ impl Runner<'_> {
         args: Vec<Datum>,
     ) -> SqlResult<()> {
         self.frame.open(Some(&callee.routine.name));
-        for ((value, ty), input) in args.into_iter().zip(&callee.types).zip(callee.routine.inputs()) {
+        for ((value, ty), input) in args.into_iter().zip(&callee.arg_types).zip(callee.routine.inputs()) {
             let (holds, name) = (self.slot_type_for(*ty), input.name.clone().unwrap_or_default());
             let place = self.frame.declare(Slot::new(&name, holds, value));
             self.frame.arguments.push(place);
         }
         let names = self.ctx.name_resolver();
-        let variables = Arc::new(Variables::from_arguments(&callee.routine, &callee.types, &names));
+        let variables = Arc::new(Variables::from_arguments(&callee.routine, &callee.arg_types, &names));
         for (n, statement) in statements.iter().enumerate() {
             let is_last = n + 1 == statements.len();
             let run =

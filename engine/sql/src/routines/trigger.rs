@@ -32,7 +32,7 @@ pub(super) async fn run(fired: TriggerCall<'_>, cx: &mut ExecCx<'_>) -> SqlResul
         runner.frame.open(Some(&fired.routine.name));
         runner.declare_found();
         runner.declare_fired(&fired);
-        runner.frame.tables = fired.tables.clone();
+        runner.frame.tables = fired.transition_tables.clone();
         match Box::pin(runner.run_function(function)).await {
             Ok(()) => {
                 let value = std::mem::take(&mut runner.value);
@@ -89,17 +89,17 @@ impl Runner<'_> {
     /// Declares NEW, OLD and the TG_ variables.
     fn declare_fired(&mut self, fired: &TriggerCall<'_>) {
         let row = |row: Option<&[Datum]>| {
-            row.map_or(Datum::Null, |row| Datum::record(fired.shape.clone(), row.to_vec()))
+            row.map_or(Datum::Null, |row| Datum::record(fired.row_shape.clone(), row.to_vec()))
         };
         let holds = |row: Option<&[Datum]>| match row {
-            Some(_) => SlotType::Row(fired.shape.clone()),
+            Some(_) => SlotType::Row(fired.row_shape.clone()),
             None => SlotType::Record,
         };
-        self.frame.declare(Slot::new("new", holds(fired.new), row(fired.new)));
-        self.frame.declare(Slot::new("old", holds(fired.old), row(fired.old)));
+        self.frame.declare(Slot::new("new", holds(fired.new_row), row(fired.new_row)));
+        self.frame.declare(Slot::new("old", holds(fired.old_row), row(fired.old_row)));
         // An absent NEW or OLD is NULL rather than an unassigned record.
         for slot in self.frame.slots.iter_mut().filter(|slot| matches!(slot.holds, SlotType::Record)) {
-            slot.shape = Some(fired.shape.clone());
+            slot.shape = Some(fired.row_shape.clone());
         }
         let trigger = fired.trigger;
         let when = match trigger.time {
@@ -107,7 +107,7 @@ impl Runner<'_> {
             TriggerFiringTime::After => "AFTER",
             TriggerFiringTime::Instead => "INSTEAD OF",
         };
-        let (schema, table, oid) = fired.relation;
+        let (schema, table, oid) = fired.relation_identity;
         let texts = [
             ("tg_name", trigger.name.as_str()),
             ("tg_when", when),
@@ -140,13 +140,13 @@ impl Runner<'_> {
         }
         match value {
             Datum::Null => Ok(None),
-            Datum::Record(record) if Arc::ptr_eq(&record.shape, fired.shape) => {
+            Datum::Record(record) if Arc::ptr_eq(&record.shape, fired.row_shape) => {
                 Ok(Some(record.values.clone()))
             }
             Datum::Record(record) => {
-                let row = self.as_row(&record.shape, &record.values, fired.shape)?;
-                if record.shape.ty.oid != fired.shape.ty.oid {
-                    let rules = self.field_rules(fired.shape.ty)?;
+                let row = self.as_row(&record.shape, &record.values, fired.row_shape)?;
+                if record.shape.ty.oid != fired.row_shape.ty.oid {
+                    let rules = self.field_rules(fired.row_shape.ty)?;
                     self.check_fields(&rules, &row).await?;
                 }
                 Ok(Some(row))

@@ -191,7 +191,7 @@ async fn definitions_that_lost_their_function_or_type_fail_alone_and_can_be_drop
     c.db.reload_catalog().await.unwrap();
 
     let broken: Vec<String> =
-        c.db.broken_definitions().into_iter().map(|(_, broken)| broken.object).collect();
+        c.db.broken_definitions().into_iter().map(|(_, broken)| broken.object_description).collect();
     assert!(broken[0].starts_with("schema dropped_schema_"), "{broken:?}");
     assert_eq!(broken[1..], ["type public.feeling", "column m of table public.moods", "index public.by_f"]);
     c.check(&[("select n from t where n = 1", "1"), ("select count(*) > 0 from pg_attribute", "t")]).await;

@@ -32,7 +32,7 @@ async fn old_definitions_are_bound_once() {
         let body = RoutineBody::Statements(vec![text.to_owned()], true);
         let old = RoutineInfo {
             body,
-            program: CacheSlot::default(),
+            parsed_body: CacheSlot::default(),
             ..RoutineInfo::clone(&view.routines_named(name)[0])
         };
         c.db.catalog.alter_routine(&mut txn, old).await.unwrap();

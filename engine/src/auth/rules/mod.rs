@@ -161,7 +161,7 @@ impl Rule {
             AddressPattern::All => true,
             AddressPattern::Network(network) => network.contains(caller.address),
             AddressPattern::SameHost => {
-                surroundings.networks().iter().any(|own| own.has_address(caller.address))
+                surroundings.networks().iter().any(|own| own.address_equals(caller.address))
             }
             AddressPattern::SameNet => surroundings.networks().iter().any(|own| own.contains(caller.address)),
         };

@@ -93,7 +93,7 @@ impl Network {
 
     /// Whether the network's address equals `address`, ignoring the netmask.
     #[must_use]
-    pub fn has_address(&self, address: IpAddr) -> bool {
+    pub fn address_equals(&self, address: IpAddr) -> bool {
         self.address == address
     }
 

@@ -23,7 +23,7 @@ use crate::yielding;
 /// A row with the versions that a snapshot may still see.
 pub struct RowVersions {
     /// The row's id in the table that it was read from.
-    pub row: RowId,
+    pub row_id: RowId,
     /// At least one version, oldest first.
     versions: Vec<(Header, Vec<u8>)>,
 }
@@ -141,7 +141,7 @@ impl Table {
         let mut versions = self.system.pool().run(step).await?;
         versions.pop_if(|(oldest, _)| oldest.deleted);
         versions.reverse();
-        Ok((!versions.is_empty()).then_some(RowVersions { row, versions }))
+        Ok((!versions.is_empty()).then_some(RowVersions { row_id: row, versions }))
     }
 
     /// Appends rows of `source` unchanged, with their older versions and large values.
@@ -158,7 +158,7 @@ impl Table {
         for (row, history) in (first.0..).map(RowId).zip(histories) {
             let large = history.versions.iter().filter(|(header, _)| header.large);
             let large: Vec<&[u8]> = large.map(|(_, bytes)| &bytes[..]).collect();
-            self.copy_values(row, (source, history.row), &large).await?;
+            self.copy_values(row, (source, history.row_id), &large).await?;
         }
         self.put_histories(txn, first, histories).await
     }

@@ -258,7 +258,7 @@ impl Table {
         new: Option<RowBytes<'_>>,
     ) -> Result<(), TxnError> {
         let by = txn.id_for_write().await?;
-        let change = Change { row, new, by, own: txn.own_ids().clone(), command: txn.command() };
+        let change = Change { row, new, by, own: txn.own_ids().clone(), command: txn.command_id() };
         self.apply(txn, change).await
     }
 

@@ -56,7 +56,7 @@ impl Table {
 
     async fn first_version(&self, txn: &mut Transaction, row: RowBytes<'_>) -> Result<Header, TxnError> {
         let txid = self.frozen_as.unwrap_or(txn.id_for_write().await?);
-        Ok(Header { deleted: false, large: row.large, command: txn.command(), txid, undo: None })
+        Ok(Header { deleted: false, large: row.large, command: txn.command_id(), txid, undo: None })
     }
 
     /// Inserts rows with consecutive ids from [`Table::allocate_row_ids`]. This takes less time and log than inserting them individually.

@@ -144,7 +144,7 @@ impl SessionLocks {
     }
 
     /// Marks the end of a row's evaluation, and forgets the locks that were remembered for a retry of that row.
-    pub fn finish_row(&self) {
+    pub fn finish_row_evaluation(&self) {
         if self.used.load(Ordering::Relaxed) {
             let mut counts = self.counts.lock();
             counts.given.clear();
@@ -171,7 +171,7 @@ impl SessionLocks {
     /// Releases all transaction-level locks.
     pub(super) fn end_transaction(&self) {
         if self.used.load(Ordering::Relaxed) {
-            self.finish_row();
+            self.finish_row_evaluation();
             self.drop_where(|held| held.scope == Scope::Transaction);
         }
     }
@@ -188,7 +188,7 @@ impl SessionLocks {
     /// locks stay.
     pub(super) fn rollback_to(&self, mark: usize) {
         if self.used.load(Ordering::Relaxed) {
-            self.finish_row();
+            self.finish_row_evaluation();
             let mut seen = 0;
             self.drop_where(|held| {
                 seen += usize::from(held.scope == Scope::Transaction);

@@ -304,7 +304,7 @@ impl Transaction {
 
     /// Returns the number of the latest command, which may be that of a nested statement.
     #[must_use]
-    pub fn command(&self) -> u32 {
+    pub fn command_id(&self) -> u32 {
         self.command
     }
 

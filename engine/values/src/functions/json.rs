@@ -139,7 +139,7 @@ fn records(cx: &CallContext<'_>, a: &[Datum], name: &str, objects: &[Document<'_
     let shape = match (base, cx.declared) {
         (Some(record), declared) => {
             // Check the row type even if there are no objects and thus no rows.
-            declared.map_or(Ok(()), |declared| record.shape.check_matches(declared))?;
+            declared.map_or(Ok(()), |declared| record.shape.check_column_definitions(declared))?;
             Arc::clone(&record.shape)
         }
         (None, Some(declared)) => Arc::clone(declared),

@@ -20,7 +20,11 @@ use crate::modify::triggers::FireTriggers;
 
 /// Returns the referencing columns that an action assigns after the referenced key was deleted or updated.
 pub(super) fn assigned_columns(link: &ForeignKeyLink, is_deleted: bool) -> &[usize] {
-    if is_deleted && !link.key.set_on_delete.is_empty() { &link.key.set_on_delete } else { &link.key.columns }
+    if is_deleted && !link.foreign_key.set_on_delete.is_empty() {
+        &link.foreign_key.set_on_delete
+    } else {
+        &link.foreign_key.columns
+    }
 }
 
 /// Applies a referential action to the rows that reference the key `old`, which was deleted or changed to `new`.
@@ -33,7 +37,7 @@ pub(super) async fn apply_action(
     made: &mut AfterEventQueue,
     cx: &mut ExecCx<'_>,
 ) -> SqlResult<()> {
-    let Some(linked) = foreign_key_graph.tables.get(&link.child.oid) else { return Ok(()) };
+    let Some(linked) = foreign_key_graph.tables.get(&link.referencing_table.oid) else { return Ok(()) };
     let child = &linked.table;
     let deletes = action == ForeignAction::Cascade && new.is_none();
     let following = ActionContext { link, linked, new, action, newest: cx.txn.unbounded_snapshot() };
@@ -73,13 +77,13 @@ pub(super) async fn apply_action(
             let Some(seen) = seen else { continue };
             check_unchanged(child, id, "updated", cx).await?;
             changed = seen;
-            linked.rules.compute_generated_columns(&mut changed, cx).await?;
+            linked.row_constraints.compute_generated_columns(&mut changed, cx).await?;
         }
         following.validate_row(&changed, cx).await?;
         if let Some((to, new)) = following.elsewhere(&changed, foreign_key_graph)? {
             if following.lock(id, RowLock::Update, cx).await?.is_some() {
-                let (gone, come) = ((&**child, id, &row[..]), (&*to.table, &to.rules, new));
-                let stays = |row: &[Datum]| to.rules.satisfies_partition_bounds(row);
+                let (gone, come) = ((&**child, id, &row[..]), (&*to.table, &to.row_constraints, new));
+                let stays = |row: &[Datum]| to.row_constraints.satisfies_partition_bounds(row);
                 Box::pin(move_row(foreign_key_graph, gone, come, &stays, cx, made)).await?;
             }
             continue;
@@ -151,11 +155,11 @@ impl ActionContext<'_> {
 
     /// Returns the columns of the referencing table's own unique keys that the action may change.
     fn keys(&self) -> Vec<usize> {
-        let TableForeignKeys { table, rules, .. } = self.linked;
+        let TableForeignKeys { table, row_constraints: rules, .. } = self.linked;
         let of_key =
             |n: &usize| table.indexes.iter().any(|index| index.can_be_referenced() && index.has_column(*n));
-        let generated = rules.generated.iter().map(|(column, _)| column);
-        self.link.key.columns.iter().chain(generated).copied().filter(of_key).collect()
+        let generated = rules.generated_columns.iter().map(|(column, _)| column);
+        self.link.foreign_key.columns.iter().chain(generated).copied().filter(of_key).collect()
     }
 
     async fn as_seen(&self, id: RowId) -> SqlResult<Option<Vec<Datum>>> {
@@ -169,17 +173,17 @@ impl ActionContext<'_> {
 
     /// Returns the new version of a row after the action, with its generated columns computed.
     async fn changed(&self, row: &[Datum], cx: &mut ExecCx<'_>) -> SqlResult<Vec<Datum>> {
-        let rules = &self.linked.rules;
+        let rules = &self.linked.row_constraints;
         let mut changed = row.to_vec();
         follow(self.link, self.new, self.action, &mut changed, cx).await?;
-        rules.check_domain_constraints(&self.link.key.columns, &changed, cx).await?;
+        rules.check_domain_constraints(&self.link.foreign_key.columns, &changed, cx).await?;
         rules.compute_generated_columns(&mut changed, cx).await?;
         Ok(changed)
     }
 
     /// Checks the constraints of a new row, unless the row will move to another partition.
     async fn validate_row(&self, row: &[Datum], cx: &mut ExecCx<'_>) -> SqlResult<()> {
-        let rules = &self.linked.rules;
+        let rules = &self.linked.row_constraints;
         if self.is_shared() && !rules.satisfies_partition_bounds(row)? {
             return Ok(());
         }
@@ -188,12 +192,12 @@ impl ActionContext<'_> {
 
     /// Whether a partitioned ancestor has the same foreign key, in which case rows may move between its partitions.
     fn is_shared(&self) -> bool {
-        self.linked.rules.topmost_ancestor(|table| self.has_key(table)).is_some()
+        self.linked.row_constraints.topmost_ancestor(|table| self.has_key(table)).is_some()
     }
 
     fn has_key(&self, table: &TableInfo) -> bool {
         let child = &self.linked.table;
-        let Some(own) = child.foreign_keys.iter().find(|key| key.oid == self.link.key.oid) else {
+        let Some(own) = child.foreign_keys.iter().find(|key| key.oid == self.link.foreign_key.oid) else {
             return false;
         };
         let names = |table: &TableInfo, columns: &[usize]| -> Vec<String> {
@@ -213,10 +217,10 @@ impl ActionContext<'_> {
         row: &[Datum],
         foreign_key_graph: &'r ForeignKeyGraph,
     ) -> SqlResult<Option<(&'r TableForeignKeys, Vec<Datum>)>> {
-        if self.linked.rules.satisfies_partition_bounds(row)? {
+        if self.linked.row_constraints.satisfies_partition_bounds(row)? {
             return Ok(None);
         }
-        let place = self.linked.rules.route_from_ancestor(row, |table| self.has_key(table))?;
+        let place = self.linked.row_constraints.route_from_ancestor(row, |table| self.has_key(table))?;
         Ok(place.and_then(|(oid, new)| Some((foreign_key_graph.tables.get(&oid)?, new))))
     }
 }
@@ -232,20 +236,20 @@ async fn follow(
     let key: Vec<Datum> = match (action, new) {
         (ForeignAction::SetDefault, _) => {
             cx.eval_with_retry(&mut |eval| {
-                link.defaults.iter().map(|value| Ok(value.eval(&[], eval)?.into_owned())).collect()
+                link.column_defaults.iter().map(|value| Ok(value.eval(&[], eval)?.into_owned())).collect()
             })
             .await?
         }
         (ForeignAction::Cascade, Some(new)) => new.to_vec(),
-        _ => vec![Datum::Null; link.key.columns.len()],
+        _ => vec![Datum::Null; link.foreign_key.columns.len()],
     };
     let set = assigned_columns(link, new.is_none());
-    for (at, (n, value)) in link.key.columns.iter().zip(key).enumerate() {
+    for (at, (n, value)) in link.foreign_key.columns.iter().zip(key).enumerate() {
         if !set.contains(n) {
             continue;
         }
-        let ty = link.child.columns[*n].ty;
-        let from = link.parent.columns[link.key.parent_columns[at]].ty;
+        let ty = link.referencing_table.columns[*n].ty;
+        let from = link.referenced_table.columns[link.foreign_key.parent_columns[at]].ty;
         if action == ForeignAction::Cascade && !are_key_compatible(from, ty) && !value.is_null() {
             row[*n] = cast(&value, from, ty, false, &FormatContext::default())?;
             continue;

@@ -25,7 +25,7 @@ pub fn referenced_key(link: &ForeignKeyLink, row: &[Datum]) -> SqlResult<Option<
 
 /// Whether the NULLs in a referencing key exempt it from the constraint.
 pub(super) fn is_exempt(link: &ForeignKeyLink, key: &[Datum]) -> bool {
-    if link.key.full { key.iter().all(Datum::is_null) } else { key.iter().any(Datum::is_null) }
+    if link.foreign_key.full { key.iter().all(Datum::is_null) } else { key.iter().any(Datum::is_null) }
 }
 
 /// Fails with `23503` if a key that is not exempt contains a NULL.
@@ -78,17 +78,17 @@ pub(super) async fn lock_referenced_row(
         cx.txn.unbounded_snapshot()
     };
     let Some((link, found)) = find_parent(of, key, &snapshot).await? else { return Err(not_there(of, key)) };
-    let parent = &link.parent;
+    let parent = &link.referenced_table;
     let locking = RowLocking {
         lock: RowLock::KeyShare,
-        wait: LockWait::Block,
+        wait_policy: LockWait::Block,
         skip_locked: false,
         skip_updated: false,
     };
     let mut bytes = Vec::new();
     for (id, _) in found {
         if lock_row(cx, parent, locking, id, &mut bytes).await?.is_some() {
-            let wanted = |n| link.key.parent_columns.contains(&n);
+            let wanted = |n| link.foreign_key.parent_columns.contains(&n);
             let row = stored::decode(parent, id, &bytes, wanted).await?;
             if same_key(link, &link.key_from_referenced_row(&row), key) {
                 return Ok(());
@@ -106,7 +106,7 @@ pub(crate) async fn lock_referenced_row_if_used(
     key: &[Datum],
     cx: &mut ExecCx<'_>,
 ) -> SqlResult<()> {
-    if link.child_index.is_some() && !is_referenced(link, key, cx).await? {
+    if link.referencing_index.is_some() && !is_referenced(link, key, cx).await? {
         return Ok(());
     }
     lock_referenced_row_or_check_unused(link, key, cx).await
@@ -141,7 +141,7 @@ pub async fn check_not_referenced(
     if action == ForeignAction::NoAction && !parent_rows(link, key, &newest).await?.is_empty() {
         return Ok(());
     }
-    let child = &link.child;
+    let child = &link.referencing_table;
     let mut bytes = Vec::new();
     loop {
         let newest = cx.txn.unbounded_snapshot();
@@ -150,7 +150,7 @@ pub async fn check_not_referenced(
         let mark = cx.txn.lock_mark();
         cx.txn.lock_row_id(child.oid, id.0, RowLock::KeyShare, LockWait::Block).await?;
         let refers = child.store.get(&newest, id, &mut bytes).await? && {
-            let wanted = |n| link.key.columns.contains(&n);
+            let wanted = |n| link.foreign_key.columns.contains(&n);
             let row = stored::decode(child, id, &bytes, wanted).await?;
             same_key(link, &link.key_from_referencing_row(&row)?, key)
         };
@@ -166,8 +166,8 @@ pub async fn check_not_referenced(
 
 /// Formats a key as `(a, b)=(1, 2)`, using the column names of `table`.
 fn shown(link: &ForeignKeyLink, table: &TableInfo, key: &[Datum]) -> String {
-    let own = std::ptr::eq(table, &*link.child);
-    let columns = if own { &link.key.columns } else { &link.key.parent_columns };
+    let own = std::ptr::eq(table, &*link.referencing_table);
+    let columns = if own { &link.foreign_key.columns } else { &link.foreign_key.parent_columns };
     let names: Vec<&str> = columns.iter().map(|n| table.columns[*n].name.as_str()).collect();
     let plain = FormatContext::default();
     let text = |(value, n): (&Datum, &usize)| to_text(value, table.columns[*n].ty, &plain);
@@ -176,7 +176,7 @@ fn shown(link: &ForeignKeyLink, table: &TableInfo, key: &[Datum]) -> String {
 }
 
 fn refers_to_nothing(link: &ForeignKeyLink) -> SqlError {
-    let (table, name) = (&link.child.name, &link.key.name);
+    let (table, name) = (&link.referencing_table.name, &link.foreign_key.name);
     of_child(
         link,
         format!("insert or update on table \"{table}\" violates foreign key constraint \"{name}\""),
@@ -184,22 +184,24 @@ fn refers_to_nothing(link: &ForeignKeyLink) -> SqlError {
 }
 
 fn not_there(link: &ForeignKeyLink, key: &[Datum]) -> SqlError {
-    let key = shown(link, &link.child, key);
-    refers_to_nothing(link).detail(format!("Key {key} is not present in table \"{}\".", link.parent.name))
+    let key = shown(link, &link.referencing_table, key);
+    refers_to_nothing(link)
+        .detail(format!("Key {key} is not present in table \"{}\".", link.referenced_table.name))
 }
 
 fn still_needed(link: &ForeignKeyLink, key: &[Datum]) -> SqlError {
-    let (parent, child, name) = (&link.parent.name, &link.child.name, &link.key.name);
+    let (parent, child, name) =
+        (&link.referenced_table.name, &link.referencing_table.name, &link.foreign_key.name);
     let message = format!(
         "update or delete on table \"{parent}\" violates foreign key constraint \"{name}\" on table \"{child}\""
     );
-    let key = shown(link, &link.parent, key);
+    let key = shown(link, &link.referenced_table, key);
     of_child(link, message).detail(format!("Key {key} is still referenced from table \"{child}\"."))
 }
 
 fn of_child(link: &ForeignKeyLink, message: String) -> SqlError {
     SqlError::new(sqlstate::FOREIGN_KEY_VIOLATION, message)
-        .schema(link.child.schema.clone())
-        .table(link.child.name.clone())
-        .constraint(link.key.name.clone())
+        .schema(link.referencing_table.schema.clone())
+        .table(link.referencing_table.name.clone())
+        .constraint(link.foreign_key.name.clone())
 }

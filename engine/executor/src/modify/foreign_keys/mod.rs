@@ -192,8 +192,9 @@ impl AfterEventQueue {
         there.map_or(Ok(()), |linked| self.note_new(linked, None, new))?;
         self.queue_triggers(foreign_key_graph.triggers.get(&to), None, Some(new), false, cx).await?;
         if let Some(linked) = foreign_key_graph.tables.get(&from) {
-            let same =
-                |link: &ForeignKeyLink| there?.incoming.iter().find(|other| other.key.oid == link.key.oid);
+            let same = |link: &ForeignKeyLink| {
+                there?.incoming.iter().find(|other| other.foreign_key.oid == link.foreign_key.oid)
+            };
             self.note_keys_gone(linked, old, &|link| {
                 same(link).map(|there| there.key_from_referenced_row(new))
             });
@@ -217,12 +218,14 @@ impl AfterEventQueue {
             // Referential actions also run when the new key is equal but has a different text form, such as 1.0 and 1.00.
             let stays = after.as_ref().is_some_and(|after| {
                 same_key(link, &before, after)
-                    && (link.key.on_update == ForeignAction::NoAction || same_text(link, &before, after))
+                    && (link.foreign_key.on_update == ForeignAction::NoAction
+                        || same_text(link, &before, after))
             });
             if stays || before.iter().any(Datum::is_null) {
                 continue;
             }
-            let action = if after.is_some() { link.key.on_update } else { link.key.on_delete };
+            let action =
+                if after.is_some() { link.foreign_key.on_update } else { link.foreign_key.on_delete };
             let continues_command =
                 previous.replace(link.declared_constraint_oid) == Some(link.declared_constraint_oid);
             self.todo.push(AfterEvent::Gone(RemovedKey {
@@ -246,7 +249,7 @@ impl AfterEventQueue {
             {
                 continue;
             }
-            if self.asked.insert((link.key.oid, encoded(link, &key))) {
+            if self.asked.insert((link.foreign_key.oid, encoded(link, &key))) {
                 self.todo.push(AfterEvent::Refers(link.clone(), key));
             }
         }

@@ -15,18 +15,32 @@ pub(super) async fn parent_rows(
     // Use the index only if its collations define equality as the columns' collations do. Otherwise it could
     // miss an equal key or return an unequal one.
     let has_columns_equality = |part: &IndexColumn| {
-        part.column()
-            .is_some_and(|n| link.parent.columns[n].ty.text_order().has_same_equality(part.ty.text_order()))
+        part.column().is_some_and(|n| {
+            link.referenced_table.columns[n].ty.text_order().has_same_equality(part.ty.text_order())
+        })
     };
     let is_match = |row: &[Datum]| Ok(same_key(link, &link.key_from_referenced_row(row), key));
-    if !link.index.columns.iter().all(has_columns_equality) {
-        return Box::pin(scan_for(&link.parent, &link.key.parent_columns, snapshot, usize::MAX, &is_match))
-            .await;
+    if !link.referenced_index.columns.iter().all(has_columns_equality) {
+        return Box::pin(scan_for(
+            &link.referenced_table,
+            &link.foreign_key.parent_columns,
+            snapshot,
+            usize::MAX,
+            &is_match,
+        ))
+        .await;
     }
-    let Some(values) = in_order(&link.index, &link.key.parent_columns, key) else {
+    let Some(values) = in_order(&link.referenced_index, &link.foreign_key.parent_columns, key) else {
         return Ok(Vec::new());
     };
-    relation::find_by_key_limited(snapshot, &link.parent, &link.index, &values, usize::MAX).await
+    relation::find_by_key_limited(
+        snapshot,
+        &link.referenced_table,
+        &link.referenced_index,
+        &values,
+        usize::MAX,
+    )
+    .await
 }
 
 /// Returns up to `limit` rows that reference this key.
@@ -36,14 +50,14 @@ pub(super) async fn child_rows(
     snapshot: &Snapshot,
     limit: usize,
 ) -> SqlResult<Vec<(RowId, Vec<Datum>)>> {
-    let child = &link.child;
-    if let Some(index) = &link.child_index {
-        let Some(values) = in_order(index, &link.key.columns, key) else { return Ok(Vec::new()) };
+    let child = &link.referencing_table;
+    if let Some(index) = &link.referencing_index {
+        let Some(values) = in_order(index, &link.foreign_key.columns, key) else { return Ok(Vec::new()) };
         return relation::find_by_key_limited(snapshot, child, index, &values, limit).await;
     }
     // Treat NULLs as equal, so that the scan also finds rows whose partly NULL key violates MATCH FULL.
     let is_match = |row: &[Datum]| Ok(is_not_distinct(link, &link.key_from_referencing_row(row)?, key));
-    scan_for(child, &link.key.columns, snapshot, limit, &is_match).await
+    scan_for(child, &link.foreign_key.columns, snapshot, limit, &is_match).await
 }
 
 /// Scans a table for up to `limit` matching rows. `is_match` reads only `columns`.
@@ -98,22 +112,24 @@ pub(super) fn same_key(link: &ForeignKeyLink, a: &[Datum], b: &[Datum]) -> bool 
 }
 
 fn is_not_distinct(link: &ForeignKeyLink, a: &[Datum], b: &[Datum]) -> bool {
-    let ty = |n: &usize| link.parent.columns[*n].ty;
-    let mut pairs = a.iter().zip(b).zip(link.key.parent_columns.iter().map(ty));
+    let ty = |n: &usize| link.referenced_table.columns[*n].ty;
+    let mut pairs = a.iter().zip(b).zip(link.foreign_key.parent_columns.iter().map(ty));
     pairs.all(|((a, b), ty)| compare(a, b, ty).map_or(a.is_null() && b.is_null(), std::cmp::Ordering::is_eq))
 }
 
 /// Whether two equal keys also have the same text form.
 pub(super) fn same_text(link: &ForeignKeyLink, a: &[Datum], b: &[Datum]) -> bool {
-    let text = |value: &Datum, n: usize| to_text(value, link.parent.columns[n].ty, &FormatContext::default());
-    let mut pairs = a.iter().zip(b).zip(&link.key.parent_columns);
+    let text = |value: &Datum, n: usize| {
+        to_text(value, link.referenced_table.columns[n].ty, &FormatContext::default())
+    };
+    let mut pairs = a.iter().zip(b).zip(&link.foreign_key.parent_columns);
     pairs.all(|((a, b), n)| a.as_i64().is_some() || text(a, *n) == text(b, *n))
 }
 
 pub(super) fn encoded(link: &ForeignKeyLink, values: &[Datum]) -> Vec<u8> {
     let mut bytes = Vec::new();
-    for (value, n) in values.iter().zip(&link.key.parent_columns) {
-        key::encode(value, link.parent.columns[*n].ty, Default::default(), &mut bytes);
+    for (value, n) in values.iter().zip(&link.foreign_key.parent_columns) {
+        key::encode(value, link.referenced_table.columns[*n].ty, Default::default(), &mut bytes);
     }
     bytes
 }

@@ -94,7 +94,7 @@ impl<'a> EventRunner<'a> {
             }
             match event {
                 AfterEvent::Refers(link, key) if is_deferred(&link, cx) => {
-                    let timing = link.key.timing;
+                    let timing = link.foreign_key.timing;
                     DeferredChecks::for_transaction(cx.txn)
                         .enqueue(DeferredCheck::KeyExists(link, key), timing);
                 }
@@ -110,7 +110,7 @@ impl<'a> EventRunner<'a> {
                 AfterEvent::Gone(key)
                     if key.action == ForeignAction::NoAction && is_deferred(&key.link, cx) =>
                 {
-                    let timing = key.link.key.timing;
+                    let timing = key.link.foreign_key.timing;
                     DeferredChecks::for_transaction(cx.txn)
                         .enqueue(DeferredCheck::KeyUnreferenced(key.link, key.old), timing);
                 }
@@ -146,7 +146,8 @@ impl<'a> EventRunner<'a> {
         let nested =
             if foreign_key_graph.triggers.is_empty() { None } else { Some(Box::new(cx.ctx.for_trigger()?)) };
         let cx = &mut ExecCx { ctx: nested.as_deref().unwrap_or(cx.ctx), ..cx.reborrow() };
-        let owner = (link.owner.oid != link.child.oid).then(|| link.owner.clone());
+        let owner =
+            (link.declaring_table.oid != link.referencing_table.oid).then(|| link.declaring_table.clone());
         let mut queue = AfterEventQueue {
             assigned_columns: Some(set.into()),
             has_child_tables: owner.is_some(),
@@ -171,9 +172,9 @@ impl<'a> EventRunner<'a> {
 
 /// Whether the foreign key's check is deferred until COMMIT.
 fn is_deferred(link: &ForeignKeyLink, cx: &ExecCx<'_>) -> bool {
-    let timing = link.key.timing;
+    let timing = link.foreign_key.timing;
     match cx.txn.attached::<DeferredChecks>() {
-        Some(deferred) => deferred.is_deferred(link.key.oid, timing),
+        Some(deferred) => deferred.is_deferred(link.foreign_key.oid, timing),
         None => timing.is_deferred(),
     }
 }

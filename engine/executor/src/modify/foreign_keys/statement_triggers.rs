@@ -28,9 +28,10 @@ impl TriggeringStatement {
         set: &[usize],
         foreign_key_graph: &ForeignKeyGraph,
     ) -> Option<TriggeringStatement> {
-        let of_owner = |n: &usize| link.owner.column_position(&link.child.columns[*n].name);
+        let of_owner =
+            |n: &usize| link.declaring_table.column_position(&link.referencing_table.columns[*n].name);
         Some(TriggeringStatement {
-            triggers: foreign_key_graph.triggers.get(&link.owner.oid)?.clone(),
+            triggers: foreign_key_graph.triggers.get(&link.declaring_table.oid)?.clone(),
             events: if deletes { &[TriggerEventSet::DELETE] } else { &[TriggerEventSet::UPDATE] },
             assigned_columns: set.iter().filter_map(of_owner).collect(),
         })
@@ -54,10 +55,9 @@ pub(super) struct StatementTriggers(Vec<Group>);
 
 impl StatementTriggers {
     fn open_group(&self, triggers: &Triggers, event: TriggerEventSet) -> Option<usize> {
-        let latest = self
-            .0
-            .iter()
-            .rposition(|group| (group.triggers.relation.2, group.event) == (triggers.relation.2, event));
+        let latest = self.0.iter().rposition(|group| {
+            (group.triggers.relation_identity.2, group.event) == (triggers.relation_identity.2, event)
+        });
         latest.filter(|n| !self.0[*n].tables.is_closed(event))
     }
 

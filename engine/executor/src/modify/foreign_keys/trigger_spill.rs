@@ -23,7 +23,8 @@ pub(super) struct TriggerSpill {
 impl TriggerSpill {
     pub(super) fn count(&mut self, row: Option<&AfterRowEvent>) {
         let size = |row: &Option<Vec<Datum>>| row.as_deref().map_or(0, row_size);
-        self.held += row.map_or(0, |row| size_of::<AfterRowEvent>() + size(&row.old) + size(&row.new));
+        self.held +=
+            row.map_or(0, |row| size_of::<AfterRowEvent>() + size(&row.old_row) + size(&row.new_row));
     }
 
     pub(super) async fn read(self) -> SqlResult<TriggerSpillReader> {
@@ -66,16 +67,16 @@ impl AfterEventQueue {
 
 /// Encodes a trigger event as one row: table OID, event, width of the old row, trigger positions, old values, new values.
 fn record(row: AfterRowEvent) -> Vec<Datum> {
-    let old = row.old.as_ref().map_or(-1, |old| old.len() as i32);
+    let old = row.old_row.as_ref().map_or(-1, |old| old.len() as i32);
     let places = row.places.iter().map(|n| Datum::Int4(*n as i32)).collect();
     let mut all = vec![
-        Datum::Oid(row.triggers.relation.2),
+        Datum::Oid(row.triggers.relation_identity.2),
         Datum::Int2(row.event.0),
         Datum::Int4(old),
         Datum::array(Array::from_items(SqlType::INT4, places)),
     ];
-    all.extend(row.old.into_iter().flatten());
-    all.extend(row.new.into_iter().flatten());
+    all.extend(row.old_row.into_iter().flatten());
+    all.extend(row.new_row.into_iter().flatten());
     all
 }
 
@@ -106,8 +107,8 @@ impl TriggerSpillReader {
         Ok(AfterRowEvent {
             triggers,
             event,
-            old: (old >= 0).then_some(values),
-            new: (event != TriggerEventSet::DELETE).then_some(new),
+            old_row: (old >= 0).then_some(values),
+            new_row: (event != TriggerEventSet::DELETE).then_some(new),
             places,
         })
     }

@@ -77,8 +77,10 @@ impl DefinitionEditor<'_> {
     /// Returns the column names that a relation or composite type had before the edit, with `None` for
     /// dropped columns.
     pub(super) fn columns_before(&self, owner: u32) -> Option<Vec<Option<&str>>> {
-        let columns = match (self.before.relation(owner), self.before.type_info(owner).map(|info| &info.kind))
-        {
+        let columns = match (
+            self.catalog_before_edit.relation(owner),
+            self.catalog_before_edit.type_info(owner).map(|info| &info.kind),
+        ) {
             (Some(relation), _) => relation.columns(),
             (None, Some(sextant_catalog::TypeKind::Composite(fields))) => fields,
             _ => return None,

@@ -45,7 +45,7 @@ pub struct DefinitionEditor<'a> {
     pub db: &'a OpenDatabase,
     pub ctx: SessionContext,
     /// The catalog before the edit.
-    pub before: Arc<CatalogSnapshot>,
+    pub catalog_before_edit: Arc<CatalogSnapshot>,
     pub edit: DefinitionEdit,
     /// Whether the edit failed to rewrite a definition. Such a definition is reported as changed.
     has_failed: Arc<AtomicBool>,
@@ -58,7 +58,13 @@ impl<'a> DefinitionEditor<'a> {
         before: Arc<CatalogSnapshot>,
         edit: DefinitionEdit,
     ) -> DefinitionEditor<'a> {
-        DefinitionEditor { db, ctx: ctx.clone(), before, edit, has_failed: Arc::default() }
+        DefinitionEditor {
+            db,
+            ctx: ctx.clone(),
+            catalog_before_edit: before,
+            edit,
+            has_failed: Arc::default(),
+        }
     }
 
     /// Fails with 0A000 if the last edit could not preserve the definition's meaning. `name` is the
@@ -93,7 +99,8 @@ impl<'a> DefinitionEditor<'a> {
     #[must_use]
     pub fn in_schema(&self, namespace: u32) -> DefinitionEditor<'a> {
         let mut copy = self.clone();
-        if let (DefinitionEdit::BindNames, Some(schema)) = (&self.edit, self.before.namespace_name(namespace))
+        if let (DefinitionEdit::BindNames, Some(schema)) =
+            (&self.edit, self.catalog_before_edit.namespace_name(namespace))
         {
             copy.ctx.update_session_info(|session| session.search_path.insert(0, schema.to_owned()));
         }
@@ -234,7 +241,7 @@ impl<'a> DefinitionEditor<'a> {
             DefinitionEdit::RenameArbiter { .. } => text.contains("ON CONSTRAINT"),
             DefinitionEdit::PinCasts(_) => true,
             DefinitionEdit::BindNames => {
-                let is_routine = |word: &str| !self.before.routines_named(word).is_empty();
+                let is_routine = |word: &str| !self.catalog_before_edit.routines_named(word).is_empty();
                 text.split([' ', '(', ')', ',', '.', '[', '"']).chain(text.split('"')).any(is_routine)
                     || text.contains("SELECT")
             }
@@ -242,8 +249,9 @@ impl<'a> DefinitionEditor<'a> {
     }
 
     fn binder<'s>(&'s self, text: &'s str) -> Option<Binder<'s>> {
-        let mut binder = Binder::new(self.db, &self.ctx, self.before.clone(), &[]).ok()?.with_source(text);
-        binder.spellings = Some(BinderResolutions::default());
+        let mut binder =
+            Binder::new(self.db, &self.ctx, self.catalog_before_edit.clone(), &[]).ok()?.with_source(text);
+        binder.resolutions = Some(BinderResolutions::default());
         Some(binder)
     }
 

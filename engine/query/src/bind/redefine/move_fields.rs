@@ -87,8 +87,9 @@ impl DefinitionEditor<'_> {
         let DefinitionEdit::MoveFields { row_type, sources, .. } = &self.edit else { return false };
         let owner = row_type - ROW_TYPE_OID_OFFSET;
         let mut is_changed = false;
-        for reference in
-            references.iter_mut().filter(|one| one.oid == owner && self.before.relation(owner).is_none())
+        for reference in references
+            .iter_mut()
+            .filter(|one| one.oid == owner && self.catalog_before_edit.relation(owner).is_none())
         {
             let columns =
                 sources.iter().filter_map(|source| reference.columns.get((*source)?)).cloned().collect();

@@ -55,9 +55,9 @@ impl DefinitionEditor<'_> {
         // has one.
         let last = match open.context {
             Context::Explicit => String::new(),
-            _ => format!("::{}{brackets}", stored_type(&self.before, to)),
+            _ => format!("::{}{brackets}", stored_type(&self.catalog_before_edit, to)),
         };
-        match self.before.cast(from.oid, to.oid).and_then(|routine| routine.cast()) {
+        match self.catalog_before_edit.cast(from.oid, to.oid).and_then(|routine| routine.cast()) {
             Some(CastInfo { call: Some(_), .. }) if open.of_elements => Pin::Impossible,
             Some(CastInfo { call: Some(call), .. }) => Pin::Wrapper(call.clone()),
             // An explicit cast through text keeps working without the user-defined cast if one side is a string.
@@ -67,8 +67,8 @@ impl DefinitionEditor<'_> {
             _ => {
                 let is_plain = |via: u32| {
                     ![from.oid, to.oid].contains(&via)
-                        && self.before.cast(from.oid, via).is_none()
-                        && self.before.cast(via, to.oid).is_none()
+                        && self.catalog_before_edit.cast(from.oid, via).is_none()
+                        && self.catalog_before_edit.cast(via, to.oid).is_none()
                 };
                 let strings = [(oids::TEXT, "text"), (oids::VARCHAR, "varchar"), (oids::BPCHAR, "bpchar")];
                 let via = strings.into_iter().find(|(via, _)| is_plain(*via));

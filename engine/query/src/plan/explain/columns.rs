@@ -61,8 +61,8 @@ impl<'p> Columns<'p> {
                 None => self.find(left, column, computed),
                 Some(column) => self.find(right, column, computed),
             },
-            Plan::Aggregate(input, of) => match column.checked_sub(of.keys.len()) {
-                None => written(input, &of.keys[column].0),
+            Plan::Aggregate(input, of) => match column.checked_sub(of.group_keys.len()) {
+                None => written(input, &of.group_keys[column].0),
                 Some(call) => {
                     let call = of.calls.get(call)?;
                     let args: Vec<String> =

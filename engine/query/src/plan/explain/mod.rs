@@ -274,13 +274,14 @@ fn explain_inverted(
     let name = Name::new("Bitmap Heap Scan").with("Relation Name", &scan.table.name);
     let text = format!("Bitmap Heap Scan on {}{alias}", scan.table.name);
     shown.operator(depth, name.with("Alias", &scan.alias).spelled(text), place);
-    let asked = Expr::and(access.conditions.iter().map(|(condition, _)| condition.clone()).collect());
+    let asked =
+        Expr::from_conjuncts(access.conditions.iter().map(|(condition, _)| condition.clone()).collect());
     let asked = asked.map_or_else(String::new, |asked| asked.to_text(&names));
     shown.detail("Recheck Cond", Value::Text(asked.clone()));
     let mut others = Vec::new();
     scan.filter.iter().for_each(|filter| filter.clone().collect_conjuncts(&mut others));
     others.retain(|filter| access.conditions.iter().all(|(condition, _)| condition != filter));
-    if let Some(others) = Expr::and(others) {
+    if let Some(others) = Expr::from_conjuncts(others) {
         shown.detail("Filter", Value::Text(others.to_text(&names)));
     }
     let index = &access.index.name;
@@ -301,7 +302,7 @@ fn explain_scan(scan: &Scan, place: usize, depth: usize, shown: &mut ExplainOutp
     let name = match scan.access.index() {
         None => Name::new("Seq Scan"),
         Some(access) => {
-            let direction = if access.backward { "Backward" } else { "Forward" };
+            let direction = if access.is_backward { "Backward" } else { "Forward" };
             Name::new("Index Scan").with("Scan Direction", direction).with("Index Name", &access.index.name)
         }
     };
@@ -326,7 +327,7 @@ fn way(access: &AccessPath) -> String {
     match access {
         AccessPath::Table | AccessPath::Inverted(_) => "Seq Scan".to_owned(),
         AccessPath::Index(access) | AccessPath::Adaptive(access, _) => {
-            let direction = if access.backward { " Backward" } else { "" };
+            let direction = if access.is_backward { " Backward" } else { "" };
             format!("Index Scan{direction} using {}", access.index.name)
         }
     }
@@ -338,7 +339,7 @@ fn condition(access: &IndexAccess, names: &dyn Fn(usize) -> String) -> String {
         KeySource::Expr(formula) => index_expr_tree(formula).to_text(names),
     };
     let mut parts: Vec<String> = Vec::new();
-    for (n, alternatives) in access.fixed.iter().enumerate() {
+    for (n, alternatives) in access.equality_prefix.iter().enumerate() {
         parts.push(match alternatives {
             KeyValues::Values(values) => {
                 let values: Vec<String> = values.iter().map(|v| v.to_text(names)).collect();
@@ -353,17 +354,17 @@ fn condition(access: &IndexAccess, names: &dyn Fn(usize) -> String) -> String {
     }
     let behind = |bounds: &Bounds| {
         if bounds.ends() == 0 {
-            return format!("{} IS NOT NULL", column(access.fixed.len()));
+            return format!("{} IS NOT NULL", column(access.equality_prefix.len()));
         }
         let ends = [(&bounds.lower, ">"), (&bounds.upper, "<")].into_iter();
         let shown = ends.filter_map(|(end, symbol)| {
             let (value, included) = end.as_ref()?;
             let equal = if *included { "=" } else { "" };
-            Some(format!("{} {symbol}{equal} {}", column(access.fixed.len()), value.to_text(names)))
+            Some(format!("{} {symbol}{equal} {}", column(access.equality_prefix.len()), value.to_text(names)))
         });
         shown.collect::<Vec<_>>().join(" AND ")
     };
-    match &access.bounds[..] {
+    match &access.next_column_ranges[..] {
         [] => {}
         [one] => parts.push(behind(one)),
         several => {
@@ -419,8 +420,8 @@ fn show(plan: &Plan, depth: usize, shown: &mut ExplainOutput<'_>) {
         Plan::Join(left, right, join) => {
             show_join((left, right), join, place, depth, shown);
             show(left, depth + 1, shown);
-            if let Some(lookup) = &join.lookup {
-                show(&lookup.right, depth + 1, shown);
+            if let Some(lookup) = &join.index_lookup {
+                show(&lookup.right_plan, depth + 1, shown);
             }
             show(right, depth + 1, shown);
         }
@@ -446,7 +447,7 @@ fn show(plan: &Plan, depth: usize, shown: &mut ExplainOutput<'_>) {
         }
         Plan::WorkTableScan(_) => shown.operator(depth, Name::new("WorkTable Scan"), place),
         Plan::Aggregate(input, aggregation) => {
-            let keys = &aggregation.keys;
+            let keys = &aggregation.group_keys;
             let name = Name::new("Aggregate");
             shown.operator(depth, if keys.is_empty() { plain(name) } else { hashed(name) }, place);
             if !keys.is_empty() {
@@ -511,7 +512,7 @@ fn show(plan: &Plan, depth: usize, shown: &mut ExplainOutput<'_>) {
 fn show_subplans(exprs: &[Expr], depth: usize, shown: &mut ExplainOutput<'_>) {
     let mut found = Vec::new();
     for expr in exprs {
-        expr.any(&mut |part| {
+        expr.any_subexpr(&mut |part| {
             if let Expr::SubPlan(plan) = part {
                 found.push(plan.query.clone());
             }
@@ -540,7 +541,7 @@ fn show_join(
     depth: usize,
     shown: &mut ExplainOutput<'_>,
 ) {
-    let is_hashed = !join.keys.is_empty();
+    let is_hashed = !join.hash_keys.is_empty();
     let (kind, how) = if is_hashed { ("Hash Join", "Hash") } else { ("Nested Loop", "Nested Loop") };
     let (of, text) = match join.kind {
         JoinKind::Inner => ("Inner", kind.to_owned()),
@@ -552,7 +553,7 @@ fn show_join(
     shown.operator(depth, Name::new(kind).spelled(text).with("Join Type", of), place);
     if is_hashed {
         let (left, right) = (shown.columns(left), shown.columns(right));
-        let pairs = join.keys.iter().map(|(a, b, _)| format!("({} = {})", left.show(a), right.show(b)));
+        let pairs = join.hash_keys.iter().map(|(a, b, _)| format!("({} = {})", left.show(a), right.show(b)));
         shown.detail("Hash Cond", Value::Text(pairs.collect::<Vec<_>>().join(" AND ")));
     }
     if let Some(filter) = &join.filter {
@@ -563,7 +564,7 @@ fn show_join(
         };
         shown.detail("Join Filter", Value::Text(filter.to_text(&name)));
     }
-    if join.lookup.is_some() {
+    if join.index_lookup.is_some() {
         shown.detail("Adaptive", Value::Text("Nested Loop".to_owned()));
     }
 }

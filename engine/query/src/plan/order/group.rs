@@ -56,7 +56,7 @@ impl JoinGroup {
             {
                 let computed = computed + usize::from(!exprs.iter().all(is_simple));
                 let columns = self.collect(*input, computed);
-                exprs.iter_mut().for_each(|expr| expr.substitute(&columns));
+                exprs.iter_mut().for_each(|expr| expr.substitute_columns(&columns));
                 exprs
             }
             leaf => self.leaf(leaf),
@@ -72,7 +72,7 @@ impl JoinGroup {
 
     fn add_condition(&mut self, condition: Option<Expr>, columns: &[Expr]) {
         if let Some(mut condition) = condition {
-            condition.substitute(columns);
+            condition.substitute_columns(columns);
             condition.collect_conjuncts(&mut self.conditions);
         }
     }

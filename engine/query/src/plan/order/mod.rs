@@ -61,7 +61,7 @@ pub(super) fn build(left: Rel, right: Rel, on: Option<Expr>, mut request: Reques
     let (group, outputs) = JoinGroup::of(left, right, on);
     let mut conditions = group.conditions;
     for mut filter in std::mem::take(&mut request.filters) {
-        filter.substitute(&outputs);
+        filter.substitute_columns(&outputs);
         filter.collect_conjuncts(&mut conditions);
     }
     let shared: Vec<Expr> = conditions.iter().flat_map(shared).collect();
@@ -174,7 +174,7 @@ fn alternatives(condition: &Expr, set_of: &dyn Fn(&Expr) -> Set) -> Vec<Expr> {
     let ways: Vec<Vec<Expr>> = ways.collect();
     let of_leaf = |leaf: usize| {
         let asked = |parts: &Vec<Expr>| {
-            Expr::and(parts.iter().filter(|part| set_of(part) == 1 << leaf).cloned().collect())
+            Expr::from_conjuncts(parts.iter().filter(|part| set_of(part) == 1 << leaf).cloned().collect())
         };
         ways.iter().map(asked).collect::<Option<Vec<Expr>>>().map(Expr::Or)
     };
@@ -254,7 +254,8 @@ fn keys_and_lookups(
         planned.filters.iter().any(|filter| match filter {
             Expr::Compare(Comparison::Eq, _, pair) => {
                 let is_it = |expr: &Expr| *expr == Expr::Column(column);
-                (is_it(&pair.0) && pair.1.is_stable()) || (is_it(&pair.1) && pair.0.is_stable())
+                (is_it(&pair.0) && pair.1.is_runtime_constant())
+                    || (is_it(&pair.1) && pair.0.is_runtime_constant())
             }
             _ => false,
         })
@@ -357,8 +358,14 @@ impl Assembly {
         here.iter_mut().for_each(|condition| condition.shift_columns(&|n| self.places[n]));
         let (keys, rest) = join::keys(here, left_width);
         let right_width = right.columns.len();
-        let join =
-            Join { kind: JoinKind::Inner, keys, filter: Expr::and(rest), left_width, right_width, lookup };
+        let join = Join {
+            kind: JoinKind::Inner,
+            hash_keys: keys,
+            filter: Expr::from_conjuncts(rest),
+            left_width,
+            right_width,
+            index_lookup: lookup,
+        };
         let plan = Plan::Join(Box::new(left.plan), Box::new(right.plan), Arc::new(join));
         Part { plan, columns: [left.columns, right.columns].concat(), set, leaf: None }
     }

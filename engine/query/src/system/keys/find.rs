@@ -273,7 +273,7 @@ fn extension_of(object: ObjectId) -> Option<&'static Extension> {
 pub(super) fn dependent_definitions(finder: &Finder<'_>, oid: u32) -> Found {
     let definition = |object: ObjectId| match extension_of(object) {
         Some(extension) => extension.oid,
-        None => finder.view.containing_definition(object).key().1,
+        None => finder.view.containing_definition(object).object_key().1,
     };
     Some(finder.objects(oid).into_iter().map(definition).collect())
 }

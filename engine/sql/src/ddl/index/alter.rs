@@ -30,10 +30,13 @@ impl Ddl<'_> {
     ) -> SqlResult<()> {
         let (table, position) = self.lock_table_of(index).await?;
         let own = &table.indexes[position];
-        let mut clauses = self.view().index_clauses(own.oid).clone();
-        let options =
-            merge_storage_options(clauses.options, set, ParameterOwner::Index(own.display_method()))?;
-        clauses.options = without_options(options, reset);
+        let mut clauses = self.view().index_definition_clauses(own.oid).clone();
+        let options = merge_storage_options(
+            clauses.storage_parameters,
+            set,
+            ParameterOwner::Index(own.display_method()),
+        )?;
+        clauses.storage_parameters = without_options(options, reset);
         self.db.catalog.set_index_clauses(self.txn, own, clauses).await
     }
 

@@ -199,9 +199,9 @@ impl KeySpec {
                 at,
             })
         };
-        let clauses = view.index_clauses(index.oid);
+        let clauses = view.index_definition_clauses(index.oid);
         let columns = index.declared_column_order().into_iter().map(|n| {
-            let (part, clauses) = (&index.columns[n], clauses.key(n));
+            let (part, clauses) = (&index.columns[n], clauses.for_key_column(n));
             let expr = part.expression().map(|formula| tree(formula)).transpose()?;
             let name = part.column().map(|n| name(&n)).or_else(|| bound_column_name(view, expr.as_ref()?));
             Ok(KeyColumn {
@@ -210,7 +210,7 @@ impl KeySpec {
                 class: clauses
                     .explicit_operator_class(part)
                     .map(|class| ast::ObjectName { parts: vec![class.name.to_owned()], at }),
-                class_options: clauses.class_options.iter().filter_map(option).collect(),
+                class_options: clauses.opclass_options.iter().filter_map(option).collect(),
                 order: part.order,
                 collation: clauses.explicit_collation(part).map(collation_name_from_oid),
             })
@@ -231,7 +231,7 @@ impl KeySpec {
             timing: index.timing,
             include: index.include.iter().map(name).collect(),
             predicate: index.predicate.as_deref().map(tree).transpose()?,
-            options: clauses.options.clone(),
+            options: clauses.storage_parameters.clone(),
             comment: None,
         })
     }
@@ -293,7 +293,7 @@ impl Ddl<'_> {
         for part in &key.columns {
             let (column, clauses) = self.index_column(table, part, (key.method, key.constraint))?;
             if key.unique {
-                refuse_other_equality(clauses.class, column.ty)?;
+                refuse_other_equality(clauses.opclass, column.ty)?;
             }
             keys.push(clauses);
             let twice = |other: &IndexColumn| other.column().is_some() && other.column() == column.column();
@@ -365,7 +365,7 @@ impl Ddl<'_> {
             columns,
             predicate,
         };
-        Ok((index, IndexClauses { options: key.options, keys }))
+        Ok((index, IndexClauses { storage_parameters: key.options, key_clauses: keys }))
     }
 
     /// Returns the access method and definition for an EXCLUDE constraint. Reorders the columns and their clauses so that those compared with `=` come
@@ -412,7 +412,7 @@ impl Ddl<'_> {
             }
         };
         let clauses = class_clauses(&self.view(), method, (part.class.as_ref(), &part.class_options), ty)?;
-        let class = inverted_class(method, clauses.class, ty);
+        let class = inverted_class(method, clauses.opclass, ty);
         self.apply_key_collation(
             IndexColumn { source, ty, order: part.order, class, recollated: false },
             clauses,
@@ -437,7 +437,7 @@ impl Ddl<'_> {
         };
         let own = column.ty.collation;
         let is_new = |given: &Collation| given.oid != own.oid && !(given.is_default() && own.is_default());
-        clauses.collation = given
+        clauses.collation_oid = given
             .filter(|given| part.collation.is_some() && is_new(given))
             .map(|given| given.oid.max(DEFAULT_COLLATION));
         Ok(match operator_class_collation(part.class.as_ref()).or(given) {

@@ -68,15 +68,15 @@ pub(super) fn class_clauses(
             format!("operator class \"{shown}\" does not exist for access method \"{}\"", method.name());
         SqlError::new(sqlstate::UNDEFINED_OBJECT, message)
     })?;
-    if !class.accepts(ty) {
+    if !class.accepts_type(ty) {
         return Err(wrong_type(&shown, ty));
     }
     let class_options = merge_storage_options(Vec::new(), options, ParameterOwner::OperatorClass(class))?;
     let is_default = OperatorClass::default_for(method, ty).is_some_and(|default| default.oid == class.oid);
     Ok(KeyClauses {
-        collation: None,
-        class: (!is_default || !class_options.is_empty()).then_some(class),
-        class_options,
+        collation_oid: None,
+        opclass: (!is_default || !class_options.is_empty()).then_some(class),
+        opclass_options: class_options,
     })
 }
 
@@ -98,7 +98,8 @@ pub(super) fn inverted_class(
 pub(super) fn refuse_other_equality(class: Option<&OperatorClass>, ty: SqlType) -> SqlResult<()> {
     let Some(class) = class else { return Ok(()) };
     let is_special = |ty: SqlType| ty.is_bpchar_or_citext();
-    let differs = ty.is_string() && class.input.oid != ty.oid && (is_special(ty) || is_special(class.input));
+    let differs =
+        ty.is_string() && class.input_type.oid != ty.oid && (is_special(ty) || is_special(class.input_type));
     if differs || class.name == "record_image_ops" {
         return Err(SqlError::unsupported(format!(
             "a unique index on type {} with operator class {}",
@@ -118,7 +119,7 @@ pub(crate) fn check_retyped_class(
     ty: SqlType,
 ) -> SqlResult<()> {
     match class {
-        Some(class) if !class.accepts(ty) => Err(wrong_type(class.name, ty)),
+        Some(class) if !class.accepts_type(ty) => Err(wrong_type(class.name, ty)),
         Some(_) => Ok(()),
         None => check_default_class(view, method, ty),
     }

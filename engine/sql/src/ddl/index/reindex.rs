@@ -177,7 +177,7 @@ impl Ddl<'_> {
             refuse_system(table)?;
             self.must_own(ObjectAddress::Relation(found.as_ref().map_or(oid, Relation::oid), 0))?;
             let leaves = match view.partitions(table) {
-                Some(partitions) => partitions.leaves().into_iter().map(|(leaf, _)| leaf).collect(),
+                Some(partitions) => partitions.leaf_partitions().into_iter().map(|(leaf, _)| leaf).collect(),
                 None => vec![table.clone()],
             };
             let is_meant = |own: &u32| match &again {

@@ -60,8 +60,8 @@ impl Ddl<'_> {
                 let before = view.default_acl(place).map_or_else(|| usual.clone(), |acl| Acl::clone(acl));
                 let (option, cascade) = (grant.grant_option, grant.cascade);
                 let what = AclChange {
-                    grant: grant.grant,
-                    grant_option: option,
+                    is_grant: grant.grant,
+                    has_grant_option: option,
                     cascade,
                     grantees: &to,
                     privileges,

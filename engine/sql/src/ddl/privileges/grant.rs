@@ -293,7 +293,7 @@ impl Ddl<'_> {
         // Release 0.2.0 would not enforce the privileges on the functions of extensions.
         if matches!(kind, ObjectKind::Function | ObjectKind::Routine) && view.has_object_tables() {
             let members = procedures::all()
-                .filter(|one| one.has_privileges() && view.builtin_schema(one.extension()) == Some(schema));
+                .filter(|one| one.supports_grants() && view.builtin_schema(one.extension()) == Some(schema));
             oids.extend(members.map(|one| one.oid));
         }
         oids.sort_unstable();
@@ -397,8 +397,14 @@ impl Ddl<'_> {
             self.warn(code, format!("{amount} privileges {how} for {shown}"));
         }
         let Grant { grant, grant_option: option, cascade, .. } = *grant;
-        let what =
-            AclChange { grant, grant_option: option, cascade, grantees: to, privileges: given, grantor: by };
+        let what = AclChange {
+            is_grant: grant,
+            has_grant_option: option,
+            cascade,
+            grantees: to,
+            privileges: given,
+            grantor: by,
+        };
         let after = acl.with_change(&what, owner, &inherits)?;
         if after == acl {
             return Ok(());

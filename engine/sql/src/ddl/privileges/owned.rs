@@ -75,7 +75,7 @@ pub(crate) async fn refuse_role_in_use(
     let mut lines: Vec<String> = dependents(ctx, view, role).into_iter().map(|(.., line)| line).collect();
     let objects = large_objects_of(db, role).await?;
     lines.extend(objects.iter().map(|object| {
-        let how = if object.owner == role { "owner of" } else { "privileges for" };
+        let how = if object.owner_oid == role { "owner of" } else { "privileges for" };
         format!("{how} large object {}", object.oid)
     }));
     for other in view.databases().filter(|other| other.oid != view.current_database_oid()) {
@@ -168,7 +168,7 @@ impl Ddl<'_> {
         let (view, newest) = (self.view(), self.txn.unbounded_snapshot());
         let mut found = Vec::new();
         for object in large_objects::find_objects_depending_on_role(&view, newest.clone(), owner).await? {
-            if object.owner == owner {
+            if object.owner_oid == owner {
                 found.push(large_objects::find_metadata(&view, &newest, object.oid).await?);
             }
         }

@@ -50,8 +50,12 @@ impl Ddl<'_> {
             ObjectKind::EventTrigger => self.set_event_trigger_owner(name.name(), &set.owner).await?,
             ObjectKind::Collation => {
                 let found = self.own_collation(name)?.ok_or_else(|| undefined_collation(name.name()))?;
-                self.set_object_owner(ObjectAddress::Collation(found.oid), &set.owner, Some(found.namespace))
-                    .await?;
+                self.set_object_owner(
+                    ObjectAddress::Collation(found.oid),
+                    &set.owner,
+                    Some(found.namespace_oid),
+                )
+                .await?;
             }
             kind => {
                 if let Some(relation) = self.resolve_relation(kind, name, set.if_exists)? {

@@ -202,7 +202,7 @@ impl Ddl<'_> {
             rows: 0.0,
             settings: Vec::new(),
             body: RoutineBody::Aggregate(Box::new(of)),
-            program: CacheSlot::default(),
+            parsed_body: CacheSlot::default(),
         };
         self.define_routine(new, create.or_replace).await.map(drop)
     }

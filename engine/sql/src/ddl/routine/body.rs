@@ -56,7 +56,7 @@ impl Ddl<'_> {
             });
         }
         let body = RoutineBody::Statements(texts, matches!(body, FunctionBody::Return(_)));
-        Ok(RoutineInfo { body, program: CacheSlot::default(), ..routine })
+        Ok(RoutineInfo { body, parsed_body: CacheSlot::default(), ..routine })
     }
 }
 

@@ -89,7 +89,7 @@ impl Ddl<'_> {
             rows: 0.0,
             settings: Vec::new(),
             body: RoutineBody::Cast(Box::new(cast)),
-            program: CacheSlot::default(),
+            parsed_body: CacheSlot::default(),
         };
         self.define_routine(new, false).await.map(drop)
     }

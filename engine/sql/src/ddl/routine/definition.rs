@@ -101,11 +101,14 @@ impl Ddl<'_> {
         let (parts, declared, volatility) = match &step.expr {
             Expr::Routine(call) => {
                 let routine = call.callee.routine.clone();
-                if types.iter().zip(&call.callee.types).any(|(given, own)| !is_binary_coercible(*given, *own))
+                if types
+                    .iter()
+                    .zip(&call.callee.arg_types)
+                    .any(|(given, own)| !is_binary_coercible(*given, *own))
                 {
                     let binder = self.binder()?;
                     let own: Vec<String> =
-                        call.callee.types.iter().map(|ty| binder.type_display_name(*ty)).collect();
+                        call.callee.arg_types.iter().map(|ty| binder.type_display_name(*ty)).collect();
                     let shown =
                         format!("{}({})", sextant_catalog::identifiers::display_name(name), own.join(", "));
                     let message = format!("function {shown} requires run-time type coercion");
@@ -118,6 +121,6 @@ impl Ddl<'_> {
             _ => (systems(), plain(given), Volatility::Immutable),
         };
         let text = call_of(ObjectName { parts, at: SourcePosition(0) }, types.len(), variadic).to_string();
-        Ok(SupportFunction { text, strict: step.strict, volatility, resolved_result: given, declared })
+        Ok(SupportFunction { text, strict: step.is_strict, volatility, resolved_result: given, declared })
     }
 }

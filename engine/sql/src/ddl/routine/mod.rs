@@ -188,17 +188,17 @@ impl Ddl<'_> {
             let of = sextant_parser::plpgsql::DataType::Of(name.name.parts.clone());
             let mut binder = binder;
             let (ty, rules) = binder.variable_type(&of)?;
-            let domain = rules.map(|rules| match &rules.elements {
+            let domain = rules.map(|rules| match &rules.element_constraints {
                 Some(elements) if rules.oid == 0 => elements.oid,
                 _ => rules.oid,
             });
-            let user = domain.and_then(|oid| binder.view.type_info(oid).cloned());
+            let user = domain.and_then(|oid| binder.catalog_snapshot.type_info(oid).cloned());
             return Ok(self.signature_type(ty, user.as_deref()));
         }
         let plain = TypeName { set_of: false, ..name.clone() };
         let declared = binder.resolve_type_or_row_type(&plain)?;
-        self.check_type_usage(declared.user.as_ref())?;
-        Ok(self.signature_type(declared.ty, declared.user.as_deref()))
+        self.check_type_usage(declared.user_type.as_ref())?;
+        Ok(self.signature_type(declared.ty, declared.user_type.as_deref()))
     }
 
     /// Returns the type that a signature stores for values of type `ty` that are declared with `user` or its array type.
@@ -393,7 +393,7 @@ impl Ddl<'_> {
             rows: said.rows.unwrap_or(if gives_rows { 1000.0 } else { 0.0 }),
             settings: said.settings(&[]),
             body,
-            program: CacheSlot::default(),
+            parsed_body: CacheSlot::default(),
         };
         let checks = self.ctx.settings().and_then(|all| all.show("check_function_bodies").ok());
         let checks_bodies = checks.as_deref() != Some("off");
@@ -421,7 +421,7 @@ impl Ddl<'_> {
             let declared =
                 self.binder()?.resolve_type_or_row_type(&TypeName { set_of: false, ..name.clone() })?;
             if let Some(domain) =
-                declared.user.filter(|user| self.is_untracked_domain_array(declared.ty, user))
+                declared.user_type.filter(|user| self.is_untracked_domain_array(declared.ty, user))
             {
                 let message = format!(
                     "domain \"{}\" is not enforced in an array parameter or result; cast the value in the routine's body to check it",
@@ -456,7 +456,7 @@ impl Ddl<'_> {
 
     /// Checks that CREATE OR REPLACE keeps what callers rely on: the kind, result type, parameter names and defaults.
     fn check_replaced(&mut self, old: &RoutineInfo, new: &RoutineInfo) -> SqlResult<()> {
-        let shown = self.binder()?.signature(old);
+        let shown = self.binder()?.routine_signature(old);
         if old.prokind() != new.prokind() {
             let kind = match old.prokind() {
                 "a" => "an aggregate function",
@@ -631,8 +631,11 @@ impl Ddl<'_> {
         if view.routines_named(name).iter().any(is_taken)
             || self.has_extension_function(namespace, name, &types)
         {
-            let shown =
-                self.binder()?.signature(&RoutineInfo { oid: 0, name: name.to_owned(), ..old.clone() });
+            let shown = self.binder()?.routine_signature(&RoutineInfo {
+                oid: 0,
+                name: name.to_owned(),
+                ..old.clone()
+            });
             let schema = view.namespace_name(namespace).unwrap_or_default();
             let message = format!("function {shown} already exists in schema \"{schema}\"");
             return Err(SqlError::new(sqlstate::DUPLICATE_FUNCTION, message));

@@ -116,7 +116,7 @@ impl Ddl<'_> {
             rows: 0.0,
             settings: Vec::new(),
             body: RoutineBody::Operator(Box::new(of)),
-            program: CacheSlot::default(),
+            parsed_body: CacheSlot::default(),
         };
         let shown = create.operator.symbol.clone();
         self.define_routine(new, false).await.map(|_| ()).map_err(|error| match error.sqlstate {

@@ -86,13 +86,13 @@ impl Ddl<'_> {
     ) -> Option<Arc<TableInfo>> {
         table.column_position(column)?;
         let view = self.view();
-        let below = view.expand_hierarchy(table).filter(|below| below.inherited)?;
-        let inside: HashSet<u32> = below.parts.iter().map(|part| part.table.oid).collect();
+        let below = view.expand_hierarchy(table).filter(|below| below.is_inheritance)?;
+        let inside: HashSet<u32> = below.children.iter().map(|part| part.table.oid).collect();
         let is_other = |parent: &Arc<TableInfo>| {
             !inside.contains(&parent.oid) && parent.column_position(column).is_some()
         };
         below
-            .parts
+            .children
             .iter()
             .map(|part| &part.table)
             .find(|child| view.parents_of(child).iter().any(is_other))
@@ -298,8 +298,10 @@ impl Ddl<'_> {
             _ => return Ok(()),
         };
         let view = self.view();
-        let Some(below) = view.expand_hierarchy(table).filter(|below| below.inherited) else { return Ok(()) };
-        for child in below.parts.iter().skip(1).map(|part| &part.table) {
+        let Some(below) = view.expand_hierarchy(table).filter(|below| below.is_inheritance) else {
+            return Ok(());
+        };
+        for child in below.children.iter().skip(1).map(|part| &part.table) {
             let keeps = |is_own: bool| if is_dropped { child.inherits.contains(&table.oid) } else { is_own };
             let column = column.filter(|name| {
                 child.column_position(name).is_some() && keeps(view.is_local_column(child, name))

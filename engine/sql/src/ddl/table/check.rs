@@ -47,7 +47,7 @@ impl Ddl<'_> {
 
     /// Validates the existing rows against the table's CHECK constraint called `name`.
     pub(crate) async fn validate_stored_check(&mut self, table: &TableInfo, name: &str) -> SqlResult<()> {
-        let rules = self.binder()?.row_constraints(table)?;
+        let rules = self.binder()?.bind_row_constraints(table)?;
         match rules.checks.iter().find(|check| check.name == name) {
             Some(check) => self.validate_check(table, check).await,
             None => Ok(()),

@@ -81,7 +81,7 @@ impl Ddl<'_> {
         let plain = plain_cx(self.db, self.ctx, self.txn, &snapshot);
         let mut cx = ExecCx { subplan_cache: Some(&remembered), ..plain };
         let mut node = Node::new(&plan);
-        while let Some(batch) = node.next(&mut cx).await? {
+        while let Some(batch) = node.next_batch(&mut cx).await? {
             let ids = batch.rows().filter_map(|row| row[0].as_i64()).map(|id| RowId(id.cast_unsigned()));
             let ids: Vec<RowId> = ids.collect();
             copy.store.copy_from(cx.txn, &table.store, &ids).await?;

@@ -133,7 +133,7 @@ impl Ddl<'_> {
             _ => stored_expr::parse_stored_expression(text)?,
         };
         let mut binder = self.binder()?.with_source(text);
-        binder.spellings = Some(BinderResolutions::default());
+        binder.resolutions = Some(BinderResolutions::default());
         binder.bind_generation_expr(table, column, &value, true)?;
         binder.stored_expr_text(&value)
     }

@@ -36,13 +36,13 @@ fn with_retyped_keys(
     new: &IndexInfo,
     columns: &[ColumnInfo],
 ) -> SqlResult<Arc<IndexInfo>> {
-    let (mut new, clauses) = (new.clone(), view.index_clauses(old.oid));
+    let (mut new, clauses) = (new.clone(), view.index_definition_clauses(old.oid));
     for (n, (part, was)) in new.columns.iter_mut().zip(&old.columns).enumerate() {
-        let class = clauses.key(n).explicit_operator_class(was);
+        let class = clauses.for_key_column(n).explicit_operator_class(was);
         if part.ty.oid != was.ty.oid {
             check_retyped_class(view, old.display_method(), class, part.ty)?;
         }
-        let explicit = clauses.key(n).explicit_collation(was);
+        let explicit = clauses.for_key_column(n).explicit_collation(was);
         if let (Some(column), Some(oid)) = (part.column(), explicit)
             && !class.is_some_and(OperatorClass::compares_bytes)
         {
@@ -79,7 +79,7 @@ impl Ddl<'_> {
                 let message = format!("cannot alter type of column \"{}\" twice", table.columns[n].name);
                 return Err(SqlError::new(sqlstate::FEATURE_NOT_SUPPORTED, message));
             }
-            (changed.columns[n].ty, changed.columns[n].declared) = (to.ty, to.user);
+            (changed.columns[n].ty, changed.columns[n].declared) = (to.ty, to.user_type);
             changed.columns[n].default = default;
             values.push((n, value));
         }
@@ -105,10 +105,10 @@ impl Ddl<'_> {
     /// follows later changes to that column's collation.
     async fn forget_redundant_collations(&mut self, table: &TableInfo) -> SqlResult<()> {
         for index in &table.indexes {
-            let mut clauses = self.view().index_clauses(index.oid).clone();
-            for (key, part) in clauses.keys.iter_mut().zip(&index.columns) {
+            let mut clauses = self.view().index_definition_clauses(index.oid).clone();
+            for (key, part) in clauses.key_clauses.iter_mut().zip(&index.columns) {
                 let own = part.column().map(|n| table.columns[n].ty.collation.oid.max(DEFAULT_COLLATION));
-                key.collation = key.collation.filter(|oid| Some(*oid) != own);
+                key.collation_oid = key.collation_oid.filter(|oid| Some(*oid) != own);
             }
             self.db.catalog.set_index_clauses(self.txn, index, clauses).await?;
         }
@@ -143,7 +143,7 @@ impl Ddl<'_> {
         let NewType { n, ty, collation, using } = *new;
         refuse_partition_key_column(table, n, "alter")?;
         let to = self.resolve_column_type(&table.columns[n].name, ty)?;
-        self.lock_used_type(to.user.as_ref()).await?;
+        self.lock_used_type(to.user_type.as_ref()).await?;
         let to = ResolvedType { ty: self.with_collation(to.ty, collation)?, ..to };
         self.lock_collation(to.ty).await?;
         self.refuse_dependents(table, n)?;
@@ -158,7 +158,7 @@ impl Ddl<'_> {
                     .detail(format!("Column \"{}\" is a generated column.", column.name)));
             }
             Some(text) => {
-                let column = ColumnInfo { ty: to.ty, declared: to.user.clone(), ..column.clone() };
+                let column = ColumnInfo { ty: to.ty, declared: to.user_type.clone(), ..column.clone() };
                 self.binder()?.bind_generation_expr(
                     table,
                     &column,
@@ -179,8 +179,8 @@ impl Ddl<'_> {
     fn refuse_dependents(&mut self, table: &TableInfo, n: usize) -> SqlResult<()> {
         let name = &table.columns[n].name;
         self.refuse_column_in_use(table.oid, n, name)?;
-        let rules = self.binder()?.row_constraints(table)?;
-        for (generated, value) in &rules.generated {
+        let rules = self.binder()?.bind_row_constraints(table)?;
+        for (generated, value) in &rules.generated_columns {
             let mut columns = Vec::new();
             value.collect_columns(&mut columns);
             if columns.contains(&n) {

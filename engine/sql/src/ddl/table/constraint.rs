@@ -66,8 +66,10 @@ impl Ddl<'_> {
         }
         let view = self.view();
         let is_special = |(n, part): (usize, &IndexColumn)| {
-            let key = view.index_clauses(own.oid).key(n);
-            key.explicit_collation(part).is_some() || key.class.is_some() || part.order != KeyOrder::default()
+            let key = view.index_definition_clauses(own.oid).for_key_column(n);
+            key.explicit_collation(part).is_some()
+                || key.opclass.is_some()
+                || part.order != KeyOrder::default()
         };
         if let Some(n) = own.columns.iter().enumerate().position(is_special) {
             let message =

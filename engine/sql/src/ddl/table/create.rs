@@ -410,7 +410,7 @@ impl Ddl<'_> {
         }
         let serial = serial(ty);
         let declared = match serial {
-            Some(ty) => ResolvedType { ty, user: None },
+            Some(ty) => ResolvedType { ty, user_type: None },
             None => self.resolve_column_type(name, ty)?,
         };
         let ty = self.with_collation(declared.ty, column.collation.as_ref())?;
@@ -419,7 +419,7 @@ impl Ddl<'_> {
             column: NewColumn {
                 name: name.clone(),
                 ty: declared.ty,
-                declared: declared.user,
+                declared: declared.user_type,
                 not_null: serial.is_some(),
                 default: None,
                 generated: false,
@@ -540,7 +540,7 @@ impl Ddl<'_> {
             return Err(SqlError::new(sqlstate::INVALID_TABLE_DEFINITION, message));
         }
         if !name.array_bounds.is_empty()
-            && declared.user.as_ref().is_some_and(|user| user.value_type().is_array())
+            && declared.user_type.as_ref().is_some_and(|user| user.value_type().is_array())
         {
             return Err(SqlError::unsupported("an array of a domain over an array")
                 .hint("Use a multidimensional array."));

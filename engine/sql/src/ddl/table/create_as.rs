@@ -102,14 +102,14 @@ impl Ddl<'_> {
                             (params.variables.cloned(), params.used.to_vec());
                         // The catalog does not store this query, so the binder need not record how it
                         // resolved literals.
-                        binder.spellings = None;
-                        binder.query(query).map(|bound| (bound, Vec::new()))
+                        binder.resolutions = None;
+                        binder.bind_query(query).map(|bound| (bound, Vec::new()))
                     }
                     SourceQuery::NewView(query) => binder.bind_view_query(query),
                     SourceQuery::View(view) => binder.bind_view_scan(view).map(|bound| (bound, Vec::new())),
                 };
                 let bound = bound.and_then(|bound| binder.check_privileges().map(|()| bound));
-                let of_user = binder.tables.iter().filter(|(oid, _)| *oid >= FIRST_USER_OID);
+                let of_user = binder.table_locks.iter().filter(|(oid, _)| *oid >= FIRST_USER_OID);
                 let tables: Vec<_> = of_user.copied().collect();
                 let source = bound.map(|(bound, meant)| {
                     let before = InitPlans::new(binder.subqueries, binder.modifying_ctes, rewrites);
@@ -174,9 +174,9 @@ impl Ddl<'_> {
         let mut cx = ExecCx { params: self.params.values, subplan_cache: Some(&remembered), ..plain };
         cx.has_modifying_cte = !source.before.modifying_ctes.is_empty();
         let (answers, pending) = source.before.run_deferring_events(&mut cx, None).await?;
-        let mut cx = ExecCx { subqueries: &answers, ..cx.reborrow() };
+        let mut cx = ExecCx { subquery_results: &answers, ..cx.reborrow() };
         let (mut node, mut count) = (Node::new(&plan), 0);
-        while let Some(batch) = node.next(&mut cx).await? {
+        while let Some(batch) = node.next_batch(&mut cx).await? {
             relation::insert_unindexed(cx.txn, table, &batch).await?;
             count += batch.len() as u64;
         }

@@ -113,7 +113,7 @@ impl Ddl<'_> {
         let mut last: Option<Vec<Datum>> = None;
         while scan.next_batch(&table.store, &mut batch).await? {
             for (id, bytes) in batch.iter() {
-                let wanted = |n| link.key.columns.contains(&n);
+                let wanted = |n| link.foreign_key.columns.contains(&n);
                 let row = stored::decode(table, id, bytes, wanted).await?;
                 let Some(key) = referenced_key(&link, &row)? else { continue };
                 if last.as_ref() != Some(&key) {
@@ -146,7 +146,7 @@ impl Ddl<'_> {
             while scan.next_batch(&linked.table.store, &mut batch).await? {
                 for (id, bytes) in batch.iter() {
                     let row = stored::decode(&linked.table, id, bytes, |_| true).await?;
-                    for link in linked.incoming.iter().filter(|link| above.contains(&link.key.oid)) {
+                    for link in linked.incoming.iter().filter(|link| above.contains(&link.foreign_key.oid)) {
                         let snapshot = self.txn.snapshot();
                         let mut cx = plain_cx(self.db, self.ctx, self.txn, &snapshot);
                         check_not_referenced(

@@ -178,7 +178,7 @@ impl Ddl<'_> {
         let view = self.view();
         let below = view.expand_hierarchy(&table);
         let is_below = |part: &sextant_catalog::PartitionEntry| part.table.oid == parent.oid;
-        if table.oid == parent.oid || below.is_some_and(|below| below.parts.iter().any(is_below)) {
+        if table.oid == parent.oid || below.is_some_and(|below| below.children.iter().any(is_below)) {
             let detail = format!("\"{}\" is already a child of \"{}\".", parent.name, table.name);
             return Err(
                 SqlError::new(sqlstate::DUPLICATE_TABLE, "circular inheritance not allowed").detail(detail)

@@ -43,7 +43,7 @@ impl ParameterOwner {
             (Index(M::Gist), "buffering") => Switch,
             (Index(M::Gin), "gin_pending_list_limit") => Integer(64, i32::MAX),
             (Index(M::Brin), "pages_per_range") => Integer(1, 131_072),
-            (OperatorClass(class), _) => return class_values(class.method, class.name, name),
+            (OperatorClass(class), _) => return class_values(class.access_method, class.name, name),
             _ => return None,
         })
     }

@@ -84,7 +84,10 @@ impl Ddl<'_> {
             };
             return Err(SqlError::new(sqlstate::INVALID_OBJECT_DEFINITION, message));
         }
-        Ok((Partitioning { strategy, keys }, IndexClauses { options: Vec::new(), keys: clauses }))
+        Ok((
+            Partitioning { strategy, keys },
+            IndexClauses { storage_parameters: Vec::new(), key_clauses: clauses },
+        ))
     }
 
     /// Locks a partitioned table that is about to gain or lose a partition, and also its default partition.
@@ -269,8 +272,9 @@ impl Ddl<'_> {
         bound: &PartitionBound,
     ) -> SqlResult<()> {
         let Some(part) = self.lock_default_partition(parent.oid).await? else { return Ok(()) };
-        if let Some(part) =
-            self.find_leaf_with_row(parent, &part, &|row| Ok(bound.contains(&by.key(row)?, by))).await?
+        if let Some(part) = self
+            .find_leaf_with_row(parent, &part, &|row| Ok(bound.contains(&by.key_values(row)?, by)))
+            .await?
         {
             let message = format!(
                 "updated partition constraint for default partition \"{}\" would be violated by some row",
@@ -290,7 +294,7 @@ impl Ddl<'_> {
         test: &(dyn Fn(&[Datum]) -> SqlResult<bool> + Sync),
     ) -> SqlResult<Option<Arc<TableInfo>>> {
         let leaves = match self.view().partitions(table) {
-            Some(partitions) => partitions.leaves().into_iter().map(|(leaf, _)| leaf).collect(),
+            Some(partitions) => partitions.leaf_partitions().into_iter().map(|(leaf, _)| leaf).collect(),
             None => vec![table.clone()],
         };
         for leaf in leaves {
@@ -453,7 +457,7 @@ impl Ddl<'_> {
         // The rows must also satisfy the partition bounds of all ancestors.
         let above = self.binder()?.partition_constraint(&parent);
         let is_outside = |row: &[Datum]| {
-            Ok(!fits(&by.key(row)?)
+            Ok(!fits(&by.key_values(row)?)
                 || !above.as_ref().map_or(Ok(true), |above| above.is_satisfied_by(row))?)
         };
         if let Some(table) = self.find_leaf_with_row(&parent, &table, &is_outside).await? {

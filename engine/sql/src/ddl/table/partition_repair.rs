@@ -32,7 +32,7 @@ impl Ddl<'_> {
         let mut is_misplaced = false;
         for part in self.view().direct_partitions(parent.oid) {
             let is_own = part.oid == table.oid;
-            let is_wrong = |row: &[Datum]| Ok(bound.contains(&by.key(row)?, by) != is_own);
+            let is_wrong = |row: &[Datum]| Ok(bound.contains(&by.key_values(row)?, by) != is_own);
             is_misplaced = is_misplaced || self.find_leaf_with_row(parent, &part, &is_wrong).await?.is_some();
         }
         if is_misplaced {

@@ -76,8 +76,9 @@ impl Ddl<'_> {
     ) -> SqlResult<Arc<TableInfo>> {
         // The cast from char(n) to bpchar changes no value, but the rows must be encoded again, because only
         // bpchar stores the padding.
-        let is_padded =
-            |of: &TableInfo, n: usize| of.columns[n].ty.element().unwrap_or(of.columns[n].ty).is_padded();
+        let is_padded = |of: &TableInfo, n: usize| {
+            of.columns[n].ty.element().unwrap_or(of.columns[n].ty).is_blank_padded()
+        };
         let needed = values.iter().map(|(n, value)| match self.conversion(*n, value) {
             Conversion::Unchanged if is_padded(table, *n) != is_padded(&changed, *n) => Conversion::Reencode,
             conversion => conversion,
@@ -99,8 +100,8 @@ impl Ddl<'_> {
         let zone = self.ctx.setting("timezone").unwrap_or_default().to_ascii_lowercase();
         let (mut value, mut conversion) = (value, Conversion::Unchanged);
         while let Expr::Cast(cast) = value {
-            if !keeps_bytes(cast.from, cast.to, ALWAYS_UTC.contains(&zone.as_str())) {
-                if !is_relabeling(cast.from, cast.to) {
+            if !keeps_bytes(cast.source_type, cast.target_type, ALWAYS_UTC.contains(&zone.as_str())) {
+                if !is_relabeling(cast.source_type, cast.target_type) {
                     break;
                 }
                 conversion = Conversion::Reencode;
@@ -112,7 +113,7 @@ impl Ddl<'_> {
 
     /// Validates the CHECK constraints that read one of `columns`, except NOT VALID ones.
     async fn validate_checks_on(&mut self, table: &TableInfo, columns: &[usize]) -> SqlResult<()> {
-        for check in self.binder()?.row_constraints(table)?.checks {
+        for check in self.binder()?.bind_row_constraints(table)?.checks {
             let mut read = Vec::new();
             check.condition.collect_columns(&mut read);
             let is_valid = table.checks.iter().any(|stored| stored.name == check.name && stored.valid);

@@ -33,7 +33,7 @@ impl Ddl<'_> {
         let changed = self.empty_copy(table, changed).await?;
         // Skip NOT VALID constraints, which existing rows need not satisfy.
         let checks = changed.checks.iter().filter(|check| check.valid).cloned().collect();
-        let rules = self.binder()?.row_constraints(&TableInfo { checks, ..changed.clone() })?;
+        let rules = self.binder()?.bind_row_constraints(&TableInfo { checks, ..changed.clone() })?;
         let mut scan = TableScan::new(self.txn.unbounded_snapshot());
         let mut batch = RowBatch::new();
         while scan.next_batch(&table.store, &mut batch).await? {
@@ -67,7 +67,7 @@ impl Ddl<'_> {
         while let Some(mut histories) = scan.next_batch(&table.store).await? {
             let first = changed.store.allocate_row_ids(histories.len() as u64).await?;
             for (id, history) in (first.0..).map(RowId).zip(&mut histories) {
-                let old_id = history.row;
+                let old_id = history.row_id;
                 for bytes in history.rows_mut() {
                     let old = stored::decode(table, old_id, bytes, |_| true).await?;
                     let new = self.with_new_values(&old, &changed, values).await?;

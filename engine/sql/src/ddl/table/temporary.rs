@@ -102,7 +102,7 @@ impl Ddl<'_> {
         let mut binder = self.binder()?;
         binder.describe_only = true;
         let (_, meant) = binder.bind_view_query(query)?;
-        let used = binder.tables.iter().map(|(oid, _)| *oid).chain(meant.iter().map(|meant| meant.oid));
+        let used = binder.table_locks.iter().map(|(oid, _)| *oid).chain(meant.iter().map(|meant| meant.oid));
         if !used.into_iter().any(|oid| is_temporary(&view, oid)) {
             return Ok(create.persistence);
         }

@@ -75,7 +75,7 @@ impl Ddl<'_> {
         let is_own = |info: &Arc<TypeInfo>| {
             matches!(info.kind, TypeKind::Composite(_)) && info.oid < ROW_TYPE_OID_OFFSET
         };
-        let info = declared.user.filter(is_own);
+        let info = declared.user_type.filter(is_own);
         let info =
             info.ok_or_else(|| wrong_object(format!("type {} is not a composite type", name.name())))?;
         self.lock_used_type(Some(&info)).await?;
@@ -151,8 +151,10 @@ impl Ddl<'_> {
         {
             // Ignore lookup errors, because `serial` is not a real type.
             let declared = self.binder()?.resolve_type_name(ty).ok();
-            let column = declared
-                .map(|declared| ColumnInfo { declared: declared.user, ..ColumnInfo::new("", declared.ty) });
+            let column = declared.map(|declared| ColumnInfo {
+                declared: declared.user_type,
+                ..ColumnInfo::new("", declared.ty)
+            });
             if column.is_some_and(|column| has_rows_of(&column, table.oid)) {
                 let message = format!("composite type {} cannot be made a member of itself", table.name);
                 return Err(SqlError::new(sqlstate::INVALID_TABLE_DEFINITION, message));

@@ -34,10 +34,10 @@ impl Ddl<'_> {
 
     async fn attribute(&mut self, attribute: &ColumnDeclaration) -> SqlResult<ColumnInfo> {
         let declared = self.resolve_column_type(&attribute.name, &attribute.ty)?;
-        self.lock_used_type(declared.user.as_ref()).await?;
+        self.lock_used_type(declared.user_type.as_ref()).await?;
         let ty = self.with_collation(declared.ty, attribute.collation.as_ref())?;
         self.lock_collation(ty).await?;
-        Ok(ColumnInfo { declared: declared.user, ..ColumnInfo::new(&attribute.name, ty) })
+        Ok(ColumnInfo { declared: declared.user_type, ..ColumnInfo::new(&attribute.name, ty) })
     }
 
     /// Executes ADD, DROP and ALTER ATTRIBUTE.

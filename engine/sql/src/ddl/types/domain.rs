@@ -29,7 +29,7 @@ impl Ddl<'_> {
             let message = format!("\"{}\" is not a valid base type for a domain", base.ty.name());
             return Err(SqlError::new(sqlstate::DATATYPE_MISMATCH, message));
         }
-        self.lock_used_type(base.user.as_ref()).await?;
+        self.lock_used_type(base.user_type.as_ref()).await?;
         let ty = self.with_collation(base.ty, create.collation.as_ref())?;
         self.lock_collation(ty).await?;
         // The catalog loads domains before tables, so a domain cannot be based on a table's row type.
@@ -37,8 +37,13 @@ impl Ddl<'_> {
         if row.is_some_and(|relation| self.view().relation(relation).is_some()) {
             return Err(SqlError::unsupported("a domain over the row type of a table"));
         }
-        let mut domain =
-            DomainInfo { base: ty, below: base.user, not_null: false, default: None, checks: Vec::new() };
+        let mut domain = DomainInfo {
+            base: ty,
+            below: base.user_type,
+            not_null: false,
+            default: None,
+            checks: Vec::new(),
+        };
         let mut nullable = None;
         let inherited = domain
             .below
