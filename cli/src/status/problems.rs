@@ -10,6 +10,8 @@ use super::report::{Member, Node, PgStatus, Report, Volume};
 
 /// Up to this many problems with the same symptom and remedy are listed one by one.
 const SAME_PROBLEMS_SHOWN: usize = 8;
+/// The text between the volume and the group number in the subject of a protection group's problem.
+const GROUP_IN_SUBJECT: &str = ", protection group ";
 
 /// The urgency of a problem.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Serialize)]
@@ -71,8 +73,8 @@ pub(crate) fn find(report: &Report) -> Vec<Problem> {
     volumes.chain(nodes).chain(members).collect()
 }
 
-/// Shortens a list of problems for text output. Many problems that differ only in their subject, such as thousands of protection
-/// groups on the same failed nodes, become one.
+/// Shortens a list of problems for text output. A problem that many protection groups share, for example because their nodes have
+/// failed, is listed once. Processes are always listed one by one.
 pub(crate) fn summarise(problems: &[Problem]) -> Vec<Problem> {
     let mut counts = BTreeMap::<_, usize>::new();
     problems.iter().for_each(|problem| *counts.entry((&problem.what, &problem.todo)).or_default() += 1);
@@ -81,6 +83,7 @@ pub(crate) fn summarise(problems: &[Problem]) -> Vec<Problem> {
         let key = (&problem.what, &problem.todo);
         match counts.get(&key).copied() {
             Some(..=SAME_PROBLEMS_SHOWN) => shown.push(problem.clone()),
+            Some(_) if !problem.who.contains(GROUP_IN_SUBJECT) => shown.push(problem.clone()),
             Some(count) => {
                 shown.push(Problem {
                     who: format!("{} and {} more", problem.who, count - 1),
@@ -95,7 +98,7 @@ pub(crate) fn summarise(problems: &[Problem]) -> Vec<Problem> {
 }
 
 fn of_volume(volume: &Volume) -> Vec<Problem> {
-    let who = |pg: &PgStatus| format!("volume \"{}\", protection group {}", volume.name, pg.pg);
+    let who = |pg: &PgStatus| format!("volume \"{}\"{GROUP_IN_SUBJECT}{}", volume.name, pg.pg);
     let missing = |pg: &PgStatus| {
         let nodes = pg.segments.iter().filter(|segment| !segment.takes_log);
         nodes.map(|segment| format!("{} in az {}", segment.node, segment.az)).collect::<Vec<_>>().join(", ")
