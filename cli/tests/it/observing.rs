@@ -158,7 +158,7 @@ async fn a_statement_has_one_id_in_all_logs() {
     };
     let batch = word("WHERE id = 7", "batches=");
     wait_until(TIMEOUT, "the batch is in the logs of a quorum and of the engine", || {
-        having("segment", &batch, "written") >= 4 && having("engine", &batch, "durable") == 1
+        having("segment", &batch, "log write") >= 4 && having("engine", &batch, "durable") == 1
     });
     let id = word("count(a)", "statement=");
     // Sum the `pages=` fields instead of counting log lines, because a scan requests many pages at once.

@@ -98,7 +98,7 @@ async fn idle_sessions_outlive_a_switchover_and_a_killed_writer() {
     cluster.start(&["--replicas", "2", "--no-restart"]);
     let (writers, readers) = (cluster.port() + 10, cluster.port() + 20);
     assert!(
-        cluster.supervisor_output().contains(&format!("router {writers} for clients that write")),
+        cluster.supervisor_output().contains(&format!("router {writers} for read-write clients")),
         "{}",
         cluster.supervisor_output()
     );
