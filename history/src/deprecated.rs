@@ -39,8 +39,8 @@ impl Fold {
 impl GroupHistory<'_> {
     #[deprecated(since = "0.3.0", note = "renamed to `reconstruct_page`")]
     pub async fn page(&self, page: PageId, point: Lsn, last: Lsn) -> Result<crate::page::PastPage, PageHistoryError> { self.reconstruct_page(page, point, last).await }
-    #[deprecated(since = "0.3.0", note = "renamed to `unmodified_origin_page`")]
-    pub async fn before_branch(&self, page: PageId, point: Lsn) -> Result<Option<Page>, PageHistoryError> { self.unmodified_origin_page(page, point).await }
+    #[deprecated(since = "0.3.0", note = "renamed to `own_copy_of_origin_page`")]
+    pub async fn before_branch(&self, page: PageId, point: Lsn) -> Result<Option<Page>, PageHistoryError> { self.own_copy_of_origin_page(page, point).await }
     #[deprecated(since = "0.3.0", note = "renamed to `lsns_at_second`")]
     pub async fn points_at(&self, second: u32) -> Result<Vec<Lsn>, ReadError> { self.lsns_at_second(second).await }
 }
@@ -159,8 +159,8 @@ impl<'a> VolumeHistory<'a> {
     pub fn about(&self) -> &VolumeDescription { self.description() }
     #[deprecated(since = "0.3.0", note = "renamed to `archived_lsn`")]
     pub fn archived(&self, pg: PgId) -> Lsn { self.archived_lsn(pg) }
-    #[deprecated(since = "0.3.0", note = "renamed to `unmodified_origin_page`")]
-    pub async fn before_branch(&self, page: PageId, point: Lsn) -> Result<Option<Page>, PageHistoryError> { self.unmodified_origin_page(page, point).await }
+    #[deprecated(since = "0.3.0", note = "renamed to `own_copy_of_origin_page`")]
+    pub async fn before_branch(&self, page: PageId, point: Lsn) -> Result<Option<Page>, PageHistoryError> { self.own_copy_of_origin_page(page, point).await }
     #[deprecated(since = "0.3.0", note = "renamed to `check_restorable`")]
     pub fn check(&self, point: Lsn) -> Result<(), VolumeHistoryError> { self.check_restorable(point) }
     #[deprecated(since = "0.3.0", note = "renamed to `lsn_at_second`")]

@@ -243,7 +243,7 @@ impl<'a> VolumeHistory<'a> {
     /// Returns the page as of the branch point, taken from the branch's own log. The branch must not have
     /// modified the page up to `point`. Returns `None` if the page must be read from the origin, as it always
     /// must for a copy-on-write branch.
-    pub async fn unmodified_origin_page(
+    pub async fn own_copy_of_origin_page(
         &self,
         page: PageId,
         point: Lsn,
@@ -251,7 +251,7 @@ impl<'a> VolumeHistory<'a> {
         let copies =
             self.description.origin.as_ref().is_some_and(|origin| origin.copying != BranchCopyMode::OnWrite);
         match self.group_of(page, point).await? {
-            Some(group) if copies => group.unmodified_origin_page(page, point).await,
+            Some(group) if copies => group.own_copy_of_origin_page(page, point).await,
             _ => Ok(None),
         }
     }

@@ -330,3 +330,9 @@ impl ViewInfo {
     #[deprecated(since = "0.3.0", note = "renamed to `is_security_invoker`")]
     pub fn is_invoker(&self) -> bool { self.is_security_invoker() }
 }
+
+#[rustfmt::skip]
+impl crate::TriggerInfo {
+    #[deprecated(since = "0.3.0", note = "renamed to `deferral_mode`")]
+    pub fn timing(&self) -> crate::ConstraintTiming { self.deferral_mode() }
+}

@@ -113,7 +113,7 @@ fn named(
         let of_schema = |oid| view.relation(oid).is_some_and(|relation| relation.name().0 == namespace);
         let triggers = view.triggers_named(name).into_iter().filter(|one| one.constraint.is_some());
         let triggers = triggers.filter(|one| of_schema(one.relation));
-        found.extend(triggers.map(|one| (one.oid, one.timing().is_deferrable())));
+        found.extend(triggers.map(|one| (one.oid, one.deferral_mode().is_deferrable())));
         if !found.is_empty() {
             return Ok(found);
         }

@@ -11,7 +11,7 @@ use crate::run::{EntryKind, ReadError, RunFault};
 impl GroupHistory<'_> {
     /// Returns the page as of the branch point, for a page that the branch has not modified up to `point`. Returns `None` if there
     /// is no later record for the page either, or if an older build wrote that record without the prior contents.
-    pub async fn unmodified_origin_page(
+    pub async fn own_copy_of_origin_page(
         &self,
         page: PageId,
         point: Lsn,

@@ -152,7 +152,7 @@ fn a_branch_tells_what_its_origin_had_of_pages_that_it_has_logged_since() {
     }
     let history = GroupHistory::new(&archive, group(), list, VolumeStart::Branch(begin));
     let read = |page| block_on(history.reconstruct_page(PageId(page), point, point)).expect("readable");
-    let before = |page| block_on(history.unmodified_origin_page(PageId(page), point)).expect("readable");
+    let before = |page| block_on(history.own_copy_of_origin_page(PageId(page), point)).expect("readable");
     assert!(matches!(read(3), PastPage::Whole(_)));
     for page in [1, 2, 4, 5] {
         assert!(matches!(read(page), PastPage::OnOrigin(chain) if chain.is_empty()), "page {page}");

@@ -45,7 +45,7 @@ pub fn check_pages_equal<B: AsRef<[u8]>>(id: PageId, read_point: Lsn, images: &[
     let Some((first, model)) = images.first() else { return Ok(()) };
     let other = images.iter().find(|(_, image)| image.as_ref() != model.as_ref()).map(|(node, _)| *node);
     check("I5", other.is_none(), || {
-        format!("{id:?} at {read_point} differs between node {first} and node {other:?}")
+        format!("{id:?} at {read_point} differs between node {first} and node {}", other.unwrap_or(*first))
     })
 }
 

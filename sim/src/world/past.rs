@@ -87,7 +87,7 @@ impl World {
                     continue;
                 }
                 if matches!(&found, Ok(PastPage::OnOrigin(chain)) if chain.is_empty()) {
-                    let told = expect_ready(history.unmodified_origin_page(page, point));
+                    let told = expect_ready(history.own_copy_of_origin_page(page, point));
                     let told =
                         told.map_err(|error| Violation { invariant: "I15", what: error.to_string() })?;
                     told.map_or(Ok(()), |told| {

@@ -139,7 +139,7 @@ impl<'a> Archived<'a> {
             PastPage::OnOrigin(changes) => {
                 let own = if changes.is_empty() {
                     let history = Rc::clone(&self.history.borrow());
-                    history.unmodified_origin_page(page, self.origin.lsn).await.map_err(text)?
+                    history.own_copy_of_origin_page(page, self.origin.lsn).await.map_err(text)?
                 } else {
                     None
                 };

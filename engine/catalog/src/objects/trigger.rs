@@ -100,7 +100,7 @@ impl TriggerInfo {
 
     /// Returns the trigger's deferral mode. Only a constraint trigger can be deferred.
     #[must_use]
-    pub fn timing(&self) -> ConstraintTiming {
+    pub fn deferral_mode(&self) -> ConstraintTiming {
         let (deferrable, deferred) = self.constraint.unwrap_or_default();
         ConstraintTiming::from_flags(deferrable, deferred)
     }

@@ -287,7 +287,7 @@ fn event_of(old: Option<&[Datum]>, new: Option<&[Datum]>) -> TriggerEventSet {
 
 /// Whether a constraint trigger is deferred until COMMIT.
 fn is_deferred(one: &BoundTrigger, cx: &ExecCx<'_>) -> bool {
-    let timing = one.info.timing();
+    let timing = one.info.deferral_mode();
     match cx.txn.attached::<DeferredChecks>() {
         Some(deferred) => deferred.is_deferred(one.info.oid, timing),
         None => timing.is_deferred(),
@@ -343,7 +343,7 @@ impl AfterRowEvent {
         for place in &self.places {
             let one = &self.triggers.in_firing_order[*place];
             if is_deferred(one, cx) {
-                later.push((*place, one.info.timing()));
+                later.push((*place, one.info.deferral_mode()));
                 continue;
             }
             call(&self.triggers, one, self.event, rows, moved, cx).await?;

@@ -185,7 +185,7 @@ fn of_constraint(cx: &EvalCx<'_>, constraint: u32, pretty: bool) -> SqlResult<Da
         }
     }
     if let Some(trigger) = view.trigger(constraint).filter(|trigger| trigger.constraint.is_some()) {
-        return Ok(Datum::text(format!("TRIGGER{}", shown_timing(trigger.timing()))));
+        return Ok(Datum::text(format!("TRIGGER{}", shown_timing(trigger.deferral_mode()))));
     }
     Ok(Datum::Null)
 }

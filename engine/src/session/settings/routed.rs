@@ -12,8 +12,8 @@ pub(in crate::session) struct ReportedSettings {
 }
 
 impl ReportedSettings {
-    /// Calls `report` for each setting that changed since the last call, or at first for each non-default one. Skips the settings
-    /// that are reported to every client and those that belong to a transaction.
+    /// Calls `report` for each setting that changed since the last call. The first call reports all non-default settings. Skips
+    /// per-transaction settings and those that are reported to every client.
     pub(in crate::session) fn report(&mut self, settings: &Settings, mut report: impl FnMut(&str, &str)) {
         if self.generation.replace(settings.generation) == Some(settings.generation) {
             return;

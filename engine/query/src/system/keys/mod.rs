@@ -73,7 +73,7 @@ enum Reach {
     All,
 }
 
-/// A key of a system relation.
+/// A column by which rows of a system relation can be looked up without building them all.
 #[derive(Debug)]
 pub(crate) struct Key {
     pub(crate) column: usize,
