@@ -258,6 +258,7 @@ async fn an_overload_that_cannot_be_honoured_is_rejected() {
         "create domain d as text",
         "create function f(d) returns int return 1",
         "create function f(text) returns int return 2",
+        "create function itself(anyelement) returns anyelement language sql as 'select $1'",
     ])
     .await;
     for value in [
@@ -266,7 +267,7 @@ async fn an_overload_that_cannot_be_honoured_is_rejected() {
         "nullif(a, b)",
         "a is distinct from b",
         "case a when b then 1 end",
-        "f(lag(a::d) over ())",
+        "f(itself(a::d))",
     ] {
         assert_eq!(
             c.err(&format!("create view v as select {value} from t")).await.sqlstate,
@@ -275,4 +276,5 @@ async fn an_overload_that_cannot_be_honoured_is_rejected() {
         );
     }
     c.check(&[("select * from earlier", "0"), ("select count(*) from t where a = b", "1")]).await;
+    c.check(&[("select f(lag(a::d) over ()) from t", "1")]).await;
 }
