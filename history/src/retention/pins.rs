@@ -40,6 +40,30 @@ pub async fn pin_branch_point(
     }
 }
 
+/// Whether a branch lacks its pin, given the listing of its origin's folder. Another branch's pin at the same LSN does not count,
+/// because it may be released first. An expiring mark does count: the branch may just have been dropped.
+pub async fn is_pin_lost(
+    archive: &dyn Archive,
+    origin: &Origin,
+    (branch, name): ((ClusterId, VolumeId), &str),
+    folder: &[ObjectInfo],
+) -> Result<bool, ArchiveError> {
+    let counts = |object: &ObjectInfo| match ObjectName::parse(&object.name) {
+        Some(ObjectName::Keep { point, random }) => point == origin.lsn && random == tag(branch),
+        Some(ObjectName::Hold { point, .. }) => point == origin.lsn,
+        _ => false,
+    };
+    if folder.iter().any(counts) {
+        return Ok(false);
+    }
+    // The pins of older builds are identified by their text.
+    let (marks, text) = (
+        retention_marks(archive, (origin.cluster, origin.volume)).await?,
+        format!("{PIN_TEXT_PREFIX}{name}\""),
+    );
+    Ok(!marks.iter().any(|mark| mark.point == origin.lsn && mark.why == text))
+}
+
 /// Replaces the permanent retention mark (pin) of a dropped branch with one that expires at `until` (Unix
 /// time in seconds). Pins from older builds are found by the branch's `name`, if given. Returns whether a pin
 /// existed.
@@ -105,6 +129,9 @@ mod tests {
             let folder =
                 async || archive.list(&volume_folder(cluster, volume)).await.expect("listed").objects;
             pin_branch_point(&archive, &origin, one, "one").await.expect("pinned");
+            for (branch, is_lost) in [((one, "renamed"), false), ((other, "other"), true)] {
+                assert_eq!(is_pin_lost(&archive, &origin, branch, &folder().await).await, Ok(is_lost));
+            }
             pin_branch_point(&archive, &origin, other, "other").await.expect("pinned");
             for was_pinned in [true, false] {
                 assert_eq!(

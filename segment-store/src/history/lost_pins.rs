@@ -2,7 +2,7 @@
 //! mark that keeps a clone's starting point from expiring in the archive of its origin.
 
 use sextant_history::name::volume_folder;
-use sextant_history::retention::{marked_lsns, pin_branch_point};
+use sextant_history::retention::{is_pin_lost, pin_branch_point};
 use sextant_meta::{ClusterView, VolumeInfo};
 use sextant_redo::{BranchCopyMode, Origin, VolumeEpoch, VolumeId};
 
@@ -36,13 +36,17 @@ pub(super) fn dependent_branches(view: &ClusterView, volume: VolumeId) -> Vec<De
 }
 
 impl ArchiveWriter {
-    /// Pins the starting points that have no retention mark. A branch that was dropped meanwhile has left an expiring mark, so it is
-    /// not pinned again.
+    /// Writes the pin of each branch that has lost it.
     pub(super) async fn restore_lost_pins(&self, branches: &[DependentBranch]) -> Result<(), HistoryError> {
         for siblings in branches.chunk_by(|one, other| one.origin.volume == other.origin.volume) {
             let (archive, &Origin { cluster, volume, .. }) = (self.archive().await?, &siblings[0].origin);
-            let marked = marked_lsns(&archive.list(&volume_folder(cluster, volume)).await?.objects);
-            for branch in siblings.iter().filter(|branch| !marked.contains(&branch.origin.lsn)) {
+            let folder = archive.list(&volume_folder(cluster, volume)).await?.objects;
+            for branch in siblings {
+                if !is_pin_lost(&*archive, &branch.origin, ((cluster, branch.id), &branch.name), &folder)
+                    .await?
+                {
+                    continue;
+                }
                 self.ensure_encryption(volume).await?;
                 pin_branch_point(&*archive, &branch.origin, (cluster, branch.id), &branch.name).await?;
                 tracing::warn!(
