@@ -8,7 +8,9 @@ use serde::Serialize;
 use sextant_redo::{BranchCopyMode, ClusterId, Lsn, NodeId, Origin, PgId, SegmentId, VolumeId};
 
 use crate::archive::{Archive, ArchiveError, ObjectInfo};
-use crate::list::{DocumentError, NewestVersion, RunList, StoredNames, VolumeDescription, read_newest};
+use crate::list::{
+    DocumentError, NewestVersion, RunList, StoredNames, VolumeDescription, read_newest, read_newest_in,
+};
 use crate::missing::MissingLog;
 use crate::name::{Group, ObjectName, cluster_of, parse_hex_u64, volume_folder};
 use crate::page::{GroupHistory, VolumeStart};
@@ -242,19 +244,19 @@ async fn missing_description_or_origin(
     archive: &dyn Archive,
     of: (ClusterId, VolumeId),
 ) -> Result<Option<String>, DocumentError> {
-    let Some(about) = read_newest::<VolumeDescription>(archive, &of).await? else {
-        let folder = volume_folder(of.0, of.1);
+    let folder = volume_folder(of.0, of.1);
+    let objects = archive.list(&folder).await?.objects;
+    let Some(about) = read_newest_in::<VolumeDescription>(archive, &of, &objects).await? else {
         // `groups-N.json` is written only after the description, so if it exists, the description was lost.
         let is_record =
             |object: &ObjectInfo| matches!(ObjectName::parse(&object.name), Some(ObjectName::Groups { .. }));
-        return Ok(archive.list(&folder).await?.objects.iter().any(is_record).then(|| {
+        return Ok(objects.iter().any(is_record).then(|| {
             format!(
                 "{folder}/about-*.json is missing, so the volume cannot be restored. Copy it back, or let the volume's storage \
                  nodes write it again"
             )
         }));
     };
-    let objects = archive.list(&volume_folder(of.0, of.1)).await?.objects;
     if let Some(error) = StoredNames::read(archive, of, objects).await?.damage {
         return Ok(Some(format!(
             "{error}. The volume's last change of name may be unknown, so restore it by ID. Its storage nodes write the names again"

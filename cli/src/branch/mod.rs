@@ -21,7 +21,7 @@ use serde::Serialize;
 use sextant_history::archive::ArchiveError;
 use sextant_history::list::{DocumentError, VolumeDescription};
 use sextant_history::retention::{
-    PIN_TEXT_PREFIX, RetentionMark, create_retention_mark, delete_retention_mark, pin_branch_point,
+    RetentionMark, create_retention_mark, delete_retention_mark, pin_branch_point, pin_text,
 };
 use sextant_history::volume::VolumeHistoryError;
 use sextant_meta::{ClusterView, MetaClient, MetaError, VolumeInfo};
@@ -307,7 +307,7 @@ impl BranchPoint {
     ) -> Result<(VolumeInfo, ClusterView), BranchError> {
         // Keep the branch point from expiring with a temporary retention mark. The permanent mark (the pin)
         // needs the new volume's ID, which is not known yet.
-        let kept = self.keep(&format!("{PIN_TEXT_PREFIX}{name}\"")).await?;
+        let kept = self.keep(&pin_text(name)).await?;
         let ((cluster, volume), archive) = (self.source, &self.place.archive);
         let origin =
             Origin { archive: self.place.address.clone(), cluster, volume, lsn: self.point, copying };

@@ -14,7 +14,9 @@ use sextant_redo::Lsn;
 
 pub use clean::{LIST_RETENTION_SECS, delete_garbage, find_garbage, retained_lists};
 pub use keep::{RetentionMark, create_retention_mark, delete_retention_mark, retention_marks};
-pub use pins::{PIN_TEXT_PREFIX, delete_expired_marks, is_pin_lost, pin_branch_point, unpin_branch_point};
+pub use pins::{
+    PIN_TEXT_PREFIX, delete_expired_marks, is_pin_lost, pin_branch_point, pin_text, unpin_branch_point,
+};
 
 use crate::archive::ObjectInfo;
 use crate::list::{RunInfo, RunList, Sweep};

@@ -15,6 +15,12 @@ use crate::name::{ObjectName, volume_folder};
 /// and a closing quote follow.
 pub const PIN_TEXT_PREFIX: &str = "beginning of volume \"";
 
+/// Returns the reason text of the pin of the branch `name`.
+#[must_use]
+pub fn pin_text(name: &str) -> String {
+    format!("{PIN_TEXT_PREFIX}{name}\"")
+}
+
 fn tag((cluster, volume): (ClusterId, VolumeId)) -> u64 {
     cluster.0 as u64 ^ volume.0
 }
@@ -31,7 +37,7 @@ pub async fn pin_branch_point(
         (origin.cluster, origin.volume),
         origin.lsn,
         tag(branch),
-        &format!("{PIN_TEXT_PREFIX}{name}\""),
+        &pin_text(name),
     )
     .await
     {
@@ -57,10 +63,7 @@ pub async fn is_pin_lost(
         return Ok(false);
     }
     // The pins of older builds are identified by their text.
-    let (marks, text) = (
-        retention_marks(archive, (origin.cluster, origin.volume)).await?,
-        format!("{PIN_TEXT_PREFIX}{name}\""),
-    );
+    let (marks, text) = (retention_marks(archive, (origin.cluster, origin.volume)).await?, pin_text(name));
     Ok(!marks.iter().any(|mark| mark.point == origin.lsn && mark.why == text))
 }
 
@@ -76,9 +79,8 @@ pub async fn unpin_branch_point(
     let (folder, point) = (volume_folder(origin.cluster, origin.volume), origin.lsn);
     let marks = retention_marks(archive, (origin.cluster, origin.volume)).await?;
     let own = format!("{folder}/{}", ObjectName::Keep { point, random: tag(branch) });
-    let is_named = |mark: &&RetentionMark| {
-        mark.point == point && name.is_some_and(|name| mark.why == format!("{PIN_TEXT_PREFIX}{name}\""))
-    };
+    let is_named =
+        |mark: &&RetentionMark| mark.point == point && name.is_some_and(|name| mark.why == pin_text(name));
     let Some(mark) = marks.iter().find(|mark| mark.object == own).or_else(|| marks.iter().find(is_named))
     else {
         return Ok(false);
