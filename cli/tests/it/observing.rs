@@ -157,8 +157,10 @@ async fn a_statement_has_one_id_in_all_logs() {
         logs(role).iter().filter(|line| line.contains(word) && line.contains(text)).count()
     };
     let batch = word("WHERE id = 7", "batches=");
+    // On a busy machine, a warning about a slow operation replaces the debug line.
     wait_until(TIMEOUT, "the batch is in the logs of a quorum and of the engine", || {
-        having("segment", &batch, "log write") >= 4 && having("engine", &batch, "durable") == 1
+        having("segment", &batch, "log write") >= 4
+            && having("engine", &batch, "log is durable") + having("engine", &batch, "slow log write") == 1
     });
     let id = word("count(a)", "statement=");
     // Sum the `pages=` fields instead of counting log lines, because a scan requests many pages at once.
@@ -169,8 +171,8 @@ async fn a_statement_has_one_id_in_all_logs() {
     // Storage nodes may serve more pages than the engine read, because some pages are requested from two
     // nodes.
     wait_until(TIMEOUT, "the pages are in the logs of both sides", || {
-        let asked = pages("engine", "pages read from storage");
-        asked > 20 && pages("segment", "pages are served") >= asked
+        let asked = pages("engine", "read from storage");
+        asked > 20 && pages("segment", "read of multiple pages") >= asked
     });
     cluster.stop();
 }

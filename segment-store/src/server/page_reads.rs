@@ -92,7 +92,7 @@ impl ReadServer {
             if time >= SLOW_OPERATION_THRESHOLD {
                 tracing::warn!(statement, pages = count, ms, "slow read of multiple pages");
             } else {
-                tracing::debug!(statement, pages = count, ms, "pages are served");
+                tracing::debug!(statement, pages = count, ms, "served a read of multiple pages");
             }
             task.replies.push(ticket, &reply);
             drop(turn);
