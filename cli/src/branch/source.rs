@@ -57,7 +57,7 @@ fn reporter() -> impl Fn(Duration, u64) {
         if waited > reported.get() + REPORT {
             reported.set(waited);
             eprintln!(
-                "sextant: waiting for the archive, which lacks {} MiB of the newest log",
+                "sextant: waiting for the archive, which lacks at most {} MiB of the newest log",
                 lacking >> 20
             );
         }

@@ -86,7 +86,7 @@ pub(super) async fn keep(Keep { volume, name, at, how }: &Keep) -> Result<(), Hi
 
 /// Prints the restore points.
 pub(super) async fn list(options: &Options) -> Result<(), HistoryError> {
-    let archive = options.open().await?;
+    let archive = options.open_existing().await?;
     let mut points = points(&archive).await?;
     for of_volume in points.chunk_by_mut(|a, b| (a.cluster, a.id) == (b.cluster, b.id)) {
         // List restore points even if their volume's archived log is unreadable, so that the operator can
@@ -106,7 +106,7 @@ pub(super) async fn release(Release { name, yes, options }: &Release) -> Result<
     if name.starts_with(PIN_TEXT_PREFIX) && !yes {
         return Err(HistoryError::Needed { name: name.clone() });
     }
-    let archive = options.open().await?;
+    let archive = options.open_existing().await?;
     let mut released = points(&archive).await?;
     released.retain(|point| point.name == *name);
     if released.is_empty() {

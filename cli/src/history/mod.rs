@@ -73,6 +73,15 @@ impl Options {
         self.keys.start_for(&self.address()).await?;
         Ok(archive::open(&self.address())?)
     }
+
+    /// Like `open`, but rejects an empty location, such as an unmounted folder. Storage nodes create their cluster's folder at startup.
+    async fn open_existing(&self) -> Result<EncryptedArchive, HistoryError> {
+        let archive = self.open().await?;
+        if archive.list("").await?.folders.is_empty() {
+            return Err(HistoryError::Empty { address: self.address() });
+        }
+        Ok(archive)
+    }
 }
 
 /// A failure of `sextant history`. Nothing was changed unless the message states otherwise.
@@ -105,7 +114,7 @@ pub(crate) enum HistoryError {
     )]
     NotLost,
     #[error(
-        "{address} contains no archive, so nothing was verified. Check the address, and that the folder is mounted"
+        "{address} contains no archive. Check the address, and that the folder is mounted"
     )]
     Empty { address: String },
     #[error("cannot print: {0}")]
@@ -156,15 +165,11 @@ pub(crate) async fn run(verb: Verb) -> Result<bool, HistoryError> {
         Verb::Init(init) => return init::run(init).await.map(|()| true),
         Verb::ChangeKey(change) => return change_key::run(change).await.map(|()| true),
     };
-    let archive = options.open().await?;
+    let is_status = matches!(verb, Verb::Status(_));
+    let archive = if is_status { options.open().await? } else { options.open_existing().await? };
     let volumes = list_volumes(&archive).await?;
-    // Storage nodes create their cluster's folder at startup, so an archive without folders is not in use and
-    // must not pass verification.
-    if matches!(verb, Verb::Verify(_)) && archive.list("").await?.folders.is_empty() {
-        return Err(HistoryError::Empty { address: options.address() });
-    }
     // Print the readable volumes before reporting those whose key is missing.
-    let (mut locked, is_status) = (None, matches!(verb, Verb::Status(_)));
+    let mut locked = None;
     let (mut status, mut checked) = (Status::default(), Checked { ok: true, groups: Vec::new() });
     for volume in volumes {
         let looked = match is_status {

@@ -204,9 +204,10 @@ async fn an_archive_that_is_unmounted_is_named_and_a_lost_one_is_begun_anew() {
         || sextant(&cluster, &["health"]).is_err_and(|output_text| output_text.contains("marker is missing"));
     wait_until(TIMEOUT, "health names the archive", is_named);
     assert_eq!(std::fs::read_dir(&archive).expect("a folder").count(), 0, "nothing is written there");
-    let refusal =
-        sextant(&cluster, &["history", "verify"]).expect_err("an empty folder is no intact archive");
-    assert!(refusal.contains("contains no archive"), "{refusal}");
+    for verb in ["verify", "kept"] {
+        let refusal = sextant(&cluster, &["history", verb]).expect_err("an empty folder is no archive");
+        assert!(refusal.contains("contains no archive"), "{refusal}");
+    }
     sextant(&cluster, &["history", "init", "--yes"]).expect("begun anew");
     sextant(&cluster, &["history", "keep", "main", "--name", "again"]).expect("archived");
     wait_until(TIMEOUT, "the starting points of the clones are retained again", || {
