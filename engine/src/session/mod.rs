@@ -357,6 +357,9 @@ impl Session {
             Ok(message) => message,
             Err(error) => return Box::pin(self.handle_decode_error(frame.tag, error, wire)).await,
         };
+        if self.portals.is_unnamed_ready() && !self.skipping && delays_unnamed_portal(&message) {
+            Box::pin(self.open_unnamed_portal(wire)).await?;
+        }
         match message {
             FrontendMessage::Query(_) | FrontendMessage::FunctionCall(_) if self.skipping => {}
             FrontendMessage::Query(sql) => {
@@ -382,15 +385,28 @@ impl Session {
         self.in_cycle = true;
         self.begin_request();
         match self.extended(message, wire).await {
-            Err(Failure::Sql(error)) => {
-                self.skipping = true;
-                self.send_error(&error, wire)?;
-                // Send the error now, because a client that uses Flush instead of Sync is waiting for it.
-                wire.flush().await?;
-                Ok(())
-            }
+            Err(Failure::Sql(error)) => self.fail_pipeline(&error, wire).await,
             other => other,
         }
+    }
+
+    /// Reports an error, and skips the messages up to the next Sync.
+    async fn fail_pipeline(&mut self, error: &SqlError, wire: &mut Wire) -> Result<(), Failure> {
+        self.skipping = true;
+        self.send_error(error, wire)?;
+        // Send the error now, because a client that uses Flush instead of Sync is waiting for it.
+        Ok(wire.flush().await?)
+    }
+
+    /// Takes the snapshot of the unnamed portal. Bind leaves that to Execute, which nearly always follows at once.
+    async fn open_unnamed_portal(&mut self, wire: &mut Wire) -> Result<(), Failure> {
+        let mut portal = self.portals.take("")?;
+        self.restart_statement_timeout();
+        if let Err(error) = self.open_portal(&mut portal, wire).await {
+            return self.fail_pipeline(&error, wire).await;
+        }
+        self.portals.put("", portal);
+        Ok(())
     }
 
     /// Prepares for a new request: clears a stale cancel request, applies changed settings and starts the timeout.
@@ -488,3 +504,14 @@ fn protocol_violation(message: &str) -> Failure {
 pub use self::NotificationHub as Hub;
 #[deprecated(since = "0.3.0", note = "renamed to `TerminationReason`")]
 pub use self::TerminationReason as End;
+
+/// Whether other statements can run between this message and the Execute of the unnamed portal.
+fn delays_unnamed_portal(message: &FrontendMessage<'_>) -> bool {
+    match message {
+        FrontendMessage::Execute { portal, .. } => !portal.is_empty(),
+        _ => matches!(
+            message,
+            FrontendMessage::Sync | FrontendMessage::Flush | FrontendMessage::FunctionCall(_)
+        ),
+    }
+}

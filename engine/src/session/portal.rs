@@ -231,6 +231,11 @@ impl Portals {
         found.ok_or_else(|| Portals::missing(name))
     }
 
+    /// Whether the unnamed portal is bound but has not started.
+    pub(super) fn is_unnamed_ready(&self) -> bool {
+        matches!(self.unnamed, Some(Portal { progress: Progress::Ready(_), .. }))
+    }
+
     /// Takes a portal out to run it; [`Portals::put`] brings it back.
     pub(super) fn take(&mut self, name: &str) -> SqlResult<Portal> {
         let found = match name {

@@ -173,7 +173,7 @@ async fn a_portal_is_fetched_in_parts() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn a_named_portal_reads_as_of_its_bind() {
+async fn a_portal_reads_as_of_its_bind() {
     let front = Front::start().await;
     let client = front.connect().await;
     client.batch_execute(TABLE).await.unwrap();
@@ -186,6 +186,10 @@ async fn a_named_portal_reads_as_of_its_bind() {
     raw.ask(&query("insert into t values (3, 'by this session')")).await;
     assert_eq!(raw.ask(&[execute("p", 0), sync()].concat()).await.0, "DCZ");
     assert_eq!(raw.ask(&query("select id from t")).await.0, "TDDDCZ");
+    let open = [parse("", "select id from t"), bind("", "", &[]), sync()].concat();
+    assert_eq!(raw.ask(&open).await.0, "12Z");
+    client.batch_execute("delete from t where id = 1").await.unwrap();
+    assert_eq!(raw.ask(&[execute("", 0), sync()].concat()).await.0, "DDDCZ");
 }
 
 #[tokio::test(flavor = "multi_thread")]
