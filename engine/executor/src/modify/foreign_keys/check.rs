@@ -86,16 +86,17 @@ pub(super) async fn lock_referenced_row(
         skip_updated: false,
     };
     let mut bytes = Vec::new();
+    // An old snapshot may see both a row that has since been deleted and the transaction's own row with the same key. Locking the
+    // deleted one raises the serialization failure.
+    let mut is_present = false;
     for (id, _) in found {
         if lock_row(cx, parent, locking, id, &mut bytes).await?.is_some() {
             let wanted = |n| link.foreign_key.parent_columns.contains(&n);
             let row = stored::decode(parent, id, &bytes, wanted).await?;
-            if same_key(link, &link.key_from_referenced_row(&row), key) {
-                return Ok(());
-            }
+            is_present |= same_key(link, &link.key_from_referenced_row(&row), key);
         }
     }
-    Err(not_there(of, key))
+    if is_present { Ok(()) } else { Err(not_there(of, key)) }
 }
 
 /// The deferred form of [`lock_referenced_row`], for a key that an earlier statement inserted. The check passes if the referencing
