@@ -80,7 +80,7 @@ use sextant_tables::txn::{RunningTransactions, Snapshot, Transaction};
 use sextant_tables::yielding;
 use sextant_values::crypt::crypt;
 use sextant_values::xid::{PgSnapshot, xid8_to_datum};
-use sextant_values::{Datum, Record, SqlError, SqlResult};
+use sextant_values::{Datum, SqlError, SqlResult};
 use sextant_volume::BoxFuture;
 pub(crate) use spill::hash_budget;
 pub use subplan_cache::SubplanCache;
@@ -123,7 +123,7 @@ pub enum EpqTuple {
     /// A table row: the table's OID, the row id and the encoded row version.
     Version(Option<(u32, RowId, Vec<u8>)>),
     /// A copy of the row of a FROM item that has no row ids, such as a function.
-    Copy(Option<Arc<Record>>),
+    Copy(Option<Vec<Datum>>),
 }
 
 /// The outcome of one attempt to evaluate an expression.

@@ -2,16 +2,16 @@
 //! time.
 //!
 //! Under READ COMMITTED, a row that another transaction changed after the snapshot was taken is recomputed from the newest
-//! versions of its source rows (EvalPlanQual); at higher isolation levels, `lock_row` fails instead. The recheck runs the child
-//! plan with each table reduced to that one row. If the plan returns nothing, the row is skipped. Otherwise the new row takes the
+//! versions of its source rows (EvalPlanQual); at higher isolation levels, `lock_row` fails instead. The recheck runs the
+//! query with each table reduced to that one row. If the plan returns nothing, the row is skipped. Otherwise the new row takes the
 //! old row's position in the output, as in PostgreSQL.
 
 use std::collections::VecDeque;
 use std::sync::Arc;
 
 use sextant_catalog::{RowBatch, TableInfo};
-use sextant_query::bind::{LockMark, LockMarkKind, RowLocking};
-use sextant_query::plan::Plan;
+use sextant_query::bind::{LockMarkKind, RowLocking};
+use sextant_query::plan::RowMarks;
 use sextant_tables::table::{LockOutcome, RowId};
 use sextant_tables::txn::{RowLock, TxnError};
 use sextant_values::{Datum, SqlError, SqlResult, sqlstate};
@@ -52,15 +52,14 @@ pub(super) async fn lock_row(
 
 /// The executor node that locks the rows of a query result, like PostgreSQL's LockRows.
 pub struct LockRowsNode {
-    plan: Arc<Plan>,
     input: Node,
-    marks: Arc<Vec<LockMark>>,
+    marks: Arc<RowMarks>,
     found: VecDeque<Vec<Datum>>,
 }
 
 impl LockRowsNode {
-    pub(super) fn new(input: Node, plan: Arc<Plan>, marks: Arc<Vec<LockMark>>) -> LockRowsNode {
-        LockRowsNode { input, plan, marks, found: VecDeque::new() }
+    pub(super) fn new(input: Node, marks: Arc<RowMarks>) -> LockRowsNode {
+        LockRowsNode { input, marks, found: VecDeque::new() }
     }
 
     /// Hints that the consumer will stop early; see [`Node::hint_early_stop`].
@@ -86,19 +85,20 @@ impl LockRowsNode {
     }
 
     async fn lock(&self, row: Vec<Datum>, cx: &mut ExecCx<'_>) -> SqlResult<Option<Vec<Datum>>> {
-        let mut parts = Vec::with_capacity(self.marks.len());
+        let marked = self.mark_row(&row);
+        let mut parts = Vec::with_capacity(self.marks.marks.len());
         let mut changed = false;
-        for mark in self.marks.iter() {
+        for mark in &self.marks.marks {
             let row = match &mark.kind {
-                LockMarkKind::Copy => EpqTuple::Copy(match &row[mark.row_identity_column] {
-                    Datum::Record(whole) => Some(whole.clone()),
-                    _ => None,
-                }),
+                LockMarkKind::Copy { width } => {
+                    let copy = &marked[mark.row_identity_column..][..*width];
+                    EpqTuple::Copy((!copy[0].is_null()).then(|| copy.to_vec()))
+                }
                 LockMarkKind::Rows { tables, table, locking } => {
-                    let oid = table.map_or(Some(0), |column| row[column].as_i64());
+                    let oid = table.map_or(Some(0), |column| marked[column].as_i64());
                     let table = oid.and_then(|oid| tables.get(&(oid as u32)));
                     let mut part = None;
-                    if let Some((id, table)) = row[mark.row_identity_column].as_i64().zip(table) {
+                    if let Some((id, table)) = marked[mark.row_identity_column].as_i64().zip(table) {
                         let (id, mut bytes) = (RowId(id as u64), Vec::new());
                         match *locking {
                             Some(locking) => match lock_row(cx, table, locking, id, &mut bytes).await? {
@@ -114,13 +114,25 @@ impl LockRowsNode {
             };
             parts.push(EpqRow { alias: mark.alias.clone(), row });
         }
-        if changed { self.recheck(&parts, cx).await } else { Ok(Some(row)) }
+        if changed { self.recheck(&parts, &marked, cx).await } else { Ok(Some(row)) }
     }
 
     /// Recomputes an output row from the given versions of its source rows (EvalPlanQual).
-    async fn recheck(&self, parts: &[EpqRow], cx: &mut ExecCx<'_>) -> SqlResult<Option<Vec<Datum>>> {
+    async fn recheck(
+        &self,
+        parts: &[EpqRow],
+        old: &[Datum],
+        cx: &mut ExecCx<'_>,
+    ) -> SqlResult<Option<Vec<Datum>>> {
         let mut cx = ExecCx { epq_rows: parts, ..cx.reborrow() };
-        let made = Node::new(&self.plan).next_boxed(&mut cx).await?;
-        Ok(made.and_then(|batch| batch.into_rows().next()))
+        let made = Node::new(self.marks.recheck_plan()).next_boxed(&mut cx).await?;
+        let Some(row) = made.and_then(|batch| batch.into_rows().next()) else { return Ok(None) };
+        let (new, semi_joins) = (self.mark_row(&row), &self.marks.semi_joins);
+        let holds = cx.eval_with_retry(&mut |eval| semi_joins.holds(&new, old, eval)).await?;
+        Ok(holds.then_some(row))
+    }
+
+    fn mark_row(&self, row: &[Datum]) -> Vec<Datum> {
+        self.marks.columns.iter().map(|n| row[*n].clone()).collect()
     }
 }

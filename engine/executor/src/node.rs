@@ -157,9 +157,7 @@ impl Node {
                 Node::Window(Box::new(WindowNode::new(new(input), windowing.clone())))
             }
             Plan::Sort(input, keys) => Node::Sort(Box::new(SortNode::new(new(input), keys.clone()))),
-            Plan::Lock(input, marks) => {
-                Node::Lock(Box::new(LockRowsNode::new(new(input), input.clone(), marks.clone())))
-            }
+            Plan::Lock(input, marks) => Node::Lock(Box::new(LockRowsNode::new(new(input), marks.clone()))),
             Plan::Copied(input, alias) => {
                 Node::RowMarkCopy(Box::new(RowMarkCopyNode::new(new(input), alias.clone())))
             }

@@ -3,7 +3,7 @@
 //! node returns that copy.
 
 use sextant_catalog::RowBatch;
-use sextant_values::{Datum, SqlResult};
+use sextant_values::SqlResult;
 
 use super::node::Node;
 use super::{EpqTuple, ExecCx};
@@ -28,10 +28,8 @@ impl RowMarkCopyNode {
         if std::mem::replace(&mut self.is_done, true) {
             return Ok(None);
         }
-        let mut row = whole.values.clone();
-        row.push(Datum::Record(whole.clone()));
-        let mut batch = RowBatch::new(row.len());
-        batch.push(row);
+        let mut batch = RowBatch::new(whole.len());
+        batch.push(whole.iter().cloned());
         Ok(Some(batch))
     }
 }

@@ -41,7 +41,7 @@ pub struct CorrelatedSubquery {
     /// The working tables of enclosing recursive CTEs that the subquery reads. Its results are valid for only one of their
     /// iterations.
     pub outer_working_tables: Vec<Arc<WorkingTable>>,
-    rewrites: RewriteMode,
+    pub(crate) rewrites: RewriteMode,
     planned: OnceLock<PlannedSubquery>,
 }
 

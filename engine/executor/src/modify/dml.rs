@@ -228,7 +228,7 @@ impl ModifyTable {
             ModifyKind::Merge(merge) => ("Merge", &merge.joined_rows),
         };
         match rows {
-            TargetRows::Scan(scan) | TargetRows::Current(scan, _) => {
+            TargetRows::Scan(scan, _) | TargetRows::Current(scan, _) => {
                 shown.add_modify_table(verb, &self.table.name, self.place(), &Plan::Scan(scan.clone()));
             }
             TargetRows::Joined(plan, ..) => {

@@ -6,7 +6,7 @@ use sextant_catalog::{RowBatch, TableInfo, stored};
 use sextant_query::bind::{ForeignKeyGraph, TargetRowSource};
 use sextant_query::expr::Expr;
 use sextant_query::plan;
-use sextant_query::plan::{Instrumentation, NodeStatistics, Plan, Scan};
+use sextant_query::plan::{Instrumentation, NodeStatistics, Plan, Scan, SemiJoinRecheck};
 use sextant_query::session::debug_switches::RewriteMode;
 use sextant_tables::table::{LockOutcome, RowId};
 use sextant_tables::txn::{LockWait, RowLock};
@@ -23,12 +23,12 @@ use crate::scan::{DecodeRows, Scanner};
 #[derive(Debug)]
 pub enum TargetRows {
     /// A scan of the target table alone.
-    Scan(Arc<Scan>),
+    Scan(Arc<Scan>, SemiJoinRecheck),
     /// WHERE CURRENT OF: the row of the target table on which the named cursor is positioned.
     Current(Arc<Scan>, String),
     /// A plan that returns the target's columns, the row id and any extra columns. The expression over those columns
     /// rechecks a concurrently updated row.
-    Joined(Plan, Option<Expr>, TargetRowExtraColumns),
+    Joined(Plan, Option<Expr>, TargetRowExtraColumns, SemiJoinRecheck),
 }
 
 /// Describes the extra columns that follow a target row and its id.
@@ -57,16 +57,19 @@ impl TargetRows {
         looked_at: Option<&[usize]>,
         rewrites: RewriteMode,
     ) -> TargetRows {
-        let scan = |alias, filter| {
+        let scan = |alias, filter, mut fetched: Vec<usize>| {
             let all: Vec<usize> = (0..table.columns.len()).collect();
-            plan::plan_target_scan(table.clone(), alias, filter, looked_at.unwrap_or(&all), rewrites)
+            fetched.extend(looked_at.unwrap_or(&all));
+            plan::plan_target_scan(table.clone(), alias, filter, &fetched, rewrites)
         };
         match found {
-            TargetRowSource::SingleTable { alias, filter } => TargetRows::Scan(scan(alias, filter)),
-            TargetRowSource::CurrentOf { cursor, alias, filter } => {
-                TargetRows::Current(scan(alias, filter), cursor)
+            TargetRowSource::SingleTable { alias, filter, semi_joins } => {
+                TargetRows::Scan(scan(alias, filter, semi_joins.columns().collect()), semi_joins)
             }
-            TargetRowSource::Joined { rel, mut condition, divided } => {
+            TargetRowSource::CurrentOf { cursor, alias, filter } => {
+                TargetRows::Current(scan(alias, filter, Vec::new()), cursor)
+            }
+            TargetRowSource::Joined { rel, mut condition, semi_joins, divided } => {
                 let mut columns: Vec<usize> = looked_at.map(<[usize]>::to_vec).unwrap_or_default();
                 condition.iter().for_each(|condition| condition.collect_columns(&mut columns));
                 let own = table.columns.len();
@@ -76,24 +79,29 @@ impl TargetRows {
                 let needed = |n| n <= last || looked_at.is_none() || columns.contains(&n);
                 let needed = (0..rel.width()).map(needed).collect();
                 let beside = TargetRowExtraColumns { table: divided, others: rel.width() > last + 1 };
-                TargetRows::Joined(plan::plan_for_needed_columns(rel, needed, rewrites), condition, beside)
+                TargetRows::Joined(
+                    plan::plan_for_needed_columns(rel, needed, rewrites),
+                    condition,
+                    beside,
+                    semi_joins,
+                )
             }
         }
     }
 
     /// Whether a join may return the same target row more than once.
     pub(crate) fn may_repeat(&self) -> bool {
-        matches!(self, TargetRows::Joined(_, _, beside) if beside.others)
+        matches!(self, TargetRows::Joined(_, _, beside, _) if beside.others)
     }
 
     pub fn open_reader(&self, table: &TableInfo, watch: Option<&Instrumentation>) -> TargetRowReader {
         match self {
-            TargetRows::Scan(scan) => {
+            TargetRows::Scan(scan, _) => {
                 let seen = watch.map(|watch| watch.node_statistics(Arc::as_ptr(scan).addr()));
                 TargetRowReader::Scan(Box::new(Scanner::new(scan.clone())), seen)
             }
             TargetRows::Current(scan, cursor) => TargetRowReader::Current(scan.clone(), Some(cursor.clone())),
-            TargetRows::Joined(plan, _, beside) => {
+            TargetRows::Joined(plan, _, beside, _) => {
                 TargetRowReader::Joined(Node::instrumented(plan, watch), table.columns.len(), beside.table)
             }
         }
@@ -101,6 +109,22 @@ impl TargetRows {
 
     /// Rechecks the newest version of a row, and returns it with the previously joined columns. Returns `None` if it no longer
     /// satisfies the condition.
+    async fn recheck(
+        &self,
+        leaf: &LeafTable,
+        version: (RowId, &[u8]),
+        seen: &[Datum],
+        cx: &mut ExecCx<'_>,
+    ) -> SqlResult<Option<Vec<Datum>>> {
+        let Some(row) = self.newest(leaf, version, seen, cx).await? else { return Ok(None) };
+        let (TargetRows::Scan(_, semi_joins) | TargetRows::Joined(.., semi_joins)) = self else {
+            return Ok(Some(row));
+        };
+        let holds = cx.eval_with_retry(&mut |eval| semi_joins.holds(&row, seen, eval)).await?;
+        Ok(holds.then_some(row))
+    }
+
+    /// Decodes the newest version of a row, and returns it if it satisfies the condition by itself.
     async fn newest(
         &self,
         leaf: &LeafTable,
@@ -109,12 +133,12 @@ impl TargetRows {
         cx: &mut ExecCx<'_>,
     ) -> SqlResult<Option<Vec<Datum>>> {
         let condition = match self {
-            TargetRows::Scan(scan) | TargetRows::Current(scan, _) => {
+            TargetRows::Scan(scan, _) | TargetRows::Current(scan, _) => {
                 let mut newest = RowBatch::new(seen.len());
                 let is_meant = scan.decode_newest(id, bytes, cx, &mut newest).await?;
                 return Ok(is_meant.then(|| newest.row(0).to_vec()));
             }
-            TargetRows::Joined(_, condition, _) => condition,
+            TargetRows::Joined(_, condition, ..) => condition,
         };
         let mut row = leaf.to_target_layout(decode_newest(&leaf.table, id, bytes, cx).await?);
         row.extend_from_slice(&seen[row.len()..]);
@@ -278,7 +302,7 @@ impl Target<'_> {
         Ok(match outcome {
             LockOutcome::Locked => TargetVersion::Seen,
             LockOutcome::Updated => {
-                let newest = Box::pin(self.rows.newest(self.leaf, (self.id, bytes), self.seen, cx)).await?;
+                let newest = Box::pin(self.rows.recheck(self.leaf, (self.id, bytes), self.seen, cx)).await?;
                 newest.map_or(TargetVersion::Gone, TargetVersion::Newest)
             }
             LockOutcome::Gone => TargetVersion::Gone,

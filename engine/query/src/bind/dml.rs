@@ -19,6 +19,7 @@ use super::view::{DmlKind, DmlTarget};
 use super::{Binder, BoundCheck, RowSecurityChecks, Scope, TypedExpr, undefined_column};
 use crate::Column;
 use crate::expr::Expr;
+use crate::plan::SemiJoinRecheck;
 
 /// A bound RETURNING list: expressions over the target row and any joined columns, and the description of the result columns.
 #[derive(Debug, Default)]
@@ -31,12 +32,12 @@ pub struct Returning {
 #[derive(Debug)]
 pub enum TargetRowSource {
     /// By scanning only the target table.
-    SingleTable { alias: String, filter: Option<Expr> },
+    SingleTable { alias: String, filter: Option<Expr>, semi_joins: SemiJoinRecheck },
     /// WHERE CURRENT OF: the cursor's current row, if it passes `filter`.
     CurrentOf { cursor: String, alias: String, filter: Option<Expr> },
     /// By a query that returns the target's columns, the row ID, and then the columns of other relations. `condition` is over all
     /// of these. If `divided` is set, the OID of the partition or child table follows the row ID.
-    Joined { rel: Rel, condition: Option<Expr>, divided: bool },
+    Joined { rel: Rel, condition: Option<Expr>, semi_joins: SemiJoinRecheck, divided: bool },
 }
 
 #[derive(Debug)]
@@ -195,12 +196,14 @@ impl Binder<'_> {
         let filter = Expr::from_conjuncts(target.conditions().into_iter().chain(own.clone()).collect());
         let of_views = target.view_filter().filter(|_| !target.is_behind_barrier());
         let wanted = Expr::from_conjuncts(of_views.into_iter().chain(own).collect());
+        let mut semi_joins = SemiJoinRecheck::default();
+        let rechecked = semi_joins.add(wanted.clone(), &mut |column| column);
         let rel = match others {
             None if target.parts.is_none()
                 && !self.uses_system_columns
                 && !filter.as_ref().is_some_and(Expr::may_suspend) =>
             {
-                return TargetRowSource::SingleTable { alias: target.alias.clone(), filter };
+                return TargetRowSource::SingleTable { alias: target.alias.clone(), filter, semi_joins };
             }
             None => match wanted {
                 Some(filter) => Rel::Filter(Box::new(self.rows_to_change(target)), filter),
@@ -211,18 +214,15 @@ impl Binder<'_> {
                 Rel::Join { kind: JoinKind::Inner, left, right, on: wanted }
             }
         };
-        TargetRowSource::Joined { rel, condition: filter, divided: target.parts.is_some() }
+        let condition =
+            Expr::from_conjuncts(target.barrier_condition().into_iter().chain(rechecked).collect());
+        TargetRowSource::Joined { rel, condition, semi_joins, divided: target.parts.is_some() }
     }
 
     /// Returns the target rows that the statement may modify, after row-level security and security barriers.
     pub(super) fn rows_to_change(&mut self, target: &DmlTarget) -> Rel {
         let rows = self.with_ids(target);
-        let seen = if target.is_behind_barrier() {
-            target.conditions()
-        } else {
-            Expr::from_conjuncts(target.policy_filters.clone())
-        };
-        match seen {
+        match target.barrier_condition() {
             Some(seen) => Rel::SecurityBarrier(Box::new(rows), seen),
             None => rows,
         }
@@ -261,6 +261,15 @@ impl Binder<'_> {
 }
 
 impl DmlTarget {
+    /// Returns the condition of row-level security and security barriers, which precedes all others.
+    fn barrier_condition(&self) -> Option<Expr> {
+        if self.is_behind_barrier() {
+            self.conditions()
+        } else {
+            Expr::from_conjuncts(self.policy_filters.clone())
+        }
+    }
+
     /// Returns the scope of a statement whose run-time row holds the target's columns, the row's location, and then the columns of
     /// `others`.
     pub(super) fn joined_with(&self, others: Scope) -> SqlResult<DmlScope> {

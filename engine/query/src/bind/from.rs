@@ -95,21 +95,15 @@ impl Binder<'_> {
             FromItem::Function { functions, ordinality, alias, columns, .. } => {
                 let alias = alias.as_ref();
                 locks.refuse(alias.map_or("", |alias| &alias.name), "a function")?;
-                let copied = |found: (Rel, Scope)| {
-                    let name =
-                        found.1.columns.first().map_or_else(String::new, |column| column.table_alias.clone());
-                    locks.with_row_copy(found, &name)
-                };
                 if let ([(function, _)], false) = (&functions[..], *ordinality)
                     && let ExprKind::Call(call) = &function.kind
                     && call.args.is_empty()
                     && let Some(relation) = system::relation_of_function(call.name.schema(), call.name.name())
                 {
-                    return aliased(of_system(relation, &self.catalog_snapshot, call.name.name()), alias)
-                        .map(copied);
+                    return aliased(of_system(relation, &self.catalog_snapshot, call.name.name()), alias);
                 }
                 let functions = TableFunctions { functions, ordinality: *ordinality, alias, columns };
-                self.table_functions(&functions).map(copied)
+                self.table_functions(&functions)
             }
             FromItem::Query { lateral, query, alias, at } => {
                 let name = alias.as_ref().map_or("", |alias| &alias.name);
@@ -217,7 +211,6 @@ impl Binder<'_> {
             left = self.join(left, (right, args), (kind, condition), locks)?;
             if let Some(alias) = alias {
                 locks.refuse(&alias.name, "a join")?;
-                locks.refuse_above("a join with an alias")?;
                 left = self.alias_join(at, left, alias)?;
             }
         }
@@ -241,9 +234,9 @@ impl Binder<'_> {
         let right = if !swap && kind != JoinKind::Inner { self.with_presence(right) } else { right };
         let mut left_out = Vec::new();
         if kind != JoinKind::Inner {
-            let lacking = [(swap || kind == JoinKind::Full, &left.1), (!swap, &right.1)];
-            for (_, scope) in lacking.iter().filter(|(lacks, _)| *lacks) {
-                locks.refuse_nullable(&scope.columns)?;
+            let lacking = [(swap || kind == JoinKind::Full, &left), (!swap, &right)];
+            for (_, (rel, scope)) in lacking.iter().filter(|(lacks, _)| *lacks) {
+                locks.refuse_nullable(rel, scope)?;
                 left_out.extend(scope.columns.iter().map(|column| column.table_alias.clone()));
             }
             left_out.dedup();
@@ -365,13 +358,13 @@ impl Binder<'_> {
                 spellings.record_cte_reference(name);
             }
             scope.columns.iter_mut().for_each(|c| shown.clone_into(&mut c.table_alias));
-            return self.alias_item(name.at, locks.with_row_copy((rel, scope), shown), Vec::new(), alias);
+            return self.alias_item(name.at, (rel, scope), Vec::new(), alias);
         }
         if name.schema().is_none()
             && let Some(given) = self.transition_table(name.name(), shown)
         {
             locks.refuse(shown, "a named tuplestore")?;
-            return aliased(locks.with_row_copy(given, shown), alias);
+            return aliased(given, alias);
         }
         if self.recorded_relation(name.schema(), name.name()).is_none()
             && let Some(relation) = system::find(name.schema(), name.name())
@@ -386,7 +379,7 @@ impl Binder<'_> {
                     Some(table) => self.large_object_catalog(relation, table.clone(), shown)?,
                     None => of_system(relation, &self.catalog_snapshot, shown),
                 };
-            return aliased(locks.with_row_copy(read, shown), alias);
+            return aliased(read, alias);
         }
         let found =
             self.find_relation(name)?.ok_or_else(|| self.with_position(undefined_table(name), name.at))?;
@@ -399,7 +392,7 @@ impl Binder<'_> {
         if let Relation::Sequence(sequence) = &found {
             locks.refuse(&shown, "a sequence")?;
             self.use_relation(sequence.oid, read_privileges(false));
-            return aliased(locks.with_row_copy(of_sequence(sequence, &shown), &shown), alias);
+            return aliased(of_sequence(sequence, &shown), alias);
         }
         let (rel, mut scope) = self.rows_of_table((name, only), &shown, locks)?;
         self.apply_recorded_column_names(found.oid(), &mut scope);
@@ -452,7 +445,7 @@ impl Binder<'_> {
                 let marks = locks.needs_table_oids();
                 let read = |leaf| {
                     let alias = shown.to_owned();
-                    Rel::Table { table: leaf, alias, locking: locks.scan_lock(shown), with_id: marks }
+                    Rel::Table { table: leaf, alias, locking: locks.lock_for(shown), with_id: marks }
                 };
                 let mut scope = Scope::for_table(&table, shown);
                 if marks {

@@ -16,6 +16,7 @@ use super::rel::{JoinKind, Rel};
 use super::view::{DmlKind, DmlTarget};
 use super::{Binder, RowSecurityChecks, Scope};
 use crate::expr::Expr;
+use crate::plan::SemiJoinRecheck;
 
 #[derive(Debug)]
 pub struct BoundMerge {
@@ -90,14 +91,21 @@ impl Binder<'_> {
         }
         let (seen, policy_checks) = self.merge_policy_checks(&target.table)?;
         target.policy_filters = seen;
+        let is_outer = merge.whens.iter().any(|when| !when.matched);
+        // In an outer join, a subquery is a semi join only if its condition reads nothing but the target.
+        let mut is_source = |part: &Expr| matches!(part, Expr::Column(n) if *n > target.table.columns.len());
+        let (mut rechecked, mut semi_joins) = (Vec::new(), SemiJoinRecheck::default());
+        on.clone().collect_conjuncts(&mut rechecked);
+        let rechecked =
+            rechecked.into_iter().filter_map(|part| match is_outer && part.any_subexpr(&mut is_source) {
+                true => Some(part),
+                false => semi_joins.add(Some(part), &mut |column| column),
+            });
+        let condition = target.filter(Expr::from_conjuncts(rechecked.collect()));
         let found = TargetRowSource::Joined {
-            rel: matches(
-                self.rows_to_change(&target),
-                source,
-                on.clone(),
-                merge.whens.iter().any(|when| !when.matched),
-            ),
-            condition: target.filter(Some(on)),
+            rel: matches(self.rows_to_change(&target), source, on, is_outer),
+            condition,
+            semi_joins,
             divided: target.parts.is_some(),
         };
         let leaves = self.bind_leaf_tables(&target.table, target.parts.clone())?;

@@ -289,6 +289,9 @@ impl Binder<'_> {
         if !a.is_comparable() || !b.is_comparable() {
             return Err(self.no_operator(symbol, a, b));
         }
+        if a.is_row() && b.is_row() && !self.is_in_stored_text() {
+            self.check_similar_fields(&left, &right)?;
+        }
         // char(n) and varchar are compared as char(n), which ignores trailing spaces. char(n) and text are compared as text, in
         // which trailing spaces are significant.
         let is_padded = |ty: SqlType| ty.oid == oids::BPCHAR;
@@ -314,6 +317,26 @@ impl Binder<'_> {
         // Equality can often compare bytes, which is faster than comparing by collation order.
         let is_equality = !matches!(Comparison::from_symbol(symbol), Some(op) if !matches!(op, Comparison::Eq | Comparison::Ne));
         Ok((left, right, if is_equality { ty.for_equality_comparison() } else { ty }))
+    }
+
+    /// Rejects (42804) a comparison of two row values whose fields cannot be compared without a conversion.
+    fn check_similar_fields(&self, left: &TypedExpr, right: &TypedExpr) -> SqlResult<()> {
+        let Some((one, other)) = self.shape_of(left).zip(self.shape_of(right)) else { return Ok(()) };
+        for (n, (a, b)) in one.fields.iter().zip(&other.fields).map(|(a, b)| (a.ty, b.ty)).enumerate() {
+            let is_null = |row: &TypedExpr| matches!(&row.expr, Expr::Row(_, fields) if matches!(fields.get(n), Some(Expr::Const(value)) if value.is_null()));
+            let both = |test: fn(SqlType) -> bool| test(a) && test(b);
+            let is_similar = a.oid == b.oid
+                || both(is_integer)
+                || both(|ty| ty.is_string())
+                || both(|ty| ty.is_row() || ty.is_array());
+            if !is_similar && !is_null(left) && !is_null(right) {
+                let (a, b) = (self.type_display_name(a), self.type_display_name(b));
+                let message =
+                    format!("cannot compare dissimilar column types {a} and {b} at record column {}", n + 1);
+                return Err(SqlError::new(sqlstate::DATATYPE_MISMATCH, message));
+            }
+        }
+        Ok(())
     }
 
     /// Gives an operand of type unknown the other operand's type. If both are unknown, they become text.

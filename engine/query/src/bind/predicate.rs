@@ -21,26 +21,14 @@ impl Binder<'_> {
                 Ok(condition(Expr::IsNull(*negated, Box::new(typed.expr))))
             }
             ExprKind::IsBool { arg, value, negated } => self.is_bool(arg, *value, *negated, scope),
+            ExprKind::IsDistinct { left, right, negated } if is_row(left) && is_row(right) => {
+                self.rows_are_distinct(left, right, *negated, scope)
+            }
             ExprKind::IsDistinct { left, right, negated } => {
                 let (a, b) = (self.expr(left, scope)?, self.expr(right, scope)?);
-                if let Some(equal) = self.user_comparison("=", &a, &b)? {
-                    let [a, b] = [a, b].map(|side| {
-                        Expr::Distinct(
-                            true,
-                            side.ty,
-                            Box::new((side.expr, Expr::Const(sextant_values::Datum::Null))),
-                        )
-                    });
-                    let same = Expr::Case(
-                        vec![(Expr::Or(vec![a.clone(), b.clone()]), Expr::And(vec![a, b]))],
-                        Box::new(equal),
-                    );
-                    return Ok(condition(if *negated { same } else { Expr::Not(Box::new(same)) }));
-                }
-                let (a, b, ty) = self.coerce_for_comparison("IS DISTINCT FROM", a, b)?;
-                Ok(condition(Expr::Distinct(*negated, ty, Box::new((a, b)))))
+                self.is_distinct(a, b, *negated)
             }
-            ExprKind::InList { arg, list, negated } if matches!(arg.kind, ExprKind::Row { .. }) => {
+            ExprKind::InList { arg, list, negated } if is_row(arg) => {
                 self.row_in_list(arg, list, *negated, scope)
             }
             ExprKind::InList { arg, list, negated } => {
@@ -49,10 +37,19 @@ impl Binder<'_> {
             }
             ExprKind::InQuery { arg, query, negated } => self.in_subquery(arg, query, *negated, scope),
             ExprKind::Quantified(comparison) => self.quantified(comparison, scope),
+            ExprKind::Between { arg, low, high, symmetric, negated }
+                if is_row(arg) && is_row(low) && is_row(high) =>
+            {
+                let mut fields = |row| self.row_fields(row, scope).map(Option::unwrap_or_default);
+                let operands = [fields(arg)?, fields(low)?, fields(high)?];
+                self.between(operands, *symmetric, *negated, Self::compare_rows)
+            }
             ExprKind::Between { arg, low, high, symmetric, negated } => {
                 let value = self.expr(arg, scope)?;
                 let (low, high) = (self.expr(low, scope)?, self.expr(high, scope)?);
-                self.between(value, low, high, *symmetric, *negated)
+                self.between([value, low, high], *symmetric, *negated, |binder, op, a, b| {
+                    binder.implied_comparison(op.symbol(), a, b)
+                })
             }
             ExprKind::Like { matching, arg, pattern, escape, negated } => {
                 let (text, pattern) = (self.expr(arg, scope)?, self.expr(pattern, scope)?);
@@ -67,6 +64,45 @@ impl Binder<'_> {
             ExprKind::Default => Err(SqlError::syntax("DEFAULT is not allowed in this context")),
             other => Err(SqlError::unsupported(unsupported_expression_name(other))),
         }
+    }
+
+    fn is_distinct(&mut self, a: TypedExpr, b: TypedExpr, negated: bool) -> SqlResult<TypedExpr> {
+        if let Some(equal) = self.user_comparison("=", &a, &b)? {
+            let [a, b] = [a, b].map(|side| {
+                Expr::Distinct(true, side.ty, Box::new((side.expr, Expr::Const(sextant_values::Datum::Null))))
+            });
+            let same = Expr::Case(
+                vec![(Expr::Or(vec![a.clone(), b.clone()]), Expr::And(vec![a, b]))],
+                Box::new(equal),
+            );
+            return Ok(condition(if negated { same } else { Expr::Not(Box::new(same)) }));
+        }
+        let (a, b, ty) = self.coerce_for_comparison("IS DISTINCT FROM", a, b)?;
+        Ok(condition(Expr::Distinct(negated, ty, Box::new((a, b)))))
+    }
+
+    /// Binds IS DISTINCT FROM for two row constructors, resolving the types of each pair of fields separately.
+    fn rows_are_distinct(
+        &mut self,
+        left: &ast::Expr,
+        right: &ast::Expr,
+        negated: bool,
+        scope: &Scope,
+    ) -> SqlResult<TypedExpr> {
+        let left = self.row_fields(left, scope)?.unwrap_or_default();
+        let right = self.row_fields(right, scope)?.unwrap_or_default();
+        if left.len() != right.len() {
+            return Err(SqlError::syntax("unequal number of entries in row expressions"));
+        }
+        let mut parts = Vec::with_capacity(left.len());
+        for (a, b) in left.into_iter().zip(right) {
+            // Definitions from 0.2.0 may compare fields without an equality operator, such as `json`.
+            parts.push(match a.ty.oid == b.ty.oid && a.ty.oid != oids::UNKNOWN && !a.ty.is_comparable() {
+                true => Expr::Distinct(negated, a.ty, Box::new((a.expr, b.expr))),
+                false => self.is_distinct(a, b, negated)?.expr,
+            });
+        }
+        Ok(condition(if negated { Expr::And(parts) } else { Expr::Or(parts) }))
     }
 
     fn is_bool(
@@ -200,10 +236,22 @@ impl Binder<'_> {
                     true => self.elements(array, scope)?.filter(|items| !items.is_empty()),
                     false => None,
                 };
-                let Some(items) = items else {
+                let Some(mut items) = items else {
                     return self.quantified_array(symbol, *all, left, array, scope);
                 };
-                if let Some(not) = is_in {
+                // Unlike the items of an IN list, the elements take their type from each other and not from the left operand.
+                let types: Vec<SqlType> = items.iter().map(|item| item.ty).collect();
+                let has_own_equality = |ty: SqlType| matches!(ty.oid, oids::BPCHAR | oids::CITEXT);
+                if let Some(element) = common_type(&types).map(SqlType::without_modifier)
+                    && element.is_string()
+                    && left.ty.is_string()
+                    && element.oid != left.ty.oid
+                    && (has_own_equality(element) || has_own_equality(left.ty))
+                    && !left.expr.is_volatile()
+                {
+                    let convert = |item| self.coerce(item, element, Context::Implicit);
+                    items = items.into_iter().map(convert).collect::<SqlResult<_>>()?;
+                } else if let Some(not) = is_in {
                     return self.in_list(left, items, not);
                 }
                 let mut parts = Vec::with_capacity(items.len());
@@ -246,6 +294,7 @@ impl Binder<'_> {
         let of = QuantifiedExpr {
             in_list_id: InListId::generate(),
             requires_all: all,
+            is_subquery: false,
             left_operand: left.expr,
             array: array.expr,
             comparison: test,
@@ -289,25 +338,22 @@ impl Binder<'_> {
         }
     }
 
-    fn between(
+    fn between<T: Clone>(
         &mut self,
-        value: TypedExpr,
-        low: TypedExpr,
-        high: TypedExpr,
+        [value, low, high]: [T; 3],
         symmetric: bool,
         not: bool,
+        compare: fn(&mut Self, Comparison, T, T) -> SqlResult<TypedExpr>,
     ) -> SqlResult<TypedExpr> {
         if symmetric {
-            let one = self.between(value.clone(), low.clone(), high.clone(), false, not)?.expr;
-            let other = self.between(value, high, low, false, not)?.expr;
+            let one = self.between([value.clone(), low.clone(), high.clone()], false, not, compare)?.expr;
+            let other = self.between([value, high, low], false, not, compare)?.expr;
             return Ok(condition(if not { Expr::And(vec![one, other]) } else { Expr::Or(vec![one, other]) }));
         }
         let (above, below) =
             if not { (Comparison::Lt, Comparison::Gt) } else { (Comparison::Ge, Comparison::Le) };
-        let parts = vec![
-            self.implied_comparison(above.symbol(), value.clone(), low)?.expr,
-            self.implied_comparison(below.symbol(), value, high)?.expr,
-        ];
+        let parts =
+            vec![compare(self, above, value.clone(), low)?.expr, compare(self, below, value, high)?.expr];
         Ok(condition(if not { Expr::Or(parts) } else { Expr::And(parts) }))
     }
 
@@ -371,6 +417,10 @@ impl Binder<'_> {
         let call = Expr::Call(Box::new(call));
         Ok(condition(if not { Expr::Not(Box::new(call)) } else { call }))
     }
+}
+
+fn is_row(expr: &ast::Expr) -> bool {
+    matches!(expr.kind, ExprKind::Row { .. })
 }
 
 fn condition(expr: Expr) -> TypedExpr {

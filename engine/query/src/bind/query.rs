@@ -23,7 +23,7 @@ impl Binder<'_> {
         self.note_whole_rows(query);
         self.with(query.with.as_ref(), |binder| {
             let tail = TrailingClauses::of(query)?;
-            let locks = Locks::of_select(&query.locking, select, !tail.order.is_empty())?;
+            let locks = Locks::of_select(&query.locking, select)?;
             binder.select(select, &tail, &locks.with_cursor_row_ids())
         })
     }
@@ -41,7 +41,7 @@ impl Binder<'_> {
         let tail = TrailingClauses { open, ..TrailingClauses::of(query)? };
         if let QueryBody::Select(select) = &query.body {
             self.note_whole_rows(query);
-            let locks = Locks::of_select(&query.locking, select, !tail.order.is_empty())?;
+            let locks = Locks::of_select(&query.locking, select)?;
             return self.select(select, &tail, &locks);
         }
         if let Some(clause) = query.locking.first() {

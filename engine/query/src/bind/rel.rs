@@ -54,9 +54,9 @@ pub struct RowLocking {
 /// update (like PostgreSQL's row marks).
 #[derive(Debug, Clone)]
 pub struct LockMark {
-    /// The item's alias in FROM.
+    /// The item's alias in the recheck plan, which is unique across views and subqueries.
     pub alias: String,
-    /// The column that holds the row ID or the whole-row copy.
+    /// The column of the mark row that holds the row ID, or at which the copy starts.
     pub row_identity_column: usize,
     pub kind: LockMarkKind,
 }
@@ -71,8 +71,8 @@ pub enum LockMarkKind {
         /// `None` for rows that are not locked.
         locking: Option<RowLocking>,
     },
-    /// From a whole-row copy in the mark's column.
-    Copy,
+    /// From a copy of `width` columns. The first one is NULL if the item contributed no row.
+    Copy { width: usize },
 }
 
 /// The working table of a recursive CTE, which holds the rows of the previous iteration.
@@ -95,8 +95,8 @@ pub enum Rel {
         with_id: bool,
     },
     /// Locks the table rows that make up each input row, and re-evaluates the input row if one was updated concurrently.
-    Lock(Box<Rel>, Vec<LockMark>),
-    /// A relation that cannot be locked but is joined with locked ones, and its alias. Its last column holds a whole-row copy.
+    Lock(Box<Rel>),
+    /// A relation that a recheck replaces by the copied row of the mark with this alias.
     RowCopy(Box<Rel>, String),
     /// A VALUES list.
     Values {
@@ -202,7 +202,7 @@ impl Rel {
             Rel::Filter(input, _)
             | Rel::SecurityBarrier(input, _)
             | Rel::Sort(input, _)
-            | Rel::Lock(input, _)
+            | Rel::Lock(input)
             | Rel::RowCopy(input, _)
             | Rel::Limit { input, .. }
             | Rel::LimitWithTies { input, .. }
@@ -234,7 +234,7 @@ impl Rel {
             | Rel::Project(input, _)
             | Rel::ProjectSet(input, _)
             | Rel::Sort(input, _)
-            | Rel::Lock(input, _)
+            | Rel::Lock(input)
             | Rel::RowCopy(input, _)
             | Rel::Limit { input, .. }
             | Rel::LimitWithTies { input, .. }
@@ -253,6 +253,25 @@ impl Rel {
                 f(step);
             }
             Rel::Append(inputs) | Rel::Partitions { inputs, .. } => inputs.iter().for_each(f),
+        }
+    }
+
+    /// Calls `f` with the table, alias and lock mode of each scan that is below only filters, projections and joins.
+    pub(crate) fn each_table_mut(
+        &mut self,
+        f: &mut impl FnMut(&Arc<TableInfo>, &mut String, &mut Option<RowLocking>),
+    ) {
+        match self {
+            Rel::Table { table, alias, locking, .. } => f(table, alias, locking),
+            Rel::Filter(input, _) | Rel::Project(input, _) | Rel::SecurityBarrier(input, _) => {
+                input.each_table_mut(f)
+            }
+            Rel::Join { left, right, .. } | Rel::Apply { left, right, .. } => {
+                left.each_table_mut(f);
+                right.each_table_mut(f);
+            }
+            Rel::Partitions { inputs, .. } => inputs.iter_mut().for_each(|input| input.each_table_mut(f)),
+            _ => {}
         }
     }
 

@@ -8,13 +8,14 @@ use sextant_values::key::KeyOrder;
 use sextant_values::{Collation, SqlError, SqlResult, SqlType, sqlstate};
 
 use super::column_names::output_name;
-use super::locking::{Locks, is_hidden, is_id};
+use super::locking::{Locks, is_hidden, is_id, skip_updated_rows};
 use super::operator::symbol_of;
 use super::rel::{Rel, SortKey};
 use super::set_returning::SetReturningCalls;
 use super::{Binder, BoundQuery, Scope, ScopeColumn, TypedExpr};
 use crate::Column;
 use crate::expr::Expr;
+use crate::plan::can_lock_in_scan;
 
 /// A column of a select list.
 pub(super) struct Output {
@@ -153,16 +154,16 @@ impl Binder<'_> {
                 "for SELECT DISTINCT, ORDER BY expressions must appear in select list",
             ));
         }
-        let (marks, behind) = self.lock_marks((&mut rel, &scope), locks, outputs.len())?;
+        skip_updated_rows(&mut rel, &scope);
         let first_id = outputs.len();
         // After grouping or DISTINCT, an output row no longer corresponds to a single table row.
-        let is_row = !is_grouped && select.distinct.is_none() && locks.outputs_row_ids();
+        let is_row = !is_grouped && select.distinct.is_none() && locks.needs_cursor_row_ids();
         let ids = scope.columns.iter().enumerate().filter(|(_, column)| is_row && is_id(column));
         // A cursor can locate rows only in a plain table, not in one with partitions or child tables.
         let table_of =
             |id: &ScopeColumn| if scope.has_table_oid_column(&id.table_alias) { 0 } else { id.table_oid };
         let places = locks.needs_cursor_row_ids().then(|| ids.clone().map(|(_, id)| table_of(id)).collect());
-        let hidden = ids.map(|(n, _)| n).chain(behind);
+        let hidden = ids.map(|(n, _)| n);
         outputs.extend(hidden.map(|n| Output { typed: scope.column_ref(n), name: String::new() }));
         let types: Vec<SqlType> = outputs.iter().map(|o| o.typed.ty).collect();
         let exprs = outputs.into_iter().map(|o| o.typed.expr).collect();
@@ -188,8 +189,8 @@ impl Binder<'_> {
             let keys = on.iter().map(|(n, ty)| (Expr::Column(*n), ty.for_equality_comparison())).collect();
             rel = Rel::DistinctOn(Box::new(rel), keys);
         }
-        if !marks.is_empty() {
-            rel = Rel::Lock(Box::new(rel), marks);
+        if !locks.is_empty() && rel.locks_rows() && !can_lock_in_scan(&rel, &[]) {
+            rel = Rel::Lock(Box::new(rel));
         }
         rel = self.limit(rel, tail)?;
         if types.len() > shown {
@@ -403,7 +404,7 @@ impl Binder<'_> {
 fn order_of(rel: &Rel) -> Option<&[SortKey]> {
     match rel {
         Rel::Sort(_, keys) => Some(keys),
-        Rel::DistinctOn(input, _) | Rel::Lock(input, _) => order_of(input),
+        Rel::DistinctOn(input, _) | Rel::Lock(input) => order_of(input),
         _ => None,
     }
 }

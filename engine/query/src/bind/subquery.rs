@@ -142,6 +142,7 @@ impl Binder<'_> {
         let any = Expr::Quantified(Box::new(Quantified {
             in_list_id: InListId::generate(),
             requires_all: false,
+            is_subquery: true,
             left_operand: needle,
             array,
             comparison: test,
@@ -191,6 +192,7 @@ impl Binder<'_> {
         Ok(condition(Expr::Quantified(Box::new(Quantified {
             in_list_id: InListId::generate(),
             requires_all: all,
+            is_subquery: true,
             left_operand: left.expr,
             array,
             comparison: test,
@@ -236,6 +238,7 @@ impl Binder<'_> {
         Ok(condition(Expr::Quantified(Box::new(Quantified {
             in_list_id: InListId::generate(),
             requires_all: all,
+            is_subquery: true,
             left_operand: left,
             array,
             comparison: test,

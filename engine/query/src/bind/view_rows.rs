@@ -82,8 +82,7 @@ impl Binder<'_> {
         })
     }
 
-    /// Binds a subquery in FROM and pushes down any locking clause for `alias`. A single-table subquery is locked together with
-    /// the outer query, so that the outer conditions apply first. Any other subquery locks the rows that it returns.
+    /// Binds a subquery in FROM and pushes down any locking clause for `alias`.
     pub(super) fn subquery_with_locks(
         &mut self,
         query: &ast::Query,
@@ -114,8 +113,7 @@ impl Binder<'_> {
                 self.bind_query(&query)
             }
         };
-        let found = plain(found?);
-        Ok(if is_computed_row(&found.0) { found } else { locks.with_row_copy(found, alias) })
+        found.map(plain)
     }
 
     /// Binds a single-table subquery so that its row IDs reach the outer query. Returns `None` if its rows do not correspond to
@@ -188,15 +186,4 @@ pub fn view_columns(bound: &[Column], named: &[String]) -> SqlResult<Vec<ColumnI
         columns.push(ColumnInfo::new(&name, column.ty));
     }
     Ok(columns)
-}
-
-/// Whether a subquery has no FROM clause and is not volatile. After a concurrent update, its row can be
-/// recomputed from the new LATERAL values.
-fn is_computed_row(rel: &Rel) -> bool {
-    match rel {
-        Rel::SingleRow => true,
-        Rel::Project(input, exprs) => !exprs.iter().any(Expr::is_volatile) && is_computed_row(input),
-        Rel::Filter(input, condition) => !condition.is_volatile() && is_computed_row(input),
-        _ => false,
-    }
 }

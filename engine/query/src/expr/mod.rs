@@ -130,6 +130,8 @@ pub struct Call {
 pub struct Quantified {
     pub in_list_id: InListId,
     pub requires_all: bool,
+    /// Whether the elements are the rows of a subquery instead of an array value.
+    pub is_subquery: bool,
     pub left_operand: Expr,
     pub array: Expr,
     /// The comparison, evaluated over a two-column row of the left operand and one element.

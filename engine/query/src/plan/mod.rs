@@ -21,7 +21,9 @@ mod postpone_volatile;
 mod prune;
 mod pushdown;
 mod remapped;
+mod row_marks;
 mod selectivity;
+mod semi_join_recheck;
 mod subplan;
 mod system_join;
 mod system_scan;
@@ -38,6 +40,9 @@ pub use instrumentation::{Instrumentation, NodeStatistics, format_millis};
 pub use inverted::{GinIndexAccess, GinIndexQuery};
 pub use lookup::{IndexLookupJoin, LookupTarget};
 pub use prune::PartitionPruning;
+pub use row_marks::RowMarks;
+pub(crate) use row_marks::can_lock_in_scan;
+pub use semi_join_recheck::SemiJoinRecheck;
 use sextant_catalog::{Partitions, TableInfo};
 use sextant_values::key::KeyOrder;
 use sextant_values::{Datum, SqlType, TextOrder};
@@ -47,7 +52,7 @@ use self::apply::Lateral;
 use self::remapped::RemappedPlan;
 use self::subplan::AsJoin;
 use super::bind::{
-    AggregateCall, Cte, JoinKind, LockMark, Rel, RowLocking, SetOperation, SortKey, WindowGroup, WorkingTable,
+    AggregateCall, Cte, JoinKind, Rel, RowLocking, SetOperation, SortKey, WindowGroup, WorkingTable,
 };
 use super::expr::{Expr, FunctionScanItem};
 use crate::expr::immutable;
@@ -150,8 +155,8 @@ pub enum Plan {
     Aggregate(Box<Plan>, Arc<Aggregation>),
     Window(Box<Plan>, Arc<WindowGroup>),
     Sort(Box<Plan>, Arc<Vec<SortKey>>),
-    /// Row locking. The input is shared because a concurrently updated row is rechecked by running it again.
-    Lock(Arc<Plan>, Arc<Vec<LockMark>>),
+    /// Locks the source rows of each input row.
+    Lock(Box<Plan>, Arc<RowMarks>),
     /// See [`Rel::RowCopy`].
     Copied(Box<Plan>, String),
     /// The input, the LIMIT count and the OFFSET count.
@@ -295,13 +300,16 @@ fn build(rel: Rel, mut request: Request) -> Plan {
     match rel {
         Rel::SingleRow => filtered(Plan::One, request.filters),
         Rel::Table { table, alias, locking, with_id } => scan(table, alias, (locking, with_id), request),
-        Rel::Lock(input, marks) => {
-            // The parent's filters stay above the lock node, so that its input has exactly the conditions to recheck for a
-            // concurrently updated row.
-            let filters = std::mem::take(&mut request.filters);
-            let inner = Request { order: request.order, ..Request::default() };
-            let plan = Plan::Lock(Arc::new(build(*input, inner)), Arc::new(marks));
-            filtered(plan, filters)
+        Rel::Lock(input) => {
+            // As in PostgreSQL, the parent's plain conditions decide which rows are locked.
+            let (above, below): (Vec<Expr>, _) =
+                request.filters.into_iter().partition(|filter| filter.is_volatile() || filter.has_subquery());
+            let input = match Expr::from_conjuncts(below) {
+                Some(condition) => Rel::Filter(input, condition),
+                None => *input,
+            };
+            let plan = |rel, order| build(rel, Request { order, ..Request::default() });
+            filtered(row_marks::build(input, request.order, plan), above)
         }
         Rel::RowCopy(input, alias) => Plan::Copied(Box::new(build(*input, request)), alias),
         Rel::Values { rows, width } => filtered(Plan::Values(Arc::new(rows), width), request.filters),
