@@ -50,7 +50,8 @@ impl ApplyNode {
         let gives_left = self.apply.kind.outputs_left_only();
         let right_width = if gives_left { 0 } else { self.apply.right_width };
         let mut out = RowBatch::new(self.apply.left_width + right_width);
-        while out.len() < BATCH {
+        let wanted = if self.apply.locks_rows { 1 } else { BATCH };
+        while out.len() < wanted {
             if self.row == self.batch.len() {
                 if !out.is_empty() {
                     break;

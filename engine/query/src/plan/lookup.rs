@@ -76,7 +76,7 @@ pub(super) fn build(
     };
     Some(IndexLookupJoin {
         right_plan: Arc::new(plan),
-        apply: Arc::new(Apply { kind, outer_refs: args, left_width, right_width }),
+        apply: Arc::new(Apply { kind, outer_refs: args, locks_rows: false, left_width, right_width }),
         target: LookupTarget::Table(table.clone()),
         always_uses_lookup: !is_equal,
     })

@@ -102,6 +102,8 @@ pub struct Apply {
     pub kind: JoinKind,
     /// The outer references of the right side, as expressions over the left row.
     pub outer_refs: Vec<Expr>,
+    /// Whether the right side locks rows, and so must not run ahead of the consumer.
+    pub locks_rows: bool,
     pub left_width: usize,
     pub right_width: usize,
 }

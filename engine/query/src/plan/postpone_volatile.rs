@@ -53,14 +53,6 @@ fn sort_below(inner: Box<Rel>, exprs: &[Expr], keys: &[SortKey]) -> Result<Box<R
     }
 }
 
-/// Whether an expression is volatile or has a subquery that locks rows.
-fn has_effects(expr: &Expr) -> bool {
-    expr.is_volatile()
-        || expr.any_subexpr(
-            &mut |part| matches!(part, Expr::SubPlan(plan) if plan.query.bound_subquery.rel.locks_rows()),
-        )
-}
-
 /// Builds a LIMIT below a projection with volatile expressions.
 pub(super) fn above_limit(input: Rel, limit: Option<Expr>, offset: Option<Expr>) -> Rel {
     let input = match input {
@@ -75,7 +67,7 @@ pub(super) fn above_limit(input: Rel, limit: Option<Expr>, offset: Option<Expr>)
         return match input {
             // The expressions are still evaluated for the rows that OFFSET skips.
             Rel::Project(inner, exprs)
-                if exprs.iter().any(has_effects) && !matches!(*inner, Rel::Limit { .. }) =>
+                if exprs.iter().any(Expr::is_volatile) && !matches!(*inner, Rel::Limit { .. }) =>
             {
                 let most = Some(Expr::Const(Datum::Int8(count.saturating_add(skipped))));
                 let inner = Box::new(Rel::Limit { input: inner, limit: most, offset: None });
@@ -85,7 +77,7 @@ pub(super) fn above_limit(input: Rel, limit: Option<Expr>, offset: Option<Expr>)
         };
     }
     match input {
-        Rel::Project(inner, exprs) if offset.is_none() && exprs.iter().any(has_effects) => {
+        Rel::Project(inner, exprs) if offset.is_none() && exprs.iter().any(Expr::is_volatile) => {
             Rel::Project(Box::new(Rel::Limit { input: inner, limit, offset }), exprs)
         }
         input => Rel::Limit { input: Box::new(input), limit, offset },

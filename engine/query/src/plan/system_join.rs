@@ -123,7 +123,7 @@ pub(super) fn lookup(
     let request = Request { filters, needed: Some(needed.to_vec()), order: Vec::new() };
     let rows = build_remapped(right.clone(), request).only(needed);
     above.iter_mut().for_each(|condition| rows.remap(condition));
-    let apply = Apply { kind, outer_refs: args, left_width, right_width: rows.width };
+    let apply = Apply { kind, outer_refs: args, locks_rows: false, left_width, right_width: rows.width };
     let (each, whole) = (estimate(&rows.plan), estimate(whole));
     let always = !is_hashed && each.total < whole.rows * COMPARE;
     let max_rows = (whole.total / each.total) as usize;

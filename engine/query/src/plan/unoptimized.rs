@@ -100,11 +100,12 @@ fn joined(kind: JoinKind, left: Rel, right: Rel, on: Option<Expr>) -> Plan {
 fn lateral(kind: JoinKind, left: Rel, right: Rel, mut args: Vec<Expr>, mut on: Option<Expr>) -> Plan {
     let (left_width, right_width) = (left.width(), right.width());
     on.iter_mut().for_each(|on| apply::parameterize_condition(on, left_width, &mut args));
+    let locks_rows = right.locks_rows();
     let right = filtered(build(right), on.into_iter().collect());
     Plan::Apply(
         Box::new(build(left)),
         Arc::new(right),
-        Arc::new(Apply { kind, outer_refs: args, left_width, right_width }),
+        Arc::new(Apply { kind, outer_refs: args, locks_rows, left_width, right_width }),
     )
 }
 
