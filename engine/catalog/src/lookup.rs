@@ -64,6 +64,15 @@ impl<'a> NameResolver<'a> {
         format!("{}.{}", quote_if_needed(schema), quote_if_needed(name))
     }
 
+    /// Returns the name with which to call a routine, qualified if the search path requires it.
+    pub fn routine_name(&self, oid: u32) -> Option<String> {
+        let view = self.view?;
+        let Some(routine) = view.routine(oid) else { return self.object_name(SqlType::REGPROC, oid) };
+        Some(self.shown(view, (routine.namespace, &routine.name), |n, name| {
+            view.routines_named(name).iter().any(|other| other.namespace == n)
+        }))
+    }
+
     /// Whether `namespace` is the first schema in the search path that has an object of this name.
     fn finds(
         &self,
@@ -418,10 +427,11 @@ impl TypeCatalog for NameResolver<'_> {
                 if ty.oid == oids::REGPROCEDURE {
                     return Some(signature(self, routine));
                 }
-                let name = (routine.namespace, routine.name.as_str());
-                Some(self.shown(view, name, |n, name| {
-                    view.routines_named(name).iter().any(|other| other.namespace == n)
-                }))
+                // An overloaded name does not identify the routine, so it is always qualified.
+                match self.routine_named(view, &quote_if_needed(&routine.name), false) {
+                    Ok(_) => self.routine_name(oid),
+                    Err(_) => NameResolver::new(Some(view), &[]).routine_name(oid),
+                }
             }
             oids::REGPROC => view.query_layer?.function_name(oid).map(|name| self.qualify_function(&name)),
             oids::REGPROCEDURE => {
@@ -542,7 +552,7 @@ fn no_function(name: &str) -> SqlError {
 pub fn signature(names: &NameResolver<'_>, routine: &RoutineInfo) -> String {
     let shown = |of: DeclaredType| names.object_name(SqlType::REGTYPE, of.oid).unwrap_or_default();
     let args: Vec<String> = routine.inputs().map(|input| shown(input.of)).collect();
-    let name = names.object_name(SqlType::REGPROC, routine.oid);
+    let name = names.routine_name(routine.oid);
     format!("{}({})", name.unwrap_or_else(|| crate::quote_if_needed(&routine.name)), args.join(","))
 }
 

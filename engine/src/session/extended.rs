@@ -140,7 +140,7 @@ impl Session {
         }
         // The parameters keep the types that were reported to the client.
         let types = plan.parameter_types_for_replanning();
-        let newer = Box::pin(self.plan(parsed, &types)).await?;
+        let newer = Box::pin(self.replan(parsed, &types, Some(plan))).await?;
         plan.check_same_result_columns(&newer)?;
         let (parsed, declared) = (Some(parsed.clone()), statement.declared.clone());
         let made = Arc::new(Statement { parsed, plan: Some(newer), of_cursor: None, declared });

@@ -171,11 +171,23 @@ impl Session {
         parsed: &sextant_sql::ParsedStatement,
         declared: &[u32],
     ) -> SqlResult<Arc<PreparedPlan>> {
+        self.replan(parsed, declared, None).await
+    }
+
+    /// Plans a statement. `stale` is its previous plan, if it is a prepared statement.
+    pub(super) async fn replan(
+        &mut self,
+        parsed: &ParsedStatement,
+        declared: &[u32],
+        stale: Option<&PreparedPlan>,
+    ) -> SqlResult<Arc<PreparedPlan>> {
         self.begin_planning()?;
+        let first = stale.map(PreparedPlan::first_catalog);
         metrics::PLANS_MADE.inc();
         let start = self.stopwatch.start();
         let txn = self.block.txn.as_mut();
-        let mut work = Box::pin(sextant_sql::prepare(&self.db, &self.context, txn, parsed, declared));
+        let mut work =
+            Box::pin(sextant_sql::prepare_again(&self.db, &self.context, txn, parsed, declared, first));
         let plan = self.guard.run_alone(work.as_mut()).await;
         drop(work);
         self.stopwatch.count(Part::Plan, start);

@@ -10,7 +10,9 @@ use sextant_sql::{
     Column, IsolationLevel, NestedExecute, NotifyChannels, ParsedStatement, ReindexObjectKind, StatementKind,
     TransactionModes,
 };
-use sextant_values::{Datum, FormatContext, SqlError, SqlResult, SqlType, decode_text, sqlstate, to_text};
+use sextant_values::{
+    Datum, FormatContext, SqlError, SqlResult, SqlType, cast, decode_text, sqlstate, to_text,
+};
 
 use super::block::State;
 use super::portal::{Portal, Statement};
@@ -365,7 +367,13 @@ impl Session {
             if from.oid != to.oid && !value.is_null() {
                 let formatting =
                     FormatContext { styles: &self.derived.styles, catalog: &names, began: self.began() };
-                *value = decode_text(&to_text(value, from, &formatting), *to, &formatting)?;
+                // An untyped literal arrives as text, and is read with the input function.
+                let has_cast = !from.is_string()
+                    && cast::context(from, *to).is_some_and(|needed| needed <= cast::Context::Assignment);
+                *value = match has_cast {
+                    true => cast::cast(value, from, *to, false, &formatting)?,
+                    false => decode_text(&to_text(value, from, &formatting), *to, &formatting)?,
+                };
             }
         }
         Ok(values)

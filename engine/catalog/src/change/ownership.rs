@@ -65,6 +65,21 @@ impl Catalog {
         self.set_owner_and_acl(txn, on.object_key(), owner, acl).await
     }
 
+    /// Applies the default privileges of `role` to a member of an extension that was just installed in `namespace`.
+    pub async fn init_member_acl(
+        &self,
+        txn: &mut Transaction,
+        on: ObjectAddress,
+        role: u32,
+        namespace: u32,
+    ) -> SqlResult<()> {
+        let view = self.view(Some(txn));
+        let Some(acl) = view.acl_for_new_object(role, namespace, view.acl_object_kind(on)) else {
+            return Ok(());
+        };
+        self.set_acl(txn, on, Some(acl.with_new_owner(role, view.owner_of(on)))).await
+    }
+
     /// Changes an object's owner. The new owner also replaces the old one in the ACLs of the object and its columns.
     pub async fn set_owner(&self, txn: &mut Transaction, on: ObjectAddress, owner: u32) -> SqlResult<()> {
         let view = self.view(Some(txn));

@@ -116,6 +116,9 @@ impl ViewReference {
     /// The prefix of a reference that names an extension whose operator the definition uses. Its OID is 0.
     pub const EXTENSION: &'static str = "EXTENSION..";
 
+    /// Marks a definition in which an aliased join has the columns of USING first. Its OID is 0.
+    pub const USING_FIRST: &'static str = "USING FIRST..";
+
     pub(crate) fn to_stored(&self) -> StoredReference {
         (self.written.clone(), self.oid, self.columns.clone(), self.used.clone())
     }

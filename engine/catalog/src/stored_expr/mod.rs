@@ -263,7 +263,9 @@ fn name_node(node: Node<'_>, names: &NameResolver<'_>) {
         }
         Node::Expr(Expr { kind: ExprKind::Call(call), .. }) => {
             let oid = routine_oid_in_name(&call.name);
-            if let Some(parts) = oid.and_then(|oid| shown(SqlType::REGPROC, oid)) {
+            if let Some(parts) =
+                oid.and_then(|oid| crate::identifiers::split_qualified_name(&names.routine_name(oid)?))
+            {
                 call.name.parts = parts;
             }
         }

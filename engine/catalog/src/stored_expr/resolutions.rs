@@ -62,14 +62,16 @@ fn object_oids(value: &Datum, ty: SqlType) -> Option<String> {
         .then(|| to_text(value, plain, &FormatContext::default()))
 }
 
-/// Whether a value may contain a date, time or interval, whose input depends on the session's settings.
-fn has_time(value: &Datum, ty: SqlType) -> bool {
+/// Whether a value may contain a date, time or interval, or a field that names an object. Their input depends on the session.
+fn depends_on_session(value: &Datum, ty: SqlType) -> bool {
     let ty = ty.element().unwrap_or(ty);
     match value {
-        Datum::Array(array) if ty.is_composite() => array.items.iter().any(|item| has_time(item, ty)),
-        Datum::Record(record) => {
-            record.values.iter().zip(&record.shape.fields).any(|(value, field)| has_time(value, field.ty))
+        Datum::Array(array) if ty.is_composite() => {
+            array.items.iter().any(|item| depends_on_session(item, ty))
         }
+        Datum::Record(record) => record.values.iter().zip(&record.shape.fields).any(|(value, field)| {
+            depends_on_session(value, field.ty) || object_oids(value, field.ty).is_some()
+        }),
         _ => matches!(ty.category(), TypeCategory::DateTime | TypeCategory::Timespan | TypeCategory::Range),
     }
 }
@@ -171,7 +173,7 @@ impl BinderResolutions {
         if let Some(oids) = object_oids(value, ty) {
             self.0.lock().objects.insert(at.0, (written.to_owned(), oids, ty));
         }
-        if has_time(value, ty) {
+        if depends_on_session(value, ty) {
             self.0
                 .lock()
                 .literals

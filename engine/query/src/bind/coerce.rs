@@ -219,6 +219,7 @@ impl Binder<'_> {
         }
         let cx = self.eval_cx();
         decode_text(text, ty, &cx.format_context())
+            .or_else(|error| self.renamed_literal(text, ty).ok_or(error))
     }
 
     /// Resolves a literal such as `'mood'::regtype` to the type's OID.

@@ -116,7 +116,8 @@ impl Binder<'_> {
         if let Some(meant) = self.recorded_collation(name) {
             return self.catalog_snapshot.collation(meant);
         }
-        let found = find_collation(&self.catalog_snapshot, self.ctx, name)?;
+        let found = find_collation(&self.catalog_snapshot, self.ctx, name)
+            .or_else(|error| self.catalog_snapshot.collation(self.renamed_collation(name).ok_or(error)?))?;
         if found.oid >= FIRST_USER_OID {
             self.note_type(name.schema(), name.name(), found.oid);
         }

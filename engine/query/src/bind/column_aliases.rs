@@ -2,7 +2,9 @@
 //! the binder tracks each alias's source column. Stored definitions need that for their dependencies, and to
 //! adapt the list when a column is added or dropped.
 
-use sextant_catalog::Relation;
+use std::collections::HashSet;
+
+use sextant_catalog::{Relation, ViewReference};
 use sextant_parser::ast::{Alias, SourcePosition};
 use sextant_values::SqlResult;
 
@@ -71,6 +73,19 @@ impl Binder<'_> {
         Ok(item)
     }
 
+    /// Whether the columns of USING come first in an aliased join, which a new definition records. Release 0.2.0 left them
+    /// in place, and so do the definitions that it created or may still read.
+    fn puts_using_first(&self) -> bool {
+        if let Some(references) = self.recorded_references() {
+            return references.iter().any(|one| one.written == ViewReference::USING_FIRST);
+        }
+        if self.recorder.is_some() && (self.is_legacy_body || !self.catalog_snapshot.has_object_tables()) {
+            return false;
+        }
+        self.note(ViewReference::USING_FIRST.to_owned(), 0);
+        true
+    }
+
     /// Applies the alias of the join at `at`.
     pub(super) fn alias_join(
         &mut self,
@@ -78,9 +93,7 @@ impl Binder<'_> {
         mut item: (Rel, Scope),
         alias: &Alias,
     ) -> SqlResult<(Rel, Scope)> {
-        // The columns of USING come first in `alias.*`. Stored definitions keep the order in which earlier releases expanded it.
-        let is_stored = self.recorder.is_some() || self.recorded_references().is_some();
-        if let Some(mut order) = item.1.order.take_if(|_| !is_stored) {
+        if let Some(mut order) = item.1.order.take_if(|_| self.puts_using_first()) {
             order.extend((0..item.1.columns.len()).filter(|n| item.1.columns[*n].is_qualified_only));
             item.1.columns = order.iter().map(|n| item.1.columns[*n].clone()).collect();
             item.0 = Rel::Project(Box::new(item.0), order.into_iter().map(Expr::Column).collect());
@@ -120,6 +133,19 @@ impl Binder<'_> {
                 origin,
             }));
         }
+    }
+
+    /// Returns the origins of the columns of a `*`, given by table and name, if two of them cannot be told apart.
+    pub(super) fn ambiguous_star_origins(&self, columns: &[(String, String)]) -> Vec<ColumnOrigin> {
+        let names: HashSet<_> = columns.iter().map(|(table, name)| (table, name)).collect();
+        if names.len() == columns.len() {
+            return Vec::new();
+        }
+        self.column_origins
+            .iter()
+            .filter(|one| names.contains(&(&one.table, &one.name)))
+            .filter_map(|one| one.origin)
+            .collect()
     }
 
     /// Returns the origin of a column in scope. The target of a data-modifying statement is not a FROM item, and has no position.

@@ -40,11 +40,14 @@ pub(crate) struct DeparseNotes {
     pub(super) alias_lists: HashMap<(u32, String), AliasList>,
     /// The column of a relation or composite type that each column reference reads, or `None` if it reads a subquery's column.
     pub(super) column_uses: HashMap<u32, Option<ColumnOrigin>>,
+    /// The columns that the text cannot list by name: those in the whole row of a join or of functions, and those of a `*`
+    /// with duplicate names.
+    pub(super) unlisted_columns: Vec<ColumnOrigin>,
     /// The origin of the column that was resolved last.
     pub(super) last_origin: Option<ColumnOrigin>,
     /// For each assignment to a field of a composite column, the column's name and the OID of the row type
     /// that has the field.
-    pub(super) assigned_fields: Vec<(String, u32)>,
+    pub(crate) assigned_fields: Vec<(String, u32)>,
     /// Whether the definition has recorded the names of its columns, as a view has.
     pub(super) has_recorded_names: bool,
     /// The USING clause that each NATURAL join stands for.

@@ -33,6 +33,7 @@
 //! | `column_aliases` | column alias lists, and the columns that their names stand for |
 //! | `operands` | identifies the operands in a stored text, and wraps them |
 //! | `used_columns` | the columns on which a stored expression or rule depends |
+//! | `renamed` | the former names that a prepared statement may still use |
 //! | `retype` | stored expressions that read a column whose type changes |
 //! | `domain` | domain constraints |
 //! | `types` | type names and user-defined types |
@@ -87,6 +88,7 @@ mod query;
 mod recursive;
 mod redefine;
 mod rel;
+mod renamed;
 mod retype;
 mod routine;
 mod row_fields;
@@ -286,6 +288,8 @@ pub struct Binder<'a> {
     field_positions: HashMap<u32, Vec<(SourcePosition, operands::NodeKey)>>,
     /// How the node that has just been bound was resolved, if its syntax has several meanings.
     notation: Option<notation::Notation>,
+    /// The position of the call that last resolved to a user-defined aggregate, and that aggregate's OID.
+    last_aggregate: std::cell::Cell<Option<(u32, u32)>>,
     /// The domains of the operands that have been bound for the nodes that are still being bound.
     operand_domains: Vec<value_domain::OperandDomain>,
     /// The relations and composite types that the columns of FROM items come from, while a definition is analyzed.
@@ -346,6 +350,10 @@ pub struct Binder<'a> {
     is_stored_action: bool,
     /// Whether the statement contains text of a rule.
     pub has_rule_text: bool,
+    /// Whether the statement is from a function body that release 0.2.0 stored, whose names are being recorded.
+    is_legacy_body: bool,
+    /// The catalog with which the statement was first bound, if it is being bound again.
+    pub first_catalog: Option<Arc<CatalogSnapshot>>,
     /// Whether the expression node that is being bound is marked as stored text.
     is_stored_node: bool,
     /// Whether `session_replication_role` is `replica`. Set only if the bound statement depends on it.
@@ -433,6 +441,9 @@ impl<'a> Binder<'a> {
             describe_only: false,
             is_stored_action: false,
             has_rule_text: false,
+            is_legacy_body: false,
+            last_aggregate: std::cell::Cell::default(),
+            first_catalog: None,
             is_stored_node: false,
             is_replica: OnceCell::new(),
         }

@@ -294,13 +294,12 @@ impl Binder<'_> {
             Relation::View(view) if oid >= FIRST_USER_OID => &view.columns,
             _ => return None,
         };
-        let recorded = self.recorded_columns(oid);
         let own = scope.columns.iter().enumerate().filter(|(_, c)| c.table_alias == alias && !is_hidden(c));
         let own: Vec<_> = own.collect();
         let is_in_place = |(n, (_, column)): (usize, &(usize, &ScopeColumn))| {
-            let name = recorded.map_or(Some(&columns[n].name), |names| names.get(n));
+            // The columns of a subquery keep their names when the table's columns are renamed.
             (column.table_oid, column.attnum as usize) == (oid, n + 1)
-                && (column.item_oid == oid || column.name.is_empty() || Some(&column.name) == name)
+                && (column.item_oid == oid || column.name.is_empty() || column.name == columns[n].name)
         };
         if own.len() != columns.len() || !own.iter().enumerate().all(is_in_place) {
             return None;
@@ -310,19 +309,44 @@ impl Binder<'_> {
         Some((Arc::unwrap_or_clone(shape), live.map(|(own, _)| own).collect()))
     }
 
+    /// Like `whole_table_row`, for a function in FROM that returns a composite type. `first` is its first column.
+    fn whole_function_row<'s>(
+        &self,
+        first: &ScopeColumn,
+        scope: &'s Scope,
+    ) -> Option<(RowShape, Vec<(usize, &'s ScopeColumn)>)> {
+        let oid = (first.table_oid == 0 && first.item_oid != 0).then_some(first.item_oid)?;
+        let shape = self.name_resolver().row_shape(oid + ROW_TYPE_OID_OFFSET)?;
+        let own: Vec<_> = scope
+            .columns
+            .iter()
+            .enumerate()
+            .filter(|(_, c)| c.table_alias == first.table_alias && !is_hidden(c))
+            .collect();
+        (own.len() == shape.fields.len()).then(|| (Arc::unwrap_or_clone(shape), own))
+    }
+
     fn row_of(&self, table: &str, scope: &Scope) -> Option<TypedExpr> {
         let is_of_row =
             |c: &&(usize, &ScopeColumn)| c.1.table_alias == table && !c.1.name.is_empty() && !is_hidden(c.1);
         let columns: Vec<_> = scope.columns.iter().enumerate().filter(|c| is_of_row(&c)).collect();
         let (_, first) = columns.first()?;
-        let (shape, columns) = match self.whole_table_row(table, first.table_oid, scope) {
+        let (shape, columns) = match self
+            .whole_table_row(table, first.table_oid, scope)
+            .or_else(|| self.whole_function_row(first, scope))
+        {
             // The row has the table's current columns, so a definition does not depend on any single one of them.
             Some((shape, columns)) => {
                 columns.iter().for_each(|(_, column)| self.use_column(column));
                 (shape, columns)
             }
             None => {
-                columns.iter().for_each(|(_, column)| self.note_column(column));
+                for (_, column) in &columns {
+                    self.note_column(column);
+                    self.note_in(|notes| {
+                        notes.unlisted_columns.extend(self.origins_of(column).last().flatten())
+                    });
+                }
                 let field = |(_, column): &(usize, &ScopeColumn)| RowField {
                     name: column.name.clone(),
                     ty: column.ty,
@@ -330,15 +354,7 @@ impl Binder<'_> {
                 let mut shape = RowShape { ty: SqlType::RECORD, fields: columns.iter().map(field).collect() };
                 let own = self.catalog_snapshot.table(first.table_oid).map(|info| row_shape(info));
                 shape.ty = own.filter(|own| own.fields == shape.fields).map_or(shape.ty, |own| own.ty);
-                // Column aliases do not rename the fields of a function's composite result.
-                let named = (first.item_oid != 0)
-                    .then(|| self.name_resolver().row_shape(first.item_oid + ROW_TYPE_OID_OFFSET))
-                    .flatten();
-                let is_aliased = |named: &Arc<RowShape>| {
-                    named.fields.len() == shape.fields.len()
-                        && named.fields.iter().zip(&shape.fields).any(|(a, b)| a.name != b.name)
-                };
-                (named.filter(is_aliased).map_or(shape, Arc::unwrap_or_clone), columns)
+                (shape, columns)
             }
         };
         let ty = shape.ty;

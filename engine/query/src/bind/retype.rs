@@ -44,14 +44,11 @@ impl Binder<'_> {
         (old, new): (&TableInfo, &TableInfo),
         what: &str,
     ) -> SqlResult<String> {
-        // Leave the text unchanged unless it has a literal or a user-defined call whose meaning could change.
-        // Added casts could keep queries from matching the index.
+        // Between `text` and `varchar`, only a user-defined call can change its meaning. Added casts could keep
+        // queries from matching the index.
         let is_text = |oid: u32| matches!(oid, oids::TEXT | oids::VARCHAR);
-        let differs = |from: u32, to: u32| {
-            from != to
-                && (text.contains('\'') || text.contains("pg_proc."))
-                && !(is_text(from) && is_text(to))
-        };
+        let differs =
+            |from: u32, to: u32| from != to && (text.contains("pg_proc.") || !(is_text(from) && is_text(to)));
         if let Some((retyped, bound)) = self.retyped(text, old, new, differs)? {
             refuse_mutable(&bound, what)?;
             return self.spelled_out_key(new, &retyped);

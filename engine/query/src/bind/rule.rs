@@ -69,6 +69,7 @@ impl Binder<'_> {
     pub fn qualify_rule_action(self, action: &Statement, rows: Arc<Variables>) -> Statement {
         let (notes, mut action) = (self.notes_of_action(action, rows), action.clone());
         qualify(&mut action, &notes);
+        name_cte_results(&mut action, &notes);
         action
     }
 
@@ -196,9 +197,7 @@ fn qualify(tree: &mut dyn Walk, notes: &DeparseNotes) {
     };
     tree.walk(&mut in_node, &mut |clause| match clause {
         Clause::Query(ast::Query { body: QueryBody::Select(select), .. }) => {
-            let expanded =
-                |target: Target| expanded_target(&target.value, notes).unwrap_or_else(|| vec![target]);
-            select.targets = std::mem::take(&mut select.targets).into_iter().flat_map(expanded).collect();
+            expand_targets(&mut select.targets, notes);
             // Add explicit aliases, because an implied column name may come from a function or type that is
             // renamed later.
             for target in select.targets.iter_mut().filter(|target| target.alias.is_none()) {
@@ -231,6 +230,34 @@ fn qualify(tree: &mut dyn Walk, notes: &DeparseNotes) {
         },
         _ => {}
     });
+}
+
+/// Expands `*` and adds aliases in the RETURNING lists of an action's data-modifying CTEs.
+fn name_cte_results(action: &mut Statement, notes: &DeparseNotes) {
+    let with = match action {
+        Statement::Query(query) => &mut query.with,
+        Statement::Insert(insert) => &mut insert.with,
+        Statement::Update(update) => &mut update.with,
+        Statement::Delete(delete) => &mut delete.with,
+        _ => return,
+    };
+    for cte in with.iter_mut().flat_map(|with| &mut with.queries) {
+        let returning = match &mut *cte.statement {
+            Statement::Insert(insert) => &mut insert.returning,
+            Statement::Update(update) => &mut update.returning,
+            Statement::Delete(delete) => &mut delete.returning,
+            _ => continue,
+        };
+        expand_targets(returning, notes);
+        for target in returning.iter_mut().filter(|target| target.alias.is_none()) {
+            target.alias = implied_column_name(&target.value);
+        }
+    }
+}
+
+fn expand_targets(targets: &mut Vec<Target>, notes: &DeparseNotes) {
+    let expanded = |target: Target| expanded_target(&target.value, notes).unwrap_or_else(|| vec![target]);
+    *targets = std::mem::take(targets).into_iter().flat_map(expanded).collect();
 }
 
 /// Returns the columns that a `*` or `(row).*` in a select list stands for, if their names identify them.

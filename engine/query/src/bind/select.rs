@@ -241,6 +241,9 @@ impl Binder<'_> {
                     _ => None,
                 };
                 let names: Option<Vec<_>> = outputs[before..].iter().map(name).collect();
+                notes
+                    .unlisted_columns
+                    .extend(self.ambiguous_star_origins(names.as_deref().unwrap_or_default()));
                 notes.stars.extend(names.filter(|names| !names.is_empty()).map(|names| (value.at.0, names)));
             });
             if outputs.len() == before

@@ -104,7 +104,7 @@ impl Binder<'_> {
         }
         let user = match self.recorded_type(schema, bare) {
             Some(meant) => meant,
-            None => match find(bare)? {
+            None => match find(bare)?.or_else(|| self.renamed_type(schema, bare)) {
                 Some(found) => found,
                 // `_name` is the name of the array type of `name`.
                 None => {

@@ -2,9 +2,9 @@
 
 use std::sync::Arc;
 
-use sextant_catalog::{CatalogSnapshot, DeclaredType, TypeInfo};
-use sextant_parser::ast::{self, ExprKind, FunctionCall};
-use sextant_values::{RowShape, SqlType};
+use sextant_catalog::{CatalogSnapshot, DeclaredType, RoutineInfo, TypeInfo};
+use sextant_parser::ast::{self, ExprKind, FunctionCall, Literal};
+use sextant_values::{RowShape, SqlType, oids};
 
 use super::{Binder, BoundQuery, TypedExpr, is_polymorphic, type_key};
 use crate::expr::{Expr, RowsSource};
@@ -24,6 +24,22 @@ fn find_operand<'o>(operands: &'o [OperandDomain], node: &ast::Expr) -> Option<&
 
 fn operand_domain(operands: &[OperandDomain], node: &ast::Expr) -> ValueDomain {
     find_operand(operands, node).map_or(ValueDomain::Base, |one| one.domain)
+}
+
+/// Whether an argument has a type of its own. An untyped literal takes the type of the other arguments.
+fn is_typed(node: &&ast::Expr) -> bool {
+    !matches!(node.kind, ExprKind::Literal(Literal::String(_) | Literal::Null))
+}
+
+/// Returns the OID of the element type of a polymorphic type's family, unless it is a range type.
+fn polymorphic_family(ty: SqlType) -> Option<u32> {
+    match ty.oid {
+        oids::ANYELEMENT | oids::ANYARRAY | oids::ANYNONARRAY => Some(oids::ANYELEMENT),
+        oids::ANYCOMPATIBLE | oids::ANYCOMPATIBLEARRAY | oids::ANYCOMPATIBLENONARRAY => {
+            Some(oids::ANYCOMPATIBLE)
+        }
+        _ => None,
+    }
 }
 
 /// What the binder knows about the domain of a value.
@@ -123,23 +139,60 @@ impl Binder<'_> {
                 .map_or(ValueDomain::Base, |array| self.element_domain(array.domain)),
             (K::Array(items), _) => self.common_element_domain(items.iter(), operands),
             (_, Expr::Field(..)) => ValueDomain::Unknown,
-            (_, Expr::Routine(call)) => self.domain_of_result(call.callee.routine.result),
+            (_, Expr::Routine(call)) => self.domain_of_call(&call.callee.routine, kind, operands),
             (_, Expr::SetReturning(n))
                 if let Some(item) = self.sets.as_ref().and_then(|sets| sets.get(*n))
                     && let RowsSource::Routine(call, _) = &item.source =>
             {
-                self.domain_of_result(call.callee.routine.result)
+                self.domain_of_call(&call.callee.routine, kind, operands)
             }
             (K::Infix { first, rest }, _)
                 if typed.ty.is_array() && rest.iter().all(|one| one.op.symbol == "||") =>
             {
-                self.common_element_domain(rest.iter().map(|one| &one.right).chain([&**first]), operands)
+                self.common_element_domain(
+                    rest.iter().map(|one| &one.right).chain([&**first]).filter(is_typed),
+                    operands,
+                )
+            }
+            (K::Call(call), _) if let Some(routine) = self.called_aggregate(call) => {
+                self.domain_of_call(routine, kind, operands)
             }
             (K::Call(call), _) if self.catalog_snapshot.routines_named(call.name.name()).is_empty() => {
                 self.domain_of_builtin_call(call, operands)
             }
             _ => ValueDomain::Base,
         }
+    }
+
+    /// Returns the user-defined aggregate that a call has just resolved to.
+    fn called_aggregate(&self, call: &FunctionCall) -> Option<&Arc<RoutineInfo>> {
+        let (_, oid) = self.last_aggregate.take().filter(|(at, _)| *at == call.name.at.0)?;
+        self.catalog_snapshot.routine(oid)
+    }
+
+    /// Returns the domain of a routine's result. A polymorphic result has the domain that its arguments share.
+    fn domain_of_call(
+        &self,
+        routine: &RoutineInfo,
+        kind: &ExprKind,
+        operands: &[OperandDomain],
+    ) -> ValueDomain {
+        let (ExprKind::Call(call), Some(family)) = (kind, polymorphic_family(routine.result.ty)) else {
+            return self.domain_of_result(routine.result);
+        };
+        let args = call.args.iter().enumerate().filter(|(_, arg)| is_typed(&&arg.value));
+        let domains = args.filter_map(|(n, arg)| {
+            let input = match arg.name {
+                Some(_) => routine.inputs().find(|input| input.name == arg.name),
+                None => routine.inputs().take(n + 1).last(),
+            }?;
+            let domain = operand_domain(operands, &arg.value);
+            (polymorphic_family(input.of.ty) == Some(family)).then(|| match input.of.ty.oid {
+                oids::ANYARRAY | oids::ANYCOMPATIBLEARRAY => self.element_domain(domain),
+                _ => domain,
+            })
+        });
+        domains.reduce(ValueDomain::merge).unwrap_or_default()
     }
 
     fn domain_of_result(&self, result: DeclaredType) -> ValueDomain {
@@ -158,7 +211,7 @@ impl Binder<'_> {
                 self.common_element_domain(args.take(1), operands)
             }
             "array_append" | "array_cat" | "array_prepend" | "array_remove" | "array_replace" => {
-                self.common_element_domain(args, operands)
+                self.common_element_domain(args.filter(is_typed), operands)
             }
             // The second argument is an offset, and the third a default.
             "first_value" | "lag" | "last_value" | "lead" | "nth_value" => {
@@ -201,7 +254,9 @@ impl Binder<'_> {
         let is_scalar = columns.fields.len() == 1;
         let column = |n: usize| match (source, &function.kind) {
             _ if columns.ty.is_composite() => self.domain_of_field(columns.ty, n),
-            (RowsSource::Routine(call, None), _) => self.domain_of_result(call.callee.routine.result),
+            (RowsSource::Routine(call, None), kind) => {
+                self.domain_of_call(&call.callee.routine, kind, &operands)
+            }
             (RowsSource::Routine(call, _), _) => call
                 .callee
                 .routine

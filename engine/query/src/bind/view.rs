@@ -277,6 +277,9 @@ impl Binder<'_> {
 
     /// Records which routine a name resolved to, for the definition that is being created or deparsed.
     pub(super) fn note_routine(&self, name: &ast::ObjectName, routine: &RoutineInfo) {
+        if routine.aggregate().is_some() {
+            self.last_aggregate.set(Some((name.at.0, routine.oid)));
+        }
         self.note_in(|notes| {
             notes.routines.insert(name.at.0, routine.oid);
         });

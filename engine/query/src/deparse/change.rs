@@ -170,10 +170,17 @@ impl Deparser<'_> {
             .target_entry()
             .and_then(|target| target.shown.columns.get(target.position(&column.name)?)?.as_deref());
         self.text.push_str(&quote_if_needed(current.unwrap_or(&column.name)));
+        let mut parent = &column.name;
         for step in &column.path {
             match step {
                 IndirectionStep::Subscript(subscript) => self.subscript(subscript),
-                IndirectionStep::Field(field) => self.text.push_str(&format!(".{}", quote_if_needed(field))),
+                IndirectionStep::Field(field) => {
+                    let mut row_types = self.notes.assigned_fields.iter().filter(|(name, _)| name == parent);
+                    let current =
+                        row_types.find_map(|(_, oid)| self.notes.renamed_fields.get(&(*oid, field.clone())));
+                    self.text.push_str(&format!(".{}", quote_if_needed(current.unwrap_or(field))));
+                    parent = field;
+                }
                 IndirectionStep::AllFields => self.text.push_str(".*"),
             }
         }

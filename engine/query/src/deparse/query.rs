@@ -194,7 +194,7 @@ impl Deparser<'_> {
             match &value.kind {
                 ExprKind::Star(names) => {
                     let mut columns = self.expand_star(names);
-                    // A stored `alias.*` of a join does not have the columns of USING first, so follow the order in which it was bound.
+                    // In an old definition, `alias.*` of a join does not have the columns of USING first, so follow the order in which it was bound.
                     let bound = self.notes.stars.get(&value.at.0).filter(|_| !names.is_empty());
                     for (n, (_, name)) in bound.into_iter().flatten().enumerate() {
                         let Some(ahead) = columns.iter().skip(n).position(|(_, own)| own == name) else {

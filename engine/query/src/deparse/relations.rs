@@ -166,11 +166,15 @@ impl QueryLevel {
             };
         }
         // The qualifier may be the USING alias of a join, which covers its merged columns.
-        let merges =
-            |entry: &RangeEntry| entry.join().is_some_and(|join| join.using_alias.as_ref() == Some(table));
-        let entry = self.entries.iter().position(merges)?;
+        let entry = self.join_with_using_alias(table)?;
         let (entry, column) = self.underlying_column(entry, self.entries[entry].position(name)?);
         Some(ResolvedName::Column(n, entry, column))
+    }
+
+    fn join_with_using_alias(&self, name: &str) -> Option<usize> {
+        self.entries
+            .iter()
+            .position(|entry| entry.join().is_some_and(|join| join.using_alias.as_deref() == Some(name)))
     }
 
     /// Finds an entry by its name in the stored definition.
@@ -208,12 +212,16 @@ impl QueryLevel {
 
     /// Returns the columns that `*` or `table.*` expands to.
     pub(super) fn all_columns(&self, table: Option<&str>) -> Option<Vec<(usize, usize, String)>> {
-        let entries = match table {
-            Some(table) => vec![self.entry(table)?],
-            None => self.visible.clone(),
+        let (entries, count) = match table {
+            Some(table) if let Some(entry) = self.entry(table) => (vec![entry], usize::MAX),
+            Some(table) => {
+                let entry = self.join_with_using_alias(table)?;
+                (vec![entry], self.entries[entry].join()?.using.len())
+            }
+            None => (self.visible.clone(), usize::MAX),
         };
         let columns = entries.into_iter().flat_map(|entry| {
-            let of = self.entries[entry].columns.iter().enumerate();
+            let of = self.entries[entry].columns.iter().enumerate().take(count);
             of.filter_map(move |(n, column)| {
                 let (own, n) = self.underlying_column(entry, n);
                 Some((own, n, column.name.clone()?))

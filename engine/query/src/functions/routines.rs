@@ -234,7 +234,7 @@ fn trigger_definition(cx: &EvalCx<'_>, trigger: &TriggerInfo, pretty: bool) -> S
         .filter_map(|(word, name)| Some(format!("{word} TABLE AS {} ", quote_if_needed(name.as_ref()?))));
     let tables: String = tables.collect();
     let referencing = if tables.is_empty() { "" } else { "REFERENCING " };
-    let function = cx.name_resolver.object_name(SqlType::REGPROC, trigger.routine).unwrap_or_default();
+    let function = cx.name_resolver.routine_name(trigger.routine).unwrap_or_default();
     let args: Vec<String> = trigger.args.iter().map(|arg| literal(arg)).collect();
     Ok(format!(
         "CREATE {constraint}TRIGGER {} {time} {} ON {on} {timing}{referencing}{tables}FOR EACH {each} {}EXECUTE FUNCTION {function}({})",

@@ -1,6 +1,6 @@
 //! CREATE, ALTER and DROP EXTENSION.
 
-use sextant_catalog::{Extension, ObjectAddress, ObjectId, PLPGSQL};
+use sextant_catalog::{BOOTSTRAP_SUPERUSER_OID, Extension, ObjectAddress, ObjectId, PLPGSQL};
 use sextant_parser::ast::{AlterExtension, CreateExtension, ExtensionChange, FunctionSignature, ObjectName};
 use sextant_query::Notice;
 use sextant_query::system::procedures;
@@ -114,7 +114,23 @@ impl Ddl<'_> {
         };
         self.ctx.check_create_privilege(&self.db.catalog.view(Some(self.txn)), namespace)?;
         self.check_member_names(extension, namespace)?;
-        self.db.catalog.create_extension(self.txn, extension, namespace, self.ctx.role()).await
+        self.db.catalog.create_extension(self.txn, extension, namespace, self.ctx.role()).await?;
+        // Release 0.2.0 would not enforce the privileges on the functions of extensions.
+        if !self.view().has_object_tables() {
+            return Ok(());
+        }
+        // PostgreSQL runs the script of a trusted extension as the bootstrap superuser.
+        let role = if self.is_superuser() { self.ctx.role() } else { BOOTSTRAP_SUPERUSER_OID };
+        let members: Vec<u32> = procedures::all()
+            .filter(|one| {
+                one.supports_grants() && one.extension().is_some_and(|own| own.oid == extension.oid)
+            })
+            .map(|one| one.oid)
+            .collect();
+        for oid in members {
+            self.db.catalog.init_member_acl(self.txn, ObjectAddress::Routine(oid), role, namespace).await?;
+        }
+        Ok(())
     }
 
     /// Returns an installed extension and the OID of its schema.

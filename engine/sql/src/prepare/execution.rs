@@ -14,7 +14,7 @@ use sextant_volume::BoxFuture;
 
 use super::lock::lock_tables;
 use super::task::Task;
-use super::{PreparedPlan, prepare};
+use super::{PreparedPlan, prepare_again};
 use crate::ddl::{DdlInput, Params, run as run_ddl};
 use crate::routines::{plain_cx, run_block};
 
@@ -401,7 +401,9 @@ impl Execution {
     async fn prepare_again(&mut self, txn: &mut Transaction) -> SqlResult<()> {
         let declared = self.prepared.parameter_types_for_replanning();
         let statement = &self.prepared.statement;
-        let again = Box::pin(prepare(&self.db, &self.ctx, Some(txn), statement, &declared)).await?;
+        let first = self.prepared.first_catalog.clone();
+        let again =
+            Box::pin(prepare_again(&self.db, &self.ctx, Some(txn), statement, &declared, first)).await?;
         self.prepared.check_same_result_columns(&again)?;
         self.prepared = again;
         Ok(())

@@ -67,6 +67,8 @@ pub struct PreparedPlan {
     tally: Option<Arc<StatementStatsEntry>>,
     /// The catalog snapshot that the statement was planned with.
     view: Arc<CatalogSnapshot>,
+    /// The catalog snapshot of the statement's first plan, if this is a later one.
+    first_catalog: Option<Arc<CatalogSnapshot>>,
     pub(crate) validity: Arc<PlanValidity>,
     /// The session's state at planning time.
     session: Arc<SessionInfo>,
@@ -99,6 +101,12 @@ impl PreparedPlan {
     #[must_use]
     pub fn catalog_snapshot(&self) -> Arc<CatalogSnapshot> {
         self.validity.catalog_snapshot()
+    }
+
+    /// Returns the catalog snapshot of the statement's first plan, for [`prepare_again`].
+    #[must_use]
+    pub fn first_catalog(&self) -> Arc<CatalogSnapshot> {
+        self.first_catalog.as_ref().unwrap_or(&self.view).clone()
     }
 
     /// Returns a resolver for the catalog objects that existed at planning time, using the search path `path`.
@@ -261,6 +269,7 @@ impl PreparedPlan {
             tables: Vec::new(),
             wait: LockWait::Block,
             tally: None,
+            first_catalog: None,
             validity: Arc::new(PlanValidity::until_any_change(view.clone())),
             view,
             session: ctx.session_info_arc().clone(),
@@ -283,15 +292,35 @@ impl PreparedPlan {
 pub async fn prepare(
     db: &Arc<OpenDatabase>,
     ctx: &SessionContext,
+    txn: Option<&mut Transaction>,
+    statement: &ParsedStatement,
+    declared: &[u32],
+) -> SqlResult<Arc<PreparedPlan>> {
+    prepare_again(db, ctx, txn, statement, declared, None).await
+}
+
+/// Like [`prepare`], for a statement that may have been planned before, with the snapshot `first_catalog`. The statement can
+/// still use the names of types, collations and enum labels that have been renamed since.
+pub async fn prepare_again(
+    db: &Arc<OpenDatabase>,
+    ctx: &SessionContext,
     mut txn: Option<&mut Transaction>,
     statement: &ParsedStatement,
     declared: &[u32],
+    first_catalog: Option<Arc<CatalogSnapshot>>,
 ) -> SqlResult<Arc<PreparedPlan>> {
     loop {
         let view = db.catalog.view(txn.as_deref_mut());
         let mut named = Vec::new();
-        let bound =
-            bind(db, ctx, (txn.as_deref_mut(), view.clone()), (statement, declared), &mut named).await;
+        let bound = bind(
+            db,
+            ctx,
+            (txn.as_deref_mut(), view.clone()),
+            (statement, declared),
+            first_catalog.clone(),
+            &mut named,
+        )
+        .await;
         let Some(txn) = txn.as_deref_mut() else { return bound };
         let is_current = match &bound {
             Ok(prepared) => prepared.lock(db, txn).await?,
@@ -312,6 +341,7 @@ async fn bind(
     ctx: &SessionContext,
     (txn, view): (Option<&mut Transaction>, Arc<CatalogSnapshot>),
     (statement, declared): (&ParsedStatement, &[u32]),
+    first_catalog: Option<Arc<CatalogSnapshot>>,
     named: &mut Vec<(u32, TableLock)>,
 ) -> SqlResult<Arc<PreparedPlan>> {
     // A statement inside a routine gets its parameter types from the routine's variables.
@@ -326,6 +356,7 @@ async fn bind(
     let recorder = LookupRecorder::start();
     let mut binder = Binder::new(db, ctx, view.clone(), declared)?.with_source(&statement.source);
     binder.variables = statement.variables.clone();
+    binder.first_catalog.clone_from(&first_catalog);
     binder.has_rule_text = statement.rule_expansion.is_some();
     let tree = statement.tree.as_deref();
     let tree =
@@ -368,6 +399,7 @@ async fn bind(
     Ok(Arc::new(PreparedPlan {
         declared: declared.into(),
         tally,
+        first_catalog,
         parameters,
         columns,
         kind: statement.kind.clone(),

@@ -5,7 +5,7 @@
 use std::borrow::Cow;
 use std::sync::Arc;
 
-use sextant_catalog::{LookupRecorder, PlanValidity, RowBatch};
+use sextant_catalog::{CatalogSnapshot, LookupRecorder, PlanValidity, RowBatch};
 use sextant_executor::ExecCx;
 use sextant_parser::ast::{ColumnTarget, IndirectionStep, Statement};
 use sextant_parser::plpgsql::{DataType, SqlFragment};
@@ -25,7 +25,7 @@ use super::frame::{Slot, SlotType};
 use super::plans::{CachedFragment, FragmentPlan, Plans};
 use super::runner::Runner;
 use crate::PreparedPlan;
-use crate::prepare::prepare;
+use crate::prepare::prepare_again;
 use crate::routines::plain_cx;
 
 /// A callback that converts a bound expression to the required form, for example by adding a cast.
@@ -108,6 +108,11 @@ impl Runner<'_> {
         is_current.then_some(planned)
     }
 
+    /// Returns the catalog snapshot with which a fragment was first planned, if it has been.
+    pub(super) fn first_catalog(&self, id: u32) -> Option<Arc<CatalogSnapshot>> {
+        Plans::of(&self.ctx).get((self.code.plan_cache_id, id)).map(|plan| plan.first_catalog.clone())
+    }
+
     /// Returns a cached plan if it is still valid after its tables have been locked.
     pub(super) async fn locked_cached_plan(&mut self, id: u32) -> SqlResult<Option<Arc<CachedFragment>>> {
         let Some(planned) = self.cached_plan(id) else { return Ok(None) };
@@ -133,7 +138,8 @@ impl Runner<'_> {
     ) -> Arc<CachedFragment> {
         let types = self.frame.types_of(&used);
         let session = self.ctx.session_info_arc().clone();
-        let planned = Arc::new(CachedFragment { validity, session, used, types, what });
+        let first_catalog = self.first_catalog(id).unwrap_or_else(|| validity.catalog_snapshot());
+        let planned = Arc::new(CachedFragment { validity, first_catalog, session, used, types, what });
         if self.frame.tables.is_empty() {
             Plans::of(&self.ctx).put((self.code.plan_cache_id, id), planned.clone());
         }
@@ -172,8 +178,10 @@ impl Runner<'_> {
     ) -> SqlResult<Arc<CachedFragment>> {
         let mut statement = parse(text)?.remove(0);
         let variables = Arc::new(self.frame.variables());
+        let first = self.first_catalog(id);
         if let Some(Statement::Query(query)) = statement.tree.as_deref() {
             let mut binder = self.binder(variables.clone())?;
+            binder.first_catalog.clone_from(&first);
             let (recorder, view) = (LookupRecorder::start(), binder.catalog_snapshot.clone());
             if let Some(typed) = binder.query_as_expression(query)? {
                 let (expr, ty) = finish(&mut binder, typed)?;
@@ -188,7 +196,7 @@ impl Runner<'_> {
             }
         }
         statement.variables = Some(variables);
-        let prepared = prepare(self.db, &self.ctx, Some(self.txn), &statement, &[]).await?;
+        let prepared = prepare_again(self.db, &self.ctx, Some(self.txn), &statement, &[], first).await?;
         if prepared.columns.len() != 1 {
             let message = format!("query \"{text}\" returned {} columns", prepared.columns.len());
             return Err(SqlError::syntax(message));
@@ -461,7 +469,9 @@ impl Runner<'_> {
                 _ => Err(unassigned_record_error(&slot.name)),
             };
         }
+        let first = self.first_catalog(id);
         let mut binder = self.binder(Arc::new(variables))?;
+        binder.first_catalog = first;
         let (recorder, view) = (LookupRecorder::start(), binder.catalog_snapshot.clone());
         let (ty, rules) = binder.variable_type(ty)?;
         drop(binder);

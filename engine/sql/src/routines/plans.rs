@@ -5,7 +5,7 @@ use std::collections::HashMap;
 use std::sync::Arc;
 
 use parking_lot::Mutex;
-use sextant_catalog::PlanValidity;
+use sextant_catalog::{CatalogSnapshot, PlanValidity};
 use sextant_query::bind::{VariableType, VariableUse};
 use sextant_query::expr::Expr;
 use sextant_query::{SessionContext, SessionInfo};
@@ -28,6 +28,8 @@ pub(crate) struct Plans(Mutex<HashMap<PlanKey, Arc<CachedFragment>>>);
 /// The plan of one statement, expression or declaration in a routine.
 pub(super) struct CachedFragment {
     pub(super) validity: Arc<PlanValidity>,
+    /// The catalog snapshot of the fragment's first plan in this session.
+    pub(super) first_catalog: Arc<CatalogSnapshot>,
     /// The settings at planning time.
     pub(super) session: Arc<SessionInfo>,
     /// The variables that the plan uses.

@@ -12,7 +12,7 @@ use sextant_values::{Datum, RowField, RowShape, SqlError, SqlResult, sqlstate};
 use super::plans::{CachedFragment, FragmentPlan};
 use super::runner::Runner;
 use super::{procedure, refused};
-use crate::prepare::{Execution, execute, prepare};
+use crate::prepare::{Execution, execute, prepare, prepare_again};
 use crate::{PreparedPlan, reindex, vacuum};
 
 /// Returns the record type of a result with these columns.
@@ -102,7 +102,8 @@ impl Runner<'_> {
         }
         statement.returns_row_ids = with_places;
         statement.variables = Some(Arc::new(self.frame.variables()));
-        let prepared = prepare(self.db, &self.ctx, Some(self.txn), &statement, &[]).await?;
+        let first = self.first_catalog(fragment.id);
+        let prepared = prepare_again(self.db, &self.ctx, Some(self.txn), &statement, &[], first).await?;
         Ok(Ok(self.cache_query(fragment.id, prepared)))
     }
 

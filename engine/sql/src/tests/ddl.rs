@@ -272,3 +272,27 @@ async fn definitions_that_worked_in_a_release_are_accepted_with_a_warning() {
         assert!(c.notices.pop().is_some_and(|notice| notice.contains(warning)), "{sql}");
     }
 }
+
+#[tokio::test]
+async fn ddl_that_would_change_a_stored_definition_is_rejected() {
+    let mut c = fresh().await;
+    c.run(&[
+        "create function f(int[]) returns text return $1::text",
+        "create view v as select f(null)",
+        "create type pair as (p int, q int)",
+        "create table t (a int check ((row(a, a)::pair).q / 2 = 1))",
+        "create table u (b int)",
+        "create function all_u() returns setof u language sql as 'table u'",
+        "create table log (line text)",
+        "create rule joined as on delete to log do insert into log select j::text from (t cross join v) j",
+        "create rule numbered as on update to log do insert into log select to_json(n) from all_u() with ordinality n",
+    ]).await;
+    for sql in [
+        "create or replace function f(variadic int[]) returns text return $1::text",
+        "alter type pair alter attribute q type numeric",
+        "alter table t add added int",
+        "alter table u rename b to renamed",
+    ] {
+        assert_eq!(c.err(sql).await.sqlstate, sqlstate::FEATURE_NOT_SUPPORTED, "{sql}");
+    }
+}

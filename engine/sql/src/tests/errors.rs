@@ -267,7 +267,7 @@ async fn an_overload_that_cannot_be_honoured_is_rejected() {
         "nullif(a, b)",
         "a is distinct from b",
         "case a when b then 1 end",
-        "f(itself(a::d))",
+        "f((row(a::d)).f1)",
     ] {
         assert_eq!(
             c.err(&format!("create view v as select {value} from t")).await.sqlstate,
@@ -277,4 +277,5 @@ async fn an_overload_that_cannot_be_honoured_is_rejected() {
     }
     c.check(&[("select * from earlier", "0"), ("select count(*) from t where a = b", "1")]).await;
     c.check(&[("select f(lag(a::d) over ()) from t", "1")]).await;
+    c.check(&[("select f(itself(a::d)) from t", "1")]).await;
 }

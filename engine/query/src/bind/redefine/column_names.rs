@@ -59,6 +59,11 @@ fn needs_alias(tree: &mut dyn Walk, notes: &DeparseNotes, named: &NamedColumn<'_
 }
 
 impl DefinitionEditor<'_> {
+    /// Whether the edit renames or adds a column.
+    pub(super) fn names_columns(&self) -> bool {
+        !self.named_columns().is_empty()
+    }
+
     /// Returns the columns that the edit renames or adds.
     fn named_columns(&self) -> Vec<NamedColumn<'_>> {
         let (row_type, old, names) = match &self.edit {
@@ -95,7 +100,14 @@ impl DefinitionEditor<'_> {
     }
 
     fn keep_column_name(&self, tree: &mut dyn Walk, notes: &DeparseNotes, named: &NamedColumn<'_>) -> bool {
-        let is_aliased = needs_alias(tree, notes, named);
+        let unlisted = || notes.unlisted_columns.iter().filter(|one| one.owner == named.relation);
+        // An alias list cannot hide a new column, and only those of tables and views are extended.
+        if unlisted().any(|one| {
+            named.old.is_none() || one.column == named.column && !notes.relations.contains_key(&one.item)
+        }) {
+            return self.fail();
+        }
+        let is_aliased = unlisted().next().is_some() || needs_alias(tree, notes, named);
         let (mut in_nodes, mut in_clauses) = (false, false);
         let mut in_node = |node: Node<'_>| {
             let Node::Expr(expr) = node else { return };
@@ -183,9 +195,11 @@ impl DefinitionEditor<'_> {
             }
         };
         for target in targets {
-            if notes.assigned_fields.contains(&(target.name.clone(), *row_type)) {
-                for step in &mut target.path {
-                    if let IndirectionStep::Field(name) = step {
+            let mut parent = target.name.clone();
+            for step in &mut target.path {
+                if let IndirectionStep::Field(name) = step {
+                    let assigned = (std::mem::replace(&mut parent, name.clone()), *row_type);
+                    if notes.assigned_fields.contains(&assigned) {
                         rename(name);
                     }
                 }

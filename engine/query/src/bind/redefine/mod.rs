@@ -74,6 +74,12 @@ impl<'a> DefinitionEditor<'a> {
             return Ok(());
         }
         let (message, hint) = match self.edit {
+            _ if self.names_columns() => (
+                format!(
+                    "cannot add or rename the column because it would change a whole-row reference in \"{name}\""
+                ),
+                "Drop that object first, and create it again afterwards.",
+            ),
             DefinitionEdit::PinCasts(_) => (
                 format!("cannot create or drop the cast because it would change a conversion in \"{name}\""),
                 "Drop that object first, and create it again afterwards.",
@@ -131,7 +137,9 @@ impl<'a> DefinitionEditor<'a> {
         let is_bound = sql.len() < text.len();
         if let DefinitionEdit::BindNames = self.edit {
             let statement = (!is_bound).then(|| stored_expr::parse_stored_statement(sql).ok())??;
-            let bound = self.binder(sql)?.bind_body_statement(&statement, arguments());
+            let mut binder = self.binder(sql)?;
+            binder.is_legacy_body = true;
+            let bound = binder.bind_body_statement(&statement, arguments());
             let warn = |error: &SqlError| {
                 let message = "cannot resolve names in a function from release 0.2.0; recreate the function";
                 tracing::warn!(statement = ?sql, error = ?error.message, "{message}");
@@ -233,7 +241,8 @@ impl<'a> DefinitionEditor<'a> {
         match &self.edit {
             DefinitionEdit::RenameLabel { old_name, .. } => has(old_name),
             DefinitionEdit::RenameField { old_name, new_name, .. } => {
-                has(old_name) || has(new_name) || text.contains("NATURAL")
+                // A whole row of a FROM item has the column without naming it.
+                has(old_name) || has(new_name) || ["FROM", "USING"].iter().any(|word| text.contains(word))
             }
             DefinitionEdit::MoveFields { new_columns, .. } => {
                 text.contains(['(', '{', ':']) || new_columns.iter().any(has) || text.contains("NATURAL")
@@ -260,11 +269,13 @@ impl<'a> DefinitionEditor<'a> {
         if let DefinitionEdit::PinCasts(casts) = &self.edit {
             return self.pin_casts(tree, notes, casts);
         }
-        let (mut in_nodes, mut in_clauses) = (false, false);
+        // An output column must get its alias before the field that gives it its name is renamed.
+        let is_rename = matches!(self.edit, DefinitionEdit::RenameField { .. });
+        let (mut in_nodes, mut in_clauses) = (is_rename && self.keep_column_names(tree, notes), false);
         tree.walk(&mut |node| in_nodes |= self.rewrite(node, notes), &mut |clause| {
             in_clauses |= self.move_aliases(clause, notes)
         });
-        self.keep_column_names(tree, notes) || in_nodes || in_clauses
+        !is_rename && self.keep_column_names(tree, notes) || in_nodes || in_clauses
     }
 
     /// Applies the edit to one node. Returns whether it changed.

@@ -479,6 +479,14 @@ impl Ddl<'_> {
                 .detail("Row type defined by OUT parameters is different.")
                 .hint(hint));
         }
+        // Stored calls keep their arguments as written, so they would pass other values.
+        if old.is_variadic() != new.is_variadic()
+            && !self.view().dependents(sextant_catalog::ObjectId::Routine(old.oid)).is_empty()
+        {
+            let message = format!("cannot add or remove VARIADIC because other objects depend on {shown}");
+            return Err(SqlError::new(sqlstate::FEATURE_NOT_SUPPORTED, message)
+                .hint("Drop those objects first, and create them again afterwards."));
+        }
         for (old, new) in old.inputs().zip(new.inputs()) {
             if let Some(name) = old.name.as_ref().filter(|name| new.name.as_ref() != Some(name)) {
                 let message = format!("cannot change name of input parameter \"{name}\"");

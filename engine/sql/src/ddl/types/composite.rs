@@ -106,6 +106,7 @@ impl Ddl<'_> {
                 AttributeChange::SetType { attribute, .. } => {
                     let at = fields.iter().position(|field| field.name == attribute.name);
                     let at = at.ok_or_else(|| missing(&attribute.name))?;
+                    self.refuse_attribute_in_use(&info, remaining[at], &attribute.name)?;
                     fields[at] = self.attribute(attribute).await?;
                 }
             }
@@ -136,6 +137,17 @@ impl Ddl<'_> {
             self.rewrite_values(&table, &changed, &remaining).await?;
         }
         Ok(())
+    }
+
+    /// Rejects changing the type of attribute `n` while a stored definition selects it.
+    fn refuse_attribute_in_use(&mut self, info: &TypeInfo, n: usize, name: &str) -> SqlResult<()> {
+        self.refuse_column_in_use(info.oid, n, name)?;
+        let catalog = self.view();
+        let Some(edge) = catalog.dependents(ObjectId::Column(info.oid, n)).pop() else { return Ok(()) };
+        let user = self.describe(&catalog, edge.dependent);
+        let message = format!("cannot alter type of attribute \"{name}\" because {user} uses it");
+        Err(SqlError::new(sqlstate::FEATURE_NOT_SUPPORTED, message)
+            .hint("Drop that object first, and create it again afterwards."))
     }
 
     /// Rejects dropping attributes while a column holds arrays of the type, whose elements would have to be rewritten.
