@@ -113,9 +113,7 @@ pub(crate) enum HistoryError {
         "nothing was changed: pass --yes if the archive is lost for good. If it is only unmounted, mount it instead"
     )]
     NotLost,
-    #[error(
-        "{address} contains no archive. Check the address, and that the folder is mounted"
-    )]
+    #[error("{address} contains no archive. Check the address, and that the folder is mounted")]
     Empty { address: String },
     #[error("cannot print: {0}")]
     Output(#[from] std::io::Error),
