@@ -47,6 +47,10 @@ impl ReindexSpec {
 
 #[rustfmt::skip]
 impl SessionContext {
+    #[deprecated(since = "0.3.0", note = "renamed to `record_statement_start_time`")]
+    pub fn start_statement(&mut self) { self.record_statement_start_time() }
+    #[deprecated(since = "0.3.0", note = "renamed to `record_transaction_start_time`")]
+    pub fn start_transaction(&mut self) { self.record_transaction_start_time() }
     #[deprecated(since = "0.3.0", note = "renamed to `audit_trail`")]
     pub fn audit(&self) -> Option<&Arc<dyn AuditTrail>> { self.audit_trail() }
     #[deprecated(since = "0.3.0", note = "renamed to `apply_login`")]

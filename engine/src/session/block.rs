@@ -119,7 +119,7 @@ impl Session {
             None => self.db.txns.begin(isolation),
         }));
         self.show_modes();
-        self.context.start_transaction();
+        self.context.record_transaction_start_time();
     }
 
     /// Returns the modes of the current transaction, or of the next one if none is open.

@@ -114,7 +114,7 @@ impl Session {
         }
         // A transaction's first statement uses the transaction's start time, so only later statements read the clock.
         if !std::mem::take(&mut self.block.only_planned) && self.block.txn.is_some() {
-            self.context.start_statement();
+            self.context.record_statement_start_time();
         }
         self.ensure_transaction()?;
         if self.read_only()

@@ -45,7 +45,7 @@ pub(crate) struct Described {
     /// The volume's past renamings (such as by a rewind), as far as the cluster's event history still has
     /// them.
     pub(crate) swaps: Vec<NameSwap>,
-    /// The volume itself and its clones, as far as they read pages from their origin.
+    /// The branches, among this volume and its clones, that still read pages from their origin's archive.
     pub(crate) branches: Vec<DependentBranch>,
 }
 

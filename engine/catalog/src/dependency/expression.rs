@@ -32,7 +32,7 @@ fn may_name_object(text: &str) -> bool {
 }
 
 fn relation_oid(name: &ObjectName) -> Option<u32> {
-    name.schema().and_then(stored_expr::relation_oid_in_schema)
+    name.schema().and_then(stored_expr::relation_oid_from_pseudo_schema)
 }
 
 impl Collector<'_> {

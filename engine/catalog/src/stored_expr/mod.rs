@@ -128,7 +128,7 @@ pub fn is_derived_collation(name: &ObjectName) -> bool {
 const RELATION_BY_OID: &str = "pg_class.";
 
 /// Returns the relation OID in a pseudo-schema name from stored text.
-pub fn relation_oid_in_schema(schema: &str) -> Option<u32> {
+pub fn relation_oid_from_pseudo_schema(schema: &str) -> Option<u32> {
     schema.strip_prefix(RELATION_BY_OID)?.parse().ok()
 }
 
@@ -276,7 +276,7 @@ fn name_node(node: Node<'_>, names: &NameResolver<'_>) {
         }
         Node::Expr(_) => {}
         Node::Relation(name) => {
-            let oid = name.schema().and_then(relation_oid_in_schema);
+            let oid = name.schema().and_then(relation_oid_from_pseudo_schema);
             if let Some(parts) = oid.and_then(|oid| shown(SqlType::REGCLASS, oid)) {
                 name.parts = parts;
             }

@@ -67,8 +67,8 @@ fn refuse_leaving_referenced_table(
     let incoming = |table: &TableInfo| {
         foreign_key_graph.tables.get(&table.oid).into_iter().flat_map(|linked| &linked.incoming)
     };
-    // `link.key` points to the leaf partition, so look up the table that the constraint was declared to
-    // reference.
+    // A link to a partitioned table names one of its leaf partitions. Only the referencing table's own constraint has the table
+    // that REFERENCES named.
     let referenced = |link: &ForeignKeyLink| {
         link.referencing_table
             .foreign_keys

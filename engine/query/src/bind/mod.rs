@@ -518,7 +518,7 @@ impl<'a> Binder<'a> {
         if let Some(meant) = self.recorded_relation(schema, name) {
             return Ok(Some(meant));
         }
-        if let Some(oid) = schema.and_then(sextant_catalog::stored_expr::relation_oid_in_schema) {
+        if let Some(oid) = schema.and_then(sextant_catalog::stored_expr::relation_oid_from_pseudo_schema) {
             return Ok(self
                 .catalog_snapshot
                 .relation(oid)

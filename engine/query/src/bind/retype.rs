@@ -31,14 +31,14 @@ impl Binder<'_> {
 
     /// Converts the text of a CHECK condition from table `old` to table `new`, whose column types differ,
     /// preserving its meaning.
-    pub fn retyped_check(&self, text: &str, old: &TableInfo, new: &TableInfo) -> SqlResult<String> {
+    pub fn rebind_check_constraint(&self, text: &str, old: &TableInfo, new: &TableInfo) -> SqlResult<String> {
         let retyped = self.retyped(text, old, new, |from, to| from != to)?;
         Ok(retyped.map_or_else(|| text.to_owned(), |(text, _)| text))
     }
 
-    /// Like [`Binder::retyped_check`], for an index expression or predicate. `what` names the expression in
+    /// Like [`Binder::rebind_check_constraint`], for an index expression or predicate. `what` names the expression in
     /// errors.
-    pub fn retyped_index_expr(
+    pub fn rebind_index_expr(
         &self,
         text: &str,
         (old, new): (&TableInfo, &TableInfo),

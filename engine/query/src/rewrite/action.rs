@@ -133,7 +133,7 @@ fn type_values(insert: &mut Insert, view: &CatalogSnapshot) {
     let relation = insert
         .table
         .schema()
-        .and_then(stored_expr::relation_oid_in_schema)
+        .and_then(stored_expr::relation_oid_from_pseudo_schema)
         .and_then(|oid| view.relation(oid));
     let (Some(relation), Some(Query { body: QueryBody::Values(rows), .. })) =
         (relation, insert.source.as_deref_mut())

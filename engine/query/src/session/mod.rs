@@ -760,13 +760,13 @@ impl SessionContext {
     }
 
     /// Sets the transaction and statement start times to now.
-    pub fn start_transaction(&mut self) {
+    pub fn record_transaction_start_time(&mut self) {
         self.statement_start = now_micros();
         self.transaction_start = self.statement_start;
     }
 
     /// Sets the statement start time to now.
-    pub fn start_statement(&mut self) {
+    pub fn record_statement_start_time(&mut self) {
         self.statement_start = now_micros();
     }
 }

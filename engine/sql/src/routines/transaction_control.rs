@@ -39,7 +39,7 @@ impl Runner<'_> {
             self.ctx.channels().inspect(|channels| channels.rollback_to(0));
         }
         self.end_settings(commit);
-        self.ctx.start_transaction();
+        self.ctx.record_transaction_start_time();
         self.restart_with_modes(chained.or(self.modes("default_")))
     }
 

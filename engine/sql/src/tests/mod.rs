@@ -77,7 +77,7 @@ impl Client {
     }
 
     pub(super) fn begin(&mut self, isolation: Isolation) {
-        self.ctx.start_transaction();
+        self.ctx.record_transaction_start_time();
         self.txn = Some(self.db.txns.begin(isolation));
     }
 
@@ -127,7 +127,7 @@ impl Client {
         prepared: &Arc<PreparedPlan>,
         params: Vec<Datum>,
     ) -> SqlResult<(Vec<Vec<Datum>>, String)> {
-        self.ctx.start_statement();
+        self.ctx.record_statement_start_time();
         let txn = self.txn.as_mut().unwrap();
         let mut execution = execute(&self.db, &self.ctx, txn, prepared, params);
         let mut rows = Vec::new();

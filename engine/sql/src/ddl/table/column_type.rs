@@ -124,12 +124,12 @@ impl Ddl<'_> {
             *index = index.rebind(&new.name, &new.columns, &view, &|text| {
                 let is_predicate = predicate.as_ref().is_some_and(|one| one.text() == text);
                 let what = if is_predicate { "index predicate" } else { "index expression" };
-                binder.retyped_index_expr(text, (table, &new), what)
+                binder.rebind_index_expr(text, (table, &new), what)
             })?;
             *index = with_retyped_keys(&view, &old, index, &new.columns)?;
         }
         for check in &mut changed.checks {
-            check.condition = binder.retyped_check(&check.condition, table, &new)?;
+            check.condition = binder.rebind_check_constraint(&check.condition, table, &new)?;
         }
         Ok(())
     }
