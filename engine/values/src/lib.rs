@@ -92,7 +92,7 @@ pub use like::like;
 pub use network::Inet;
 pub use numeric::Numeric;
 pub use range::{Bound, Multirange, Range};
-pub use record::{Record, RowField, RowShape};
+pub use record::{Record, RowField, RowShape, dissimilar_fields};
 pub use regular::regex_matches;
 pub use text::{coerce_length, decode_text, encode_text, to_text};
 pub use textsearch::{TsQuery, TsVector};

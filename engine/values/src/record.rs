@@ -8,7 +8,8 @@ use bytes::{BufMut, BytesMut};
 use crate::array::{compare_nulls_last, put_length_prefixed};
 use crate::binary::Reader;
 use crate::{
-    Datum, FormatContext, SqlError, SqlResult, SqlType, decode_binary, decode_text, sqlstate, to_text,
+    Datum, FormatContext, SqlError, SqlResult, SqlType, compare, decode_binary, decode_text, sqlstate,
+    to_text,
 };
 
 /// A field of a composite type.
@@ -63,14 +64,44 @@ pub struct Record {
 }
 
 impl Record {
-    /// Compares records like `btrecordcmp`: field by field with NULL last, then by field count.
+    /// Compares records like `btrecordcmp`: field by field with NULL last, then by field count. Fields that cannot be compared
+    /// are ordered by their types, so that sorting and grouping never take them for equal.
     #[must_use]
     pub fn compare(&self, other: &Record) -> Ordering {
-        let fields = self.values.iter().zip(&other.values).zip(&self.shape.fields);
-        let by_fields =
-            fields.map(|((a, b), field)| compare_nulls_last(a, b, field.ty)).find(|order| order.is_ne());
-        by_fields.unwrap_or_else(|| self.values.len().cmp(&other.values.len()))
+        self.compare_fields(other).unwrap_or_else(|(_, a, b)| a.oid.cmp(&b.oid))
     }
+
+    /// Compares records for an SQL operator.
+    ///
+    /// # Errors
+    /// 42804 if the result depends on two fields that cannot be compared.
+    pub fn try_compare(&self, other: &Record) -> SqlResult<Ordering> {
+        self.compare_fields(other).map_err(|(n, a, b)| dissimilar_fields(n, a.name(), b.name()))
+    }
+
+    /// Returns the order, or the index and the types of the first fields that cannot be compared.
+    fn compare_fields(&self, other: &Record) -> Result<Ordering, (usize, SqlType, SqlType)> {
+        let types = self.shape.fields.iter().zip(&other.shape.fields).map(|(a, b)| (a.ty, b.ty));
+        for (n, ((a, b), (ty, other_ty))) in self.values.iter().zip(&other.values).zip(types).enumerate() {
+            let order = match (a, b) {
+                (Datum::Record(a), Datum::Record(b)) => a.compare_fields(b)?,
+                _ if ty.oid == other_ty.oid || a.is_null() || b.is_null() => compare_nulls_last(a, b, ty),
+                _ => compare(a, b, ty).ok_or((n, ty, other_ty))?,
+            };
+            if order.is_ne() {
+                return Ok(order);
+            }
+        }
+        Ok(self.values.len().cmp(&other.values.len()))
+    }
+}
+
+/// Returns the error (42804) for comparing two records whose fields at `index` have the named, different types.
+#[must_use]
+pub fn dissimilar_fields(index: usize, a: &str, b: &str) -> SqlError {
+    let message =
+        format!("cannot compare dissimilar column types {a} and {b} at record column {}", index + 1);
+    SqlError::new(sqlstate::DATATYPE_MISMATCH, message)
 }
 
 impl Datum {

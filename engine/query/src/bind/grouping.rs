@@ -28,6 +28,9 @@ pub(super) struct Grouping {
     keys: Vec<(Expr, SqlType)>,
     /// The indexes into `keys` of each grouping set. A plain GROUP BY has one set with all keys.
     sets: Vec<Vec<usize>>,
+    /// The keys that belong to one output column, as pairs of output and key index. In `SELECT a, a ... GROUP BY GROUPING SETS
+    /// (1, 2)`, the second column is a key of its own, because each column is NULL in the other's set.
+    output_keys: Vec<(usize, usize)>,
 }
 
 impl Binder<'_> {
@@ -37,12 +40,12 @@ impl Binder<'_> {
         outputs: &[Output],
         scope: &Scope,
     ) -> SqlResult<Grouping> {
-        let mut grouping = Grouping { keys: Vec::new(), sets: vec![Vec::new()] };
+        let mut grouping = Grouping { keys: Vec::new(), sets: vec![Vec::new()], output_keys: Vec::new() };
         let Some(group_by) = group_by else { return Ok(grouping) };
         let why = "aggregate functions are not allowed in GROUP BY";
         let outer = std::mem::replace(&mut self.no_aggregate, why);
         for item in &group_by.items {
-            let ways = self.sets(item, &mut grouping.keys, outputs, scope)?;
+            let ways = self.sets(item, &mut grouping, outputs, scope)?;
             check_sets(grouping.sets.len().saturating_mul(ways.len()))?;
             let with = |set: &Vec<usize>, way: &Vec<usize>| {
                 let more = way.iter().filter(|n| !set.contains(n));
@@ -67,18 +70,18 @@ impl Binder<'_> {
     fn sets(
         &mut self,
         item: &GroupingItem,
-        keys: &mut Vec<(Expr, SqlType)>,
+        grouping: &mut Grouping,
         outputs: &[Output],
         scope: &Scope,
     ) -> SqlResult<Vec<Vec<usize>>> {
         let mut parts = |binder: &mut Self, exprs: &[ast::Expr]| {
             exprs
                 .iter()
-                .map(|expr| binder.group_keys(expr, keys, outputs, scope))
+                .map(|expr| binder.group_keys(expr, grouping, outputs, scope))
                 .collect::<SqlResult<Vec<_>>>()
         };
         Ok(match item {
-            GroupingItem::Expr(expr) => vec![self.group_keys(expr, keys, outputs, scope)?],
+            GroupingItem::Expr(expr) => vec![self.group_keys(expr, grouping, outputs, scope)?],
             GroupingItem::Empty => vec![Vec::new()],
             GroupingItem::Rollup(exprs) => {
                 let parts = parts(self, exprs)?;
@@ -99,7 +102,7 @@ impl Binder<'_> {
             GroupingItem::Sets(items) => {
                 let mut all = Vec::new();
                 for item in items {
-                    all.append(&mut self.sets(item, keys, outputs, scope)?);
+                    all.append(&mut self.sets(item, grouping, outputs, scope)?);
                     check_sets(all.len())?;
                 }
                 all
@@ -107,11 +110,11 @@ impl Binder<'_> {
         })
     }
 
-    /// Adds the keys of a grouping expression to `keys` and returns their indexes. `(a, b)` is two keys.
+    /// Adds the keys of a grouping expression to `grouping` and returns their indexes. `(a, b)` is two keys.
     fn group_keys(
         &mut self,
         expr: &ast::Expr,
-        keys: &mut Vec<(Expr, SqlType)>,
+        grouping: &mut Grouping,
         outputs: &[Output],
         scope: &Scope,
     ) -> SqlResult<Vec<usize>> {
@@ -121,24 +124,28 @@ impl Binder<'_> {
         };
         let mut places = Vec::with_capacity(exprs.len());
         for expr in exprs {
-            let TypedExpr { expr, ty, .. } = self.group_key(expr, outputs, scope)?;
+            let (TypedExpr { expr, ty, .. }, output) = self.group_key(expr, outputs, scope)?;
             let ty = self.sort_key_type(ty)?.for_equality_comparison();
-            let is_same = |(key, of): &(Expr, SqlType)| *key == expr && of.has_same_equality(ty);
-            places.push(keys.iter().position(is_same).unwrap_or_else(|| {
-                keys.push((expr, ty));
-                keys.len() - 1
-            }));
+            let repeats_earlier = |n: &usize| outputs[..*n].iter().any(|earlier| earlier.typed.expr == expr);
+            let output = output.filter(repeats_earlier);
+            places.push(grouping.find_or_add_key(expr, ty, output));
         }
         Ok(places)
     }
 
-    fn group_key(&mut self, expr: &ast::Expr, outputs: &[Output], scope: &Scope) -> SqlResult<TypedExpr> {
+    /// Binds one key. Also returns the output column that it refers to by position or name, if any.
+    fn group_key(
+        &mut self,
+        expr: &ast::Expr,
+        outputs: &[Output],
+        scope: &Scope,
+    ) -> SqlResult<(TypedExpr, Option<usize>)> {
         // In GROUP BY, an input column takes precedence over an output column of the same name.
-        let bound = match self.expr(expr, scope) {
-            Ok(typed) if !matches!(typed.expr, Expr::Const(_)) => typed,
+        let (bound, output) = match self.expr(expr, scope) {
+            Ok(typed) if !matches!(typed.expr, Expr::Const(_)) => (typed, None),
             other => match self.output_reference(expr, outputs, "GROUP BY")? {
-                Some(n) => outputs[n].typed.clone(),
-                None => other?,
+                Some(n) => (outputs[n].typed.clone(), Some(n)),
+                None => (other?, None),
             },
         };
         if bound.expr.any_subexpr(&mut |e| matches!(e, Expr::Aggregate(_))) {
@@ -147,10 +154,10 @@ impl Binder<'_> {
         if bound.expr.any_subexpr(&mut |e| matches!(e, Expr::Window(_))) {
             return Err(self.no_window_here());
         }
-        self.unknown_to_text(bound)
+        Ok((self.unknown_to_text(bound)?, output))
     }
 
-    /// Adds the aggregation to `rel`, and rewrites `exprs` to refer to its output.
+    /// Adds the aggregation to `rel`, and rewrites `exprs` to refer to its output. `exprs` begins with the select list.
     pub(super) fn group(
         &self,
         rel: Rel,
@@ -174,9 +181,12 @@ impl Binder<'_> {
         for _ in width..rel.width() {
             scope.to_mut().columns.push(ScopeColumn::unnamed(SqlType::UNKNOWN));
         }
-        for expr in &mut exprs {
+        for (n, expr) in exprs.iter_mut().enumerate() {
             sets.replace_with_columns(expr);
-            grouping.regroup(expr, &scope)?;
+            match grouping.output_keys.iter().find(|(output, _)| *output == n) {
+                Some((_, key)) => **expr = Expr::Column(*key),
+                None => grouping.regroup(expr, &scope)?,
+            }
         }
         for arg in sets.args_mut() {
             grouping.regroup(arg, &scope)?;
@@ -252,6 +262,29 @@ pub(super) fn invalid_grouping_argument() -> SqlError {
 }
 
 impl Grouping {
+    /// Returns the index of a key, adding it if it is new. With `output`, the key belongs to that output column alone.
+    fn find_or_add_key(&mut self, expr: Expr, ty: SqlType, output: Option<usize>) -> usize {
+        let is_same = |n: &usize| {
+            let (key, of) = &self.keys[*n];
+            *key == expr && of.has_same_equality(ty) && self.output_of_key(*n) == output
+        };
+        (0..self.keys.len()).find(is_same).unwrap_or_else(|| {
+            self.output_keys.extend(output.map(|output| (output, self.keys.len())));
+            self.keys.push((expr, ty));
+            self.keys.len() - 1
+        })
+    }
+
+    fn output_of_key(&self, key: usize) -> Option<usize> {
+        self.output_keys.iter().find(|(_, own)| *own == key).map(|(output, _)| *output)
+    }
+
+    /// Returns the index of the key that equals `expr`, preferring one that does not belong to a single output column.
+    fn key_index(&self, expr: &Expr) -> Option<usize> {
+        let equal = (0..self.keys.len()).filter(|n| self.keys[*n].0 == *expr);
+        equal.min_by_key(|n| self.output_of_key(*n).is_some())
+    }
+
     /// Returns the number of output columns that precede the aggregates.
     fn width(&self) -> usize {
         self.keys.len() + usize::from(self.sets.len() > 1)
@@ -260,7 +293,7 @@ impl Grouping {
     /// Rewrites an expression over the input into one over the aggregation's output. Fails with 42803 for a column that is neither
     /// grouped nor aggregated.
     fn regroup(&self, expr: &mut Expr, scope: &Scope) -> SqlResult<()> {
-        if let Some(n) = self.keys.iter().position(|(key, _)| key == expr) {
+        if let Some(n) = self.key_index(expr) {
             *expr = Expr::Column(n);
             return Ok(());
         }
@@ -300,9 +333,7 @@ impl Grouping {
     /// Builds the result of GROUPING: a bit mask of the arguments that the row's grouping set omits. The last argument is the
     /// lowest bit.
     fn grouping_bitmask(&self, args: &[Expr]) -> SqlResult<Expr> {
-        let place = |arg: &Expr| {
-            self.keys.iter().position(|(key, _)| key == arg).ok_or_else(invalid_grouping_argument)
-        };
+        let place = |arg: &Expr| self.key_index(arg).ok_or_else(invalid_grouping_argument);
         let places = args.iter().map(place).collect::<SqlResult<Vec<usize>>>()?;
         let bits = |set: &Vec<usize>| {
             Datum::Int4(places.iter().fold(0, |bits, n| bits << 1 | i32::from(!set.contains(n))))
@@ -329,7 +360,7 @@ impl Grouping {
                 error.detail("Direct arguments of an ordered-set aggregate must use only grouped columns.")
             })?;
         }
-        let Grouping { mut keys, sets } = self;
+        let Grouping { mut keys, sets, .. } = self;
         let mut always = Vec::new();
         let several = sets.len() > 1;
         let number = |n: usize| Datum::Int4(n as i32 + 1);

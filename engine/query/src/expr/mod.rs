@@ -308,6 +308,15 @@ fn boolean<'a>(value: Option<bool>) -> SqlResult<Cow<'a, Datum>> {
     owned(value.map_or(Datum::Null, Datum::Bool))
 }
 
+/// Compares two values like [`compare`], but rejects records whose field types turn out to differ at run time.
+#[inline]
+fn try_compare(a: &Datum, b: &Datum, ty: SqlType) -> SqlResult<Option<Ordering>> {
+    match (a, b) {
+        (Datum::Record(a), Datum::Record(b)) => a.try_compare(b).map(Some),
+        _ => Ok(compare(a, b, ty)),
+    }
+}
+
 impl Expr {
     /// Evaluates the expression for a row.
     pub fn eval<'a>(&'a self, row: &'a [Datum], cx: &'a EvalCx<'_>) -> SqlResult<Cow<'a, Datum>> {
@@ -340,7 +349,7 @@ impl Expr {
             }
             Expr::Compare(op, ty, args) => {
                 let (a, b) = (args.0.eval(row, cx)?, args.1.eval(row, cx)?);
-                boolean(compare(&a, &b, *ty).map(|order| op.is_satisfied_by(order)))
+                boolean(try_compare(&a, &b, *ty)?.map(|order| op.is_satisfied_by(order)))
             }
             Expr::Cast(cast) => cast.eval(row, cx),
             Expr::And(parts) => boolean(all(parts, row, cx)?),
@@ -366,7 +375,7 @@ impl Expr {
             }
             Expr::Distinct(not, ty, args) => {
                 let (a, b) = (args.0.eval(row, cx)?, args.1.eval(row, cx)?);
-                let distinct = match compare(&a, &b, *ty) {
+                let distinct = match try_compare(&a, &b, *ty)? {
                     Some(order) => order.is_ne(),
                     None => a.is_null() != b.is_null(),
                 };
@@ -473,7 +482,7 @@ fn is_in<'a>(
     let mut result = Some(false);
     for item in list {
         let item = item?;
-        match compare(needle, &item, ty) {
+        match try_compare(needle, &item, ty)? {
             Some(Ordering::Equal) => return Ok(Some(true)),
             Some(_) => {}
             None => result = None,
@@ -495,7 +504,7 @@ fn extreme<'a>(
         if value.is_null() {
             continue;
         }
-        let better = match compare(&value, &best, ty) {
+        let better = match try_compare(&value, &best, ty)? {
             None => true,
             Some(order) => order == if greatest { Ordering::Greater } else { Ordering::Less },
         };

@@ -76,3 +76,50 @@ select (1, 2)::pair = (1.5, 2);
 
 select case (1, 2) when ('3'::text, 4) then 1 end;
 --! 42804 cannot compare dissimilar column types integer and text at record column 1
+
+-- The field types of these records are known only at run time.
+create function as_record(anyelement) returns record language plpgsql as 'begin return row($1); end';
+--> CREATE FUNCTION
+
+select as_record(1) = as_record('a'::text);
+--! 42804 cannot compare dissimilar column types integer and text at record column 1
+
+select as_record(1) is distinct from as_record(1.5);
+--! 42804 cannot compare dissimilar column types integer and numeric at record column 1
+
+select as_record(1) in (as_record(2), as_record(true));
+--! 42804 cannot compare dissimilar column types integer and boolean at record column 1
+
+select as_record(1) = as_record(1), as_record(1) < as_record(2);
+--> t|t
+
+-- Two output columns with the same expression are separate keys.
+select r::text from (select a + 0 as x, a + 0 as y, count(*) from t group by grouping sets (1, 2) offset 0) r order by 1;
+--> (,1,1)
+--> (,10,1)
+--> (,2,1)
+--> (1,,1)
+--> (10,,1)
+--> (2,,1)
+
+select r::text from (select a as x, a as y, count(*) from t group by grouping sets (y, x) offset 0) r order by 1;
+--> (,1,1)
+--> (,10,1)
+--> (,2,1)
+--> (1,,1)
+--> (10,,1)
+--> (2,,1)
+
+select r::text from (select a as x, a as y, count(*) from t group by rollup (1, 2) offset 0) r order by 1;
+--> (,,3)
+--> (1,,1)
+--> (1,1,1)
+--> (10,,1)
+--> (10,10,1)
+--> (2,,1)
+--> (2,2,1)
+
+select a as x, a as y, count(*) from t group by 2 order by 1, 2;
+--> 1|1|1
+--> 2|2|1
+--> 10|10|1
