@@ -112,3 +112,17 @@ async fn replicas_follow_the_writer_and_outlive_it() {
     until(other, "select sum(i) from later", "27").await;
     cluster.stop();
 }
+
+#[tokio::test(flavor = "multi_thread")]
+async fn a_parallel_scan_on_a_replica_sees_rows_added_after_the_first_one() {
+    let mut cluster = Cluster::new();
+    cluster.start(&["--replicas", "1"]);
+    let writer = cluster.connect().await;
+    run(&writer, "create table t as select n from generate_series(1, 600) n").await;
+    let replica = any_engine(cluster.port() + 1).await;
+    run(&replica, "set sextant.debug_parallel = force; set sextant.read_consistency = global").await;
+    assert_eq!(text(&replica, "select count(*) from t").await, "600");
+    run(&writer, "insert into t select generate_series(1, 2000)").await;
+    assert_eq!(text(&replica, "select count(*) from t").await, "2600");
+    cluster.stop();
+}

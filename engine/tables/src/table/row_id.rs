@@ -37,12 +37,23 @@ impl RowIds {
     /// Initializes the counter from the table's last row, unless it is already initialized.
     pub(crate) async fn seed(&self, pool: &BufferPool, tree: &Tree) -> Result<(), StorageError> {
         if self.0.load(Ordering::Acquire) == 0 {
-            let last = pool.run(|| tree.last_key_below(pool, &end_of_rows())).await?;
-            let last = last.and_then(|key| key.try_into().ok()).map_or(0, u64::from_be_bytes);
+            let last = last_row_id(pool, tree).await?;
             // If another task has initialized the counter meanwhile, keep its value. That value is correct,
             // because no row is inserted before initialization.
             let _ = self.0.compare_exchange(0, last + 1, Ordering::AcqRel, Ordering::Acquire);
         }
         Ok(())
     }
+
+    /// Advances the counter past the table's last row. A replica must do this before each use, because the writer allocates the ids.
+    pub(crate) async fn catch_up(&self, pool: &BufferPool, tree: &Tree) -> Result<(), StorageError> {
+        self.0.fetch_max(last_row_id(pool, tree).await? + 1, Ordering::AcqRel);
+        Ok(())
+    }
+}
+
+/// Returns the highest row id in a table's tree, or 0 if the table is empty.
+async fn last_row_id(pool: &BufferPool, tree: &Tree) -> Result<u64, StorageError> {
+    let last = pool.run(|| tree.last_key_below(pool, &end_of_rows())).await?;
+    Ok(last.and_then(|key| key.try_into().ok()).map_or(0, u64::from_be_bytes))
 }

@@ -29,7 +29,10 @@ impl Table {
     /// Returns an upper bound on the table's row count, based on its highest row id.
     pub async fn row_count_upper_bound(&self) -> Result<u64, TxnError> {
         let ids = &self.shared.row_ids;
-        ids.seed(self.system.pool(), &self.tree).await?;
+        match self.system.is_replica {
+            true => ids.catch_up(self.system.pool(), &self.tree).await?,
+            false => ids.seed(self.system.pool(), &self.tree).await?,
+        }
         Ok(ids.so_far())
     }
 

@@ -45,6 +45,8 @@ pub struct TransactionSystem {
 /// The transaction state shared by all databases of a volume.
 pub struct SharedTxnState {
     pool: Arc<BufferPool>,
+    /// Whether another engine writes the volume, so that tables grow without this process allocating their row ids.
+    pub(crate) is_replica: bool,
     pub(crate) commits: CommitTable,
     pub(crate) locks: LockManager,
     pub(crate) undo: UndoSpace,
@@ -97,7 +99,7 @@ impl TransactionSystem {
         spill: Arc<Spill>,
     ) -> Result<Arc<TransactionSystem>, TxnError> {
         let commits = CommitTable::open(&pool).await?;
-        let system = TransactionSystem::with(pool, spill, commits).await?;
+        let system = TransactionSystem::with(pool, spill, commits, false).await?;
         super::background::spawn(&system);
         Ok(system)
     }
@@ -109,19 +111,21 @@ impl TransactionSystem {
         spill: Arc<Spill>,
     ) -> Result<Arc<TransactionSystem>, TxnError> {
         let commits = CommitTable::open_on_replica(&pool).await?;
-        TransactionSystem::with(pool, spill, commits).await
+        TransactionSystem::with(pool, spill, commits, true).await
     }
 
     async fn with(
         pool: Arc<BufferPool>,
         spill: Arc<Spill>,
         commits: CommitTable,
+        is_replica: bool,
     ) -> Result<Arc<TransactionSystem>, TxnError> {
         let ended = Mutex::new(XminHistory::before(commits.next_id()));
         let undo = UndoSpace::open(&pool).await?;
         let drops = PendingDrops::open(&pool).await?;
         let common = Arc::new(SharedTxnState {
             pool,
+            is_replica,
             commits,
             locks: LockManager::new(),
             undo,
