@@ -41,7 +41,10 @@ pub use copy::{CopyErrorLocation, CopyIn};
 pub use cursors::{
     RoutineCursor, close_cursors, cursor_query, forward_only_error, has_cursor, routine_cursors, take_cursor,
 };
-pub use ddl::{drop_temporary_tables, has_temporary_relations, reindex, reindex_all, reindex_concurrently};
+pub use ddl::{
+    drop_temporary_tables, has_temporary_objects, has_temporary_relations, reindex, reindex_all,
+    reindex_concurrently,
+};
 pub use function_call::function_call_query;
 pub use handle::{Database, DatabaseConnection};
 pub use password::set_initial_superuser_password;

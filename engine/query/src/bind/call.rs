@@ -100,6 +100,9 @@ impl Binder<'_> {
         }
         match (name, call.spelled) {
             (_, Some(spelling)) if !functions::exists(name) => Err(SqlError::unsupported(words(spelling))),
+            (_, Some(SpecialCallSyntax::IsNotNormalized)) => {
+                Ok(TypedExpr::new(Expr::Not(Box::new(self.call(name, args)?.expr)), SqlType::BOOL))
+            }
             ("nextval", _) => self.next_value(args),
             ("setval", _) => self.set_value(args),
             ("pg_typeof", _) => self.pg_typeof(args),

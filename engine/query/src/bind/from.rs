@@ -349,6 +349,15 @@ impl Binder<'_> {
         alias: Option<&Alias>,
         locks: &Locks<'_>,
     ) -> SqlResult<(Rel, Scope)> {
+        self.with_names_for(name, |binder| binder.resolve_named((name, only), alias, locks))
+    }
+
+    fn resolve_named(
+        &mut self,
+        (name, only): (&ast::ObjectName, bool),
+        alias: Option<&Alias>,
+        locks: &Locks<'_>,
+    ) -> SqlResult<(Rel, Scope)> {
         let shown = alias.map_or(name.name(), |alias| &alias.name);
         if name.schema().is_none()
             && let Some((rel, mut scope)) = self.cte_reference(name.name())?
@@ -596,7 +605,7 @@ pub(super) fn scope_from_columns(columns: &[crate::Column], domains: &[ValueDoma
 /// Applies a table alias and its column names to a scope.
 pub(super) fn aliased((rel, mut scope): (Rel, Scope), alias: Option<&Alias>) -> SqlResult<(Rel, Scope)> {
     let Some(alias) = alias else { return Ok((rel, scope)) };
-    let hidden = |c: &ScopeColumn| c.is_qualified_only && !c.name.is_empty() && !is_hidden(c);
+    let hidden = |c: &ScopeColumn| c.is_qualified_only && c.is_named() && !is_hidden(c);
     for column in &mut scope.columns {
         if hidden(column) {
             column.table_alias.clear()

@@ -2,16 +2,45 @@
 //! becomes a CASE expression. Such a function can then be evaluated where no statement can run, as in an index expression.
 
 use std::fmt::Write;
+use std::sync::Arc;
 
-use sextant_catalog::{Language, RoutineInfo};
+use sextant_catalog::{Language, NameResolver, RoutineInfo};
 use sextant_parser::ast;
 use sextant_parser::plpgsql::{Block, Statement, StatementKind as K};
 use sextant_values::SqlType;
 use sextant_values::functions::Volatility;
 
-use super::is_polymorphic;
+use super::{Binder, Variables, is_polymorphic};
+use crate::expr::Callee;
 use crate::routine_body::{BodyKind, parsed_body};
 use crate::statement::ParsedStatement;
+
+/// The maximum nesting depth of functions whose tables are locked with the calling statement.
+const LOCKED_BODIES_DEPTH_MAX: usize = 4;
+
+impl Binder<'_> {
+    /// Locks the tables of a SQL function together with the statement's own, if PostgreSQL would try to inline the function. Such a
+    /// function reads with the statement's snapshot, in which a table that is rewritten during a later lock wait would be empty.
+    pub(super) fn lock_tables_of_body(&mut self, callee: &Callee) {
+        let routine = &callee.routine;
+        let is_inlined = routine.language == Language::Sql
+            && callee.inlined_body.is_none()
+            && routine.volatility != Volatility::Volatile
+            && !(routine.gives_rows && routine.strict || routine.definer)
+            && routine.settings.is_empty();
+        if !is_inlined || self.describe_only || self.direct >= LOCKED_BODIES_DEPTH_MAX {
+            return;
+        }
+        let (Some(db), Some(query)) = (self.db, body_as_query(routine)) else { return };
+        let Ok(mut inner) = Binder::new(db, self.ctx, self.catalog_snapshot.clone(), &[]) else { return };
+        let names = NameResolver::new(Some(&self.catalog_snapshot), &[]);
+        inner.variables = Some(Arc::new(Variables::from_arguments(routine, &callee.arg_types, &names)));
+        inner.direct = self.direct + 1;
+        // An error in the body is raised when the function runs.
+        let _ = inner.bind_query(&query);
+        self.function_table_locks.extend(inner.table_locks.into_iter().chain(inner.function_table_locks));
+    }
+}
 
 /// Returns a function's body as a single query, if it is one SQL query or an immutable PL/pgSQL block of only IF and RETURN.
 pub(super) fn body_as_query(routine: &RoutineInfo) -> Option<ast::Query> {

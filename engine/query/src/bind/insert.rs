@@ -110,7 +110,8 @@ impl<'a> InsertColumns<'a> {
         let is_first = self.columns[..at].iter().all(|(other, _)| *other != place);
         let base = if is_first { Expr::Const(Datum::Null) } else { row[n].clone() };
         let base = TypedExpr::new(base, column.ty);
-        let whole = binder.assign_at_path(base, path, typed, &column.name, Some((self.target, dml_scope)))?;
+        let written_name = &self.target.scope().columns[place].name;
+        let whole = binder.assign_at_path(base, path, typed, written_name, Some((self.target, dml_scope)))?;
         let whole = TypedExpr::new(whole, column.ty);
         row[n] = binder.coerce_to_domain(whole, column.declared.as_deref())?.expr;
         Ok(())

@@ -114,8 +114,9 @@ impl Binder<'_> {
             let message = "there is no unique or exclusion constraint matching the ON CONFLICT specification";
             return Err(SqlError::new(sqlstate::INVALID_COLUMN_REFERENCE, message));
         }
-        let target =
-            self.trigger_target(&view, insert.alias.as_deref().unwrap_or(insert.table.name()), way)?;
+        let target = self.with_names_for(&insert.table, |binder| {
+            binder.trigger_target(&view, insert.alias.as_deref().unwrap_or(insert.table.name()), way)
+        })?;
         self.with(insert.with.as_ref(), |binder| {
             let rel = match binder.inserted_rows(insert, &target)? {
                 InsertSource::Values(rows) => Rel::Values { rows, width: view.columns.len() },
@@ -140,7 +141,8 @@ impl Binder<'_> {
             return Ok(None);
         };
 
-        let target = self.trigger_target(&view, "", way)?;
+        let target =
+            self.with_names_for(&update.table.name, |binder| binder.trigger_target(&view, "", way))?;
         self.with(update.with.as_ref(), |binder| {
             let (rel, scope) = binder.affected_rows(
                 (&update.table, update.alias.as_ref()),

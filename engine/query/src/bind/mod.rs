@@ -93,6 +93,7 @@ mod retype;
 mod routine;
 mod row_fields;
 mod rule;
+mod rule_names;
 mod select;
 mod set;
 mod set_returning;
@@ -278,6 +279,8 @@ pub struct Binder<'a> {
     pub subqueries: Vec<Subquery>,
     /// The tables that the statement uses, with the lock mode that each needs.
     pub table_locks: Vec<(u32, TableLock)>,
+    /// The tables that called SQL functions read with the statement's snapshot.
+    pub function_table_locks: Vec<(u32, TableLock)>,
     /// The enclosing query levels, innermost last. `from_base` is the index at which the items of the current FROM clause start.
     around: Vec<outer_refs::OuterLevel>,
     from_base: usize,
@@ -405,6 +408,7 @@ impl<'a> Binder<'a> {
             declared: Vec::new(),
             subqueries: Vec::new(),
             table_locks: Vec::new(),
+            function_table_locks: Vec::new(),
             around: Vec::new(),
             from_base: 0,
             whole_rows: HashSet::new(),

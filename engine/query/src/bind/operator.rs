@@ -331,9 +331,7 @@ impl Binder<'_> {
                 || both(|ty| ty.is_row() || ty.is_array());
             if !is_similar && !is_null(left) && !is_null(right) {
                 let (a, b) = (self.type_display_name(a), self.type_display_name(b));
-                let message =
-                    format!("cannot compare dissimilar column types {a} and {b} at record column {}", n + 1);
-                return Err(SqlError::new(sqlstate::DATATYPE_MISMATCH, message));
+                return Err(sextant_values::dissimilar_fields(n, &a, &b));
             }
         }
         Ok(())

@@ -328,7 +328,7 @@ impl Binder<'_> {
 
     fn row_of(&self, table: &str, scope: &Scope) -> Option<TypedExpr> {
         let is_of_row =
-            |c: &&(usize, &ScopeColumn)| c.1.table_alias == table && !c.1.name.is_empty() && !is_hidden(c.1);
+            |c: &&(usize, &ScopeColumn)| c.1.table_alias == table && c.1.is_named() && !is_hidden(c.1);
         let columns: Vec<_> = scope.columns.iter().enumerate().filter(|c| is_of_row(&c)).collect();
         let (_, first) = columns.first()?;
         let (shape, columns) = match self

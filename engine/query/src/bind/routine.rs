@@ -456,6 +456,7 @@ impl Binder<'_> {
             return None;
         }
         self.use_all_of(&inner);
+        self.function_table_locks.append(&mut inner.function_table_locks);
         let mut expr = typed.expr;
         params_to_columns(&mut expr, &inner.used_variables);
         Some(expr)
@@ -493,6 +494,7 @@ impl Binder<'_> {
         }
         let ty = collation.apply_to(callee.result_type);
         if !routine.gives_rows {
+            self.lock_tables_of_body(&callee);
             let call = TypedExpr::new(Expr::Routine(Box::new(RoutineCall { callee, args })), ty);
             return Ok(if ty.collation == collation.collation { call.collated(collation) } else { call });
         }
@@ -584,6 +586,7 @@ impl Binder<'_> {
                 RowShape { ty: SqlType::RECORD, fields: vec![field] }
             }
         };
+        self.lock_tables_of_body(&callee);
         let form = ColumnMapping::Values(given.fields.len());
         let source = RowsSource::Routine(RoutineCall { callee, args }, shape);
         Ok(Some((FunctionScanItem { source, form }, given)))

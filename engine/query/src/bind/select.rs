@@ -454,7 +454,7 @@ pub(super) fn find_or_add_output(typed: TypedExpr, outputs: &mut Vec<Output>) ->
 pub(super) fn all_columns(scope: &Scope, table: Option<&str>, outputs: &mut Vec<Output>) {
     let of_table = |table: &str| {
         // Dropped columns have no name.
-        let is_its = |c: &ScopeColumn| c.table_alias == table && !c.name.is_empty() && !is_hidden(c);
+        let is_its = |c: &ScopeColumn| c.table_alias == table && c.is_named() && !is_hidden(c);
         (0..scope.columns.len()).filter(|n| is_its(&scope.columns[*n])).collect()
     };
     for n in table.map_or_else(|| scope.star_columns(), of_table) {

@@ -373,6 +373,10 @@ impl Binder<'_> {
         for column in scope.columns.iter_mut().filter(|c| c.table_oid == oid && c.attnum > 0) {
             match meant.columns.get(column.attnum as usize - 1) {
                 Some(name) if !column.is_qualified_only => column.name.clone_from(name),
+                None if self.has_rule_text && !column.is_qualified_only => {
+                    column.name = super::rule_names::added_column_name(column.attnum as usize - 1);
+                    column.is_qualified_only = true;
+                }
                 _ => (column.name, column.is_qualified_only) = (String::new(), true),
             }
         }
@@ -435,6 +439,16 @@ impl Binder<'_> {
 
     /// Like `target`, but with the required privileges given explicitly.
     pub(super) fn target_for(
+        &mut self,
+        name: &ast::ObjectName,
+        alias: Option<&str>,
+        verb: DmlKind,
+        needs: PrivilegeSet,
+    ) -> SqlResult<DmlTarget> {
+        self.with_names_for(name, |binder| binder.resolve_target(name, alias, verb, needs))
+    }
+
+    fn resolve_target(
         &mut self,
         name: &ast::ObjectName,
         alias: Option<&str>,

@@ -73,11 +73,11 @@ fn partition_key(cx: &EvalCx<'_>, table: u32) -> SqlResult<Datum> {
     Ok(Datum::text(format!("{way} ({})", keys.join(", "))))
 }
 
-/// Returns the first schema in the search path that exists.
+/// Returns the first schema in the search path that exists and that the current role may use.
 fn current_schema(cx: &EvalCx<'_>) -> SqlResult<Datum> {
     let view = view(cx)?;
-    let first = cx.ctx.permanent_search_path().find(|name| view.namespace(name).is_some());
-    Ok(first.map_or(Datum::Null, |name| Datum::text(name.as_str())))
+    let mut path = cx.ctx.effective_search_path(&view).filter_map(|oid| view.namespace_name(oid));
+    Ok(path.find(|name| *name != cx.ctx.temporary_schema()).map_or(Datum::Null, Datum::text))
 }
 
 fn found(found: Option<bool>) -> Datum {
@@ -154,11 +154,11 @@ fn to_oid(cx: &EvalCx<'_>, ty: SqlType, name: &Datum) -> SqlResult<Datum> {
     }
 }
 
-/// Returns the schemas in the search path that exist.
+/// Returns the schemas in the search path that exist and that the current role may use.
 fn current_schemas(cx: &EvalCx<'_>, implicit: bool) -> SqlResult<Datum> {
     let view = view(cx)?;
-    let path = cx.ctx.session().search_path.iter().filter(|name| view.namespace(name).is_some());
-    let path = path.map(|name| Datum::text(name.as_str()));
+    let path =
+        cx.ctx.effective_search_path(&view).filter_map(|oid| view.namespace_name(oid)).map(Datum::text);
     let system = implicit.then(|| Datum::text("pg_catalog"));
     Ok(Datum::array(Array::from_items(SqlType::NAME, system.into_iter().chain(path).collect())))
 }

@@ -86,7 +86,9 @@ impl RuleTargetStatement<'_> {
     /// Rewrites the original RETURNING list over the action's RETURNING list `own`, which has one value per column of the
     /// relation.
     fn answered(&self, own: &[Target], returning: &[Target]) -> SqlResult<Vec<Target>> {
-        let live: Vec<&str> = self.columns.iter().filter(|c| !c.dropped).map(|c| c.name.as_str()).collect();
+        // Columns that the statement cannot use are either dropped or come last, so the positions match those of `own`.
+        let usable = self.names.iter().filter(|(_, is_usable)| *is_usable);
+        let live: Vec<&str> = usable.map(|(name, _)| name.as_str()).collect();
         let place = |name: &str| live.iter().position(|one| *one == name).filter(|n| *n < own.len());
         let mut answered = Vec::with_capacity(returning.len());
         for Target { value: wanted, alias } in returning {

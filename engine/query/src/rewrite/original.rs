@@ -47,7 +47,7 @@ impl RuleTargetStatement<'_> {
                     |n: &usize| target(column(RULE_ROWS_ALIAS, &old_new_column_name((true, *n))), None);
                 let values = given.iter().map(value).collect();
                 let named = |n: &usize| ColumnTarget {
-                    name: self.columns[*n].name.clone(),
+                    name: self.names[*n].0.clone(),
                     path: Vec::new(),
                     at: NOWHERE,
                 };

@@ -24,6 +24,8 @@ pub(super) struct RuleTargetStatement<'a> {
     pub(super) view: &'a CatalogSnapshot,
     pub(super) statement: &'a Statement,
     pub(super) columns: &'a [ColumnInfo],
+    /// The name by which the statement refers to each column, and whether the statement can use it.
+    pub(super) names: Vec<(String, bool)>,
     /// The statement's alias for the target relation.
     pub(super) alias: String,
     /// The assigned columns by index, with their values. For an INSERT, the values refer to the columns of its source.
@@ -116,7 +118,11 @@ impl<'a> RuleTargetStatement<'a> {
             _ => return Err(SqlError::internal("rule applied to a statement that does not modify rows")),
         };
         let alias = alias.unwrap_or(name.name()).to_owned();
-        let mut change = RuleTargetStatement { view, statement, columns, alias, set: Vec::new() };
+        let names = match name.schema().and_then(stored_expr::relation_oid_from_pseudo_schema) {
+            Some(_) => columns.iter().map(|column| (column.name.clone(), !column.dropped)).collect(),
+            None => binder.column_names_in_statement(relation),
+        };
+        let mut change = RuleTargetStatement { view, statement, columns, names, alias, set: Vec::new() };
         change.set = match statement {
             Statement::Insert(insert) => change.inserted(insert, binder)?,
             Statement::Update(update) => change.assigned(&update.assignments)?,
@@ -126,7 +132,7 @@ impl<'a> RuleTargetStatement<'a> {
     }
 
     fn place(&self, name: &str) -> SqlResult<usize> {
-        let found = self.columns.iter().position(|column| column.name == name && !column.dropped);
+        let found = self.names.iter().position(|(own, is_usable)| own == name && *is_usable);
         found.ok_or_else(|| {
             let message = format!("column \"{name}\" of relation \"{}\" does not exist", self.alias);
             SqlError::new(sextant_values::sqlstate::UNDEFINED_COLUMN, message)
@@ -142,7 +148,7 @@ impl<'a> RuleTargetStatement<'a> {
             ));
         }
         let places: Vec<usize> = match insert.columns.is_empty() {
-            true => (0..self.columns.len()).filter(|n| !self.columns[*n].dropped).collect(),
+            true => (0..self.columns.len()).filter(|n| self.names[*n].1).collect(),
             false => {
                 insert.columns.iter().map(|column| self.place(&column.name)).collect::<SqlResult<_>>()?
             }
@@ -200,6 +206,9 @@ impl<'a> RuleTargetStatement<'a> {
 
     /// Returns the expression for a column of `old` or `new`, over the relations that the original statement reads.
     pub(super) fn value(&self, (is_new, n): OldNewColumn) -> SqlResult<Expr> {
+        if is_new && self.columns[n].generated && !matches!(self.statement, Statement::Delete(_)) {
+            return self.generated_value(n);
+        }
         let is_overridden = self.columns[n].identity.is_some()
             && matches!(self.statement, Statement::Insert(insert) if insert.overriding_system == Some(false));
         let given = self.set.iter().find(|(place, _)| is_new && *place == n && !is_overridden);
@@ -208,12 +217,39 @@ impl<'a> RuleTargetStatement<'a> {
             // An INSERT has no old row.
             Statement::Insert(_) => Ok(null()),
             Statement::Delete(_) if is_new => Ok(null()),
-            _ => Ok(column(&self.alias, &self.columns[n].name)),
+            _ => Ok(column(&self.alias, &self.names[n].0)),
         };
         match given {
             Some((_, value)) => Ok(typed(value.clone(), &self.columns[n])),
             None => own(),
         }
+    }
+
+    /// Returns the expression of generated column `n` over the other columns of `new`.
+    fn generated_value(&self, n: usize) -> SqlResult<Expr> {
+        let text = self.columns[n].default.as_deref().unwrap_or("NULL");
+        let (mut generated, mut inputs) = (stored_expr::parse_stored_expression(text)?, Vec::new());
+        // The inserted values have column references and parameters of their own, so the inputs are numbered first.
+        walk_expression(&mut generated, &mut |node| {
+            if let Node::Expr(part) = node
+                && let ExprKind::Column(names) = &part.kind
+                && let Some(input) =
+                    self.columns.iter().position(|one| !one.dropped && Some(&one.name) == names.last())
+            {
+                part.kind = ExprKind::Parameter(u32::MAX - inputs.len() as u32);
+                inputs.push(self.value((true, input)));
+            }
+        });
+        let inputs = inputs.into_iter().collect::<SqlResult<Vec<_>>>()?;
+        walk_expression(&mut generated, &mut |node| {
+            if let Node::Expr(part) = node
+                && let ExprKind::Parameter(number) = part.kind
+                && let Some(input) = inputs.get((u32::MAX - number) as usize)
+            {
+                *part = input.clone();
+            }
+        });
+        Ok(typed(generated, &self.columns[n]))
     }
 
     /// Returns the FROM, WHERE and WITH clauses that select the statement's rows.

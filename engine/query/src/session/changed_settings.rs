@@ -13,7 +13,7 @@ use sextant_values::{FormatSettings, SqlResult};
 use crate::SessionContext;
 use crate::transaction_modes::READ_ONLY;
 
-const PATH: &str = "search_path";
+pub(super) const PATH: &str = "search_path";
 const ROLE: &str = "role";
 
 /// Returns the names of the settings whose changes running routines must apply.
@@ -113,7 +113,7 @@ impl SavedValue {
 
 /// Overrides the search path for a routine without changing the session's setting.
 fn set_path(ctx: &mut SessionContext, value: &str) {
-    let path = sextant_catalog::search_path(value, &ctx.session().user);
+    let path = sextant_catalog::search_path(value, &ctx.current_user_name());
     ctx.update_session_info(|session| session.search_path = path);
     ctx.routine_path = Some((ctx.applied_setting_changes, value.into()));
 }

@@ -10,7 +10,7 @@ pub(crate) mod roles;
 
 use std::collections::BTreeMap;
 use std::net::SocketAddr;
-use std::sync::atomic::{AtomicU32, AtomicU64, Ordering};
+use std::sync::atomic::{AtomicBool, AtomicU32, AtomicU64, Ordering};
 use std::sync::{Arc, OnceLock};
 
 use parking_lot::Mutex;
@@ -281,6 +281,8 @@ pub struct SessionContext {
     pub applied_setting_changes: u64,
     /// The routine's own `search_path`, and the value of `applied_setting_changes` when it was set.
     pub(crate) routine_path: Option<(u64, Arc<str>)>,
+    /// The name of the current role, if it changed during the running statement.
+    switched_role_name: Option<Arc<str>>,
     /// The settings undo log of the innermost block with EXCEPTION.
     pub settings_undo_log: Option<Arc<SettingsUndoLog>>,
     /// The transaction's start time for `now()`, in microseconds since 2000-01-01 UTC.
@@ -301,6 +303,7 @@ struct SharedSessionState {
     sessions: OnceLock<Arc<dyn Sessions>>,
     /// The generator state of `random()`.
     random: Mutex<Random>,
+    is_seeded: AtomicBool,
     /// The LISTEN and NOTIFY interface. Unset outside a client session.
     channels: OnceLock<Arc<dyn NotifyChannels>>,
     /// The destination of audit records for catalog changes.
@@ -408,6 +411,7 @@ impl SessionContext {
                 settings: OnceLock::new(),
                 sessions: OnceLock::new(),
                 random: Mutex::default(),
+                is_seeded: AtomicBool::default(),
                 channels: OnceLock::new(),
                 audit: OnceLock::new(),
                 last_commit: AtomicU64::default(),
@@ -428,6 +432,7 @@ impl SessionContext {
             event: None,
             applied_setting_changes: 0,
             routine_path: None,
+            switched_role_name: None,
             settings_undo_log: None,
             transaction_start: now,
             statement_start: now,
@@ -502,6 +507,13 @@ impl SessionContext {
     /// Seeds the session's random number generator, for `setseed()`.
     pub(crate) fn set_seed(&self, seed: f64) {
         *self.own.random.lock() = Random::from_seed(seed);
+        self.own.is_seeded.store(true, Ordering::Relaxed);
+    }
+
+    /// Whether `setseed()` or the setting `seed` has determined the values of `random()`.
+    #[must_use]
+    pub fn has_random_seed(&self) -> bool {
+        self.own.is_seeded.load(Ordering::Relaxed)
     }
 
     /// Returns the next value of `random()`.
@@ -701,11 +713,6 @@ impl SessionContext {
     /// Resolves `pg_temp` to the session's temporary schema. Other schema names are returned unchanged.
     pub fn resolve_schema_alias<'a>(&'a self, name: &'a str) -> &'a str {
         if name == "pg_temp" { &self.own.temporary.schema } else { name }
-    }
-
-    /// Returns the search path without the temporary schema, for creating permanent objects.
-    pub(crate) fn permanent_search_path(&self) -> impl Iterator<Item = &String> {
-        self.session.search_path.iter().filter(move |name| **name != self.own.temporary.schema)
     }
 
     /// Registers the ON COMMIT action of a temporary table.

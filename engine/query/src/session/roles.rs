@@ -1,12 +1,14 @@
 //! Session identity: login, SET ROLE and SET SESSION AUTHORIZATION.
 
 use std::borrow::Cow;
+use std::sync::Arc;
 
-use sextant_catalog::{BOOTSTRAP_SUPERUSER_OID, CatalogSnapshot, RoleSettingsKey};
+use sextant_catalog::{BOOTSTRAP_SUPERUSER_OID, CatalogSnapshot, RoleSettingsKey, search_path};
 use sextant_parser::ast::RoleName;
 use sextant_tables::txn::Transaction;
 use sextant_values::{SqlError, SqlResult, sqlstate};
 
+use super::changed_settings::{PATH, routine_search_path};
 use crate::{OpenDatabase, SessionContext};
 
 /// The setting that turns triggers, rules and foreign keys off.
@@ -199,10 +201,35 @@ impl SessionContext {
             return Ok(());
         }
         let identity = if name.is_empty() { None } else { self.identity(view, "role", name)? };
-        self.update_session_info(|session| {
-            session.role = identity.map_or(session.session_role, |identity| identity.role)
-        });
+        self.switch_role(view, identity.map_or(self.session().session_role, |identity| identity.role));
         Ok(())
+    }
+
+    /// Changes the current role within a statement. `"$user"` in the search path then means the new role.
+    pub fn switch_role(&mut self, view: &CatalogSnapshot, role: u32) {
+        if role == self.role() {
+            return;
+        }
+        let name: Arc<str> = self.role_display_name(view, role).into();
+        let written = routine_search_path(self, PATH).map(str::to_owned).or_else(|| self.setting(PATH));
+        let path = written.filter(|path| path.contains("$user")).map(|path| search_path(&path, &name));
+        self.switched_role_name = Some(name);
+        self.update_session_info(|session| {
+            session.role = role;
+            if let Some(path) = path {
+                session.search_path = path;
+            }
+        });
+    }
+
+    /// Returns the name of the current role, for `"$user"` in a search path.
+    pub(super) fn current_user_name(&self) -> String {
+        let switched = self.switched_role_name.as_deref().map(str::to_owned);
+        let set = || self.setting("role").filter(|role| role != "none");
+        switched
+            .or_else(set)
+            .or_else(|| self.setting("session_authorization"))
+            .unwrap_or_else(|| self.session().user.clone())
     }
 
     /// Runs SET within a statement and returns the new value. A role change takes effect immediately. A `value` of `None` means
@@ -217,13 +244,14 @@ impl SessionContext {
         let (new, identity) = self.set_known(view, name, value, local)?;
         if is_identity_setting(name) {
             let is_role = name.eq_ignore_ascii_case("role");
-            self.update_session_info(|session| {
-                if !is_role {
+            if !is_role {
+                self.update_session_info(|session| {
                     session.session_role = identity.map_or(session.login_role, |identity| identity.role);
-                }
-                session.role =
-                    identity.filter(|_| is_role).map_or(session.session_role, |identity| identity.role);
-            });
+                });
+            }
+            let role =
+                identity.filter(|_| is_role).map_or(self.session().session_role, |identity| identity.role);
+            self.switch_role(view, role);
         }
         Ok(new)
     }

@@ -66,8 +66,8 @@ impl Ddl<'_> {
         let table = self.lock(&refresh.name, lock).await?;
         // Run as the view's owner, so that functions called by its query get only the owner's privileges.
         let mut ctx = self.ctx.clone();
-        let owner = self.view().owner_of(ObjectAddress::Relation(table.oid, 0));
-        ctx.update_session_info(|session| session.role = owner);
+        let view = self.view();
+        ctx.switch_role(&view, view.owner_of(ObjectAddress::Relation(table.oid, 0)));
         let (db, source, params, alone) = (self.db, self.source, self.params, self.only);
         let (txn, notices, attempt) = (&mut *self.txn, &mut *self.notices, self.attempt);
         Ddl { source, params, only: alone, attempt, ..Ddl::new(db, &ctx, txn, notices) }

@@ -72,7 +72,7 @@ use sextant_tables::txn::{TableLock, Transaction};
 use sextant_values::{Datum, SqlError, SqlResult, SqlType, sqlstate};
 use sextant_volume::BoxFuture;
 pub(crate) use table::temporary::{before_commit, drop_orphaned_temp_schemas};
-pub use table::temporary::{drop_temporary_tables, has_temporary_relations};
+pub use table::temporary::{drop_temporary_tables, has_temporary_objects, has_temporary_relations};
 
 use self::locks::{DdlAttempt, run_attempts};
 

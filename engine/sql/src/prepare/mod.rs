@@ -373,7 +373,8 @@ async fn bind(
             .map(|bound| (Task::Query(plan::plan(bound.rel, ctx.execution_paths().rewrites)), bound.columns)),
         tree => task::task(&mut binder, tree),
     };
-    named.extend(binder.table_locks.iter().filter(|(oid, _)| *oid >= sextant_catalog::FIRST_USER_OID));
+    let locks = binder.table_locks.iter().chain(&binder.function_table_locks);
+    named.extend(locks.filter(|(oid, _)| *oid >= sextant_catalog::FIRST_USER_OID));
     let (task, mut columns) = bound?;
     let (tables, wait) = match tree {
         ast::Statement::LockTable(lock) => {

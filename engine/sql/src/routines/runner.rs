@@ -371,9 +371,7 @@ fn become_owner(ctx: &mut SessionContext, routine: &RoutineInfo, cx: &mut ExecCx
     if !routine.definer {
         return;
     }
-    let owner = cx.db.catalog.view(Some(cx.txn)).owner_of(ObjectAddress::Routine(routine.oid));
-    ctx.update_session_info(|session| {
-        session.role = owner;
-        session.lends_rights = true;
-    });
+    let view = cx.db.catalog.view(Some(cx.txn));
+    ctx.switch_role(&view, view.owner_of(ObjectAddress::Routine(routine.oid)));
+    ctx.update_session_info(|session| session.lends_rights = true);
 }

@@ -172,6 +172,26 @@ fn split_part(s: &str, by: &str, n: i64) -> SqlResult<Datum> {
     Ok(Datum::text(part.copied().unwrap_or_default()))
 }
 
+/// Implements `like_escape`: rewrites a LIKE pattern so that a backslash takes the place of its escape character.
+fn with_backslash_escapes(pattern: &str, escape: &str) -> SqlResult<Datum> {
+    let mut given = escape.chars();
+    let (escape, None) = (given.next(), given.next()) else {
+        return Err(SqlError::new(sqlstate::INVALID_ESCAPE, "invalid escape string")
+            .hint("Escape string must be empty or one character."));
+    };
+    let (mut out, mut is_escaped) = (String::with_capacity(pattern.len()), false);
+    for c in pattern.chars() {
+        let starts_escape = !is_escaped && Some(c) == escape;
+        match c {
+            _ if starts_escape => out.push('\\'),
+            '\\' if !is_escaped => out.push_str("\\\\"),
+            c => out.push(c),
+        }
+        is_escaped = starts_escape;
+    }
+    Ok(Datum::text(out))
+}
+
 pub(super) static ALL: &[Function<ScalarBody>] = &[
     function!("length", [TEXT] -> INT4, |_, a| int4_from_usize(text(&a[0]).chars().count())),
     function!("length", [BPCHAR] -> INT4, |_, a| int4_from_usize(trim_blanks(text(&a[0])).chars().count())),
@@ -241,6 +261,7 @@ pub(super) static ALL: &[Function<ScalarBody>] = &[
     function!("~<=~", [TEXT, TEXT] -> BOOL, |_, a| Ok(Datum::Bool(text(&a[0]) <= text(&a[1])))),
     function!("~>=~", [TEXT, TEXT] -> BOOL, |_, a| Ok(Datum::Bool(text(&a[0]) >= text(&a[1])))),
     function!("~>~", [TEXT, TEXT] -> BOOL, |_, a| Ok(Datum::Bool(text(&a[0]) > text(&a[1])))),
+    function!("like_escape", [TEXT, TEXT] -> TEXT, |_, a| with_backslash_escapes(text(&a[0]), text(&a[1]))),
     function!("split_part", [TEXT, TEXT, INT4] -> TEXT, |_, a| split_part(text(&a[0]), text(&a[1]), int(&a[2]))),
     function!("translate", [TEXT, TEXT, TEXT] -> TEXT, |_, a| {
         Ok(Datum::text(translate(text(&a[0]), text(&a[1]), text(&a[2]))))

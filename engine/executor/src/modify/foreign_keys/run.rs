@@ -5,8 +5,8 @@
 
 use std::collections::VecDeque;
 
-use sextant_catalog::ForeignAction;
 use sextant_catalog::deferred::DeferredChecks;
+use sextant_catalog::{ForeignAction, ObjectAddress};
 use sextant_query::bind::{ForeignKeyGraph, ForeignKeyLink};
 use sextant_tables::yielding;
 use sextant_values::SqlResult;
@@ -143,8 +143,14 @@ impl<'a> EventRunner<'a> {
         let deletes = action == ForeignAction::Cascade && new.is_none();
         let set = assigned_columns(&link, new.is_none());
         // In PostgreSQL an action is a trigger, so it counts in `pg_trigger_depth()`.
-        let nested =
+        let mut nested =
             if foreign_key_graph.triggers.is_empty() { None } else { Some(Box::new(cx.ctx.for_trigger()?)) };
+        // The action and its BEFORE triggers run as the owner of the referencing table.
+        if let Some(ctx) = &mut nested {
+            let view = cx.db.catalog.view(Some(cx.txn));
+            ctx.switch_role(&view, view.owner_of(ObjectAddress::Relation(link.declaring_table.oid, 0)));
+            ctx.update_session_info(|session| session.lends_rights = true);
+        }
         let cx = &mut ExecCx { ctx: nested.as_deref().unwrap_or(cx.ctx), ..cx.reborrow() };
         let owner =
             (link.declaring_table.oid != link.referencing_table.oid).then(|| link.declaring_table.clone());

@@ -216,6 +216,14 @@ pub fn has_temporary_relations(db: &OpenDatabase, ctx: &SessionContext) -> bool 
     own.is_some_and(|own| view.relations_in(own).next().is_some())
 }
 
+/// Whether the session has temporary relations, types or routines.
+#[must_use]
+pub fn has_temporary_objects(db: &OpenDatabase, ctx: &SessionContext) -> bool {
+    let view = db.catalog.view(None);
+    let has_others = |own| view.types_in(own).next().is_some() || view.routines_in(own).next().is_some();
+    has_temporary_relations(db, ctx) || view.namespace(ctx.temporary_schema()).is_some_and(has_others)
+}
+
 /// Drops the temporary schemas left by sessions that were still open when the engine stopped.
 pub(crate) async fn drop_orphaned_temp_schemas(db: &Arc<OpenDatabase>) -> SqlResult<()> {
     let ctx = SessionContext::new("", "");
