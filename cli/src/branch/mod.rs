@@ -159,6 +159,11 @@ pub(crate) enum BranchError {
         "restore point \"{name}\" belongs to volume \"{owner}\", and is not in the history of \"{volume}\"; nothing was changed"
     )]
     ForeignRestorePoint { name: String, owner: String, volume: String },
+    #[error(
+        "at that time, \"{name}\" was the name of volume {dropped}, which has been dropped; nothing was changed. Use `sextant restore \
+         id:{dropped}` for its data, or `sextant restore id:{origin}` for that of the volume from which the present \"{name}\" was made"
+    )]
+    ReusedName { name: String, dropped: VolumeId, origin: VolumeId },
     #[error("volume \"{name}\" was not rewound, so there is nothing to undo")]
     NotRewound { name: String },
     #[error(

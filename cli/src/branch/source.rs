@@ -116,7 +116,30 @@ impl ArchiveLocation {
         .await?;
         let mut begin = ArchiveLocation::begin(found, &volume.name, at).await?;
         begin.is_encrypted |= view.encryption.volumes.contains(&volume.id);
+        if at.is_some() && begin.source != (view.cluster, volume.id) {
+            self.reject_reused_name(view, volume, &begin, at).await?;
+        }
         Ok(begin)
+    }
+
+    /// Rejects a time before a volume's creation at which a dropped volume had its name. The name could mean that volume, or the
+    /// source of the present one.
+    async fn reject_reused_name(
+        &self,
+        view: &ClusterView,
+        volume: &VolumeInfo,
+        found: &BranchPoint,
+        at: Option<u64>,
+    ) -> Result<(), BranchError> {
+        let catalog = Catalog::read(&self.archive, Some(view.cluster), &volume.name).await?;
+        let Ok(holder) = catalog.resolve(&volume.name, at) else { return Ok(()) };
+        let is_dropped = view.volumes.iter().all(|live| live.id != holder.volume_key.1);
+        let existed = holder.name_history.first().is_some_and(|first| Some(first.named_at_micros) <= at);
+        if is_dropped && existed && holder.name() == volume.name && holder.volume_key != found.source {
+            let (name, dropped, origin) = (volume.name.clone(), holder.volume_key.1, found.source.1);
+            return Err(BranchError::ReusedName { name, dropped, origin });
+        }
+        Ok(())
     }
 
     /// Finds the point in an archived volume, given by name or ID, at time `at`; by default the newest archived point. `view` is

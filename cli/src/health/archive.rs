@@ -5,7 +5,7 @@ use crate::status::problems::Problem;
 use crate::status::report::Report;
 
 /// Each kind of archive problem, with its effect on the data and the recommended action.
-const KINDS: [(&str, &str, &str); 3] = [
+const KINDS: [(&str, &str, &str); 4] = [
     (
         "away",
         "Nothing is lost: storage nodes keep the unarchived log, up to archive_hold_bytes. Until the archive is back, recent commits have no backup",
@@ -15,6 +15,11 @@ const KINDS: [(&str, &str, &str); 3] = [
         "damaged",
         "The volume itself is intact. Points in time that depend on the damaged object cannot be restored",
         "Storage nodes repair the damage where they still have the necessary log. Find out what changed the archive; `sextant history status` shows what can be restored",
+    ),
+    (
+        "incomplete",
+        "That volume cannot read the pages that it has not changed, and its engine may be unable to start",
+        "Copy the missing objects back from another copy of the archive. `sextant history verify` lists them",
     ),
     (
         "behind",

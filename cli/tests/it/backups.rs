@@ -316,3 +316,37 @@ async fn dropping_what_a_rewind_left_keeps_its_history_and_prevents_the_undo() {
     assert!(!events.contains("lease lapsed"), "a rewind is not a failover:\n{events}");
     cluster.stop();
 }
+
+#[tokio::test(flavor = "multi_thread")]
+async fn a_reused_name_and_a_lost_origin_are_reported() {
+    let mut cluster = Cluster::started();
+    let client = cluster.connect().await;
+    run(&client, "create table t as select 1 as a").await;
+    let made = sextant(&cluster, &["clone", "main", "--to", "x", "--output", "json"]).expect("cloned");
+    let made: serde_json::Value = serde_json::from_str(&made).expect("JSON");
+    let (engine, port) = cluster.engine_for("x", "x", 1, &["--must-exist"]);
+    let clone = connect_to(port).await;
+    run(&clone, "insert into t values (2)").await;
+    let then = now(&clone).await;
+    sextant(&cluster, &["clone", "x", "--to", "kept"]).expect("cloned");
+    assert_eq!(rows_of(&cluster, "kept").await, "1,2");
+    sextant(&cluster, &["clone", "x", "--to", "unopened"]).expect("cloned");
+    engine.stop();
+    sextant(&cluster, &["volume", "drop", "x", "--yes"]).expect("dropped");
+    run(&client, "insert into t values (3)").await;
+    sextant(&cluster, &["clone", "main", "--to", "x"]).expect("cloned");
+    let refusal =
+        sextant(&cluster, &["clone", "x", "--to", "y", "--at", &then]).expect_err("the name is ambiguous");
+    assert!(refusal.contains(&format!("restore id:{}", made["id"])), "{refusal}");
+
+    let (archive, id) = (made["archive"].as_str().expect("a path"), made["id"].as_u64().expect("an ID"));
+    let clusters = std::fs::read_dir(archive).expect("the archive").flatten();
+    let folder = clusters.map(|entry| entry.path().join(format!("{id:016x}"))).find(|path| path.is_dir());
+    sextant(&cluster, &["volume", "drop", "kept", "--yes"]).expect("dropped");
+    std::fs::remove_dir_all(folder.expect("the dropped volume's folder")).expect("removed");
+    wait_until(TIMEOUT, "health reports the lost origin", || {
+        let (Ok(said) | Err(said)) = sextant(&cluster, &["health"]);
+        said.contains("the archive is incomplete") && said.contains("\"unopened\"")
+    });
+    cluster.stop();
+}

@@ -32,6 +32,7 @@ use sextant_redo::{
 
 use super::archive_schedule::ListSummary;
 use super::audit::Scrubbed;
+use super::dropped_origins::OrphanedClone;
 use super::identity::Identity;
 use super::retention_policy;
 use super::retention_policy::{Described, Describer, IsEncrypted};
@@ -170,6 +171,8 @@ pub(crate) struct ArchiveWriter {
     swept: RefCell<BTreeMap<SegmentId, u64>>,
     /// When each group's unreferenced objects were last deleted.
     cleaned: RefCell<BTreeMap<SegmentId, u64>>,
+    /// For each clone of a dropped volume, the protection group at which the next audit of its origins begins.
+    pub(super) origin_audits: RefCell<BTreeMap<VolumeId, u32>>,
     describe: Option<Describer>,
     /// Looks up whether a volume is encrypted. `None` on an unencrypted node, which holds no encrypted volumes.
     is_encrypted: Option<IsEncrypted>,
@@ -206,6 +209,7 @@ impl ArchiveWriter {
             chains: RefCell::default(),
             swept: RefCell::default(),
             cleaned: RefCell::default(),
+            origin_audits: RefCell::default(),
             describe: None,
             is_encrypted: None,
             protected: RefCell::default(),
@@ -458,22 +462,25 @@ impl ArchiveWriter {
             .unwrap_or(ContiguousChain::ending_at(whole))
     }
 
-    /// Writes the volume's current name and description to the archive, and the pins that its clones lack.
-    pub(super) async fn describe(&self, volume: VolumeId) -> Result<(), HistoryError> {
-        let Some(describe) = &self.describe else { return Ok(()) };
-        let Some(Described { about, epoch, swaps, branches }) = describe(volume).await else { return Ok(()) };
+    /// Returns the volume as a clone whose origin was dropped, if it is one.
+    pub(super) async fn orphaned_clone(&self, volume: VolumeId) -> Option<OrphanedClone> {
+        self.describe.as_ref()?(volume).await?.orphaned
+    }
+
+    /// Writes the volume's current name and description to the archive, and the pins that its clones lack. Returns the
+    /// volume as a clone whose origin needs an audit, if it is one.
+    pub(super) async fn describe(&self, volume: VolumeId) -> Result<Option<OrphanedClone>, HistoryError> {
+        let Some(describe) = &self.describe else { return Ok(None) };
+        let Some(Described { about, epoch, swaps, branches, orphaned }) = describe(volume).await else {
+            return Ok(None);
+        };
         self.ensure_encryption(volume).await?;
         self.restore_lost_pins(&branches).await?;
         let sighting =
             DescriptionTimestamp { unix_micros: self.now() * MICROS_PER_SECOND, epoch, is_new_name: false };
-        Ok(list::publish_description(
-            &*self.archive().await?,
-            (self.cluster, volume),
-            &about,
-            sighting,
-            &swaps,
-        )
-        .await?)
+        list::publish_description(&*self.archive().await?, (self.cluster, volume), &about, sighting, &swaps)
+            .await?;
+        Ok(orphaned)
     }
 
     /// Updates the volume's `groups-N.json` once per process. [`ArchiveWriter::follow_volume_chain`] normally

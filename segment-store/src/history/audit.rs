@@ -267,9 +267,18 @@ impl Archiver {
             self.report().set_damaged(id, self.now(), None);
         }
         if id.pg == PgId(0) && known.is_some() {
-            self.worker
-                .run_job(move |writer| Box::pin(async move { writer.describe(id.volume).await }))
+            let loss = self
+                .worker
+                .run_job(move |writer| {
+                    Box::pin(async move {
+                        match writer.describe(id.volume).await? {
+                            Some(clone) => writer.audit_dropped_origins(id.volume, &clone).await,
+                            None => Ok(None),
+                        }
+                    })
+                })
                 .await?;
+            self.report().set_lost_origin(id, self.now(), loss);
             self.worker
                 .run_job(move |writer| Box::pin(async move { writer.record_groups_once(id).await }))
                 .await?;

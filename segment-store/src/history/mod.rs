@@ -28,6 +28,7 @@ mod archive_schedule;
 mod archive_worker;
 mod archive_writer;
 mod audit;
+mod dropped_origins;
 mod gather;
 mod hold;
 mod identity;
@@ -92,6 +93,8 @@ pub(crate) struct Archiver {
     audit_due: Cell<Option<Duration>>,
     /// The last group that was audited.
     audited: Cell<Option<SegmentId>>,
+    /// The first group of the last unarchived volume whose origins were audited.
+    audited_clone: Cell<Option<SegmentId>>,
 }
 
 /// A node's archiving options.
@@ -211,8 +214,16 @@ impl Archiver {
         }
         let (schedules, outage) = (RefCell::new(schedules), Outage::default());
         let (audit_due, audited) = (Cell::new(audits.then(|| host.now())), Cell::default());
-        let keeper =
-            Rc::new(Archiver { node: node.clone(), worker, schedules, outage, peers, audit_due, audited });
+        let keeper = Rc::new(Archiver {
+            node: node.clone(),
+            worker,
+            schedules,
+            outage,
+            peers,
+            audit_due,
+            audited,
+            audited_clone: Cell::default(),
+        });
         host.spawn(Box::pin(keeper.run()));
         host.spawn(Box::pin(watch_space(node.clone(), has_room)));
     }
@@ -291,6 +302,7 @@ impl Archiver {
             return self.warn(&error);
         }
         self.follow_idle_volumes().await;
+        self.audit_unarchived_clone().await;
         let is_kept = |(id, schedule): &(&SegmentId, &ArchiveSchedule)| {
             (schedule.is_keeper() || self.is_keeper_gone(**id, schedule))
                 && self.backlog(**id, schedule).is_some()
@@ -403,6 +415,7 @@ impl Archiver {
         }
         if !is_responsible {
             self.report().set_damaged(id, now, None);
+            self.report().set_lost_origin(id, now, None);
             if backlog.bytes == 0 {
                 self.node.log.hold.clear_request(id);
             } else if let Some(peers) = self.peers.as_ref().filter(|_| backlog.is_wanted) {

@@ -25,6 +25,8 @@ pub(crate) struct Report {
     failing: BTreeMap<Option<SegmentId>, (Duration, String)>,
     /// Since when a group has had damaged or missing objects, and a description.
     damaged: BTreeMap<SegmentId, (Duration, String)>,
+    /// Since when a clone has lacked the archive of its dropped origin, and a description, by the clone's first group.
+    lost_origins: BTreeMap<SegmentId, (Duration, String)>,
     /// The time and description of the last lost run that could not be rebuilt.
     lost: Option<(Duration, String)>,
     /// The arrival time of the oldest unarchived log of each group that this node archives.
@@ -53,6 +55,10 @@ impl Report {
         note(&mut self.damaged, segment, now, what);
     }
 
+    pub(super) fn set_lost_origin(&mut self, segment: SegmentId, now: Duration, what: Option<String>) {
+        note(&mut self.lost_origins, segment, now, what);
+    }
+
     pub(super) fn set_lost(&mut self, now: Duration, what: String) {
         self.lost = Some((now, what));
     }
@@ -68,6 +74,7 @@ impl Report {
     pub(super) fn retain(&mut self, exists: impl Fn(&SegmentId) -> bool) {
         self.failing.retain(|segment, _| segment.as_ref().is_none_or(&exists));
         self.damaged.retain(|segment, _| exists(segment));
+        self.lost_origins.retain(|segment, _| exists(segment));
         self.unarchived.retain(|segment, _| exists(segment));
     }
 
@@ -92,12 +99,13 @@ impl Report {
         });
         let seconds = |since: Duration| now.saturating_sub(since).as_secs();
         METRICS.archive_away_seconds.set(away.as_ref().map_or(0, |(since, _)| seconds(*since)) as i64);
-        METRICS.archive_damaged_groups.set(self.damaged.len() as i64);
-        let problems = [("away", away), ("damaged", damaged), ("behind", behind)].into_iter().filter_map(
-            |(kind, problem)| {
+        METRICS.archive_damaged_groups.set((self.damaged.len() + self.lost_origins.len()) as i64);
+        let incomplete = self.lost_origins.values().min().cloned();
+        let problems = [("away", away), ("damaged", damaged), ("incomplete", incomplete), ("behind", behind)]
+            .into_iter()
+            .filter_map(|(kind, problem)| {
                 problem.map(|(since, what)| json!({ "kind": kind, "what": what, "for_s": seconds(since) }))
-            },
-        );
+            });
         json!({ "problems": problems.collect::<Vec<_>>() })
     }
 }

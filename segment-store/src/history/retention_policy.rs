@@ -20,6 +20,7 @@ use sextant_history::volume::VolumeHistory;
 use sextant_meta::{MetaClient, MetaError, VolumeInfo, name_swaps_of};
 use sextant_redo::{Feature, Lsn, PgId, SegmentId, VolumeEpoch, VolumeId};
 
+use super::dropped_origins::OrphanedClone;
 use super::lost_pins::{DependentBranch, dependent_branches};
 
 /// Restore points expire this many seconds after leaving the window, so that a client that just selected one has time to mark it
@@ -47,11 +48,13 @@ pub(crate) struct Described {
     pub(crate) swaps: Vec<NameSwap>,
     /// The branches, among this volume and its clones, that still read pages from their origin's archive.
     pub(crate) branches: Vec<DependentBranch>,
+    /// Set if the volume reads pages from a volume that was dropped.
+    pub(crate) orphaned: Option<OrphanedClone>,
 }
 
 impl From<VolumeDescription> for Described {
     fn from(about: VolumeDescription) -> Described {
-        Described { about, epoch: VolumeEpoch(0), swaps: Vec::new(), branches: Vec::new() }
+        Described { about, epoch: VolumeEpoch(0), swaps: Vec::new(), branches: Vec::new(), orphaned: None }
     }
 }
 
@@ -66,6 +69,11 @@ pub(crate) fn describer(meta: MetaClient, window_h: u32) -> Describer {
         let (meta, renamed) = (meta.clone(), renamed.clone());
         Box::pin(async move {
             let view = meta.cluster().await.ok()?;
+            let orphaned = view
+                .volumes
+                .iter()
+                .find(|info| info.id == volume)
+                .and_then(|info| OrphanedClone::of(&view, info));
             let (branches, volumes) = (dependent_branches(&view, volume), view.volumes);
             renamed.borrow_mut().retain(|id, _| volumes.iter().any(|info| info.id == *id));
             let VolumeInfo { name, geometry, segments, origin, epoch, .. } =
@@ -82,7 +90,7 @@ pub(crate) fn describer(meta: MetaClient, window_h: u32) -> Describer {
             }
             let about =
                 VolumeDescription { format: DESCRIPTION_FORMAT, name, geometry, segments, window_h, origin };
-            Some(Described { about, epoch, swaps, branches })
+            Some(Described { about, epoch, swaps, branches, orphaned })
         })
     })
 }

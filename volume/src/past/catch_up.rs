@@ -4,8 +4,8 @@
 use std::time::Duration;
 
 use sextant_history::archive::{Archive, ArchiveError};
-use sextant_history::catalog::Catalog;
-use sextant_history::list::{DocumentError, add_name_swaps};
+use sextant_history::catalog::{Catalog, Entry};
+use sextant_history::list::{DESCRIPTION_FORMAT, DocumentError, VolumeDescription, add_name_swaps};
 use sextant_history::marker::ArchiveMarker;
 use sextant_history::volume::VolumeHistory;
 use sextant_meta::{ClusterView, Event, PgInfo, VolumeInfo, name_swaps_of};
@@ -56,6 +56,33 @@ impl LiveCluster<'_> {
             add_name_swaps(&mut entry.name_history, &name_swaps_of(self.events, entry.volume_key.1));
         }
         Ok(catalog)
+    }
+
+    /// Adds the branches that the archive does not describe yet. Right after an interrupted rewind, that includes the volume that
+    /// has taken the name.
+    pub(super) fn add_undescribed_branches(&self, catalog: &mut Catalog) {
+        for volume in self.view.volumes.iter().filter(|volume| volume.origin.is_some()) {
+            let volume_key = (self.view.cluster, volume.id);
+            let swaps = name_swaps_of(self.events, volume.id);
+            let Err(at) = catalog.volumes.binary_search_by_key(&volume_key, |entry| entry.volume_key) else {
+                continue;
+            };
+            if swaps.is_empty() {
+                continue;
+            }
+            let description = VolumeDescription {
+                format: DESCRIPTION_FORMAT,
+                name: volume.name.clone(),
+                geometry: volume.geometry,
+                segments: volume.segments,
+                // Resolving a name does not depend on the retention window.
+                window_h: 0,
+                origin: volume.origin.clone(),
+            };
+            let mut name_history = Vec::new();
+            add_name_swaps(&mut name_history, &swaps);
+            catalog.volumes.insert(at, Entry { volume_key, description, name_history });
+        }
     }
 }
 

@@ -160,7 +160,8 @@ pub async fn restore_point_of_live_volume(
 ) -> Result<RecoveryTarget, PointError> {
     let mut of = (live.view.cluster, volume.id);
     if let Some(at) = at {
-        let catalog = live.read_catalog(&archive::open(address)?, Some(of.0), &volume.name).await?;
+        let mut catalog = live.read_catalog(&archive::open(address)?, Some(of.0), &volume.name).await?;
+        live.add_undescribed_branches(&mut catalog);
         match catalog.resolve_across_rewinds(of, &volume.name, at) {
             // Older versions did not record a volume's past names, so the name can be ambiguous. In that
             // case, use this volume or one of its origins, if its archive covers exactly that time.

@@ -1,0 +1,139 @@
+//! Checks the archives of dropped volumes from which a clone still reads pages. No node archives such a volume any more, so the
+//! node that archives the clone's first protection group checks it. Until that group is archived, each node that stores it does.
+
+use std::collections::BTreeSet;
+
+use sextant_history::archive::Archive;
+use sextant_history::list::{self, RunList};
+use sextant_history::name::Group;
+use sextant_history::volume::{VolumeHistory, VolumeHistoryError};
+use sextant_meta::{ClusterView, VolumeInfo};
+use sextant_redo::{BranchCopyMode, Origin, PgId, SegmentId, VolumeId};
+
+use super::Archiver;
+use super::archive_writer::{ArchiveWriter, HistoryError};
+
+/// The number of protection groups of each origin whose runs are looked for in one audit.
+const GROUPS_PER_AUDIT: u32 = 16;
+
+/// A clone whose origin was dropped.
+#[derive(Debug, Clone)]
+pub(crate) struct OrphanedClone {
+    name: String,
+    origin: Origin,
+    /// The number of the clone's protection groups, which is at least that of its origins.
+    groups: u32,
+    /// The volumes that still exist. Their own storage nodes audit them.
+    live: BTreeSet<VolumeId>,
+}
+
+impl OrphanedClone {
+    /// Returns `None` unless `volume` reads pages from a dropped volume of its own cluster.
+    pub(super) fn of(view: &ClusterView, volume: &VolumeInfo) -> Option<OrphanedClone> {
+        let live: BTreeSet<VolumeId> = view.volumes.iter().map(|volume| volume.id).collect();
+        let origin = volume.origin.clone().filter(|origin| {
+            origin.copying == BranchCopyMode::OnWrite
+                && origin.cluster == view.cluster
+                && !live.contains(&origin.volume)
+        })?;
+        Some(OrphanedClone { name: volume.name.clone(), origin, groups: volume.pgs.len() as u32, live })
+    }
+}
+
+impl Archiver {
+    /// Checks the dropped origins of one volume that has nothing archived yet. Each call takes the next such volume.
+    pub(super) async fn audit_unarchived_clone(&self) {
+        let unarchived: Vec<SegmentId> = {
+            let (store, schedules) = (self.node.store(), self.schedules.borrow());
+            let has_list =
+                |id: &SegmentId| schedules.get(id).is_some_and(|schedule| schedule.known().is_some());
+            let first_groups = store
+                .segments()
+                .iter()
+                .filter(|(id, slot)| id.pg == PgId(0) && slot.segment.kind().is_full());
+            first_groups.map(|(id, _)| *id).filter(|id| !has_list(id)).collect()
+        };
+        let next = unarchived.iter().find(|id| Some(**id) > self.audited_clone.get()).or(unarchived.first());
+        let Some(&id) = next else { return };
+        self.audited_clone.set(Some(id));
+        let loss = self.worker.run_job(move |writer| {
+            Box::pin(async move {
+                match writer.orphaned_clone(id.volume).await {
+                    Some(clone) => writer.audit_dropped_origins(id.volume, &clone).await,
+                    None => Ok(None),
+                }
+            })
+        });
+        match loss.await {
+            Ok(loss) => self.report().set_lost_origin(id, self.now(), loss),
+            Err(error) => self.warn(&error),
+        }
+    }
+}
+
+impl ArchiveWriter {
+    /// Checks some groups of a clone's dropped origins, and describes the first loss. Each call continues with the next groups,
+    /// unless the last one found a loss.
+    pub(super) async fn audit_dropped_origins(
+        &self,
+        id: VolumeId,
+        clone: &OrphanedClone,
+    ) -> Result<Option<String>, HistoryError> {
+        let first =
+            self.origin_audits.borrow().get(&id).copied().filter(|next| *next < clone.groups).unwrap_or(0);
+        let groups = first..(first + GROUPS_PER_AUDIT).min(clone.groups.max(1));
+        let (archive, mut seen, mut next) =
+            (self.archive().await?, clone.live.clone(), Some(clone.origin.clone()));
+        while let Some(origin) = next.filter(|origin| {
+            origin.copying == BranchCopyMode::OnWrite && origin.cluster == clone.origin.cluster
+        }) && seen.insert(origin.volume)
+        {
+            next = match check_origin(&*archive, &origin, groups.clone()).await {
+                Ok(Ok(earlier)) => earlier,
+                Err(VolumeHistoryError::Archive(error)) => return Err(error.into()),
+                Ok(Err(why)) => return self.describe_loss(clone, &origin, &why).await,
+                Err(error) => return self.describe_loss(clone, &origin, &error.to_string()).await,
+            };
+        }
+        self.origin_audits.borrow_mut().insert(id, groups.end);
+        Ok(None)
+    }
+
+    async fn describe_loss(
+        &self,
+        clone: &OrphanedClone,
+        origin: &Origin,
+        why: &str,
+    ) -> Result<Option<String>, HistoryError> {
+        // Objects also look missing when the archive is unmounted, so check that it is still available.
+        self.archive().await?;
+        Ok(Some(format!(
+            "volume \"{}\" reads pages from the dropped volume {}, but {why}",
+            clone.name, origin.volume
+        )))
+    }
+}
+
+/// Checks that `groups` of an origin have all their runs. Returns the origin's own origin, or else what is missing.
+async fn check_origin(
+    archive: &dyn Archive,
+    origin: &Origin,
+    groups: std::ops::Range<u32>,
+) -> Result<Result<Option<Origin>, String>, VolumeHistoryError> {
+    let history = match VolumeHistory::open_for_pages(archive, (origin.cluster, origin.volume)).await {
+        Err(VolumeHistoryError::Unknown { .. }) => return Ok(Err("its folder is missing".to_owned())),
+        history => history?,
+    };
+    history.check_restorable(origin.lsn)?;
+    for pg in groups.map(PgId) {
+        let group = Group { cluster: origin.cluster, segment: SegmentId { volume: origin.volume, pg } };
+        let folder = archive.list(&group.folder()).await?.objects;
+        let Some(newest) = list::read_newest_in::<RunList>(archive, &group, &folder).await? else { continue };
+        let stored: BTreeSet<&str> = folder.iter().map(|object| object.name.as_str()).collect();
+        let mut needed = newest.document.runs.iter().filter(|run| run.from < origin.lsn);
+        if let Some(run) = needed.find(|run| !stored.contains(run.object.as_str())) {
+            return Ok(Err(format!("{} is missing", group.object(&run.object))));
+        }
+    }
+    Ok(Ok(history.description().origin.clone()))
+}
