@@ -216,9 +216,18 @@ impl Member {
         group.read_barrier().await?;
         let (epoch, writer) = self.volume_state(id, |volume| (volume.epoch, volume.writer.clone()))?;
         let from = writer.map(|writer| writer.instance);
-        let now = self.now();
-        let waiting: Vec<String> =
-            self.promotions().candidates(id, now).into_iter().map(ToOwned::to_owned).collect();
+        // On a busy host, a standby may be between two polls, so wait briefly for its next one.
+        let deadline = self.now() + HANG;
+        let (now, waiting) = loop {
+            let now = self.now();
+            let waiting: Vec<String> =
+                self.promotions().candidates(id, now).into_iter().map(ToOwned::to_owned).collect();
+            let is_wanted = |name: &String| to.as_ref().is_none_or(|to| to == name);
+            if now >= deadline || waiting.iter().any(is_wanted) {
+                break (now, waiting);
+            }
+            sleep(Duration::from_millis(20)).await;
+        };
         let nothing = "nothing was changed";
         let to = match to {
             Some(name) if Some(&name) == from.as_ref() => {
