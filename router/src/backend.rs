@@ -48,7 +48,7 @@ pub(crate) enum Authenticator<'a> {
 /// The outcome of an attempt to start a session on an engine.
 pub(crate) enum StartupOutcome {
     /// The session started: its connection, its initial state, and the startup messages to forward to a new client.
-    Started(Box<Backend>, SessionState, Vec<Bytes>),
+    Started(Box<Backend>, Box<SessionState>, Vec<Bytes>),
     /// The engine rejected the client with this ErrorResponse.
     Refused(Bytes),
     /// The engine is unavailable for the given reason. Try another engine, or retry later.
@@ -170,12 +170,6 @@ impl Backend {
                 }
                 b'K' if body.len() >= 8 => self.target.key = (body.get_i32(), body.get_i32()),
                 b'S' => {
-                    let (name, value) = packet::text(body);
-                    if writes && name == "in_hot_standby" && packet::text(value).0 == "on" && !was_asked {
-                        return Ok(StartupOutcome::Unavailable(
-                            "the engine has not been promoted to writer yet".to_owned(),
-                        ));
-                    }
                     if session_state.record_parameter_status(body) == ParameterKind::ForClient {
                         greeting.push(answer);
                     }
@@ -191,7 +185,14 @@ impl Backend {
                     return Ok(StartupOutcome::Refused(asks_for_password().response("FATAL")));
                 }
                 b'E' => return Ok(StartupOutcome::Refused(answer)),
-                b'Z' => return Ok(StartupOutcome::Started(Box::new(self), session_state, greeting)),
+                // A session that reads the past is in standby mode even on the writer.
+                b'Z' if writes && !was_asked && session_state.is_standby() && !session_state.is_past() => {
+                    let why = "the engine has not been promoted to writer yet";
+                    return Ok(StartupOutcome::Unavailable(why.to_owned()));
+                }
+                b'Z' => {
+                    return Ok(StartupOutcome::Started(Box::new(self), Box::new(session_state), greeting));
+                }
                 _ => greeting.push(answer),
             }
         }
@@ -210,27 +211,30 @@ impl Backend {
         self.conn.send(messages);
         if let Some(lsn) = after {
             self.conn.send(session_state::await_commit(lsn));
-            answers += 1;
+            answers.push_back(None);
         }
         if in_failed_block {
             // The second statement fails on purpose, which leaves the transaction block in the aborted state.
             for text in ["begin", "rollback to savepoint lost_with_its_engine"] {
                 self.conn.send(message(b'Q', |out| put_text(out, text)));
-                answers += 1;
+                answers.push_back(None);
             }
         }
         self.conn.flush().await?;
-        while answers > 0 {
+        while let Some(setting) = answers.front() {
             let answer = timeout(TIMEOUT, self.conn.message(ANSWER_MAX)).await??;
             let body = &answer[HEADER..];
             match answer[0] {
                 b'S' => _ = fresh.record_parameter_status(body),
                 b'E' if is_fatal(body) => return Err(io::Error::other(packet::field(body, b'M').to_owned())),
-                b'E' => tracing::debug!(
-                    error = packet::field(body, b'M'),
-                    "error while restoring a session on a new engine"
-                ),
-                b'Z' => answers -= 1,
+                b'E' => {
+                    setting.iter().for_each(|name| fresh.record_refusal(name));
+                    tracing::debug!(
+                        error = packet::field(body, b'M'),
+                        "error while restoring a session on a new engine"
+                    );
+                }
+                b'Z' => _ = answers.pop_front(),
                 _ => {}
             }
         }

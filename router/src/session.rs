@@ -56,6 +56,14 @@ fn fatal(code: &'static str, message: String, hint: &'static str) -> SessionEnd 
     SessionEnd::WithError(RouterError { code, message, hint }.response("FATAL"))
 }
 
+/// Ends a session whose engine is gone, because its state `what` cannot be recreated on another engine.
+fn cannot_move(what: &str) -> SessionEnd {
+    let message = format!(
+        "terminating connection because its engine is gone, and {what} cannot be moved to another one"
+    );
+    fatal("57P01", message, "Connect again. Commits that were acknowledged are safe.")
+}
+
 /// A client's session and its current engine connection.
 pub(crate) struct Session {
     router: Arc<Router>,
@@ -417,10 +425,7 @@ impl Session {
             if loss == EngineLoss::Broken && !self.cycles.has_nothing_in_flight() {
                 return Err(SessionEnd::WithError(commit_outcome_unknown().response("FATAL")));
             }
-            let message = format!(
-                "terminating connection because its engine is gone, and {kept} cannot be moved to another one"
-            );
-            return Err(fatal("57P01", message, "Connect again. Commits that were acknowledged are safe."));
+            return Err(cannot_move(kept));
         }
         let after = self.cycles.on_engine_lost(loss, &self.session_state);
         after.client_messages.into_iter().for_each(|message| self.client.send(message));
@@ -460,6 +465,9 @@ impl Session {
                     continue;
                 }
             };
+            if let Some(what) = self.session_state.lost_in(&restored) {
+                return Err(cannot_move(&what));
+            }
             self.awaited = after.unwrap_or(0);
             self.session_state.replace(restored).into_iter().for_each(|news| self.client.send(news));
             self.cycles.unanswered().for_each(|message| backend.conn.send(message));
@@ -502,7 +510,7 @@ impl Session {
             let begun = Backend::begin(&engine, &self.startup, self.side == RouterPort::Writer, who).await;
             why = match begun {
                 Ok(StartupOutcome::Started(backend, session_state, greeting)) => {
-                    return Ok((backend, session_state, greeting));
+                    return Ok((backend, *session_state, greeting));
                 }
                 Ok(StartupOutcome::Refused(error)) => return Err(SessionEnd::WithError(error)),
                 Ok(StartupOutcome::ClientGone) => return Err(SessionEnd::Disconnected),

@@ -6,18 +6,22 @@
 //!
 //! | name | value |
 //! | --- | --- |
-//! | `sextant.set.NAME` | a setting that is not normally reported to clients |
+//! | `sextant.set.NAME` | the committed value of a setting, unless the ordinary ParameterStatus messages give it |
 //! | `sextant.prepared.NAME` | the parameter types and text of a prepared statement, `23,25;select ...`; empty if deallocated |
 //! | `sextant.kept` | a description of session state that cannot be moved; empty if there is none |
 //! | `sextant.commit` | the LSN of the last commit |
+//! | `sextant.roles` | the OIDs of the login role, the session user and the current user |
+//! | any other `sextant.NAME` | state that the router cannot restore, so a new session must report the same value by itself |
 //! | `sextant.login` | the encrypted key for re-authentication; see [`crate::login`] |
 //!
-//! These messages are not forwarded to the client. An engine that does not send `sextant.kept` is too old for its sessions to be
+//! These messages are always in UTF-8, and are not forwarded to the client. An engine that does not send `sextant.kept` is too old for its sessions to be
 //! moved.
+//!
+//! Invariant: a session continues on another engine only if that engine reports the same state after the restore.
 
 #![deny(clippy::disallowed_methods, clippy::disallowed_types)]
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, VecDeque};
 
 use bytes::{BufMut, Bytes, BytesMut};
 
@@ -28,17 +32,16 @@ use crate::packet::{message, put_text};
 pub(crate) const ROUTER_SETTING: &str = "sextant.router";
 /// The setting that passes the newest acknowledged commit LSN to a replica; see [`await_commit`].
 const ACKNOWLEDGED: &str = "sextant.acknowledged";
+const AUTHORIZATION: &str = "session_authorization";
+const AS_OF: &str = "sextant.as_of";
+const ENCODING: &str = "client_encoding";
+/// Settings whose initial values come from the engine's configuration, which may differ between engines.
+const CONFIGURED: [&str; 2] = ["log_min_duration_statement", "ssl"];
 const OURS: &str = "sextant.";
 
-/// Parameters that are reported to clients but are not restored with `set_config`.
-const FIXED: [&str; 6] = [
-    "in_hot_standby",
-    "integer_datetimes",
-    "is_superuser",
-    "server_encoding",
-    "server_version",
-    "session_authorization",
-];
+/// Parameters that are reported to clients but that no session can set.
+const FIXED: [&str; 5] =
+    ["in_hot_standby", "integer_datetimes", "is_superuser", "server_encoding", "server_version"];
 
 /// A prepared statement.
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -57,6 +60,12 @@ pub(crate) struct SessionState {
     /// The Parse message of the unnamed statement.
     unnamed: Option<Bytes>,
     unmovable_state: Option<String>,
+    /// The OIDs of the session's roles. Engines of release 0.2.0 do not report them.
+    roles: Option<String>,
+    /// The reported state that the router does not interpret, by name.
+    opaque: BTreeMap<String, String>,
+    /// The settings that the engine rejected while the session was being restored on it.
+    refused: Vec<String>,
     /// The SCRAM client key for re-authentication, as encrypted by the engine.
     login: Option<String>,
 }
@@ -83,11 +92,13 @@ impl SessionState {
         };
         match ours.split_once('.') {
             None if ours == "kept" => self.unmovable_state = Some(value.to_owned()),
+            None if ours == "roles" => self.roles = Some(value.to_owned()),
             None if ours == "login" => self.login = Some(value.to_owned()),
             None if ours == "commit" => {
                 return value.parse().map_or(ParameterKind::ForRouter, ParameterKind::Commit);
             }
             Some(("set", name)) => _ = self.set.insert(name.to_owned(), value.to_owned()),
+            Some(("prepared", SETTER)) => {}
             Some(("prepared", name)) => match value.split_once(';') {
                 Some((types, text)) => {
                     let types = types.split(',').filter_map(|oid| oid.parse().ok()).collect();
@@ -95,7 +106,8 @@ impl SessionState {
                 }
                 None => _ = self.prepared.remove(name),
             },
-            _ => {}
+            _ if value.is_empty() => _ = self.opaque.remove(ours),
+            _ => _ = self.opaque.insert(ours.to_owned(), value.to_owned()),
         }
         ParameterKind::ForRouter
     }
@@ -145,33 +157,103 @@ impl SessionState {
         }
     }
 
-    /// Builds the messages that turn a new session with the state `fresh` into this one, and counts the ReadyForQuery replies to
-    /// expect. Each item has its own Sync, so one failure does not affect the others.
-    pub(crate) fn restore(&self, fresh: &SessionState) -> (Bytes, usize) {
-        let (mut out, mut answers) = (BytesMut::new(), 0);
-        let told = self
-            .told
-            .iter()
-            .filter(|(name, value)| !FIXED.contains(&name.as_str()) && fresh.told.get(*name) != Some(*value));
-        // Set the role last, because it may lack the privileges to change the other settings.
-        let (last, first): (Vec<_>, Vec<_>) = self.set.iter().partition(|(name, _)| *name == "role");
-        let settings =
-            told.chain(first).chain(last).filter(|(name, value)| fresh.set.get(*name) != Some(*value));
-        for (name, value) in settings.filter(|(name, _)| *name != ACKNOWLEDGED) {
-            set(&mut out, name, value);
-            answers += 1;
+    /// Builds the messages that turn a new session with the state `fresh` into this one. Also returns an entry for each ReadyForQuery
+    /// reply to expect, with the name of the setting that it answers, if any. Each item has its own Sync, so one failure does not
+    /// affect the others.
+    pub(crate) fn restore(&self, fresh: &SessionState) -> (Bytes, VecDeque<Option<String>>) {
+        let (mut out, mut answers) = (BytesMut::new(), VecDeque::new());
+        // A role's default settings may have been added since the session began.
+        let is_added = |name: &&String| self.committed(name).is_none() && !is_exempt(name, None);
+        let added = fresh.set.keys().filter(is_added).map(|name| (name.as_str(), None));
+        let changed = self.differing_settings(fresh).filter(|(name, _)| *name != ENCODING);
+        let changed = changed.map(|(name, value)| (name, Some(value)));
+        let mut settings: Vec<(&str, Option<&str>)> = added.chain(changed).collect();
+        // SET SESSION AUTHORIZATION resets the role, so the role must be set again even if it is equal.
+        if settings.iter().any(|(name, _)| *name == AUTHORIZATION)
+            && settings.iter().all(|(name, _)| *name != "role")
+        {
+            settings.extend(self.setting("role").map(|role| ("role", Some(role))));
+        }
+        // Change the identity last, because the new one may lack the privileges to change the other settings.
+        settings.sort_by_key(|(name, _)| [AUTHORIZATION, "role"].iter().position(|last| last == name));
+        // The reported values and statements are in UTF-8, but the unnamed statement is in the client's encoding.
+        let is_other = |encoding: &&str| *encoding != "UTF8";
+        if fresh.committed(ENCODING).filter(is_other).is_some() {
+            settings.insert(0, (ENCODING, Some("UTF8")));
+        }
+        for (name, value) in settings {
+            match value {
+                Some(value) => set(&mut out, name, value),
+                None if name == "role" => set(&mut out, name, "none"),
+                None => run(&mut out, SET_TO_DEFAULT, &[name]),
+            }
+            answers.push_back(Some(name.to_owned()));
         }
         for (name, prepared) in &self.prepared {
             parse(&mut out, name, &prepared.text, &prepared.types);
             sync(&mut out);
-            answers += 1;
+            answers.push_back(None);
+        }
+        if let Some(encoding) = self.committed(ENCODING).filter(is_other) {
+            set(&mut out, ENCODING, encoding);
+            answers.push_back(Some(ENCODING.to_owned()));
         }
         if let Some(unnamed) = &self.unnamed {
             out.extend_from_slice(unnamed);
             sync(&mut out);
-            answers += 1;
+            answers.push_back(None);
         }
         (out.freeze(), answers)
+    }
+
+    /// Returns this session's settings that have another value in the session `other`.
+    fn differing_settings<'a>(&'a self, other: &'a SessionState) -> impl Iterator<Item = (&'a str, &'a str)> {
+        let told = self.told.iter().filter(|(name, _)| !self.set.contains_key(*name));
+        let differs = |(name, value): &(&String, &String)| {
+            other.committed(name) != Some(value) && !is_exempt(name, Some(value))
+        };
+        told.chain(&self.set).filter(differs).map(|(name, value)| (name.as_str(), value.as_str()))
+    }
+
+    /// Returns the value that a setting has once the open transaction, if any, is rolled back.
+    fn committed(&self, name: &str) -> Option<&str> {
+        self.set.get(name).or_else(|| self.told.get(name)).map(String::as_str)
+    }
+
+    /// Describes the state that [`SessionState::restore`] could not recreate in the session `restored`, if any.
+    pub(crate) fn lost_in(&self, restored: &SessionState) -> Option<String> {
+        // An engine does not report a setting that has had its default value all along.
+        let is_lost = |(name, _): &(&str, &str)| {
+            let is_reported = restored.committed(name).is_some();
+            !CONFIGURED.contains(name)
+                && (is_reported || restored.refused.iter().any(|refused| refused == name))
+        };
+        if let Some((name, _)) = self.differing_settings(restored).find(is_lost) {
+            return Some(format!("its setting \"{name}\""));
+        }
+        if self.roles.as_ref().zip(restored.roles.as_ref()).is_some_and(|(before, after)| before != after) {
+            return Some("its role".to_owned());
+        }
+        let differs = |(name, value): &(&String, &String)| restored.opaque.get(*name) != Some(*value);
+        match self.opaque.iter().find(differs) {
+            Some((name, _)) => Some(format!("its state \"{OURS}{name}\"")),
+            None => (self.is_past() != restored.is_past()).then(|| format!("its setting \"{AS_OF}\"")),
+        }
+    }
+
+    /// Whether the session reads the data of a past time.
+    pub(crate) fn is_past(&self) -> bool {
+        self.setting(AS_OF).is_some_and(|time| !time.is_empty())
+    }
+
+    /// Whether the engine has reported that it accepts no writes.
+    pub(crate) fn is_standby(&self) -> bool {
+        self.told.get("in_hot_standby").is_some_and(|value| value == "on")
+    }
+
+    /// Records that the engine rejected the value of a setting during a restore.
+    pub(crate) fn record_refusal(&mut self, setting: &str) {
+        self.refused.push(setting.to_owned());
     }
 
     /// Adopts the state that the new engine reported after [`SessionState::restore`]. Returns ParameterStatus messages for the client,
@@ -198,16 +280,35 @@ pub(crate) fn await_commit(lsn: u64) -> Bytes {
     out.freeze()
 }
 
-/// The name of the router's own prepared statement, which [`set`] creates and closes again.
+/// Whether a setting is neither restored nor compared. `value` is the moving session's value, if it has one.
+fn is_exempt(name: &str, value: Option<&String>) -> bool {
+    let is_present = name == AS_OF && value.is_none_or(String::is_empty);
+    FIXED.contains(&name)
+        || name == ACKNOWLEDGED
+        || is_present
+        || value.is_none() && CONFIGURED.contains(&name)
+}
+
+/// The name of the router's own prepared statement, which [`run`] creates and closes again.
 const SETTER: &str = "sextant.set";
+/// Gives the setting `$1` its built-in default, which is empty for a custom setting.
+const SET_TO_DEFAULT: &str = "select pg_catalog.set_config($1, coalesce((select boot_val from pg_catalog.pg_settings \
+                              where name operator(pg_catalog.=) $1), ''), false)";
 
 fn set(out: &mut BytesMut, name: &str, value: &str) {
-    parse(out, SETTER, "select pg_catalog.set_config($1, $2, false)", &[25, 25]);
+    run(out, "select pg_catalog.set_config($1, $2, false)", &[name, value]);
+}
+
+/// Builds the messages that run a statement with text parameters.
+fn run(out: &mut BytesMut, statement: &str, parameters: &[&str]) {
+    // After an error, the engine skips the Close that follows Execute.
+    close_setter(out);
+    parse(out, SETTER, statement, &vec![25; parameters.len()]);
     out.extend_from_slice(&message(b'B', |out| {
         ["", SETTER].into_iter().for_each(|text| put_text(out, text));
         out.put_u16(0);
-        out.put_u16(2);
-        for text in [name, value] {
+        out.put_u16(parameters.len() as u16);
+        for text in parameters {
             out.put_u32(text.len() as u32);
             out.put_slice(text.as_bytes());
         }
@@ -217,11 +318,15 @@ fn set(out: &mut BytesMut, name: &str, value: &str) {
         put_text(out, "");
         out.put_u32(0);
     }));
+    close_setter(out);
+    sync(out);
+}
+
+fn close_setter(out: &mut BytesMut) {
     out.extend_from_slice(&message(b'C', |out| {
         out.put_u8(b'S');
         put_text(out, SETTER);
     }));
-    sync(out);
 }
 
 fn parse(out: &mut BytesMut, name: &str, text: &str, types: &[u32]) {
@@ -277,7 +382,7 @@ mod tests {
         let fresh = made(&[("server_version", "16"), ("TimeZone", "UTC"), ("sextant.kept", "")]);
         let (messages, answers) = session.restore(&fresh);
         let reported = shown(&messages);
-        assert_eq!(answers, 5, "{reported}");
+        assert_eq!(answers.len(), 5, "{reported}");
         let order = ["Asia/Tokyo", "8MB", "role", "select $1, $2", "P(select)"];
         let places: Vec<_> = order.iter().map(|word| reported.find(word).expect(word)).collect();
         assert!(places.is_sorted(), "{reported}");
@@ -288,6 +393,54 @@ mod tests {
         // A truncated Parse must not be replayed: the engine would read the following messages as its remainder.
         session.on_client_message(b'P', b"P\0\x10\0\0\0select");
         assert!(session.unnamed.is_none());
+    }
+
+    #[test]
+    fn the_identity_is_restored_last_and_any_difference_ends_the_move() {
+        let state = [
+            ("session_authorization", "ann"),
+            ("sextant.set.role", "app"),
+            ("sextant.set.work_mem", "8MB"),
+            ("sextant.roles", "10,1,2"),
+        ];
+        let fresh = [
+            ("session_authorization", "postgres"),
+            ("sextant.set.role", "app"),
+            ("sextant.set.search_path", "new"),
+        ];
+        let session = made(&state);
+        let (_, answers) = session.restore(&made(&fresh));
+        let order: Vec<String> = answers.into_iter().flatten().collect();
+        assert_eq!(order, ["search_path", "work_mem", "session_authorization", "role"]);
+        let lost = |changes: &[(&str, &str)]| session.lost_in(&made(&[&state[..], changes].concat()));
+        assert_eq!(lost(&[]), None);
+        assert!(
+            lost(&[("session_authorization", "postgres")])
+                .is_some_and(|what| what.contains("session_authorization"))
+        );
+        assert_eq!(lost(&[("sextant.roles", "10,1,3")]).as_deref(), Some("its role"));
+        assert!(lost(&[("sextant.set.sextant.as_of", "2026-01-01")]).is_some());
+        let mut refusing = made(&[state[0], state[1], state[3]]);
+        assert_eq!(session.lost_in(&refusing), None, "8MB may be the default");
+        refusing.record_refusal("work_mem");
+        assert!(session.lost_in(&refusing).is_some());
+        let newer = made(&[&state[..], &[("sextant.unknown", "1")]].concat());
+        assert!(newer.lost_in(&session).is_some_and(|what| what.contains("sextant.unknown")));
+    }
+
+    #[test]
+    fn committed_values_are_restored_in_utf8() {
+        let latin = ("client_encoding", "LATIN1");
+        let session = made(&[
+            latin,
+            ("TimeZone", "CET"),
+            ("sextant.set.TimeZone", "EET"),
+            ("sextant.prepared.p", ";select 'é'"),
+        ]);
+        let reported = shown(&session.restore(&made(&[latin, ("TimeZone", "UTC")])).0);
+        let places = ["UTF8", "EET", "é", "LATIN1"].map(|word| reported.find(word).expect(word));
+        assert!(places.is_sorted() && !reported.contains("CET"), "{reported}");
+        assert_eq!(session.lost_in(&made(&[latin, ("TimeZone", "EET")])), None);
     }
 
     #[test]

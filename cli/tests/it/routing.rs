@@ -226,3 +226,52 @@ async fn writer_of(cluster: &Cluster, client: &Client) -> u32 {
     let process = engines.into_iter().find(|engine| writer["instance"] == *engine.name).expect("its process");
     process.pid.expect("it runs")
 }
+
+#[tokio::test(flavor = "multi_thread")]
+async fn a_move_changes_neither_the_role_nor_the_time_of_a_session() {
+    let mut cluster = Cluster::new();
+    cluster.start(&["--replicas", "1"]);
+    let port = cluster.port() + 10;
+    let admin = any_engine(port).await;
+    run(&admin, "create role ann; create role app; grant app to ann; create role gone; create table t as select 1 as a").await;
+    let then = text(&admin, "select clock_timestamp()::text").await;
+    run(&admin, "insert into t values (2)").await;
+    let as_of = format!("set sextant.as_of = '{then}'");
+    let mut sessions = Vec::new();
+    for statements in [
+        &["set session authorization ann", "set role app"][..],
+        &[&as_of, "reset all", "set work_mem = '7MB'"],
+        &[&as_of],
+        &["set role gone"],
+        &[
+            "set role app",
+            "set app.empty = ''",
+            "begin",
+            "set local role none",
+            "set timezone = 'Asia/Tokyo'",
+            "set local app.id = 7",
+        ],
+        &["create type pg_temp.mood as enum ('ok')"],
+    ] {
+        let session = any_engine(port).await;
+        for statement in statements {
+            run(&session, statement).await;
+        }
+        sessions.push(session);
+    }
+    let [tenant, returned, past, replaced, in_block, with_type] = &sessions[..] else {
+        unreachable!("there are six sessions")
+    };
+    assert_eq!(text(past, "select count(*) from t").await, "1");
+    run(&admin, "drop role gone; create role gone superuser").await;
+    switch_over(&cluster).await;
+    assert_eq!(text(tenant, "select session_user || ' ' || current_user").await, "ann app");
+    assert_eq!(text(returned, "select current_setting('work_mem') || count(*) from t").await, "7MB2");
+    run(in_block, "rollback").await;
+    let state = "select concat_ws('|', current_user, current_setting('timezone'), current_setting('app.id'), current_setting('app.empty'))";
+    assert_eq!(text(in_block, state).await, "app|UTC||");
+    with_type.batch_execute("select 1").await.expect_err("its type cannot be moved");
+    past.batch_execute("select 1").await.expect_err("it must not continue in the present");
+    replaced.batch_execute("select 1").await.expect_err("its role is now another one");
+    cluster.stop();
+}

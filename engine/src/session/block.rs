@@ -412,6 +412,17 @@ impl Session {
         self.leave(false);
     }
 
+    /// Ends the part of an implicit transaction that belongs to the database that the session is leaving. Pending changes of
+    /// settings and channels remain until the implicit transaction ends.
+    pub(super) fn detach_transaction(&mut self) {
+        if let Some(txn) = self.block.txn.take() {
+            txn.rollback();
+        }
+        self.portals.end_transaction(false);
+        self.block =
+            Block { state: self.block.state, is_of_several: self.block.is_of_several, ..Block::default() };
+    }
+
     /// Handles a failed statement. An implicit transaction is rolled back; an explicit block enters the failed state until it ends
     /// or rolls back to a savepoint.
     pub(super) fn fail(&mut self) {

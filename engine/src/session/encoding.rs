@@ -119,6 +119,8 @@ pub(super) fn encode_messages(messages: &[u8], encoding: CopyEncoding, out: &mut
         rest = behind;
         // The number of non-text bytes before the first string and after each string, which are copied unchanged.
         let (before, after) = match head[0] {
+            // Reports to a router stay in UTF-8.
+            b'S' if message.get(5..).is_some_and(|body| body.starts_with(b"sextant.")) => (message.len(), 0),
             b'E' | b'N' | b'C' | b'S' => (0, 0),
             b'A' => (4, 0),
             b'T' => (2, 18),

@@ -4,10 +4,12 @@
 //!
 //! | name | value |
 //! | --- | --- |
-//! | `sextant.set.NAME` | a setting that is not normally reported to clients |
+//! | `sextant.set.NAME` | the committed value of a setting, unless the ordinary ParameterStatus messages give it |
 //! | `sextant.prepared.NAME` | a prepared statement's types and text: `23,25;select ...`; empty once it is deallocated |
 //! | `sextant.kept` | session state that cannot move to another engine; empty if there is none |
 //! | `sextant.commit` | the LSN of the last commit |
+//! | `sextant.roles` | the OIDs of the login role, the session user and the current user |
+//! | `sextant.point` | the time that `sextant.as_of` resolved to; empty in the present |
 
 use bytes::BytesMut;
 use sextant_redo::Lsn;
@@ -23,7 +25,9 @@ pub(super) struct Routed {
     settings: ReportedSettings,
     kept: Option<String>,
     commit: Lsn,
-    /// A catalog version, and whether the session had temporary tables at that version.
+    roles: [u32; 3],
+    point: Option<u64>,
+    /// A catalog version, and whether the session had temporary objects at that version.
     temporary: (Option<u64>, bool),
 }
 
@@ -64,23 +68,63 @@ impl Session {
             parameter_status(out, "sextant.commit", &commit.0.to_string());
             routed.commit = commit;
         }
+        let session = self.context.session();
+        let [user, current] =
+            self.settings.lock().committed_roles().unwrap_or([session.session_role, session.role]);
+        let roles @ [login, ..] = [session.login_role, user, current];
+        if std::mem::replace(&mut routed.roles, roles) != roles {
+            parameter_status(out, "sextant.roles", &format!("{login},{user},{current}"));
+        }
+        let point = self.travel.micros;
+        if std::mem::replace(&mut routed.point, point) != point {
+            parameter_status(
+                out,
+                "sextant.point",
+                &point.map(|micros| micros.to_string()).unwrap_or_default(),
+            );
+        }
         self.routed = Some(routed);
     }
 
     /// Describes the session state that cannot move to another engine.
     fn unmovable_state(&self, (version, has_temporary): &mut (Option<u64>, bool)) -> String {
+        // All fields are listed, so that new session state does not compile until it is reported or counted as unmovable.
+        let Session {
+            // The router restores these.
+            settings: _,
+            statements: _,
+            // These are derived from the settings, or last only for a transaction or a message.
+            settings_in_context: _,
+            derived: _,
+            plans: _,
+            guard: _,
+            block: _,
+            skipping: _,
+            in_cycle: _,
+            activity: _,
+            stopwatch: _,
+            routed: _,
+            // These are checked below.
+            db: _,
+            context: _,
+            portals: _,
+            mailbox: _,
+            travel: _,
+        } = self;
         let now = self.db.catalog.version(None);
         if version.replace(now) != Some(now) {
-            *has_temporary = sextant_sql::has_temporary_relations(&self.db, &self.context);
+            *has_temporary = sextant_sql::has_temporary_objects(&self.db, &self.context);
         }
         let has = [
-            (*has_temporary, "temporary tables"),
+            (*has_temporary, "temporary objects"),
             (
                 self.context.advisory_locks_arc().is_some_and(|locks| locks.has_session_locks()),
                 "advisory locks",
             ),
             (self.mailbox.listens(), "channels that it listens to"),
             (self.portals.holds_some(), "open cursors"),
+            (self.travel.micros.is_some() && self.has_changed_as_of(), "its view of past data"),
+            (self.context.has_random_seed(), "the seed of random()"),
         ];
         let has: Vec<&str> = has.into_iter().filter_map(|(has, what)| has.then_some(what)).collect();
         has.join(", ")

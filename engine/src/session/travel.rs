@@ -20,6 +20,14 @@ pub(super) struct Travel {
     /// The current database, saved while the session views the past.
     home: Option<Arc<Database>>,
     past: Option<DatabaseConnection>,
+    /// The time that the session views, as Unix time in microseconds.
+    pub(super) micros: Option<u64>,
+    /// The value of the setting at the start of the session.
+    initial: String,
+}
+
+fn in_block() -> SqlError {
+    SqlError::new(sqlstate::ACTIVE_TRANSACTION, format!("{AS_OF} cannot be set inside a transaction block"))
 }
 
 impl Session {
@@ -34,15 +42,37 @@ impl Session {
     /// The same as for SET.
     pub(crate) async fn apply_initial_as_of(&mut self, wire: &mut Wire) -> Result<(), Failure> {
         let wanted = self.settings.lock().get(AS_OF).to_owned();
+        self.travel.initial.clone_from(&wanted);
         if wanted.is_empty() { Ok(()) } else { self.go_to(&wanted, wire).await }
+    }
+
+    /// Whether a statement has changed `sextant.as_of` from its initial value.
+    pub(super) fn has_changed_as_of(&self) -> bool {
+        self.settings.lock().get(AS_OF) != self.travel.initial
+    }
+
+    /// Returns to the initial value of `sextant.as_of`, for RESET ALL. Pools send that together with other statements, so it
+    /// is allowed in an implicit transaction.
+    pub(super) async fn reset_as_of(&mut self, wire: &mut Wire) -> Result<(), Failure> {
+        if !self.has_changed_as_of() {
+            return Ok(());
+        }
+        if self.block.is_explicit() || self.block.used && self.travel.past.is_none() {
+            return Err(in_block().into());
+        }
+        let initial = self.travel.initial.clone();
+        self.change_as_of(Some(&initial), wire).await
     }
 
     /// Executes SET or RESET of `sextant.as_of`. The change is not transactional.
     pub(super) async fn set_as_of(&mut self, value: Option<&str>, wire: &mut Wire) -> Result<(), Failure> {
         if self.block.is_explicit() || self.block.used {
-            let message = format!("{AS_OF} cannot be set inside a transaction block");
-            return Err(SqlError::new(sqlstate::ACTIVE_TRANSACTION, message).into());
+            return Err(in_block().into());
         }
+        self.change_as_of(value, wire).await
+    }
+
+    async fn change_as_of(&mut self, value: Option<&str>, wire: &mut Wire) -> Result<(), Failure> {
         match value.filter(|value| !value.is_empty()) {
             Some(time) => self.go_to(time, wire).await?,
             None => self.return_to_present(),
@@ -68,7 +98,7 @@ impl Session {
         let home = self.travel.home.take().unwrap_or_else(|| Arc::clone(&self.db));
         self.travel.home = Some(home);
         self.move_to(Arc::clone(&entered));
-        self.travel.past = Some(entered);
+        (self.travel.past, self.travel.micros) = (Some(entered), Some(micros));
         Ok(())
     }
 
@@ -76,14 +106,12 @@ impl Session {
     pub(super) fn return_to_present(&mut self) {
         if let Some(home) = self.travel.home.take() {
             self.move_to(home);
-            self.travel.past = None;
+            (self.travel.past, self.travel.micros) = (None, None);
         }
     }
 
     fn move_to(&mut self, database: Arc<Database>) {
-        // Roll back the implicit transaction of this SET, because it was started in the database that the
-        // session is leaving.
-        self.rollback();
+        self.detach_transaction();
         self.context.set_advisory_locks(database.txns.new_session_locks());
         let follows = database.is_replica();
         self.context.update_session_info(|session| session.in_recovery = follows);

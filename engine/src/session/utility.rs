@@ -88,6 +88,10 @@ impl Session {
             }
             K::Set { name, value, local } => Ok(self.set(name, value.as_deref(), *local, wire)?),
             K::SetConstraints(settings) => self.set_constraints(settings, wire).await,
+            K::Reset(None) => {
+                self.reset_as_of(wire).await?;
+                Ok(self.reset(None)?)
+            }
             K::Reset(name) => Ok(self.reset(name.as_deref())?),
             K::Show(name) => Ok(self.show(name, portal, describe, wire)?),
             K::Discard(what) => self.discard(what, wire).await,

@@ -26,12 +26,14 @@ async fn a_router_is_told_what_a_session_is_made_of() {
 
     let (mut raw, greeting) =
         Raw::session(front.addr, &[("sextant.router", "on"), ("work_mem", "8MB")]).await;
-    assert_eq!(told(&greeting), ["set.sextant.router=on", "set.work_mem=8MB", "kept="]);
+    assert_eq!(told(&greeting), ["set.sextant.router=on", "set.work_mem=8MB", "kept=", "roles=10,10,10"]);
     for (statements, expected) in [
         ("select 1", vec![]),
         ("set app.tenant = '7'; set timezone = 'UTC'", vec!["set.app.tenant=7"]),
-        ("begin; set local work_mem = '1MB'", vec!["set.work_mem=1MB"]),
-        ("rollback", vec!["set.work_mem=8MB"]),
+        ("begin; set local work_mem = '1MB'", vec![]),
+        ("set work_mem = '2MB'; set datestyle = 'German'", vec!["set.DateStyle=ISO, MDY"]),
+        ("commit and chain", vec!["set.DateStyle=German, DMY", "set.work_mem=2MB"]),
+        ("rollback", vec![]),
         ("prepare one (int) as select $1", vec!["prepared.one=23;select $1"]),
         ("deallocate one", vec!["prepared.one="]),
         ("listen news", vec!["kept=channels that it listens to"]),
@@ -52,7 +54,7 @@ async fn a_router_is_told_what_a_session_is_made_of() {
         let told = told(said);
         told.iter().find_map(|one| one.strip_prefix("commit=")?.parse::<u64>().ok()).expect("a commit")
     };
-    assert!(told(&said).contains(&"kept=temporary tables".to_owned()), "{said:?}");
+    assert!(told(&said).contains(&"kept=temporary objects".to_owned()), "{said:?}");
     let first = commit(&said);
     let (_, said) = raw.ask(&query("drop table t")).await;
     assert!(told(&said).contains(&"kept=".to_owned()) && commit(&said) > first, "{said:?}");

@@ -2,38 +2,59 @@
 
 use std::collections::BTreeMap;
 
-use super::{Key, Settings, Value};
+use super::{Key, Settings, Value, table};
 
 /// The setting values last reported to the router.
 #[derive(Debug, Default)]
 pub(in crate::session) struct ReportedSettings {
     values: BTreeMap<Key, Value>,
     generation: Option<u64>,
+    /// Whether a transaction had changed settings at the last report. Its commit does not advance the generation.
+    had_uncommitted: bool,
+}
+
+impl Settings {
+    /// Returns the value that a setting has once the open transaction is rolled back.
+    fn committed_value(&self, key: &Key) -> &str {
+        self.saved.get(key).map_or_else(|| self.value(key), |saved| &saved.before)
+    }
+
+    /// Returns the OIDs of the session user and the current user once the open transaction is rolled back.
+    pub(in crate::session) fn committed_roles(&self) -> Option<[u32; 2]> {
+        let committed = |name| table::find(name).map(|at| self.committed_value(&Key::Known(at)));
+        let user = committed("session_authorization")?;
+        let role = committed("role").filter(|role| *role != "none").unwrap_or(user);
+        Some([self.roles.get(user)?.role, self.roles.get(role)?.role])
+    }
 }
 
 impl ReportedSettings {
-    /// Calls `report` for each setting that changed since the last call. The first call reports all non-default settings. Skips
-    /// per-transaction settings and those that are reported to every client.
+    /// Calls `report` for each setting whose committed value changed since the last call, because a failover rolls the open
+    /// transaction back. The first call reports all non-default settings. Skips per-transaction settings, and those that are
+    /// reported to every client until an open transaction changes them.
     pub(in crate::session) fn report(&mut self, settings: &Settings, mut report: impl FnMut(&str, &str)) {
-        if self.generation.replace(settings.generation) == Some(settings.generation) {
+        let had_uncommitted = std::mem::replace(&mut self.had_uncommitted, !settings.saved.is_empty());
+        if self.generation.replace(settings.generation) == Some(settings.generation) && !had_uncommitted {
             return;
         }
-        for (key, value) in &settings.values {
+        for key in settings.values.keys() {
             let name: &str = match (key.setting(), key) {
-                (Some(setting), _) if setting.reported || setting.name.starts_with("transaction_") => {
-                    continue;
-                }
+                (Some(setting), _) if setting.name.starts_with("transaction_") => continue,
                 (Some(setting), _) => setting.name,
                 (None, Key::Custom(name)) => name,
                 (None, Key::Known(_)) => continue,
             };
-            let is_known = match self.values.get(key) {
-                Some(told) => told == value,
-                None => *value == key.default(),
+            let value = settings.committed_value(key);
+            let is_known = match (self.values.get(key), key.setting()) {
+                (Some(told), _) => told == value,
+                (None, Some(setting)) if setting.reported => value == settings.value(key),
+                (None, Some(_)) => value == key.default(),
+                // An empty custom setting differs from an undefined one.
+                (None, None) => false,
             };
             if !is_known {
                 report(name, value);
-                self.values.insert(key.clone(), value.clone());
+                self.values.insert(key.clone(), value.to_owned().into());
             }
         }
     }
@@ -56,9 +77,14 @@ mod tests {
         settings.set("app.tenant", Some("7"), false).unwrap();
         settings.set("TimeZone", Some("UTC"), false).unwrap();
         settings.set("work_mem", Some("2MB"), false).unwrap();
+        assert_eq!(news(&settings), "app.tenant=", "nothing is committed yet");
+        settings.end_transaction(true);
         assert_eq!(news(&settings), "work_mem=2MB app.tenant=7");
         assert_eq!(news(&settings), "");
         settings.set("work_mem", None, false).unwrap();
+        settings.set("TimeZone", Some("Asia/Tokyo"), true).unwrap();
+        assert_eq!(news(&settings), "TimeZone=UTC");
+        settings.end_transaction(true);
         assert_eq!(news(&settings), "work_mem=1MB");
     }
 }
