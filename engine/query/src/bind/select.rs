@@ -258,6 +258,10 @@ impl Binder<'_> {
                 && let Some(name) = table.last()
             {
                 outputs.extend(self.with_qualifier(table, scope, |binder, _| binder.expand_outer_star(name)));
+                if table.len() == 1 && outputs.len() > before {
+                    let names = outputs[before..].iter().map(|output| (name.clone(), output.name.clone()));
+                    self.note_in(|notes| _ = notes.stars.insert(value.at.0, names.collect()));
+                }
             }
             if outputs.len() == before {
                 let error = match table.last() {

@@ -96,15 +96,17 @@ impl Deparser<'_> {
                     (PatternOperator::Similar, false) => ("~", "similar_to_escape"),
                     (PatternOperator::Similar, true) => ("!~", "similar_to_escape"),
                 };
-                let text = |expr: &'q Expr| self.converted(self.term(expr), SqlType::TEXT);
+                let arg = self.term(arg);
+                let ty = if arg.ty == SqlType::BYTEA { SqlType::BYTEA } else { SqlType::TEXT };
+                let text = |expr: &'q Expr| self.converted(self.term(expr), ty);
                 let pattern = match (escape, matching) {
                     (None, PatternOperator::Like | PatternOperator::ILike) => self.term(pattern),
                     (escape, _) => {
                         let args = std::iter::once(text(pattern)).chain(escape.as_ref().map(|one| text(one)));
-                        Term::new(Kind::List(function, args.collect()), SqlType::TEXT)
+                        Term::new(Kind::List(function, args.collect()), ty)
                     }
                 };
-                self.compared(symbol, self.term(arg), pattern)
+                self.compared(symbol, arg, pattern)
             }
             _ => Term::new(Kind::Word(expr.to_string()), known),
         }

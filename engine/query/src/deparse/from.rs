@@ -36,7 +36,10 @@ impl Deparser<'_> {
         let FromItem::Join { kind, left, right, condition, alias, .. } = item else {
             let entry = *next;
             *next += 1;
-            return self.plain_item(item, entry);
+            let is_lateral =
+                matches!(item, FromItem::Query { lateral: true, .. } | FromItem::Function { .. });
+            let before = self.levels.last().filter(|_| is_lateral).map(|level| level.items_before(entry));
+            return self.with_visible(before.unwrap_or_default(), |this| this.plain_item(item, entry));
         };
         self.in_parentheses(!self.style.pretty || alias.is_some(), |this| {
             this.put_item(left, next);
@@ -83,14 +86,11 @@ impl Deparser<'_> {
         match condition {
             JoinCondition::On(on) => {
                 // An ON condition can refer only to the inputs of its own join.
-                let visible =
-                    self.levels.last_mut().map(|level| std::mem::replace(&mut level.visible, vec![entry]));
-                self.text.push_str(" ON ");
-                let on = self.term(on);
-                self.in_parentheses(!self.style.pretty, |this| this.write(&on, false));
-                if let (Some(level), Some(visible)) = (self.levels.last_mut(), visible) {
-                    level.visible = visible;
-                }
+                self.with_visible(vec![entry], |this| {
+                    this.text.push_str(" ON ");
+                    let on = this.term(on);
+                    this.in_parentheses(!this.style.pretty, |this| this.write(&on, false));
+                });
             }
             _ if kind != JoinKind::Inner => self.text.push_str(" ON TRUE"),
             _ => {}
@@ -138,11 +138,9 @@ impl Deparser<'_> {
         let mut found = false;
         walk_expression(&mut expr.clone(), &mut |node| {
             if let Node::Expr(Expr { kind: ExprKind::Column(names), .. }) = node
-                && let Some(ResolvedName::Column(level, entry, _) | ResolvedName::Row(level, entry)) =
-                    self.named(names)
+                && let Some(ResolvedName::Column(level, ..) | ResolvedName::Row(level, _)) = self.named(names)
             {
-                found |= level + 1 == self.levels.len()
-                    && !matches!(self.levels[level].entries[entry].source, Source::Function);
+                found |= level + 1 == self.levels.len();
             }
         });
         found

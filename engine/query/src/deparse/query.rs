@@ -89,7 +89,7 @@ impl Deparser<'_> {
                 0 => "WITH ",
                 _ => ", ",
             });
-            self.hiding_names(false, |this| this.common(table));
+            self.with_visible(Vec::new(), |this| this.hiding_names(false, |this| this.common(table)));
             if let Some(level) = self.levels.last_mut() {
                 level.cte_names.push(table.name.clone());
             }
@@ -422,14 +422,14 @@ impl Deparser<'_> {
         let outputs: Vec<Output<'q>> = all.map(|(term, name)| Output { term, name }).collect();
         let own = outputs.iter().map(|output| &output.name);
         if columns.is_none_or(|columns| columns.iter().eq(own)) {
-            self.values(rows);
+            self.with_visible(Vec::new(), |this| this.values(rows));
             return outputs;
         }
         self.text.push_str("SELECT");
         self.targets(&outputs, columns);
         self.clause(" FROM ", 2);
         self.text.push('(');
-        self.values(rows);
+        self.with_visible(Vec::new(), |this| this.values(rows));
         self.text.push_str(&format!(") {}", quote_if_needed(VALUES)));
         outputs
     }

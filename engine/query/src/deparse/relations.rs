@@ -171,6 +171,19 @@ impl QueryLevel {
         Some(ResolvedName::Column(n, entry, column))
     }
 
+    /// Returns the FROM items to the left of an entry, which it can reference if it is LATERAL.
+    pub(super) fn items_before(&self, entry: usize) -> Vec<usize> {
+        let mut items = Vec::new();
+        for n in self.first..entry {
+            // A join follows its two inputs and replaces them.
+            if self.entries[n].join().is_some() {
+                items.truncate(items.len().saturating_sub(2));
+            }
+            items.push(n);
+        }
+        items
+    }
+
     fn join_with_using_alias(&self, name: &str) -> Option<usize> {
         self.entries
             .iter()
@@ -239,6 +252,16 @@ impl Deparser<'_> {
         level.visible = items;
         self.give_names(&mut level);
         self.levels.push(level);
+    }
+
+    /// Runs `f` while only the entries `visible` of the innermost query level can be referenced.
+    pub(super) fn with_visible<T>(&mut self, visible: Vec<usize>, f: impl FnOnce(&mut Self) -> T) -> T {
+        let before = self.levels.last_mut().map(|level| std::mem::replace(&mut level.visible, visible));
+        let result = f(self);
+        if let Some((level, before)) = self.levels.last_mut().zip(before) {
+            level.visible = before;
+        }
+        result
     }
 
     /// Resolves a name from the stored definition, searching from the innermost query level outward.

@@ -4,11 +4,11 @@ use std::collections::BTreeSet;
 
 use sextant_catalog::{CatalogSnapshot, RuleInfo, stored_expr};
 use sextant_parser::ast::{Expr, ExprKind, FromItem, Insert, Literal, Query, QueryBody, Statement, Target};
-use sextant_parser::{Node, walk_expression, walk_query, walk_statement};
+use sextant_parser::{Clause, Node, Walk, walk_expression, walk_query};
 use sextant_values::{SqlError, SqlResult};
 
 use super::rows::{
-    OldNewColumn, RuleTargetStatement, named_by, named_in, old_new_column_name, old_new_value,
+    OldNewColumn, RuleTargetStatement, named_by, named_in, old_new_column_name, old_new_value, side,
 };
 use super::tree::{assigned, column, expr, item, select, target};
 use crate::bind::{RULE_ROWS_ALIAS, implied_column_name};
@@ -19,6 +19,20 @@ fn substitute(rule: &RuleInfo, view: &CatalogSnapshot, node: Node<'_>) {
     let mut of = |side| column(RULE_ROWS_ALIAS, &old_new_column_name(side));
     if let Some(value) = old_new_value(rule, view, expr, &mut of) {
         expr.kind = value.kind;
+    }
+}
+
+/// Gives an alias to each column of `old` or `new` in a select list, so that it keeps its name when it is substituted.
+fn keep_output_name(clause: Clause<'_>) {
+    let Clause::Query(Query { body: QueryBody::Select(select), .. }) = clause else { return };
+    for target in select.targets.iter_mut().filter(|target| target.alias.is_none()) {
+        let mut value = &target.value;
+        while let ExprKind::Cast { arg, .. } = &value.kind {
+            value = arg;
+        }
+        if matches!(&value.kind, ExprKind::Column(names) if side(names).is_some()) {
+            target.alias = implied_column_name(&target.value);
+        }
     }
 }
 
@@ -45,7 +59,7 @@ impl RuleTargetStatement<'_> {
         let condition = rule.condition.as_deref().map(stored_expr::parse_stored_expression).transpose()?;
         let mut sides = named_by(rule, self.view, &action);
         sides.extend(condition.iter().flat_map(|condition| named_in(rule, self.view, condition)));
-        walk_statement(&mut action, &mut |node| substitute(rule, self.view, node));
+        action.walk(&mut |node| substitute(rule, self.view, node), &mut keep_output_name);
         let rows = self.rows_for(rule, condition, &sides)?;
         let mut answers = false;
         let own = match &mut action {
@@ -76,7 +90,7 @@ impl RuleTargetStatement<'_> {
     ) -> SqlResult<Option<Query>> {
         let rows = self.rows(sides)?;
         let Some(mut condition) = condition else { return Ok(rows) };
-        walk_expression(&mut condition, &mut |node| substitute(rule, self.view, node));
+        condition.walk(&mut |node| substitute(rule, self.view, node), &mut keep_output_name);
         let all = target(expr(ExprKind::Star(Vec::new())), None);
         let from = rows.map(|rows| item(rows, RULE_ROWS_ALIAS, Vec::new()));
         let all = if from.is_some() { all } else { target(condition.clone(), None) };

@@ -178,9 +178,13 @@ fn from_text(of: &str, to: Charset) -> SqlResult<Datum> {
     of.chars().map(byte).collect::<SqlResult<Vec<u8>>>().map(bytea)
 }
 
+/// Returns a string with one character for each byte.
+fn chars(datum: &Datum) -> String {
+    bytes(datum).iter().map(|byte| char::from(*byte)).collect()
+}
+
 /// Evaluates LIKE on bytea, byte by byte.
 fn is_like(a: &[Datum]) -> SqlResult<Datum> {
-    let chars = |d: &Datum| bytes(d).iter().map(|byte| char::from(*byte)).collect::<String>();
     let escape = a.get(2).map_or(Some('\\'), |escape| chars(escape).chars().next());
     crate::like(&chars(&a[0]), &chars(&a[1]), escape, false).map(Datum::Bool)
 }
@@ -188,6 +192,10 @@ fn is_like(a: &[Datum]) -> SqlResult<Datum> {
 pub(super) static ALL: &[Function<ScalarBody>] = &[
     function!("~~", [BYTEA, BYTEA] -> BOOL, |_, a| is_like(a)),
     function!("~~", [BYTEA, BYTEA, BYTEA] -> BOOL, |_, a| is_like(a)),
+    function!("like_escape", [BYTEA, BYTEA] -> BYTEA, |_, a| {
+        let pattern = super::strings::with_backslash_escapes(&chars(&a[0]), &chars(&a[1]))?;
+        Ok(bytea(pattern.chars().map(|c| c as u8).collect::<Vec<u8>>()))
+    }),
     function!("bit_length", [BYTEA] -> INT4, |_, a| int4_from_usize(8 * bytes(&a[0]).len())),
     function!("bit_count", [BYTEA] -> INT8, |_, a| {
         Ok(Datum::Int8(bytes(&a[0]).iter().map(|byte| i64::from(byte.count_ones())).sum()))

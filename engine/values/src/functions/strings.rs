@@ -173,7 +173,7 @@ fn split_part(s: &str, by: &str, n: i64) -> SqlResult<Datum> {
 }
 
 /// Implements `like_escape`: rewrites a LIKE pattern so that a backslash takes the place of its escape character.
-fn with_backslash_escapes(pattern: &str, escape: &str) -> SqlResult<Datum> {
+pub(super) fn with_backslash_escapes(pattern: &str, escape: &str) -> SqlResult<String> {
     let mut given = escape.chars();
     let (escape, None) = (given.next(), given.next()) else {
         return Err(SqlError::new(sqlstate::INVALID_ESCAPE, "invalid escape string")
@@ -189,7 +189,7 @@ fn with_backslash_escapes(pattern: &str, escape: &str) -> SqlResult<Datum> {
         }
         is_escaped = starts_escape;
     }
-    Ok(Datum::text(out))
+    Ok(out)
 }
 
 pub(super) static ALL: &[Function<ScalarBody>] = &[
@@ -261,7 +261,7 @@ pub(super) static ALL: &[Function<ScalarBody>] = &[
     function!("~<=~", [TEXT, TEXT] -> BOOL, |_, a| Ok(Datum::Bool(text(&a[0]) <= text(&a[1])))),
     function!("~>=~", [TEXT, TEXT] -> BOOL, |_, a| Ok(Datum::Bool(text(&a[0]) >= text(&a[1])))),
     function!("~>~", [TEXT, TEXT] -> BOOL, |_, a| Ok(Datum::Bool(text(&a[0]) > text(&a[1])))),
-    function!("like_escape", [TEXT, TEXT] -> TEXT, |_, a| with_backslash_escapes(text(&a[0]), text(&a[1]))),
+    function!("like_escape", [TEXT, TEXT] -> TEXT, |_, a| with_backslash_escapes(text(&a[0]), text(&a[1])).map(Datum::text)),
     function!("split_part", [TEXT, TEXT, INT4] -> TEXT, |_, a| split_part(text(&a[0]), text(&a[1]), int(&a[2]))),
     function!("translate", [TEXT, TEXT, TEXT] -> TEXT, |_, a| {
         Ok(Datum::text(translate(text(&a[0]), text(&a[1]), text(&a[2]))))
