@@ -324,7 +324,7 @@ async fn a_reused_name_and_a_lost_origin_are_reported() {
     run(&client, "create table t as select 1 as a").await;
     let made = sextant(&cluster, &["clone", "main", "--to", "x", "--output", "json"]).expect("cloned");
     let made: serde_json::Value = serde_json::from_str(&made).expect("JSON");
-    let (engine, port) = cluster.engine_for("x", "x", 1, &["--must-exist"]);
+    let (engine, port) = cluster.engine_for("x", "x", 2, &["--must-exist"]);
     let clone = connect_to(port).await;
     run(&clone, "insert into t values (2)").await;
     let then = now(&clone).await;

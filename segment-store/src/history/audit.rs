@@ -10,7 +10,7 @@
 
 use std::collections::BTreeMap;
 
-use sextant_history::archive::{Archive, create_uniquely_named};
+use sextant_history::archive::{Archive, ObjectInfo, create_uniquely_named};
 use sextant_history::list;
 use sextant_history::list::{NewestVersion, RunInfo, RunList};
 use sextant_history::name::{Group, ObjectName};
@@ -76,34 +76,7 @@ impl ArchiveWriter {
             Err(error) if error.corrupt_version().is_some() => false,
             Err(error) => return Err(error.into()),
         };
-        let objects: BTreeMap<_, _> = folder.iter().map(|object| (&object.name[..], object)).collect();
-        let (mut scrubbed, now) =
-            (self.scrubbed.borrow_mut().remove(&segment).unwrap_or_default(), self.now());
-        scrubbed.retain(|name, _| objects.contains_key(&name[..]));
-        let (mut lost, mut read) = (Vec::new(), 0);
-        for run in &ours.document.runs {
-            let Some(object) = objects.get(&run.object[..]).filter(|object| object.bytes >= run.bytes) else {
-                lost.push((run.clone(), format!("{} is missing or truncated", group.object(&run.object))));
-                continue;
-            };
-            let anew = Scrubbed { modified: object.modified, began: now, next: Some(0) };
-            let state = scrubbed.entry(run.object.clone()).or_insert(anew);
-            if state.modified != object.modified
-                || (state.next.is_none() && now >= state.began + SCRUB_AGAIN_S)
-            {
-                *state = anew;
-            }
-            if state.next.is_some() && read < budget && now.abs_diff(object.modified) >= SETTLED_S {
-                match scrub(&*archive, group, run, state, budget - read).await {
-                    Ok(bytes) => read += bytes,
-                    Err(error) if error.is_missing_or_corrupt() => {
-                        lost.push((run.clone(), error.to_string()))
-                    }
-                    Err(error) => return Err(error.into()),
-                }
-            }
-        }
-        self.scrubbed.borrow_mut().insert(segment, scrubbed);
+        let (lost, read) = self.check_runs(&*archive, group, (&ours.document.runs, &folder), budget).await?;
         // Objects also look missing when the archive is unmounted, so check that it is still available.
         if !lost.is_empty() {
             self.archive().await?;
@@ -118,6 +91,46 @@ impl ArchiveWriter {
             self.publish(segment, NewestVersion { number: ours.number + 1, ..ours }).await?
         };
         Ok(known.map(|known| Findings { known, lost, read }))
+    }
+
+    /// Checks that a group's `folder` has all of `runs`, and continues to verify them for about `budget` bytes. Returns the runs
+    /// that are missing or damaged, each with the reason, and the number of bytes read.
+    pub(super) async fn check_runs(
+        &self,
+        archive: &dyn Archive,
+        group: Group,
+        (runs, folder): (&[RunInfo], &[ObjectInfo]),
+        budget: u64,
+    ) -> Result<(Vec<(RunInfo, String)>, u64), HistoryError> {
+        let objects: BTreeMap<_, _> = folder.iter().map(|object| (&object.name[..], object)).collect();
+        let (mut scrubbed, now) =
+            (self.scrubbed.borrow_mut().remove(&group.segment).unwrap_or_default(), self.now());
+        scrubbed.retain(|name, _| objects.contains_key(&name[..]));
+        let (mut lost, mut read) = (Vec::new(), 0);
+        for run in runs {
+            let Some(object) = objects.get(&run.object[..]).filter(|object| object.bytes >= run.bytes) else {
+                lost.push((run.clone(), format!("{} is missing or truncated", group.object(&run.object))));
+                continue;
+            };
+            let anew = Scrubbed { modified: object.modified, began: now, next: Some(0) };
+            let state = scrubbed.entry(run.object.clone()).or_insert(anew);
+            if state.modified != object.modified
+                || (state.next.is_none() && now >= state.began + SCRUB_AGAIN_S)
+            {
+                *state = anew;
+            }
+            if state.next.is_some() && read < budget && now.abs_diff(object.modified) >= SETTLED_S {
+                match scrub(archive, group, run, state, budget - read).await {
+                    Ok(bytes) => read += bytes,
+                    Err(error) if error.is_missing_or_corrupt() => {
+                        lost.push((run.clone(), error.to_string()))
+                    }
+                    Err(error) => return Err(error.into()),
+                }
+            }
+        }
+        self.scrubbed.borrow_mut().insert(group.segment, scrubbed);
+        Ok((lost, read))
     }
 
     /// Reads a group's newest run list. If that list has been damaged for [`KEEPER_REPAIRS_S`], the newest

@@ -10,8 +10,8 @@ use sextant_history::volume::{VolumeHistory, VolumeHistoryError};
 use sextant_meta::{ClusterView, VolumeInfo};
 use sextant_redo::{BranchCopyMode, Origin, PgId, SegmentId, VolumeId};
 
-use super::Archiver;
 use super::archive_writer::{ArchiveWriter, HistoryError};
+use super::{AUDIT_BYTES, Archiver};
 
 /// The number of protection groups of each origin whose runs are looked for in one audit.
 const GROUPS_PER_AUDIT: u32 = 16;
@@ -88,11 +88,9 @@ impl ArchiveWriter {
             origin.copying == BranchCopyMode::OnWrite && origin.cluster == clone.origin.cluster
         }) && seen.insert(origin.volume)
         {
-            next = match check_origin(&*archive, &origin, groups.clone()).await {
-                Ok(Ok(earlier)) => earlier,
-                Err(VolumeHistoryError::Archive(error)) => return Err(error.into()),
-                Ok(Err(why)) => return self.describe_loss(clone, &origin, &why).await,
-                Err(error) => return self.describe_loss(clone, &origin, &error.to_string()).await,
+            next = match self.check_origin(&*archive, &origin, groups.clone()).await? {
+                Ok(earlier) => earlier,
+                Err(why) => return self.describe_loss(clone, &origin, &why).await,
             };
         }
         self.origin_audits.borrow_mut().insert(id, groups.end);
@@ -112,28 +110,37 @@ impl ArchiveWriter {
             clone.name, origin.volume
         )))
     }
-}
 
-/// Checks that `groups` of an origin have all their runs. Returns the origin's own origin, or else what is missing.
-async fn check_origin(
-    archive: &dyn Archive,
-    origin: &Origin,
-    groups: std::ops::Range<u32>,
-) -> Result<Result<Option<Origin>, String>, VolumeHistoryError> {
-    let history = match VolumeHistory::open_for_pages(archive, (origin.cluster, origin.volume)).await {
-        Err(VolumeHistoryError::Unknown { .. }) => return Ok(Err("its folder is missing".to_owned())),
-        history => history?,
-    };
-    history.check_restorable(origin.lsn)?;
-    for pg in groups.map(PgId) {
-        let group = Group { cluster: origin.cluster, segment: SegmentId { volume: origin.volume, pg } };
-        let folder = archive.list(&group.folder()).await?.objects;
-        let Some(newest) = list::read_newest_in::<RunList>(archive, &group, &folder).await? else { continue };
-        let stored: BTreeSet<&str> = folder.iter().map(|object| object.name.as_str()).collect();
-        let mut needed = newest.document.runs.iter().filter(|run| run.from < origin.lsn);
-        if let Some(run) = needed.find(|run| !stored.contains(run.object.as_str())) {
-            return Ok(Err(format!("{} is missing", group.object(&run.object))));
+    /// Checks that `groups` of an origin have all their runs, and verifies some of them. Returns the origin's own origin, or else
+    /// what is lost.
+    async fn check_origin(
+        &self,
+        archive: &dyn Archive,
+        origin: &Origin,
+        groups: std::ops::Range<u32>,
+    ) -> Result<Result<Option<Origin>, String>, HistoryError> {
+        let opened = VolumeHistory::open_for_pages(archive, (origin.cluster, origin.volume)).await;
+        let history = match opened.and_then(|history| history.check_restorable(origin.lsn).map(|_| history)) {
+            Ok(history) => history,
+            Err(VolumeHistoryError::Unknown { .. }) => return Ok(Err("its folder is missing".to_owned())),
+            Err(VolumeHistoryError::Archive(error)) => return Err(error.into()),
+            Err(error) => return Ok(Err(error.to_string())),
+        };
+        let mut budget = AUDIT_BYTES;
+        for pg in groups.map(PgId) {
+            let group = Group { cluster: origin.cluster, segment: SegmentId { volume: origin.volume, pg } };
+            let folder = archive.list(&group.folder()).await?.objects;
+            let Some(newest) = list::read_newest_in::<RunList>(archive, &group, &folder).await? else {
+                continue;
+            };
+            let mut needed = newest.document.runs;
+            needed.retain(|run| run.from < origin.lsn);
+            let (lost, read) = self.check_runs(archive, group, (&needed, &folder), budget).await?;
+            if let Some((_, why)) = lost.into_iter().next() {
+                return Ok(Err(why));
+            }
+            budget = budget.saturating_sub(read);
         }
+        Ok(Ok(history.description().origin.clone()))
     }
-    Ok(Ok(history.description().origin.clone()))
 }
