@@ -116,6 +116,13 @@ fn rolls_back(text: &str) -> bool {
         && !text.contains(';')
 }
 
+/// Whether `text` is a single COMMIT or END that starts no new transaction.
+fn is_plain_commit(text: &str) -> bool {
+    let mut words = text.trim().trim_end_matches(';').split_whitespace().map(str::to_ascii_lowercase);
+    matches!(words.next().as_deref(), Some("commit" | "end"))
+        && words.all(|word| word == "work" || word == "transaction")
+}
+
 /// Whether `text` might commit the current transaction block.
 fn may_commit(text: &str) -> bool {
     let mut words = text.split(|c: char| !c.is_ascii_alphabetic());
@@ -198,11 +205,13 @@ impl Cycles {
         }
         if self.owes_error && matches!(tag, b'Q' | b'P' | b'B' | b'D' | b'E' | b'F') {
             self.owes_error = false;
-            if !session_state.text_of(tag, &message[HEADER..]).is_some_and(rolls_back) {
-                self.status = FAILED;
+            let text = session_state.text_of(tag, &message[HEADER..]);
+            if !text.is_some_and(rolls_back) {
+                // A COMMIT ends the transaction even if it fails. A Parse alone does not run it.
+                self.status = if tag != b'P' && text.is_some_and(is_plain_commit) { IDLE } else { FAILED };
                 let error = rolled_back().response("ERROR");
                 if tag == b'Q' {
-                    return Disposition::Answer(vec![error, packet::ready(FAILED)]);
+                    return Disposition::Answer(vec![error, packet::ready(self.status)]);
                 }
                 self.is_skipping = true;
                 return Disposition::Answer(vec![error]);
@@ -364,7 +373,7 @@ mod tests {
         else {
             panic!("an error")
         };
-        assert_eq!(told(LossOutcome { client_messages: answer, fatal_error: None }), "40001 E");
+        assert_eq!(told(LossOutcome { client_messages: answer, fatal_error: None }), "40001 I");
         assert_eq!(lost().on_client_message(&query("ROLLBACK;"), true, &session_state), Disposition::Forward);
         let mut cycles = lost();
         let parse =

@@ -8,6 +8,7 @@
 //! | --- | --- |
 //! | `sextant.set.NAME` | the committed value of a setting, unless the ordinary ParameterStatus messages give it |
 //! | `sextant.prepared.NAME` | the parameter types and text of a prepared statement, `23,25;select ...`; empty if deallocated |
+//! | `sextant.result.NAME` | the type OIDs and names of a prepared statement's result columns, if it has any |
 //! | `sextant.kept` | a description of session state that cannot be moved; empty if there is none |
 //! | `sextant.commit` | the LSN of the last commit |
 //! | `sextant.roles` | the OIDs of the login role, the session user and the current user |
@@ -57,6 +58,8 @@ pub(crate) struct SessionState {
     told: BTreeMap<String, String>,
     set: BTreeMap<String, String>,
     prepared: BTreeMap<String, Prepared>,
+    /// The result columns of the prepared statements, which the client may have cached.
+    results: BTreeMap<String, String>,
     /// The Parse message of the unnamed statement.
     unnamed: Option<Bytes>,
     unmovable_state: Option<String>,
@@ -98,14 +101,18 @@ impl SessionState {
                 return value.parse().map_or(ParameterKind::ForRouter, ParameterKind::Commit);
             }
             Some(("set", name)) => _ = self.set.insert(name.to_owned(), value.to_owned()),
-            Some(("prepared", SETTER)) => {}
-            Some(("prepared", name)) => match value.split_once(';') {
-                Some((types, text)) => {
-                    let types = types.split(',').filter_map(|oid| oid.parse().ok()).collect();
-                    self.prepared.insert(name.to_owned(), Prepared { types, text: text.to_owned() });
+            Some(("prepared" | "result", SETTER)) => {}
+            Some(("result", name)) => _ = self.results.insert(name.to_owned(), value.to_owned()),
+            Some(("prepared", name)) => {
+                self.results.remove(name);
+                match value.split_once(';') {
+                    Some((types, text)) => {
+                        let types = types.split(',').filter_map(|oid| oid.parse().ok()).collect();
+                        self.prepared.insert(name.to_owned(), Prepared { types, text: text.to_owned() });
+                    }
+                    None => _ = self.prepared.remove(name),
                 }
-                None => _ = self.prepared.remove(name),
-            },
+            }
             _ if value.is_empty() => _ = self.opaque.remove(ours),
             _ => _ = self.opaque.insert(ours.to_owned(), value.to_owned()),
         }
@@ -233,6 +240,12 @@ impl SessionState {
         }
         if self.roles.as_ref().zip(restored.roles.as_ref()).is_some_and(|(before, after)| before != after) {
             return Some("its role".to_owned());
+        }
+        let has_changed = |(name, columns): &(&String, &String)| {
+            restored.results.get(*name).is_some_and(|now| now != *columns)
+        };
+        if let Some((name, _)) = self.results.iter().find(has_changed) {
+            return Some(format!("its prepared statement \"{name}\", whose result columns have changed,"));
         }
         let differs = |(name, value): &(&String, &String)| restored.opaque.get(*name) != Some(*value);
         match self.opaque.iter().find(differs) {

@@ -251,6 +251,7 @@ async fn a_move_changes_neither_the_role_nor_the_time_of_a_session() {
             "set timezone = 'Asia/Tokyo'",
             "set local app.id = 7",
         ],
+        &["create table changed (a int)", "prepare p as table changed", "alter table changed rename a to b"],
         &["create type pg_temp.mood as enum ('ok')"],
     ] {
         let session = any_engine(port).await;
@@ -259,8 +260,8 @@ async fn a_move_changes_neither_the_role_nor_the_time_of_a_session() {
         }
         sessions.push(session);
     }
-    let [tenant, returned, past, replaced, in_block, with_type] = &sessions[..] else {
-        unreachable!("there are six sessions")
+    let [tenant, returned, past, replaced, in_block, stale, with_type] = &sessions[..] else {
+        unreachable!("there are seven sessions")
     };
     assert_eq!(text(past, "select count(*) from t").await, "1");
     run(&admin, "drop role gone; create role gone superuser").await;
@@ -270,6 +271,7 @@ async fn a_move_changes_neither_the_role_nor_the_time_of_a_session() {
     run(in_block, "rollback").await;
     let state = "select concat_ws('|', current_user, current_setting('timezone'), current_setting('app.id'), current_setting('app.empty'))";
     assert_eq!(text(in_block, state).await, "app|UTC||");
+    stale.batch_execute("execute p").await.expect_err("its result columns have changed");
     with_type.batch_execute("select 1").await.expect_err("its type cannot be moved");
     past.batch_execute("select 1").await.expect_err("it must not continue in the present");
     replaced.batch_execute("select 1").await.expect_err("its role is now another one");

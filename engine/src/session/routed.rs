@@ -6,6 +6,7 @@
 //! | --- | --- |
 //! | `sextant.set.NAME` | the committed value of a setting, unless the ordinary ParameterStatus messages give it |
 //! | `sextant.prepared.NAME` | a prepared statement's types and text: `23,25;select ...`; empty once it is deallocated |
+//! | `sextant.result.NAME` | the type OIDs and names of a prepared statement's result columns, if it has any |
 //! | `sextant.kept` | session state that cannot move to another engine; empty if there is none |
 //! | `sextant.commit` | the LSN of the last commit |
 //! | `sextant.roles` | the OIDs of the login role, the session user and the current user |
@@ -57,6 +58,17 @@ impl Session {
         for (name, statement) in self.statements.take_changed() {
             let value = statement.map(|statement| shown(statement)).unwrap_or_default();
             parameter_status(out, &format!("sextant.prepared.{name}"), &value);
+            if let Some(plan) = statement
+                .and_then(|statement| statement.plan.as_ref())
+                .filter(|plan| !plan.columns.is_empty())
+            {
+                let columns: Vec<String> = plan
+                    .columns
+                    .iter()
+                    .map(|column| format!("{} {}", column.type_oid, column.name))
+                    .collect();
+                parameter_status(out, &format!("sextant.result.{name}"), &columns.join(","));
+            }
         }
         let kept = self.unmovable_state(&mut routed.temporary);
         if routed.kept.as_ref() != Some(&kept) {

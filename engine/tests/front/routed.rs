@@ -34,7 +34,7 @@ async fn a_router_is_told_what_a_session_is_made_of() {
         ("set work_mem = '2MB'; set datestyle = 'German'", vec!["set.DateStyle=ISO, MDY"]),
         ("commit and chain", vec!["set.DateStyle=German, DMY", "set.work_mem=2MB"]),
         ("rollback", vec![]),
-        ("prepare one (int) as select $1", vec!["prepared.one=23;select $1"]),
+        ("prepare one (int) as select $1", vec!["prepared.one=23;select $1", "result.one=23 ?column?"]),
         ("deallocate one", vec!["prepared.one="]),
         ("listen news", vec!["kept=channels that it listens to"]),
         ("unlisten news", vec!["kept="]),
@@ -47,7 +47,7 @@ async fn a_router_is_told_what_a_session_is_made_of() {
         assert_eq!(told(&said), expected, "{statements}");
     }
     let (_, said) = raw.ask(&[parse("two", "select $1::text"), sync()].concat()).await;
-    assert_eq!(told(&said), ["prepared.two=25;select $1::text"]);
+    assert_eq!(told(&said), ["prepared.two=25;select $1::text", "result.two=25 text"]);
 
     let (_, said) = raw.ask(&query("create temp table t (i int)")).await;
     let commit = |said: &[Message]| {
