@@ -342,11 +342,18 @@ async fn a_reused_name_and_a_lost_origin_are_reported() {
     let (archive, id) = (made["archive"].as_str().expect("a path"), made["id"].as_u64().expect("an ID"));
     let clusters = std::fs::read_dir(archive).expect("the archive").flatten();
     let folder = clusters.map(|entry| entry.path().join(format!("{id:016x}"))).find(|path| path.is_dir());
-    sextant(&cluster, &["volume", "drop", "kept", "--yes"]).expect("dropped");
     std::fs::remove_dir_all(folder.expect("the dropped volume's folder")).expect("removed");
-    wait_until(TIMEOUT, "health reports the lost origin", || {
-        let (Ok(said) | Err(said)) = sextant(&cluster, &["health"]);
-        said.contains("the archive is incomplete") && said.contains("\"unopened\"")
-    });
+    // Health names one clone at a time.
+    let mut clones = vec!["kept", "unopened"];
+    while !clones.is_empty() {
+        let mut named = None;
+        wait_until(TIMEOUT, &format!("health reports the lost origin of one of {clones:?}"), || {
+            let (Ok(said) | Err(said)) = sextant(&cluster, &["health"]);
+            named = clones.iter().position(|clone| said.contains(&format!("incomplete: volume \"{clone}\"")));
+            named.is_some()
+        });
+        let clone = clones.remove(named.expect("it is named"));
+        sextant(&cluster, &["volume", "drop", clone, "--yes"]).expect("dropped");
+    }
     cluster.stop();
 }

@@ -462,17 +462,18 @@ impl ArchiveWriter {
             .unwrap_or(ContiguousChain::ending_at(whole))
     }
 
-    /// Returns the volume as a clone whose origin was dropped, if it is one.
-    pub(super) async fn orphaned_clone(&self, volume: VolumeId) -> Option<OrphanedClone> {
-        self.describe.as_ref()?(volume).await?.orphaned
+    /// Returns the clones of dropped volumes that are audited together with `volume`.
+    pub(super) async fn orphaned_clones(&self, volume: VolumeId) -> Vec<OrphanedClone> {
+        let Some(describe) = &self.describe else { return Vec::new() };
+        describe(volume).await.map(|described| described.orphaned).unwrap_or_default()
     }
 
     /// Writes the volume's current name and description to the archive, and the pins that its clones lack. Returns the
-    /// volume as a clone whose origin needs an audit, if it is one.
-    pub(super) async fn describe(&self, volume: VolumeId) -> Result<Option<OrphanedClone>, HistoryError> {
-        let Some(describe) = &self.describe else { return Ok(None) };
+    /// same clones as [`ArchiveWriter::orphaned_clones`].
+    pub(super) async fn describe(&self, volume: VolumeId) -> Result<Vec<OrphanedClone>, HistoryError> {
+        let Some(describe) = &self.describe else { return Ok(Vec::new()) };
         let Some(Described { about, epoch, swaps, branches, orphaned }) = describe(volume).await else {
-            return Ok(None);
+            return Ok(Vec::new());
         };
         self.ensure_encryption(volume).await?;
         self.restore_lost_pins(&branches).await?;

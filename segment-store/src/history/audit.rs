@@ -283,12 +283,7 @@ impl Archiver {
             let loss = self
                 .worker
                 .run_job(move |writer| {
-                    Box::pin(async move {
-                        match writer.describe(id.volume).await? {
-                            Some(clone) => writer.audit_dropped_origins(id.volume, &clone).await,
-                            None => Ok(None),
-                        }
-                    })
+                    Box::pin(async move { writer.audit_clones(&writer.describe(id.volume).await?).await })
                 })
                 .await?;
             self.report().set_lost_origin(id, self.now(), loss);

@@ -1,14 +1,15 @@
 //! Checks the archives of dropped volumes from which a clone still reads pages. No node archives such a volume any more, so the
-//! node that archives the clone's first protection group checks it. Until that group is archived, each node that stores it does.
+//! node that archives the clone's first protection group checks it. Until that group is archived, each node that stores it does. A clone
+//! that was never opened has no segments, and is checked together with the oldest volume that has some.
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 
 use sextant_history::archive::Archive;
 use sextant_history::list::{self, RunList};
 use sextant_history::name::Group;
 use sextant_history::volume::{VolumeHistory, VolumeHistoryError};
 use sextant_meta::{ClusterView, VolumeInfo};
-use sextant_redo::{BranchCopyMode, Origin, PgId, SegmentId, VolumeId};
+use sextant_redo::{BranchCopyMode, Origin, PgId, SegmentId, VolumeEpoch, VolumeId};
 
 use super::archive_writer::{ArchiveWriter, HistoryError};
 use super::{AUDIT_BYTES, Archiver};
@@ -19,6 +20,7 @@ const GROUPS_PER_AUDIT: u32 = 16;
 /// A clone whose origin was dropped.
 #[derive(Debug, Clone)]
 pub(crate) struct OrphanedClone {
+    id: VolumeId,
     name: String,
     origin: Origin,
     /// The number of the clone's protection groups, which is at least that of its origins.
@@ -28,15 +30,35 @@ pub(crate) struct OrphanedClone {
 }
 
 impl OrphanedClone {
+    /// Returns the clones that are checked when `volume` is audited. Of the unopened clones of one origin, only the latest is
+    /// included, because it needs every run that the others need.
+    pub(super) fn audited_with(view: &ClusterView, volume: VolumeId) -> Vec<OrphanedClone> {
+        let was_opened = |info: &&VolumeInfo| info.epoch > VolumeEpoch(0);
+        let oldest = view.volumes.iter().filter(was_opened).map(|info| info.id).min();
+        let unopened = view.volumes.iter().filter(|info| !was_opened(info) && oldest == Some(volume));
+        let mut unopened: Vec<_> = unopened.filter_map(|info| OrphanedClone::of(view, info)).collect();
+        unopened.sort_by_key(|clone| clone.origin.lsn);
+        let latest: BTreeMap<_, _> = unopened.into_iter().map(|clone| (clone.origin.volume, clone)).collect();
+        let own =
+            view.volumes.iter().find(|info| info.id == volume).and_then(|info| OrphanedClone::of(view, info));
+        own.into_iter().chain(latest.into_values()).collect()
+    }
+
     /// Returns `None` unless `volume` reads pages from a dropped volume of its own cluster.
-    pub(super) fn of(view: &ClusterView, volume: &VolumeInfo) -> Option<OrphanedClone> {
+    fn of(view: &ClusterView, volume: &VolumeInfo) -> Option<OrphanedClone> {
         let live: BTreeSet<VolumeId> = view.volumes.iter().map(|volume| volume.id).collect();
         let origin = volume.origin.clone().filter(|origin| {
             origin.copying == BranchCopyMode::OnWrite
                 && origin.cluster == view.cluster
                 && !live.contains(&origin.volume)
         })?;
-        Some(OrphanedClone { name: volume.name.clone(), origin, groups: volume.pgs.len() as u32, live })
+        Some(OrphanedClone {
+            id: volume.id,
+            name: volume.name.clone(),
+            origin,
+            groups: volume.pgs.len() as u32,
+            live,
+        })
     }
 }
 
@@ -45,6 +67,8 @@ impl Archiver {
     pub(super) async fn audit_unarchived_clone(&self) {
         let unarchived: Vec<SegmentId> = {
             let (store, schedules) = (self.node.store(), self.schedules.borrow());
+            // An empty segment has no schedule whose removal would clear its report.
+            self.report().retain(|id| store.segments().contains_key(id));
             let has_list =
                 |id: &SegmentId| schedules.get(id).is_some_and(|schedule| schedule.known().is_some());
             let first_groups = store
@@ -57,12 +81,7 @@ impl Archiver {
         let Some(&id) = next else { return };
         self.audited_clone.set(Some(id));
         let loss = self.worker.run_job(move |writer| {
-            Box::pin(async move {
-                match writer.orphaned_clone(id.volume).await {
-                    Some(clone) => writer.audit_dropped_origins(id.volume, &clone).await,
-                    None => Ok(None),
-                }
-            })
+            Box::pin(async move { writer.audit_clones(&writer.orphaned_clones(id.volume).await).await })
         });
         match loss.await {
             Ok(loss) => self.report().set_lost_origin(id, self.now(), loss),
@@ -72,15 +91,29 @@ impl Archiver {
 }
 
 impl ArchiveWriter {
+    /// Checks the dropped origins of `clones`, and describes the first loss.
+    pub(super) async fn audit_clones(
+        &self,
+        clones: &[OrphanedClone],
+    ) -> Result<Option<String>, HistoryError> {
+        for clone in clones {
+            if let Some(loss) = self.audit_dropped_origins(clone).await? {
+                return Ok(Some(loss));
+            }
+        }
+        Ok(None)
+    }
+
     /// Checks some groups of a clone's dropped origins, and describes the first loss. Each call continues with the next groups,
     /// unless the last one found a loss.
-    pub(super) async fn audit_dropped_origins(
-        &self,
-        id: VolumeId,
-        clone: &OrphanedClone,
-    ) -> Result<Option<String>, HistoryError> {
-        let first =
-            self.origin_audits.borrow().get(&id).copied().filter(|next| *next < clone.groups).unwrap_or(0);
+    async fn audit_dropped_origins(&self, clone: &OrphanedClone) -> Result<Option<String>, HistoryError> {
+        let first = self
+            .origin_audits
+            .borrow()
+            .get(&clone.id)
+            .copied()
+            .filter(|next| *next < clone.groups)
+            .unwrap_or(0);
         let groups = first..(first + GROUPS_PER_AUDIT).min(clone.groups.max(1));
         let (archive, mut seen, mut next) =
             (self.archive().await?, clone.live.clone(), Some(clone.origin.clone()));
@@ -93,7 +126,7 @@ impl ArchiveWriter {
                 Err(why) => return self.describe_loss(clone, &origin, &why).await,
             };
         }
-        self.origin_audits.borrow_mut().insert(id, groups.end);
+        self.origin_audits.borrow_mut().insert(clone.id, groups.end);
         Ok(None)
     }
 

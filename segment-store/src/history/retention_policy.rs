@@ -48,13 +48,19 @@ pub(crate) struct Described {
     pub(crate) swaps: Vec<NameSwap>,
     /// The branches, among this volume and its clones, that still read pages from their origin's archive.
     pub(crate) branches: Vec<DependentBranch>,
-    /// Set if the volume reads pages from a volume that was dropped.
-    pub(crate) orphaned: Option<OrphanedClone>,
+    /// The clones of dropped volumes that are audited together with this volume.
+    pub(crate) orphaned: Vec<OrphanedClone>,
 }
 
 impl From<VolumeDescription> for Described {
     fn from(about: VolumeDescription) -> Described {
-        Described { about, epoch: VolumeEpoch(0), swaps: Vec::new(), branches: Vec::new(), orphaned: None }
+        Described {
+            about,
+            epoch: VolumeEpoch(0),
+            swaps: Vec::new(),
+            branches: Vec::new(),
+            orphaned: Vec::new(),
+        }
     }
 }
 
@@ -69,11 +75,7 @@ pub(crate) fn describer(meta: MetaClient, window_h: u32) -> Describer {
         let (meta, renamed) = (meta.clone(), renamed.clone());
         Box::pin(async move {
             let view = meta.cluster().await.ok()?;
-            let orphaned = view
-                .volumes
-                .iter()
-                .find(|info| info.id == volume)
-                .and_then(|info| OrphanedClone::of(&view, info));
+            let orphaned = OrphanedClone::audited_with(&view, volume);
             let (branches, volumes) = (dependent_branches(&view, volume), view.volumes);
             renamed.borrow_mut().retain(|id, _| volumes.iter().any(|info| info.id == *id));
             let VolumeInfo { name, geometry, segments, origin, epoch, .. } =
