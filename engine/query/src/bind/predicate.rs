@@ -177,7 +177,10 @@ impl Binder<'_> {
             && ty.is_comparable()
         {
             // As in PostgreSQL, the items are coerced to their common type, and the left operand is compared with that type.
-            let convert = |item| self.coerce(item, ty, Context::Implicit).map(|item| self.fold(item));
+            // There, `name` takes precedence over every string type that comes before it, except `text`.
+            let is_name = needle.ty.oid != oids::TEXT && all_types.iter().any(|ty| ty.oid == oids::NAME);
+            let ty = if is_name { SqlType::NAME } else { ty };
+            let convert = |item| self.coerce(item, ty, Context::Assignment).map(|item| self.fold(item));
             items = items.into_iter().map(convert).collect::<SqlResult<_>>()?;
             simple = true;
         }

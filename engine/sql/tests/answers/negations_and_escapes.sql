@@ -74,3 +74,6 @@ drop owned by answers_u1, answers_u2;
 
 drop role answers_u1, answers_u2;
 --> DROP ROLE
+
+select c in ('a '::name, 'x'::name), c in ('a ', 'b'::name), c not in ('a '::name, 'b'::char(3)), c in ('a'::name, 'b') from (values ('a'::char(5))) as padded (c);
+--> f|f|t|t
