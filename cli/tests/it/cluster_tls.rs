@@ -107,12 +107,12 @@ const EACH_KIB: u64 = 64;
 /// The allowance for memory growth that is unrelated to the held connections, in KiB.
 const SLACK_KIB: u64 = 8 << 10;
 
-/// Returns a process's number of open files and sockets, and its memory use in KiB.
+/// Returns a process's number of open files and sockets, and its memory use in KiB without the pages of its executable.
 fn held(process: &Process) -> (usize, u64) {
     let folder = format!("/proc/{}", process.pid.expect("it runs"));
     let files = std::fs::read_dir(format!("{folder}/fd")).expect("readable").count();
     let status = std::fs::read_to_string(format!("{folder}/status")).expect("readable");
-    let memory = status.lines().find_map(|line| line.strip_prefix("VmRSS:")?.trim().strip_suffix(" kB"));
+    let memory = status.lines().find_map(|line| line.strip_prefix("RssAnon:")?.trim().strip_suffix(" kB"));
     (files, memory.and_then(|kib| kib.parse().ok()).expect("a number"))
 }
 
