@@ -10,7 +10,7 @@ use sextant_values::{SqlError, SqlResult};
 use super::rows::{
     OldNewColumn, RuleTargetStatement, named_by, named_in, old_new_column_name, old_new_value, side,
 };
-use super::tree::{assigned, column, expr, item, select, target};
+use super::tree::{assignment_cast, column, expr, item, select, target};
 use crate::bind::{RULE_ROWS_ALIAS, implied_column_name};
 
 /// Replaces a reference to `old` or `new` with the corresponding columns of [`RULE_ROWS_ALIAS`].
@@ -160,10 +160,11 @@ fn type_values(insert: &mut Insert, view: &CatalogSnapshot) {
     let is_single = rows.len() == 1;
     for (value, target) in rows.iter_mut().flat_map(|row| row.iter_mut().zip(&insert.columns)) {
         if (!is_single || matches!(value.kind, ExprKind::Row { .. }))
+            && !matches!(value.kind, ExprKind::Default)
             && let Some(column) =
                 relation.columns().iter().find(|column| column.name == target.name && target.path.is_empty())
         {
-            *value = assigned(value.clone(), column);
+            *value = assignment_cast(value.clone(), column);
         }
     }
 }

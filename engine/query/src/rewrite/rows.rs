@@ -14,7 +14,7 @@ use sextant_parser::{Node, walk_expression, walk_statement};
 use sextant_values::types::ROW_TYPE_OID_OFFSET;
 use sextant_values::{SqlError, SqlResult};
 
-use super::tree::{assigned, column, expr, item, null, select, target, typed};
+use super::tree::{assignment_cast, column, expr, item, null, select, target, typed};
 use crate::bind::Binder;
 
 const SOURCE: &str = "*SOURCE*";
@@ -280,12 +280,14 @@ impl<'a> RuleTargetStatement<'a> {
     fn source(&self, source: &Query) -> SqlResult<Query> {
         let mut source = source.clone();
         if let QueryBody::Values(rows) = &mut source.body {
+            // The rows of an INSERT's VALUES list need no common type, but those of a subquery do.
+            let is_single = rows.len() == 1;
             for row in rows {
                 for (value, (place, _)) in row.iter_mut().zip(&self.set) {
                     if matches!(value.kind, ExprKind::Default) {
                         *value = typed(self.default_of(*place)?, &self.columns[*place]);
-                    } else if matches!(value.kind, ExprKind::Row { .. }) {
-                        *value = assigned(value.clone(), &self.columns[*place]);
+                    } else if !is_single || matches!(value.kind, ExprKind::Row { .. }) {
+                        *value = assignment_cast(value.clone(), &self.columns[*place]);
                     }
                 }
             }

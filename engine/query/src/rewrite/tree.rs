@@ -62,12 +62,8 @@ pub(super) fn typed(value: Expr, column: &ColumnInfo) -> Expr {
     }
 }
 
-/// Coerces a row constructor or an untyped literal as an assignment to the column would. Other values keep their types in a subquery,
-/// and are returned unchanged.
-pub(super) fn assigned(value: Expr, column: &ColumnInfo) -> Expr {
-    if !matches!(value.kind, ExprKind::Row { .. } | ExprKind::Literal(Literal::String(_) | Literal::Null)) {
-        return value;
-    }
+/// Coerces a value as an assignment to the column would, except for the column's type modifier.
+pub(super) fn assignment_cast(value: Expr, column: &ColumnInfo) -> Expr {
     let mut cast = typed(value, column);
     if let (ExprKind::Cast { ty, .. }, Some(_)) = (&mut cast.kind, &column.declared) {
         ty.name.parts.insert(0, ASSIGNMENT_CAST.to_owned());

@@ -227,6 +227,10 @@ impl Ddl<'_> {
         let table = self.lock(table, TableLock::AccessExclusive).await?;
         super::refuse_materialized(&table)?;
         if !table.has_constraint(from) {
+            if self.view().triggers_on(table.oid).iter().any(|one| one.constraint.is_some() && one.name == from) {
+                return Err(SqlError::unsupported("RENAME CONSTRAINT for a constraint trigger")
+                    .hint("Use ALTER TRIGGER ... RENAME TO, which renames the trigger and its constraint."));
+            }
             let message = format!("constraint \"{from}\" for table \"{}\" does not exist", table.name);
             return Err(SqlError::new(sqlstate::UNDEFINED_OBJECT, message));
         }

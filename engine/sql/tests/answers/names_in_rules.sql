@@ -326,3 +326,28 @@ alter table same rename b to c;
 insert into same values (1, 1);
 --! 23514 new row for relation "same" violates check constraint "both_ways"
 --. DETAIL: Failing row contains (1, 1).
+
+-- The rows of a VALUES list need no common type, in a rule's action or in the statement that it rewrites.
+-- Also run with partitions.
+create table mixed_log (s text);
+--> CREATE TABLE
+
+-- Also run with partitions.
+create table mixed (id int, s text);
+--> CREATE TABLE
+
+create rule mixed as on insert to mixed do also insert into mixed_log values (new.s), (new.id);
+--> CREATE RULE
+
+insert into mixed values (1, 'a'::text), (2.5, 3);
+--> INSERT 0 2
+
+insert into mixed values ('4'::text, 'b'), (5, 'c');
+--! 42804 column "id" is of type integer but expression is of type text
+--. HINT: You will need to rewrite or cast the expression.
+
+select * from mixed_log order by 1;
+--> 1
+--> 3
+--> 3
+--> a
