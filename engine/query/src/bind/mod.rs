@@ -133,6 +133,7 @@ pub use instead_of::BoundInsteadOfDml;
 pub use merge::{BoundMerge, MergeAction, MergeWhenClause};
 pub use partition::LeafTables;
 pub use policy::{PolicyCheck, RowSecurityChecks};
+pub(crate) use predicate::mixes_bpchar_and_citext;
 pub use redefine::{DefinitionEdit, DefinitionEditor};
 pub use rel::{JoinKind, LockMark, LockMarkKind, Rel, RowLocking, SetOperation, SortKey, WorkingTable};
 pub use routine::is_polymorphic;

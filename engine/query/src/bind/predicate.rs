@@ -172,6 +172,7 @@ impl Binder<'_> {
         let all_types: Vec<SqlType> = std::iter::once(&needle).chain(&items).map(|typed| typed.ty).collect();
         if !simple
             && items.len() > 1
+            && !mixes_bpchar_and_citext(&all_types)
             && (needle.expr.is_volatile() || items.iter().all(|item| item.expr.is_runtime_constant()))
             && let Some(ty) = common_type(&all_types).map(SqlType::without_modifier)
             && ty.is_comparable()
@@ -438,4 +439,9 @@ fn unsupported_expression_name(kind: &ExprKind) -> &'static str {
         ExprKind::Xml(_) => "type xml",
         _ => "this expression",
     }
+}
+
+/// Whether values of type `char(n)` meet values of type `citext`. They are compared as `text`, in which trailing spaces count.
+pub(crate) fn mixes_bpchar_and_citext(types: &[SqlType]) -> bool {
+    [oids::BPCHAR, oids::CITEXT].iter().all(|oid| types.iter().any(|ty| ty.oid == *oid))
 }

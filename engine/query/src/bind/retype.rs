@@ -5,10 +5,11 @@
 
 use sextant_catalog::stored_expr::{BinderResolutions, parse_stored_expression};
 use sextant_catalog::{ColumnInfo, TableInfo};
-use sextant_values::{SqlError, SqlResult, SqlType, oids};
+use sextant_values::{FormatSettings, SqlError, SqlResult, SqlType, oids};
 
 use super::constraints::refuse_mutable;
 use super::{Binder, Scope};
+use crate::SessionContext;
 use crate::deparse::{self, DeparseScope};
 use crate::expr::Expr;
 
@@ -111,7 +112,8 @@ impl Binder<'_> {
         let expr =
             sextant_parser::parse_expression(shown).map_err(|error| SqlError::syntax(error.to_string()))?;
         let scope = table.map_or_else(Scope::default, |table| Scope::for_table(table, &table.name));
-        let mut binder = self.fresh_binder()?.with_source(shown);
+        let ctx = self.with_exact_formats();
+        let mut binder = self.binder_for(&ctx)?.with_source(shown);
         binder.resolutions = Some(BinderResolutions::default());
         binder.bind_row_expression(&expr, &scope)?;
         binder.stored_expr_text(&expr)
@@ -119,14 +121,36 @@ impl Binder<'_> {
 
     /// Returns a binder that shares no state with the current statement.
     pub(super) fn fresh_binder(&self) -> SqlResult<Binder<'_>> {
+        self.binder_for(self.ctx)
+    }
+
+    fn binder_for<'c>(&'c self, ctx: &'c SessionContext) -> SqlResult<Binder<'c>> {
         match self.db {
-            Some(db) => Binder::new(db, self.ctx, self.catalog_snapshot.clone(), &[]),
-            None => Ok(Binder::detached(self.ctx, self.catalog_snapshot.clone())),
+            Some(db) => Binder::new(db, ctx, self.catalog_snapshot.clone(), &[]),
+            None => Ok(Binder::detached(ctx, self.catalog_snapshot.clone())),
         }
+    }
+
+    /// Returns the session context with output formats in which every value is read back unchanged.
+    fn with_exact_formats(&self) -> SessionContext {
+        let mut ctx = self.ctx.clone();
+        ctx.update_session_info(|session| {
+            let FormatSettings { timezone, search_configuration, .. } = session.styles.clone();
+            session.styles = FormatSettings { timezone, search_configuration, ..FormatSettings::default() };
+        });
+        ctx
     }
 
     fn deparsed(&self, text: &str, table: Option<&TableInfo>) -> Option<String> {
         let scope = table.map_or(DeparseScope::NONE, DeparseScope::table);
-        deparse::expression(&self.eval_cx(), &self.catalog_snapshot, scope, text, false).ok()
+        let ctx = self.with_exact_formats();
+        deparse::expression(
+            &self.binder_for(&ctx).ok()?.eval_cx(),
+            &self.catalog_snapshot,
+            scope,
+            text,
+            false,
+        )
+        .ok()
     }
 }

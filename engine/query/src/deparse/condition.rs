@@ -169,7 +169,10 @@ impl Deparser<'_> {
         let mut parts = Vec::new();
         if array.len() > 1 {
             let all: Vec<Term<'q>> = std::iter::once(left.clone()).chain(array.iter().cloned()).collect();
-            if let Some(of) = self.common_type_of(&all) {
+            let types: Vec<SqlType> = all.iter().map(|term| term.ty).collect();
+            if let Some(of) =
+                self.common_type_of(&all).filter(|_| !crate::bind::mixes_bpchar_and_citext(&types))
+            {
                 let items = array.drain(..).map(|item| self.converted(item, of)).collect();
                 let beside = Term::new(Kind::Word(String::new()), of);
                 let (shown, mut sides) = self.builtin_operator(symbol, vec![left.clone(), beside]);

@@ -14,6 +14,7 @@ use sextant_values::{Bits, Datum, SqlType, TypeCatalog, oids};
 use super::Deparser;
 use super::relations::ResolvedName;
 use crate::bind::ResolvedType;
+use crate::bind::mixes_bpchar_and_citext;
 use crate::functions::common_type;
 
 /// An analyzed expression and its type.
@@ -538,7 +539,10 @@ impl Deparser<'_> {
 
     /// Resolves a built-in operator. Returns its name, qualified if the search path does not find it, and the coerced operands.
     pub(super) fn builtin_operator<'q>(&self, symbol: &str, sides: Vec<Term<'q>>) -> (String, Vec<Term<'q>>) {
-        let given = types(&sides);
+        let mut given = types(&sides);
+        if mixes_bpchar_and_citext(&given) {
+            given.fill(SqlType::TEXT);
+        }
         let known = operators::all().iter().chain(operators::extension_operators());
         let known = known.filter(|operator| operator.symbol == symbol && operator.may_apply_to(&given));
         let known: Vec<OperatorCandidate> = known.map(OperatorCandidate).collect();

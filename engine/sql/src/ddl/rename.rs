@@ -227,7 +227,12 @@ impl Ddl<'_> {
         let table = self.lock(table, TableLock::AccessExclusive).await?;
         super::refuse_materialized(&table)?;
         if !table.has_constraint(from) {
-            if self.view().triggers_on(table.oid).iter().any(|one| one.constraint.is_some() && one.name == from) {
+            if self
+                .view()
+                .triggers_on(table.oid)
+                .iter()
+                .any(|one| one.constraint.is_some() && one.name == from)
+            {
                 return Err(SqlError::unsupported("RENAME CONSTRAINT for a constraint trigger")
                     .hint("Use ALTER TRIGGER ... RENAME TO, which renames the trigger and its constraint."));
             }

@@ -213,10 +213,13 @@ impl Ddl<'_> {
         let n = table.columns.len();
         let value = self.binder()?.bind_column_default(&column)?;
         if column.generated || value.is_volatile() {
-            let values = if column.generated { Vec::new() } else { vec![(n, value)] };
             let mut changed = (*table).clone();
             changed.columns.push(column);
-            return self.rewrite(&table, changed, &values).await;
+            let value = match &changed.columns[n] {
+                column if column.generated => self.binder()?.bind_stored_generation_expr(&changed, column)?,
+                _ => value,
+            };
+            return self.rewrite(&table, changed, &[(n, value)]).await;
         }
         let has_rows = self.has_rows(&table).await?;
         // For a domain column of an empty table, do not evaluate the default: no row receives it, so it must not cause a domain

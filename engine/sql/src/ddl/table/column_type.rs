@@ -164,7 +164,9 @@ impl Ddl<'_> {
                     &column,
                     &stored_expr::parse_stored_expression(text)?,
                     true,
-                )?
+                )?;
+                // As in PostgreSQL, the stored values are converted, not computed again.
+                self.binder()?.bind_column_type_conversion(table, n, &to, None)?
             }
             None => self.binder()?.bind_column_type_conversion(table, n, &to, using)?,
         };

@@ -7,7 +7,7 @@
 use std::sync::Arc;
 
 use sextant_catalog::{TableInfo, relation, stored, validate_exclusion};
-use sextant_executor::{EnforceConstraints, enforce_check_constraints};
+use sextant_executor::enforce_check_constraints;
 use sextant_query::bind::RowConstraints;
 use sextant_query::expr::Expr;
 use sextant_tables::table::{RowBatch, RowId, RowVersionScan, TableScan};
@@ -22,8 +22,8 @@ use crate::routines::plain_cx;
 const REWRITE_BATCH_BYTES: usize = 1 << 20;
 
 impl Ddl<'_> {
-    /// Rewrites a locked table to match `changed`. `values` computes the changed columns from the old row. Recomputes generated
-    /// columns and checks NOT NULL and CHECK constraints.
+    /// Rewrites a locked table to match `changed`. `values` computes the changed columns from the old row. The other columns,
+    /// generated ones included, keep their values. Checks NOT NULL and CHECK constraints.
     pub(crate) async fn rewrite(
         &mut self,
         table: &Arc<TableInfo>,
@@ -41,7 +41,7 @@ impl Ddl<'_> {
             for (id, bytes) in batch.iter() {
                 let old = stored::decode(table, id, bytes, |_| true).await?;
                 let new = self.with_new_values(&old, &changed, values).await?;
-                let new = self.completed(new, &changed, &rules).await?;
+                self.check_new_row(&new, &changed, &rules).await?;
                 strings += new.iter().map(Datum::heap_bytes).sum::<usize>();
                 copies.push(new);
                 if strings >= REWRITE_BATCH_BYTES {
@@ -118,23 +118,22 @@ impl Ddl<'_> {
         Ok(new)
     }
 
-    /// Computes the generated columns of a new row, and checks its constraints.
-    async fn completed(
+    /// Checks the constraints of a rewritten row.
+    async fn check_new_row(
         &mut self,
-        mut new: Vec<Datum>,
+        new: &[Datum],
         changed: &TableInfo,
         rules: &RowConstraints,
-    ) -> SqlResult<Vec<Datum>> {
+    ) -> SqlResult<()> {
         let snapshot = self.txn.snapshot();
         let mut cx = plain_cx(self.db, self.ctx, self.txn, &snapshot);
-        rules.compute_generated_columns(&mut new, &mut cx).await?;
         if let Some((n, _)) = changed.live_columns().find(|(n, c)| c.not_null && new[*n].is_null()) {
             return Err(contains_nulls_error(changed, n));
         }
         for check in &rules.checks {
-            let asked = enforce_check_constraints(changed, std::slice::from_ref(check), &new, &mut cx).await;
+            let asked = enforce_check_constraints(changed, std::slice::from_ref(check), new, &mut cx).await;
             asked.map_err(|error| existing_row_violation(error, changed, check))?;
         }
-        Ok(new)
+        Ok(())
     }
 }
