@@ -2,7 +2,7 @@
 
 use sextant_parser::ast;
 use sextant_parser::ast::{ExprKind, PatternOperator, QuantifiedComparison, QuantifiedOperand};
-use sextant_values::{SqlError, SqlResult, SqlType, oids, sqlstate};
+use sextant_values::{SqlError, SqlResult, SqlType, TypeCategory, oids, sqlstate};
 
 use super::operator::is_integer;
 use super::{Binder, Scope, TypedExpr};
@@ -246,11 +246,13 @@ impl Binder<'_> {
                 // Unlike the items of an IN list, the elements take their type from each other and not from the left operand.
                 let types: Vec<SqlType> = items.iter().map(|item| item.ty).collect();
                 let has_own_equality = |ty: SqlType| matches!(ty.oid, oids::BPCHAR | oids::CITEXT);
-                if let Some(element) = common_type(&types).map(SqlType::without_modifier)
-                    && element.is_string()
-                    && left.ty.is_string()
+                let differs_from_in_list = |element: &SqlType| match element.is_string() {
+                    true => left.ty.is_string() && (has_own_equality(*element) || has_own_equality(left.ty)),
+                    false => left.ty.oid == oids::FLOAT4 || element.category() == TypeCategory::DateTime,
+                };
+                if let Some(element) =
+                    common_type(&types).map(SqlType::without_modifier).filter(differs_from_in_list)
                     && element.oid != left.ty.oid
-                    && (has_own_equality(element) || has_own_equality(left.ty))
                     && !left.expr.is_volatile()
                 {
                     let convert = |item| self.coerce(item, element, Context::Implicit);

@@ -22,8 +22,7 @@ impl Binder<'_> {
             deparse::shown_default(column)?;
         }
         let typed = || {
-            let text =
-                deparse::shown_default(column).filter(|_| !column.generated && column.ty.oid != to.oid)?;
+            let text = deparse::shown_default(column).filter(|_| column.ty.oid != to.oid)?;
             let cast = deparse::with_literal_type(&self.catalog_snapshot, text, column.ty);
             (cast != text).then(|| self.resolved_again(&self.deparsed(&cast, None)?, None).ok())?
         };

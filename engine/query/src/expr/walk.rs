@@ -234,7 +234,7 @@ impl Expr {
             Expr::Column(_) | Expr::Aggregate(_) | Expr::Window(_) | Expr::Grouping(_) => true,
             Expr::SetReturning(_) | Expr::NextVal(_) => true,
             Expr::Call(call) => call.function.volatility == Volatility::Volatile,
-            Expr::Quantified(of) => !of.comparison.is_pure(Volatility::Stable),
+            Expr::Quantified(of) => of.comparison.calls_volatile_function(),
             _ => false,
         })
     }
@@ -270,7 +270,7 @@ impl Expr {
             Expr::Call(call) => {
                 call.function.volatility == Volatility::Volatile && !functions.contains(&call.function.name)
             }
-            Expr::Quantified(of) => !of.comparison.is_pure(Volatility::Stable),
+            Expr::Quantified(of) => of.comparison.calls_volatile_function(),
             _ => false,
         })
     }
@@ -289,23 +289,16 @@ impl Expr {
             Expr::Outer(_) | Expr::SubPlan(_) => true,
             Expr::Call(call) => call.function.volatility != Volatility::Immutable,
             Expr::Routine(call) => call.volatility() != Volatility::Immutable,
-            Expr::Quantified(of) => !of.comparison.is_pure(Volatility::Immutable),
+            Expr::Quantified(of) => !of.comparison.has_immutable_value(),
             Expr::Cast(cast) => depends_on_session(cast.source_type, cast.target_type),
             _ => false,
         })
     }
 
-    /// Whether no function in the expression is more volatile than `most`.
-    fn is_pure(&self, most: Volatility) -> bool {
-        !self.any_subexpr(&mut |part| match part {
-            Expr::Call(call) => match most {
-                Volatility::Immutable => call.function.volatility != Volatility::Immutable,
-                _ => call.function.volatility == Volatility::Volatile,
-            },
-            Expr::Routine(call) => match most {
-                Volatility::Immutable => call.volatility() != Volatility::Immutable,
-                _ => call.volatility() == Volatility::Volatile,
-            },
+    fn calls_volatile_function(&self) -> bool {
+        self.any_subexpr(&mut |part| match part {
+            Expr::Call(call) => call.function.volatility == Volatility::Volatile,
+            Expr::Routine(call) => call.volatility() == Volatility::Volatile,
             _ => false,
         })
     }

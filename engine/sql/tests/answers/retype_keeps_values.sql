@@ -109,3 +109,45 @@ insert into padded values ('x', 'a');
 insert into padded values ('x ', 'a');
 --! 23514 new row for relation "padded" violates check constraint "padded_d_check"
 --. DETAIL: Failing row contains (x , a  ).
+
+-- The literal of a generated column keeps its type.
+-- Also run with partitions.
+create table constants (id int, b bool generated always as ('t') stored, c char(4) generated always as ('x ') stored);
+--> CREATE TABLE
+
+insert into constants values (1);
+--> INSERT 0 1
+
+alter table constants alter b type text, alter c type text;
+--> ALTER TABLE
+
+insert into constants values (2);
+--> INSERT 0 1
+
+select id, b, c || '.' from constants order by 1;
+--> 1|true|x.
+--> 2|true|x.
+
+-- An index cannot come to depend on the time zone through IN or ANY.
+-- Also run with partitions.
+create table days (id int, d date, at timestamptz);
+--> CREATE TABLE
+
+create unique index on days (id) where d in ('2020-01-01', '2020-01-02');
+--> CREATE INDEX
+
+alter table days alter d type timestamptz;
+--! 42P17 functions in index predicate must be marked IMMUTABLE
+
+create index on days (id) where at = any ('{2020-01-01,2020-01-02}'::date[]);
+--! 42P17 functions in index predicate must be marked IMMUTABLE
+
+create index on days (id) where at = any (array[date '2020-01-01', date '2020-01-02']);
+--! 42P17 functions in index predicate must be marked IMMUTABLE
+
+create index on days (id) where case at when date '2020-01-01' then true end;
+--! 42P17 functions in index predicate must be marked IMMUTABLE
+
+-- The elements of ARRAY take their type from each other, unlike the items of an IN list.
+select 0.1::real = any (array[0.1, 0.2]), 0.1::real in (0.1, 0.2), timestamp '2020-01-01' = any (array[date '2020-01-02', '2020-01-01 10:00']);
+--> f|t|t

@@ -163,7 +163,7 @@ impl Ddl<'_> {
                     table,
                     &column,
                     &stored_expr::parse_stored_expression(text)?,
-                    true,
+                    false,
                 )?;
                 // As in PostgreSQL, the stored values are converted, not computed again.
                 self.binder()?.bind_column_type_conversion(table, n, &to, None)?
