@@ -79,6 +79,7 @@ impl Runner<'_> {
         match &one.what {
             DeclarationKind::Variable { constant, ty, not_null, default } => {
                 let holds = self.declared(one.id, ty)?;
+                let holds = self.with_call_collation(holds);
                 let slot = Slot { not_null: *not_null, ..Slot::new(&one.name, holds, Datum::Null) };
                 let place = self.frame.slots.len();
                 // Add the variable's name to the scope only after evaluating its default, so that the same name in the default

@@ -12,7 +12,7 @@ use sextant_query::session::changed_settings::{SavedSettings, apply_routine_sett
 use sextant_query::{OpenDatabase, SessionContext};
 use sextant_tables::txn::{Snapshot, Transaction};
 use sextant_values::functions::Volatility;
-use sextant_values::{Datum, RowShape, SqlError, SqlResult, SqlType, TypeCatalog, oids, sqlstate};
+use sextant_values::{Collation, Datum, RowShape, SqlError, SqlResult, SqlType, TypeCatalog, oids, sqlstate};
 
 use super::cursor::Cursors;
 use super::evaluate::coerce_value;
@@ -64,6 +64,8 @@ pub(super) struct Runner<'a> {
     /// The routine's name as shown in error context.
     pub(super) name: String,
     pub(super) cursors: Cursors,
+    /// The collation of the call's arguments, which PL/pgSQL variables take unless they have their own.
+    call_collation: Collation,
 }
 
 impl ResultSpec {
@@ -197,6 +199,7 @@ impl<'a> Runner<'a> {
             has_just_begun: false,
             name: String::new(),
             cursors: Cursors::default(),
+            call_collation: Collation::default(),
         }
     }
 
@@ -204,6 +207,12 @@ impl<'a> Runner<'a> {
     fn enter(&mut self, callee: &Callee, args: Vec<Datum>) -> SqlResult<()> {
         let routine = &callee.routine;
         self.frame.open(Some(&routine.name));
+        let mut collations =
+            callee.arg_types.iter().map(|ty| ty.collation).filter(|collation| collation.oid != 0);
+        let first = collations.next().unwrap_or_default();
+        if collations.all(|other| other.oid == first.oid) {
+            self.call_collation = first;
+        }
         let mut given = args.into_iter().zip(&callee.arg_types);
         let mut columns = callee.result_shape.iter().flat_map(|shape| shape.fields.iter());
         for (n, parameter) in routine.parameters.iter().enumerate() {
@@ -220,7 +229,7 @@ impl<'a> Runner<'a> {
                 row => row,
             };
             let name = parameter.name.clone().unwrap_or_else(|| format!("${}", n + 1));
-            let place = self.frame.declare(Slot::new(&name, holds, value));
+            let place = self.frame.declare(Slot::new(&name, self.with_call_collation(holds), value));
             if parameter.name.is_some() {
                 self.frame.name(&format!("${}", n + 1), place);
             }
@@ -231,6 +240,17 @@ impl<'a> Runner<'a> {
         }
         self.declare_found();
         Ok(())
+    }
+
+    pub(super) fn with_call_collation(&self, holds: SlotType) -> SlotType {
+        match holds {
+            SlotType::Value(ty, rules)
+                if self.call_collation.oid != 0 && ty.collation.oid == 0 && ty.is_collatable() =>
+            {
+                SlotType::Value(ty.with_collation(self.call_collation), rules)
+            }
+            holds => holds,
+        }
     }
 
     pub(super) fn declare_found(&mut self) {
