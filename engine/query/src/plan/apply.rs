@@ -27,6 +27,12 @@ pub(super) fn build(lateral: Lateral, request: Request) -> Plan {
     if let Some(on) = on {
         on.collect_conjuncts(&mut to_right);
     }
+    // A condition on the left row may keep the right side from running for a value on which it would fail.
+    if kind == JoinKind::Inner {
+        let guards =
+            |condition: &mut Expr| side(condition, left_width) == Side::Left && !condition.is_volatile();
+        to_left.extend(to_right.extract_if(.., guards));
+    }
     for filter in request.filters {
         match side(&filter, left_width) {
             Side::Left | Side::Neither if !filter.is_volatile() => to_left.push(filter),

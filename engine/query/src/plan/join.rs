@@ -8,7 +8,7 @@ use super::apply::Lateral;
 use super::pushdown::implied;
 use super::remapped::RemappedPlan;
 use super::system_scan::tested_column;
-use super::{Join, Plan, Request, apply, filtered, lookup, order, system_join};
+use super::{Join, Plan, Request, apply, filtered, lookup, nullable_side, order, system_join};
 use crate::bind::{JoinKind, Rel};
 use crate::expr::{Comparison, Expr};
 
@@ -51,6 +51,18 @@ pub(super) fn build(
     if kind == JoinKind::Inner {
         return order::build(left, right, on, request);
     }
+    let is_movable = kind == JoinKind::Left
+        && !system_join::is_catalog(&right)
+        && nullable_side::has_movable_column(&right);
+    let right = match right {
+        Rel::Project(input, exprs) if is_movable => {
+            return super::build_remapped(
+                nullable_side::join_below_projection(left, *input, exprs, on),
+                request,
+            );
+        }
+        right => right,
+    };
     let (left_width, right_width) = (left.width(), right.width());
     let width = left_width + right_width;
     // A WHERE condition that tests a column of the right side rejects the NULLs of unmatched rows. A left join with system

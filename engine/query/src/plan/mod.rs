@@ -16,6 +16,7 @@ mod inverted;
 mod join;
 mod lookup;
 mod min_max;
+mod nullable_side;
 mod order;
 mod postpone_volatile;
 mod prune;
@@ -353,7 +354,11 @@ fn build(rel: Rel, mut request: Request) -> Plan {
                 let plan = Plan::Limit(Box::new(plan), limit.map(Arc::new), offset.map(Arc::new));
                 filtered(plan, filters)
             }
-            rel => build(rel, request),
+            // The projection that was moved above the limit still runs for every row that the limit returns.
+            rel => {
+                let filters = request.keep_filters(rel.width());
+                filtered(build(rel, request), filters)
+            }
         },
         Rel::LimitWithTies { input, keys, limit, offset } => {
             let filters = request.keep_filters(input.width());
@@ -386,9 +391,14 @@ fn build(rel: Rel, mut request: Request) -> Plan {
         }
         Rel::Partitions { of, inputs, width } => partitions(&of, inputs, width, &request),
         Rel::SetOp { operation, all, left, right, types } => {
-            let (left, right) = (whole(*left), whole(*right));
-            let plan = Plan::SetOp(Box::new(left), Box::new(right), operation, all, Arc::new(types));
-            filtered(plan, request.filters)
+            let is_for_inputs = |filter: &Expr| {
+                !filter.may_suspend() && pushdown::keeps_groups_whole(filter, &|n| types.get(n).copied())
+            };
+            let (below, above): (Vec<Expr>, _) = request.filters.into_iter().partition(is_for_inputs);
+            let [left, right] = [left, right].map(|input| {
+                Box::new(build(*input, Request { filters: below.clone(), ..Request::default() }))
+            });
+            filtered(Plan::SetOp(left, right, operation, all, Arc::new(types)), above)
         }
     }
 }
@@ -557,7 +567,7 @@ fn project(input: Rel, mut exprs: Vec<Expr>, mut request: Request) -> Plan {
         exprs.iter().all(|e| e.is_runtime_constant() || matches!(e, Expr::Column(_)) || has_only_columns(e));
     let (pushed, kept) = match movable {
         true => (std::mem::take(&mut request.filters), Vec::new()),
-        false => (take_catalog_keys(&input, &exprs, &mut request), request.keep_filters(exprs.len())),
+        false => (take_stable_filters(&exprs, &mut request), request.keep_filters(exprs.len())),
     };
     let mut below =
         Request { filters: Vec::new(), needed: Some(vec![false; input.width()]), order: Vec::new() };
@@ -585,14 +595,18 @@ fn project(input: Rel, mut exprs: Vec<Expr>, mut request: Request) -> Plan {
     filtered(Plan::Project(Box::new(input.plan), Arc::new(exprs)), kept)
 }
 
-/// Removes from `request` and returns the conditions that test a plain column of a query over system relations. They are pushed
-/// below the projection even if it has a volatile column, as in `pg_sequences`, so that the scan can use them for key lookups.
-fn take_catalog_keys(input: &Rel, exprs: &[Expr], request: &mut Request) -> Vec<Expr> {
-    let is_key_test = |filter: &mut Expr| {
-        system_scan::tested_column(filter).is_some_and(|n| matches!(exprs[n], Expr::Column(_)))
-            && system_join::is_catalog(input)
+/// Removes from `request` and returns the conditions that can be pushed below a projection with volatile columns, because they read
+/// none of those. As in PostgreSQL, the volatile functions then run only for the rows that pass.
+fn take_stable_filters(exprs: &[Expr], request: &mut Request) -> Vec<Expr> {
+    let is_stable = |filter: &mut Expr| {
+        !filter.is_volatile()
+            && !filter.any_subexpr(&mut |part| match part {
+                Expr::Column(n) => !has_only_columns(&exprs[*n]),
+                Expr::SubPlan(_) => true,
+                _ => false,
+            })
     };
-    request.filters.extract_if(.., is_key_test).collect()
+    request.filters.extract_if(.., is_stable).collect()
 }
 
 /// Plans set-returning functions in a select list. Conditions on the input's columns are applied before the rows are expanded.

@@ -3,6 +3,7 @@
 
 use sextant_values::Datum;
 
+use super::fallibility::may_fail;
 use super::system_join::column_share;
 use crate::bind::{JoinKind, Rel, SubqueryKind};
 use crate::expr::{Comparison, Expr};
@@ -48,7 +49,8 @@ pub(super) fn as_join(condition: &Expr, width: usize) -> Option<AsJoin> {
         rewrite_for_join(condition, width, plan);
     }
     if let Some((left, test)) = equal {
-        let mut element = first?;
+        // A join would compute the element for rows that match no outer row.
+        let mut element = first.filter(|element| !may_fail(element))?;
         rewrite_for_join(&mut element, width, plan);
         let mut test = test.clone();
         test.substitute_columns(&[left.clone(), element]);

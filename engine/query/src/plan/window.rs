@@ -2,6 +2,8 @@
 
 use std::sync::Arc;
 
+use sextant_values::Datum;
+
 use super::pushdown::keeps_groups_whole;
 use super::{Plan, Request, filtered};
 use crate::bind::{Rel, WindowGroup};
@@ -9,6 +11,10 @@ use crate::expr::Expr;
 
 pub(super) fn build(input: Rel, mut windowing: WindowGroup, request: Request) -> Plan {
     let width = input.width();
+    if is_unused(&windowing, width, &request) {
+        let nulls = std::iter::repeat_n(Expr::Const(Datum::Null), windowing.calls.len());
+        return super::project(input, (0..width).map(Expr::Column).chain(nulls).collect(), request);
+    }
     let exprs = windowing.calls.iter_mut().flat_map(|(call, _)| call.exprs_mut());
     let input = super::precompute_in_projection(input, exprs);
     if input.width() > width {
@@ -37,4 +43,13 @@ pub(super) fn build(input: Rel, mut windowing: WindowGroup, request: Request) ->
         columns.into_iter().filter(|n| *n < width).for_each(|n| inner.mark(width, &Expr::Column(n)));
     }
     filtered(Plan::Window(Box::new(super::build(input, inner)), Arc::new(windowing)), above)
+}
+
+/// Whether nothing reads the results of the window functions, whose columns follow the first `width`. They are then not computed, so that
+/// they cannot fail the query.
+fn is_unused(windowing: &WindowGroup, width: usize, request: &Request) -> bool {
+    let mut filtered_by = Vec::new();
+    request.filters.iter().for_each(|filter| filter.collect_columns(&mut filtered_by));
+    (width..width + windowing.calls.len()).all(|n| !request.needs(n) && !filtered_by.contains(&n))
+        && !windowing.calls.iter().flat_map(|(call, _)| call.exprs()).any(Expr::is_volatile)
 }
