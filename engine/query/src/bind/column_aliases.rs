@@ -99,7 +99,7 @@ impl Binder<'_> {
             item.0 = Rel::Project(Box::new(item.0), order.into_iter().map(Expr::Column).collect());
         }
         let origins = item.1.columns.iter().map(|column| self.origins_of(column).last().flatten()).collect();
-        item.1.columns.iter_mut().for_each(|column| column.item_oid = 0);
+        item.1.columns.iter_mut().for_each(|column| (column.item_oid, column.is_function_value) = (0, false));
         self.alias_item(at, item, origins, Some(alias))
     }
 

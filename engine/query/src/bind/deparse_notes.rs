@@ -60,6 +60,8 @@ pub(crate) struct DeparseNotes {
     pub(crate) collations: HashMap<u32, u32>,
     /// The OID of each named relation. CTE references have no entry.
     pub(crate) relations: HashMap<u32, u32>,
+    /// The positions of the functions in FROM whose names stand for a scalar value.
+    pub(crate) scalar_functions: Vec<u32>,
     /// The OID of the relation for each qualifier `schema.table` whose table name is shadowed by an inner
     /// query level.
     pub(crate) shadowed_tables: HashMap<Vec<String>, u32>,

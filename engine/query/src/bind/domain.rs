@@ -25,6 +25,7 @@ impl Scope {
             item_oid: 0,
             attnum: 0,
             is_qualified_only: false,
+            is_function_value: false,
             domain: ValueDomain::Base,
         };
         Scope { columns: vec![value], ..Scope::default() }

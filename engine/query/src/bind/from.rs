@@ -334,6 +334,7 @@ impl Binder<'_> {
                 item_oid: 0,
                 attnum: 0,
                 is_qualified_only: false,
+                is_function_value: false,
                 domain,
             };
             scope.columns.push(column);
@@ -479,6 +480,7 @@ fn of_system(relation: &'static SystemRelation, view: &CatalogSnapshot, table: &
         item_oid: relation.oid,
         attnum: n as i16 + 1,
         is_qualified_only: false,
+        is_function_value: false,
         domain: ValueDomain::Unknown,
     };
     let columns = relation.columns.iter().enumerate().map(column).collect();
@@ -580,6 +582,7 @@ fn of_sequence(sequence: &SequenceInfo, shown: &str) -> (Rel, Scope) {
         item_oid: sequence.oid,
         attnum: n as i16 + 1,
         is_qualified_only: false,
+        is_function_value: false,
         domain: ValueDomain::Unknown,
     };
     let names = [("last_value", SqlType::INT8), ("log_cnt", SqlType::INT8), ("is_called", SqlType::BOOL)];
@@ -597,6 +600,7 @@ pub(super) fn scope_from_columns(columns: &[crate::Column], domains: &[ValueDoma
         item_oid: 0,
         attnum: c.attnum,
         is_qualified_only: false,
+        is_function_value: false,
         domain: domains.get(n).copied().unwrap_or_default(),
     });
     Scope { columns: columns.collect(), ..Scope::default() }

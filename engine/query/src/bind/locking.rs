@@ -184,6 +184,7 @@ pub(super) fn id_column(table: &TableInfo, alias: &str) -> ScopeColumn {
         item_oid: table.oid,
         attnum: 0,
         is_qualified_only: true,
+        is_function_value: false,
         domain: ValueDomain::Base,
     }
 }

@@ -213,6 +213,8 @@ pub struct ScopeColumn {
     /// Whether the column is excluded from `*` and found only by a qualified name, like an input column that JOIN ... USING has
     /// merged.
     pub is_qualified_only: bool,
+    /// Whether the FROM item is a function with a scalar result. The item's name then stands for this value, and not for a row.
+    is_function_value: bool,
     domain: ValueDomain,
 }
 
@@ -622,6 +624,7 @@ impl ScopeColumn {
             item_oid: 0,
             attnum: 0,
             is_qualified_only: true,
+            is_function_value: false,
             domain: ValueDomain::Base,
         }
     }
@@ -643,6 +646,7 @@ impl Scope {
             item_oid: oid,
             attnum: n as i16 + 1,
             is_qualified_only: c.dropped,
+            is_function_value: false,
             domain: ValueDomain::declared(c.declared.as_deref()),
         });
         Scope { columns: columns.collect(), ..Scope::default() }

@@ -330,7 +330,11 @@ impl Binder<'_> {
         let is_of_row =
             |c: &&(usize, &ScopeColumn)| c.1.table_alias == table && c.1.is_named() && !is_hidden(c.1);
         let columns: Vec<_> = scope.columns.iter().enumerate().filter(|c| is_of_row(&c)).collect();
-        let (_, first) = columns.first()?;
+        let (n, first) = columns.first()?;
+        if first.is_function_value {
+            self.note_column(first);
+            return Some(scope.column_ref(*n));
+        }
         let (shape, columns) = match self
             .whole_table_row(table, first.table_oid, scope)
             .or_else(|| self.whole_function_row(first, scope))

@@ -71,6 +71,7 @@ impl Binder<'_> {
             .unwrap_or_default();
         let table = from.alias.map_or(first, |alias| alias.name.clone());
         let is_one_row_type = items.len() == 1 && !from.ordinality;
+        let is_scalar = items.iter().all(returns_scalar);
         let item_oid = known
             .iter()
             .flatten()
@@ -91,12 +92,16 @@ impl Binder<'_> {
                 item_oid,
                 attnum: 0,
                 is_qualified_only: merged,
+                is_function_value: is_one_row_type && is_scalar,
                 domain: column_domains.get(n).copied().unwrap_or(ValueDomain::Base),
             }
         };
         let columns = fields.into_iter().enumerate().map(column).collect();
         let scope = Scope { columns, ..Scope::default() };
         let at = from.functions.first().map_or_else(Default::default, |(function, _)| function.at);
+        if is_one_row_type && is_scalar {
+            self.note_in(|notes| notes.scalar_functions.push(at.0));
+        }
         let origin = |field: &Option<VisibleField>| {
             field.as_ref().map(|field| ColumnOrigin {
                 item: at.0,
@@ -522,4 +527,9 @@ fn sets_in(expr: &Expr) -> Vec<usize> {
         false
     });
     found
+}
+
+/// Whether a function in FROM returns single values, and not rows with one or more columns.
+fn returns_scalar(item: &FunctionScanItem) -> bool {
+    matches!(item.form, ColumnMapping::Values(1)) && !matches!(item.source, RowsSource::Routine(_, Some(_)))
 }

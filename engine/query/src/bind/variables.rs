@@ -102,6 +102,7 @@ impl Binder<'_> {
             item_oid: 0,
             attnum: 0,
             is_qualified_only: false,
+            is_function_value: false,
             domain: ValueDomain::Unknown,
         });
         let scope = Scope { columns: columns.collect(), ..Scope::default() };

@@ -180,7 +180,7 @@ fn name_plain(level: &mut QueryLevel, n: usize, now: Option<Vec<Option<String>>>
     let entry = &mut level.entries[n];
     entry.shown.current = live;
     entry.shown.needs_alias_list = match entry.source {
-        Source::Function => true,
+        Source::Function | Source::ScalarFunction => true,
         _ => changed || !is_relation && entry.renamed > 0,
     };
 }

@@ -47,6 +47,8 @@ pub(super) enum Source {
     Cte(String),
     Query,
     Function,
+    /// A function with a scalar result. Its name stands for its only column.
+    ScalarFunction,
     Join(Join),
 }
 
@@ -266,7 +268,20 @@ impl Deparser<'_> {
 
     /// Resolves a name from the stored definition, searching from the innermost query level outward.
     pub(super) fn named(&self, names: &[String]) -> Option<ResolvedName> {
-        self.levels_for(names.split_last()?.1).find_map(|(n, level)| level.find(n, names))
+        self.levels_for(names.split_last()?.1)
+            .find_map(|(n, level)| level.find(n, names))
+            .map(|name| self.scalar_as_column(name))
+    }
+
+    fn scalar_as_column(&self, name: ResolvedName) -> ResolvedName {
+        match name {
+            ResolvedName::Row(level, entry)
+                if matches!(self.levels[level].entries[entry].source, Source::ScalarFunction) =>
+            {
+                ResolvedName::Column(level, entry, 0)
+            }
+            name => name,
+        }
     }
 
     /// Returns the levels that a name with this qualifier may belong to, innermost first.
@@ -284,7 +299,10 @@ impl Deparser<'_> {
     /// Resolves `t.*`, which is the whole row even if a column is also named `t`.
     pub(super) fn named_row(&self, names: &[String]) -> Option<ResolvedName> {
         let row = |(n, level): (usize, &QueryLevel)| Some(ResolvedName::Row(n, level.entry(names.last()?)?));
-        self.levels_for(names).find_map(row).or_else(|| self.named(names))
+        self.levels_for(names)
+            .find_map(row)
+            .map(|name| self.scalar_as_column(name))
+            .or_else(|| self.named(names))
     }
 
     /// Returns the unqualified name of a relation.
@@ -331,7 +349,12 @@ impl Deparser<'_> {
             }
             FromItem::Function { functions, alias, .. } => {
                 let name = functions.first().and_then(|(function, _)| bound_column_name(self.view, function));
-                RangeEntry::new(Source::Function, name.unwrap_or_default(), alias.as_ref())
+                let is_scalar = self.notes.scalar_functions.contains(&from_item_position(item).0);
+                RangeEntry::new(
+                    if is_scalar { Source::ScalarFunction } else { Source::Function },
+                    name.unwrap_or_default(),
+                    alias.as_ref(),
+                )
             }
             FromItem::Query { alias, .. } => RangeEntry::new(Source::Query, String::new(), alias.as_ref()),
             FromItem::Join { .. } | FromItem::XmlTable(_) => {
