@@ -101,3 +101,6 @@ select json_to_tsvector('english', '{"a": "The cats", "b": [1, "dogs"]}', '["str
 
 select 'fat cats'::tsvector = 'cats fat'::tsvector, 'a'::tsvector < 'b'::tsvector, 'a:1'::tsvector = 'a'::tsvector;
 --> t|t|f
+
+select cardinality(positions) from unnest(to_tsvector('simple', repeat('a ', 300)));
+--> 255

@@ -55,7 +55,7 @@ fn to_vector(cx: &CallContext<'_>, a: &[Datum]) -> SqlResult<Datum> {
     let (configuration, rest) = configured(cx, a)?;
     let mut words = Vec::new();
     TsVector::extract_lexemes(configuration, text(&rest[0]), &mut 0, &mut words);
-    of_vector(TsVector::new(words)?)
+    of_vector(TsVector::of_document(words)?)
 }
 
 /// The kinds of JSON content that `json_to_tsvector` indexes.
@@ -148,7 +148,7 @@ fn json_to_vector(cx: &CallContext<'_>, a: &[Datum]) -> SqlResult<Datum> {
     };
     let mut words = Vec::new();
     words_of_json(configuration, json, &parts, (&mut 0, &mut words));
-    of_vector(TsVector::new(words)?)
+    of_vector(TsVector::of_document(words)?)
 }
 
 /// Converts text to a tsquery with `how`, one of the four `*to_tsquery` parsers.

@@ -61,7 +61,16 @@ impl TsVector {
     ///
     /// # Errors
     /// 54000 if a lexeme or the whole vector is too long.
-    pub fn new(mut lexemes: Vec<Lexeme>) -> SqlResult<TsVector> {
+    pub fn new(lexemes: Vec<Lexeme>) -> SqlResult<TsVector> {
+        Self::merged(lexemes, POSITIONS_PER_LEXEME_MAX)
+    }
+
+    /// Creates the tsvector of a parsed document. PostgreSQL keeps one position fewer for it than for a literal.
+    pub(crate) fn of_document(lexemes: Vec<Lexeme>) -> SqlResult<TsVector> {
+        Self::merged(lexemes, POSITIONS_PER_LEXEME_MAX - 1)
+    }
+
+    fn merged(mut lexemes: Vec<Lexeme>, positions_max: usize) -> SqlResult<TsVector> {
         lexemes.sort_by(|a, b| a.word.as_bytes().cmp(b.word.as_bytes()));
         let mut merged: Vec<Lexeme> = Vec::with_capacity(lexemes.len());
         for lexeme in lexemes {
@@ -75,7 +84,7 @@ impl TsVector {
             // If a position occurs with several weights, the highest wins.
             lexeme.places.sort_by_key(|place| (place.position(), 3 - place.weight()));
             lexeme.places.dedup_by_key(|place| place.position());
-            lexeme.places.truncate(POSITIONS_PER_LEXEME_MAX);
+            lexeme.places.truncate(positions_max);
             if lexeme.word.len() > WORD_MAX {
                 let (len, most) = (lexeme.word.len(), WORD_MAX);
                 return Err(too_long(format!("word is too long ({len} bytes, max {most} bytes)")));
