@@ -1,0 +1,27 @@
+//! Keeps one statement from exhausting the engine's memory or occupying a thread.
+//!
+//! | module | purpose |
+//! | --- | --- |
+//! | `heap` | counts every allocation of the process |
+//! | `account` | attributes memory and temporary files to a session, and applies the limits |
+//! | `checkpoint` | stops synchronous code that is over a limit or was cancelled |
+//! | `call` | runs a call with large arguments on its own thread, so that the statement can abandon it |
+//! | `lazy` | a static whose initialization may be stopped |
+//!
+//! Invariants: code is stopped only inside [`interruptible`] or [`call`], which must not change shared state. Code that runs
+//! outside an [`Account`] is never stopped. The reasons are in docs/decisions/0048.
+
+mod account;
+mod call;
+mod checkpoint;
+mod heap;
+mod lazy;
+
+pub use account::{
+    Account, Host, LimitScope, Limits, Stop, TempFileUsage, check_memory, engine_limit, operator_limit,
+    set_engine_limit, unattributed,
+};
+pub use call::{abandoned_calls, call, expect_long_call, is_large};
+pub use checkpoint::{checkpoint, checkpoint_after, interruptible, reserve};
+pub use heap::{CountingAllocator, flush_thread, heap_bytes};
+pub use lazy::Lazy;
