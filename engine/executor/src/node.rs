@@ -54,6 +54,8 @@ pub enum Node {
         rows: Option<std::vec::IntoIter<Vec<Datum>>>,
     },
     Filter(Box<Node>, Arc<Expr>),
+    /// A condition that reads no column, until it has been evaluated. The input runs only if it is true.
+    OneTimeFilter(Box<Node>, Option<Arc<Expr>>),
     Project(Box<Projection>),
     Join(Box<JoinNode>),
     Apply(Box<ApplyNode>),
@@ -126,6 +128,9 @@ impl Node {
             }
             Plan::ProjectSet(input, sets) => {
                 Node::ProjectSet(Box::new(ProjectSetNode::new(new(input), sets.clone())))
+            }
+            Plan::Filter(input, filter) if filter.is_one_time_condition() => {
+                Node::OneTimeFilter(boxed(input), Some(filter.clone()))
             }
             Plan::Filter(input, filter) if filter.can_see_earlier_row_changes() => {
                 Node::Filter(Box::new(Node::RowAtATime(boxed(input), Vec::new())), filter.clone())
@@ -238,7 +243,7 @@ impl Node {
                     **input = Node::RowAtATime(Box::new(rows), Vec::new());
                 }
             }
-            Node::RowAtATime(input, _) => input.hint_early_stop(is_one),
+            Node::RowAtATime(input, _) | Node::OneTimeFilter(input, _) => input.hint_early_stop(is_one),
             Node::Instrumented(watched) => watched.hint_early_stop(is_one),
             Node::Append(inputs, _) => inputs.iter_mut().for_each(|input| input.hint_early_stop(is_one)),
             _ => {}
@@ -320,6 +325,14 @@ impl Node {
                         }
                     }
                     Ok(None)
+                }
+                Node::OneTimeFilter(input, filter) => {
+                    if let Some(filter) = filter.take()
+                        && !cx.eval_with_retry(&mut |eval| filter.is_true(&[], eval)).await?
+                    {
+                        **input = Node::One(true);
+                    }
+                    input.next_boxed(cx).await
                 }
                 Node::Join(join) => join.next(cx).await,
                 Node::Apply(apply) => apply.next(cx).await,

@@ -32,7 +32,9 @@ type CommonRows = (usize, Vec<u8>, Arc<CteRows>);
 #[derive(Default)]
 pub struct SubplanCache {
     answers: Mutex<Answers>,
-    /// The number of rows evaluated so far, which identifies the current row.
+    /// The number of rows evaluated so far, in the statement and its subqueries.
+    rows: AtomicU64,
+    /// The number that identifies the current row.
     row: AtomicU64,
     /// The rows of each CTE, for the arguments with which it last ran.
     cte_rows: Mutex<Vec<CommonRows>>,
@@ -50,11 +52,13 @@ pub struct SubplanCache {
 struct Answers {
     known: HashMap<(usize, Vec<u8>), Answer>,
     budget: Option<Budget>,
+    /// The rows whose evaluation waits for a running subquery, outermost first.
+    suspended_rows: Vec<u64>,
 }
 
 struct Answer {
     value: Datum,
-    /// The value of the cache's row counter when this result was computed.
+    /// The row for which this result was computed.
     row: u64,
     bytes: usize,
 }
@@ -72,12 +76,12 @@ impl SubplanCache {
     fn remember(&self, query: &Arc<CorrelatedSubquery>, args: &[Datum], value: Datum, cx: &ExecCx<'_>) {
         let key = (place(query), self.key(args, &query.outer_working_tables));
         let mut answers = self.answers.lock();
-        let Answers { known, budget: held } = &mut *answers;
+        let Answers { known, budget: held, suspended_rows } = &mut *answers;
         let held = held.get_or_insert_with(|| budget(cx));
         let row = self.row.load(Ordering::Relaxed);
         if held.is_full() {
             known.retain(|(_, args), answer| {
-                let is_needed = answer.row == row || args.is_empty();
+                let is_needed = answer.row == row || suspended_rows.contains(&answer.row) || args.is_empty();
                 if !is_needed {
                     held.release(answer.bytes);
                 }
@@ -151,7 +155,7 @@ impl SubplanCache {
 
 impl SubplanResults for SubplanCache {
     fn row_done(&self) {
-        self.row.fetch_add(1, Ordering::Relaxed);
+        self.row.store(self.rows.fetch_add(1, Ordering::Relaxed) + 1, Ordering::Relaxed);
     }
 
     fn answer(&self, query: &Arc<CorrelatedSubquery>, args: &[Datum]) -> Option<Datum> {
@@ -174,9 +178,15 @@ pub(crate) async fn run(
     args: Vec<Datum>,
     cx: &mut ExecCx<'_>,
 ) -> SqlResult<()> {
-    let remembered = cx.subplan_cache()?;
+    let (remembered, planned) = (cx.subplan_cache()?, sextant_resources::interruptible(|| query.planned())?);
     let mut inner = ExecCx { outer_values: &args, epq_rows: &[], ..cx.reborrow() };
-    let value = subquery::value(query.planned(), &mut inner, remembered.watch.as_ref()).await?;
-    remembered.remember(&query, &args, value, cx);
+    // The subquery's own rows must not end the current row, or the volatile subqueries before it would run again.
+    let row = remembered.row.load(Ordering::Relaxed);
+    remembered.answers.lock().suspended_rows.push(row);
+    remembered.row_done();
+    let value = subquery::value(planned, &mut inner, remembered.watch.as_ref()).await;
+    remembered.answers.lock().suspended_rows.pop();
+    remembered.row.store(row, Ordering::Relaxed);
+    remembered.remember(&query, &args, value?, cx);
     Ok(())
 }

@@ -240,6 +240,15 @@ impl Binder<'_> {
             return Ok(None);
         }
         let row = self.expr(expr, scope)?;
+        // The only column of a scalar function in FROM is its value.
+        let is_column = matches!(row.expr, Expr::Column(_) | Expr::Outer(_));
+        if matches!(expr.kind, ExprKind::Star(_))
+            && is_column
+            && !row.ty.is_composite()
+            && row.ty.oid != oids::RECORD
+        {
+            return Ok(Some(vec![row]));
+        }
         let fields = self.all_fields(&row)?;
         self.record_fields(expr, &row, &fields.iter().map(|(name, _)| name).collect::<Vec<_>>());
         Ok(Some(fields.into_iter().map(|(_, field)| field).collect()))

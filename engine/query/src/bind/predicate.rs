@@ -250,14 +250,21 @@ impl Binder<'_> {
                     true => left.ty.is_string() && (has_own_equality(*element) || has_own_equality(left.ty)),
                     false => left.ty.oid == oids::FLOAT4 || element.category() == TypeCategory::DateTime,
                 };
-                if let Some(element) =
-                    common_type(&types).map(SqlType::without_modifier).filter(differs_from_in_list)
-                    && element.oid != left.ty.oid
-                    && !left.expr.is_volatile()
-                {
-                    let convert = |item| self.coerce(item, element, Context::Implicit);
-                    items = items.into_iter().map(convert).collect::<SqlResult<_>>()?;
-                } else if let Some(not) = is_in {
+                let element = common_type(&types).map(SqlType::without_modifier);
+                let is_own_type = |element: &SqlType| {
+                    differs_from_in_list(element) && element.oid != left.ty.oid && !left.expr.is_volatile()
+                };
+                let is_mixed = types.iter().any(|ty| ty.oid != types[0].oid);
+                if let Some(element) = element.filter(|element| is_mixed || is_own_type(element)) {
+                    let collation = types.iter().map(|ty| ty.collation).find(|collation| collation.oid != 0);
+                    for item in &mut items {
+                        *item = self.coerce(item.clone(), element, Context::Implicit)?;
+                        if let Some(collation) = collation.filter(|_| item.ty.collation.oid == 0) {
+                            item.ty = item.ty.with_collation(collation);
+                        }
+                    }
+                }
+                if let Some(not) = is_in.filter(|_| !element.is_some_and(|element| is_own_type(&element))) {
                     return self.in_list(left, items, not);
                 }
                 let mut parts = Vec::with_capacity(items.len());

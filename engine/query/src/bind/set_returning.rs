@@ -45,9 +45,10 @@ impl Binder<'_> {
         let is_one = from.functions.len() == 1;
         for (function, columns) in from.functions {
             let columns = if is_one && !from.columns.is_empty() { from.columns } else { columns };
-            let alias = from.alias.filter(|_| is_one).map(|alias| alias.name.clone());
+            let calls = separated(function);
+            let alias = from.alias.filter(|_| is_one && calls.len() == 1).map(|alias| alias.name.clone());
             let name = alias.unwrap_or_else(|| output_name(&self.catalog_snapshot, function));
-            for call in separated(function) {
+            for call in calls {
                 let first_operand = self.operand_domains.len();
                 let bound = self.table_function(&call, columns, &name);
                 let (item, own) = bound.map_err(|error| self.with_position(error, function.at))?;

@@ -47,6 +47,7 @@ impl Expr {
 
     /// Calls `f` on each direct child expression.
     pub(crate) fn for_each_child<'a>(&'a self, f: &mut dyn FnMut(&'a Expr)) {
+        sextant_resources::checkpoint();
         match self {
             Expr::Const(_)
             | Expr::Column(_)
@@ -92,6 +93,7 @@ impl Expr {
 
     /// Calls `f` on each direct child expression, mutably.
     pub fn for_each_child_mut(&mut self, f: &mut dyn FnMut(&mut Expr)) {
+        sextant_resources::checkpoint();
         match self {
             Expr::Const(_)
             | Expr::Column(_)
@@ -237,6 +239,13 @@ impl Expr {
             Expr::Quantified(of) => of.comparison.calls_volatile_function(),
             _ => false,
         })
+    }
+
+    /// Whether a condition has the same result for every row, so that it can be evaluated once before the rows are produced.
+    pub fn is_one_time_condition(&self) -> bool {
+        let mut columns = Vec::new();
+        self.collect_columns(&mut columns);
+        columns.is_empty() && !self.is_volatile()
     }
 
     /// Whether repeated evaluation over the same row may return different values.

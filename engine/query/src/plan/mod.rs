@@ -11,6 +11,7 @@ mod decorrelate_aggregate;
 mod estimate;
 pub mod explain;
 mod fallibility;
+mod guards;
 mod instrumentation;
 mod inverted;
 mod join;
@@ -300,6 +301,7 @@ fn filtered(plan: Plan, filters: Vec<Expr>) -> Plan {
 }
 
 fn build(rel: Rel, mut request: Request) -> Plan {
+    sextant_resources::checkpoint();
     match rel {
         Rel::SingleRow => filtered(Plan::One, request.filters),
         Rel::Table { table, alias, locking, with_id } => scan(table, alias, (locking, with_id), request),
@@ -422,17 +424,15 @@ fn filter(input: Rel, condition: Expr, mut request: Request) -> RemappedPlan {
         return RemappedPlan::whole(Plan::nothing(width), width);
     }
     request.mark(width, &condition);
-    // The filter's own conditions come first, because they may guard the outer ones against errors.
-    let outer = std::mem::take(&mut request.filters);
-    if !condition.may_suspend() {
-        condition.collect_conjuncts(&mut request.filters);
-        request.filters.extend(outer);
-        return build_remapped(input, request);
-    }
-    let (mut conditions, mut plain, mut rel) = (Vec::new(), Vec::new(), input);
+    let mut conditions = Vec::new();
     condition.collect_conjuncts(&mut conditions);
+    let guard = guards::take_one_time(&input, &mut conditions);
+    let mut rel = guards::move_left_of_lateral(input, &mut conditions);
+    // The filter's own conditions come first, because they may guard the outer ones against errors.
+    let (outer, mut plain) = (std::mem::take(&mut request.filters), Vec::new());
     for condition in conditions {
         match subplan::as_join(&condition, width) {
+            None if !condition.may_suspend() => plain.push(condition),
             Some(AsJoin { kind, right, on }) => {
                 rel = Rel::Join { kind, left: Box::new(rel), right: Box::new(right), on: Some(on) };
             }
@@ -443,7 +443,8 @@ fn filter(input: Rel, condition: Expr, mut request: Request) -> RemappedPlan {
         }
     }
     request.filters.extend(plain.into_iter().chain(outer));
-    build_remapped(rel, request)
+    let planned = build_remapped(rel, request);
+    RemappedPlan { plan: filtered(planned.plan, guard.into_iter().collect()), ..planned }
 }
 
 /// Whether a condition is constantly false or NULL. Client tools use `WHERE 1 = 0` to get a query's columns and expect it not to
@@ -599,12 +600,11 @@ fn project(input: Rel, mut exprs: Vec<Expr>, mut request: Request) -> Plan {
 /// none of those. As in PostgreSQL, the volatile functions then run only for the rows that pass.
 fn take_stable_filters(exprs: &[Expr], request: &mut Request) -> Vec<Expr> {
     let is_stable = |filter: &mut Expr| {
-        !filter.is_volatile()
-            && !filter.any_subexpr(&mut |part| match part {
-                Expr::Column(n) => !has_only_columns(&exprs[*n]),
-                Expr::SubPlan(_) => true,
-                _ => false,
-            })
+        !filter.any_subexpr(&mut |part| match part {
+            Expr::Column(n) => !has_only_columns(&exprs[*n]),
+            Expr::SubPlan(_) => true,
+            _ => false,
+        })
     };
     request.filters.extract_if(.., is_stable).collect()
 }

@@ -102,3 +102,9 @@ select * from elements order by 1, 2;
 --> 1|1|-
 --> 1|{"k": 2}|2
 --> 3|"x"|-
+
+select row(e.*), (select row(e.*, 2)) from unnest(array[1]) e;
+--> (1)|(1,2)
+
+select t, to_json(t) from unnest(array[1], array['a']) t (a);
+--> (1,a)|{"a":1,"unnest":"a"}
