@@ -2,6 +2,8 @@
 
 use std::fmt::{self, Display, Formatter};
 
+pub(crate) use sextant_node::printable::printable;
+
 /// Formats a count with its noun, which takes an "s" unless the count is 1.
 pub(crate) fn counted(count: impl Display, noun: &str) -> String {
     let count = count.to_string();
@@ -22,9 +24,7 @@ impl Table {
 
     pub(crate) fn row<const N: usize>(&mut self, cells: [String; N]) {
         // Names may contain control characters, which a terminal would interpret.
-        let plain =
-            |cell: String| cell.chars().map(|c| if c.is_control() { '\u{fffd}' } else { c }).collect();
-        self.rows.push(cells.map(plain).to_vec());
+        self.rows.push(cells.map(|cell| printable(&cell)).to_vec());
     }
 }
 
@@ -62,13 +62,6 @@ pub(crate) fn bytes(count: u64) -> String {
         unit += 1;
     }
     format!("{value} {}", units[unit])
-}
-
-/// Escapes the control characters in text from the database, so that it cannot forge output lines or control the terminal.
-pub(crate) fn printable(text: &str) -> String {
-    text.chars()
-        .map(|c| if c.is_control() { c.escape_default().to_string() } else { c.to_string() })
-        .collect()
 }
 
 #[cfg(test)]

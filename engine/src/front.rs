@@ -273,15 +273,21 @@ impl EngineStatus {
     }
 }
 
-/// Returns the session with the oldest open transaction or statement. The query text is omitted, because only `/activity` may show
-/// it.
+/// Returns the session with the oldest open transaction or statement. Anybody can read `/health`, so only `/activity` says whose
+/// session it is and what it runs.
 fn oldest_transaction(server: &Server) -> Option<Value> {
     let age = |shown: &SessionActivity| shown.transaction_s.unwrap_or_default();
     let open = server.activity().into_iter().filter(|shown| shown.transaction_s.is_some());
     let oldest = open.max_by(|a, b| age(a).total_cmp(&age(b)))?;
-    let mut shown = serde_json::to_value(oldest).ok()?;
-    shown.as_object_mut()?.remove("query");
-    Some(shown)
+    let SessionActivity { pid, connected_s, state, state_s, transaction_s, locks, .. } = oldest;
+    Some(json!({
+        "pid": pid,
+        "connected_s": connected_s,
+        "state": state,
+        "state_s": state_s,
+        "transaction_s": transaction_s,
+        "locks": locks,
+    }))
 }
 
 /// Lists the first few catalog definitions that could not be loaded. The error messages are omitted because they may quote

@@ -110,12 +110,26 @@ pub struct DataDir {
     _lock: File,
 }
 
+/// Creates a folder if necessary, and makes it accessible only to its owner. A folder of another user, such as a mounted volume
+/// that is shared through a group, keeps its mode.
+pub fn create_private_dir(dir: &Path) -> std::io::Result<()> {
+    use std::os::unix::fs::PermissionsExt as _;
+    std::fs::create_dir_all(dir)?;
+    match std::fs::set_permissions(dir, std::fs::Permissions::from_mode(0o700)) {
+        Err(error) if error.kind() == std::io::ErrorKind::PermissionDenied => {
+            tracing::warn!(dir = %dir.display(), %error, "other users may be able to read this folder");
+            Ok(())
+        }
+        other => other,
+    }
+}
+
 impl DataDir {
     /// Locks `dir`, creating it if necessary, and checks that it belongs to `role`. A new folder gets an identity with a fresh
     /// UUID and no cluster.
     pub fn open(dir: &Path, role: &str) -> Result<DataDir, IdentityError> {
         let io = |source| IdentityError::Io { path: dir.to_owned(), source };
-        std::fs::create_dir_all(dir).map_err(io)?;
+        create_private_dir(dir).map_err(io)?;
         let lock = lock(dir)?;
         let identity = match read(dir)? {
             Some(identity) if identity.role == role => identity,

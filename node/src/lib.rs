@@ -30,6 +30,7 @@ pub mod names;
 pub mod net;
 pub mod open_files;
 pub mod pem;
+pub mod printable;
 pub mod proxy;
 pub mod router_key;
 pub mod settings;

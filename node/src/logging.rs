@@ -4,9 +4,13 @@ use std::str::FromStr;
 use std::time::Duration;
 
 use serde::Deserialize;
+use tracing_subscriber::field::RecordFields;
+use tracing_subscriber::fmt::FormatFields;
+use tracing_subscriber::fmt::format::{DefaultFields, Writer};
 use tracing_subscriber::{EnvFilter, reload};
 
 use crate::live;
+use crate::printable::Escaping;
 
 /// An operation that delays a statement for at least this long is logged as slow, in every process.
 pub const SLOW_OPERATION_THRESHOLD: Duration = Duration::from_millis(250);
@@ -80,7 +84,7 @@ pub fn init_with_format(filter: Option<&str>, format: Format) {
     let lines = tracing_subscriber::fmt().with_env_filter(parsed).with_writer(std::io::stderr);
     let started = match format {
         Format::Text => {
-            let lines = lines.with_filter_reloading();
+            let lines = lines.fmt_fields(EscapedFields).with_filter_reloading();
             let handle = lines.reload_handle();
             lines.try_init().map(|()| offer(move |filter| handle.reload(filter)))
         }
@@ -95,6 +99,15 @@ pub fn init_with_format(filter: Option<&str>, format: Format) {
     }
     if let Some(error) = complaint {
         tracing::warn!(filter = %wanted, %error, "the log filter is not valid; using \"{DEFAULT_FILTER}\"");
+    }
+}
+
+/// Formats the message and the fields of a text line with their control characters escaped, so that an event is always one line.
+struct EscapedFields;
+
+impl<'w> FormatFields<'w> for EscapedFields {
+    fn format_fields<R: RecordFields>(&self, writer: Writer<'w>, fields: R) -> std::fmt::Result {
+        DefaultFields::new().format_fields(Writer::new(&mut Escaping(writer)), fields)
     }
 }
 
@@ -122,6 +135,18 @@ pub use self::init_with_format as init_as;
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[test]
+    fn a_message_cannot_forge_a_line() {
+        let mut file = tempfile::NamedTempFile::new().expect("a file");
+        let lines =
+            tracing_subscriber::fmt().fmt_fields(EscapedFields).with_writer(file.reopen().expect("opened"));
+        tracing::subscriber::with_default(lines.finish(), || {
+            tracing::warn!(user = %"a\nb", "{}", "first\n2026 ERROR second");
+        });
+        let text = std::io::read_to_string(file.as_file_mut()).expect("read");
+        assert!(text.ends_with("first\\n2026 ERROR second user=a\\nb\n"), "{text}");
+    }
 
     #[test]
     fn the_raft_library_is_heard_when_it_is_named() {

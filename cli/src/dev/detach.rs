@@ -26,7 +26,7 @@ pub(crate) async fn start(dir: &Path, layout: &Layout) -> Result<(), DevError> {
     let logs = dir.join("logs");
     let path = logs.join("supervisor.log");
     let io = |what, source| DevError::Io { what, path: path.clone(), source };
-    std::fs::create_dir_all(&logs).map_err(|source| io("create", source))?;
+    sextant_node::identity::create_private_dir(&logs).map_err(|source| io("create", source))?;
     let mut log = OpenOptions::new()
         .create(true)
         .append(true)

@@ -70,7 +70,7 @@ pub(crate) async fn run(
 ) -> Result<(), DevError> {
     for made in [Some(&dir.join("logs")), layout.archive.as_ref()].into_iter().flatten() {
         let io = |source| DevError::Io { what: "create", path: made.clone(), source };
-        std::fs::create_dir_all(made).map_err(io)?;
+        sextant_node::identity::create_private_dir(made).map_err(io)?;
     }
     check_ports(&layout).await?;
     scrape::write(dir, &layout, wishes.by_load)?;

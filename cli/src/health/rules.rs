@@ -76,7 +76,8 @@ fn old_transaction(volume: &Volume, limits: Limits) -> Option<Problem> {
     let oldest = volume.writer.as_ref()?.oldest_transaction.as_ref()?;
     let is_old = oldest.transaction_s >= limits.transaction_s as f64;
     is_old.then(|| {
-        let who = format!("volume \"{}\", session {} of user {}", volume.name, oldest.pid, oldest.user);
+        let user = oldest.user.as_ref().map(|user| format!(" of user {}", printable(user))).unwrap_or_default();
+        let who = format!("volume \"{}\", session {}{user}", volume.name, oldest.pid);
         let from = oldest.client.as_ref().map(|client| format!(" from {client}")).unwrap_or_default();
         let what = match oldest.locks {
             0 => format!("a transaction{from} is still open, now {}", oldest.state),
@@ -124,7 +125,7 @@ mod tests {
             let writer = report.volumes[0].writer.as_mut().expect("a writer");
             writer.oldest_transaction = Some(OldestTransaction {
                 pid: 7,
-                user: "ann".to_owned(),
+                user: Some("ann".to_owned()),
                 client: Some("10.0.0.9:4000".to_owned()),
                 state: "idle in transaction".to_owned(),
                 transaction_s,

@@ -16,7 +16,8 @@ use tokio::time::timeout;
 
 use super::StatusError;
 use super::report::{
-    ArchiveProblem, Disk, Leftover, Member, Node, Paused, PgStatus, Report, Segment, Space, Volume, Writer,
+    ArchiveProblem, Disk, Leftover, Member, Node, OldestTransaction, Paused, PgStatus, Report, Segment,
+    Space, Volume, Writer,
 };
 
 /// How long any one process may take to answer.
@@ -179,11 +180,25 @@ async fn ask_writer(info: &WriterInfo, silent_ms: Option<u64>) -> (Writer, BTree
         // Older engines omit these fields.
         open_to_all: detail["open_to_all"].as_str().map(str::to_owned),
         broken_definitions: serde_json::from_value(detail["broken_definitions"].clone()).unwrap_or_default(),
-        oldest_transaction: serde_json::from_value(detail["oldest_transaction"].clone()).ok(),
+        oldest_transaction: with_client(&detail["oldest_transaction"], &info.http).await,
         region_problem: detail["region"]["problem"].as_str().map(str::to_owned),
         error,
     };
     (writer, blocked.collect())
+}
+
+/// Parses the oldest transaction in an engine's `/health`, and adds its user and client if this host may read `/activity`.
+async fn with_client(oldest: &serde_json::Value, http: &str) -> Option<OldestTransaction> {
+    let mut oldest: OldestTransaction = serde_json::from_value(oldest.clone()).ok()?;
+    if oldest.user.is_none()
+        && let Ok(activity) = http_get::get_json_authenticated(http, "/activity", None, TIMEOUT).await
+        && let Some(session) =
+            activity["sessions"].as_array().into_iter().flatten().find(|one| one["pid"] == oldest.pid)
+    {
+        let text = |key: &str| session[key].as_str().map(str::to_owned);
+        (oldest.user, oldest.client) = (text("user"), text("client"));
+    }
+    Some(oldest)
 }
 
 /// Returns the standbys' `/health` details by HTTP address.

@@ -217,7 +217,8 @@ pub(crate) struct BrokenDefinition {
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
 pub(crate) struct OldestTransaction {
     pub(crate) pid: i64,
-    pub(crate) user: String,
+    /// The user name, if this host may read the engine's `/activity`.
+    pub(crate) user: Option<String>,
     /// The client's address.
     pub(crate) client: Option<String>,
     /// `active` or `idle in transaction`.

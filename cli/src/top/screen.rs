@@ -120,9 +120,8 @@ fn session_table(sessions: &[Session]) -> Table<'static> {
         // Line breaks and control characters in a statement would corrupt the display.
         let query =
             session.query.as_deref().unwrap_or_default().split_whitespace().collect::<Vec<_>>().join(" ");
-        let query: String = query.chars().filter(|c| !c.is_control()).collect();
         let open = session.transaction_s.map(|open| format!("{open:.1} s")).unwrap_or_default();
-        Row::new([
+        let cells = [
             session.pid.to_string(),
             session.user.clone(),
             session.client.clone().unwrap_or_default(),
@@ -131,7 +130,8 @@ fn session_table(sessions: &[Session]) -> Table<'static> {
             open,
             session.locks.to_string(),
             query,
-        ])
+        ];
+        Row::new(cells.map(|cell| crate::table::printable(&cell)))
     };
     let widths = [6, 10, 21, 19, 9, 9, 5].map(Constraint::Length).into_iter().chain([Constraint::Fill(1)]);
     Table::new(sessions.iter().map(row), widths).header(header([
