@@ -11,6 +11,7 @@ use hmac::{Hmac, KeyInit, Mac};
 use md5::Md5;
 use sha2::{Digest, Sha256};
 use subtle::ConstantTimeEq;
+use unicode_normalization::UnicodeNormalization as _;
 
 /// The PBKDF2 iteration count for new verifiers, like PostgreSQL's `scram_iterations`.
 pub const ITERATIONS: u32 = 4096;
@@ -123,12 +124,39 @@ impl Debug for Scram {
 impl Scram {
     fn new(password: &str, salt: Vec<u8>, iterations: u32) -> Scram {
         // As in PostgreSQL, a password that SASLprep rejects is used as raw bytes.
-        let prepared = stringprep::saslprep(password);
+        let prepared = saslprep(password);
         let password = prepared.as_deref().unwrap_or(password);
         let salted: Key = pbkdf2::pbkdf2_hmac_array::<Sha256, 32>(password.as_bytes(), &salt, iterations);
         let stored_key = hash(&hmac_sha256(&salted, &[b"Client Key"]));
         Scram { iterations, salt, stored_key, server_key: hmac_sha256(&salted, &[b"Server Key"]) }
     }
+}
+
+/// Applies SASLprep (RFC 4013) as libpq does, or returns `None` if it rejects the password. Unlike the RFC, libpq checks the
+/// characters before it normalizes them, and rejects an empty result.
+fn saslprep(password: &str) -> Option<String> {
+    use stringprep::tables;
+    let mapped: String = password
+        .chars()
+        .map(|c| if tables::non_ascii_space_character(c) { ' ' } else { c })
+        .filter(|c| !tables::commonly_mapped_to_nothing(*c))
+        .collect();
+    let prohibited = [
+        tables::ascii_control_character,
+        tables::non_ascii_control_character,
+        tables::private_use,
+        tables::non_character_code_point,
+        tables::inappropriate_for_plain_text,
+        tables::inappropriate_for_canonical_representation,
+        tables::change_display_properties_or_deprecated,
+        tables::tagging_character,
+        tables::unassigned_code_point,
+    ];
+    let is_right_to_left = mapped.starts_with(tables::bidi_r_or_al) && mapped.ends_with(tables::bidi_r_or_al);
+    let is_rejected = mapped.is_empty()
+        || prohibited.iter().any(|table| mapped.contains(table))
+        || mapped.contains(tables::bidi_r_or_al) && (!is_right_to_left || mapped.contains(tables::bidi_l));
+    (!is_rejected).then(|| mapped.nfkc().collect())
 }
 
 /// Computes SHA-256, which derives the SCRAM StoredKey from a ClientKey.
