@@ -4,6 +4,7 @@
 use std::alloc::{GlobalAlloc, Layout};
 
 use mimalloc::MiMalloc;
+use sextant_resources::CountingAllocator;
 
 /// mimalloc aligns a block according to its size, up to this many bytes.
 const NATURAL: usize = 16;
@@ -11,7 +12,7 @@ const NATURAL: usize = 16;
 struct Allocator;
 
 #[global_allocator]
-static ALLOCATOR: Allocator = Allocator;
+static ALLOCATOR: CountingAllocator<Allocator> = CountingAllocator(Allocator);
 
 // SAFETY: all blocks come from mimalloc, which frees and resizes plain and aligned blocks alike.
 unsafe impl GlobalAlloc for Allocator {
@@ -43,6 +44,16 @@ unsafe impl GlobalAlloc for Allocator {
         // SAFETY: as above.
         unsafe { MiMalloc.realloc(block, layout, size) }
     }
+}
+
+/// Makes mimalloc return freed memory to the operating system soon. With its default delay of a second, the memory of statements
+/// that have just failed would still count toward the process's cgroup limit when others take their place.
+pub(crate) fn purge_promptly() {
+    /// `mi_option_purge_delay` of `mimalloc.h`, for which the crate has no constant.
+    const PURGE_DELAY: libmimalloc_sys::mi_option_t = 15;
+    const MILLISECONDS: std::ffi::c_long = 20;
+    // SAFETY: the option exists, and no other thread has started yet.
+    unsafe { libmimalloc_sys::mi_option_set(PURGE_DELAY, MILLISECONDS) }
 }
 
 /// Returns unused memory to the operating system.

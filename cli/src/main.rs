@@ -307,11 +307,14 @@ fn main() -> ExitCode {
         Verb::Man(man) => report(manual::man(man)),
         Verb::Certs(verb) => report(certs::run(verb)),
         Verb::Bench(arguments) => report(bench(&arguments)),
-        Verb::Engine(options) => on(Builder::new_multi_thread(), |runtime| {
-            roles::prepare("engine");
-            usage::set_memory_release_hook(allocator::collect);
-            roles::exit(runtime.block_on(roles::engine::run(options)))
-        }),
+        Verb::Engine(options) => {
+            allocator::purge_promptly();
+            on(Builder::new_multi_thread(), |runtime| {
+                roles::prepare("engine");
+                usage::set_memory_release_hook(allocator::collect);
+                roles::exit(runtime.block_on(roles::engine::run(options)))
+            })
+        }
         Verb::Router(options) => on(Builder::new_multi_thread(), |runtime| {
             roles::prepare("router");
             roles::exit(runtime.block_on(roles::router::run(options)))

@@ -59,6 +59,10 @@ pub struct EngineConfig {
     /// `cache_bytes`.
     #[serde(default)]
     pub cache_bytes_min: Option<usize>,
+    /// The limit on the memory beside the page cache, in bytes. Statements that would exceed it fail. Default: 60 % of what the page
+    /// cache leaves of the host's or the cgroup's memory.
+    #[serde(default)]
+    pub memory_bytes_max: Option<usize>,
     /// The maximum number of processors that sessions may use. Default: all of the machine's.
     #[serde(default)]
     pub processors_max: Option<f64>,
@@ -201,6 +205,7 @@ impl EngineConfig {
             database: None,
             cache_bytes: default_cache_bytes(),
             cache_bytes_min: None,
+            memory_bytes_max: None,
             processors_max: None,
             processors_min: None,
             pause_after_s: None,

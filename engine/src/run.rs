@@ -111,6 +111,9 @@ async fn run_until(
     mut stop: BoxFuture<'static, ()>,
 ) -> Result<(), EngineError> {
     config.check().map_err(EngineError::Config)?;
+    let memory =
+        config.memory_bytes_max.unwrap_or_else(|| crate::capacity::memory::default_limit(config.cache_bytes));
+    sextant_resources::set_engine_limit(memory);
     let trail = Trail::new(&config.instance, config.audit);
     let authenticator = Authenticator::with_audit_trail(
         config.auth_file_paths(),

@@ -23,10 +23,13 @@ use crate::config::EngineConfig;
 const CACHE_SHARE: usize = 8;
 /// The maximum number of past versions of the database that can be open at once.
 const POINTS_MAX: usize = 16;
+/// The number of those that only superusers can open.
+const POINTS_RESERVED: usize = 4;
+/// The number of those that any other role can open.
+const POINTS_PER_ROLE_MAX: usize = 4;
 
 /// The seconds from the Unix epoch (1970) to PostgreSQL's epoch (2000).
 pub(crate) const EPOCH: i64 = 946_684_800;
-const WARNING: &str = "01000";
 const IO_ERROR: &str = "58030";
 const INSUFFICIENT_RESOURCES: &str = "53000";
 
@@ -41,7 +44,32 @@ pub(crate) struct TimeTravel {
     name: String,
     temp_dir: PathBuf,
     cache_bytes: usize,
-    open: Mutex<BTreeMap<Point, Weak<Database>>>,
+    open: Mutex<BTreeMap<Point, OpenPoint>>,
+}
+
+/// A past version of the database that sessions use.
+struct OpenPoint {
+    database: Weak<Database>,
+    /// The role that opened it, or `None` for a superuser.
+    role: Option<u32>,
+}
+
+/// Fails with 53000 if `role` may not open another point.
+fn check_room(open: &BTreeMap<Point, OpenPoint>, role: Option<u32>) -> SqlResult<()> {
+    let of_roles = || open.values().filter(|point| point.role.is_some());
+    let (whose, most) = match role {
+        _ if open.len() >= POINTS_MAX => ("", POINTS_MAX),
+        Some(_) if of_roles().filter(|point| point.role == role).count() >= POINTS_PER_ROLE_MAX => {
+            (" by this role", POINTS_PER_ROLE_MAX)
+        }
+        Some(_) if of_roles().count() >= POINTS_MAX - POINTS_RESERVED => {
+            (" by roles that are not superusers", POINTS_MAX - POINTS_RESERVED)
+        }
+        _ => return Ok(()),
+    };
+    let message = format!("too many different sextant.as_of times in use{whose} (the maximum is {most})");
+    Err(SqlError::new(INSUFFICIENT_RESOURCES, message)
+        .hint("End some of those sessions, or use the same time as one of them."))
 }
 
 impl TimeTravel {
@@ -58,8 +86,13 @@ impl TimeTravel {
         })
     }
 
-    /// Returns the database as of `micros` (Unix time in microseconds), and a warning if only an earlier state is known.
-    pub(crate) async fn at(&self, micros: u64) -> SqlResult<(Arc<Database>, Option<SqlError>)> {
+    /// Returns the database as of `micros` (Unix time in microseconds), and a warning if only an earlier state is known. `role` is
+    /// the session's login role, or `None` for a superuser.
+    pub(crate) async fn at(
+        &self,
+        micros: u64,
+        role: Option<u32>,
+    ) -> SqlResult<(Arc<Database>, Option<SqlError>)> {
         let Some(archive) = &self.archive else {
             return Err(SqlError::unsupported("sextant.as_of on this engine").hint(
                 "Set `archive` in the engine's configuration to the archive that the storage nodes use.",
@@ -81,22 +114,17 @@ impl TimeTravel {
         } = found.map_err(point_error)?;
         let warning = (time != Some(micros)).then(|| earlier_state_warning(time));
         let mut open = self.open.lock().await;
-        open.retain(|_, database| database.strong_count() > 0);
-        if let Some(known) = open.get(&(of, lsn)).and_then(Weak::upgrade) {
+        open.retain(|_, point| point.database.strong_count() > 0);
+        if let Some(known) = open.get(&(of, lsn)).and_then(|point| point.database.upgrade()) {
             return Ok((known, warning));
         }
-        if open.len() >= POINTS_MAX {
-            let message =
-                format!("too many different sextant.as_of times in use (the maximum is {POINTS_MAX})");
-            return Err(SqlError::new(INSUFFICIENT_RESOURCES, message)
-                .hint("End some of those sessions, or use the same time as one of them."));
-        }
+        check_room(&open, role)?;
         let (cluster, volume) = of;
         let origin = Origin { archive, cluster, volume, lsn, copying: BranchCopyMode::OnWrite };
         let store = point_in_time_store(PointInTimeReader::new(origin, about.geometry));
         let pool = BufferPool::new(store, self.cache_bytes).map_err(TxnError::from)?;
         let database = Database::open_replica(pool, self.temp_dir.clone(), lsn).await?;
-        open.insert((of, lsn), Arc::downgrade(&database));
+        open.insert((of, lsn), OpenPoint { database: Arc::downgrade(&database), role });
         Ok((database, warning))
     }
 }
@@ -104,7 +132,7 @@ impl TimeTravel {
 /// Returns the warning that the session sees the data as of `micros` instead of the requested time.
 fn earlier_state_warning(micros: Option<u64>) -> SqlError {
     let shown = micros.map_or_else(|| "an earlier time".to_owned(), timestamp_text);
-    SqlError::new(WARNING, format!("the session sees the data as of {shown}, without any later commits")).detail(
+    SqlError::new(sqlstate::WARNING, format!("the session sees the data as of {shown}, without any later commits")).detail(
         "The volume did not exist yet at the requested time, or that time is after the last archived commit of a dropped volume.",
     )
 }

@@ -80,6 +80,10 @@ pub(crate) struct Options {
     /// unused memory. Default: fixed at --cache-bytes
     #[arg(long, value_name = "BYTES")]
     cache_bytes_min: Option<usize>,
+    /// Limit on the memory beside the page cache, in bytes; statements that would exceed it fail. Default: 60 % of what the page
+    /// cache leaves of the host's or the cgroup's memory
+    #[arg(long, value_name = "BYTES")]
+    memory_bytes_max: Option<usize>,
     /// Maximum number of processors that sessions may use, such as 1.5. Default: all
     #[arg(long, value_name = "N")]
     processors_max: Option<f64>,
@@ -209,6 +213,7 @@ impl Options {
             database: self.database.or(file.database),
             cache_bytes: self.cache_bytes.or(file.cache_bytes).unwrap_or(defaults.cache_bytes),
             cache_bytes_min: self.cache_bytes_min.or(file.cache_bytes_min),
+            memory_bytes_max: self.memory_bytes_max.or(file.memory_bytes_max),
             processors_max: self.processors_max.or(file.processors_max),
             processors_min: self.processors_min.or(file.processors_min),
             pause_after_s: self.pause_after_s.or(file.pause_after_s),

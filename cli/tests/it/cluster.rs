@@ -308,6 +308,10 @@ impl StandaloneProcess {
         StandaloneProcess(command.spawn().expect("starts"))
     }
 
+    pub(crate) fn pid(&self) -> u32 {
+        self.0.id()
+    }
+
     /// Waits until the process exits on its own.
     pub(crate) fn ended(&mut self, max_wait: Duration) -> ExitStatus {
         wait(&mut self.0, max_wait)

@@ -35,6 +35,7 @@
 //! | [`configuration`] | exit code 2 for invalid configuration; host names as addresses |
 //! | [`copied_folders`] | starting a process on a copy of a live process's data folder |
 //! | [`bad_input`] | garbage on ports, unknown keys, other processes' folders, ports in use |
+//! | [`tenants`], [`large_calls`] | privileges in the past, memory limits, and the cancellation of every function |
 //! | [`cluster_tls`] | TLS within the cluster: untrusted peers, half-open connections, certificate rotation |
 //! | [`bench`] | every cluster benchmark runs to completion |
 //! | [`prewarm`] | cache prewarming after an engine crash or a change of writer |
@@ -62,6 +63,7 @@ mod faults;
 mod fire;
 mod healing;
 mod kept_data;
+mod large_calls;
 mod many_groups;
 mod members;
 mod observing;
@@ -80,5 +82,6 @@ mod routing;
 mod scaling;
 mod status;
 mod tails;
+mod tenants;
 mod upgrading;
 mod verify;

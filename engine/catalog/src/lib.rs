@@ -111,8 +111,8 @@ pub use privileges::acl::{Acl, AclChange, AclItem, INVALID_GRANT_OPERATION, PUBL
 pub use privileges::kinds::{AclObjectKind, PrivilegeSet};
 pub use privileges::ownership::DefaultAclKey;
 pub use privileges::role::{
-    BOOTSTRAP_SUPERUSER_OID, Membership, ROLE_PG_CHECKPOINT, ROLE_PG_DATABASE_OWNER, RoleInfo,
-    RoleSettingsKey,
+    BOOTSTRAP_SUPERUSER_OID, Membership, ROLE_PG_CHECKPOINT, ROLE_PG_DATABASE_OWNER,
+    ROLE_PG_READ_ALL_SETTINGS, RoleInfo, RoleSettingsKey,
 };
 use query_layer::QueryLayer;
 pub use races::{DependencyTarget, concurrent_ddl_error, is_concurrent_ddl};

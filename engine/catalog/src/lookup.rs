@@ -31,18 +31,50 @@ pub const TEMP_SCHEMA_PREFIX: &str = "pg_temp_";
 pub struct NameResolver<'a> {
     view: Option<&'a CatalogSnapshot>,
     path: &'a [String],
+    /// The role that needs USAGE on the schema of a name, if privileges are checked.
+    role: Option<u32>,
 }
 
 impl<'a> NameResolver<'a> {
     /// Creates a resolver. Without a snapshot, it finds no objects.
     #[must_use]
     pub fn new(view: Option<&'a CatalogSnapshot>, path: &'a [String]) -> NameResolver<'a> {
-        NameResolver { view, path }
+        NameResolver { view, path, role: None }
+    }
+
+    /// Returns a resolver that finds names only in the schemas on which `role` has USAGE.
+    #[must_use]
+    pub fn for_role(self, role: u32) -> NameResolver<'a> {
+        NameResolver { role: Some(role), ..self }
+    }
+
+    #[must_use]
+    pub fn catalog_snapshot(&self) -> Option<&'a CatalogSnapshot> {
+        self.view
+    }
+
+    fn may_use(&self, view: &CatalogSnapshot, schema: u32) -> bool {
+        self.role.is_none_or(|role| {
+            view.privileges_on(role, crate::ObjectAddress::Schema(schema))
+                .contains(crate::PrivilegeSet::USAGE)
+                || view.namespace_name(schema).is_none_or(|name| name.starts_with(crate::TEMP_SCHEMA_PREFIX))
+        })
+    }
+
+    /// Fails with 42501 if the name of an object is qualified with a schema that the role may not use.
+    fn check_schema_of(&self, view: &CatalogSnapshot, name: &str) -> SqlResult<()> {
+        let parts = split_qualified_name(name.split(['(', '[']).next().unwrap_or(name)).unwrap_or_default();
+        let schema = parts.iter().rev().nth(1).and_then(|schema| view.namespace(schema));
+        match schema.filter(|schema| *schema != PG_CATALOG && !self.may_use(view, *schema)) {
+            Some(schema) => Err(view.permission_denied(crate::ObjectAddress::Schema(schema))),
+            None => Ok(()),
+        }
     }
 
     /// Returns the schemas to search, starting with pg_catalog.
     fn namespaces(&self, view: &'a CatalogSnapshot) -> impl Iterator<Item = u32> {
-        std::iter::once(PG_CATALOG).chain(self.path.iter().filter_map(|schema| view.namespace(schema)))
+        let path = self.path.iter().filter_map(|schema| view.namespace(schema));
+        std::iter::once(PG_CATALOG).chain(path.filter(|schema| self.may_use(view, *schema)))
     }
 
     /// Whether the search path includes a schema.
@@ -443,6 +475,7 @@ impl TypeCatalog for NameResolver<'_> {
 
     fn object_named(&self, ty: SqlType, name: &str) -> SqlResult<u32> {
         let Some(view) = self.view else { return sextant_values::NoCatalog.object_named(ty, name) };
+        self.check_schema_of(view, name)?;
         match ty.oid {
             oids::REGCLASS => self.relation_named(view, name),
             oids::REGNAMESPACE => {

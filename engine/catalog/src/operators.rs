@@ -5,8 +5,8 @@
 //! without a table. `extension_operators.txt` has the operators of extensions in the same form, each followed by its extension.
 
 use std::collections::HashMap;
-use std::sync::LazyLock;
 
+use sextant_resources::Lazy;
 use sextant_values::SqlType;
 use sextant_values::functions::resolve::{Callable, ResolvedCall, resolve};
 
@@ -47,13 +47,13 @@ impl Callable for Operator {
 }
 
 /// The listed operators whose types are all supported.
-static ALL: LazyLock<Vec<Operator>> =
-    LazyLock::new(|| include_str!("operators.txt").lines().filter_map(read).collect());
+static ALL: Lazy<Vec<Operator>> =
+    Lazy::new(|| include_str!("operators.txt").lines().filter_map(read).collect());
 
-static OF_EXTENSIONS: LazyLock<Vec<Operator>> =
-    LazyLock::new(|| include_str!("extension_operators.txt").lines().filter_map(read).collect());
+static OF_EXTENSIONS: Lazy<Vec<Operator>> =
+    Lazy::new(|| include_str!("extension_operators.txt").lines().filter_map(read).collect());
 
-static BY_FUNCTION: LazyLock<HashMap<&'static str, Vec<&'static Operator>>> = LazyLock::new(|| {
+static BY_FUNCTION: Lazy<HashMap<&'static str, Vec<&'static Operator>>> = Lazy::new(|| {
     let mut by_function: HashMap<_, Vec<_>> = HashMap::new();
     ALL.iter().for_each(|operator| by_function.entry(operator.function_name).or_default().push(operator));
     by_function

@@ -313,7 +313,8 @@ impl<'a> MiniTxn<'a> {
         let Some(reservation) = log.take() else {
             return Err(StepInterruption::NeedLog(needed));
         };
-        let lsn = store.append(reservation, &mut self.buffers.redo, on_lsn);
+        let lsn =
+            sextant_resources::unattributed(|| store.append(reservation, &mut self.buffers.redo, on_lsn));
         self.apply();
         // Dropping `self` releases the latches, so all pages are changed before any of them can be read.
         Ok(lsn)

@@ -408,7 +408,7 @@ impl Notice {
     }
 
     pub fn warning(message: impl Into<String>) -> Notice {
-        Notice { severity: "WARNING", fields: SqlError::new("01000", message) }
+        Notice { severity: "WARNING", fields: SqlError::new(sextant_values::sqlstate::WARNING, message) }
     }
 
     pub fn already_exists(message: impl Into<String>) -> Notice {

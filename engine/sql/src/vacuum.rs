@@ -69,7 +69,7 @@ async fn run(
             let verb = tag.to_lowercase();
             let message =
                 format!("skipping \"{}\" --- only table or database owner can {verb} it", table.name);
-            let fields = SqlError::new(sqlstate::INSUFFICIENT_PRIVILEGE, message);
+            let fields = SqlError::new(sqlstate::WARNING, message);
             ctx.queue_notice(Notice { severity: "WARNING", fields });
             continue;
         }

@@ -9,6 +9,7 @@
 //! engine limits how many session threads run at a time.
 
 mod cgroup;
+pub(crate) mod memory;
 mod plan;
 
 use std::sync::{Arc, LazyLock};

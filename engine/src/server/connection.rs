@@ -19,7 +19,7 @@ use super::startup::{Opening, Parameters};
 use super::{Server, metrics, startup};
 use crate::audit::SessionAudit;
 use crate::auth::{Authenticated, LoginRequest, key_handoff};
-use crate::session::{Failure, Flow, Session, TerminationReason, codes, report};
+use crate::session::{Failure, Flow, Session, TerminationReason, accounted, codes, printable_ascii, report};
 use crate::wire::{Frame, Wire, WireError, backend};
 
 /// The maximum message size before authentication, which limits the memory that an unauthenticated client can use.
@@ -142,7 +142,8 @@ async fn session(wire: Wire, came: Arrival, server: &Arc<Server>, parameters: Pa
     let Some((mut wire, admitted)) = log_in(wire, from, server, &parameters).await else { return };
     let Authenticated { login, client_key } = admitted;
     let peer = from.client;
-    let named = |(name, value): &(String, String)| (name == "application_name").then(|| value.clone());
+    let named =
+        |(name, value): &(String, String)| (name == "application_name").then(|| printable_ascii(value));
     let client = Client {
         user: parameters.user.clone(),
         database: parameters.database.clone(),
@@ -187,10 +188,12 @@ async fn session(wire: Wire, came: Arrival, server: &Arc<Server>, parameters: Pa
         end(wire, peer, failure).await;
         return;
     }
+    session.warn_if_unlisted(&mut wire);
     session.write_startup_response(&mut wire.out);
     session.configure_connection(&mut wire);
+    let account = session.account();
     let conversation = waits::track_wait_times(converse(&mut session, &database, &mut wire, &ticket));
-    let result = statement::with_statement_ids(conversation).await;
+    let result = accounted(account, statement::with_statement_ids(conversation)).await;
     session.close();
     session.drop_temporary_tables().await;
     drop(database);
@@ -199,6 +202,7 @@ async fn session(wire: Wire, came: Arrival, server: &Arc<Server>, parameters: Pa
         Ok(()) => wire.close().await,
         Err(failure) => end(wire, peer, failure).await,
     }
+    session.wait_for_abandoned_call().await;
 }
 
 /// Opens the requested database, unless the session is terminated first.
@@ -235,7 +239,7 @@ fn open(
         session.enable_time_travel(Arc::clone(time_travel));
     }
     if let Some(limit) = server.limits.log_min_duration {
-        session.apply_startup_setting("log_min_duration_statement", &format!("{}ms", limit.as_millis()))?;
+        session.apply_server_default("log_min_duration_statement", &format!("{}ms", limit.as_millis()))?;
     }
     if server.authenticator.tls().is_some() {
         session.set_server_setting("ssl", "on");
@@ -338,6 +342,7 @@ fn count(wire: &mut Wire) {
 async fn end(mut wire: Wire, peer: SocketAddr, failure: Failure) {
     let error = match failure {
         Failure::Sql(error) | Failure::Fatal(error) => error,
+        Failure::Wire(WireError::OutOfMemory(error)) => error,
         Failure::Wire(WireError::Io(error)) => {
             tracing::debug!(%peer, "connection lost: {error}");
             return;

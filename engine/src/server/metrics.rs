@@ -40,12 +40,33 @@ pub(super) static TRANSACTION_SECONDS: LazyLock<Gauge> = LazyLock::new(|| {
     .expect("registered once")
 });
 
+pub(super) static MEMORY: LazyLock<Gauge> = LazyLock::new(|| {
+    register_gauge!("sextant_sql_memory_bytes", "Memory that the engine has allocated beside its page cache")
+        .expect("registered once")
+});
+
+pub(super) static MEMORY_LIMIT: LazyLock<Gauge> = LazyLock::new(|| {
+    register_gauge!(
+        "sextant_sql_memory_limit_bytes",
+        "The limit on sextant_sql_memory_bytes (memory_bytes_max)"
+    )
+    .expect("registered once")
+});
+
+pub(super) static ABANDONED_CALLS: LazyLock<Gauge> = LazyLock::new(|| {
+    register_gauge!(
+        "sextant_sql_abandoned_calls",
+        "Function calls that still run although their statements were cancelled"
+    )
+    .expect("registered once")
+});
+
 /// Registers the metrics, so that they are exported from startup, even on a standby.
 pub(crate) fn register() {
     for gauge in [&CONNECTIONS, &IDLE_WITH_LOCKS] {
         LazyLock::force(gauge);
     }
-    for gauge in [&IDLE_WITH_LOCKS_SECONDS, &TRANSACTION_SECONDS] {
+    for gauge in [&IDLE_WITH_LOCKS_SECONDS, &TRANSACTION_SECONDS, &MEMORY, &MEMORY_LIMIT, &ABANDONED_CALLS] {
         LazyLock::force(gauge);
     }
     for counter in [&PROTOCOL_ERRORS, &BYTES_IN, &BYTES_OUT] {

@@ -196,6 +196,9 @@ impl Registry {
         metrics::IDLE_WITH_LOCKS.set(idle);
         metrics::IDLE_WITH_LOCKS_SECONDS.set(idle_longest.as_secs_f64());
         metrics::TRANSACTION_SECONDS.set(open_longest.as_secs_f64());
+        metrics::MEMORY.set(sextant_resources::heap_bytes() as f64);
+        metrics::MEMORY_LIMIT.set(sextant_resources::engine_limit() as f64);
+        metrics::ABANDONED_CALLS.set(sextant_resources::abandoned_calls() as f64);
     }
 
     /// Returns the number of open sessions.

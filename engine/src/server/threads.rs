@@ -6,6 +6,9 @@
 //! Sessions share a thread in [time slices](sextant_tables::yielding) of one millisecond, which is long compared with a point select.
 //! So a session whose statement exhausts [`TURNS_AT_HOME`] slices in a row moves to a second set of threads for long-running work,
 //! and moves back after its next short statement. The [`Gate`] limits how many of all these threads run at once.
+//!
+//! Each runtime is a multi-thread runtime with one worker, because only that kind can move its tasks to a new thread. A session
+//! makes it do so during a long function call, which cannot yield.
 
 use std::future::{Future, poll_fn};
 use std::pin::Pin;
@@ -17,8 +20,7 @@ use std::time::Duration;
 
 use sextant_tables::yielding;
 use tokio::net::TcpStream;
-use tokio::runtime::{Builder, Handle};
-use tokio::sync::oneshot;
+use tokio::runtime::{Builder, Handle, Runtime};
 
 use super::gate::{Gate, Pass};
 use super::polling::Poller;
@@ -32,8 +34,16 @@ pub(super) struct Threads {
     homes: Vec<Thread>,
     for_long_work: Arc<[Thread]>,
     gate: Arc<Gate>,
-    /// Dropping these senders stops the threads.
-    _lives: Vec<oneshot::Sender<()>>,
+    _lives: Vec<OwnedRuntime>,
+}
+
+/// A runtime that is stopped on drop, without waiting for spill file I/O that may still be in flight.
+struct OwnedRuntime(Option<Runtime>);
+
+impl Drop for OwnedRuntime {
+    fn drop(&mut self) {
+        self.0.take().into_iter().for_each(Runtime::shutdown_background);
+    }
 }
 
 #[derive(Clone)]
@@ -98,15 +108,15 @@ impl Threads {
 }
 
 impl Thread {
-    fn start(
-        name: String,
-        gate: &Arc<Gate>,
-        lives: &mut Vec<oneshot::Sender<()>>,
-    ) -> std::io::Result<Thread> {
+    fn start(name: String, gate: &Arc<Gate>, lives: &mut Vec<OwnedRuntime>) -> std::io::Result<Thread> {
         let (poller, pass) = (Arc::new(Poller::default()), Arc::new(Pass::new(gate)));
         let (before, after, task) = (Arc::clone(&poller), Arc::clone(&poller), Arc::clone(&poller));
         let given_back = Arc::clone(&pass);
-        let runtime = Builder::new_current_thread()
+        let runtime = Builder::new_multi_thread()
+            .worker_threads(1)
+            .thread_name(name)
+            .thread_stack_size(sextant_sql::STACK_BYTES)
+            .on_thread_stop(sextant_resources::flush_thread)
             .enable_all()
             .on_thread_park(move || {
                 given_back.give_back();
@@ -115,17 +125,8 @@ impl Thread {
             .on_thread_unpark(move || after.after_sleep())
             .build()?;
         let handle = runtime.handle().clone();
-        let (live, ended) = oneshot::channel::<()>();
-        let thread = std::thread::Builder::new().name(name);
-        thread.stack_size(sextant_sql::STACK_BYTES).spawn(move || {
-            // Spawn a task instead of using `block_on`, because waking the `block_on` future needs a system call.
-            runtime.spawn(async move { task.run().await });
-            // `block_on` returns when `Threads` is dropped, which closes the `ended` channel.
-            let _ = runtime.block_on(ended);
-            // Do not wait for spill file I/O that may still be in flight.
-            runtime.shutdown_background();
-        })?;
-        lives.push(live);
+        runtime.spawn(async move { task.run().await });
+        lives.push(OwnedRuntime(Some(runtime)));
         Ok(Thread { runtime: handle, poller, pass, sessions: Arc::default() })
     }
 }

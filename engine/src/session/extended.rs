@@ -74,6 +74,9 @@ impl Session {
             Some(statement) if self.lock_cached(&statement, wire).await? => statement,
             _ => Box::pin(self.parse_anew(text, declared, wire)).await?,
         };
+        if !name.is_empty() {
+            sextant_resources::check_memory(0).map_err(SqlError::from)?;
+        }
         self.statements.list(name, text, &statement, false);
         self.statements.put(name, statement);
         backend::parse_complete(&mut wire.out);

@@ -1,7 +1,8 @@
-//! Interrupts a statement on timeout, cancellation, engine shutdown or client disconnect.
+//! Interrupts a statement on timeout, cancellation, lack of memory, engine shutdown or client disconnect.
 //!
 //! A statement is stopped by dropping its future at an await point. CPU-bound work yields every millisecond
-//! ([`sextant_tables::yielding`]), so a statement can be stopped anywhere.
+//! ([`sextant_tables::yielding`]), so a statement can be stopped anywhere. Code that cannot yield is stopped by
+//! [`sextant_resources`].
 //!
 //! Invariants: a commit's outcome is reported truthfully. If its record is not in the log yet, it is rolled back and reported as
 //! failed. Otherwise the session waits briefly for it to become durable and reports success, or reports an unknown outcome
@@ -10,16 +11,19 @@
 use std::future::{Future, poll_fn};
 use std::pin::{Pin, pin};
 use std::sync::Arc;
-use std::task::Poll;
+use std::task::{Context, Poll, ready};
 use std::time::Duration;
 
+use parking_lot::Mutex;
 use sextant_redo::Lsn;
+use sextant_resources::Account;
 use sextant_tables::txn::{Transaction, poll_with_commit_lsn};
 use sextant_values::{SqlError, SqlResult, sqlstate};
 use sextant_volume::LogStore;
 use tokio::task::unconstrained;
 use tokio::time::Instant;
 
+use super::resources::SessionHost;
 use super::{Interrupt, TerminationReason, codes};
 use crate::wire::Wire;
 
@@ -36,9 +40,48 @@ enum AfterCommit {
     Finish,
 }
 
+/// What a waiting statement does with its client's connection.
+pub(super) enum Client<'a> {
+    Ignored,
+    /// The connection is checked for a disconnect.
+    Watched(&'a Wire),
+    /// The connection is also sent the notices that this function writes to it. The function returns whether there were any.
+    Notified(&'a mut Wire, &'a (dyn Fn(&mut Wire) -> bool + Sync)),
+}
+
+impl Client<'_> {
+    fn is_closed(&self, cx: &mut Context<'_>) -> bool {
+        let wire = match self {
+            Client::Ignored => return false,
+            Client::Watched(wire) => *wire,
+            Client::Notified(wire, _) => &**wire,
+        };
+        pin!(wire.is_closed()).poll(cx) == Poll::Ready(true)
+    }
+
+    /// Sends the queued notices as far as that needs no wait, because the statement may hold what other sessions need. `is_sending`
+    /// tells whether some are still in the write buffer. Returns false if the connection has failed.
+    fn send_notices(&mut self, is_sending: &mut bool, cx: &mut Context<'_>) -> bool {
+        let Client::Notified(wire, write) = self else { return true };
+        while *is_sending || write(wire) {
+            match pin!(wire.flush()).poll(cx) {
+                Poll::Ready(Ok(())) => *is_sending = false,
+                Poll::Ready(Err(_)) => return false,
+                Poll::Pending => {
+                    *is_sending = true;
+                    break;
+                }
+            }
+        }
+        true
+    }
+}
+
 /// A session's statement timeout and interrupt handling.
 pub(super) struct Guard {
     interrupt: Arc<Interrupt>,
+    host: Arc<SessionHost>,
+    account: Arc<Account>,
     /// The log store to which commit records are written.
     store: Arc<dyn LogStore>,
     /// The deadline of the running statement.
@@ -49,7 +92,23 @@ pub(super) struct Guard {
 
 impl Guard {
     pub(super) fn new(interrupt: Arc<Interrupt>, store: Arc<dyn LogStore>) -> Guard {
-        Guard { interrupt, store, deadline: None, client_check: None }
+        let host = Arc::new(SessionHost { interrupt: interrupt.clone(), deadline: Mutex::new(None) });
+        Guard {
+            interrupt,
+            account: Account::new(host.clone()),
+            host,
+            store,
+            deadline: None,
+            client_check: None,
+        }
+    }
+
+    pub(super) fn interrupt(&self) -> &Arc<Interrupt> {
+        &self.interrupt
+    }
+
+    pub(super) fn account(&self) -> &Arc<Account> {
+        &self.account
     }
 
     /// Discards a cancel request that arrived before the current message.
@@ -59,7 +118,11 @@ impl Guard {
 
     /// Starts the timeout `limit` for a new statement.
     pub(super) fn start(&mut self, limit: Option<Duration>, client_check: Option<Duration>) {
-        self.deadline = limit.map(|limit| Instant::now() + limit);
+        if limit.is_some() || self.deadline.is_some() {
+            self.deadline = limit.map(|limit| Instant::now() + limit);
+            *self.host.deadline.lock() = self.deadline;
+        }
+        self.account.begin_statement();
         self.client_check = client_check;
     }
 
@@ -89,7 +152,16 @@ impl Guard {
         client: &Wire,
         work: Pin<&mut impl Future<Output = SqlResult<T>>>,
     ) -> SqlResult<T> {
-        self.run_beside(Some(client), work, AfterCommit::Stop).await
+        self.run_for(Client::Watched(client), work).await
+    }
+
+    /// Like `run`, with a choice of what to do with the connection meanwhile.
+    pub(super) fn run_for<T>(
+        &self,
+        client: Client<'_>,
+        work: Pin<&mut impl Future<Output = SqlResult<T>>>,
+    ) -> impl Future<Output = SqlResult<T>> {
+        self.run_beside(client, work, AfterCommit::Stop)
     }
 
     /// Like `run`, but for a statement that ends by committing its own transaction, such as CREATE DATABASE.
@@ -98,7 +170,7 @@ impl Guard {
         client: &Wire,
         work: Pin<&mut impl Future<Output = SqlResult<T>>>,
     ) -> SqlResult<T> {
-        self.run_beside(Some(client), work, AfterCommit::Finish).await
+        self.run_beside(Client::Watched(client), work, AfterCommit::Finish).await
     }
 
     /// Like `run`, but without checking the connection, for work that is short or detects a disconnect itself.
@@ -106,24 +178,38 @@ impl Guard {
         &self,
         work: Pin<&mut impl Future<Output = SqlResult<T>>>,
     ) -> SqlResult<T> {
-        self.run_beside(None, work, AfterCommit::Stop).await
+        self.run_beside(Client::Ignored, work, AfterCommit::Stop).await
     }
 
     async fn run_beside<T>(
         &self,
-        client: Option<&Wire>,
+        mut client: Client<'_>,
         mut work: Pin<&mut impl Future<Output = SqlResult<T>>>,
         after: AfterCommit,
     ) -> SqlResult<T> {
         // Most work completes on the first poll, so the interrupt future is created lazily.
-        let mut stopped = None;
+        let (mut stopped, mut is_sending) = (None, false);
         let ran = poll_fn(|cx| {
             let (poll, commit) = poll_with_commit_lsn(work.as_mut(), cx);
             if let Poll::Ready(result) = poll {
                 return Poll::Ready(Ok(result));
             }
-            let stopped = stopped.get_or_insert_with(|| Box::pin(unconstrained(self.stopped(client))));
-            stopped.as_mut().poll(cx).map(|error| Err((error, commit)))
+            if let (None, Err(stop)) = (commit, sextant_resources::check_memory(0)) {
+                return Poll::Ready(Err((stop.into(), None)));
+            }
+            if !client.send_notices(&mut is_sending, cx) {
+                self.interrupt.terminate(TerminationReason::Gone);
+            }
+            loop {
+                let wait = stopped.get_or_insert_with(|| Box::pin(unconstrained(self.stopped())));
+                if let Some(error) = ready!(wait.as_mut().poll(cx)) {
+                    return Poll::Ready(Err((error, commit)));
+                }
+                stopped = None;
+                if client.is_closed(cx) {
+                    self.interrupt.terminate(TerminationReason::Gone);
+                }
+            }
         });
         match ran.await {
             Ok(result) => result,
@@ -187,22 +273,14 @@ impl Guard {
         }
     }
 
-    /// Waits until the statement must stop. Must be polled outside Tokio's cooperative scheduling budget, which the statement may
-    /// have exhausted.
-    async fn stopped(&self, client: Option<&Wire>) -> SqlError {
-        loop {
-            let look = client.and(self.client_check).map(|every| Instant::now() + every);
-            tokio::select! {
-                biased;
-                error = self.interrupt.wait_for_statement_interrupt() => return error,
-                () = until(self.deadline) => return timed_out(),
-                () = until(look) => {}
-            }
-            if let Some(client) = client
-                && client.is_closed().await
-            {
-                self.interrupt.terminate(TerminationReason::Gone);
-            }
+    /// Waits until the statement must stop, or returns `None` when it is time to check the connection. Must be polled outside
+    /// Tokio's cooperative scheduling budget, which the statement may have exhausted.
+    async fn stopped(&self) -> Option<SqlError> {
+        tokio::select! {
+            biased;
+            error = self.interrupt.wait_for_statement_interrupt() => Some(error),
+            () = until(self.deadline) => Some(timed_out()),
+            () = until(self.client_check.map(|every| Instant::now() + every)) => None,
         }
     }
 }

@@ -49,6 +49,11 @@ impl TerminationReason {
         matches!(self, TerminationReason::Drain | TerminationReason::Leave | TerminationReason::HandOver)
     }
 
+    /// Whether the whole engine stops serving, and not only this session.
+    pub(super) fn stops_engine(self) -> bool {
+        !matches!(self, TerminationReason::Gone | TerminationReason::Terminate)
+    }
+
     /// Returns the error to send to the client.
     #[must_use]
     pub fn error(self) -> SqlError {

@@ -12,7 +12,7 @@
 //! | `channels` | LISTEN and NOTIFY |
 //! | `encoding`, `binary_text` | client encodings other than UTF-8 |
 //! | `plans` | the plan cache, keyed by statement text |
-//! | `guard`, `interrupt` | timeouts and cancellation |
+//! | `guard`, `interrupt`, `resources` | timeouts, cancellation and memory limits |
 //! | `report`, `codes`, `metrics` | errors, SQLSTATEs, counters |
 //! | `slow`, `audit` | the slow statement log and auditing |
 //! | `consistency` | waits for commits before reading on a replica |
@@ -42,6 +42,7 @@ mod metrics;
 mod plans;
 mod portal;
 pub mod report;
+mod resources;
 mod routed;
 mod rows;
 mod run;
@@ -66,9 +67,11 @@ pub(crate) use metrics::register as register_metrics;
 use plans::Plans;
 use portal::{Portals, Statements};
 pub use report::Failure;
+pub(crate) use resources::accounted;
 use routed::Routed;
 use run::DerivedSettings;
 use settings::SharedSettings;
+pub(crate) use settings::printable_ascii;
 pub use settings::{SERVER_VERSION, Settings};
 use sextant_sql::{AuditTrail, CopyEncoding, Database, LoginInfo, SessionContext, Sessions};
 use sextant_tables::txn::Transaction;
@@ -192,8 +195,13 @@ impl Session {
         settings.set_server_setting("is_superuser", if login.superuser { "on" } else { "off" });
         drop(settings);
         for (name, value) in &login.settings {
+            // The privilege for a superuser-only setting was checked when it was stored.
+            let applied = match self.context.is_superuser_only(name) {
+                true => self.apply_server_default(name, value),
+                false => self.apply_startup_setting(name, value),
+            };
             // A stored setting may have become invalid. The session then starts without it.
-            if let Err(error) = self.apply_startup_setting(name, value) {
+            if let Err(error) = applied {
                 tracing::warn!(role = login.name, setting = name, %error, "ignoring an invalid role setting");
             }
         }
@@ -243,7 +251,26 @@ impl Session {
     /// 42704, 22023 or 55P02, in which case the session is refused.
     pub fn apply_startup_setting(&mut self, name: &str, value: &str) -> SqlResult<()> {
         self.check_role_setting(name, value)?;
+        self.apply_server_default(name, value)
+    }
+
+    /// Sets the initial value of a setting without checking the privileges of the session's role.
+    pub(crate) fn apply_server_default(&mut self, name: &str, value: &str) -> SqlResult<()> {
         self.settings.lock().apply_startup_setting(name, value)
+    }
+
+    /// Warns a client whose user name is no role that it is a superuser.
+    pub(crate) fn warn_if_unlisted(&mut self, wire: &mut Wire) {
+        self.refresh();
+        let session = self.context.session();
+        // A replica of a writer that stores no roles lists none, not even the bootstrap superuser.
+        if session.is_unlisted && self.db.catalog.view(None).roles().next().is_some() {
+            let message = format!("role \"{}\" does not exist, so this session is a superuser", session.user);
+            let warning = SqlError::new(sqlstate::WARNING, message)
+                .detail("Authentication is not configured, so any user name is accepted.")
+                .hint("Create the role, or set a password for a superuser to turn authentication on.");
+            self.notify("WARNING", &warning, wire);
+        }
     }
 
     /// If `setting` is `role` or `session_authorization`, checks that the session may assume that role.
@@ -412,12 +439,14 @@ impl Session {
     /// Prepares for a new request: clears a stale cancel request, applies changed settings and starts the timeout.
     fn begin_request(&mut self) {
         self.guard.forget_cancel();
+        self.settle_memory();
         self.refresh();
         self.restart_statement_timeout();
     }
 
     /// Restarts `statement_timeout`, which applies separately to each statement of a query string.
     fn restart_statement_timeout(&mut self) {
+        self.follow_present();
         self.guard.start(self.derived.statement_timeout, self.derived.client_check);
     }
 
@@ -450,6 +479,8 @@ impl Session {
     /// Sends the error to the client and fails the transaction.
     fn send_error(&mut self, error: &SqlError, wire: &mut Wire) -> Result<(), Failure> {
         self.fail();
+        let cause = error.is_unspecified_interrupt().then(|| self.guard.check().err()).flatten();
+        let error = cause.as_ref().unwrap_or(error);
         // Drivers report the last error before ReadyForQuery. So after a commit with an unknown outcome, termination is postponed
         // until ReadyForQuery is sent.
         let is_unknown = error.sqlstate == codes::TRANSACTION_RESOLUTION_UNKNOWN;

@@ -231,6 +231,11 @@ impl Portals {
         found.ok_or_else(|| Portals::missing(name))
     }
 
+    /// Whether any named portal or cursor is open.
+    pub(super) fn has_named(&self) -> bool {
+        !self.named.is_empty()
+    }
+
     /// Whether the unnamed portal is bound but has not started.
     pub(super) fn is_unnamed_ready(&self) -> bool {
         matches!(self.unnamed, Some(Portal { progress: Progress::Ready(_), .. }))

@@ -34,6 +34,9 @@ pub fn write_notice(out: &mut BytesMut, severity: &str, notice: &SqlError) {
     write(out, b'N', severity, notice);
 }
 
+/// An error may quote a value of any size, so each of its fields is cut off at this length.
+const ERROR_FIELD_BYTES_MAX: usize = 1 << 20;
+
 fn write(out: &mut BytesMut, tag: u8, severity: &str, error: &SqlError) {
     let position = error.position.map(|at| at.to_string());
     let fields = [
@@ -52,7 +55,10 @@ fn write(out: &mut BytesMut, tag: u8, severity: &str, error: &SqlError) {
         (b'n', error.constraint.as_deref()),
         (b'R', error.routine.as_deref()),
     ];
-    let present = fields.into_iter().filter_map(|(code, text)| Some((code, text?)));
+    let bytes_max = if tag == b'E' { ERROR_FIELD_BYTES_MAX } else { usize::MAX };
+    let present = fields
+        .into_iter()
+        .filter_map(|(code, text)| Some((code, &text?[..text?.floor_char_boundary(bytes_max)])));
     backend::error_or_notice_response(out, tag, present);
 }
 

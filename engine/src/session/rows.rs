@@ -1,6 +1,7 @@
 //! Writes RowDescription and DataRow messages directly into the write buffer.
 
 use bytes::{BufMut, BytesMut};
+use sextant_resources::{checkpoint, interruptible};
 use sextant_sql::{Column, CopyEncoding};
 use sextant_values::{Datum, FormatContext, SqlError, SqlResult, oids};
 
@@ -89,7 +90,7 @@ pub(super) fn write(
     formats: &Formats,
     how: (&FormatContext<'_>, CopyEncoding),
 ) -> SqlResult<()> {
-    try_message(out, b'D', |out| put_values(out, row, columns, formats, how))
+    try_message(out, b'D', |out| interruptible(|| put_values(out, row, columns, formats, how))?)
 }
 
 /// Appends the row's column count, then each value preceded by its length.
@@ -102,6 +103,7 @@ pub(super) fn put_values(
 ) -> SqlResult<()> {
     out.put_u16(row.len() as u16);
     for (n, (datum, column)) in row.iter().zip(columns).enumerate() {
+        checkpoint();
         put_value(out, (datum, column.ty), formats.binary(n), how)?;
     }
     Ok(())

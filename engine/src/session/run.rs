@@ -11,6 +11,7 @@ use sextant_values::{Datum, FormatSettings, SqlError, SqlResult, sqlstate};
 
 use super::block::State;
 use super::consistency::Consistency;
+use super::guard::Client;
 use super::portal::{Portal, Progress, Running, Statement};
 use super::slow::Part;
 use super::{Failure, Session, metrics, report, rows};
@@ -77,6 +78,19 @@ impl DerivedSettings {
         }
     }
 
+    /// Writes a notice and returns true, unless `client_min_messages` suppresses it.
+    fn write_notice(&self, severity: &str, notice: &SqlError, wire: &mut Wire) -> bool {
+        let wanted = match severity {
+            "INFO" => true,
+            "WARNING" => self.warnings,
+            _ => self.notices,
+        };
+        if wanted {
+            report::write_notice(&mut wire.out, severity, notice);
+        }
+        wanted
+    }
+
     /// Parses a client's query string into statements.
     pub(super) fn parse(&self, text: &str) -> SqlResult<Vec<ParsedStatement>> {
         if self.backslashes { sextant_sql::parse_with_backslashes(text) } else { sextant_sql::parse(text) }
@@ -92,6 +106,7 @@ impl Session {
         }
         self.settings_in_context = settings.generation();
         self.derived = DerivedSettings::of(&settings);
+        self.guard.account().set_limits(super::resources::limits(&settings));
         self.activity.set_application(settings.get("application_name"));
         self.stopwatch.limit = settings.duration_threshold("log_min_duration_statement");
         if self.block.txn.is_some() && settings.get("transaction_read_only") == "on" {
@@ -117,6 +132,7 @@ impl Session {
             self.context.record_statement_start_time();
         }
         self.ensure_transaction()?;
+        self.guard.account().forget_quick_calls();
         if self.read_only()
             && (self.db.is_replica() || !plan.is_some_and(PreparedPlan::modifies_only_temporary_tables))
         {
@@ -234,11 +250,31 @@ impl Session {
 
     /// Pulls the next batch of rows, and returns false at the end. Yields regularly, even if all pages are cached.
     pub(super) async fn pull(&mut self, running: &mut Running, wire: &Wire) -> SqlResult<bool> {
+        self.pull_for(running, Connection::Shared(wire)).await
+    }
+
+    async fn pull_for(&mut self, running: &mut Running, client: Connection<'_>) -> SqlResult<bool> {
         yielding::yield_if_due_amortized().await;
         self.guard.check()?;
         let txn = self.block.txn.as_mut().ok_or_else(no_transaction)?;
         let work = pin!(running.execution.next_batch(txn));
-        match self.guard.run(wire, work).await? {
+        let (context, derived) = (&self.context, &self.derived);
+        let write_notices = |wire: &mut Wire| {
+            let notices = context.take_notices();
+            notices
+                .iter()
+                .filter(|notice| derived.write_notice(notice.severity, &notice.fields, wire))
+                .count()
+                > 0
+        };
+        let client = match client {
+            Connection::Shared(wire) => Client::Watched(wire),
+            Connection::Exclusive(wire) => Client::Notified(wire, &write_notices),
+        };
+        context.set_streams_notices(matches!(client, Client::Notified(..)));
+        let batch = self.guard.run_for(client, work).await;
+        context.set_streams_notices(false);
+        match batch? {
             Some(batch) => {
                 running.batch = batch;
                 running.next = 0;
@@ -299,7 +335,8 @@ impl Session {
     ) -> Result<Sent, Failure> {
         portal.sent = 0;
         loop {
-            while running.next < running.batch.len() {
+            // The rows of a batch may share one large value, so the buffer is also flushed between them.
+            while running.next < running.batch.len() && !wire.needs_flush() {
                 let row = running.batch.row(running.next);
                 let formatting = running.execution.formatting();
                 let how = (&formatting, self.derived.encoding);
@@ -314,7 +351,12 @@ impl Session {
             let start = self.stopwatch.start();
             self.guard.send_if_full(wire).await?;
             self.stopwatch.count(Part::Client, start);
-            if running.execution.is_exhausted() || !self.pull(running, wire).await? {
+            if running.next < running.batch.len() {
+                yielding::yield_if_due().await;
+                self.guard.check()?;
+            } else if running.execution.is_exhausted()
+                || !self.pull_for(running, Connection::Exclusive(wire)).await?
+            {
                 return Ok(Sent::All);
             }
         }
@@ -336,15 +378,14 @@ impl Session {
 
     /// Sends a notice if `client_min_messages` allows its severity. INFO is always sent.
     pub(super) fn notify(&self, severity: &str, notice: &SqlError, wire: &mut Wire) {
-        let wanted = match severity {
-            "INFO" => true,
-            "WARNING" => self.derived.warnings,
-            _ => self.derived.notices,
-        };
-        if wanted {
-            report::write_notice(&mut wire.out, severity, notice);
-        }
+        self.derived.write_notice(severity, notice, wire);
     }
+}
+
+/// A statement's access to its connection. With exclusive access, it sends its notices as they arise.
+enum Connection<'a> {
+    Shared(&'a Wire),
+    Exclusive(&'a mut Wire),
 }
 
 enum Sent {

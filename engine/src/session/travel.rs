@@ -1,5 +1,5 @@
 //! Time travel: after `SET sextant.as_of = 'TIME'`, the session sees a read-only view of the database as of that time. RESET
-//! returns it to the present.
+//! returns it to the present. The roles and privileges of the present decide what it may read.
 
 use std::sync::Arc;
 
@@ -86,12 +86,17 @@ impl Session {
         let Some(time_travel) = self.travel.time_travel.clone() else {
             return Err(SqlError::unsupported(format!("{AS_OF} on this engine")).into());
         };
-        let (name, superuser) = {
-            let session = self.context.session();
-            (session.database.clone(), self.settings.lock().get("is_superuser") == "on")
-        };
-        let (database, warning) = time_travel.at(micros).await?;
+        let present = self.travel.home.as_ref().unwrap_or(&self.db).catalog.view(None);
+        let (name, login_role) = (self.context.session().database.clone(), self.context.session().login_role);
+        let superuser = present.is_superuser(login_role);
+        let (database, warning) = time_travel.at(micros, (!superuser).then_some(login_role)).await?;
         let entered = database.connect(&name, superuser).await?;
+        if !superuser && entered.catalog.view(None).current_database_oid() != present.current_database_oid() {
+            let message = format!("permission denied for database \"{name}\" as of {time}");
+            let error = SqlError::new(sqlstate::INSUFFICIENT_PRIVILEGE, message);
+            return Err(error.detail("Another database had this name at that time.").into());
+        }
+        entered.catalog.set_present(&present);
         if let Some(warning) = warning {
             self.notify("WARNING", &warning, wire);
         }
@@ -100,6 +105,13 @@ impl Session {
         self.move_to(Arc::clone(&entered));
         (self.travel.past, self.travel.micros) = (Some(entered), Some(micros));
         Ok(())
+    }
+
+    /// Applies the latest roles and privileges, if the session views the past.
+    pub(super) fn follow_present(&self) {
+        if let Some(home) = &self.travel.home {
+            self.db.catalog.set_present(&home.catalog.view(None));
+        }
     }
 
     /// Switches the session back to the current database.

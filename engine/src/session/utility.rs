@@ -5,7 +5,7 @@ use std::pin::pin;
 use std::sync::Arc;
 
 use sextant_parser::ast::TypeName;
-use sextant_sql::catalog::NameResolver;
+use sextant_sql::catalog::{CatalogSnapshot, NameResolver};
 use sextant_sql::{
     Column, IsolationLevel, NestedExecute, NotifyChannels, ParsedStatement, ReindexObjectKind, StatementKind,
     TransactionModes,
@@ -76,6 +76,14 @@ impl Session {
         wire: &mut Wire,
     ) -> Result<Tag, Failure> {
         use StatementKind as K;
+        // These statements keep memory, but are too short to be checked while they run.
+        if matches!(
+            kind,
+            K::Savepoint(_) | K::Prepare { .. } | K::Declare { .. } | K::Listen(_) | K::Notify { .. }
+        ) || matches!(kind, K::Set { name, .. } if !name.starts_with("sextant.") && name.contains('.'))
+        {
+            sextant_resources::check_memory(0).map_err(SqlError::from)?;
+        }
         match kind {
             K::Savepoint(name) => Ok(self.set_savepoint(name).map(|()| "SAVEPOINT".into())?),
             K::Release(name) => Ok(self.release_savepoint(name).map(|()| "RELEASE".into())?),
@@ -220,9 +228,10 @@ impl Session {
                 self.set_modes(modes)?;
             }
             (name, value) => {
-                if let Some(value) = value {
-                    self.refresh();
-                    self.check_role_setting(name, value)?;
+                self.refresh();
+                match value {
+                    Some(value) => self.check_role_setting(name, value)?,
+                    None => self.context.check_set_privilege(&self.catalog_snapshot(), name)?,
                 }
                 self.settings.lock().set(name, value, local)?;
                 self.context.apply_seed_setting(name, value);
@@ -235,16 +244,25 @@ impl Session {
         Ok(Cow::Borrowed("SET"))
     }
 
+    fn catalog_snapshot(&self) -> Arc<CatalogSnapshot> {
+        self.db.catalog.snapshot_for(self.block.txn.as_ref())
+    }
+
     fn reset(&mut self, name: Option<&str>) -> SqlResult<Tag> {
         match name {
             None => self.settings.lock().reset_all(),
-            Some(name) => self.settings.lock().set(name, None, false)?,
+            Some(name) => {
+                self.refresh();
+                self.context.check_set_privilege(&self.catalog_snapshot(), name)?;
+                self.settings.lock().set(name, None, false)?;
+            }
         }
         Ok(Cow::Borrowed("RESET"))
     }
 
     fn show(&mut self, name: &str, portal: &Portal, describe: bool, wire: &mut Wire) -> SqlResult<Tag> {
-        let columns = show_columns(name);
+        let (columns, view) = (show_columns(name), self.catalog_snapshot());
+        self.context.check_show_privilege(&view, name)?;
         if describe {
             rows::describe(&mut wire.out, &columns, &Formats::Text);
         }
@@ -252,7 +270,9 @@ impl Session {
         self.show_modes();
         let settings = self.settings.lock();
         if name == "all" {
-            for setting in settings.all() {
+            for setting in
+                settings.all().filter(|one| self.context.check_show_privilege(&view, one.name).is_ok())
+            {
                 let row = [setting.name, &setting.shown, setting.about].map(Datum::text);
                 rows::write(&mut wire.out, &row, &columns, &portal.formats, (plain, encoding))?;
             }
@@ -496,13 +516,19 @@ impl Session {
         Ok("REINDEX".into())
     }
 
-    async fn vacuum(&mut self, spec: &sextant_sql::VacuumSpec, wire: &Wire) -> Result<Tag, Failure> {
+    async fn vacuum(&mut self, spec: &sextant_sql::VacuumSpec, wire: &mut Wire) -> Result<Tag, Failure> {
         if spec.vacuum && self.block.is_explicit() {
             return Err(not_in_block("VACUUM").into());
         }
         let txn = self.block.txn.as_mut();
-        let work = pin!(sextant_sql::vacuum(&self.db, &self.context, txn, spec));
-        Ok(Cow::Borrowed(self.guard.run(wire, work).await?))
+        let tag = {
+            let work = pin!(sextant_sql::vacuum(&self.db, &self.context, txn, spec));
+            self.guard.run(wire, work).await
+        };
+        for notice in self.context.take_notices() {
+            self.notify(notice.severity, &notice.fields, wire);
+        }
+        Ok(Cow::Borrowed(tag?))
     }
 
     /// Returns the result columns of `statement`, or `None` if it returns no rows.

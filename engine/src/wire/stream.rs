@@ -20,6 +20,8 @@ use super::startup;
 /// The write buffer size that triggers a flush, so that large results are streamed at the client's pace.
 pub const FLUSH_THRESHOLD_BYTES: usize = 64 * 1024;
 const READ_BYTES: usize = 8 * 1024;
+/// The size from which a message counts toward the memory limits while it arrives, and its buffer is not kept.
+const LARGE_FRAME_BYTES: usize = 1 << 20;
 /// The first byte of a TLS handshake. A startup packet cannot start with it, because its length would exceed the limit.
 const HANDSHAKE: u8 = 0x16;
 
@@ -35,6 +37,9 @@ pub enum WireError {
     /// An impossible message length: the stream is out of sync or is not the PostgreSQL protocol.
     #[error("invalid message length {0}")]
     Length(i64),
+    /// The session has no memory for the rest of a message.
+    #[error("{0}")]
+    OutOfMemory(sextant_values::SqlError),
     /// A message exceeds the size limit.
     #[error("message of {bytes} bytes is longer than the limit of {limit} bytes")]
     TooLong {
@@ -208,7 +213,12 @@ impl Wire {
     /// # Errors
     /// [`WireError::Length`] or [`WireError::TooLong`], after which the stream cannot be resynchronized.
     pub fn take_buffered_frame(&mut self) -> Result<Option<Frame>, WireError> {
-        split_frame(&mut self.input, self.frame_bytes_max)
+        let frame = split_frame(&mut self.input, self.frame_bytes_max)?;
+        if frame.as_ref().is_some_and(|frame| frame.body.len() > LARGE_FRAME_BYTES) {
+            // The rest of the input would keep the whole buffer allocated.
+            self.input = BytesMut::from(&self.input[..]);
+        }
+        Ok(frame)
     }
 
     /// Reads the next frame, or returns `None` if the client closed the connection between frames. Cancel-safe.
@@ -259,6 +269,9 @@ impl Wire {
     }
 
     async fn fill(&mut self) -> Result<bool, WireError> {
+        if self.input.len() > LARGE_FRAME_BYTES {
+            sextant_resources::check_memory(0).map_err(|stop| WireError::OutOfMemory(stop.into()))?;
+        }
         self.input.reserve(READ_BYTES);
         match self.stream.read_buf(&mut self.input).await? {
             0 if self.input.is_empty() => Ok(false),

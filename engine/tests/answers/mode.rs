@@ -117,6 +117,9 @@ impl Mode {
     /// Whether `actual` matches the recorded answer closely enough for this mode.
     pub(crate) fn accepts(self, case: &Case, actual: &Answer) -> bool {
         let expected = &case.answer;
+        if case.comment.contains(OTHER_WORDING) {
+            return expected.sqlstate() == actual.sqlstate();
+        }
         if matches!(self, Mode::Plain | Mode::Reloaded | Mode::Migrated | Mode::Dumped) {
             return (&expected.rows, &expected.error) == (&actual.rows, &actual.error)
                 && expected.expects_notes(&actual.notes);
@@ -138,6 +141,9 @@ impl Mode {
             }
     }
 }
+
+/// The comment before a statement whose error has PostgreSQL's SQLSTATE but another message.
+const OTHER_WORDING: &str = "-- Sextant words this error differently.";
 
 /// Whether a statement has an ORDER BY outside all parentheses.
 fn is_ordered(sql: &str) -> bool {

@@ -73,6 +73,7 @@ pub enum Datum {
 
 impl Datum {
     pub fn text(s: impl Into<Arc<str>>) -> Datum {
+        sextant_resources::checkpoint();
         Datum::Text(s.into())
     }
 
@@ -140,6 +141,46 @@ impl Datum {
 }
 
 /// Returns the heap bytes used by the bounds of a range.
+impl Datum {
+    /// Estimates the size of the value in bytes, without visiting the elements of an array.
+    #[inline]
+    #[must_use]
+    pub fn estimated_bytes(&self) -> usize {
+        match self {
+            Datum::Text(s) => s.len(),
+            Datum::Array(array) => {
+                let first = array.items.first().map_or(0, Datum::estimated_bytes);
+                array.items.len().saturating_mul(size_of::<Datum>() + first)
+            }
+            Datum::Record(record) => {
+                record.values.iter().map(|value| size_of::<Datum>() + value.estimated_bytes()).sum()
+            }
+            Datum::Multirange(of) => size_of_val(of.ranges()),
+            Datum::Null | Datum::Bool(_) | Datum::Int4(_) | Datum::Int8(_) | Datum::Float8(_) => 0,
+            other => other.heap_bytes(),
+        }
+    }
+
+    /// Checks that the session has the memory to write out a new array or row. Its elements may share their memory, and so may be
+    /// far larger as text or on disk.
+    ///
+    /// # Errors
+    /// 53200.
+    #[inline]
+    pub fn checked_size(self) -> crate::SqlResult<Datum> {
+        if matches!(self, Datum::Array(_) | Datum::Record(_)) {
+            let bytes = self.heap_bytes();
+            if bytes > CHECKED_BYTES_MIN {
+                sextant_resources::check_memory(bytes)?;
+            }
+        }
+        Ok(self)
+    }
+}
+
+/// The size from which [`Datum::checked_size`] consults the limits.
+const CHECKED_BYTES_MIN: usize = 1 << 20;
+
 fn in_range(range: &Range) -> usize {
     let bounds = range.bounds.iter().flat_map(|(lower, upper)| [&lower.value, &upper.value]).flatten();
     bounds.map(Datum::heap_bytes).sum()

@@ -1,6 +1,8 @@
 //! The context for value input and output: session settings and catalog lookups.
 
-use std::sync::{Arc, LazyLock};
+use std::sync::Arc;
+
+use sextant_resources::Lazy;
 
 use crate::textsearch::Configuration;
 use crate::{EnumType, RowShape, SqlError, SqlResult, SqlType, TimeZone, now_micros, sqlstate};
@@ -257,7 +259,7 @@ pub struct FormatContext<'a> {
     pub began: Option<i64>,
 }
 
-static DEFAULT_STYLES: LazyLock<FormatSettings> = LazyLock::new(FormatSettings::default);
+static DEFAULT_STYLES: Lazy<FormatSettings> = Lazy::new(FormatSettings::default);
 
 impl Default for FormatContext<'static> {
     /// Uses PostgreSQL's default settings and only built-in types.

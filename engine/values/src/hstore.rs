@@ -93,6 +93,7 @@ pub fn parse(text: &str) -> SqlResult<Pairs> {
 
 /// Parses one key or value. Returns its text, whether it was quoted, and the remaining input.
 fn word(text: &str) -> Option<(String, bool, &str)> {
+    sextant_resources::checkpoint();
     let is_quoted = text.starts_with('"');
     let mut chars = text.char_indices();
     if is_quoted {

@@ -46,6 +46,7 @@ mod jsonpath;
 pub mod key;
 pub mod large;
 mod like;
+mod limit_errors;
 pub mod lsn;
 mod money;
 mod nested;

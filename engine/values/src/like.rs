@@ -15,12 +15,16 @@ enum Part {
 /// Whether `text` matches `pattern`, where `%` matches any string, `_` matches any character, and `escape` makes the next
 /// character literal. The matcher backtracks only to the last `%`, so its time is bounded by the product of the two lengths.
 pub fn like(text: &str, pattern: &str, escape: Option<char>, ignore_case: bool) -> SqlResult<bool> {
+    sextant_resources::reserve(
+        text.len() * (1 + size_of::<char>()) + pattern.len() * (1 + size_of::<Part>()),
+    );
     let fold = |s: &str| if ignore_case { s.to_lowercase() } else { s.to_owned() };
     let text: Vec<char> = fold(text).chars().collect();
     let parts = parts(&fold(pattern), escape);
     let (mut t, mut p) = (0, 0);
     let mut retry: Option<(usize, usize)> = None;
     while t < text.len() {
+        sextant_resources::checkpoint();
         match parts.get(p) {
             Some(Part::Any) => {
                 retry = Some((t, p + 1));

@@ -7,6 +7,7 @@ macro_rules! codes {
 }
 
 codes! {
+    WARNING = "01000", "a warning, not an error";
     FEATURE_NOT_SUPPORTED = "0A000", "this is not implemented";
     CARDINALITY_VIOLATION = "21000", "a scalar subquery returned more than one row";
     STRING_TOO_LONG = "22001", "a string does not fit varchar(n) or char(n)";
@@ -77,6 +78,8 @@ codes! {
     ARRAY_SUBSCRIPT_ERROR = "2202E", "an array has no such subscript or shape";
     DATA_EXCEPTION = "22000", "an invalid value without a more specific code";
     NULL_NOT_ALLOWED = "22004", "NULL where a value is needed";
+    OUT_OF_MEMORY = "53200", "a memory limit was reached";
+    CONFIGURATION_LIMIT_EXCEEDED = "53400", "a configured limit was reached";
     PROGRAM_LIMIT = "54000", "an implementation limit was exceeded";
     STATEMENT_TOO_COMPLEX = "54001", "a statement nested too deep";
     TOO_MANY_COLUMNS = "54011", "more columns than a table or select list can have";

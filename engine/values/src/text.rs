@@ -12,6 +12,7 @@ use super::{
 
 /// Appends the text form of a value. Appends nothing for NULL, which the protocol encodes in the length field.
 pub fn encode_text(datum: &Datum, ty: SqlType, f: &FormatContext<'_>, out: &mut BytesMut) {
+    sextant_resources::checkpoint();
     match datum {
         // Strings and integers dominate query results, so write them without an intermediate `String`.
         Datum::Text(s) => out.put_slice(s.as_bytes()),
@@ -193,6 +194,7 @@ fn float_text(f: f64, scientific: impl Fn() -> String, plain_digits: i32) -> Str
 
 /// Reads a value from its text form, as the type's input function does.
 pub fn decode_text(text: &str, ty: SqlType, f: &FormatContext<'_>) -> SqlResult<Datum> {
+    sextant_resources::checkpoint();
     Ok(match ty.oid {
         oids::BOOL => Datum::Bool(parse_bool(text)?),
         oids::INT2 => Datum::Int2(parse_integer(text, "smallint")?),

@@ -13,13 +13,21 @@ pub(crate) fn trigrams_in_order(text: &str) -> Vec<String> {
 
 fn push(padded: &str, out: &mut Vec<String>) {
     let chars: Vec<char> = padded.chars().collect();
-    out.extend(chars.windows(3).map(|three| three.iter().collect::<String>()));
+    out.extend(
+        chars
+            .windows(3)
+            .inspect(|_| sextant_resources::checkpoint())
+            .map(|three| three.iter().collect::<String>()),
+    );
 }
 
 /// Returns the distinct trigrams of a text, sorted bytewise.
 pub(crate) fn distinct_trigrams(text: &str) -> Vec<String> {
     let mut all = trigrams_in_order(text);
-    all.sort_unstable();
+    all.sort_unstable_by(|a, b| {
+        sextant_resources::checkpoint();
+        a.cmp(b)
+    });
     all.dedup();
     all
 }
@@ -54,6 +62,7 @@ pub fn word_similarity(a: &str, b: &str, whole_words: bool) -> f32 {
         let mut seen = std::collections::HashSet::new();
         let mut common = 0;
         for last in first..all.len() {
+            sextant_resources::checkpoint();
             if seen.insert(&all[last]) {
                 common += usize::from(is_wanted[last]);
             }

@@ -1,8 +1,9 @@
 //! Built-in functions that run queries or read tables. They are compiled into the program and have no rows in the system tables.
 //! The text search functions are written in PL/pgSQL, and `sextant_sql::check` implements the others.
 
-use std::sync::{Arc, LazyLock};
+use std::sync::Arc;
 
+use sextant_resources::Lazy;
 use sextant_values::SqlType;
 use sextant_values::functions::Volatility;
 
@@ -78,7 +79,7 @@ fn routine(
 }
 
 /// All built-in routines. Those that also exist in PostgreSQL have PostgreSQL's OIDs.
-static ALL: LazyLock<[Arc<RoutineInfo>; 5]> = LazyLock::new(|| {
+static ALL: Lazy<[Arc<RoutineInfo>; 5]> = Lazy::new(|| {
     let (query, weights) = (("query", SqlType::TEXT), ("weights", SqlType::TEXT));
     let words =
         (SqlType::RECORD, &[("word", SqlType::TEXT), ("ndoc", SqlType::INT4), ("nentry", SqlType::INT4)][..]);

@@ -84,6 +84,12 @@ impl IndexExpr {
         &self.text
     }
 
+    /// Returns the user-defined routines that the expression calls.
+    #[must_use]
+    pub fn routines(&self) -> &[Arc<RoutineInfo>] {
+        &self.routines
+    }
+
     /// Returns the result type.
     #[must_use]
     pub fn ty(&self) -> SqlType {

@@ -3,8 +3,7 @@
 //! `operator_classes.txt` has one line per class: OID, access method, name, input type, whether it is the type's default, and its
 //! extension, if any. Indexes store the OIDs, so these must not change.
 
-use std::sync::LazyLock;
-
+use sextant_resources::Lazy;
 use sextant_values::{SqlType, TypeCategory, oids};
 
 use super::access_method::AccessMethod;
@@ -22,8 +21,8 @@ pub struct OperatorClass {
     pub extension: Option<&'static Extension>,
 }
 
-static ALL: LazyLock<Vec<OperatorClass>> =
-    LazyLock::new(|| include_str!("operator_classes.txt").lines().filter_map(read).collect());
+static ALL: Lazy<Vec<OperatorClass>> =
+    Lazy::new(|| include_str!("operator_classes.txt").lines().filter_map(read).collect());
 
 fn read(line: &'static str) -> Option<OperatorClass> {
     let mut words = line.split(' ');

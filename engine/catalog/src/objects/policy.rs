@@ -206,11 +206,13 @@ impl CatalogSnapshot {
     /// Returns `None` if row-level security does not apply to this role on this table. Otherwise returns whether the role owns the
     /// table.
     pub fn row_security_applies(&self, table: &TableInfo, role: u32) -> Option<bool> {
-        let passes = || self.is_superuser(role) || self.role(role).is_some_and(|role| role.bypass_rls);
-        if !table.security.enabled || passes() {
+        let passes =
+            || self.is_superuser(role) || self.authority().role(role).is_some_and(|role| role.bypass_rls);
+        let security = self.row_security_of(table);
+        if !security.enabled || passes() {
             return None;
         }
         let owns = self.has_ownership(role, ObjectAddress::Relation(table.oid, 0));
-        (!owns || table.security.forced).then_some(owns)
+        (!owns || security.forced).then_some(owns)
     }
 }

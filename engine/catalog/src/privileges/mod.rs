@@ -4,4 +4,5 @@ pub(crate) mod acl;
 pub(crate) mod denied;
 pub(crate) mod kinds;
 pub(crate) mod ownership;
+mod past;
 pub(crate) mod role;

@@ -25,7 +25,7 @@ const READ_ALL_DATA: u32 = 6181;
 const WRITE_ALL_DATA: u32 = 6182;
 
 /// The system relations with sensitive data, which only superusers and pg_read_all_data may read.
-const SECRET: [u32; 4] = [1260, 2613, 12_005, object_tables::TABLE_STATISTICS.oid];
+const SECRET: [u32; 7] = [1260, 1418, 2613, 12_005, 12_110, 12_118, object_tables::TABLE_STATISTICS.oid];
 
 /// The key of a default privileges entry: the creating role, the schema (0 for any) and the object kind.
 pub type DefaultAclKey = (u32, u32, AclObjectKind);
@@ -185,7 +185,10 @@ impl CatalogSnapshot {
         role == of
             || self.has_privs_of(role, of)
             || of == ROLE_PG_DATABASE_OWNER
-                && self.has_privs_of(role, self.owner_of(self.current_database_address()))
+                && self.has_privs_of(
+                    role,
+                    self.authority().owner_of(self.authority().current_database_address()),
+                )
     }
 
     /// Whether a sequence belongs to an identity column. Any role that may insert into the table may use it.
@@ -199,7 +202,8 @@ impl CatalogSnapshot {
 
     /// Whether a role has the privileges of an object's owner, or is a superuser.
     pub fn has_ownership(&self, role: u32, on: ObjectAddress) -> bool {
-        self.is_superuser(role) || self.inherits_privileges(role, self.owner_of(on))
+        self.is_superuser(role)
+            || self.authority_for(on).is_some_and(|view| view.inherits_privileges(role, view.owner_of(on)))
     }
 
     /// Returns the privileges that a role has on an object.
@@ -209,7 +213,8 @@ impl CatalogSnapshot {
         }
         let inherits = |role: u32, of: u32| self.inherits_privileges(role, of);
         let kind = self.acl_object_kind(on);
-        let mut held = self.acl_of(on, kind).privileges_of(role, &inherits);
+        let granted = |view: &CatalogSnapshot| view.acl_of(on, kind).privileges_of(role, &inherits);
+        let mut held = self.authority_for(on).map_or(PrivilegeSet::NONE, granted);
         match on {
             // System relations are read-only, and all roles may read those without sensitive data.
             ObjectAddress::Relation(oid, 0) if oid < FIRST_USER_OID => {
@@ -237,7 +242,9 @@ impl CatalogSnapshot {
     /// Returns the privileges on an object that a role may grant to others.
     pub fn grantable_privileges(&self, role: u32, on: ObjectAddress) -> PrivilegeSet {
         let inherits = |role: u32, of: u32| self.inherits_privileges(role, of);
-        self.acl_of(on, self.acl_object_kind(on)).grant_options_of(role, self.owner_of(on), &inherits)
+        self.authority_for(on).map_or(PrivilegeSet::NONE, |view| {
+            view.acl_of(on, view.acl_object_kind(on)).grant_options_of(role, view.owner_of(on), &inherits)
+        })
     }
 
     /// Returns the object kind that determines which privileges apply to an object.
@@ -269,7 +276,7 @@ impl CatalogSnapshot {
         let class = system_tables::PG_CLASS.oid;
         Lookup::Relation(relation).record();
         let all = (class, relation, 1)..=(class, relation, i32::MAX);
-        self.ownership.acls.range(all).map(|((.., column), _)| *column)
+        self.authority().ownership.acls.range(all).map(|((.., column), _)| *column)
     }
 
     /// Returns the ACL that ALTER DEFAULT PRIVILEGES stored under this key.

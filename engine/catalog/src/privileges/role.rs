@@ -17,7 +17,8 @@ pub const BOOTSTRAP_SUPERUSER_OID: u32 = 10;
 /// The OID of pg_database_owner, whose implicit member is the database's owner.
 pub const ROLE_PG_DATABASE_OWNER: u32 = 6171;
 
-const READ_ALL_SETTINGS: u32 = 3374;
+/// The OID of pg_read_all_settings, which may read the settings that are hidden from other roles.
+pub const ROLE_PG_READ_ALL_SETTINGS: u32 = 3374;
 const READ_ALL_STATS: u32 = 3375;
 const SCAN_TABLES: u32 = 3377;
 const MONITOR: u32 = 3373;
@@ -28,7 +29,7 @@ pub const ROLE_PG_CHECKPOINT: u32 = 4544;
 const PREDEFINED: [(u32, &str); 13] = [
     (BOOTSTRAP_SUPERUSER_OID, "postgres"),
     (MONITOR, "pg_monitor"),
-    (READ_ALL_SETTINGS, "pg_read_all_settings"),
+    (ROLE_PG_READ_ALL_SETTINGS, "pg_read_all_settings"),
     (READ_ALL_STATS, "pg_read_all_stats"),
     (SCAN_TABLES, "pg_stat_scan_tables"),
     (4200, "pg_signal_backend"),
@@ -215,7 +216,7 @@ pub(crate) fn missing_predefined_roles(view: &CatalogSnapshot) -> Vec<CatalogRow
     let roles = roles.map(|(oid, name)| RoleInfo::predefined(*oid, name).to_catalog_row());
     // A newly created pg_auth_members has none of the predefined memberships.
     let is_new = view.table(system_tables::PG_AUTH_MEMBERS.oid).is_none();
-    let monitored = [READ_ALL_SETTINGS, READ_ALL_STATS, SCAN_TABLES].into_iter();
+    let monitored = [ROLE_PG_READ_ALL_SETTINGS, READ_ALL_STATS, SCAN_TABLES].into_iter();
     let memberships = monitored.filter(|role| is_new || lacks(MONITOR) || lacks(*role)).map(|role| {
         Membership { role, member: MONITOR, grantor: BOOTSTRAP_SUPERUSER_OID, admin: false }.to_catalog_row()
     });
@@ -274,12 +275,13 @@ impl Roles {
 impl CatalogSnapshot {
     #[must_use]
     pub fn role(&self, oid: u32) -> Option<&Arc<RoleInfo>> {
-        self.roles.by_oid.get(&oid)
+        // A past snapshot falls back to its own roles, so that it can show the names of former owners.
+        self.authority().roles.by_oid.get(&oid).or_else(|| self.roles.by_oid.get(&oid))
     }
 
     #[must_use]
     pub fn role_named(&self, name: &str) -> Option<&Arc<RoleInfo>> {
-        self.role(*self.roles.by_name.get(name)?)
+        self.role(*self.authority().roles.by_name.get(name)?)
     }
 
     /// Returns all roles, oldest first.
@@ -292,31 +294,32 @@ impl CatalogSnapshot {
     pub fn is_superuser(&self, role: u32) -> bool {
         // The bootstrap superuser is a superuser even without a catalog row, because the writer may be an older build that stores
         // no roles.
-        self.role(role).map_or(role == BOOTSTRAP_SUPERUSER_OID, |role| role.superuser)
+        self.authority().role(role).map_or(role == BOOTSTRAP_SUPERUSER_OID, |role| role.superuser)
     }
 
     /// Whether `role` may SET ROLE to `of`: it is that role, a member of it, or a superuser.
     #[must_use]
     pub fn is_member(&self, role: u32, of: u32) -> bool {
-        self.is_superuser(role) || self.roles.reaches(role, of, |_| true)
+        self.is_superuser(role) || self.authority().roles.reaches(role, of, |_| true)
     }
 
     /// Whether `role` is `of` or a direct or indirect member of it. Superusers get no special treatment.
     #[must_use]
     pub fn is_member_ignoring_superuser(&self, role: u32, of: u32) -> bool {
-        self.roles.reaches(role, of, |_| true)
+        self.authority().roles.reaches(role, of, |_| true)
     }
 
     /// Whether `role` has the privileges of `of` without SET ROLE.
     #[must_use]
     pub fn has_privs_of(&self, role: u32, of: u32) -> bool {
-        self.is_superuser(role) || self.roles.reaches(role, of, |role| role.inherit)
+        self.is_superuser(role) || self.authority().roles.reaches(role, of, |role| role.inherit)
     }
 
     /// Whether `role` has the ADMIN OPTION on `of`, directly or through other roles.
     #[must_use]
     pub fn has_admin_option(&self, role: u32, of: u32) -> bool {
-        let mut admins = self.roles.memberships.values().filter(|one| one.role == of && one.admin);
+        let mut admins =
+            self.authority().roles.memberships.values().filter(|one| one.role == of && one.admin);
         admins.any(|one| self.is_member_ignoring_superuser(role, one.member))
     }
 

@@ -76,6 +76,8 @@ pub struct CatalogSnapshot {
     pub(crate) index_clauses: OrdMap<u32, Arc<IndexClauses>>,
     pub(crate) roles: Arc<Roles>,
     pub(crate) ownership: Arc<Ownership>,
+    /// The present catalog, if this snapshot is a past version. It decides all privileges.
+    pub(crate) present: Option<Arc<CatalogSnapshot>>,
     /// The OID of the database that this catalog describes.
     pub(crate) database: u32,
     pub(crate) databases: Arc<Databases>,

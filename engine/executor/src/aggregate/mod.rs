@@ -73,7 +73,10 @@ impl AggregateNode {
                     out.push_with(|data| {
                         data.extend(group.keys);
                         for (slot, call) in group.slots.into_iter().zip(calls) {
-                            data.push(slot.state.result(&state_cx(call, &eval))?);
+                            let result = sextant_resources::interruptible(|| {
+                                slot.state.result(&state_cx(call, &eval))
+                            })??;
+                            data.push(result.checked_size()?);
                         }
                         Ok::<_, SqlError>(true)
                     })?;

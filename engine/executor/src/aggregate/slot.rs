@@ -126,5 +126,8 @@ pub(crate) fn with_args<T>(
     if call.aggregate.strict && args.iter().any(Datum::is_null) {
         return Ok(None);
     }
-    f(args).map(Some)
+    match sextant_resources::is_large(args.iter().map(Datum::estimated_bytes)) {
+        Some(_) => sextant_resources::interruptible(|| f(args))?.map(Some),
+        None => f(args).map(Some),
+    }
 }

@@ -56,7 +56,8 @@ impl LargeObjectMetadata {
     ) -> SqlResult<()> {
         let held =
             self.effective_acl().privileges_of(ctx.role(), &|role, of| view.inherits_privileges(role, of));
-        match held.contains(right) || view.is_superuser(ctx.role()) {
+        // The present privileges of a large object are not known in a past version of the database.
+        match held.contains(right) && !view.is_past() || view.is_superuser(ctx.role()) {
             true => Ok(()),
             false => Err(denied(format!("permission denied for large object {}", self.oid))),
         }

@@ -5,6 +5,7 @@ use std::collections::BTreeMap;
 use std::collections::btree_map::Entry;
 use std::sync::Arc;
 
+use sextant_catalog::ConstraintTiming;
 use sextant_catalog::deferred::{DeferredChecks, PendingCheck, UniqueCheck};
 use sextant_catalog::{ForeignAction, relation};
 use sextant_query::bind::{Binder, ForeignKeyLink, TriggerAction};
@@ -129,4 +130,11 @@ impl CurrentLinks {
             },
         )
     }
+}
+
+/// Queues a check for COMMIT. A restricted operation cannot do so, because the check would run as the session's role.
+pub(crate) fn defer(check: DeferredCheck, timing: ConstraintTiming, cx: &mut ExecCx<'_>) -> SqlResult<()> {
+    cx.ctx.refuse_if_restricted("fire deferred trigger")?;
+    DeferredChecks::for_transaction(cx.txn).enqueue(check, timing);
+    Ok(())
 }

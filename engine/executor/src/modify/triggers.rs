@@ -14,7 +14,7 @@ use sextant_values::{Datum, SqlResult};
 use super::bulk_insert;
 use super::refresh::are_identical;
 use crate::ExecCx;
-use crate::modify::deferred::DeferredCheck;
+use crate::modify::deferred::{self, DeferredCheck};
 use crate::routines::TriggerCall;
 
 /// The columns that an UPDATE assigns, if known. They determine which `UPDATE OF` triggers fire.
@@ -351,8 +351,7 @@ impl AfterRowEvent {
         if !later.is_empty() {
             let row = Arc::new(self);
             for (place, timing) in later {
-                DeferredChecks::for_transaction(cx.txn)
-                    .enqueue(DeferredCheck::Trigger(row.clone(), place), timing);
+                deferred::defer(DeferredCheck::Trigger(row.clone(), place), timing, cx)?;
             }
         }
         Ok(())

@@ -93,7 +93,8 @@ impl Running {
         if let (Some(made), Some(folded)) = (&call.user_defined, self.state.folded()) {
             return Box::pin(folded.outcome(made.active_functions(), (&[], call.arg_types.len()), cx)).await;
         }
-        self.state.result(&state_cx(call, &cx.eval_context()))
+        sextant_resources::interruptible(|| self.state.result(&state_cx(call, &cx.eval_context())))??
+            .checked_size()
     }
 }
 

@@ -74,6 +74,7 @@ impl<'a> Parser<'a> {
 
     /// Consumes one token, unless it is the final one.
     pub(crate) fn advance(&mut self) {
+        sextant_resources::checkpoint();
         if self.next + 1 < self.tokens.list.len() {
             self.next += 1;
         }

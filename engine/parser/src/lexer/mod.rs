@@ -77,8 +77,11 @@ pub(crate) struct Tokens {
 impl Tokens {
     /// Tokenizes `text`. If `backslashes` is set, plain strings also have escapes (`standard_conforming_strings` is off).
     pub(crate) fn tokenize(text: &str, backslashes: bool) -> Tokens {
-        let mut tokens =
-            Tokens { list: Vec::with_capacity(text.len() / 4 + 2), values: Vec::new(), error: None };
+        let mut tokens = Tokens {
+            list: Vec::with_capacity(text.len().min(1 << 14) / 4 + 2),
+            values: Vec::new(),
+            error: None,
+        };
         if u32::try_from(text.len()).is_err() {
             tokens.stop(0, SyntaxError::new("SQL text is longer than 4 GB", SyntaxErrorCode::Other("54000")));
             return tokens;
@@ -166,11 +169,13 @@ impl Lexer<'_> {
 
     /// Appends a token that ends at the current offset.
     fn push(&mut self, kind: TokenKind, start: usize) {
+        sextant_resources::checkpoint();
         self.tokens.list.push(Token { kind, start: start as u32, end: self.at as u32, value: 0 });
     }
 
     /// Appends a string or identifier token whose decoded value differs from its source text.
     fn push_value(&mut self, kind: TokenKind, start: usize, value: String) {
+        sextant_resources::checkpoint();
         self.tokens.values.push(value);
         let value = self.tokens.values.len() as u32;
         self.tokens.list.push(Token { kind, start: start as u32, end: self.at as u32, value });

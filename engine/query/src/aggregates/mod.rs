@@ -35,9 +35,9 @@ mod window;
 
 use std::collections::HashMap;
 use std::ops::Deref;
-use std::sync::LazyLock;
 
 pub(crate) use extremes::is_greatest;
+use sextant_resources::Lazy;
 use sextant_values::functions::resolve::{OverloadError, ResolvedBuiltin, resolve};
 use sextant_values::functions::{CallContext, Function};
 use sextant_values::{Datum, Numeric, SqlError, SqlResult, SqlType};
@@ -148,7 +148,7 @@ const fn sorted(direct: usize, start: Start) -> AggregateImpl {
 /// A built-in aggregate: its signature and implementation.
 pub type Aggregate = Function<AggregateImpl>;
 
-static BY_NAME: LazyLock<HashMap<&'static str, Vec<Aggregate>>> = LazyLock::new(|| {
+static BY_NAME: Lazy<HashMap<&'static str, Vec<Aggregate>>> = Lazy::new(|| {
     let tables = [
         counts::ALL,
         sums::ALL,

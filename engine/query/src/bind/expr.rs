@@ -14,6 +14,7 @@ use crate::expr::{Arm, Comparison, Expr, SimpleCase};
 impl Binder<'_> {
     /// Binds an expression over the columns of `scope`.
     pub(super) fn expr(&mut self, expr: &ast::Expr, scope: &Scope) -> SqlResult<TypedExpr> {
+        sextant_resources::checkpoint();
         let outer = std::mem::replace(&mut self.is_stored_node, is_stored_node(expr));
         let first_operand = self.operand_domains.len();
         let bound = self.expr_of_kind(expr, scope);

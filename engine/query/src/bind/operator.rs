@@ -129,6 +129,7 @@ impl Binder<'_> {
         let mut parts = op.qualifier.clone();
         parts.push(op.symbol.to_string());
         let name = ast::ObjectName { parts, at };
+        self.check_schema_of_routine(&name)?;
         let mut made = self.routines_by_name(&name);
         made.retain(|routine| routine.operator().is_some());
         let given: Vec<SqlType> = sides.iter().map(|side| side.ty).collect();

@@ -10,6 +10,7 @@ use sextant_catalog::{
     PolicyCommand as Command, PolicyCondition, PolicyInfo, Relation, TableInfo, ViewDefinition,
 };
 use sextant_parser::ast;
+use sextant_values::functions::Volatility;
 use sextant_values::{Datum, SqlError, SqlResult, SqlType, sqlstate};
 
 use super::privileges::WritePath;
@@ -85,7 +86,10 @@ impl Policies {
         if let Some((_, known)) = self.bound.iter().find(|(known, _)| *known == key) {
             return Ok(Some(known.clone()));
         }
-        let expr = binder.bind_policy_condition(&self.table, condition)?;
+        let expr = match binder.catalog_snapshot.is_past() {
+            true => binder.bind_policy_in_past(&self.table, &of.name, condition)?,
+            false => binder.bind_policy_condition(&self.table, condition)?,
+        };
         self.bound.push((key, expr.clone()));
         Ok(Some(expr))
     }
@@ -161,7 +165,7 @@ impl Policies {
 impl Binder<'_> {
     /// Returns the table's policies for the effective role, or `None` if row-level security does not apply.
     pub(super) fn policies(&self, table: &Arc<TableInfo>) -> SqlResult<Option<Policies>> {
-        let Some(role) = self.whose.filter(|_| table.security.enabled && !self.describe_only) else {
+        let Some(role) = self.whose.filter(|_| !self.describe_only) else {
             return Ok(None);
         };
         let Some(owns) = self.catalog_snapshot.row_security_applies(table, role) else { return Ok(None) };
@@ -179,10 +183,52 @@ impl Binder<'_> {
         let is_for = |to: &u32| *to == 0 || self.catalog_snapshot.inherits_privileges(role, *to);
         let all = self
             .catalog_snapshot
-            .policies_on(table.oid)
+            .effective_policies(table.oid)
             .iter()
             .filter(|policy| policy.roles.iter().any(is_for));
         Ok(Some(Policies { table: table.clone(), all: all.cloned().collect(), bound: Vec::new() }))
+    }
+
+    /// Binds a condition of a present policy to a past version of its table. A condition that reads other rows is refused, because
+    /// it would read their past versions, such as a membership that has since been deleted.
+    fn bind_policy_in_past(
+        &mut self,
+        table: &Arc<TableInfo>,
+        policy: &str,
+        condition: &PolicyCondition,
+    ) -> SqlResult<Expr> {
+        let refused = |why: &str| {
+            let message =
+                format!("policy \"{policy}\" of table \"{}\" cannot be applied to the past", table.name);
+            SqlError::new(sqlstate::INSUFFICIENT_PRIVILEGE, message)
+                .detail(why)
+                .hint("Use sextant.as_of with a role that bypasses row-level security.")
+        };
+        if !self.catalog_snapshot.has_references_of(condition) {
+            return Err(refused(
+                "It uses another table, or an object or column that did not exist at that time.",
+            ));
+        }
+        let expr = self.bind_policy_condition(table, condition)?;
+        let view = self.catalog_snapshot.clone();
+        let may_read =
+            |oid: u32| view.routine(oid).is_some_and(|routine| routine.volatility != Volatility::Immutable);
+        let mut inlined = Vec::new();
+        expr.any_subexpr(&mut |part| {
+            if let Expr::Routine(call) = part
+                && !call.callee.may_suspend
+            {
+                inlined.push(call.callee.routine.oid);
+            }
+            false
+        });
+        let reads_rows = |oid: u32| {
+            oid != table.oid && view.relation(oid).is_some() || may_read(oid) && !inlined.contains(&oid)
+        };
+        if condition.definition.references().iter().any(|used| reads_rows(used.oid)) {
+            return Err(refused("It reads a table, or calls a function that may do so."));
+        }
+        Ok(expr)
     }
 
     /// Filters a scan to the rows that the effective role may see. Locked rows must also pass the UPDATE policies.

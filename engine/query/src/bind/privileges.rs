@@ -7,7 +7,9 @@
 use std::collections::BTreeSet;
 use std::sync::Arc;
 
+use sextant_catalog::stored_expr::is_from_stored_text;
 use sextant_catalog::{CatalogSnapshot, Extension, ObjectAddress, PrivilegeSet, RoutineInfo, ViewInfo};
+use sextant_parser::ast::ObjectName;
 use sextant_values::{SqlResult, SqlType};
 
 use super::{Binder, ScopeColumn};
@@ -16,6 +18,9 @@ use crate::system::procedures;
 
 /// The role whose privileges are checked. `None` skips the checks, for superusers and for internal definitions.
 pub(super) type PrivilegeRole = Option<u32>;
+
+/// The attribute number under which the use of any system column is recorded. No privilege can be granted on it.
+const SYSTEM_COLUMN: i16 = -1;
 
 /// The privileges that a statement requires.
 #[derive(Debug, Default)]
@@ -183,10 +188,21 @@ impl Binder<'_> {
 
     /// Records that a column is read.
     pub(super) fn use_column(&self, column: &ScopeColumn) {
-        let Some(role) = self.whose.filter(|_| column.attnum > 0) else { return };
+        if column.attnum > 0 {
+            self.use_attribute(column.table_oid, column.attnum);
+        }
+    }
+
+    /// Records that a system column is read, which needs SELECT on the whole table.
+    pub(super) fn use_system_column(&self, table: u32) {
+        self.use_attribute(table, SYSTEM_COLUMN);
+    }
+
+    fn use_attribute(&self, table: u32, attnum: i16) {
+        let Some(role) = self.whose else { return };
         let mut uses = self.uses.borrow_mut();
-        for one in uses.relations.iter_mut().filter(|one| (one.oid, one.role) == (column.table_oid, role)) {
-            one.columns.insert((column.attnum, ColumnUse::Read));
+        for one in uses.relations.iter_mut().filter(|one| (one.oid, one.role) == (table, role)) {
+            one.columns.insert((attnum, ColumnUse::Read));
             if !one.is_behind {
                 one.needs = one.needs | PrivilegeSet::SELECT;
             }
@@ -213,6 +229,18 @@ impl Binder<'_> {
         for used in way.0.iter().filter_map(|(used, _)| *used) {
             let one = &mut self.uses.borrow_mut().relations[used];
             one.needs = one.needs | right;
+        }
+    }
+
+    /// Fails with 42501 if a statement qualifies a routine or operator with a schema on which the role lacks USAGE. A stored
+    /// definition was checked when it was created.
+    pub fn check_schema_of_routine(&self, name: &ObjectName) -> SqlResult<()> {
+        let is_stored = is_from_stored_text(name.at) || !self.within.is_empty() || self.has_rule_text;
+        match name.schema() {
+            Some(schema) if self.session.is_some() && !is_stored => {
+                self.ctx.schema_oid_by_name(&self.catalog_snapshot, schema).map(drop)
+            }
+            _ => Ok(()),
         }
     }
 
@@ -272,13 +300,8 @@ impl Binder<'_> {
         view: &Arc<ViewInfo>,
         f: impl FnOnce(&mut Self) -> SqlResult<T>,
     ) -> SqlResult<T> {
-        let whose = match view.is_security_invoker() {
-            true => self.session,
-            false => privilege_role(
-                &self.catalog_snapshot,
-                self.catalog_snapshot.owner_of(ObjectAddress::Relation(view.oid, 0)),
-            ),
-        };
+        let owner = self.catalog_snapshot.view_privilege_role(view);
+        let whose = owner.map_or(self.session, |owner| privilege_role(&self.catalog_snapshot, owner));
         self.with_privileges_of(whose, f)
     }
 

@@ -170,6 +170,7 @@ impl Binder<'_> {
         if call.spelled.is_some() || !call.within_group.is_empty() {
             return Ok(Vec::new());
         }
+        self.check_schema_of_routine(&call.name)?;
         let mut found = self.routines_by_name(&call.name);
         if let Some(oid) = stored_expr::routine_oid_in_name(&call.name).filter(|_| found.is_empty()) {
             return Err(SqlError::new(
@@ -606,6 +607,7 @@ impl Binder<'_> {
     /// Resolves the procedure of a CALL statement and binds its arguments.
     pub fn bind_procedure_call(&mut self, call: &FunctionCall) -> SqlResult<RoutineCall> {
         let name = ast_name(&call.name);
+        self.check_schema_of_routine(&call.name)?;
         let routines = self.routines_by_name(&call.name);
         // CALL lists arguments for OUT parameters too, but their values are ignored.
         let mut inner = call.clone();

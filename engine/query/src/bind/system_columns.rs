@@ -70,6 +70,12 @@ impl Binder<'_> {
             Some(Ok(TypedExpr::new(Expr::Case(vec![when], Box::new(Expr::Const(Datum::Null))), ty)))
         };
         let owner = scope.table_oid(table);
+        // A policy needs no privileges on the columns of its table, and clears their numbers.
+        if let Some(owner) =
+            owner.filter(|owner| scope.columns.iter().any(|c| c.table_oid == *owner && c.attnum > 0))
+        {
+            self.use_system_column(owner);
+        }
         if let (Some(owner), true) = (owner, self.sees_inserted) {
             match name {
                 "xmin" => return Some(self.call("_xmin_of_new_row", Vec::new())),

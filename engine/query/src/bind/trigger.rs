@@ -312,6 +312,7 @@ impl Binder<'_> {
 
     /// Resolves the function of a new trigger, and checks that it returns `trigger`.
     pub fn resolve_trigger_function(&self, name: &ast::ObjectName) -> SqlResult<Arc<RoutineInfo>> {
+        self.check_schema_of_routine(name)?;
         let found = self.routines_by_name(name).into_iter().find(|routine| routine.inputs().count() == 0);
         let shown = sextant_catalog::identifiers::display_name(name);
         let routine = found.ok_or_else(|| {
@@ -326,6 +327,7 @@ impl Binder<'_> {
 
     /// Resolves the function of a new event trigger, and checks that it returns `event_trigger`.
     pub fn resolve_event_trigger_function(&self, name: &ast::ObjectName) -> SqlResult<Arc<RoutineInfo>> {
+        self.check_schema_of_routine(name)?;
         let found = self.routines_by_name(name).into_iter().find(|routine| routine.inputs().count() == 0);
         let shown = sextant_catalog::identifiers::display_name(name);
         let routine = found.ok_or_else(|| {

@@ -1,17 +1,17 @@
 //! Evaluation of immutable expressions outside any session.
 
 use std::any::Any;
-use std::sync::LazyLock;
 
 use sextant_catalog::IndexExpr;
 use sextant_catalog::query_layer::RowExpr;
+use sextant_resources::Lazy;
 use sextant_values::{Datum, SqlResult};
 
 use crate::SessionContext;
 use crate::expr::{EvalCx, Expr};
 
 /// A placeholder session for evaluating expressions that do not depend on session state.
-pub(crate) static DETACHED_SESSION: LazyLock<SessionContext> = LazyLock::new(|| SessionContext::new("", ""));
+pub(crate) static DETACHED_SESSION: Lazy<SessionContext> = Lazy::new(|| SessionContext::new("", ""));
 
 /// Folds an expression to a constant. Returns `None` if it is not immutable or its evaluation fails.
 pub(crate) fn constant(expr: &Expr) -> Option<Datum> {

@@ -7,6 +7,7 @@ pub mod immutable;
 mod implies;
 mod in_list;
 mod large_object;
+mod pure_call;
 mod routine;
 pub mod row_codec;
 mod set_returning;
@@ -24,11 +25,13 @@ use std::sync::Arc;
 use std::time::Duration;
 
 pub use domain::DomainConstraints;
+use function::SESSION_ARGUMENT_BYTES;
 pub(crate) use function::SessionBody;
 pub use function::{Function, FunctionImpl};
 pub(crate) use implies::implies;
 pub use in_list::{HashedInListCache, InListId, InListItems};
 pub use large_object::LargeObjectOp;
+pub(crate) use pure_call::pure_part;
 pub use routine::{Callee, RoutineCall};
 pub use row_codec::encode_values;
 pub(crate) use set_returning::ColumnMapping;
@@ -36,6 +39,7 @@ pub use set_returning::{FunctionScanItem, RowsSource, SetReturningCall};
 use sextant_catalog::{CatalogSnapshot, NameResolver, SequenceInfo, TableInfo};
 use sextant_pages::btree::Tree;
 use sextant_tables::txn::AdvisoryLockRequest;
+use sextant_values::functions::CallContext;
 pub(crate) use sextant_values::operators as arith;
 use sextant_values::operators::{Binary, Unary};
 pub use sextant_values::{Comparison, cast};
@@ -245,7 +249,8 @@ impl<'a> EvalCx<'a> {
 
     /// Returns this context with names resolved in the catalog snapshot `view`.
     pub(crate) fn with_view(self, view: &'a CatalogSnapshot) -> EvalCx<'a> {
-        EvalCx { name_resolver: NameResolver::new(Some(view), &self.ctx.session().search_path), ..self }
+        let names = NameResolver::new(Some(view), &self.ctx.session().search_path);
+        EvalCx { name_resolver: names.for_role(self.ctx.role()), ..self }
     }
 
     /// Ends the evaluation of a row and discards its memoized volatile results.
@@ -345,11 +350,26 @@ impl Expr {
             },
             Expr::Binary(f, args) => {
                 let (a, b) = (args.0.eval(row, cx)?, args.1.eval(row, cx)?);
-                if a.is_null() || b.is_null() { owned(Datum::Null) } else { owned((f.run)(&a, &b)?) }
+                match (&*a, &*b) {
+                    (Datum::Null, _) | (_, Datum::Null) => owned(Datum::Null),
+                    (a, b) if a.estimated_bytes() + b.estimated_bytes() < SHORT_OPERAND_BYTES => {
+                        owned((f.run)(a, b)?)
+                    }
+                    (a, b) => owned(pure_call::binary(f, cx, &[a.clone(), b.clone()])?),
+                }
             }
             Expr::Compare(op, ty, args) => {
                 let (a, b) = (args.0.eval(row, cx)?, args.1.eval(row, cx)?);
-                boolean(try_compare(&a, &b, *ty)?.map(|order| op.is_satisfied_by(order)))
+                let order = match (&*a, &*b) {
+                    (Datum::Jsonb(_) | Datum::Array(_), _) => pure_call::compare(*ty, cx, &a, &b)?,
+                    (Datum::Text(left), Datum::Text(right))
+                        if left.len() + right.len() > 64 * SHORT_OPERAND_BYTES =>
+                    {
+                        pure_call::compare(*ty, cx, &a, &b)?
+                    }
+                    _ => try_compare(&a, &b, *ty)?,
+                };
+                boolean(order.map(|order| op.is_satisfied_by(order)))
             }
             Expr::Cast(cast) => cast.eval(row, cx),
             Expr::And(parts) => boolean(all(parts, row, cx)?),
@@ -423,7 +443,7 @@ impl Expr {
             Expr::Quantified(comparison) => boolean(comparison.eval(row, cx)?),
             Expr::Row(shape, fields) => {
                 let values = fields.iter().map(|field| field.eval(row, cx).map(Cow::into_owned));
-                owned(Datum::record(shape.clone(), values.collect::<SqlResult<_>>()?))
+                owned(Datum::record(shape.clone(), values.collect::<SqlResult<_>>()?).checked_size()?)
             }
             Expr::Field(of, n) => {
                 let of = of.eval(row, cx)?;
@@ -537,7 +557,15 @@ impl Call {
         if self.function.strict && values.iter().any(Datum::is_null) {
             return Ok(Datum::Null);
         }
-        self.function.run.call(cx, (&types, self.result_type), &values)
+        let run = || self.function.run.call(cx, (&types, self.result_type), &values);
+        match self.function.run {
+            FunctionImpl::Session(_)
+                if values.iter().any(|value| value.estimated_bytes() > SESSION_ARGUMENT_BYTES) =>
+            {
+                function::with_large_argument(self.function, run)
+            }
+            _ => run(),
+        }
     }
 }
 
@@ -571,9 +599,15 @@ impl Quantified {
             let found = set.contains(&*self.left_operand.eval(row, cx)?, ty);
             return Ok(found.map(|found| found != self.requires_all));
         }
-        let mut pair = [self.left_operand.eval(row, cx)?.into_owned(), Datum::Null];
+        let left = self.left_operand.eval(row, cx)?.into_owned();
+        sextant_resources::interruptible(|| self.compare_each(left, &array.items, cx))?
+    }
+
+    fn compare_each(&self, left: Datum, items: &[Datum], cx: &EvalCx<'_>) -> SqlResult<Option<bool>> {
+        let mut pair = [left, Datum::Null];
         let mut result = Some(self.requires_all);
-        for item in &array.items {
+        for item in items {
+            sextant_resources::checkpoint();
             pair[1] = item.clone();
             match self.comparison.eval(&pair, cx)?.as_ref() {
                 Datum::Bool(holds) if *holds != self.requires_all => return Ok(Some(*holds)),
@@ -585,6 +619,9 @@ impl Quantified {
     }
 }
 
+/// An operator or cast cannot take long for smaller operands.
+const SHORT_OPERAND_BYTES: usize = 256;
+
 impl Cast {
     fn eval<'a>(&'a self, row: &'a [Datum], cx: &'a EvalCx<'_>) -> SqlResult<Cow<'a, Datum>> {
         let value = self.expr.eval(row, cx)?;
@@ -594,13 +631,16 @@ impl Cast {
         if let Some(of) = &self.enum_type {
             return of.parse_value(value.as_str().unwrap_or_default()).map(Cow::Owned);
         }
-        let result = cast::cast(
-            value.as_ref(),
-            self.source_type,
-            self.target_type,
-            self.explicit,
-            &cx.format_context(),
-        );
+        let (from, to, explicit) = (self.source_type, self.target_type, self.explicit);
+        let result = if value.estimated_bytes() < SHORT_OPERAND_BYTES {
+            cast::cast(value.as_ref(), from, to, explicit, &cx.format_context())
+        } else {
+            let run =
+                move |cx: &CallContext<'_>, args: &[Datum]| cast::cast(&args[0], from, to, explicit, cx);
+            let id = (from.oid as usize) << 32 | to.oid as usize;
+            let signature = pure_call::Signature { types: &[], result: to, declared: None };
+            pure_call::call((id, run), cx, signature, std::slice::from_ref(&value))
+        };
         match result {
             // A value beyond the range of timestamps becomes `i64::MAX - 1`, which sorts just before infinity (`i64::MAX`).
             Err(_) if self.is_compared => Ok(Cow::Owned(match self.target_type.oid {

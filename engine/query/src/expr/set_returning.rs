@@ -3,8 +3,9 @@
 use std::sync::Arc;
 
 use sextant_values::functions::{Rows, SetReturningFunction, Volatility};
-use sextant_values::{Datum, RowShape, SqlError, SqlResult, SqlType, functions};
+use sextant_values::{Datum, RowShape, SqlError, SqlResult, SqlType};
 
+use super::pure_call::{self, Signature};
 use super::{EvalCx, Expr, RoutineCall};
 
 /// A call of a built-in set-returning function.
@@ -60,13 +61,12 @@ impl SetReturningCall {
         if function.strict && values.iter().any(Datum::is_null) {
             return Ok(Box::new(std::iter::empty()));
         }
-        let call = functions::CallContext {
-            formatting: cx.format_context(),
+        let signature = Signature {
             types: &self.arg_types,
             result: self.result_type,
             declared: self.column_definitions.as_ref(),
         };
-        (function.run)(&call, &values)
+        pure_call::call((function.run as usize, function.run), cx, signature, &values)
     }
 }
 

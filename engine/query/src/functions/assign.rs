@@ -56,6 +56,7 @@ fn grown(array: Array, low: i32, high: i32) -> SqlResult<Array> {
         SqlError::new(sqlstate::PROGRAM_LIMIT, message)
     };
     let len = i32::try_from(len).ok().filter(|len| *len < 1 << 27).ok_or_else(too_large)?;
+    sextant_resources::check_memory(count(first, last) as usize * size_of::<Datum>())?;
     let mut items = vec![Datum::Null; count(first, dim.lower) as usize];
     items.extend(array.items);
     items.resize(len as usize, Datum::Null);

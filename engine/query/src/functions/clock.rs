@@ -34,8 +34,10 @@ fn encrypted(cx: &crate::expr::EvalCx<'_>, a: &[Datum]) -> SqlResult<Datum> {
     volatile_memo::memoize_volatile(cx, "pgp_sym_encrypt", || {
         let mut chance = [0; pgp::RANDOM_BYTES];
         random(&mut chance)?;
-        let text = |n: usize| a.get(n).and_then(Datum::as_str).unwrap_or_default();
-        pgp::encrypt(&a[0], text(1), text(2), &chance)
+        crate::expr::pure_part("pgp_sym_encrypt", cx, a, move |a| {
+            let text = |n: usize| a.get(n).and_then(Datum::as_str).unwrap_or_default();
+            pgp::encrypt(&a[0], text(1), text(2), &chance)
+        })
     })
 }
 

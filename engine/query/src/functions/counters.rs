@@ -1,7 +1,7 @@
 //! PostgreSQL's table statistics functions (`pg_stat_get_*`), which administration tools call. Counters that Sextant does not
 //! track are NULL, as in the views of `system::statistics`.
 
-use sextant_values::{Datum, SqlResult, function};
+use sextant_values::{Datum, SqlError, SqlResult, function, sqlstate};
 
 use super::SessionFunction;
 use crate::expr::EvalCx;
@@ -13,6 +13,14 @@ fn uncounted(_: &EvalCx<'_>, _: &[Datum]) -> SqlResult<Datum> {
 /// Does nothing, because there are no counters to reset or flush.
 fn done(_: &EvalCx<'_>, _: &[Datum]) -> SqlResult<Datum> {
     Ok(Datum::text(""))
+}
+
+/// Like [`done`], but only for superusers.
+fn reset(cx: &EvalCx<'_>, function: &str) -> SqlResult<Datum> {
+    if cx.catalog_snapshot()?.is_superuser(cx.ctx.role()) {
+        return done(cx, &[]);
+    }
+    Err(SqlError::new(sqlstate::INSUFFICIENT_PRIVILEGE, format!("permission denied for function {function}")))
 }
 
 pub(super) static ALL: &[SessionFunction] = &[
@@ -30,8 +38,10 @@ pub(super) static ALL: &[SessionFunction] = &[
     function!(stable "pg_stat_get_tuples_deleted", [OID] -> INT8, uncounted),
     function!(stable "pg_stat_get_blocks_fetched", [OID] -> INT8, uncounted),
     function!(stable "pg_stat_get_blocks_hit", [OID] -> INT8, uncounted),
-    function!(volatile "pg_stat_reset", [] -> VOID, done),
-    function!(volatile "pg_stat_reset_single_table_counters", [OID] -> VOID, done),
+    function!(volatile "pg_stat_reset", [] -> VOID, |cx, _| reset(cx, "pg_stat_reset")),
+    function!(volatile "pg_stat_reset_single_table_counters", [OID] -> VOID, |cx, _| {
+        reset(cx, "pg_stat_reset_single_table_counters")
+    }),
     function!(volatile "pg_stat_clear_snapshot", [] -> VOID, done),
     function!(volatile "pg_stat_force_next_flush", [] -> VOID, done),
 ];

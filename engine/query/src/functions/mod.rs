@@ -23,7 +23,6 @@ mod transactions;
 mod trigrams;
 
 use std::collections::HashMap;
-use std::sync::LazyLock;
 
 pub(crate) use assign::{ASSIGN_ELEMENT, ASSIGN_MEMBER, ASSIGN_SLICE};
 pub(crate) use information_schema::is_information_schema_function;
@@ -33,6 +32,7 @@ pub(crate) use privileges::format_acl as shown_acl;
 pub use routines::format_sql_body as routine_body;
 pub(crate) use routines::is_routine_visible;
 pub(crate) use sequences::{IS_CALLED, LAST_VALUE};
+use sextant_resources::Lazy;
 pub(crate) use sextant_values::cast::common_type;
 use sextant_values::functions::resolve::{OverloadError, ResolvedBuiltin, resolve};
 use sextant_values::functions::{ScalarBody, SetReturningFunction};
@@ -48,7 +48,7 @@ pub use crate::expr::{Function, FunctionImpl};
 type SessionFunction = functions::Function<SessionBody>;
 
 /// The overloads of each function name, in declaration order.
-static BY_NAME: LazyLock<HashMap<&'static str, Vec<Function>>> = LazyLock::new(|| {
+static BY_NAME: Lazy<HashMap<&'static str, Vec<Function>>> = Lazy::new(|| {
     let values = functions::all().map(|f| f.with_body(FunctionImpl::Values(f.run)));
     let session = system::ALL
         .iter()
@@ -91,15 +91,14 @@ pub fn find(name: &str, given: &[SqlType]) -> Result<ResolvedBuiltin<'static, Fu
 }
 
 /// The overloads of each built-in set-returning function, by name.
-static ROWS_BY_NAME: LazyLock<
-    HashMap<&'static str, Vec<functions::Function<&'static SetReturningFunction>>>,
-> = LazyLock::new(|| {
-    let mut by_name: HashMap<_, Vec<_>> = HashMap::new();
-    for rows in functions::all_set_returning().chain(keywords::ROWS) {
-        by_name.entry(rows.function.name).or_default().push(rows.function.with_body(rows));
-    }
-    by_name
-});
+static ROWS_BY_NAME: Lazy<HashMap<&'static str, Vec<functions::Function<&'static SetReturningFunction>>>> =
+    Lazy::new(|| {
+        let mut by_name: HashMap<_, Vec<_>> = HashMap::new();
+        for rows in functions::all_set_returning().chain(keywords::ROWS) {
+            by_name.entry(rows.function.name).or_default().push(rows.function.with_body(rows));
+        }
+        by_name
+    });
 
 /// Resolves a call to a built-in set-returning function.
 pub(crate) fn find_set_returning(
@@ -131,11 +130,11 @@ pub fn exists(name: &str) -> bool {
 }
 
 /// The `ARRAY[...]` constructor.
-pub(crate) static ARRAY: LazyLock<Function> = LazyLock::new(|| of_values(&functions::ARRAY));
+pub(crate) static ARRAY: Lazy<Function> = Lazy::new(|| of_values(&functions::ARRAY));
 /// Array subscripting, as in `a[1]`.
-pub(crate) static SUBSCRIPT: LazyLock<Function> = LazyLock::new(|| of_values(&functions::SUBSCRIPT));
+pub(crate) static SUBSCRIPT: Lazy<Function> = Lazy::new(|| of_values(&functions::SUBSCRIPT));
 /// Array slicing, as in `a[1:2]`.
-pub(crate) static SLICE: LazyLock<Function> = LazyLock::new(|| of_values(&functions::SLICE));
+pub(crate) static SLICE: Lazy<Function> = Lazy::new(|| of_values(&functions::SLICE));
 
 fn of_values(function: &functions::Function<ScalarBody>) -> Function {
     function.with_body(FunctionImpl::Values(function.run))

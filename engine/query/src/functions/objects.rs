@@ -1,14 +1,15 @@
 //! `pg_describe_object` and `pg_identify_object`, which name the objects that `pg_depend` lists.
 
-use std::sync::{Arc, LazyLock};
+use std::sync::Arc;
 
 use sextant_catalog::{CatalogSnapshot, Language, ObjectAddress, ObjectIdentity, ObjectKey, quote_if_needed};
+use sextant_resources::Lazy;
 use sextant_values::{Datum, Record, RowField, RowShape, SqlResult, SqlType, function};
 
 use super::SessionFunction;
 use crate::expr::{EvalCx, Expr};
 
-static IDENTITY_SHAPE: LazyLock<Arc<RowShape>> = LazyLock::new(|| {
+static IDENTITY_SHAPE: Lazy<Arc<RowShape>> = Lazy::new(|| {
     let field = |name: &str| RowField { name: name.to_owned(), ty: SqlType::TEXT };
     Arc::new(RowShape {
         ty: SqlType::RECORD,

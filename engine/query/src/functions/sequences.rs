@@ -108,9 +108,17 @@ pub(super) static ALL: &[SessionFunction] = &[
     function!(volatile "currval", [REGCLASS] -> INT8, |cx, a| {
         last_value(cx, Some(allowed(cx, oid(&a[0]), PrivilegeSet::USAGE | PrivilegeSet::SELECT)?.oid))
     }),
-    function!(volatile "lastval", [] -> INT8, |cx, _| last_value(cx, None)),
+    function!(volatile "lastval", [] -> INT8, |cx, _| {
+        if let Some(sequence) = cx.ctx.last_used_sequence()
+            && cx.catalog_snapshot()?.relation(sequence).is_some()
+        {
+            allowed(cx, sequence, PrivilegeSet::USAGE | PrivilegeSet::SELECT)?;
+        }
+        last_value(cx, None)
+    }),
     function!(volatile "pg_sequence_last_value", [REGCLASS] -> INT8, |cx, a| {
-        let (value, is_called) = sequence_position(cx, &sequence(cx, oid(&a[0]))?)?;
+        let sequence = allowed(cx, oid(&a[0]), PrivilegeSet::USAGE | PrivilegeSet::SELECT)?;
+        let (value, is_called) = sequence_position(cx, &sequence)?;
         Ok(if is_called { Datum::Int8(value) } else { Datum::Null })
     }),
     function!(stable "pg_get_serial_sequence", [TEXT, TEXT] -> TEXT, of_column),

@@ -34,6 +34,9 @@ fn setting(cx: &EvalCx<'_>, name: &str, missing_ok: bool) -> SqlResult<Datum> {
     if let Some(path) = crate::session::changed_settings::routine_search_path(cx.ctx, name) {
         return Ok(Datum::text(path));
     }
+    if !name.contains('.') {
+        cx.ctx.check_show_privilege(&*view(cx)?, name)?;
+    }
     let settings =
         cx.ctx.settings().ok_or_else(|| SqlError::internal("cannot access settings outside a session"))?;
     match settings.show(name) {
@@ -149,7 +152,14 @@ fn is_operator_visible(cx: &EvalCx<'_>, oid: u32) -> SqlResult<Datum> {
 fn to_oid(cx: &EvalCx<'_>, ty: SqlType, name: &Datum) -> SqlResult<Datum> {
     match cx.format_context().catalog.object_named(ty, text(name)) {
         Ok(oid) => Ok(Datum::Oid(oid)),
-        Err(error) if matches!(error.sqlstate, sqlstate::SYNTAX_ERROR | sqlstate::INVALID_NAME) => Err(error),
+        Err(error)
+            if matches!(
+                error.sqlstate,
+                sqlstate::SYNTAX_ERROR | sqlstate::INVALID_NAME | sqlstate::INSUFFICIENT_PRIVILEGE
+            ) =>
+        {
+            Err(error)
+        }
         Err(_) => Ok(Datum::Null),
     }
 }

@@ -4,7 +4,7 @@ use sextant_values::trigrams::{similarity, word_similarity};
 use sextant_values::{Datum, SqlError, SqlResult, function, sqlstate};
 
 use super::SessionFunction;
-use crate::expr::EvalCx;
+use crate::expr::{EvalCx, pure_part};
 
 /// The name of a threshold setting and its default value.
 type Threshold = (&'static str, f64);
@@ -41,7 +41,13 @@ fn reaches(cx: &EvalCx<'_>, likeness: f32, least: Threshold) -> SqlResult<Datum>
 }
 
 fn is_in(cx: &EvalCx<'_>, part: &Datum, whole: &Datum, by_words: bool) -> SqlResult<Datum> {
-    reaches(cx, word_similarity(text(part), text(whole), by_words), if by_words { WORDS } else { PART })
+    let of = move |a: &[Datum]| Ok(word_similarity(text(&a[0]), text(&a[1]), by_words));
+    let likeness = pure_part("word_similarity", cx, &[part.clone(), whole.clone()], of)?;
+    reaches(cx, likeness, if by_words { WORDS } else { PART })
+}
+
+fn is_similar(cx: &EvalCx<'_>, a: &[Datum]) -> SqlResult<Datum> {
+    reaches(cx, pure_part("similarity", cx, a, |a| Ok(similarity(text(&a[0]), text(&a[1]))))?, WHOLE)
 }
 
 fn set_limit(cx: &EvalCx<'_>, least: &Datum) -> SqlResult<Datum> {
@@ -54,7 +60,7 @@ fn set_limit(cx: &EvalCx<'_>, least: &Datum) -> SqlResult<Datum> {
 }
 
 pub(super) static ALL: &[SessionFunction] = &[
-    function!(stable "%", [TEXT, TEXT] -> BOOL, |cx, a| reaches(cx, similarity(text(&a[0]), text(&a[1])), WHOLE)),
+    function!(stable "%", [TEXT, TEXT] -> BOOL, is_similar),
     function!(stable "<%", [TEXT, TEXT] -> BOOL, |cx, a| is_in(cx, &a[0], &a[1], false)),
     function!(stable "%>", [TEXT, TEXT] -> BOOL, |cx, a| is_in(cx, &a[1], &a[0], false)),
     function!(stable "<<%", [TEXT, TEXT] -> BOOL, |cx, a| is_in(cx, &a[0], &a[1], true)),

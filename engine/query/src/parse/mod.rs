@@ -32,7 +32,7 @@ pub fn char_position(source: &str, at: usize) -> Option<usize> {
 /// Parses a query string into its statements, in order. An empty string has none. As in PostgreSQL, an error in any statement
 /// rejects the whole string.
 pub fn parse(sql: &str) -> SqlResult<Vec<ParsedStatement>> {
-    classify_all(sql, sextant_parser::parse(sql))
+    sextant_resources::interruptible(|| classify_all(sql, sextant_parser::parse(sql)))?
 }
 
 /// Like [`parse`], but treats backslashes in ordinary strings as escapes, for `standard_conforming_strings = off`.
@@ -40,7 +40,7 @@ pub fn parse(sql: &str) -> SqlResult<Vec<ParsedStatement>> {
 /// # Errors
 /// As [`parse`].
 pub fn parse_with_backslashes(sql: &str) -> SqlResult<Vec<ParsedStatement>> {
-    classify_all(sql, sextant_parser::parse_with_backslashes(sql))
+    sextant_resources::interruptible(|| classify_all(sql, sextant_parser::parse_with_backslashes(sql)))?
 }
 
 fn classify_all(

@@ -43,7 +43,7 @@ impl ChangedSettings {
         }
     }
 
-    fn has_changed(&self, name: &str, since: u64) -> bool {
+    pub(super) fn has_changed(&self, name: &str, since: u64) -> bool {
         self.change_count() > since && self.last.lock().get(name).is_some_and(|(n, _)| *n > since)
     }
 }

@@ -4,6 +4,8 @@ pub mod audit;
 pub mod changed_settings;
 pub mod debug_switches;
 pub(crate) mod host_rules;
+mod notices;
+pub mod owner;
 pub(crate) mod privileges;
 pub mod random;
 pub(crate) mod roles;
@@ -28,13 +30,13 @@ use sextant_values::{
 };
 use sextant_volume::BoxFuture;
 
+use crate::Identity;
 use crate::session::audit::AuditTrail;
 use crate::session::changed_settings::{ChangedSettings, SettingsUndoLog};
 use crate::session::debug_switches::ExecutionPaths;
 use crate::session::host_rules::HostRule;
 use crate::session::random::Random;
 use crate::statement::CursorOptions;
-use crate::{Identity, Notice};
 
 /// PostgreSQL's default for `maintenance_work_mem`, in bytes.
 const MAINTENANCE_WORK_MEM: usize = 64 << 20;
@@ -69,6 +71,19 @@ pub trait SessionSettings: std::fmt::Debug + Send + Sync {
 
     /// Returns the settings that SHOW ALL and `pg_settings` list, sorted by name.
     fn all(&self) -> Vec<SettingInfo>;
+
+    /// Whether only superusers may change a setting.
+    fn is_superuser_only(&self, name: &str) -> bool {
+        name.eq_ignore_ascii_case(roles::REPLICATION_ROLE)
+    }
+
+    /// Returns the current position in the transaction's log of changes.
+    fn mark(&self) -> usize {
+        0
+    }
+
+    /// Undoes the changes since [`SessionSettings::mark`] returned `mark`.
+    fn rollback_to(&self, _mark: usize) {}
 }
 
 /// A setting, with the columns of `pg_settings`.
@@ -231,6 +246,12 @@ impl PreparedStatements {
         self.0.lock().clear();
     }
 
+    /// Returns the number of statements and the total length of their texts.
+    pub fn count_and_bytes(&self) -> (usize, usize) {
+        let all = self.0.lock();
+        (all.len(), all.values().map(|info| info.statement.len()).sum())
+    }
+
     pub fn all(&self) -> Vec<(Box<str>, PreparedInfo)> {
         self.0.lock().iter().map(|(name, info)| (name.clone(), info.clone())).collect()
     }
@@ -271,6 +292,8 @@ pub struct SessionContext {
     cursors: Arc<[CursorInfo]>,
     /// Whether the running statement may end its transaction and continue in a new one.
     may_end_transaction: bool,
+    /// Whether the running code is part of an [`owner::RestrictedOperation`].
+    is_restricted: bool,
     /// The nesting depth of routine calls.
     calls: u32,
     /// The nesting depth of trigger calls.
@@ -313,7 +336,7 @@ struct SharedSessionState {
     /// The session's advisory locks. Unset outside a client session.
     locks: OnceLock<Arc<SessionLocks>>,
     /// The notices waiting to be sent to the client.
-    notices: Mutex<Vec<Notice>>,
+    notices: notices::NoticeQueue,
     /// The cached plans of statements in routines.
     plans: CacheSlot,
     changed_settings: ChangedSettings,
@@ -343,7 +366,7 @@ pub struct SessionInfo {
     pub session_role: u32,
     /// The current user, whose privileges apply: the session user, the role of SET ROLE, or the owner of the running code.
     pub role: u32,
-    /// Whether a SECURITY DEFINER routine is running, which may not change the role.
+    /// Whether code runs as an object's owner, and so may not change the role.
     pub lends_rights: bool,
     pub database: String,
     /// The `search_path` setting without pg_catalog, and with `"$user"` resolved.
@@ -416,7 +439,7 @@ impl SessionContext {
                 audit: OnceLock::new(),
                 last_commit: AtomicU64::default(),
                 locks: OnceLock::new(),
-                notices: Mutex::default(),
+                notices: notices::NoticeQueue::default(),
                 plans: CacheSlot::default(),
                 changed_settings: ChangedSettings::default(),
                 prepared: Arc::default(),
@@ -427,6 +450,7 @@ impl SessionContext {
             catalog_at_snapshot: None,
             cursors: Arc::default(),
             may_end_transaction: false,
+            is_restricted: false,
             calls: 0,
             triggers: 0,
             event: None,
@@ -466,7 +490,7 @@ impl SessionContext {
     /// Returns a resolver for catalog object names that uses the session's search path.
     #[must_use]
     pub fn name_resolver(&self) -> NameResolver<'_> {
-        NameResolver::new(self.catalog_snapshot.as_deref(), &self.session.search_path)
+        NameResolver::new(self.catalog_snapshot.as_deref(), &self.session.search_path).for_role(self.role())
     }
 
     /// Fails with 25006 in a read-only transaction. `what` names the rejected operation.
@@ -641,17 +665,6 @@ impl SessionContext {
         self.triggers
     }
 
-    /// Queues a notice, which is sent to the client when the statement next yields.
-    pub fn queue_notice(&self, notice: Notice) {
-        self.own.notices.lock().push(notice);
-    }
-
-    /// Removes and returns the queued notices.
-    #[must_use]
-    pub fn take_notices(&self) -> Vec<Notice> {
-        std::mem::take(&mut *self.own.notices.lock())
-    }
-
     pub fn changed_settings(&self) -> &ChangedSettings {
         &self.own.changed_settings
     }
@@ -758,6 +771,11 @@ impl SessionContext {
     /// Returns the LSN that must be durable before the client can rely on the sequence values that it received.
     pub fn sequence_lsn(&self) -> Lsn {
         self.own.sequences.lock().logged
+    }
+
+    /// Returns the OID of the sequence whose value `lastval` returns.
+    pub(crate) fn last_used_sequence(&self) -> Option<u32> {
+        self.own.sequences.lock().last
     }
 
     /// Returns `currval` of a sequence, or `lastval` if `sequence` is `None`.

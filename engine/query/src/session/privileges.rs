@@ -28,7 +28,7 @@ pub fn checkpoint(db: &OpenDatabase, context: &SessionContext) -> SqlResult<()> 
     match db.catalog.view(None).has_privs_of(context.role(), ROLE_PG_CHECKPOINT) {
         true => Ok(()),
         false => {
-            let message = "must be superuser or have privileges of pg_checkpoint";
+            let message = "must be superuser or have privileges of pg_checkpoint to do CHECKPOINT";
             Err(SqlError::new(sqlstate::INSUFFICIENT_PRIVILEGE, message))
         }
     }

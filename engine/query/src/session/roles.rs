@@ -3,7 +3,9 @@
 use std::borrow::Cow;
 use std::sync::Arc;
 
-use sextant_catalog::{BOOTSTRAP_SUPERUSER_OID, CatalogSnapshot, RoleSettingsKey, search_path};
+use sextant_catalog::{
+    BOOTSTRAP_SUPERUSER_OID, CatalogSnapshot, ROLE_PG_READ_ALL_SETTINGS, RoleSettingsKey, search_path,
+};
 use sextant_parser::ast::RoleName;
 use sextant_tables::txn::Transaction;
 use sextant_values::{SqlError, SqlResult, sqlstate};
@@ -12,7 +14,31 @@ use super::changed_settings::{PATH, routine_search_path};
 use crate::{OpenDatabase, SessionContext};
 
 /// The setting that turns triggers, rules and foreign keys off.
-const REPLICATION_ROLE: &str = "session_replication_role";
+pub(super) const REPLICATION_ROLE: &str = "session_replication_role";
+
+/// The settings that only superusers and members of pg_read_all_settings may read, sorted by name.
+const HIDDEN_SETTINGS: [&str; 20] = [
+    "config_file",
+    "data_directory",
+    "dynamic_library_path",
+    "external_pid_file",
+    "hba_file",
+    "ident_file",
+    "jit_provider",
+    "krb_server_keyfile",
+    "log_directory",
+    "log_filename",
+    "primary_conninfo",
+    "session_preload_libraries",
+    "shared_preload_libraries",
+    "ssl_ciphers",
+    "ssl_dh_params_file",
+    "ssl_ecdh_curve",
+    "ssl_max_protocol_version",
+    "ssl_min_protocol_version",
+    "ssl_passphrase_command",
+    "unix_socket_directories",
+];
 
 /// The role attributes that authentication needs for a client's user name.
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -89,7 +115,7 @@ pub fn resolve_identity(
     setting: &str,
     value: &str,
 ) -> SqlResult<Option<Identity>> {
-    if !is_identity_setting(setting) && !is_for_superusers(setting) {
+    if !is_identity_setting(setting) && !ctx.is_superuser_only(setting) {
         return Ok(None);
     }
     ctx.identity(&db.catalog.view(txn), setting, value)
@@ -97,10 +123,6 @@ pub fn resolve_identity(
 
 fn is_identity_setting(setting: &str) -> bool {
     ["role", "session_authorization"].iter().any(|one| setting.eq_ignore_ascii_case(one))
-}
-
-fn is_for_superusers(setting: &str) -> bool {
-    setting.eq_ignore_ascii_case(REPLICATION_ROLE)
 }
 
 impl LoginInfo {
@@ -137,9 +159,7 @@ impl SessionContext {
 
     /// Implements [`resolve_identity`] for a given catalog snapshot.
     fn identity(&self, view: &CatalogSnapshot, setting: &str, name: &str) -> SqlResult<Option<Identity>> {
-        if !self.begins_with(view, setting, name) {
-            self.check_set_privilege(view, setting)?;
-        }
+        self.check_set_privilege(view, setting)?;
         let is_role = setting.eq_ignore_ascii_case("role");
         if is_role && name == "none" || !is_identity_setting(setting) {
             return Ok(None);
@@ -163,23 +183,45 @@ impl SessionContext {
         }
     }
 
-    /// Fails with 42501 if a non-superuser changes a superuser-only setting. Only settings that affect statements in this engine
-    /// are checked.
+    /// Whether only superusers may change a setting.
+    pub fn is_superuser_only(&self, setting: &str) -> bool {
+        self.settings()
+            .map_or(setting.eq_ignore_ascii_case(REPLICATION_ROLE), |all| all.is_superuser_only(setting))
+    }
+
+    /// Fails with 42501 if a non-superuser changes or resets a superuser-only setting.
     pub fn check_set_privilege(&self, view: &CatalogSnapshot, setting: &str) -> SqlResult<()> {
-        if !is_for_superusers(setting) || view.is_superuser(self.role()) {
+        if view.is_superuser(self.role()) || !self.is_superuser_only(setting) {
             return Ok(());
         }
         let message = format!("permission denied to set parameter \"{}\"", setting.to_ascii_lowercase());
         Err(SqlError::new(sqlstate::INSUFFICIENT_PRIVILEGE, message))
     }
 
-    /// Whether `value` is the session's initial value of `setting`, as given by ALTER ROLE or ALTER DATABASE.
-    fn begins_with(&self, view: &CatalogSnapshot, setting: &str, value: &str) -> bool {
-        let places = settings_places(view.current_database_oid(), self.session().login_role);
-        let all = places.into_iter().flat_map(|place| view.role_settings(place));
-        let own =
-            all.filter_map(|one| one.split_once('=')).rfind(|(name, _)| name.eq_ignore_ascii_case(setting));
-        own.is_some_and(|(_, given)| given == value)
+    /// Fails with 42501 if the current role may not store a value in a routine's SET clause. `None` stands for RESET.
+    pub fn check_routine_setting(
+        &self,
+        view: &CatalogSnapshot,
+        setting: &str,
+        value: Option<&str>,
+    ) -> SqlResult<()> {
+        // As in PostgreSQL, a role that does not exist yet is accepted, and is checked at each call.
+        match value.filter(|role| view.role_named(role).is_some()) {
+            Some(value) => self.identity(view, setting, value).map(drop),
+            None => self.check_set_privilege(view, setting),
+        }
+    }
+
+    /// Fails with 42501 if the current role may not read a setting.
+    pub fn check_show_privilege(&self, view: &CatalogSnapshot, setting: &str) -> SqlResult<()> {
+        if !HIDDEN_SETTINGS.iter().any(|hidden| hidden.eq_ignore_ascii_case(setting))
+            || view.has_privs_of(self.role(), ROLE_PG_READ_ALL_SETTINGS)
+        {
+            return Ok(());
+        }
+        let message =
+            format!("must be superuser or have privileges of pg_read_all_settings to examine \"{setting}\"");
+        Err(SqlError::new(sqlstate::INSUFFICIENT_PRIVILEGE, message))
     }
 
     /// Returns a setting's current value, including changes that a routine made within this statement.
@@ -276,9 +318,11 @@ impl SessionContext {
         local: bool,
     ) -> SqlResult<(String, Option<Identity>)> {
         if self.session().lends_rights && is_identity_setting(name) {
+            self.refuse_if_restricted(&format!("set parameter \"{name}\""))?;
             let message = format!("cannot set parameter \"{name}\" within security-definer function");
             return Err(SqlError::new(sqlstate::INSUFFICIENT_PRIVILEGE, message));
         }
+        self.check_set_privilege(view, name)?;
         let identity = value.map(|value| self.identity(view, name, value)).transpose()?.flatten();
         if let (Some(settings), Some(value), Some(identity)) = (self.settings(), value, identity) {
             settings.know_role(value, identity);

@@ -257,10 +257,11 @@ fn settings(relation: &SystemRelation, seen: &SystemScanContext<'_>) -> SqlResul
             ("reset_val", Datum::text(info.reset_value.as_str())),
         ])
     };
-    Ok(seen
-        .cx
-        .ctx
-        .settings()
-        .map(|settings| settings.all().into_iter().map(row).collect())
-        .unwrap_or_default())
+    let ctx = seen.cx.ctx;
+    let all = ctx.settings().map(|settings| settings.all()).unwrap_or_default();
+    Ok(all
+        .into_iter()
+        .filter(|info| ctx.check_show_privilege(&seen.view, info.name).is_ok())
+        .map(row)
+        .collect())
 }

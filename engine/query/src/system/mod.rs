@@ -57,9 +57,10 @@ pub(crate) mod usage_views;
 pub(crate) mod views;
 
 use std::collections::BTreeMap;
-use std::sync::{Arc, LazyLock, OnceLock};
+use std::sync::{Arc, OnceLock};
 
 use sextant_catalog::CatalogSnapshot;
+use sextant_resources::Lazy;
 use sextant_values::{Datum, FormatContext, SqlResult, SqlType, decode_text, oids};
 
 use self::keys::Keys;
@@ -103,7 +104,7 @@ pub struct SystemScanContext<'a> {
 /// A system relation's OID, name, columns (as `name type, name type`) and row function.
 type Definition = (u32, &'static str, &'static str, Rows);
 
-static ALL: LazyLock<BTreeMap<&'static str, SystemRelation>> = LazyLock::new(|| {
+static ALL: Lazy<BTreeMap<&'static str, SystemRelation>> = Lazy::new(|| {
     let defined = [
         relations::ALL,
         dependencies::ALL,

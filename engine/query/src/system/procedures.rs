@@ -2,13 +2,14 @@
 //! versions. The functions of extensions have the fixed OIDs of `extension_functions.txt`, under which their privileges are stored.
 
 use std::collections::HashMap;
-use std::sync::{Arc, LazyLock};
+use std::sync::Arc;
 
 use sextant_catalog::stored_expr::list_to_stored;
 use sextant_catalog::{
     Extension, NameResolver, ObjectAddress, PG_CATALOG, ParameterMode, RoutineInfo, TriggerInfo, operators,
     routines, rows,
 };
+use sextant_resources::Lazy;
 use sextant_values::functions::Volatility;
 use sextant_values::{Array, Datum, SqlResult, SqlType, TypeCategory, oids};
 
@@ -79,7 +80,7 @@ pub(super) enum Direction {
 
 const DIRECTIONS: [Direction; 4] = [Direction::In, Direction::Out, Direction::Receive, Direction::Send];
 
-static KNOWN: LazyLock<Vec<BuiltinProc>> = LazyLock::new(|| {
+static KNOWN: Lazy<Vec<BuiltinProc>> = Lazy::new(|| {
     let called = functions::all().filter(|f| !f.is_operator()).map(|f| BuiltinProc {
         oid: 0,
         name: f.name.to_owned(),
@@ -186,7 +187,7 @@ impl BuiltinProc {
     }
 }
 
-static BY_NAME: LazyLock<HashMap<&'static str, Vec<&'static BuiltinProc>>> = LazyLock::new(|| {
+static BY_NAME: Lazy<HashMap<&'static str, Vec<&'static BuiltinProc>>> = Lazy::new(|| {
     let mut by_name: HashMap<_, Vec<_>> = HashMap::new();
     KNOWN.iter().for_each(|procedure| by_name.entry(procedure.name.as_str()).or_default().push(procedure));
     by_name
@@ -209,8 +210,8 @@ pub fn all() -> impl Iterator<Item = &'static BuiltinProc> {
 
 /// Returns the OIDs of the built-in functions that belong to an extension.
 pub(crate) fn of_extension(extension: &Extension) -> Vec<u32> {
-    static MEMBERS: LazyLock<Vec<(u32, u32)>> =
-        LazyLock::new(|| all().filter_map(|known| Some((known.extension()?.oid, known.oid))).collect());
+    static MEMBERS: Lazy<Vec<(u32, u32)>> =
+        Lazy::new(|| all().filter_map(|known| Some((known.extension()?.oid, known.oid))).collect());
     MEMBERS.iter().filter(|(own, _)| *own == extension.oid).map(|(_, oid)| *oid).collect()
 }
 

@@ -2,7 +2,7 @@
 
 use std::collections::btree_map::Entry;
 use std::collections::{BTreeMap, BTreeSet};
-use std::sync::{Arc, LazyLock};
+use std::sync::Arc;
 
 use parking_lot::Mutex;
 use sextant_catalog::rows::CatalogRow;
@@ -12,6 +12,7 @@ use sextant_catalog::{
     OperatorClass, PG_CATALOG, PG_EXTENSION, PUBLIC_NAMESPACE, PartitionBound, Relation, TEMP_SCHEMA_PREFIX,
     TableInfo, ViewInfo, attrdef_oid, from_stored_type, is_shared_class, operators, rows, stored_expr,
 };
+use sextant_resources::Lazy;
 
 use sextant_values::types::ROW_TYPE_OID_OFFSET;
 use sextant_values::{Array, Datum, SqlResult, SqlType, to_text};
@@ -136,7 +137,7 @@ fn described(seen: &SystemScanContext<'_>) -> impl Iterator<Item = CatalogRow> {
 
 /// Whether the system relations list an index. They omit those of stored tables that PostgreSQL does not have.
 fn is_shown(index: &IndexInfo) -> bool {
-    static SHOWN: LazyLock<BTreeSet<u32>> = LazyLock::new(|| all().map(|shown| shown.oid).collect());
+    static SHOWN: Lazy<BTreeSet<u32>> = Lazy::new(|| all().map(|shown| shown.oid).collect());
     index.table >= FIRST_USER_OID || SHOWN.contains(&index.table)
 }
 

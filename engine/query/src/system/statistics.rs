@@ -158,9 +158,7 @@ fn columns(relation: &SystemRelation, seen: &SystemScanContext<'_>) -> SqlResult
         })
     };
     let mut rows = Vec::new();
-    for (table, known) in tables.filter(|(table, _)| {
-        !table.security.enabled || seen.view.has_ownership(role, ObjectAddress::Relation(table.oid, 0))
-    }) {
+    for (table, known) in tables.filter(|(table, _)| seen.view.row_security_applies(table, role).is_none()) {
         for of in known
             .columns
             .iter()

@@ -100,9 +100,11 @@ macro_rules! typed {
          AND NOT a.attisdropped AND c.relkind IN ('r', 'v', 'p', 'c') AND (c.relkind = 'c' OR pg_has_role(c.relowner, 'USAGE') \
          OR has_column_privilege(c.oid, a.attnum, 'SELECT, INSERT, UPDATE, REFERENCES')) \
          UNION ALL SELECT typnamespace, typname, 'DOMAIN', 1, typbasetype, typcollation FROM pg_type WHERE typtype = 'd' \
+         AND (pg_has_role(typowner, 'USAGE') OR has_type_privilege(oid, 'USAGE')) \
          UNION ALL SELECT pronamespace, (proname || '_' || oid::text)::name, 'ROUTINE', \
          CASE WHEN a.n > 1 OR prokind <> 'p' THEN a.n::int4 - 1 END, a.type, 0::oid FROM pg_proc, \
-         unnest(prorettype || coalesce(proallargtypes, proargtypes::oid[])) WITH ORDINALITY AS a (type, n)) \
+         unnest(prorettype || coalesce(proallargtypes, proargtypes::oid[])) WITH ORDINALITY AS a (type, n) \
+         WHERE pg_has_role(proowner, 'USAGE') OR has_function_privilege(oid, 'EXECUTE')) \
          AS x (namespace, name, kind, number, type, collated) \
          JOIN pg_namespace n ON n.oid = x.namespace "
     };
@@ -197,7 +199,8 @@ pub(crate) const ALL: &[SystemView] = &[
             "t.typdefault::varchar AS domain_default, ",
             udt!(""),
             "'1'::name AS dtd_identifier FROM pg_type t JOIN pg_namespace n ON n.oid = t.typnamespace \
-             JOIN pg_type b ON b.oid = t.typbasetype JOIN pg_namespace nb ON nb.oid = b.typnamespace WHERE t.typtype = 'd'",
+             JOIN pg_type b ON b.oid = t.typbasetype JOIN pg_namespace nb ON nb.oid = b.typnamespace WHERE t.typtype = 'd' \
+             AND (pg_has_role(t.typowner, 'USAGE') OR has_type_privilege(t.oid, 'USAGE'))",
         ),
     ),
     (
@@ -216,7 +219,7 @@ pub(crate) const ALL: &[SystemView] = &[
             udt!("type_"),
             "(CASE WHEN p.prokind <> 'p' THEN '0' END)::name AS dtd_identifier, \
              (CASE WHEN l.lanname = 'sql' THEN 'SQL' ELSE 'EXTERNAL' END)::varchar AS routine_body, \
-             p.prosrc::varchar AS routine_definition, NULL::varchar AS external_name, \
+             (CASE WHEN pg_has_role(p.proowner, 'USAGE') THEN p.prosrc END)::varchar AS routine_definition, NULL::varchar AS external_name, \
              upper(l.lanname)::varchar AS external_language, 'GENERAL'::varchar AS parameter_style, \
              (CASE WHEN p.provolatile = 'i' THEN 'YES' ELSE 'NO' END)::varchar(3) AS is_deterministic, \
              'MODIFIES'::varchar AS sql_data_access, \
@@ -239,7 +242,8 @@ pub(crate) const ALL: &[SystemView] = &[
             nulls!("name": "result_cast_scope_catalog" "result_cast_scope_schema" "result_cast_scope_name"),
             "NULL::int4 AS result_cast_maximum_cardinality, NULL::name AS result_cast_dtd_identifier \
              FROM pg_proc p JOIN pg_namespace n ON n.oid = p.pronamespace JOIN pg_language l ON l.oid = p.prolang \
-             LEFT JOIN pg_type b ON b.oid = p.prorettype AND p.prokind <> 'p' LEFT JOIN pg_namespace nb ON nb.oid = b.typnamespace",
+             LEFT JOIN pg_type b ON b.oid = p.prorettype AND p.prokind <> 'p' LEFT JOIN pg_namespace nb ON nb.oid = b.typnamespace \
+             WHERE (pg_has_role(p.proowner, 'USAGE') OR has_function_privilege(p.oid, 'EXECUTE'))",
         ),
     ),
     (
@@ -255,10 +259,12 @@ pub(crate) const ALL: &[SystemView] = &[
             data_type!(),
             unmodified!(),
             udt!(""),
-            "a.n::text::name AS dtd_identifier, pg_get_function_arg_default(p.oid, a.n::int4)::varchar AS parameter_default \
+            "a.n::text::name AS dtd_identifier, (CASE WHEN pg_has_role(p.proowner, 'USAGE') \
+             THEN pg_get_function_arg_default(p.oid, a.n::int4) END)::varchar AS parameter_default \
              FROM pg_proc p JOIN pg_namespace n ON n.oid = p.pronamespace \
              CROSS JOIN LATERAL unnest(coalesce(p.proallargtypes, p.proargtypes::oid[])) WITH ORDINALITY AS a (type, n) \
-             LEFT JOIN pg_type b ON b.oid = a.type LEFT JOIN pg_namespace nb ON nb.oid = b.typnamespace",
+             LEFT JOIN pg_type b ON b.oid = a.type LEFT JOIN pg_namespace nb ON nb.oid = b.typnamespace \
+             WHERE (pg_has_role(p.proowner, 'USAGE') OR has_function_privilege(p.oid, 'EXECUTE'))",
         ),
     ),
     (

@@ -146,7 +146,7 @@ pub(crate) const ALL: &[SystemView] = &[
         STANDARD,
         "views",
         "SELECT current_database() AS table_catalog, n.nspname AS table_schema, c.relname AS table_name, \
-         pg_get_viewdef(c.oid)::varchar AS view_definition, \
+         (CASE WHEN pg_has_role(c.relowner, 'USAGE') THEN pg_get_viewdef(c.oid) END)::varchar AS view_definition, \
          (CASE WHEN 'check_option=cascaded' = ANY (c.reloptions) THEN 'CASCADED' \
          WHEN 'check_option=local' = ANY (c.reloptions) THEN 'LOCAL' ELSE 'NONE' END)::varchar AS check_option, \
          (CASE WHEN pg_relation_is_updatable(c.oid, false) & 20 = 20 THEN 'YES' ELSE 'NO' END)::varchar(3) AS is_updatable, \
@@ -158,7 +158,10 @@ pub(crate) const ALL: &[SystemView] = &[
          THEN 'YES' ELSE 'NO' END)::varchar(3) AS is_trigger_deletable, \
          (CASE WHEN EXISTS (SELECT 1 FROM pg_trigger WHERE tgrelid = c.oid AND tgtype & 69 = 69) \
          THEN 'YES' ELSE 'NO' END)::varchar(3) AS is_trigger_insertable_into \
-         FROM pg_class c JOIN pg_namespace n ON n.oid = c.relnamespace WHERE c.relkind = 'v'",
+         FROM pg_class c JOIN pg_namespace n ON n.oid = c.relnamespace WHERE c.relkind = 'v' \
+         AND (pg_has_role(c.relowner, 'USAGE') \
+         OR has_table_privilege(c.oid, 'SELECT, INSERT, UPDATE, DELETE, TRUNCATE, REFERENCES, TRIGGER') \
+         OR has_any_column_privilege(c.oid, 'SELECT, INSERT, UPDATE, REFERENCES'))",
     ),
     (
         13_255,
@@ -173,11 +176,17 @@ pub(crate) const ALL: &[SystemView] = &[
          'YES'::varchar(3) AS enforced, (CASE WHEN c.contype = 'u' THEN 'YES' END)::varchar(3) AS nulls_distinct \
          FROM pg_constraint c JOIN pg_class r ON r.oid = c.conrelid JOIN pg_namespace nr ON nr.oid = r.relnamespace \
          JOIN pg_namespace nc ON nc.oid = c.connamespace WHERE c.contype IN ('c', 'f', 'p', 'u') \
+         AND (pg_has_role(r.relowner, 'USAGE') \
+         OR has_table_privilege(r.oid, 'INSERT, UPDATE, DELETE, TRUNCATE, REFERENCES, TRIGGER') \
+         OR has_any_column_privilege(r.oid, 'INSERT, UPDATE, REFERENCES')) \
          UNION ALL SELECT current_database(), n.nspname, \
          (n.oid::text || '_' || r.oid::text || '_' || a.attnum::text || '_not_null')::name, current_database(), n.nspname, \
          r.relname, 'CHECK', 'NO', 'NO', 'YES', NULL \
          FROM pg_attribute a JOIN pg_class r ON r.oid = a.attrelid JOIN pg_namespace n ON n.oid = r.relnamespace \
-         WHERE a.attnotnull AND a.attnum > 0 AND NOT a.attisdropped AND r.relkind IN ('r', 'p')",
+         WHERE a.attnotnull AND a.attnum > 0 AND NOT a.attisdropped AND r.relkind IN ('r', 'p') \
+         AND (pg_has_role(r.relowner, 'USAGE') \
+         OR has_table_privilege(r.oid, 'INSERT, UPDATE, DELETE, TRUNCATE, REFERENCES, TRIGGER') \
+         OR has_any_column_privilege(r.oid, 'INSERT, UPDATE, REFERENCES'))",
     ),
     (
         13_260,
@@ -192,7 +201,8 @@ pub(crate) const ALL: &[SystemView] = &[
          JOIN pg_class r ON r.oid = c.conrelid JOIN pg_namespace nr ON nr.oid = r.relnamespace \
          JOIN pg_namespace nc ON nc.oid = c.connamespace \
          JOIN pg_attribute a ON a.attrelid = c.conrelid AND a.attnum = p.attnum \
-         LEFT JOIN pg_index x ON x.indexrelid = c.conindid WHERE c.contype IN ('f', 'p', 'u')",
+         LEFT JOIN pg_index x ON x.indexrelid = c.conindid WHERE c.contype IN ('f', 'p', 'u') \
+         AND (pg_has_role(r.relowner, 'USAGE') OR has_column_privilege(r.oid, a.attnum, 'SELECT, INSERT, UPDATE, REFERENCES'))",
     ),
     (
         13_265,
@@ -205,7 +215,7 @@ pub(crate) const ALL: &[SystemView] = &[
          UNION ALL SELECT conname, connamespace, confrelid, unnest(confkey) FROM pg_constraint WHERE contype = 'f') \
          AS c(conname, connamespace, relid, attnum) JOIN pg_class r ON r.oid = c.relid \
          JOIN pg_namespace nr ON nr.oid = r.relnamespace JOIN pg_namespace nc ON nc.oid = c.connamespace \
-         JOIN pg_attribute a ON a.attrelid = r.oid AND a.attnum = c.attnum",
+         JOIN pg_attribute a ON a.attrelid = r.oid AND a.attnum = c.attnum WHERE pg_has_role(r.relowner, 'USAGE')",
     ),
     (
         13_270,
@@ -220,8 +230,11 @@ pub(crate) const ALL: &[SystemView] = &[
          (CASE c.confdeltype WHEN 'c' THEN 'CASCADE' WHEN 'n' THEN 'SET NULL' WHEN 'd' THEN 'SET DEFAULT' \
          WHEN 'r' THEN 'RESTRICT' ELSE 'NO ACTION' END)::varchar AS delete_rule \
          FROM pg_constraint c JOIN pg_namespace nc ON nc.oid = c.connamespace \
+         JOIN pg_class r ON r.oid = c.conrelid \
          LEFT JOIN pg_class i ON i.oid = c.conindid LEFT JOIN pg_namespace ni ON ni.oid = i.relnamespace \
-         WHERE c.contype = 'f'",
+         WHERE c.contype = 'f' AND (pg_has_role(r.relowner, 'USAGE') \
+         OR has_table_privilege(r.oid, 'INSERT, UPDATE, DELETE, TRUNCATE, REFERENCES, TRIGGER') \
+         OR has_any_column_privilege(r.oid, 'INSERT, UPDATE, REFERENCES'))",
     ),
     (
         13_275,
@@ -229,11 +242,13 @@ pub(crate) const ALL: &[SystemView] = &[
         "check_constraints",
         "SELECT current_database() AS constraint_catalog, n.nspname AS constraint_schema, c.conname AS constraint_name, \
          substring(pg_get_constraintdef(c.oid) from 7)::varchar AS check_clause \
-         FROM pg_constraint c JOIN pg_namespace n ON n.oid = c.connamespace WHERE c.contype = 'c' \
+         FROM pg_constraint c JOIN pg_namespace n ON n.oid = c.connamespace \
+         LEFT JOIN pg_class r ON r.oid = c.conrelid LEFT JOIN pg_type t ON t.oid = c.contypid \
+         WHERE c.contype = 'c' AND pg_has_role(coalesce(r.relowner, t.typowner), 'USAGE') \
          UNION ALL SELECT current_database(), n.nspname, \
          (n.oid::text || '_' || r.oid::text || '_' || a.attnum::text || '_not_null')::name, a.attname::text || ' IS NOT NULL' \
          FROM pg_attribute a JOIN pg_class r ON r.oid = a.attrelid JOIN pg_namespace n ON n.oid = r.relnamespace \
-         WHERE a.attnotnull AND a.attnum > 0 AND NOT a.attisdropped AND r.relkind IN ('r', 'p')",
+         WHERE a.attnotnull AND a.attnum > 0 AND NOT a.attisdropped AND r.relkind IN ('r', 'p') AND pg_has_role(r.relowner, 'USAGE')",
     ),
     (
         13_280,
@@ -246,7 +261,8 @@ pub(crate) const ALL: &[SystemView] = &[
          s.seqmin::varchar AS minimum_value, s.seqmax::varchar AS maximum_value, s.seqincrement::varchar AS increment, \
          (CASE WHEN s.seqcycle THEN 'YES' ELSE 'NO' END)::varchar(3) AS cycle_option \
          FROM pg_sequence s JOIN pg_class c ON c.oid = s.seqrelid JOIN pg_namespace n ON n.oid = c.relnamespace \
-         WHERE NOT EXISTS (SELECT FROM pg_depend d WHERE d.classid = 1259 AND d.objid = c.oid AND d.deptype = 'i')",
+         WHERE NOT EXISTS (SELECT FROM pg_depend d WHERE d.classid = 1259 AND d.objid = c.oid AND d.deptype = 'i') \
+         AND (pg_has_role(c.relowner, 'USAGE') OR has_sequence_privilege(s.seqrelid, 'SELECT, UPDATE, USAGE'))",
     ),
     (
         13_295,
@@ -257,14 +273,18 @@ pub(crate) const ALL: &[SystemView] = &[
          n.nspname AS event_object_schema, c.relname AS event_object_table, \
          rank() OVER (PARTITION BY n.nspname, c.relname, e.mask, t.tgtype & 1, t.tgtype & 66 ORDER BY t.tgname)::int4 \
          AS action_order, \
-         substring(pg_get_triggerdef(t.oid) from 'WHEN (.*) EXECUTE FUNCTION')::varchar AS action_condition, \
+         (CASE WHEN pg_has_role(c.relowner, 'USAGE') \
+         THEN substring(pg_get_triggerdef(t.oid) from 'WHEN (.*) EXECUTE FUNCTION') END)::varchar AS action_condition, \
          substring(pg_get_triggerdef(t.oid) from 'EXECUTE FUNCTION .*$')::varchar AS action_statement, \
          (CASE t.tgtype & 1 WHEN 1 THEN 'ROW' ELSE 'STATEMENT' END)::varchar AS action_orientation, \
          (CASE t.tgtype & 66 WHEN 2 THEN 'BEFORE' WHEN 64 THEN 'INSTEAD OF' ELSE 'AFTER' END)::varchar AS action_timing, \
          t.tgoldtable AS action_reference_old_table, t.tgnewtable AS action_reference_new_table, \
          NULL::name AS action_reference_old_row, NULL::name AS action_reference_new_row, NULL::timestamptz(2) AS created \
          FROM pg_trigger t JOIN pg_class c ON c.oid = t.tgrelid JOIN pg_namespace n ON n.oid = c.relnamespace \
-         JOIN (VALUES (4, 'INSERT'), (8, 'DELETE'), (16, 'UPDATE')) AS e(mask, word) ON t.tgtype & e.mask > 0",
+         JOIN (VALUES (4, 'INSERT'), (8, 'DELETE'), (16, 'UPDATE')) AS e(mask, word) ON t.tgtype & e.mask > 0 \
+         WHERE (pg_has_role(c.relowner, 'USAGE') \
+         OR has_table_privilege(c.oid, 'INSERT, UPDATE, DELETE, TRUNCATE, REFERENCES, TRIGGER') \
+         OR has_any_column_privilege(c.oid, 'INSERT, UPDATE, REFERENCES'))",
     ),
     (
         13_300,

@@ -2,11 +2,10 @@
 
 use std::sync::Arc;
 
-use sextant_catalog::{CatalogSnapshot, ColumnInfo, ObjectAddress, TableInfo, quote_if_needed, stored};
+use sextant_catalog::{CatalogSnapshot, ColumnInfo, TableInfo, quote_if_needed, stored};
 use sextant_executor::{
     EnforceConstraints, ExecCx, check_key_visible, check_not_null, enforce_check_constraints, referenced_key,
 };
-use sextant_query::SessionContext;
 use sextant_query::bind::{Binder, ForeignKeyLink, RowConstraints};
 use sextant_tables::table::{RowBatch, RowId, TableScan};
 use sextant_tables::txn::{Snapshot, TableLock};
@@ -44,7 +43,8 @@ pub(super) async fn check(table: u32, first: i64, limit: i64, cx: &mut ExecCx<'_
         return Err(SqlError::new(sqlstate::INVALID_PARAMETER_VALUE, message));
     };
     let (checked, snapshot) = CheckedTable::lock(table, cx).await?;
-    let owner = checked.as_owner(cx.ctx)?;
+    let nested = cx.ctx.for_nested_call()?;
+    let owner = nested.restricted_to_owner_of(&checked.view, checked.table.oid)?;
     let mut cx = plain_cx(cx.db, &owner, cx.txn, &snapshot);
     let table = &checked.table;
     let mut scan = TableScan::for_range(snapshot.clone(), RowId(first), RowId(u64::MAX));
@@ -113,18 +113,6 @@ impl CheckedTable {
                 return Ok((checked, cx.txn.snapshot()));
             }
         }
-    }
-
-    /// Returns a session context that runs as the table's owner and cannot switch back to the caller's role.
-    fn as_owner(&self, ctx: &SessionContext) -> SqlResult<SessionContext> {
-        let mut owner = ctx.for_nested_call()?;
-        owner.set_may_end_transaction(false);
-        owner.set_catalog_snapshot(self.view.clone());
-        owner.update_session_info(|session| {
-            session.role = self.view.owner_of(ObjectAddress::Relation(self.table.oid, 0));
-            session.lends_rights = true;
-        });
-        Ok(owner)
     }
 
     pub(super) fn finding(&self, kind: &'static str, id: RowId, problem: String, repair: String) -> Finding {

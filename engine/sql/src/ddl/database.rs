@@ -85,7 +85,7 @@ impl<'a> Options<'a> {
                 "collation_version" if is_new => options.version = text,
                 "strategy" | "oid" if is_new => {}
                 "location" if is_new => {
-                    let told = SqlError::new("01000", "LOCATION is not supported anymore")
+                    let told = SqlError::new(sqlstate::WARNING, "LOCATION is not supported anymore")
                         .hint("Consider using tablespaces instead.");
                     ddl.notices.push(Notice { severity: "WARNING", fields: told });
                 }
@@ -308,7 +308,7 @@ impl Ddl<'_> {
                 "locale \"{}\" is not recognized; text will be sorted in byte order",
                 locale.lc_collate
             );
-            let told = SqlError::new("01000", message)
+            let told = SqlError::new(sqlstate::WARNING, message)
                 .hint("Use a name such as \"en_US\", or LOCALE_PROVIDER icu and ICU_LOCALE.");
             self.notices.push(Notice { severity: "WARNING", fields: told });
         }

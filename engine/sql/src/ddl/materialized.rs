@@ -2,9 +2,7 @@
 
 use std::sync::Arc;
 
-use sextant_catalog::{
-    IndexInfo, MaterializedViewState, ObjectAddress, Relation, TableInfo, ViewDefinition, system_tables,
-};
+use sextant_catalog::{IndexInfo, MaterializedViewState, Relation, TableInfo, ViewDefinition, system_tables};
 use sextant_executor::{ExecCx, SubplanCache, refresh_concurrently};
 use sextant_parser::ast::{CreateTableAs, Persistence, Query, RefreshMaterializedView};
 use sextant_query::bind::undefined_table;
@@ -65,9 +63,7 @@ impl Ddl<'_> {
         let lock = if refresh.concurrently { TableLock::Exclusive } else { TableLock::AccessExclusive };
         let table = self.lock(&refresh.name, lock).await?;
         // Run as the view's owner, so that functions called by its query get only the owner's privileges.
-        let mut ctx = self.ctx.clone();
-        let view = self.view();
-        ctx.switch_role(&view, view.owner_of(ObjectAddress::Relation(table.oid, 0)));
+        let ctx = self.ctx.restricted_to_owner_of(&self.view(), table.oid)?;
         let (db, source, params, alone) = (self.db, self.source, self.params, self.only);
         let (txn, notices, attempt) = (&mut *self.txn, &mut *self.notices, self.attempt);
         Ddl { source, params, only: alone, attempt, ..Ddl::new(db, &ctx, txn, notices) }

@@ -35,7 +35,7 @@ impl Ddl<'_> {
             let version = view.version;
             let mut binder = self.binder()?;
             binder.describe_only = true;
-            let bound = binder.bind_view_query(&query);
+            let bound = sextant_resources::interruptible(|| binder.bind_view_query(&query))?;
             let tables: Vec<(u32, TableLock)> =
                 binder.table_locks.iter().filter(|(oid, _)| *oid >= FIRST_USER_OID).copied().collect();
             let old = view.find_relation(namespace, &name).cloned();
@@ -51,6 +51,7 @@ impl Ddl<'_> {
                 continue;
             }
             let (bound, meant) = bound?;
+            self.check_column_type_usage(&bound.columns)?;
             let columns = view_columns(&bound.columns, &create.columns)?;
             let definition = ViewDefinition::new(&self.spellings.with_normalized_literals(&query), meant)?;
             if check_option(&options).is_some() {

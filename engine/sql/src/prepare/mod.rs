@@ -37,6 +37,7 @@ use sextant_query::session::debug_switches::REWRITES_SETTING;
 use sextant_query::{
     Column, OpenDatabase, ParsedStatement, RowLocation, SessionContext, SessionInfo, StatementKind, plan,
 };
+use sextant_resources::interruptible;
 use sextant_tables::txn::{LockWait, TableLock, Transaction};
 use sextant_values::types::ARRAY_TYPE_OID_OFFSET;
 use sextant_values::{Datum, SqlError, SqlResult, SqlType, sqlstate};
@@ -367,12 +368,12 @@ async fn bind(
     copy_to::check_copied(statement, tree)?;
     let given = copy_to::table_query(&binder, statement)?;
     let tree = given.as_ref().unwrap_or(tree);
-    let bound = match tree {
+    let bound = interruptible(|| match tree {
         ast::Statement::Query(query) if statement.returns_row_ids => binder
             .bind_cursor_query(query)
             .map(|bound| (Task::Query(plan::plan(bound.rel, ctx.execution_paths().rewrites)), bound.columns)),
         tree => task::task(&mut binder, tree),
-    };
+    })?;
     let locks = binder.table_locks.iter().chain(&binder.function_table_locks);
     named.extend(locks.filter(|(oid, _)| *oid >= sextant_catalog::FIRST_USER_OID));
     let (task, mut columns) = bound?;
@@ -394,7 +395,9 @@ async fn bind(
     let places = std::mem::take(&mut binder.cursor_table_oids);
     let used = std::mem::take(&mut binder.used_variables);
     columns.iter_mut().for_each(|column| column.type_oid = view.type_oid(column.ty));
-    let before = InitPlans::new(binder.subqueries, binder.modifying_ctes, ctx.execution_paths().rewrites);
+    let before = interruptible(|| {
+        InitPlans::new(binder.subqueries, binder.modifying_ctes, ctx.execution_paths().rewrites)
+    })?;
     let tally = matches!(task, Task::Query(_) | Task::Change(_))
         .then(|| db.statements.get_or_create(&statement.text));
     Ok(Arc::new(PreparedPlan {

@@ -116,8 +116,8 @@ impl Runner<'_> {
             }
             DeclarationKind::Alias(of) => {
                 let argument = of.strip_prefix('$').and_then(|number| number.parse::<usize>().ok());
-                let place = match argument {
-                    Some(number) => self.frame.arguments.get(number.wrapping_sub(1)).copied(),
+                let place = match argument.and_then(|number| number.checked_sub(1)) {
+                    Some(n) => self.frame.arguments.get(n).copied(),
                     None => self.frame.find(of),
                 };
                 let undefined = || {

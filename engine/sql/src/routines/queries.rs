@@ -313,10 +313,12 @@ impl Runner<'_> {
                 self.ctx.channels().map_or(Ok(()), |channels| channels.notify(channel, payload))
             }
             StatementKind::Listen(channel) => {
+                self.ctx.refuse_if_restricted("execute LISTEN")?;
                 self.ctx.channels().inspect(|channels| channels.listen(channel));
                 Ok(())
             }
             StatementKind::Unlisten(channel) => {
+                self.ctx.refuse_if_restricted("execute UNLISTEN")?;
                 self.ctx
                     .channels()
                     .inspect(|channels| channels.unlisten((channel != "*").then_some(channel)));

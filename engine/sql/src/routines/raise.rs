@@ -45,7 +45,7 @@ impl Runner<'_> {
             Some(Condition::Name(name)) => name.clone(),
             _ => code.unwrap_or(sqlstate::RAISE_EXCEPTION).to_owned(),
         });
-        let quiet = if raise.level == Level::Warning { "01000" } else { "00000" };
+        let quiet = if raise.level == Level::Warning { sqlstate::WARNING } else { "00000" };
         let code = code.unwrap_or(if is_error { sqlstate::RAISE_EXCEPTION } else { quiet });
         let mut error = SqlError::new(code, message);
         for (option, text) in fields {
@@ -69,6 +69,7 @@ impl Runner<'_> {
             Level::Log | Level::Debug => return Ok(()),
         };
         self.ctx.queue_notice(Notice { severity, fields: error });
+        self.ctx.wait_for_notice_room().await;
         Ok(())
     }
 

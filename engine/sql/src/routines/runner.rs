@@ -238,6 +238,9 @@ impl<'a> Runner<'a> {
                 self.result_spec.outputs.push(place);
             }
         }
+        if sextant_query::bind::is_polymorphic(routine.result.ty) && routine.outputs().count() == 0 {
+            self.frame.declare(Slot::new("$0", self.slot_type_for(callee.result_type), Datum::Null));
+        }
         self.declare_found();
         Ok(())
     }
@@ -379,19 +382,11 @@ pub(super) fn apply_role_and_settings(
     routine: &RoutineInfo,
     cx: &mut ExecCx<'_>,
 ) -> SqlResult<SavedSettings> {
-    become_owner(ctx, routine, cx);
+    if routine.definer {
+        ctx.become_owner_of(&cx.db.catalog.view(Some(cx.txn)), ObjectAddress::Routine(routine.oid))?;
+    }
     if routine.settings.is_empty() {
         return Ok(SavedSettings::default());
     }
     apply_routine_settings(ctx, routine, &cx.db.catalog.view(Some(cx.txn)))
-}
-
-/// Switches to the routine's owner if it is SECURITY DEFINER.
-fn become_owner(ctx: &mut SessionContext, routine: &RoutineInfo, cx: &mut ExecCx<'_>) {
-    if !routine.definer {
-        return;
-    }
-    let view = cx.db.catalog.view(Some(cx.txn));
-    ctx.switch_role(&view, view.owner_of(ObjectAddress::Routine(routine.oid)));
-    ctx.update_session_info(|session| session.lends_rights = true);
 }

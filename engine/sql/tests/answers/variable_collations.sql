@@ -20,3 +20,12 @@ create function through_output(a text, out r text, out b bool) language plpgsql 
 
 select through_output(s), through_output(c) from words;
 --> (a,t)|(a,f)
+
+create function result_alias(a anyelement) returns anyelement language plpgsql as $$declare r alias for $0; begin r = a; return r; end$$;
+--> CREATE FUNCTION
+
+select result_alias(1), result_alias('a'::text);
+--> 1|a
+
+select t > any (array[e, 'B']), v = any (array['x'::varchar, h]), 1 > any (array['0.1', 1.5]) from (values ('a', 'a'::text collate "en-x-icu", 'a '::varchar, 'a'::char(3)) offset 0) c (t, e, v, h);
+--> f|f|t

@@ -32,6 +32,7 @@ pub(super) use routed::ReportedSettings;
 pub(super) use shared::SharedSettings;
 pub use table::SERVER_VERSION;
 use table::{Context, Kind, Setting, TABLE, Unit};
+pub(crate) use value::printable_ascii;
 
 use super::codes::CANT_CHANGE_PARAMETER;
 
@@ -114,9 +115,9 @@ fn key(name: &str) -> SqlResult<Key> {
 /// Returns an error if the setting's context does not allow a session to change it now.
 fn check_context(setting: &Setting, name: &str, at_start: bool) -> SqlResult<()> {
     let why = match setting.context {
-        Context::User => return Ok(()),
-        Context::Backend if at_start => return Ok(()),
-        Context::Backend => "cannot be set after connection start",
+        Context::User | Context::Superuser => return Ok(()),
+        Context::Backend | Context::SuperuserBackend if at_start => return Ok(()),
+        Context::Backend | Context::SuperuserBackend => "cannot be set after connection start",
         Context::Sighup => "cannot be changed now",
         Context::Postmaster => "cannot be changed without restarting the server",
         Context::Internal => "cannot be changed",
@@ -398,6 +399,18 @@ impl Settings {
         (ms >= 0.0).then(|| Duration::from_millis(ms as u64))
     }
 
+    /// Returns a limit in kilobytes, such as `temp_file_limit`, as bytes, or `None` if it is disabled (negative).
+    pub(super) fn size_limit(&self, name: &str) -> Option<usize> {
+        let kilobytes = number::read(self.get(name), Unit::KiloBytes, true).ok()?;
+        (kilobytes >= 0.0).then_some((kilobytes as usize) << 10)
+    }
+
+    /// Returns an upper estimate of the memory that the values take.
+    pub(super) fn memory_bytes(&self) -> usize {
+        let name = |key: &Key| if let Key::Custom(name) = key { name.len() } else { 0 };
+        self.values.iter().map(|(key, value)| 2 * (128 + name(key) + value.len())).sum()
+    }
+
     /// Returns the settings that control input and output formats.
     #[must_use]
     pub fn format_settings(&self) -> FormatSettings {
@@ -493,6 +506,8 @@ fn info(setting: &'static Setting, value: &str, reset: &str) -> SettingInfo {
             Context::Postmaster => "postmaster",
             Context::Sighup => "sighup",
             Context::Backend => "backend",
+            Context::SuperuserBackend => "superuser-backend",
+            Context::Superuser => "superuser",
             Context::User => "user",
         },
         category: setting.category,

@@ -48,6 +48,8 @@ impl ReportedSettings {
             let is_known = match (self.values.get(key), key.setting()) {
                 (Some(told), _) => told == value,
                 (None, Some(setting)) if setting.reported => value == settings.value(key),
+                // The session's role may be unable to set this. The next engine applies its own initial value.
+                (None, Some(setting)) if setting.is_superuser_only() => value == settings.value_at_start(key),
                 (None, Some(_)) => value == key.default(),
                 // An empty custom setting differs from an undefined one.
                 (None, None) => false,

@@ -4,7 +4,7 @@ use parking_lot::{Mutex, MutexGuard};
 use sextant_sql::{Identity, SessionSettings, SettingInfo};
 use sextant_values::{SqlError, SqlResult};
 
-use super::Settings;
+use super::{Settings, table};
 use crate::session::travel::AS_OF;
 
 /// A session's settings, shared with its statements.
@@ -48,5 +48,17 @@ impl SessionSettings for SharedSettings {
 
     fn all(&self) -> Vec<SettingInfo> {
         self.lock().all().collect()
+    }
+
+    fn is_superuser_only(&self, name: &str) -> bool {
+        table::find(name).is_some_and(|at| table::TABLE[at].is_superuser_only())
+    }
+
+    fn mark(&self) -> usize {
+        self.lock().savepoint_mark()
+    }
+
+    fn rollback_to(&self, mark: usize) {
+        self.lock().rollback_to(mark);
     }
 }

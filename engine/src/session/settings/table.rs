@@ -84,6 +84,10 @@ pub(super) enum Context {
     Sighup,
     /// Only when a client connects.
     Backend,
+    /// Only when a superuser connects.
+    SuperuserBackend,
+    /// At any time, by a superuser.
+    Superuser,
     /// At any time.
     User,
 }
@@ -106,6 +110,12 @@ pub(super) struct Setting {
 /// The built-in settings, sorted case-insensitively by name for binary search.
 pub(super) static TABLE: LazyLock<Vec<Setting>> =
     LazyLock::new(|| include_str!("settings.tsv").lines().skip(1).map(setting).collect());
+
+impl Setting {
+    pub(super) fn is_superuser_only(&self) -> bool {
+        matches!(self.context, Context::Superuser | Context::SuperuserBackend)
+    }
+}
 
 fn setting(line: &'static str) -> Setting {
     let mut columns = line.split('\t');
@@ -145,6 +155,8 @@ fn setting(line: &'static str) -> Setting {
         "postmaster" => Context::Postmaster,
         "sighup" => Context::Sighup,
         "backend" => Context::Backend,
+        "superuser-backend" => Context::SuperuserBackend,
+        "superuser" => Context::Superuser,
         _ => Context::User,
     };
     Setting {

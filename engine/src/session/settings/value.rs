@@ -23,7 +23,6 @@ pub(super) fn is_ignored(setting: &str, value: &str) -> bool {
             !matches!(value.split('.').next(), Some("" | "C" | "POSIX" | "en_US"))
         }
         "password_encryption" => value == "md5",
-        "temp_file_limit" => value != "-1",
         "timezone_abbreviations" => value != "Default",
         _ => false,
     }
@@ -126,6 +125,7 @@ fn text(setting: &Setting, value: &str, now: &str) -> SqlResult<String> {
             let encoding = CopyEncoding::from_name(value).ok_or_else(|| invalid(name, value))?;
             Ok(encoding.name().to_owned())
         }
+        "application_name" => Ok(printable_ascii(value)),
         "DateStyle" => date_style(value, now),
         "TimeZone" => {
             TimeZone::parse(value.trim()).map(|zone| zone.name().to_owned()).map_err(|_| invalid(name, value))
@@ -143,6 +143,12 @@ fn text(setting: &Setting, value: &str, now: &str) -> SqlResult<String> {
         }
         _ => Ok(value.to_owned()),
     }
+}
+
+/// Truncates a name to 63 bytes and replaces each byte that is not printable ASCII with a question mark, as PostgreSQL does.
+pub(crate) fn printable_ascii(name: &str) -> String {
+    let bytes = name[..name.floor_char_boundary(63)].bytes();
+    bytes.map(|byte| if matches!(byte, b' '..=b'~') { char::from(byte) } else { '?' }).collect()
 }
 
 /// Parses a DateStyle value: an output format and a field order. A part that is not given keeps its current value.

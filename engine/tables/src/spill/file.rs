@@ -8,6 +8,7 @@ use std::os::unix::fs::FileExt;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicU64, AtomicUsize, Ordering};
 
+use sextant_resources::TempFileUsage;
 use sextant_values::{SqlError, SqlResult};
 use tokio::runtime::{Handle, RuntimeFlavor};
 
@@ -30,6 +31,7 @@ struct Inner {
     /// The number of bytes written.
     len: AtomicUsize,
     spill: Arc<Spill>,
+    usage: TempFileUsage,
 }
 
 impl Drop for Inner {
@@ -75,8 +77,14 @@ impl SpillFile {
         let file = tempfile::tempfile_in(&spill.dir).map_err(|error| failed("make", &error))?;
         let cipher = Cipher::new().map_err(|error| failed("make", &error))?;
         spill.made();
-        let inner =
-            Inner { file, cipher, end: AtomicU64::new(0), len: AtomicUsize::new(0), spill: spill.clone() };
+        let inner = Inner {
+            file,
+            cipher,
+            end: AtomicU64::new(0),
+            len: AtomicUsize::new(0),
+            spill: spill.clone(),
+            usage: TempFileUsage::of_current_session(),
+        };
         Ok(SpillFile { inner: Arc::new(inner), block })
     }
 
@@ -95,6 +103,7 @@ impl SpillFile {
     /// Encrypts and appends a block. Returns its location, and the buffer for reuse with unspecified contents.
     async fn write(&self, mut bytes: Vec<u8>) -> SqlResult<(Block, Vec<u8>)> {
         let len = bytes.len();
+        self.inner.usage.grow(len)?;
         let at = self.inner.end.fetch_add(len as u64, Ordering::Relaxed);
         let inner = self.inner.clone();
         let write = move || {

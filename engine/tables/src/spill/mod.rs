@@ -177,9 +177,10 @@ pub struct Budget {
 }
 
 impl Budget {
-    /// Creates an empty budget of `limit` bytes.
+    /// Creates an empty budget of `limit` bytes, or of less if the session's memory limits would not allow that many.
     #[must_use]
     pub fn new(spill: &Arc<Spill>, limit: usize) -> Budget {
+        let limit = limit.min(sextant_resources::operator_limit());
         Budget { spill: spill.clone(), limit, held: 0, peak: 0, eager: None }
     }
 

@@ -163,6 +163,11 @@ impl SessionLocks {
         true
     }
 
+    /// Returns the number of acquisitions that have not been released.
+    pub fn held_count(&self) -> usize {
+        self.counts.lock().held.len()
+    }
+
     /// Releases all session-level locks.
     pub fn unlock_all(&self) {
         self.drop_where(|held| held.scope == Scope::Session);
@@ -208,11 +213,12 @@ impl SessionLocks {
 
     /// Updates the lock table after the locks in `gone` were released, leaving only the modes that are still in `held`.
     fn settle(&self, held: &[AdvisoryLockRequest], gone: &[AdvisoryLockRequest]) {
-        let left = gone.iter().map(|gone| {
-            let key = gone.key(self.system.number);
-            let same = held.iter().filter(|held| held.key(self.system.number) == key);
-            AcquiredLock { key, before: same.fold(0, |bits, held| bits | held.mode().bit) }
-        });
+        let mut modes: std::collections::HashMap<_, _> =
+            gone.iter().map(|gone| (gone.key(self.system.number), 0)).collect();
+        for held in held {
+            modes.entry(held.key(self.system.number)).and_modify(|bits| *bits |= held.mode().bit);
+        }
+        let left = modes.into_iter().map(|(key, before)| AcquiredLock { key, before });
         self.system.locks.retract(self.owner, &left.collect::<Vec<_>>());
     }
 }

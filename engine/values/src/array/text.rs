@@ -218,6 +218,7 @@ impl Reader<'_> {
     }
 
     fn item(&mut self) -> SqlResult<Option<String>> {
+        sextant_resources::checkpoint();
         let quoted = self.rest.starts_with('"');
         let mut chars = self.rest.char_indices().skip(usize::from(quoted));
         // `kept` is the length of `item` without its trailing unquoted whitespace.

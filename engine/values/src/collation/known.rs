@@ -1,7 +1,8 @@
 //! The built-in collations. Their OIDs never change.
 
 use std::collections::HashMap;
-use std::sync::LazyLock;
+
+use sextant_resources::Lazy;
 
 use super::{C_COLLATION, Collation, DEFAULT_COLLATION, TextOrder};
 use crate::SqlResult;
@@ -35,7 +36,7 @@ impl BuiltinCollation {
     }
 }
 
-static ALL: LazyLock<Vec<BuiltinCollation>> = LazyLock::new(|| {
+static ALL: Lazy<Vec<BuiltinCollation>> = Lazy::new(|| {
     let known = |oid, name: &str, locale| BuiltinCollation { oid, name: name.to_owned(), locale };
     let mut all = vec![
         known(DEFAULT_COLLATION, "default", None),
@@ -60,8 +61,8 @@ static ALL: LazyLock<Vec<BuiltinCollation>> = LazyLock::new(|| {
     all
 });
 
-static BY_NAME: LazyLock<HashMap<&'static str, &'static BuiltinCollation>> =
-    LazyLock::new(|| ALL.iter().map(|known| (known.name.as_str(), known)).collect());
+static BY_NAME: Lazy<HashMap<&'static str, &'static BuiltinCollation>> =
+    Lazy::new(|| ALL.iter().map(|known| (known.name.as_str(), known)).collect());
 
 /// Iterates over all built-in collations.
 pub fn all() -> impl Iterator<Item = &'static BuiltinCollation> {

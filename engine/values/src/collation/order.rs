@@ -2,10 +2,11 @@
 
 use std::cmp::Ordering;
 use std::collections::HashMap;
-use std::sync::{LazyLock, OnceLock};
+use std::sync::OnceLock;
 
 use icu_collator::CollatorBorrowed;
 use parking_lot::Mutex;
+use sextant_resources::Lazy;
 
 use super::locale;
 use crate::key::encode_bytes;
@@ -33,7 +34,7 @@ struct Rules {
 /// The loaded rules, indexed by `TextOrder` number minus one. Entries are never removed, because types refer to them by number.
 static RULES: [OnceLock<Rules>; ORDERS_MAX] = [const { OnceLock::new() }; ORDERS_MAX];
 /// The loaded orders, keyed by locale and the deterministic flag.
-static LOADED_ORDERS: LazyLock<Mutex<HashMap<(String, bool), TextOrder>>> = LazyLock::new(Mutex::default);
+static LOADED_ORDERS: Lazy<Mutex<HashMap<(String, bool), TextOrder>>> = Lazy::new(Mutex::default);
 
 impl TextOrder {
     /// Byte order, which for UTF-8 equals code point order.

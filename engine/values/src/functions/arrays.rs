@@ -119,6 +119,7 @@ fn same(a: &Datum, b: &Datum, ty: SqlType) -> bool {
 
 /// Whether the array has an element equal to `item`.
 fn has(cx: &CallContext<'_>, whole: &Array, item: &Datum) -> bool {
+    sextant_resources::checkpoint_after(size_of_val(&whole.items[..]));
     let element = compared(cx, whole);
     whole.items.iter().any(|other| compare(item, other, element).is_some_and(|o| o.is_eq()))
 }
@@ -233,6 +234,7 @@ fn fill(cx: &CallContext<'_>, a: &[Datum]) -> SqlResult<Datum> {
             "array size exceeds the maximum allowed (134217727)",
         ));
     }
+    sextant_resources::reserve(size as usize * (size_of::<Datum>() + a[0].heap_bytes()));
     Array::with_dims(element_of(cx), dims, vec![a[0].clone(); size as usize]).map(Datum::array)
 }
 
@@ -243,7 +245,8 @@ fn to_string(cx: &CallContext<'_>, a: &[Datum]) -> SqlResult<Datum> {
         Datum::Null => null.map(str::to_owned),
         item => Some(to_text(item, array.element, cx)),
     };
-    Ok(Datum::text(array.items.iter().filter_map(shown).collect::<Vec<_>>().join(separator)))
+    let shown = |item| shown(item).inspect(|_| sextant_resources::checkpoint());
+    super::strings::joined(&array.items.iter().filter_map(shown).collect::<Vec<_>>(), separator)
 }
 
 /// Splits a string for `string_to_array`. A NULL separator splits it into characters.

@@ -1,10 +1,12 @@
 //! Functions and operators for bit and varbit.
 
+use sextant_resources::Lazy;
+
 use super::args::{int, int4_from_usize};
 use super::{Function, ScalarBody};
 use crate::{Bits, Datum, SqlError, SqlResult, function, sqlstate};
 
-static EMPTY: std::sync::LazyLock<Bits> = std::sync::LazyLock::new(|| Bits::from_bools([]));
+static EMPTY: Lazy<Bits> = Lazy::new(|| Bits::from_bools([]));
 
 fn bits(d: &Datum) -> &Bits {
     match d {

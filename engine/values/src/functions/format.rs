@@ -129,9 +129,8 @@ fn format(cx: &CallContext<'_>, a: &[Datum]) -> SqlResult<Datum> {
             }
         };
         let missing = (width as usize).saturating_sub(shown.chars().count());
-        if out.len().saturating_add(missing) > super::strings::BYTES_MAX {
-            return Err(SqlError::new(sqlstate::PROGRAM_LIMIT, "requested length too large"));
-        }
+        sextant_resources::checkpoint();
+        super::strings::bounded(out.len().saturating_add(missing))?;
         let blanks = " ".repeat(missing);
         out.push_str(&if at_left { shown + &blanks } else { blanks + &shown });
     }

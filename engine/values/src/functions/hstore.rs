@@ -31,6 +31,7 @@ fn list(values: impl Iterator<Item = Datum>) -> SqlResult<Datum> {
 }
 
 fn get<'p>(pairs: &'p Pairs, name: &str) -> Option<&'p Option<String>> {
+    sextant_resources::checkpoint();
     let at = pairs.binary_search_by(|(own, _)| (own.len(), own.as_str()).cmp(&(name.len(), name)));
     at.ok().map(|at| &pairs[at].1)
 }

@@ -110,6 +110,7 @@ fn replace(a: &[Datum], flags: Flags, start: i64, nth: i64) -> SqlResult<Datum> 
         out.push_str(&of[copied..whole.start]);
         copied = whole.end;
         for piece in &pieces {
+            sextant_resources::checkpoint();
             out.push_str(match piece {
                 Piece::Text(plain) => plain,
                 Piece::Group(n) => found.group_text(*n).unwrap_or_default(),

@@ -8,7 +8,10 @@ use crate::{Datum, SqlError, SqlResult, function, sqlstate, to_text, trim_blanks
 pub(super) const BYTES_MAX: usize = 1 << 30;
 
 fn trimmed(s: &str, set: &str, start: bool, end: bool) -> Datum {
-    let in_set = |c: char| set.contains(c);
+    let in_set = |c: char| {
+        sextant_resources::checkpoint_after(set.len());
+        set.contains(c)
+    };
     let s = if start { s.trim_start_matches(in_set) } else { s };
     let s = if end { s.trim_end_matches(in_set) } else { s };
     Datum::text(s)
@@ -46,11 +49,20 @@ fn right(s: &str, n: i64) -> Datum {
     Datum::text(s.chars().skip(skip as usize).collect::<String>())
 }
 
-fn bounded(bytes: usize) -> SqlResult<()> {
+/// Checks the size of a result before it is built.
+pub(super) fn bounded(bytes: usize) -> SqlResult<()> {
     if bytes > BYTES_MAX {
         return Err(SqlError::new(sqlstate::PROGRAM_LIMIT, "requested length too large"));
     }
+    // The result is built in a buffer and then copied.
+    sextant_resources::reserve(2 * bytes);
     Ok(())
+}
+
+/// Joins strings with a separator, unless the result would be too large.
+pub(super) fn joined(parts: &[String], separator: &str) -> SqlResult<Datum> {
+    bounded(parts.iter().map(|part| part.len() + separator.len()).sum())?;
+    Ok(Datum::text(parts.join(separator)))
 }
 
 fn pad(s: &str, len: i64, fill: &str, at_left: bool) -> SqlResult<Datum> {
@@ -91,7 +103,7 @@ pub(super) fn translate(s: &str, from: &str, to: &str) -> String {
         Some(at) => to.get(at).copied(),
         None => Some(c),
     };
-    s.chars().filter_map(mapped).collect()
+    s.chars().inspect(|_| sextant_resources::checkpoint_after(from.len())).filter_map(mapped).collect()
 }
 
 /// Implements `overlay`: replaces a substring that starts at a 1-based character position.
@@ -290,6 +302,6 @@ pub(super) static ALL: &[Function<ScalarBody>] = &[
         if a[0].is_null() {
             return Ok(Datum::Null);
         }
-        Ok(Datum::text(shown(cx, a, 1).join(text(&a[0]))))
+        joined(&shown(cx, a, 1), text(&a[0]))
     }),
 ];

@@ -237,11 +237,11 @@ fn set_weight(a: &[Datum]) -> SqlResult<Datum> {
 }
 
 fn delete(a: &[Datum]) -> SqlResult<Datum> {
-    let gone = match &a[1] {
-        Datum::Array(array) => texts(array)?,
-        other => vec![text(other)],
+    let gone: std::collections::HashSet<&str> = match &a[1] {
+        Datum::Array(array) => texts(array)?.into_iter().collect(),
+        other => [text(other)].into(),
     };
-    of_vector(vector(&a[0])?.filter_lexemes(|lexeme| !gone.contains(&&*lexeme.word)))
+    of_vector(vector(&a[0])?.filter_lexemes(|lexeme| !gone.contains(&*lexeme.word)))
 }
 
 fn filter(a: &[Datum]) -> SqlResult<Datum> {

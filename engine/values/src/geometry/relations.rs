@@ -35,6 +35,7 @@ fn line_of([a, b]: [Point; 2]) -> [f64; 3] {
 
 /// Whether a point lies on a segment.
 fn is_on(point: Point, [a, b]: [Point; 2]) -> bool {
+    sextant_resources::checkpoint();
     same(point.distance_to(a) + point.distance_to(b), a.distance_to(b))
 }
 
@@ -46,6 +47,7 @@ pub(crate) fn segment_intersection(one: [Point; 2], other: [Point; 2]) -> Option
 
 /// Returns the point on a line that is closest to `point`.
 fn nearest_of_line(point: Point, line: [f64; 3]) -> Point {
+    sextant_resources::checkpoint();
     let [a, b, _] = line;
     let upright = if same(a, 0.0) {
         f64::INFINITY
@@ -81,6 +83,7 @@ fn apart(one: [Point; 2], other: [Point; 2]) -> f64 {
 
 /// Whether a point is inside a polygon or on its boundary, by the ray casting test.
 fn is_within(point: Point, polygon: &Shape) -> bool {
+    sextant_resources::checkpoint();
     let sides = polygon.edges();
     if sides.iter().any(|side| is_on(point, *side)) {
         return true;

@@ -46,6 +46,7 @@ impl<'t> ShapeParser<'t> {
     }
 
     fn point(&mut self) -> SqlResult<Point> {
+        sextant_resources::checkpoint();
         let has_paren = self.takes('(');
         let x = self.number()?;
         self.need(',')?;

@@ -180,6 +180,7 @@ impl<'a> Table<'a> {
 
     /// Returns the bytes of entry `n` in a table of `parts` entries.
     fn part(self, n: usize, parts: usize) -> &'a [u8] {
+        sextant_resources::checkpoint();
         let start = if n == 0 { 0 } else { self.word(CONTAINER_HEADER_BYTES + 4 * (n - 1)) };
         let (end, data) = (self.word(CONTAINER_HEADER_BYTES + 4 * n), CONTAINER_HEADER_BYTES + 4 * parts);
         self.0.get(data + start..data + end).unwrap_or_default()

@@ -10,6 +10,7 @@ use crate::{
 
 /// Appends a value as JSON text, like to_json(). SQL NULL becomes JSON null.
 pub fn append_json(datum: &Datum, ty: SqlType, f: &FormatContext<'_>, out: &mut String) -> SqlResult<()> {
+    sextant_resources::checkpoint();
     append_json_with_newlines(datum, ty, f, false, out)
 }
 
@@ -107,6 +108,7 @@ fn scalar_text(datum: &Datum, ty: SqlType, f: &FormatContext<'_>) -> String {
 
 /// Converts a SQL value to a jsonb tree node, like to_jsonb().
 pub(crate) fn datum_to_node<'a>(datum: &'a Datum, ty: SqlType, f: &FormatContext<'_>) -> SqlResult<Node<'a>> {
+    sextant_resources::checkpoint();
     Ok(match datum {
         Datum::Null => Node::Null,
         Datum::Bool(b) => Node::Bool(*b),

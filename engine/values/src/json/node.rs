@@ -87,6 +87,7 @@ impl<'a> Node<'a> {
 
     /// Appends the encoded node and returns its nesting depth.
     fn put(&self, out: &mut Vec<u8>) -> SqlResult<usize> {
+        sextant_resources::checkpoint();
         match self {
             Node::Null => out.push(NULL),
             Node::Bool(b) => out.push(if *b { TRUE } else { FALSE }),

@@ -33,6 +33,7 @@ pub(crate) fn compare(a: Json<'_>, b: Json<'_>, text: TextOrder) -> Ordering {
 }
 
 fn compare_inner(a: Json<'_>, b: Json<'_>, text: TextOrder) -> Ordering {
+    sextant_resources::checkpoint();
     match (a, b) {
         (Json::String(a), Json::String(b)) => text.compare(a, b),
         (Json::Number(a), Json::Number(b)) => compare_numbers(a, b),
@@ -111,6 +112,7 @@ fn scalars(items: Elements<'_>) -> impl Iterator<Item = Json<'_>> {
 }
 
 fn contains_inner(whole: Json<'_>, part: Json<'_>) -> bool {
+    sextant_resources::checkpoint();
     match (whole, part) {
         (Json::Object(whole), Json::Object(part)) => {
             part.len() <= whole.len()

@@ -171,6 +171,7 @@ impl<'t> Scanner<'t> {
     }
 
     fn token(&mut self) -> SqlResult<Token<'t>> {
+        sextant_resources::checkpoint();
         let bytes = self.text.as_bytes();
         let mut at = self.end;
         while matches!(bytes.get(at), Some(b' ' | b'\t' | b'\n' | b'\r')) {

@@ -6,6 +6,19 @@ use std::fmt::Write;
 pub(crate) fn quote(text: &str, out: &mut String) {
     out.push('"');
     let mut rest = text;
+    while !rest.is_empty() {
+        let piece;
+        (piece, rest) = rest.split_at(rest.floor_char_boundary(PIECE_BYTES));
+        sextant_resources::checkpoint_after(piece.len());
+        escape(piece, out);
+    }
+    out.push('"');
+}
+
+/// A long string is escaped in pieces of this size, between which it can be interrupted.
+const PIECE_BYTES: usize = 64 << 10;
+
+fn escape(mut rest: &str, out: &mut String) {
     while let Some(at) = rest.bytes().position(|b| b < b' ' || matches!(b, b'"' | b'\\')) {
         out.push_str(&rest[..at]);
         match rest.as_bytes()[at] {
@@ -22,7 +35,6 @@ pub(crate) fn quote(text: &str, out: &mut String) {
         rest = &rest[at + 1..];
     }
     out.push_str(rest);
-    out.push('"');
 }
 
 /// The reason why a Unicode escape is invalid.

@@ -52,6 +52,7 @@ pub(crate) fn json_to_datum(
     f: &FormatContext<'_>,
     key: &str,
 ) -> SqlResult<Datum> {
+    sextant_resources::checkpoint();
     let Some(text) = document.to_sql_text()? else { return Ok(Datum::Null) };
     let is_string = match document {
         Document::Encoded(json) => matches!(json, Json::String(_)),

@@ -30,6 +30,7 @@ pub(crate) fn write(json: Json<'_>, out: &mut String) {
 }
 
 fn write_scalar(json: Json<'_>, out: &mut String) {
+    sextant_resources::checkpoint();
     match json {
         Json::Bool(b) => out.push_str(if b { "true" } else { "false" }),
         // Writing to a String cannot fail.

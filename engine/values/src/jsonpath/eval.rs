@@ -256,6 +256,7 @@ impl<'a> PathEvaluation<'a> {
         scope: Scope<'_, 'a>,
         out: &mut Found<'a>,
     ) -> Outcome {
+        sextant_resources::checkpoint();
         match rest {
             [] => {
                 if let Some(all) = &mut out.0 {
@@ -295,6 +296,7 @@ impl<'a> PathEvaluation<'a> {
         scope: Scope<'_, 'a>,
         out: &mut Found<'a>,
     ) -> Outcome {
+        sextant_resources::checkpoint();
         let opens_arrays = matches!(
             step,
             Accessor::Key(_)

@@ -39,6 +39,7 @@ enum Node<Key> {
 fn read<Key>(pattern: &str, keyword: impl Fn(&str) -> Option<(Key, usize)>) -> Vec<Node<Key>> {
     let (mut nodes, mut rest) = (Vec::new(), pattern);
     while let Some(c) = rest.chars().next() {
+        sextant_resources::checkpoint();
         if let Some((key, len)) = keyword(rest) {
             nodes.push(Node::Field(key));
             rest = &rest[len..];

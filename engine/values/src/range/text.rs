@@ -35,6 +35,7 @@ fn quote(text: &str, out: &mut String) {
 
 /// Parses a range literal.
 pub(crate) fn parse(text: &str, element: SqlType, f: &FormatContext<'_>) -> SqlResult<Range> {
+    sextant_resources::checkpoint();
     let malformed = |detail: &str| {
         SqlError::new(sqlstate::INVALID_TEXT, format!("malformed range literal: \"{text}\"")).detail(detail)
     };

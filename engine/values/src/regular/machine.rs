@@ -76,6 +76,9 @@ fn gave_up(_: fancy_regex::Error) -> SqlError {
         .hint("Avoid back references, lookaround and nested quantifiers, or search a shorter text.")
 }
 
+/// The length from which a search with a costly pattern runs on its own thread.
+const COSTLY_TEXT_BYTES: usize = 2048;
+
 impl Regex {
     pub(super) fn new(pattern: &Translated) -> SqlResult<Regex> {
         let Translated { text, flags, needs_backtracking: goes_back, extent, .. } = pattern;
@@ -113,8 +116,22 @@ impl Regex {
         Ok(Regex(Machine::Linear(regex, extent.map(ends).transpose()?)))
     }
 
+    /// The libraries have no checkpoints, so a search that may take long is announced. A counted repetition is expanded into many
+    /// states, each of which may be visited for each character.
+    fn announce_search(&self, text: &str) {
+        sextant_resources::checkpoint();
+        let is_costly = || match &self.0 {
+            Machine::Linear(regex, _) => regex.as_str().contains("}{") || regex.as_str().contains("){"),
+            Machine::Backtracking(_) => true,
+        };
+        if text.len() > COSTLY_TEXT_BYTES && is_costly() {
+            sextant_resources::expect_long_call();
+        }
+    }
+
     /// Whether the pattern matches anywhere in `text`.
     pub(crate) fn is_match(&self, text: &str) -> SqlResult<bool> {
+        self.announce_search(text);
         match &self.0 {
             Machine::Linear(regex, _) => Ok(regex.is_match(text)),
             Machine::Backtracking(regex) => regex.is_match(text).map_err(gave_up),
@@ -123,6 +140,7 @@ impl Regex {
 
     /// Returns the first match at or after byte offset `from`.
     pub(crate) fn find<'t>(&self, text: &'t str, from: usize) -> SqlResult<Option<RegexMatch<'t>>> {
+        self.announce_search(text);
         let parts = match &self.0 {
             Machine::Linear(regex, None) => regex
                 .captures_at(text, from)

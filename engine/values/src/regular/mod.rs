@@ -59,6 +59,9 @@ impl Flags {
     }
 }
 
+/// An estimate of the memory that compiling a pattern takes, for each of its bytes.
+const COMPILED_BYTES_PER_BYTE: usize = 512;
+
 struct Compiled {
     pattern: String,
     flags: Flags,
@@ -95,6 +98,7 @@ pub fn regex_matches(text: &str, pattern: &str, ignore_case: bool) -> SqlResult<
 }
 
 fn compiled(pattern: &str, flags: Flags) -> SqlResult<Compiled> {
+    sextant_resources::reserve(pattern.len().saturating_mul(COMPILED_BYTES_PER_BYTE));
     let regex = Regex::new(&translate::translate(pattern, flags)?)?;
     Ok(Compiled { pattern: pattern.to_owned(), flags, regex: Arc::new(regex) })
 }

@@ -180,6 +180,7 @@ impl Configuration {
     /// Normalizes a token into a lexeme, a stop word or nothing.
     #[must_use]
     pub fn normalize_token(&self, kind: TokenKind, text: &str) -> NormalizedToken {
+        sextant_resources::checkpoint();
         let is_ascii =
             matches!(kind, TokenKind::AsciiWord | TokenKind::HyphenAsciiWord | TokenKind::HyphenAsciiPart);
         match (kind, self.language) {

@@ -117,6 +117,7 @@ impl HeadlineToken<'_> {
     }
 
     fn is_wanted(&self) -> bool {
+        sextant_resources::checkpoint();
         !self.answers.is_empty()
     }
 }
@@ -191,6 +192,7 @@ fn pieces<'t>(
 impl Document<'_, '_> {
     /// Whether token `n` is a poor end for a headline: a short word, a number or a non-word that does not match the query.
     fn ends_badly(&self, n: usize) -> bool {
+        sextant_resources::checkpoint();
         let piece = &self.pieces[n];
         let is_number = matches!(
             piece.kind,

@@ -140,6 +140,7 @@ impl<'t> Iterator for Tokens<'t> {
     type Item = Token<'t>;
 
     fn next(&mut self) -> Option<Token<'t>> {
+        sextant_resources::checkpoint();
         if let Some(token) = self.within.pop_front() {
             return Some(token);
         }

@@ -52,6 +52,7 @@ impl TsVector {
     }
 
     fn look_up(&self, word: &QueryOperand, wants_places: bool) -> WordLookup {
+        sextant_resources::checkpoint();
         let meant = self.matching_lexemes(word);
         let counts = |place: &&LexemePosition| word.weights == 0 || word.weights & 1 << place.weight() != 0;
         // A stripped lexeme has no weights, so it satisfies any weight restriction.

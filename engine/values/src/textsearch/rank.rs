@@ -22,6 +22,7 @@ mod norm {
 
 /// Returns the positions of a lexeme. A stripped lexeme gets the single placeholder position `nowhere`.
 fn places(lexeme: &Lexeme, nowhere: LexemePosition) -> Vec<LexemePosition> {
+    sextant_resources::checkpoint();
     if lexeme.places.is_empty() { vec![nowhere] } else { lexeme.places.clone() }
 }
 
@@ -159,6 +160,7 @@ pub(super) fn extend_until_match(
     spots: &[Occurrence],
     order: impl Iterator<Item = usize>,
 ) -> Option<usize> {
+    sextant_resources::checkpoint();
     let mut seen: Vec<Vec<u16>> = vec![Vec::new(); words.len()];
     for n in order {
         for word in &spots[n].words {

@@ -162,6 +162,7 @@ impl Reader<'_, '_> {
     }
 
     fn one(&mut self) -> SqlResult<Subquery> {
+        sextant_resources::checkpoint();
         self.levels += 1;
         if self.levels > LEVELS_MAX {
             return Err(too_deep());
@@ -182,6 +183,7 @@ impl Reader<'_, '_> {
     }
 
     fn word(&mut self) -> SqlResult<Subquery> {
+        sextant_resources::checkpoint();
         if self.rest.is_empty() {
             return Err(SqlError::syntax(format!("no operand in tsquery: \"{}\"", self.text)));
         }

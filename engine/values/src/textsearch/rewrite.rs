@@ -74,6 +74,7 @@ impl Tree {
     }
 
     fn compare(&self, other: &Tree) -> Ordering {
+        sextant_resources::checkpoint();
         match (self, other) {
             (Tree::Word(a, one), Tree::Word(b, other)) => b.cmp(a).then_with(|| one.text.cmp(&other.text)),
             (Tree::Operation(a, near, left), Tree::Operation(b, far, right)) => {

@@ -135,6 +135,7 @@ impl TsVector {
     /// Looks up a lexeme by its text.
     #[must_use]
     pub fn find(&self, word: &str) -> Option<&Lexeme> {
+        sextant_resources::checkpoint();
         let at = self.lexemes.binary_search_by(|lexeme| lexeme.word.as_bytes().cmp(word.as_bytes())).ok()?;
         self.lexemes.get(at)
     }
@@ -297,6 +298,7 @@ fn too_long(message: String) -> SqlError {
 /// Parses a lexeme that is quoted, or that ends at whitespace, a colon or a character accepted by `ends`. A backslash escapes the
 /// next character. Returns `None` for an empty or unterminated lexeme.
 pub(super) fn read_word(text: &str, ends: impl Fn(char) -> bool) -> Option<(String, &str)> {
+    sextant_resources::checkpoint();
     let quoted = text.strip_prefix('\'');
     let mut chars = quoted.unwrap_or(text).char_indices().peekable();
     let (from, mut word) = (quoted.unwrap_or(text), String::new());

@@ -95,8 +95,7 @@ impl<'a> EventRunner<'a> {
             match event {
                 AfterEvent::Refers(link, key) if is_deferred(&link, cx) => {
                     let timing = link.foreign_key.timing;
-                    DeferredChecks::for_transaction(cx.txn)
-                        .enqueue(DeferredCheck::KeyExists(link, key), timing);
+                    deferred::defer(DeferredCheck::KeyExists(link, key), timing, cx)?;
                 }
                 AfterEvent::Refers(link, key) if self.may_be_outdated => {
                     lock_referenced_row_or_check_unused(&link, &key, cx).await?;
@@ -111,8 +110,7 @@ impl<'a> EventRunner<'a> {
                     if key.action == ForeignAction::NoAction && is_deferred(&key.link, cx) =>
                 {
                     let timing = key.link.foreign_key.timing;
-                    DeferredChecks::for_transaction(cx.txn)
-                        .enqueue(DeferredCheck::KeyUnreferenced(key.link, key.old), timing);
+                    deferred::defer(DeferredCheck::KeyUnreferenced(key.link, key.old), timing, cx)?;
                 }
                 AfterEvent::Gone(key) => check_not_referenced(&key.link, &key.old, key.action, cx).await?,
                 AfterEvent::Fire(row) => {
@@ -142,14 +140,13 @@ impl<'a> EventRunner<'a> {
         let RemovedKey { link, old, new, action, .. } = key;
         let deletes = action == ForeignAction::Cascade && new.is_none();
         let set = assigned_columns(&link, new.is_none());
-        // In PostgreSQL an action is a trigger, so it counts in `pg_trigger_depth()`.
-        let mut nested =
-            if foreign_key_graph.triggers.is_empty() { None } else { Some(Box::new(cx.ctx.for_trigger()?)) };
-        // The action and its BEFORE triggers run as the owner of the referencing table.
-        if let Some(ctx) = &mut nested {
-            let view = cx.db.catalog.view(Some(cx.txn));
-            ctx.switch_role(&view, view.owner_of(ObjectAddress::Relation(link.declaring_table.oid, 0)));
-            ctx.update_session_info(|session| session.lends_rights = true);
+        // The action, its constraints and its BEFORE triggers run as the owner of the referencing table.
+        let (view, table) =
+            (cx.db.catalog.view(Some(cx.txn)), ObjectAddress::Relation(link.declaring_table.oid, 0));
+        let mut nested = None;
+        if !foreign_key_graph.triggers.is_empty() || view.owner_of(table) != cx.ctx.role() {
+            // In PostgreSQL an action is a trigger, so it counts in `pg_trigger_depth()`.
+            nested.insert(Box::new(cx.ctx.for_trigger()?)).become_owner_of(&view, table)?;
         }
         let cx = &mut ExecCx { ctx: nested.as_deref().unwrap_or(cx.ctx), ..cx.reborrow() };
         let owner =

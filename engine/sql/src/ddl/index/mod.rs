@@ -469,6 +469,7 @@ impl Ddl<'_> {
         table: &TableInfo,
         (index, clauses): (NewIndex, IndexClauses),
     ) -> SqlResult<Arc<TableInfo>> {
+        self.check_index_functions(&index)?;
         for part in &index.columns {
             self.lock_collation(part.ty).await?;
         }

@@ -116,6 +116,25 @@ impl Ddl<'_> {
         }
     }
 
+    /// Fails with 42501 without the USAGE privilege on the types of a query's columns.
+    pub(crate) fn check_column_type_usage(&mut self, columns: &[sextant_query::Column]) -> SqlResult<()> {
+        let view = self.view();
+        columns.iter().try_for_each(|column| {
+            self.check_type_usage(view.user_type_info(column.ty.element().unwrap_or(column.ty)))
+        })
+    }
+
+    /// Fails with 42501 without the EXECUTE privilege on the functions that a new index calls.
+    pub(crate) fn check_index_functions(&mut self, index: &sextant_catalog::NewIndex) -> SqlResult<()> {
+        let keys = index.columns.iter().filter_map(|column| match &column.source {
+            sextant_catalog::KeySource::Expr(expr) => Some(expr),
+            sextant_catalog::KeySource::Column(_) => None,
+        });
+        keys.chain(&index.predicate).flat_map(|expr| expr.routines()).try_for_each(|routine| {
+            self.require_privilege(ObjectAddress::Routine(routine.oid), PrivilegeSet::EXECUTE)
+        })
+    }
+
     /// Checks a change of ownership: the current role must be a member of the new owner, and the new owner needs CREATE on the
     /// schema.
     pub(crate) fn check_new_owner(&mut self, owner: u32, schema: Option<u32>) -> SqlResult<()> {

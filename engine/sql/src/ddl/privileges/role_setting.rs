@@ -55,7 +55,10 @@ impl Ddl<'_> {
     ) -> SqlResult<()> {
         let mut all = self.view().role_settings(place).to_vec();
         match to {
-            None => all.clear(),
+            None if self.is_superuser() => all.clear(),
+            // As in PostgreSQL, RESET ALL keeps what the role could not set.
+            None => all
+                .retain(|one| one.split_once('=').is_some_and(|(name, _)| self.ctx.is_superuser_only(name))),
             Some(SetVariable { name, value, .. }) => {
                 self.ctx.check_set_privilege(&self.db.catalog.view(Some(self.txn)), name)?;
                 let settings = self.ctx.settings();

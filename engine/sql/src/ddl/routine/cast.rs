@@ -66,6 +66,9 @@ impl Ddl<'_> {
             (call, volatility) = (Some(found.text), found.volatility);
         }
         let is_same = create.function.is_none() && !create.inout;
+        if is_same && self.view_unless_superuser().is_some() {
+            return Err(denied("must be superuser to create a cast WITHOUT FUNCTION"));
+        }
         let cast = CastInfo { call, is_same, context: create.context };
         if cast.call.is_some() {
             self.pin_casts(vec![(from.ty.oid, to.ty.oid, cast.coercion_context())], &BTreeSet::new()).await?;

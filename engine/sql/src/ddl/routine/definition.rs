@@ -93,6 +93,10 @@ impl Ddl<'_> {
         types: &[SqlType],
         variadic: bool,
     ) -> SqlResult<SupportFunction> {
+        self.ctx.schema_oid_by_name(
+            &self.db.catalog.view(Some(self.txn)),
+            name.schema().unwrap_or("pg_catalog"),
+        )?;
         let call = call_of(name.clone(), types.len(), variadic);
         let (step, given) = self.binder()?.bind_aggregate_support_call(&call, types)?;
         let plain = |ty: SqlType| DeclaredType { ty, oid: ty.oid };

@@ -10,8 +10,8 @@ use std::sync::Arc;
 
 use body::check_sql_body;
 use sextant_catalog::{
-    CacheSlot, DeclaredType, Language, ObjectAddress, ObjectId, Parameter, ParameterMode, Property,
-    RoutineBody, RoutineInfo, TypeInfo,
+    CacheSlot, CatalogSnapshot, DeclaredType, Language, ObjectAddress, ObjectId, Parameter, ParameterMode,
+    Property, RoutineBody, RoutineInfo, TypeInfo,
 };
 use sextant_parser::ast;
 use sextant_parser::ast::{
@@ -86,7 +86,11 @@ fn number(text: &str, what: &str) -> SqlResult<f32> {
 }
 
 impl FunctionOptions {
-    fn of(options: &[FunctionOption], ctx: &SessionContext) -> SqlResult<FunctionOptions> {
+    fn of(
+        options: &[FunctionOption],
+        ctx: &SessionContext,
+        view: &CatalogSnapshot,
+    ) -> SqlResult<FunctionOptions> {
         let mut said = FunctionOptions::default();
         for option in options {
             match option {
@@ -100,6 +104,10 @@ impl FunctionOptions {
                 FunctionOption::Volatile => once(&mut said.volatility, Volatility::Volatile)?,
                 FunctionOption::Strict(strict) => once(&mut said.strict, *strict)?,
                 FunctionOption::SecurityDefiner(definer) => once(&mut said.definer, *definer)?,
+                FunctionOption::Leakproof(true) if !view.is_superuser(ctx.role()) => {
+                    let message = "only superuser can define a leakproof function";
+                    return Err(SqlError::new(sqlstate::INSUFFICIENT_PRIVILEGE, message));
+                }
                 FunctionOption::Leakproof(leakproof) => once(&mut said.leakproof, *leakproof)?,
                 FunctionOption::Cost(cost) => once(&mut said.cost, number(cost, "COST")?)?,
                 FunctionOption::Rows(rows) => once(&mut said.rows, number(rows, "ROWS")?)?,
@@ -120,6 +128,7 @@ impl FunctionOptions {
                         SetValue::Current => ctx.setting(&set.name),
                         value => setting_value(&set.name, value)?,
                     };
+                    ctx.check_routine_setting(view, &set.name, value.as_deref())?;
                     said.settings.push((set.name.clone(), value));
                 }
                 FunctionOption::ResetAll => said.resets = true,
@@ -342,7 +351,7 @@ impl Ddl<'_> {
     pub(super) async fn create_function(&mut self, create: &CreateFunction) -> SqlResult<()> {
         let (namespace, name) = self.object_namespace(&create.name).await?;
         refuse_for_procedure(create.procedure, &create.options)?;
-        let said = FunctionOptions::of(&create.options, self.ctx)?;
+        let said = FunctionOptions::of(&create.options, self.ctx, &self.view())?;
         let mut parameters = self.routine_parameters(&create.parameters)?;
         let (result, gives_rows) = self.routine_result(create, &mut parameters)?;
         let declared: Vec<SqlType> =
@@ -528,6 +537,7 @@ impl Ddl<'_> {
         kind: ObjectKind,
         signature: &FunctionSignature,
     ) -> SqlResult<Option<Arc<RoutineInfo>>> {
+        self.binder()?.check_schema_of_routine(&signature.name)?;
         let found = self.binder()?.routines_by_name(&signature.name);
         let fits = |routine: &&Arc<RoutineInfo>| match kind {
             ObjectKind::Function => !routine.is_procedure,
@@ -602,7 +612,7 @@ impl Ddl<'_> {
     pub(super) async fn alter_function(&mut self, alter: &AlterFunction) -> SqlResult<&'static str> {
         let old = self.require_owned_routine(alter.kind, &alter.function)?;
         refuse_aggregate(&old)?;
-        let said = FunctionOptions::of(&alter.options, self.ctx)?;
+        let said = FunctionOptions::of(&alter.options, self.ctx, &self.view())?;
         if said.rows.is_some() && !old.gives_rows {
             let message = "ROWS is not applicable when function does not return a set";
             return Err(SqlError::new(sqlstate::INVALID_PARAMETER_VALUE, message));

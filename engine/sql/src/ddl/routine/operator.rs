@@ -133,7 +133,9 @@ impl Ddl<'_> {
         for side in [&signature.left, &signature.right].into_iter().flatten() {
             types.push(self.routine_type(side)?.oid);
         }
-        let found = self.binder()?.routines_by_name(&named(&signature.operator));
+        let name = named(&signature.operator);
+        self.binder()?.check_schema_of_routine(&name)?;
+        let found = self.binder()?.routines_by_name(&name);
         Ok(found.into_iter().find(|one| one.operator().is_some() && one.input_oids() == types))
     }
 

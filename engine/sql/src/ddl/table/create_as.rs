@@ -9,6 +9,7 @@ use sextant_executor::{ExecCx, Node, SubplanCache};
 use sextant_parser::ast::{CreateTableAs, CreateTableSource, Persistence, Query};
 use sextant_query::bind::{Rel, ValueDomain};
 use sextant_query::{Column, plan};
+use sextant_resources::interruptible;
 use sextant_tables::txn::TableLock;
 use sextant_values::{SqlError, SqlResult, oids, sqlstate};
 
@@ -58,6 +59,7 @@ impl Ddl<'_> {
             true => self.source_of_view(create, query).await.map(|(source, of)| (source, Some(of)))?,
             false => (self.source(SourceQuery::Query(query)).await?, None),
         };
+        self.check_column_type_usage(&source.columns)?;
         let mut columns = self.columns_of(&source.columns, &create.columns)?;
         for (column, domain) in columns.iter_mut().zip(&source.domains) {
             if let Some(domain) = domain.for_column(column.ty, &self.view()) {
@@ -87,7 +89,15 @@ impl Ddl<'_> {
             .table(oid)
             .cloned()
             .ok_or_else(|| SqlError::internal("the new table is not in the catalog"))?;
-        Ok(Some(Cow::Owned(format!("SELECT {}", self.fill(&table, *source).await?))))
+        let rows = match table.materialized {
+            None => self.fill(&table, *source).await?,
+            // The query is restricted as in REFRESH, so that a view cannot be created that could never be refreshed.
+            Some(_) => {
+                let ctx = self.ctx.restricted_to_owner_of(&self.view(), oid)?;
+                Ddl::new(self.db, &ctx, self.txn, self.notices).fill(&table, *source).await?
+            }
+        };
+        Ok(Some(Cow::Owned(format!("SELECT {rows}"))))
     }
 
     pub(crate) async fn source(&mut self, asked: SourceQuery<'_>) -> SqlResult<BoundSource> {
@@ -96,7 +106,7 @@ impl Ddl<'_> {
             let (tables, source) = {
                 let params = self.params;
                 let mut binder = self.binder()?;
-                let bound = match asked {
+                let bound = interruptible(|| match asked {
                     SourceQuery::Query(query) => {
                         (binder.variables, binder.used_variables) =
                             (params.variables.cloned(), params.used.to_vec());
@@ -107,7 +117,7 @@ impl Ddl<'_> {
                     }
                     SourceQuery::NewView(query) => binder.bind_view_query(query),
                     SourceQuery::View(view) => binder.bind_view_scan(view).map(|bound| (bound, Vec::new())),
-                };
+                })?;
                 let bound = bound.and_then(|bound| binder.check_privileges().map(|()| bound));
                 let of_user = binder.table_locks.iter().filter(|(oid, _)| *oid >= FIRST_USER_OID);
                 let tables: Vec<_> = of_user.copied().collect();
@@ -167,7 +177,7 @@ impl Ddl<'_> {
 
     /// Inserts the rows of a query into a table without maintaining its indexes. Returns the row count.
     pub(crate) async fn fill(&mut self, table: &TableInfo, source: BoundSource) -> SqlResult<u64> {
-        let plan = plan::plan(source.rel, self.ctx.execution_paths().rewrites);
+        let plan = interruptible(|| plan::plan(source.rel, self.ctx.execution_paths().rewrites))?;
         let snapshot = self.txn.snapshot();
         let remembered = SubplanCache::default();
         let plain = plain_cx(self.db, self.ctx, self.txn, &snapshot);

@@ -44,6 +44,7 @@ impl Ddl<'_> {
             let message = "cannot create temporary relation in non-temporary schema";
             return Err(SqlError::new(sqlstate::INVALID_TABLE_DEFINITION, message));
         }
+        self.ctx.refuse_if_restricted("create temporary table")?;
         if let Some(view) = self.view_unless_superuser()
             && !view
                 .privileges_on(self.ctx.role(), view.current_database_address())

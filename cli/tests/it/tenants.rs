@@ -1,0 +1,276 @@
+//! Tests what keeps a role from gaining privileges through the past, and from exhausting the engine.
+
+use std::os::unix::fs::PermissionsExt;
+use std::time::{Duration, Instant};
+
+use tokio::sync::mpsc::{UnboundedReceiver, unbounded_channel};
+use tokio::task::JoinSet;
+use tokio_postgres::{AsyncMessage, Client, NoTls, SimpleQueryMessage};
+
+use crate::branching::sextant;
+use crate::cluster::{Cluster, connect_to};
+
+/// Logs in as `user`. Returns the session and its notices.
+async fn log_in(port: u16, user: &str) -> (Client, UnboundedReceiver<String>) {
+    let settings = format!("host=127.0.0.1 port={port} user={user} dbname=postgres");
+    let (client, mut connection) = tokio_postgres::connect(&settings, NoTls).await.expect("logged in");
+    let (sender, notices) = unbounded_channel();
+    tokio::spawn(async move {
+        while let Some(Ok(message)) = std::future::poll_fn(|cx| connection.poll_message(cx)).await {
+            if let AsyncMessage::Notice(notice) = message {
+                let _ = sender.send(notice.message().to_owned());
+            }
+        }
+    });
+    (client, notices)
+}
+
+/// Returns the first column of the rows, or the SQLSTATE.
+async fn answer(client: &Client, statement: &str) -> String {
+    let first = |message: &SimpleQueryMessage| match message {
+        SimpleQueryMessage::Row(row) => Some(row.get(0).unwrap_or("-").to_owned()),
+        _ => None,
+    };
+    match client.simple_query(statement).await {
+        Ok(messages) => messages.iter().filter_map(first).collect::<Vec<_>>().join(" "),
+        Err(error) => error.code().map_or_else(|| error.to_string(), |code| code.code().to_owned()),
+    }
+}
+
+async fn expect(client: &Client, cases: &[(&str, &str)]) {
+    for (statement, expected) in cases {
+        assert_eq!(answer(client, statement).await, *expected, "{statement}");
+    }
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn the_privileges_of_today_decide_in_the_past() {
+    let mut cluster = Cluster::started();
+    let admin = cluster.connect().await;
+    let before = "
+        CREATE ROLE tenant LOGIN; CREATE ROLE demoted LOGIN SUPERUSER; CREATE ROLE boss SUPERUSER; CREATE ROLE team ROLE tenant;
+        CREATE TABLE revoked AS SELECT 1 AS a; CREATE TABLE granted AS SELECT 2 AS a; CREATE TABLE dropped AS SELECT 3 AS a;
+        CREATE TABLE of_team AS SELECT 4 AS a; CREATE TABLE secured AS SELECT generate_series(5, 6) AS a;
+        CREATE TABLE joined AS TABLE secured; CREATE TABLE members AS SELECT 5 AS a;
+        CREATE VIEW narrowed AS TABLE revoked; CREATE VIEW unchanged AS TABLE revoked;
+        CREATE FUNCTION definer() RETURNS int LANGUAGE plpgsql SECURITY DEFINER AS 'BEGIN RETURN (TABLE revoked); END';
+        CREATE FUNCTION lowest() RETURNS int LANGUAGE sql STABLE RETURN 6;
+        GRANT SELECT ON revoked, dropped, secured, joined, members, narrowed, unchanged TO tenant; GRANT SELECT ON of_team TO team;
+        SELECT lo_from_bytea(7, 'a'); GRANT SELECT ON LARGE OBJECT 7 TO tenant";
+    admin.batch_execute(before).await.expect("created");
+    let mut times = Vec::new();
+    for _ in 0..5 {
+        times.push(format!("SET sextant.as_of = '{}'", answer(&admin, "SELECT clock_timestamp()").await));
+        admin.batch_execute("UPDATE granted SET a = 2").await.expect("a commit between the times");
+    }
+    let since = "
+        REVOKE ALL ON revoked FROM tenant; GRANT SELECT ON granted TO tenant; DROP TABLE dropped; REVOKE team FROM tenant;
+        ALTER ROLE demoted NOSUPERUSER; ALTER TABLE granted RENAME TO renamed; CREATE ROLE newcomer LOGIN IN ROLE team;
+        ALTER TABLE secured ENABLE ROW LEVEL SECURITY; CREATE POLICY p ON secured USING (a >= lowest());
+        ALTER TABLE joined ENABLE ROW LEVEL SECURITY; CREATE POLICY p ON joined USING (a IN (TABLE members)); DELETE FROM members;
+        CREATE OR REPLACE VIEW narrowed AS SELECT a FROM revoked WHERE false; REVOKE ALL ON LARGE OBJECT 7 FROM tenant";
+    admin.batch_execute(since).await.expect("changed");
+    sextant(&cluster, &["history", "keep", "main", "--name", "all"]).expect("archived");
+    let (port, past) = (cluster.port(), times[0].as_str());
+
+    let tenant = log_in(port, "tenant").await.0;
+    expect(&tenant, &[(past, ""), ("TABLE granted", "2"), ("TABLE secured", "6"), ("TABLE unchanged", "1")])
+        .await;
+    for refused in ["revoked", "dropped", "of_team", "joined", "narrowed", "definer()", "lo_get(7)"] {
+        expect(&tenant, &[(&format!("SELECT * FROM {refused}"), "42501")]).await;
+    }
+    expect(&admin, &[("REVOKE ALL ON renamed FROM tenant", "")]).await;
+    expect(&tenant, &[("TABLE granted", "42501"), ("SET ROLE team", "42501")]).await;
+    let newcomer = log_in(port, "newcomer").await.0;
+    expect(&newcomer, &[(past, ""), ("SELECT current_user", "newcomer"), ("TABLE of_team", "4")]).await;
+    let demoted = log_in(port, "demoted").await.0;
+    expect(&demoted, &[(past, ""), ("SET ROLE boss", "42501"), ("SET SESSION AUTHORIZATION boss", "42501")])
+        .await;
+    expect(&demoted, &[("TABLE revoked", "42501"), ("SELECT count(*) FROM pg_authid", "42501")]).await;
+
+    let mut sessions = Vec::new();
+    for (time, expected) in times[1..].iter().zip(["", "", "", "53000"]) {
+        sessions.push(log_in(port, "tenant").await.0);
+        expect(sessions.last().expect("pushed"), &[(time, expected)]).await;
+    }
+    expect(&admin, &[(&times[4], ""), ("TABLE dropped", "3"), ("SELECT definer()", "1")]).await;
+    cluster.stop();
+}
+
+/// Statements that would each take gigabytes.
+fn greedy_statements() -> Vec<String> {
+    let doubled = |n: usize| format!("c{} AS NOT MATERIALIZED (SELECT a + a AS a FROM c{n})", n + 1);
+    let ctes: Vec<String> = (0..40).map(doubled).collect();
+    let statements = [
+        "SELECT cardinality(array_agg(repeat('x', 1000) || n)) FROM generate_series(1, 4000000) n",
+        "SELECT length(string_agg(repeat('x', 1000), '')) FROM generate_series(1, 4000000) n",
+        "SELECT cardinality(array_fill(1, ARRAY[60000000]))",
+        "SELECT length(array_fill(repeat('x', 1000000), ARRAY[4000])::text)",
+        "SELECT cardinality(string_to_array(repeat('x', 60000000), NULL))",
+        "SELECT length(repeat('x', 1000000000))",
+        "SELECT jsonb_array_length(jsonb_agg(to_jsonb(repeat('x', 1000) || n))) FROM generate_series(1, 4000000) n",
+        "DO $$DECLARE t text = 'x'; BEGIN LOOP t = t || t; END LOOP; END$$",
+        "DO $$BEGIN EXECUTE 'SELECT ARRAY[' || repeat('1,', 20000000) || '1]'; END$$",
+        &format!(
+            "WITH c0 AS (SELECT oid::int AS a FROM pg_class), {} SELECT FROM c40 WHERE a > 0",
+            ctes.join(", ")
+        ),
+    ];
+    statements.map(str::to_owned).into()
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn twenty_greedy_sessions_fail_while_six_others_go_on() {
+    let mut cluster = Cluster::started();
+    // This is the default limit of an engine with the default page cache in a cgroup of 1 GiB.
+    let (engine, port) = cluster.engine_for("small", "small", 1, &["--memory-bytes-max", "483183820"]);
+    let admin = connect_to(port).await;
+    admin
+        .batch_execute("CREATE TABLE t (a int PRIMARY KEY); INSERT INTO t VALUES (1)")
+        .await
+        .expect("created");
+    let mut greedy = JoinSet::new();
+    for statement in greedy_statements().into_iter().cycle().take(20) {
+        let client = connect_to(port).await;
+        greedy.spawn(async move { expect(&client, &[(&statement, "53200"), ("TABLE t", "1")]).await });
+    }
+    let (done, is_done) = tokio::sync::watch::channel(false);
+    let mut modest = JoinSet::new();
+    for _ in 0..6 {
+        let (client, is_done) = (connect_to(port).await, is_done.clone());
+        modest.spawn(async move {
+            while !*is_done.borrow() {
+                expect(&client, &[("SELECT a FROM t WHERE a = 1", "1")]).await;
+                tokio::time::sleep(Duration::from_millis(5)).await;
+            }
+        });
+    }
+    greedy.join_all().await;
+    done.send_replace(true);
+    modest.join_all().await;
+    let status = std::fs::read_to_string(format!("/proc/{}/status", engine.pid())).expect("the engine runs");
+    let peak = status
+        .lines()
+        .find_map(|line| line.strip_prefix("VmHWM:")?.split_whitespace().next()?.parse::<u64>().ok());
+    eprintln!("the engine's peak resident memory: {peak:?} kB");
+    assert!(peak.is_some_and(|kilobytes| kilobytes < 1 << 20), "{peak:?} kB");
+    expect(&admin, &[("SELECT length(repeat('x', 50000000))", "50000000")]).await;
+    engine.stop();
+    cluster.stop();
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn a_role_has_the_limits_that_an_administrator_gave_it() {
+    let mut cluster = Cluster::started();
+    let roles = "
+        CREATE ROLE tenant LOGIN; GRANT ALL ON SCHEMA public TO tenant; ALTER ROLE tenant SET temp_file_limit = '20MB';
+        ALTER ROLE tenant SET sextant.statement_memory_limit = '16MB'; ALTER ROLE tenant SET sextant.session_memory_limit = '24MB'";
+    cluster.connect().await.batch_execute(roles).await.expect("created");
+    let tenant = log_in(cluster.port(), "tenant").await.0;
+    let sorted = |rows: u32| {
+        format!("SELECT count(*) FROM (SELECT n FROM generate_series(1, {rows}) n ORDER BY -n OFFSET 0) q")
+    };
+    let cases = [
+        ("SET sextant.statement_memory_limit = -1", "42501"),
+        ("ALTER ROLE tenant RESET sextant.session_memory_limit", "42501"),
+        (
+            "ALTER ROLE tenant RESET ALL; SELECT cardinality(rolconfig) FROM pg_roles WHERE rolname = 'tenant'",
+            "3",
+        ),
+        ("SELECT cardinality(array_agg(n)) FROM generate_series(1, 2000000) n", "53200"),
+        // A sort spills to disk instead of failing, and a load is not charged for the log that it has sent.
+        ("SET work_mem = '1GB'", ""),
+        (&sorted(300_000), "300000"),
+        (&sorted(3_000_000), "53400"),
+        ("CREATE TABLE t AS SELECT repeat('x', 1000) FROM generate_series(1, 50000)", ""),
+    ];
+    expect(&tenant, &cases).await;
+    let mut prepared = 0;
+    while answer(&tenant, &format!("PREPARE p{prepared} AS SELECT '{}'", "x".repeat(500_000)))
+        .await
+        .is_empty()
+    {
+        prepared += 1;
+        assert!(prepared < 50, "prepared statements are not counted");
+    }
+    assert!(prepared > 2, "{prepared}");
+    expect(&tenant, &[("DEALLOCATE ALL", ""), ("PREPARE p AS SELECT 1; EXECUTE p", "1")]).await;
+    cluster.stop();
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn a_long_call_does_not_stall_the_sessions_of_its_thread() {
+    let mut cluster = Cluster::started();
+    let (admin, mut others) = (cluster.connect().await, Vec::new());
+    // Sessions are spread evenly, so some of these share a thread with the busy one.
+    for _ in 0..2 * std::thread::available_parallelism().map_or(1, usize::from) {
+        others.push(cluster.connect().await);
+    }
+    let endless = [
+        "SELECT repeat('a', 3000000) LIKE '%' || repeat('a', 1000000) || 'b'",
+        "SELECT array_agg(n) @> array_agg(n) FROM generate_series(1, 1000000) n",
+    ];
+    for statement in endless {
+        let busy = cluster.connect().await;
+        let pid = answer(&busy, "SELECT pg_backend_pid()").await;
+        let running = tokio::spawn(async move { answer(&busy, statement).await });
+        let started = Instant::now();
+        while started.elapsed() < Duration::from_secs(2) {
+            for other in &others {
+                tokio::time::timeout(Duration::from_secs(20), expect(other, &[("SELECT 1", "1")]))
+                    .await
+                    .expect("not stalled");
+            }
+        }
+        expect(&admin, &[(&format!("SELECT pg_cancel_backend({pid})"), "t")]).await;
+        assert_eq!(running.await.expect("ended"), "57014");
+    }
+    cluster.stop();
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn notices_arrive_while_their_statement_runs() {
+    let mut cluster = Cluster::started();
+    let admin = cluster.connect().await;
+    let (client, mut notices) = log_in(cluster.port(), "nobody").await;
+    assert_eq!(
+        notices.recv().await.expect("a warning"),
+        "role \"nobody\" does not exist, so this session is a superuser"
+    );
+    expect(&admin, &[("SELECT pg_advisory_lock(1)", "")]).await;
+    expect(&client, &[("SET sextant.statement_memory_limit = '8MB'", "")]).await;
+    let statement = "DO $$BEGIN FOR n IN 1..400 LOOP RAISE NOTICE '%', repeat('x', 100000); END LOOP; PERFORM pg_advisory_lock(1); END$$";
+    let running = tokio::spawn(async move { answer(&client, statement).await });
+    for _ in 0..400 {
+        let notice =
+            tokio::time::timeout(Duration::from_secs(60), notices.recv()).await.expect("sent before the end");
+        assert_eq!(notice.map(|text| text.len()), Some(100_000));
+    }
+    expect(&admin, &[("SELECT pg_advisory_unlock(1)", "t")]).await;
+    assert_eq!(running.await.expect("ended"), "");
+    cluster.stop();
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn data_folders_and_the_users_of_sessions_are_private() {
+    let mut cluster = Cluster::started();
+    let folders =
+        std::fs::read_dir(cluster.data()).expect("listed").map(|entry| entry.expect("an entry").path());
+    let of_processes = folders.filter(|folder| folder.join("identity.json").exists()).chain([cluster.data()]);
+    let modes: Vec<u32> =
+        of_processes.map(|folder| folder.metadata().expect("exists").permissions().mode() & 0o777).collect();
+    assert!(modes.len() > 6 && modes.iter().all(|mode| *mode == 0o700), "{modes:?}");
+    let client = cluster.connect().await;
+    expect(&client, &[("BEGIN; SET application_name = E'a\\nb\\x1bé'; SHOW application_name", "a?b???")])
+        .await;
+    let health =
+        sextant_node::http_get::health(&cluster.engine().http.to_string(), Duration::from_secs(30)).await;
+    let oldest = &health.expect("answered")["detail"]["oldest_transaction"];
+    assert!(
+        oldest["pid"].is_i64()
+            && ["user", "client", "application"].iter().all(|key| oldest.get(key).is_none()),
+        "{oldest}"
+    );
+    assert_eq!(cluster.status()["volumes"][0]["writer"]["oldest_transaction"]["user"], "postgres");
+    cluster.stop();
+}

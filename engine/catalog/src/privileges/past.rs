@@ -1,0 +1,146 @@
+//! Privileges in a past version of a database (`sextant.as_of`).
+//!
+//! A past snapshot keeps its own roles, owners and ACLs for display, but every privilege check consults the present catalog.
+//!
+//! Invariants: an object that no longer exists has no owner and no ACL. A past definition lends its owner's privileges only if it is
+//! still the same today.
+
+use std::sync::Arc;
+use std::sync::atomic::Ordering;
+
+use sextant_values::types::ROW_TYPE_OID_OFFSET;
+
+use crate::snapshot::Lookup;
+use crate::{
+    Catalog, CatalogSnapshot, FIRST_USER_OID, ObjectAddress, PolicyInfo, Relation, RowSecurity, TableInfo,
+    ViewInfo, fresh_version,
+};
+
+impl Catalog {
+    /// Makes `present` decide the privileges in this catalog, which is a past version of it. Cached plans become invalid.
+    pub fn set_present(&self, present: &Arc<CatalogSnapshot>) {
+        let is_current = |view: &CatalogSnapshot| {
+            view.present.as_ref().is_some_and(|known| known.version >= present.version)
+        };
+        if is_current(&self.state.committed.read()) {
+            return;
+        }
+        let mut committed = self.state.committed.write();
+        if !is_current(&committed) {
+            let view = Arc::make_mut(&mut committed);
+            (view.present, view.version) = (Some(present.clone()), fresh_version());
+            view.stamps.touch(Lookup::Everything);
+            self.state.version.store(view.version, Ordering::Release);
+        }
+    }
+}
+
+impl CatalogSnapshot {
+    /// Whether this is a past version of the database.
+    #[must_use]
+    pub fn is_past(&self) -> bool {
+        self.present.is_some()
+    }
+
+    /// Returns the snapshot whose roles apply: the present one.
+    pub(crate) fn authority(&self) -> &CatalogSnapshot {
+        self.present.as_deref().unwrap_or(self)
+    }
+
+    /// Returns the snapshot whose owner and ACL apply to an object, or `None` if the object no longer exists.
+    pub(crate) fn authority_for(&self, on: ObjectAddress) -> Option<&CatalogSnapshot> {
+        match &self.present {
+            None => Some(self),
+            Some(present) => self.is_same_object(present, on).then_some(present),
+        }
+    }
+
+    /// Whether an OID means the same object in both snapshots. OIDs are reused after a restart or rewind, so the object must also
+    /// agree in more than its OID. It may have been renamed, rewritten or given away, but only one of these.
+    fn is_same_object(&self, present: &CatalogSnapshot, on: ObjectAddress) -> bool {
+        if self.database != present.database {
+            return false;
+        }
+        let same_owner = || self.owner_of(on) == present.owner_of(on);
+        match on {
+            _ if on.object_key().1 < FIRST_USER_OID => true,
+            ObjectAddress::Relation(oid, _) => {
+                let Some((then, now)) = self.relation(oid).zip(present.relation(oid)) else { return false };
+                let same_content = match (then, now) {
+                    (Relation::Table(then), Relation::Table(now)) => {
+                        then.store.tree.root == now.store.tree.root
+                    }
+                    (Relation::View(then), Relation::View(now)) => then.definition == now.definition,
+                    (Relation::Sequence(then), Relation::Sequence(now)) => then.file == now.file,
+                    (Relation::Index(then), Relation::Index(now)) => then.table == now.table,
+                    _ => return false,
+                };
+                let same_name = then.name().1 == now.name().1;
+                u8::from(same_owner()) + u8::from(same_name) + u8::from(same_content) >= 2
+            }
+            // An earlier body may show what the present one hides.
+            ObjectAddress::Routine(oid) => {
+                self.routine(oid).zip(present.routine(oid)).is_some_and(|(then, now)| {
+                    then.body == now.body && then.settings == now.settings && then.definer == now.definer
+                })
+            }
+            ObjectAddress::Schema(oid) => present
+                .namespace_name(oid)
+                .is_some_and(|name| same_owner() || self.namespace_name(oid) == Some(name)),
+            ObjectAddress::Type(oid) => present.type_info(oid).is_some(),
+            _ => true,
+        }
+    }
+
+    /// Returns the role as which an object's code runs.
+    #[must_use]
+    pub fn effective_owner(&self, on: ObjectAddress) -> u32 {
+        self.authority_for(on).unwrap_or(self).owner_of(on)
+    }
+
+    /// Returns the role whose privileges apply to the relations in a view, or `None` if they are those of the session.
+    #[must_use]
+    pub fn view_privilege_role(&self, view: &ViewInfo) -> Option<u32> {
+        let on = ObjectAddress::Relation(view.oid, 0);
+        let Some(present) = &self.present else {
+            return (!view.is_security_invoker()).then(|| self.owner_of(on));
+        };
+        match self.authority_for(on)?.relation(view.oid)? {
+            Relation::View(now) if now.definition == view.definition && now.options == view.options => {
+                present.view_privilege_role(now)
+            }
+            _ => None,
+        }
+    }
+
+    /// Returns the row-level security settings that apply to a table.
+    pub(crate) fn row_security_of(&self, table: &TableInfo) -> RowSecurity {
+        let present =
+            self.present.as_ref().and_then(|_| self.authority_for(ObjectAddress::Relation(table.oid, 0)));
+        present.and_then(|present| present.table(table.oid)).map_or(table.security, |now| now.security)
+    }
+
+    /// Returns the policies that apply to a table.
+    #[must_use]
+    pub fn effective_policies(&self, table: u32) -> &[Arc<PolicyInfo>] {
+        self.authority_for(ObjectAddress::Relation(table, 0)).map_or(&[], |view| view.policies_on(table))
+    }
+
+    /// Whether every object and column that a present policy condition uses existed in this past snapshot. Otherwise its names
+    /// could resolve to other objects.
+    #[must_use]
+    pub fn has_references_of(&self, condition: &ViewInfo) -> bool {
+        condition.definition.references().iter().all(|used| {
+            let oid = used.oid.checked_sub(ROW_TYPE_OID_OFFSET).unwrap_or(used.oid);
+            match self.table(oid) {
+                Some(table) => used.used.iter().all(|column| *column < table.columns.len()),
+                None => {
+                    oid < FIRST_USER_OID
+                        || self.routine(oid).is_some()
+                        || self.type_info(oid).is_some()
+                        || self.collation_name(oid).is_some()
+                }
+            }
+        })
+    }
+}

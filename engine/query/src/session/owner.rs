@@ -1,0 +1,91 @@
+//! Runs code as the owner of an object instead of the session's role.
+//!
+//! SECURITY DEFINER routines and foreign key actions only switch the role. Maintenance, such as REFRESH MATERIALIZED VIEW, runs an
+//! owner's code in the session of a possibly more privileged role. It is therefore also restricted: it cannot leave anything in the
+//! session that would later run with that role's privileges.
+
+use std::ops::Deref;
+
+use sextant_catalog::{CatalogSnapshot, ObjectAddress};
+use sextant_values::{SqlError, SqlResult, sqlstate};
+
+use super::changed_settings::{routine_search_path, tracked_settings};
+use crate::SessionContext;
+
+impl SessionContext {
+    /// Switches this context to the owner of an object. Its code cannot change the role again.
+    ///
+    /// # Errors
+    /// 42501 in a past version of the database, unless the current role has the owner's privileges. Past code would decide from
+    /// past rows what its caller may see.
+    pub fn become_owner_of(&mut self, view: &CatalogSnapshot, object: ObjectAddress) -> SqlResult<()> {
+        if view.is_past() && !view.has_ownership(self.role(), object) {
+            let message = "cannot run a SECURITY DEFINER routine of another role with sextant.as_of";
+            return Err(SqlError::new(sqlstate::INSUFFICIENT_PRIVILEGE, message));
+        }
+        self.switch_role(view, view.effective_owner(object));
+        self.update_session_info(|session| session.lends_rights = true);
+        Ok(())
+    }
+
+    /// Begins a restricted operation that runs as the owner of a relation.
+    ///
+    /// # Errors
+    /// The same as for [`SessionContext::become_owner_of`].
+    pub fn restricted_to_owner_of(
+        &self,
+        view: &std::sync::Arc<CatalogSnapshot>,
+        relation: u32,
+    ) -> SqlResult<RestrictedOperation<'_>> {
+        let mut owner = self.with_catalog(view.clone());
+        (owner.is_restricted, owner.may_end_transaction, owner.settings_undo_log) = (true, false, None);
+        owner.become_owner_of(view, ObjectAddress::Relation(relation, 0))?;
+        Ok(RestrictedOperation {
+            caller: self,
+            owner,
+            settings_mark: self.settings().map_or(0, |settings| settings.mark()),
+            change_count: self.changed_settings().change_count(),
+            routine_path: routine_search_path(self, super::changed_settings::PATH).map(str::to_owned),
+        })
+    }
+
+    /// Fails with 42501 in a restricted operation. `action` completes the message "cannot ...".
+    pub fn refuse_if_restricted(&self, action: &str) -> SqlResult<()> {
+        if !self.is_restricted {
+            return Ok(());
+        }
+        let message = format!("cannot {action} within security-restricted operation");
+        Err(SqlError::new(sqlstate::INSUFFICIENT_PRIVILEGE, message))
+    }
+}
+
+/// The context of a restricted operation. Dropping it undoes the settings that the operation changed.
+pub struct RestrictedOperation<'a> {
+    caller: &'a SessionContext,
+    owner: SessionContext,
+    settings_mark: usize,
+    change_count: u64,
+    /// The search path of the calling routine, if it has its own.
+    routine_path: Option<String>,
+}
+
+impl Deref for RestrictedOperation<'_> {
+    type Target = SessionContext;
+
+    fn deref(&self) -> &SessionContext {
+        &self.owner
+    }
+}
+
+impl Drop for RestrictedOperation<'_> {
+    fn drop(&mut self) {
+        let Some(settings) = self.caller.settings() else { return };
+        settings.rollback_to(self.settings_mark);
+        // The calling routines apply the logged changes before their next statement, so the old values must be logged last.
+        let log = self.caller.changed_settings();
+        for name in tracked_settings().filter(|name| log.has_changed(name, self.change_count)) {
+            let own = self.routine_path.clone().filter(|_| name == super::changed_settings::PATH);
+            log.record_change(name, &own.unwrap_or_else(|| settings.show(name).unwrap_or_default()));
+        }
+    }
+}

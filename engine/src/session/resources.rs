@@ -1,0 +1,102 @@
+//! Connects a session to the accounting of memory and temporary files in [`sextant_resources`].
+
+use std::future::{Future, poll_fn};
+use std::pin::pin;
+use std::sync::{Arc, mpsc};
+use std::time::Duration;
+
+use parking_lot::Mutex;
+use sextant_resources::{Account, Host, Limits};
+use sextant_sql::NotifyChannels;
+use tokio::runtime::{Handle, RuntimeFlavor};
+use tokio::time::Instant;
+
+use super::{Interrupt, Session, Settings};
+
+/// How long a session waits for a new thread to take over the other sessions of its thread.
+const HAND_OVER_TIMEOUT: Duration = Duration::from_millis(50);
+
+/// Upper estimates of the memory that a session keeps between transactions.
+const BYTES_PER_STATEMENT: usize = 64 << 10;
+const BYTES_PER_TEXT_BYTE: usize = 512;
+const BYTES_PER_LOCK_OR_CHANNEL: usize = 512;
+
+/// What can interrupt a session's statement, for code that cannot await.
+pub(super) struct SessionHost {
+    pub(super) interrupt: Arc<Interrupt>,
+    pub(super) deadline: Mutex<Option<Instant>>,
+}
+
+impl Host for SessionHost {
+    fn is_interrupted(&self) -> bool {
+        self.interrupt.pending_error().is_some()
+            || self.deadline.lock().is_some_and(|deadline| deadline <= Instant::now())
+    }
+
+    fn hand_over_thread(&self) {
+        let Ok(runtime) = Handle::try_current() else { return };
+        if runtime.runtime_flavor() == RuntimeFlavor::MultiThread {
+            // `block_in_place` offers the runtime to a new thread, and takes it back unless that thread has started. A task that
+            // has run shows that it has.
+            tokio::task::block_in_place(|| {
+                let (started, wait) = mpsc::sync_channel(1);
+                runtime.spawn(async move { started.send(()) });
+                let _ = wait.recv_timeout(HAND_OVER_TIMEOUT);
+            });
+        }
+    }
+
+    fn stack_bytes(&self) -> usize {
+        sextant_sql::STACK_BYTES
+    }
+}
+
+/// Returns the limits that a session's settings give.
+pub(super) fn limits(settings: &Settings) -> Limits {
+    Limits {
+        statement: settings.size_limit("sextant.statement_memory_limit"),
+        session: settings.size_limit("sextant.session_memory_limit"),
+        temp_files: settings.size_limit("temp_file_limit"),
+    }
+}
+
+/// Runs a session's work and attributes its memory to `account`.
+pub(crate) async fn accounted<F: Future>(account: Arc<Account>, work: F) -> F::Output {
+    let mut work = pin!(work);
+    poll_fn(|context| account.enter(|| work.as_mut().poll(context))).await
+}
+
+impl Session {
+    pub(crate) fn account(&self) -> Arc<Account> {
+        self.guard.account().clone()
+    }
+
+    /// Ends the session, and waits for a function call that it has abandoned, so that reconnecting does not multiply such calls.
+    pub(crate) async fn wait_for_abandoned_call(self) {
+        let (account, interrupt) = (self.account(), self.guard.interrupt().clone());
+        drop(self);
+        while account.has_running_call()
+            && interrupt.termination_reason().is_none_or(|end| !end.stops_engine())
+        {
+            tokio::time::sleep(Duration::from_millis(20)).await;
+        }
+    }
+
+    /// Corrects the session's balance if no transaction is open.
+    pub(super) fn settle_memory(&self) {
+        if self.block.txn.is_some() {
+            return;
+        }
+        self.guard.account().settle(|| {
+            if self.portals.has_named() {
+                return usize::MAX;
+            }
+            let (statements, text_bytes) = self.context.prepared_statements().count_and_bytes();
+            let locks = self.context.advisory_locks().map_or(0, |locks| locks.held_count());
+            statements * BYTES_PER_STATEMENT
+                + text_bytes * BYTES_PER_TEXT_BYTE
+                + (locks + self.mailbox.listening().len()) * BYTES_PER_LOCK_OR_CHANNEL
+                + self.settings.lock().memory_bytes()
+        });
+    }
+}
