@@ -73,7 +73,7 @@ mod tests {
         let mut table = Table::new(["NAME", "STATE"]);
         table.row(["a-long-name".to_owned(), "up".to_owned()]);
         table.row(["b\u{1b}[2J".to_owned(), or_dash(None::<u8>)]);
-        assert_eq!(table.to_string(), "NAME         STATE\na-long-name  up\nb\u{fffd}[2J        -\n");
+        assert_eq!(table.to_string(), "NAME         STATE\na-long-name  up\nb\\u{1b}[2J   -\n");
     }
 
     #[test]

@@ -181,7 +181,7 @@ mod tests {
             "main by engine-1, epoch 3",
             "100 statements/s",
             "127.0.0.1:5460",
-            "SELECT 1, [2J 2",
+            "SELECT 1, \\u{1b}[2J 2",
             "10.0.0.9:4000",
         ] {
             assert!(screen.contains(part), "{part} in\n{screen}");

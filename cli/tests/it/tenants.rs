@@ -50,6 +50,7 @@ async fn the_privileges_of_today_decide_in_the_past() {
     let before = "
         CREATE ROLE tenant LOGIN; CREATE ROLE demoted LOGIN SUPERUSER; CREATE ROLE boss SUPERUSER; CREATE ROLE team ROLE tenant;
         CREATE TABLE revoked AS SELECT 1 AS a; CREATE TABLE granted AS SELECT 2 AS a; CREATE TABLE dropped AS SELECT 3 AS a;
+        CREATE TABLE moved AS SELECT 8 AS a; GRANT SELECT ON moved TO tenant; CREATE SCHEMA closed;
         CREATE TABLE of_team AS SELECT 4 AS a; CREATE TABLE secured AS SELECT generate_series(5, 6) AS a;
         CREATE TABLE joined AS TABLE secured; CREATE TABLE members AS SELECT 5 AS a;
         CREATE VIEW narrowed AS TABLE revoked; CREATE VIEW unchanged AS TABLE revoked;
@@ -65,6 +66,7 @@ async fn the_privileges_of_today_decide_in_the_past() {
     }
     let since = "
         REVOKE ALL ON revoked FROM tenant; GRANT SELECT ON granted TO tenant; DROP TABLE dropped; REVOKE team FROM tenant;
+        ALTER TABLE moved SET SCHEMA closed;
         ALTER ROLE demoted NOSUPERUSER; ALTER TABLE granted RENAME TO renamed; CREATE ROLE newcomer LOGIN IN ROLE team;
         ALTER TABLE secured ENABLE ROW LEVEL SECURITY; CREATE POLICY p ON secured USING (a >= lowest());
         ALTER TABLE joined ENABLE ROW LEVEL SECURITY; CREATE POLICY p ON joined USING (a IN (TABLE members)); DELETE FROM members;
@@ -76,7 +78,8 @@ async fn the_privileges_of_today_decide_in_the_past() {
     let tenant = log_in(port, "tenant").await.0;
     expect(&tenant, &[(past, ""), ("TABLE granted", "2"), ("TABLE secured", "6"), ("TABLE unchanged", "1")])
         .await;
-    for refused in ["revoked", "dropped", "of_team", "joined", "narrowed", "definer()", "lo_get(7)"] {
+    for refused in ["revoked", "dropped", "moved", "of_team", "joined", "narrowed", "definer()", "lo_get(7)"]
+    {
         expect(&tenant, &[(&format!("SELECT * FROM {refused}"), "42501")]).await;
     }
     expect(&admin, &[("REVOKE ALL ON renamed FROM tenant", "")]).await;
@@ -108,6 +111,8 @@ fn greedy_statements() -> Vec<String> {
         "SELECT length(array_fill(repeat('x', 1000000), ARRAY[4000])::text)",
         "SELECT cardinality(string_to_array(repeat('x', 60000000), NULL))",
         "SELECT length(repeat('x', 1000000000))",
+        "SELECT lo_put(lo_create(pg_backend_pid()), 900000000, 'x'); SELECT length(lo_get(pg_backend_pid()))",
+        &format!("SELECT length({}'\"'::text{}::text)", "ROW(".repeat(32), ")".repeat(32)),
         "SELECT jsonb_array_length(jsonb_agg(to_jsonb(repeat('x', 1000) || n))) FROM generate_series(1, 4000000) n",
         "DO $$DECLARE t text = 'x'; BEGIN LOOP t = t || t; END LOOP; END$$",
         "DO $$BEGIN EXECUTE 'SELECT ARRAY[' || repeat('1,', 20000000) || '1]'; END$$",

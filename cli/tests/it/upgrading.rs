@@ -97,6 +97,7 @@ async fn the_catalog_of_release_0_2_0_is_migrated_once_the_upgrade_is_finished()
     let mut cluster = unpacked("objects-0.2.0.tar.gz", 23500);
     cluster.start(&["--replicas", "2"]);
     let writer = check_writer(&cluster, "f").await;
+    run(&writer, "grant create on database postgres to maker").await;
     run(&writer, "set role maker; create extension pg_trgm schema ext; reset role").await;
     let before = text(&writer, "select clock_timestamp()").await;
     let replica = any_engine(cluster.port() + 2).await;

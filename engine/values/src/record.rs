@@ -140,8 +140,11 @@ fn quote(text: &str, out: &mut String) {
     if !text.is_empty() && !text.contains(is_special) {
         return out.push_str(text);
     }
+    // Quoting can double the text at each level of nesting.
+    sextant_resources::reserve(2 * text.len());
     out.push('"');
     for c in text.chars() {
+        sextant_resources::checkpoint();
         if matches!(c, '"' | '\\') {
             out.push(c);
         }

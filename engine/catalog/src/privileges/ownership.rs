@@ -214,7 +214,10 @@ impl CatalogSnapshot {
         let inherits = |role: u32, of: u32| self.inherits_privileges(role, of);
         let kind = self.acl_object_kind(on);
         let granted = |view: &CatalogSnapshot| view.acl_of(on, kind).privileges_of(role, &inherits);
-        let mut held = self.authority_for(on).map_or(PrivilegeSet::NONE, granted);
+        let mut held = self
+            .authority_for(on)
+            .filter(|_| !self.has_moved_out_of_reach(role, on))
+            .map_or(PrivilegeSet::NONE, granted);
         match on {
             // System relations are read-only, and all roles may read those without sensitive data.
             ObjectAddress::Relation(oid, 0) if oid < FIRST_USER_OID => {

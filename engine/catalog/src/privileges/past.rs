@@ -92,6 +92,18 @@ impl CatalogSnapshot {
         }
     }
 
+    /// Whether a relation has since moved to a schema on which `role` lacks USAGE.
+    pub(crate) fn has_moved_out_of_reach(&self, role: u32, on: ObjectAddress) -> bool {
+        let (Some(present), ObjectAddress::Relation(oid, _)) = (&self.present, on) else { return false };
+        let schema = |view: &CatalogSnapshot| view.relation(oid).map(|relation| relation.name().0);
+        schema(present).is_some_and(|now| {
+            Some(now) != schema(self)
+                && !present
+                    .privileges_on(role, ObjectAddress::Schema(now))
+                    .contains(crate::PrivilegeSet::USAGE)
+        })
+    }
+
     /// Returns the role as which an object's code runs.
     #[must_use]
     pub fn effective_owner(&self, on: ObjectAddress) -> u32 {

@@ -114,6 +114,8 @@ impl Pages {
             let start = page.number * PAGE;
             // Missing pages before this one read as zeros.
             let gap = (start - at).clamp(0, end - at);
+            // The bytes are copied once more into the result.
+            sextant_resources::check_memory(read.len() + 2 * gap as usize)?;
             read.resize(read.len() + gap as usize, 0);
             at += gap;
             let skipped = usize::try_from(at - start).unwrap_or(0).min(page.data.len());

@@ -152,7 +152,7 @@ fn needs(action: &ast::MergeAction) -> PrivilegeSet {
         ast::MergeAction::Insert { .. } => PrivilegeSet::INSERT,
         ast::MergeAction::Update(_) => PrivilegeSet::UPDATE,
         ast::MergeAction::Delete => PrivilegeSet::DELETE,
-        ast::MergeAction::Nothing => PrivilegeSet::NONE,
+        ast::MergeAction::Nothing => PrivilegeSet::SELECT,
     }
 }
 

@@ -354,6 +354,8 @@ pub struct Binder<'a> {
     pub describe_only: bool,
     /// Whether the statement is a rule action or routine body that is bound only to validate or print it.
     is_stored_action: bool,
+    /// Whether the call of an aggregate's support function is being bound.
+    is_aggregate_support: bool,
     /// Whether the statement contains text of a rule.
     pub has_rule_text: bool,
     /// Whether the statement is from a function body that release 0.2.0 stored, whose names are being recorded.
@@ -447,6 +449,7 @@ impl<'a> Binder<'a> {
             uses: RefCell::default(),
             describe_only: false,
             is_stored_action: false,
+            is_aggregate_support: false,
             has_rule_text: false,
             is_legacy_body: false,
             last_aggregate: std::cell::Cell::default(),

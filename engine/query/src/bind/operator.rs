@@ -115,6 +115,27 @@ impl Binder<'_> {
         }
     }
 
+    /// Rejects `OPERATOR(schema.op)` before ANY or ALL if it may name a user-defined operator, which cannot be used there.
+    pub(super) fn refuse_qualified_user_operator(&self, op: &Operator, at: SourcePosition) -> SqlResult<()> {
+        let [schema] = &op.qualifier[..] else { return Ok(()) };
+        let name = ast::ObjectName { parts: vec![schema.clone(), op.symbol.to_string()], at };
+        self.check_schema_of_routine(&name)?;
+        let is_of_extension = |one: &operators::Operator| {
+            one.symbol == op.symbol
+                && one.extension.is_some_and(|extension| self.finds_extension(extension, schema, at))
+        };
+        let is_new = self.source.is_some()
+            && self.within.is_empty()
+            && !sextant_catalog::stored_expr::is_from_stored_text(at);
+        if is_new
+            && !self.routines_by_name(&name).is_empty()
+            && !operators::extension_operators().iter().any(is_of_extension)
+        {
+            return Err(SqlError::unsupported("a schema-qualified user-defined operator with ANY or ALL"));
+        }
+        Ok(())
+    }
+
     /// Binds the operator if a user-defined one may apply, and otherwise returns the operands unchanged. As with functions, a
     /// built-in operator wins unless a user-defined one matches the types better.
     fn user_operator(

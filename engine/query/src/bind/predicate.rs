@@ -214,6 +214,7 @@ impl Binder<'_> {
     fn quantified(&mut self, comparison: &QuantifiedComparison, scope: &Scope) -> SqlResult<TypedExpr> {
         let QuantifiedComparison { left, op, all, right } = comparison;
         let symbol = self.builtin_symbol(op, left.at, &[])?;
+        self.refuse_qualified_user_operator(op, left.at)?;
         // `OPERATOR(pg_catalog.=)` always means the built-in operator, so treat it like an operator in stored
         // text.
         self.is_stored_node |= !op.qualifier.is_empty();

@@ -420,6 +420,7 @@ impl Binder<'_> {
             inlined_body: direct,
             may_suspend,
             for_each_element: false,
+            is_aggregate_support: self.is_aggregate_support,
         }))
     }
 

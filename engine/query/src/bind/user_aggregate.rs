@@ -92,7 +92,7 @@ impl Binder<'_> {
             ..Variables::default()
         };
         let mut inner = Binder::detached(self.ctx, self.catalog_snapshot.clone());
-        inner.db = self.db;
+        (inner.db, inner.is_aggregate_support) = (self.db, true);
         inner.variables = Some(Arc::new(variables));
         let TypedExpr { mut expr, ty, .. } = inner.expr(call, &Scope::default())?;
         params_to_columns(&mut expr, &inner.used_variables);

@@ -36,7 +36,9 @@ pub use routine::{Callee, RoutineCall};
 pub use row_codec::encode_values;
 pub(crate) use set_returning::ColumnMapping;
 pub use set_returning::{FunctionScanItem, RowsSource, SetReturningCall};
-use sextant_catalog::{CatalogSnapshot, NameResolver, SequenceInfo, TableInfo};
+use sextant_catalog::{
+    CatalogSnapshot, NameResolver, ObjectAddress, PrivilegeSet, Relation, SequenceInfo, TableInfo,
+};
 use sextant_pages::btree::Tree;
 use sextant_tables::txn::AdvisoryLockRequest;
 use sextant_values::functions::CallContext;
@@ -281,6 +283,28 @@ impl<'a> EvalCx<'a> {
         self.ctx.catalog_at_snapshot().map_or_else(|| self.catalog_snapshot(), |view| Ok(view.clone()))
     }
 
+    /// Fails with 42501 unless the current role has one of these privileges on a routine or sequence. Statements are checked when
+    /// they are bound; this also covers the expressions that DDL and PL/pgSQL evaluate.
+    fn require_privilege(&self, on: ObjectAddress, any_of: PrivilegeSet) -> SqlResult<()> {
+        let (Some(db), role) = (self.db, self.ctx.role()) else { return Ok(()) };
+        let check = |view: &CatalogSnapshot| {
+            let is_known = || match on {
+                ObjectAddress::Relation(oid, _) => {
+                    matches!(view.relation(oid), Some(Relation::Sequence(one)) if !view.is_identity_sequence(one))
+                }
+                _ => true,
+            };
+            match view.is_superuser(role)
+                || !(view.privileges_on(role, on) & any_of).is_empty()
+                || !is_known()
+            {
+                true => Ok(()),
+                false => Err(view.permission_denied(on)),
+            }
+        };
+        self.name_resolver.catalog_snapshot().map_or_else(|| check(&db.catalog.view(None)), check)
+    }
+
     pub fn db(&self) -> SqlResult<&'a OpenDatabase> {
         self.db.ok_or_else(|| {
             SqlError::internal("an expression needs the database but was evaluated without one")
@@ -449,7 +473,13 @@ impl Expr {
                 let of = of.eval(row, cx)?;
                 owned(of.as_record().and_then(|record| record.values.get(*n)).cloned().unwrap_or_default())
             }
-            Expr::NextVal(sequence) => next_value(cx, sequence).map(|value| Cow::Owned(Datum::Int8(value))),
+            Expr::NextVal(sequence) => {
+                cx.require_privilege(
+                    ObjectAddress::Relation(sequence.oid, 0),
+                    PrivilegeSet::USAGE | PrivilegeSet::UPDATE,
+                )?;
+                owned(Datum::Int8(next_value(cx, sequence)?))
+            }
             _ => Err(SqlError::internal("cannot evaluate this kind of expression in this context")),
         }
     }

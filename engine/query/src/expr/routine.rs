@@ -7,11 +7,11 @@
 use std::borrow::Cow;
 use std::sync::Arc;
 
-use sextant_catalog::RoutineInfo;
+use sextant_catalog::{ObjectAddress, PrivilegeSet, RoutineInfo};
 use sextant_values::functions::Volatility;
-use sextant_values::{Array, Datum, RowShape, SqlResult, SqlType};
+use sextant_values::{Array, Datum, RowShape, SqlError, SqlResult, SqlType, sqlstate};
 
-use super::{EvalCx, Expr, PendingCall, encode_values, missing_subquery_result};
+use super::{EvalCx, Expr, PendingCall, encode_values};
 
 /// A user-defined routine with its types resolved for one call site.
 #[derive(Debug, Clone)]
@@ -28,6 +28,8 @@ pub struct Callee {
     pub may_suspend: bool,
     /// Whether the first argument is an array, and the routine is a cast that converts each of its elements.
     pub(crate) for_each_element: bool,
+    /// Whether the routine is a support function of an aggregate, for which the privilege on the aggregate suffices.
+    pub(crate) is_aggregate_support: bool,
 }
 
 /// A call of a user-defined routine.
@@ -61,6 +63,9 @@ impl RoutineCall {
 
     fn call(&self, args: Vec<Datum>, cx: &EvalCx<'_>) -> SqlResult<Datum> {
         let callee = &self.callee;
+        if !callee.is_aggregate_support {
+            cx.require_privilege(ObjectAddress::Routine(callee.routine.oid), PrivilegeSet::EXECUTE)?;
+        }
         if callee.routine.strict && args.iter().any(Datum::is_null) {
             return Ok(Datum::Null);
         }
@@ -72,6 +77,10 @@ impl RoutineCall {
             return Ok(value);
         }
         *cx.pending_call.borrow_mut() = Some(PendingCall::Routine(callee.clone(), args));
-        Err(missing_subquery_result())
+        // A caller that can wait for the routine discards this error.
+        Err(SqlError::new(
+            sqlstate::FEATURE_NOT_SUPPORTED,
+            "only a function that is a single SQL expression can be called here",
+        ))
     }
 }

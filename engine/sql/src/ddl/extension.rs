@@ -102,6 +102,18 @@ impl Ddl<'_> {
             return Err(SqlError::new(sqlstate::FEATURE_NOT_SUPPORTED, message)
                 .hint("The view pg_available_extensions lists the available extensions."));
         };
+        if let Some(view) = self.view_unless_superuser() {
+            let on_database = view.privileges_on(self.ctx.role(), view.current_database_address());
+            let hint = match extension.name {
+                "pg_stat_statements" => Some("Must be superuser to create this extension."),
+                _ if on_database.contains(sextant_catalog::PrivilegeSet::CREATE) => None,
+                _ => Some("Must have CREATE privilege on current database to create this extension."),
+            };
+            if let Some(hint) = hint {
+                let message = format!("permission denied to create extension \"{name}\"");
+                return Err(SqlError::new(sqlstate::INSUFFICIENT_PRIVILEGE, message).hint(hint));
+            }
+        }
         let namespace = match &create.schema {
             Some(schema) => self.view().namespace(schema).ok_or_else(|| undefined_schema(schema))?,
             None => {

@@ -273,7 +273,10 @@ impl Ddl<'_> {
                 self.reassign_owned(reassign).await.map(|()| "REASSIGN OWNED")
             }
             Statement::DropOwned(drop) => self.drop_owned(drop).await.map(|()| "DROP OWNED"),
-            Statement::Discard(_) => self.drop_temporary().await.map(|()| "DISCARD TEMP"),
+            Statement::Discard(_) => {
+                self.ctx.refuse_if_restricted("execute DISCARD")?;
+                self.drop_temporary().await.map(|()| "DISCARD TEMP")
+            }
             _ => Err(SqlError::unsupported("this statement")),
         };
         tag.map(Cow::Borrowed)

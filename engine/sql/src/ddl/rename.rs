@@ -49,6 +49,7 @@ impl Ddl<'_> {
                 if tables.iter().any(|known| known.oid == follower.oid) {
                     continue;
                 }
+                self.must_own(sextant_catalog::ObjectAddress::Relation(follower.oid, 0))?;
                 self.lock_oid(follower.oid, TableLock::AccessExclusive).await?;
                 // Look the table up again now that the lock is held.
                 tables.extend(self.view().table(follower.oid).cloned());

@@ -53,6 +53,15 @@ impl Ddl<'_> {
 
     pub(super) async fn create_trigger(&mut self, create: &CreateTrigger) -> SqlResult<()> {
         let relation = self.lock_trigger_relation(&create.table, true).await?;
+        // A row trigger also fires on the partitions.
+        let mut others = if create.each_row { self.partitions_below(relation.oid()) } else { Vec::new() };
+        if let Some(from) = &create.from {
+            others.push(ObjectAddress::Relation(
+                self.find(from)?.ok_or_else(|| undefined_table(from))?.oid(),
+                0,
+            ));
+        }
+        others.into_iter().try_for_each(|other| self.require_privilege(other, PrivilegeSet::TRIGGER))?;
         let time = match create.time {
             TriggerTime::Before => TriggerFiringTime::Before,
             TriggerTime::After => TriggerFiringTime::After,

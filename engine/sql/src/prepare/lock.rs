@@ -27,15 +27,16 @@ pub(super) fn lock_targets(binder: &Binder<'_>, lock: &ast::LockTable) -> SqlRes
         TableLock::RowExclusive => PrivilegeSet::INSERT | changes,
         _ => changes,
     };
-    let may = |oid: u32| {
+    let session = binder.ctx.role();
+    let may = |role: u32, oid: u32| {
         let on = ObjectAddress::Relation(oid, 0);
-        match (binder.catalog_snapshot.privileges_on(binder.ctx.role(), on) & wanted).is_empty() {
+        match (binder.catalog_snapshot.privileges_on(role, on) & wanted).is_empty() {
             true => Err(binder.catalog_snapshot.permission_denied(on)),
             false => Ok(()),
         }
     };
     let one = |target: &ast::RelationName| match binder.find_relation(&target.name)? {
-        Some(Relation::Table(table)) if table.materialized.is_none() => may(table.oid).map(|()| {
+        Some(Relation::Table(table)) if table.materialized.is_none() => may(session, table.oid).map(|()| {
             if target.only {
                 vec![table.oid]
             } else {
@@ -43,9 +44,9 @@ pub(super) fn lock_targets(binder: &Binder<'_>, lock: &ast::LockTable) -> SqlRes
             }
         }),
         Some(Relation::View(view)) => {
-            may(view.oid)?;
+            may(session, view.oid)?;
             let mut found = vec![view.oid];
-            read_by(&binder.catalog_snapshot, &view, &mut found);
+            read_by(&binder.catalog_snapshot, &view, (session, &may), &mut found)?;
             Ok(found)
         }
         Some(other) => {
@@ -58,23 +59,35 @@ pub(super) fn lock_targets(binder: &Binder<'_>, lock: &ast::LockTable) -> SqlRes
     Ok(found.into_iter().flatten().map(|oid| (oid, mode)).collect())
 }
 
-/// Collects the tables and views that a view reads, recursively.
-fn read_by(catalog: &CatalogSnapshot, view: &ViewInfo, found: &mut Vec<u32>) {
+/// Collects the tables and views that a view reads, recursively. `may` checks the privilege of a role on each: that of the view's
+/// owner, or of the role `session` for a `security_invoker` view.
+fn read_by(
+    catalog: &CatalogSnapshot,
+    view: &ViewInfo,
+    (session, may): (u32, &dyn Fn(u32, u32) -> SqlResult<()>),
+    found: &mut Vec<u32>,
+) -> SqlResult<()> {
+    let role = catalog.view_privilege_role(view).unwrap_or(session);
     for meant in view.definition.references() {
-        if found.contains(&meant.oid) {
-            continue;
-        }
+        let is_new = !found.contains(&meant.oid);
         match catalog.relation(meant.oid) {
             Some(Relation::Table(table)) if table.materialized.is_none() => {
-                found.extend(catalog.table_and_descendants(table.oid))
+                may(role, table.oid)?;
+                if is_new {
+                    found.extend(catalog.table_and_descendants(table.oid));
+                }
             }
             Some(Relation::View(inner)) => {
-                found.push(inner.oid);
-                read_by(catalog, inner, found);
+                may(role, inner.oid)?;
+                if is_new {
+                    found.push(inner.oid);
+                    read_by(catalog, inner, (session, may), found)?;
+                }
             }
             _ => {}
         }
     }
+    Ok(())
 }
 
 /// Locks tables until the end of the transaction.

@@ -149,7 +149,6 @@ fn unimplemented_values_are_recognized() {
     for (name, ignored, implemented) in [
         ("array_nulls", "off", "on"),
         ("quote_all_identifiers", "on", "off"),
-        ("temp_file_limit", "1MB", "-1"),
         ("backslash_quote", "false", "on"),
         ("exit_on_error", "true", "off"),
         ("lc_monetary", "de_DE.UTF-8", "C.UTF-8"),

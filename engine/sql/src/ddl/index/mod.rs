@@ -451,6 +451,15 @@ impl Ddl<'_> {
         // otherwise the session that stores the table definition last would overwrite the other session's new index.
         let table = self.lock(&create.table.name, TableLock::ShareRowExclusive).await?;
         if !self.only {
+            // Each partition gets an index in its own schema.
+            let view = self.view();
+            for part in self
+                .partitions_below(table.oid)
+                .into_iter()
+                .filter_map(|part| view.table(part.object_key().1))
+            {
+                self.ctx.check_create_privilege(&view, part.namespace)?;
+            }
             self.lock_with_partitions(table.oid, TableLock::ShareRowExclusive).await?;
         }
         let Some(index) = self.index_definition(&table, create)? else { return Ok(()) };
@@ -469,7 +478,7 @@ impl Ddl<'_> {
         table: &TableInfo,
         (index, clauses): (NewIndex, IndexClauses),
     ) -> SqlResult<Arc<TableInfo>> {
-        self.check_index_functions(&index)?;
+        self.check_key_functions(&index.columns, index.predicate.as_ref())?;
         for part in &index.columns {
             self.lock_collation(part.ty).await?;
         }

@@ -4,8 +4,8 @@
 use std::sync::Arc;
 
 use sextant_catalog::{
-    CatalogSnapshot, NameResolver, ObjectAddress, PrivilegeSet, Relation, RoutineInfo, TableInfo, TypeInfo,
-    identifiers,
+    CatalogSnapshot, IndexColumn, IndexExpr, KeySource, NameResolver, ObjectAddress, PrivilegeSet, Relation,
+    RoutineInfo, TableInfo, TypeInfo, identifiers,
 };
 use sextant_parser::ast::{ObjectName, RoleName};
 use sextant_values::{SqlResult, SqlType, TypeCatalog};
@@ -40,6 +40,13 @@ impl Ddl<'_> {
             ))),
             _ => Err(view.not_owner_error(on)),
         }
+    }
+
+    /// Returns the partitions of a table at every level, for privilege checks.
+    pub(crate) fn partitions_below(&mut self, table: u32) -> Vec<ObjectAddress> {
+        let view = self.view_unless_superuser().filter(|view| view.is_partitioned(table));
+        let all = view.map(|view| view.table_and_descendants(table)).unwrap_or_default();
+        all.into_iter().filter(|oid| *oid != table).map(|oid| ObjectAddress::Relation(oid, 0)).collect()
     }
 
     pub(crate) fn must_own_relation(&mut self, relation: &Relation) -> SqlResult<()> {
@@ -124,13 +131,17 @@ impl Ddl<'_> {
         })
     }
 
-    /// Fails with 42501 without the EXECUTE privilege on the functions that a new index calls.
-    pub(crate) fn check_index_functions(&mut self, index: &sextant_catalog::NewIndex) -> SqlResult<()> {
-        let keys = index.columns.iter().filter_map(|column| match &column.source {
-            sextant_catalog::KeySource::Expr(expr) => Some(expr),
-            sextant_catalog::KeySource::Column(_) => None,
+    /// Fails with 42501 without the EXECUTE privilege on the functions in a new index or partition key.
+    pub(crate) fn check_key_functions(
+        &mut self,
+        keys: &[IndexColumn],
+        predicate: Option<&Arc<IndexExpr>>,
+    ) -> SqlResult<()> {
+        let keys = keys.iter().filter_map(|column| match &column.source {
+            KeySource::Expr(expr) => Some(expr),
+            KeySource::Column(_) => None,
         });
-        keys.chain(&index.predicate).flat_map(|expr| expr.routines()).try_for_each(|routine| {
+        keys.chain(predicate).flat_map(|expr| expr.routines()).try_for_each(|routine| {
             self.require_privilege(ObjectAddress::Routine(routine.oid), PrivilegeSet::EXECUTE)
         })
     }

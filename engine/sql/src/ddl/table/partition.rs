@@ -70,6 +70,7 @@ impl Ddl<'_> {
             })
         });
         let (keys, clauses): (Vec<IndexColumn>, Vec<KeyClauses>) = keys.collect::<SqlResult<_>>()?;
+        self.check_key_functions(&keys, None)?;
         for key in &keys {
             let inputs = match &key.source {
                 KeySource::Column(n) => std::slice::from_ref(n),

@@ -2,7 +2,7 @@
 
 use std::sync::Arc;
 
-use sextant_catalog::{TableInfo, TriggerEventSet, TriggerFiringTime};
+use sextant_catalog::{ObjectAddress, TableInfo, TriggerEventSet, TriggerFiringTime};
 use sextant_executor::FireTriggers;
 use sextant_parser::ast::Truncate;
 use sextant_query::Notice;
@@ -87,6 +87,7 @@ impl Ddl<'_> {
                     continue;
                 }
                 self.notices.push(Notice::new(format!("truncate cascades to table \"{}\"", child.name)));
+                self.check_truncate_privilege(&child)?;
                 self.lock_oid(child.oid, TableLock::AccessExclusive).await?;
                 // Look the table up again now that the lock is held.
                 if let Some(child) = self.view().table(child.oid).cloned() {
@@ -102,6 +103,7 @@ impl Ddl<'_> {
     async fn restart_sequences(&mut self, table: u32) -> SqlResult<()> {
         let view = self.view();
         for sequence in view.owned_sequences(table) {
+            self.must_own(ObjectAddress::Relation(sequence.oid, 0))?;
             self.lock_oid(sequence.oid, TableLock::AccessExclusive).await?;
             self.db.catalog.restart_sequence(self.txn, sequence).await?;
         }

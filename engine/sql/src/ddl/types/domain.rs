@@ -237,13 +237,15 @@ impl Ddl<'_> {
             for (id, bytes) in batch.iter() {
                 let wanted = |n| condition.is_some() && columns.contains(&n);
                 let row = stored::decode(table, id, bytes, wanted).await?;
-                let cx = plain_cx(self.db, self.ctx, self.txn, &snapshot);
-                let eval = cx.eval_context();
+                let mut cx = plain_cx(self.db, self.ctx, self.txn, &snapshot);
                 for n in columns {
                     let broken = match condition {
                         Some(condition) => {
                             let value = std::slice::from_ref(&row[*n]);
-                            matches!(*condition.eval(value, &eval)?, Datum::Bool(false))
+                            cx.eval_with_retry(&mut |eval| {
+                                Ok(matches!(*condition.eval(value, eval)?, Datum::Bool(false)))
+                            })
+                            .await?
                         }
                         None => row[*n].is_null(),
                     };
