@@ -46,8 +46,8 @@ pub type Function = functions::Function<FunctionImpl>;
 /// The size from which the argument of a session-dependent function is large.
 pub(super) const SESSION_ARGUMENT_BYTES: usize = 1 << 20;
 
-/// The prefixes of the functions whose arguments are all names.
-const NAME_LOOKUPS: [&str; 3] = ["has_", "pg_has_role", "to_reg"];
+/// The prefixes of the functions whose arguments are all names or passwords.
+const WITH_SHORT_ARGUMENTS: [&str; 5] = ["crypt", "has_", "makeaclitem", "pg_has_role", "to_reg"];
 
 /// Calls a session-dependent function that has a large argument. It cannot run on another thread, but can be interrupted if it has
 /// no side effects.
@@ -55,7 +55,7 @@ pub(super) fn with_large_argument(
     function: &Function,
     run: impl FnOnce() -> SqlResult<Datum>,
 ) -> SqlResult<Datum> {
-    if NAME_LOOKUPS.iter().any(|prefix| function.name.starts_with(prefix)) {
+    if WITH_SHORT_ARGUMENTS.iter().any(|prefix| function.name.starts_with(prefix)) {
         let message =
             format!("an argument of {} is longer than {SESSION_ARGUMENT_BYTES} bytes", function.name);
         return Err(SqlError::new(sqlstate::PROGRAM_LIMIT, message));

@@ -176,15 +176,19 @@ pub(super) static ALL: &[SessionFunction] = &[
         let hash = hash_bytes_extended(&place.to_le_bytes(), seed.to_bits());
         Ok(Datum::Float8((hash >> 12) as f64 / (1_u64 << 52) as f64))
     }),
-    function!("hashtext", [TEXT] -> INT4, |_, a| {
-        Ok(Datum::Int4(hash_bytes_extended(text(&a[0]).as_bytes(), 0) as u32 as i32))
+    function!("hashtext", [TEXT] -> INT4, |cx, a| {
+        crate::expr::pure_part("hashtext", cx, a, |a| {
+            Ok(Datum::Int4(hash_bytes_extended(text(&a[0]).as_bytes(), 0) as u32 as i32))
+        })
     }),
     function!("hashint2", [INT2] -> INT4, |_, a| Ok(hash_of_integer(&a[0]))),
     function!("hashint4", [INT4] -> INT4, |_, a| Ok(hash_of_integer(&a[0]))),
     function!("hashint8", [INT8] -> INT4, |_, a| Ok(hash_of_integer(&a[0]))),
-    function!("hashtextextended", [TEXT, INT8] -> INT8, |_, a| {
+    function!("hashtextextended", [TEXT, INT8] -> INT8, |cx, a| {
         let seed = a[1].as_i64().unwrap_or_default() as u64;
-        Ok(Datum::Int8(hash_bytes_extended(text(&a[0]).as_bytes(), seed) as i64))
+        crate::expr::pure_part("hashtextextended", cx, a, move |a| {
+            Ok(Datum::Int8(hash_bytes_extended(text(&a[0]).as_bytes(), seed) as i64))
+        })
     }),
     function!("to_ascii", [TEXT] -> TEXT, |_, _| {
         let message = "encoding conversion from UTF8 to ASCII not supported";
