@@ -9,6 +9,7 @@ pub mod owner;
 pub(crate) mod privileges;
 pub mod random;
 pub(crate) mod roles;
+mod sequences;
 
 use std::collections::BTreeMap;
 use std::net::SocketAddr;
@@ -36,6 +37,7 @@ use crate::session::changed_settings::{ChangedSettings, SettingsUndoLog};
 use crate::session::debug_switches::ExecutionPaths;
 use crate::session::host_rules::HostRule;
 use crate::session::random::Random;
+use crate::session::sequences::LastValues;
 use crate::statement::CursorOptions;
 
 /// PostgreSQL's default for `maintenance_work_mem`, in bytes.
@@ -343,14 +345,6 @@ struct SharedSessionState {
     prepared: Arc<PreparedStatements>,
     /// The number of cursors that were given a generated name.
     unnamed_cursors: AtomicU32,
-}
-
-#[derive(Debug, Default)]
-struct LastValues {
-    by_sequence: BTreeMap<u32, i64>,
-    last: Option<u32>,
-    /// The highest LSN at which the reservation of any of these sequence values was logged.
-    logged: Lsn,
 }
 
 /// The session attributes that rarely change.
@@ -741,47 +735,6 @@ impl SessionContext {
     /// Removes the ON COMMIT actions of dropped tables.
     pub fn remove_on_commit_actions(&self, is_gone: impl Fn(u32) -> bool) {
         self.own.temporary.on_commit.lock().retain(|(table, _)| !is_gone(*table));
-    }
-
-    /// Records a value returned by `nextval`. `logged` is the LSN at which its block of values was logged.
-    pub(crate) fn record_nextval(&self, sequence: u32, value: i64, logged: Lsn) {
-        let mut values = self.own.sequences.lock();
-        values.by_sequence.insert(sequence, value);
-        values.last = Some(sequence);
-        values.logged = values.logged.max(logged);
-    }
-
-    /// Clears the values of `currval` and `lastval`, for DISCARD SEQUENCES.
-    pub fn discard_sequence_values(&self) {
-        let mut values = self.own.sequences.lock();
-        *values = LastValues { logged: values.logged, ..LastValues::default() };
-    }
-
-    /// Records the LSN of a sequence change, which must be durable before the client relies on it.
-    pub fn record_sequence_lsn(&self, logged: Lsn) {
-        let mut values = self.own.sequences.lock();
-        values.logged = values.logged.max(logged);
-    }
-
-    /// Records the value that `setval` assigned, for `currval`.
-    pub fn record_setval(&self, sequence: u32, value: i64) {
-        self.own.sequences.lock().by_sequence.insert(sequence, value);
-    }
-
-    /// Returns the LSN that must be durable before the client can rely on the sequence values that it received.
-    pub fn sequence_lsn(&self) -> Lsn {
-        self.own.sequences.lock().logged
-    }
-
-    /// Returns the OID of the sequence whose value `lastval` returns.
-    pub(crate) fn last_used_sequence(&self) -> Option<u32> {
-        self.own.sequences.lock().last
-    }
-
-    /// Returns `currval` of a sequence, or `lastval` if `sequence` is `None`.
-    pub(crate) fn last_sequence_value(&self, sequence: Option<u32>) -> Option<i64> {
-        let values = self.own.sequences.lock();
-        values.by_sequence.get(&sequence.or(values.last)?).copied()
     }
 
     /// Sets the transaction and statement start times to now.
