@@ -19,6 +19,13 @@ pub(super) struct Signature<'a> {
     pub(super) declared: Option<&'a Arc<RowShape>>,
 }
 
+impl Signature<'_> {
+    /// Returns the signature of a call that does not read the types of its arguments.
+    fn untyped(result: SqlType) -> Self {
+        Self { types: &[], result, declared: None }
+    }
+}
+
 /// A copy of everything that a call reads, for a thread that may outlive the statement.
 struct DetachedCall {
     session: Arc<SessionInfo>,
@@ -81,7 +88,7 @@ pub(super) fn call<T: Send + 'static>(
 #[inline(never)]
 pub(super) fn binary(operator: &'static Binary, cx: &EvalCx<'_>, operands: &[Datum; 2]) -> SqlResult<Datum> {
     let run = move |_: &CallContext<'_>, args: &[Datum]| (operator.run)(&args[0], &args[1]);
-    let signature = Signature { types: &[], result: SqlType::UNKNOWN, declared: None };
+    let signature = Signature::untyped(SqlType::UNKNOWN);
     call((operator.run as usize, run), cx, signature, operands)
 }
 
@@ -92,7 +99,7 @@ pub(super) fn compare(ty: SqlType, cx: &EvalCx<'_>, a: &Datum, b: &Datum) -> Sql
         return try_compare(a, b, ty);
     }
     let run = move |_: &CallContext<'_>, args: &[Datum]| try_compare(&args[0], &args[1], ty);
-    let signature = Signature { types: &[], result: ty, declared: None };
+    let signature = Signature::untyped(ty);
     call((ty.oid as usize, run), cx, signature, &[a.clone(), b.clone()])
 }
 
@@ -103,7 +110,7 @@ pub(crate) fn pure_part<T: Send + 'static>(
     args: &[Datum],
     function: impl Fn(&[Datum]) -> SqlResult<T> + Copy + Send + 'static,
 ) -> SqlResult<T> {
-    let signature = Signature { types: &[], result: SqlType::UNKNOWN, declared: None };
+    let signature = Signature::untyped(SqlType::UNKNOWN);
     call(
         (name.as_ptr().addr(), move |_: &CallContext<'_>, args: &[Datum]| function(args)),
         cx,
