@@ -151,9 +151,7 @@ mod tests {
     use super::*;
 
     fn port(rests: bool) -> Port {
-        // Pick a free port, so that concurrent tests get different ones.
-        let free = std::net::TcpListener::bind("127.0.0.1:0").expect("a port");
-        let listen = free.local_addr().expect("bound");
+        let listen = sextant_node::testing::reserve_address();
         Port { listen, rests, state: Mutex::default(), woken: Mutex::default() }
     }
 

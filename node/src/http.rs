@@ -95,11 +95,6 @@ mod tests {
 
     use super::*;
 
-    async fn free_address() -> SocketAddr {
-        let listener = tokio::net::TcpListener::bind("127.0.0.1:0").await.expect("a free port");
-        listener.local_addr().expect("address")
-    }
-
     async fn get(addr: SocketAddr, path: &str) -> String {
         let mut stream = tokio::net::TcpStream::connect(addr).await.expect("connect");
         let request = format!("GET {path} HTTP/1.1\r\nHost: x\r\nConnection: close\r\n\r\n");
@@ -113,7 +108,7 @@ mod tests {
     async fn health_and_metrics_answer() {
         let ok = Arc::new(AtomicBool::new(true));
         let seen = ok.clone();
-        let addr = free_address().await;
+        let addr = crate::testing::reserve_address();
         serve(addr, move || Health {
             ok: seen.load(Ordering::SeqCst),
             detail: serde_json::json!({ "role": "test" }),

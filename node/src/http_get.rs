@@ -116,9 +116,7 @@ mod tests {
 
     #[tokio::test]
     async fn a_process_of_ours_is_understood() {
-        let free = tokio::net::TcpListener::bind("127.0.0.1:0").await.expect("a port");
-        let addr = free.local_addr().expect("address");
-        drop(free);
+        let addr = crate::testing::reserve_address();
         let counter = prometheus::register_int_counter!("http_get_test_total", "Of this test").expect("new");
         counter.inc_by(7);
         let detail = serde_json::json!({ "vdl": 42 });

@@ -37,6 +37,8 @@ pub mod settings;
 pub mod shutdown;
 pub mod sql_port;
 pub mod statement;
+#[doc(hidden)]
+pub mod testing;
 pub mod tries;
 pub mod usage;
 

@@ -287,7 +287,7 @@ mod tests {
 
     #[tokio::test]
     async fn connect_is_refused_by_a_closed_port() {
-        let listener = bind("127.0.0.1:0".parse().expect("address"), "a test").await.expect("free");
+        let listener = bind(crate::testing::reserve_address(), "a test").await.expect("free");
         let addr = listener.local_addr().expect("address");
         assert!(connect(addr, Duration::from_secs(5)).await.expect("open").nodelay().expect("option"));
         drop(listener);

@@ -36,7 +36,7 @@ mod tests {
 
     #[tokio::test]
     async fn only_an_answer_counts() {
-        let listener = TcpListener::bind("127.0.0.1:0").await.expect("free");
+        let listener = TcpListener::bind(crate::testing::reserve_address()).await.expect("free");
         let address = listener.local_addr().expect("bound");
         let silent = probe(address, Duration::from_millis(50)).await;
         assert!(matches!(silent, Err(NetError::TimedOut { .. })), "{silent:?}");

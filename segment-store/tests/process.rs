@@ -4,12 +4,12 @@
 use std::collections::BTreeMap;
 use std::net::SocketAddr;
 use std::path::Path;
-use std::sync::atomic::{AtomicU16, Ordering};
 use std::thread::JoinHandle;
 use std::time::{Duration, Instant};
 
 use sextant_meta::{MetaClient, MetaConfig};
 use sextant_node::net::{self, FrameReader};
+use sextant_node::testing::reserve_address;
 use sextant_redo::frame;
 use sextant_redo::wire::{Epochs, PeerKind, Reply, Request};
 use sextant_redo::{
@@ -18,19 +18,6 @@ use sextant_redo::{
 use sextant_segment_store::{NodeError, SegmentConfig, run};
 use tokio::io::AsyncWriteExt;
 use tokio::sync::oneshot;
-
-/// Returns unused ports from below the kernel's ephemeral range. Each port is handed out only once.
-fn free_ports<const N: usize>() -> [SocketAddr; N] {
-    static NEXT: AtomicU16 = AtomicU16::new(7_000);
-    [(); N].map(|()| {
-        loop {
-            let addr = SocketAddr::from(([127, 0, 0, 1], NEXT.fetch_add(1, Ordering::Relaxed)));
-            if std::net::TcpListener::bind(addr).is_ok() {
-                return addr;
-            }
-        }
-    })
-}
 
 /// A service that runs on its own thread until it is stopped.
 struct Running<T> {
@@ -47,7 +34,7 @@ impl<T> Running<T> {
 }
 
 fn meta(dir: &Path) -> (Running<()>, SocketAddr) {
-    let [listen, http] = free_ports();
+    let (listen, http) = (reserve_address(), reserve_address());
     let config = MetaConfig {
         id: 1,
         listen,
@@ -70,7 +57,7 @@ fn meta(dir: &Path) -> (Running<()>, SocketAddr) {
 }
 
 fn config(dir: &Path, meta: SocketAddr) -> SegmentConfig {
-    let [listen, http] = free_ports();
+    let (listen, http) = (reserve_address(), reserve_address());
     let mut config = SegmentConfig::new(dir.to_owned(), listen, http, AzId(1), vec![meta]);
     config.log_file_bytes = 8 << 20;
     config
@@ -263,7 +250,7 @@ fn a_copy_of_a_live_nodes_folder_does_not_take_its_place() {
 #[test]
 fn settings_that_make_no_sense_are_refused() {
     let root = tempfile::tempdir().expect("folder");
-    let [addr] = free_ports();
+    let addr = reserve_address();
     let mut wrong = config(root.path(), addr);
     wrong.log_file_bytes = 4097;
     let error = ended(segment(wrong));

@@ -2,27 +2,18 @@
 //! directory.
 
 use std::collections::BTreeMap;
-use std::net::{SocketAddr, TcpListener};
+use std::net::SocketAddr;
 use std::path::PathBuf;
 use std::sync::Arc;
-use std::sync::atomic::{AtomicU16, Ordering::SeqCst};
 use std::time::Duration;
 
 use sextant_meta::{MetaClient, MetaConfig};
+use sextant_node::testing::reserve_address;
 use sextant_redo::patch::Patch;
 use sextant_redo::{AzId, Geometry, Lsn, Mtr, PAGE_SIZE, PageId};
 use sextant_segment_store::SegmentConfig;
 use sextant_volume::{LogStore, OpenOptions, Volume, VolumeError};
 use tokio::sync::oneshot;
-
-/// Returns a port below the ephemeral range, so that no outgoing connection takes it while its node is down.
-fn free_port() -> SocketAddr {
-    static NEXT: AtomicU16 = AtomicU16::new(0);
-    let start = 20_000 + (std::process::id() % 110) as u16 * 100;
-    let candidates = (0..1000).map(|_| start + NEXT.fetch_add(1, SeqCst) % 1000);
-    let mut free = candidates.map(|port| SocketAddr::from(([127, 0, 0, 1], port)));
-    free.find(|addr| TcpListener::bind(addr).is_ok()).expect("a free port")
-}
 
 struct Running {
     stop: oneshot::Sender<()>,
@@ -40,13 +31,13 @@ struct Cluster {
 impl Cluster {
     async fn start() -> Cluster {
         let dir = tempfile::tempdir().expect("a folder");
-        let peers: BTreeMap<u64, SocketAddr> = (1..=3).map(|id| (id, free_port())).collect();
+        let peers: BTreeMap<u64, SocketAddr> = (1..=3).map(|id| (id, reserve_address())).collect();
         let mut meta_tasks = tokio::task::JoinSet::new();
         for (id, listen) in &peers {
             let config = MetaConfig {
                 id: *id,
                 listen: *listen,
-                http: free_port(),
+                http: reserve_address(),
                 http_token: None,
                 data: dir.path().join(format!("meta{id}")),
                 peers: peers.clone(),
@@ -63,7 +54,7 @@ impl Cluster {
             dir,
             meta: peers.into_values().collect(),
             _meta_tasks: meta_tasks,
-            addrs: (0..6).map(|_| free_port()).collect(),
+            addrs: (0..6).map(|_| reserve_address()).collect(),
             nodes: (0..6).map(|_| None).collect(),
         };
         (0..6).for_each(|n| cluster.start_node(n));
@@ -78,7 +69,7 @@ impl Cluster {
         let mut config = SegmentConfig::new(
             self.node_dir(n),
             self.addrs[n],
-            free_port(),
+            reserve_address(),
             AzId(n as u16 / 2),
             self.meta.clone(),
         );

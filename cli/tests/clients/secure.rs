@@ -1,5 +1,6 @@
 //! Tests drivers that verify the server, against a replica with TLS and authentication rules.
 
+use sextant_node::testing::reserve_address;
 use std::path::Path;
 use std::process::{Child, Command, Stdio};
 use std::time::{Duration, Instant};
@@ -45,10 +46,6 @@ fn certificates(folder: &Path) -> Result<(), Box<dyn std::error::Error>> {
     Ok(())
 }
 
-fn free_port() -> std::io::Result<u16> {
-    Ok(std::net::TcpListener::bind("127.0.0.1:0")?.local_addr()?.port())
-}
-
 impl Secure {
     fn start(servers: &Servers) -> Result<Secure, String> {
         let failed = |error: std::io::Error| error.to_string();
@@ -58,10 +55,10 @@ impl Secure {
         let folder = tempfile::tempdir().map_err(failed)?;
         certificates(folder.path()).map_err(|error| error.to_string())?;
         std::fs::write(folder.path().join("pg_hba.conf"), RULES).map_err(failed)?;
-        let port = free_port().map_err(failed)?;
+        let port = reserve_address().port();
         let mut command = Command::new(env!("CARGO_BIN_EXE_sextant"));
         command.args(["engine", "--instance", "secure", "--listen", &format!("127.0.0.1:{port}")]);
-        command.args(["--http", &format!("127.0.0.1:{}", free_port().map_err(failed)?)]);
+        command.args(["--http", &reserve_address().to_string()]);
         command.args(["--meta", &format!("127.0.0.1:{}", writer + 11)]);
         for (key, file) in [
             ("--hba-file", "pg_hba.conf"),

@@ -33,9 +33,7 @@ impl Prometheus {
             let text = text.replace("idle_in_transaction_seconds > 300", "idle_in_transaction_seconds > 1");
             std::fs::write(data.path().join(name), text).expect("written");
         }
-        let free = std::net::TcpListener::bind("127.0.0.1:0").expect("a port");
-        let address = free.local_addr().expect("bound").to_string();
-        drop(free);
+        let address = sextant_node::testing::reserve_address().to_string();
         let mut command = Command::new("prometheus");
         command.arg(format!("--web.listen-address={address}"));
         command.arg(format!("--config.file={}", data.path().join("prometheus.yml").display()));

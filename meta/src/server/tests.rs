@@ -6,6 +6,7 @@ use std::path::Path;
 use std::time::Duration;
 
 use sextant_node::identity::DataDir;
+use sextant_node::testing::reserve_address;
 use sextant_redo::AzId;
 use tokio::sync::oneshot;
 use tokio::task::JoinHandle;
@@ -17,10 +18,9 @@ use crate::{MetaClient, MetaConfig};
 
 const LIMIT: Duration = Duration::from_secs(60);
 
-/// Returns the configurations of three members on free ports.
+/// Returns the configurations of three members on reserved ports.
 fn configs(dir: &Path) -> Vec<MetaConfig> {
-    let held: Vec<_> = (0..3).map(|_| std::net::TcpListener::bind("127.0.0.1:0").unwrap()).collect();
-    let peers: BTreeMap<u64, SocketAddr> = (1..).zip(held.iter().map(|l| l.local_addr().unwrap())).collect();
+    let peers: BTreeMap<u64, SocketAddr> = (1..=3).map(|id| (id, reserve_address())).collect();
     let config = |(id, addr): (&u64, &SocketAddr)| MetaConfig {
         id: *id,
         listen: *addr,
@@ -50,7 +50,10 @@ async fn slow_disks_slow_the_group_down_and_no_more() {
         });
     }
     let client = MetaClient::new(peers.values().copied().collect()).with_call_timeout(LIMIT);
-    let before = client.cluster().await.unwrap();
+    let before = tokio::select! {
+        view = client.cluster() => view.unwrap(),
+        ended = members.join_next() => panic!("a member ended while the group was forming: {ended:?}"),
+    };
     let address = ([127, 0, 0, 1], 9).into();
     for node in 0..5 {
         let uuid = format!("n{node}");

@@ -3,6 +3,7 @@
 use std::net::SocketAddr;
 use std::time::Duration;
 
+use sextant_node::testing::reserve_address;
 use sextant_redo::frame;
 use tokio::io::{AsyncReadExt, AsyncWriteExt};
 use tokio::net::TcpStream;
@@ -77,7 +78,7 @@ async fn frames_without_sense_get_an_answer_that_says_so() {
 async fn health_and_metrics_answer() {
     let cluster = Cluster::new(1);
     let mut config = cluster.config(1);
-    config.http = crate::harness::free_addresses(1)[0];
+    config.http = reserve_address();
     let http = config.http;
     let _running = crate::harness::start_released(config).await;
     cluster.client().cluster().await.unwrap();

@@ -2,11 +2,12 @@
 //! a kill: no task runs again, and nothing is flushed or shut down cleanly.
 
 use std::collections::BTreeMap;
-use std::net::{SocketAddr, TcpListener};
+use std::net::SocketAddr;
 use std::path::PathBuf;
 use std::time::Duration;
 
 use sextant_meta::{MetaClient, MetaConfig, MetaError};
+use sextant_node::testing::reserve_address;
 use sextant_redo::{AzId, ClusterId, NodeId};
 use tempfile::TempDir;
 use tokio::runtime::Runtime;
@@ -73,18 +74,11 @@ pub(crate) struct Cluster {
     pub(crate) replace_after_s: u64,
 }
 
-/// Returns `count` distinct addresses that were free a moment ago.
-pub(crate) fn free_addresses(count: usize) -> Vec<SocketAddr> {
-    let held: Vec<TcpListener> = (0..count).map(|_| TcpListener::bind("127.0.0.1:0").unwrap()).collect();
-    held.iter().map(|listener| listener.local_addr().unwrap()).collect()
-}
-
 impl Cluster {
     pub(crate) fn new(members: u64) -> Cluster {
-        let addresses = free_addresses(usize::try_from(members).unwrap());
         Cluster {
             dir: tempfile::tempdir().unwrap(),
-            peers: (1..).zip(addresses).collect(),
+            peers: (1..=members).map(|id| (id, reserve_address())).collect(),
             running: BTreeMap::new(),
             lease_ms: 1000,
             replace_after_s: 0,

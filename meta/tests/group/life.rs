@@ -4,10 +4,11 @@ use std::collections::BTreeSet;
 use std::time::Duration;
 
 use sextant_meta::MetaError;
+use sextant_node::testing::reserve_address;
 use sextant_redo::{Geometry, GeometryEpoch, MembershipEpoch, PgId, SegmentLayout, VolumeEpoch};
 use tokio::time::{sleep, timeout};
 
-use crate::harness::{Cluster, LIMIT, eventually, free_addresses};
+use crate::harness::{Cluster, LIMIT, eventually};
 
 const GEOMETRY: Geometry = Geometry { pages_per_pg: 64 };
 
@@ -113,7 +114,7 @@ async fn everything_is_there_after_all_were_killed_even_on_other_ports() {
     for id in cluster.ids() {
         cluster.kill(id).await;
     }
-    cluster.peers = (1..).zip(free_addresses(3)).collect();
+    cluster.peers = (1..=3).map(|id| (id, reserve_address())).collect();
     for id in cluster.ids() {
         cluster.start(id).await;
     }

@@ -5,10 +5,11 @@ use std::net::SocketAddr;
 use std::time::Duration;
 
 use sextant_meta::{ClusterView, MemberChange, MetaClient, MetaConfig, MetaError};
+use sextant_node::testing::reserve_address;
 use sextant_redo::{Geometry, SegmentLayout};
 use tokio::time::sleep;
 
-use crate::harness::{Cluster, Running, eventually, free_addresses, start_released};
+use crate::harness::{Cluster, Running, eventually, start_released};
 
 const GEOMETRY: Geometry = Geometry { pages_per_pg: 64 };
 
@@ -18,7 +19,7 @@ fn ids(view: &ClusterView) -> Vec<u64> {
 
 /// Returns the configuration of a new member whose `peers` are the given members and itself.
 fn newcomer(cluster: &Cluster, id: u64, peers: &[u64]) -> MetaConfig {
-    let own = free_addresses(1)[0];
+    let own = reserve_address();
     let mut known: BTreeMap<u64, SocketAddr> = peers.iter().map(|id| (*id, cluster.peers[id])).collect();
     known.insert(id, own);
     MetaConfig { id, listen: own, data: cluster.folder(id), peers: known, ..cluster.config(peers[0]) }
@@ -113,7 +114,7 @@ async fn what_would_stop_the_group_is_refused() {
     sleep(Duration::from_millis(3500)).await;
     let refused = client.change_members(MemberChange::Remove { id: others[1] }, false).await.unwrap_err();
     assert!(reason(&refused).contains("no engine could open a volume"), "{refused}");
-    let nobody = free_addresses(1)[0];
+    let nobody = reserve_address();
     let refused =
         client.change_members(MemberChange::Add { id: 9, addr: nobody, replaces: None }, false).await;
     assert!(reason(&refused.unwrap_err()).contains("Start it first"));
@@ -140,7 +141,7 @@ async fn a_member_that_moved_is_found_by_the_others() {
     cluster.kill(moves).await;
     // Only the moved member's own configuration has the new address.
     let mut config = cluster.config(moves);
-    config.listen = free_addresses(1)[0];
+    config.listen = reserve_address();
     config.peers.insert(moves, config.listen);
     let moved_to = config.listen;
     let _moved = start_released(config).await;

@@ -2,8 +2,9 @@
 
 use sextant_meta::{MetaConfig, MetaError};
 use sextant_node::http_get;
+use sextant_node::testing::reserve_address;
 
-use crate::harness::{Cluster, LIMIT, Running, eventually, free_addresses, start_released};
+use crate::harness::{Cluster, LIMIT, Running, eventually, start_released};
 
 /// Waits until every member's data folder is on record.
 async fn joined(cluster: &Cluster) {
@@ -103,7 +104,7 @@ async fn a_member_on_another_port_than_its_entry_says_that_it_is_cut_off() {
     let id = cluster.ids().into_iter().find(|id| *id != leader).unwrap();
     cluster.kill(id).await;
     let entry = cluster.peers[&id];
-    let addresses = free_addresses(2);
+    let addresses = [reserve_address(), reserve_address()];
     let config = MetaConfig { listen: addresses[0], http: addresses[1], ..cluster.config(id) };
     let _running = start_released(config).await;
     let problem =

@@ -78,9 +78,7 @@ mod tests {
 
     /// Starts a mock engine HTTP server that reports `detail`.
     async fn says(detail: Value) -> SocketAddr {
-        let free = tokio::net::TcpListener::bind("127.0.0.1:0").await.expect("a port");
-        let address = free.local_addr().expect("its address");
-        drop(free);
+        let address = sextant_node::testing::reserve_address();
         http::serve(address, move || Health { ok: false, detail: detail.clone() }).await.expect("serves");
         address
     }

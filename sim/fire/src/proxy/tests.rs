@@ -3,6 +3,7 @@
 use std::net::SocketAddr;
 use std::time::{Duration, Instant};
 
+use sextant_node::testing::reserve_address;
 use tokio::io::{AsyncReadExt, AsyncWriteExt};
 use tokio::net::{TcpListener, TcpStream};
 use tokio::time::timeout;
@@ -30,13 +31,9 @@ async fn echo_server() -> SocketAddr {
     addr
 }
 
-async fn free_port() -> SocketAddr {
-    TcpListener::bind(ANY).await.expect("a port").local_addr().expect("address")
-}
-
 /// Returns a proxy for an echo server, and a connection that has echoed once.
 async fn echoing() -> (Proxy, SocketAddr, TcpStream) {
-    let listen = free_port().await;
+    let listen = reserve_address();
     let proxy = Proxy::start(listen, echo_server().await, 1).await.expect("listens");
     let mut stream = TcpStream::connect(listen).await.expect("connects");
     assert_eq!(echo(&mut stream, b"before").await.expect("echoes"), b"before");
@@ -149,7 +146,7 @@ async fn half_open_accepts_keeps_silent_and_delivers_when_it_is_over() {
 #[tokio::test]
 async fn half_open_one_way_passes_the_other() {
     let listener = TcpListener::bind(ANY).await.expect("a port");
-    let listen = free_port().await;
+    let listen = reserve_address();
     let target = listener.local_addr().expect("address");
     let proxy = Proxy::start(listen, target, 1).await.expect("listens");
     proxy.set_fault(Fault::HalfOpen(BlockedDirection::FromTarget));
@@ -199,7 +196,7 @@ async fn corruption_flips_single_bits_and_is_counted_until_the_connection_ends()
 
 #[tokio::test]
 async fn a_flipped_bit_in_a_page_image_does_not_require_the_connection_to_end() {
-    let listen = free_port().await;
+    let listen = reserve_address();
     let proxy = Proxy::start(listen, echo_server().await, 1).await.expect("listens");
     let mut stream = TcpStream::connect(listen).await.expect("connects");
     let header = sextant_redo::frame::header_for_pages(1, 1, &[], 1);
@@ -214,8 +211,8 @@ async fn a_flipped_bit_in_a_page_image_does_not_require_the_connection_to_end() 
 
 #[tokio::test]
 async fn a_target_that_is_not_there_resets_the_client() {
-    let listen = free_port().await;
-    let _proxy = Proxy::start(listen, free_port().await, 1).await.expect("listens");
+    let listen = reserve_address();
+    let _proxy = Proxy::start(listen, reserve_address(), 1).await.expect("listens");
     let mut stream = TcpStream::connect(listen).await.expect("the listener is there");
     assert!(ends(&mut stream).await);
 }
