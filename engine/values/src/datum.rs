@@ -10,7 +10,10 @@ use super::{
 
 /// A SQL value. It does not carry its SQL type, which the plan supplies. All string types (text, varchar, char(n), name, "char")
 /// use [`Datum::Text`]. In memory, char(n) is padded with spaces to its declared length.
-#[derive(Debug, Clone, PartialEq, Default)]
+///
+/// `==` tests whether two values are identical, so that no function can tell them apart: `0` differs from `-0`, and `1.0` from
+/// `1.00`. SQL equality is [`compare`](crate::compare).
+#[derive(Debug, Clone, Default)]
 pub enum Datum {
     /// NULL of any type.
     #[default]
@@ -69,6 +72,48 @@ pub enum Datum {
     /// A reference to an out-of-line value (like a TOAST pointer) that has not been fetched. It occurs only when a row is updated
     /// without changing this column; expressions never see it.
     Large(LargeRef),
+}
+
+impl PartialEq for Datum {
+    fn eq(&self, other: &Datum) -> bool {
+        use Datum as D;
+        match (self, other) {
+            (D::Null, D::Null) => true,
+            (D::Float4(a), D::Float4(b)) => a.to_bits() == b.to_bits(),
+            (D::Float8(a), D::Float8(b)) => a.to_bits() == b.to_bits(),
+            (D::Jsonb(a), D::Jsonb(b)) => a.bytes() == b.bytes(),
+            (D::Shape(a), D::Shape(b)) => a.is_identical_to(b),
+            (D::Int4(a), D::Int4(b)) | (D::Date(a), D::Date(b)) => a == b,
+            (D::Int8(a), D::Int8(b))
+            | (D::Timestamp(a), D::Timestamp(b))
+            | (D::TimestampTz(a), D::TimestampTz(b))
+            | (D::Time(a), D::Time(b))
+            | (D::Money(a), D::Money(b)) => a == b,
+            (D::Bool(a), D::Bool(b)) => a == b,
+            (D::Int2(a), D::Int2(b)) => a == b,
+            (D::Oid(a), D::Oid(b)) => a == b,
+            (D::Text(a), D::Text(b)) => a == b,
+            (D::Enum(a), D::Enum(b)) => a == b,
+            (D::Bytea(a), D::Bytea(b)) => a == b,
+            (D::TimeTz(a), D::TimeTz(b)) => a == b,
+            (D::Interval(a), D::Interval(b)) => a == b,
+            (D::Bits(a), D::Bits(b)) => a == b,
+            (D::Numeric(a), D::Numeric(b)) => a == b,
+            (D::Uuid(a), D::Uuid(b)) => a == b,
+            (D::JsonPath(a), D::JsonPath(b)) => a == b,
+            (D::TsVector(a), D::TsVector(b)) => a == b,
+            (D::TsQuery(a), D::TsQuery(b)) => a == b,
+            (D::Inet(a), D::Inet(b)) => a == b,
+            (D::MacAddr(a), D::MacAddr(b)) => a == b,
+            (D::MacAddr8(a), D::MacAddr8(b)) => a == b,
+            (D::Range(a), D::Range(b)) => a == b,
+            (D::Multirange(a), D::Multirange(b)) => a == b,
+            (D::Array(a), D::Array(b)) => a == b,
+            (D::Record(a), D::Record(b)) => a == b,
+            (D::Large(a), D::Large(b)) => a == b,
+            _ => false,
+        }
+    }
 }
 
 impl Datum {

@@ -7,7 +7,7 @@ use std::sync::Arc;
 use sextant_catalog::{IndexInfo, RowBatch, TableInfo, relation};
 use sextant_query::plan::Plan;
 use sextant_tables::table::{RowBatch as Stored, RowId, TableScan};
-use sextant_values::{Datum, FormatContext, SqlError, SqlResult, SqlType, sqlstate, to_text};
+use sextant_values::{Datum, FormatContext, SqlError, SqlResult, sqlstate, to_text};
 
 use super::bulk_insert;
 use super::returned::ReturnedRowsBuilder;
@@ -89,19 +89,7 @@ async fn same_row(
         return Ok(None);
     }
     let found = relation::find_by_key(cx.snapshot, table, key, &values).await?;
-    let types = || table.columns.iter().map(|column| column.ty);
-    Ok(found.into_iter().find(|(_, there)| are_identical(there, row, types())).map(|(id, _)| id))
-}
-
-/// Whether two rows are equal and also have the same representation. For example, the jsonb values `[1.0]` and `[1]` are equal but
-/// not identical.
-pub(super) fn are_identical(a: &[Datum], b: &[Datum], types: impl Iterator<Item = SqlType>) -> bool {
-    let plain = FormatContext::default();
-    a == b
-        && a.iter()
-            .zip(b)
-            .zip(types)
-            .all(|((a, b), ty)| a.is_null() || to_text(a, ty, &plain) == to_text(b, ty, &plain))
+    Ok(found.into_iter().find(|(_, there)| there == row).map(|(id, _)| id))
 }
 
 fn twice(table: &TableInfo, row: &[Datum]) -> SqlError {

@@ -12,7 +12,6 @@ use sextant_query::bind::{BoundTrigger, TransitionTable, TriggerAction, Triggers
 use sextant_values::{Datum, SqlResult};
 
 use super::bulk_insert;
-use super::refresh::are_identical;
 use crate::ExecCx;
 use crate::modify::deferred::{self, DeferredCheck};
 use crate::routines::TriggerCall;
@@ -270,11 +269,7 @@ impl TransitionTables {
 }
 
 fn is_unchanged(triggers: &Triggers, old: &[Datum], new: &[Datum]) -> bool {
-    are_identical(
-        &triggers.without_dropped_columns(old),
-        &triggers.without_dropped_columns(new),
-        triggers.row_shape.fields.iter().map(|field| field.ty),
-    )
+    triggers.without_dropped_columns(old) == triggers.without_dropped_columns(new)
 }
 
 fn event_of(old: Option<&[Datum]>, new: Option<&[Datum]>) -> TriggerEventSet {

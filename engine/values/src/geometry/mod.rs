@@ -94,6 +94,21 @@ impl Shape {
         Shape::Box([Point::new(a.x.max(b.x), a.y.max(b.y)), Point::new(a.x.min(b.x), a.y.min(b.y))])
     }
 
+    /// Whether two shapes have the same coordinates bit for bit.
+    pub(crate) fn is_identical_to(&self, other: &Shape) -> bool {
+        let bits = |point: &Point| (point.x.to_bits(), point.y.to_bits());
+        let are_same = |a: &[Point], b: &[Point]| a.iter().map(bits).eq(b.iter().map(bits));
+        match (self, other) {
+            (Shape::Point(a), Shape::Point(b)) => bits(a) == bits(b),
+            (Shape::Line(a), Shape::Line(b)) => a.map(f64::to_bits) == b.map(f64::to_bits),
+            (Shape::Segment(a), Shape::Segment(b)) | (Shape::Box(a), Shape::Box(b)) => are_same(a, b),
+            (Shape::Path(a, a_closed), Shape::Path(b, b_closed)) => a_closed == b_closed && are_same(a, b),
+            (Shape::Polygon(a), Shape::Polygon(b)) => are_same(a, b),
+            (Shape::Circle(a, r), Shape::Circle(b, s)) => bits(a) == bits(b) && r.to_bits() == s.to_bits(),
+            _ => false,
+        }
+    }
+
     /// Returns the SQL type of the shape.
     #[must_use]
     pub fn ty(&self) -> SqlType {
