@@ -50,6 +50,7 @@ fn is_plain(c: char) -> bool {
 pub(super) fn tokens(text: &str) -> SqlResult<Vec<Token<'_>>> {
     let (mut rest, mut tokens) = (text, Vec::new());
     loop {
+        sextant_resources::checkpoint();
         rest = rest.trim_start_matches(is_blank);
         if let Some(comment) = rest.strip_prefix("/*") {
             let end = comment.find("*/").ok_or_else(|| error("unexpected end of comment", ""))?;

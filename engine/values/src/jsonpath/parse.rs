@@ -54,6 +54,7 @@ impl Parser<'_> {
     }
 
     fn next(&mut self) -> Kind {
+        sextant_resources::checkpoint();
         let kind = self.peek().kind.clone();
         self.at += 1;
         kind
