@@ -77,6 +77,14 @@ impl<'a> NameResolver<'a> {
         std::iter::once(PG_CATALOG).chain(path.filter(|schema| self.may_use(view, *schema)))
     }
 
+    /// Returns the schemas to search for a routine or operator. A temporary one must be named with its schema.
+    fn permanent_namespaces(&self, view: &'a CatalogSnapshot) -> impl Iterator<Item = u32> {
+        let is_temporary = |schema: u32| {
+            view.namespace_name(schema).is_some_and(|name| name.starts_with(TEMP_SCHEMA_PREFIX))
+        };
+        self.namespaces(view).filter(move |schema| !is_temporary(*schema))
+    }
+
     /// Whether the search path includes a schema.
     pub(crate) fn searches(&self, namespace: u32) -> bool {
         self.view.is_some_and(|view| self.namespaces(view).any(|one| one == namespace))
@@ -101,7 +109,8 @@ impl<'a> NameResolver<'a> {
         let view = self.view?;
         let Some(routine) = view.routine(oid) else { return self.object_name(SqlType::REGPROC, oid) };
         Some(self.shown(view, (routine.namespace, &routine.name), |n, name| {
-            view.routines_named(name).iter().any(|other| other.namespace == n)
+            self.permanent_namespaces(view).any(|one| one == n)
+                && view.routines_named(name).iter().any(|other| other.namespace == n)
         }))
     }
 
@@ -236,8 +245,12 @@ impl<'a> NameResolver<'a> {
         let parts = split_qualified_name(name).unwrap_or_default();
         let Some(bare) = parts.last() else { return Ok(None) };
         let namespaces: Vec<u32> = match &parts[..] {
+            [schema, _] if schema == "pg_temp" => {
+                let own = self.path.iter().find(|schema| schema.starts_with(TEMP_SCHEMA_PREFIX));
+                own.and_then(|schema| view.namespace(schema)).into_iter().collect()
+            }
             [schema, _] => view.namespace(schema).into_iter().collect(),
-            _ => self.namespaces(view).collect(),
+            _ => self.permanent_namespaces(view).collect(),
         };
         let of = |n: &u32| view.routines_named(bare).iter().filter(|r| r.namespace == *n).collect::<Vec<_>>();
         let found: Vec<_> = namespaces.iter().flat_map(of).collect();
@@ -310,7 +323,7 @@ impl<'a> NameResolver<'a> {
         };
         let namespaces: Vec<u32> = match schema {
             Some(schema) => view.namespace(schema).into_iter().collect(),
-            None => std::iter::once(PG_CATALOG).chain(self.namespaces(view)).collect(),
+            None => self.permanent_namespaces(view).collect(),
         };
         let mut wanted = Vec::new();
         for side in sides.into_iter().flat_map(|sides| sides.trim_end().trim_end_matches(')').split(',')) {

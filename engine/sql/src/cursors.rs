@@ -106,8 +106,12 @@ impl RoutineCursor {
     pub(crate) async fn move_to(
         &mut self,
         to: To,
+        fetcher: &SessionContext,
         txn: &mut Transaction,
     ) -> SqlResult<(u64, Option<Vec<Datum>>)> {
+        if let Some(execution) = &mut self.execution {
+            execution.continue_as(fetcher);
+        }
         let (before, steps) = (self.at, |count: Option<i64>| count.unwrap_or(i64::MAX));
         let target = match to {
             To::Forward(count) => before.saturating_add_signed(steps(count)),

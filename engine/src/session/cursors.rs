@@ -376,6 +376,7 @@ impl Session {
     /// Pulls the next batch of rows from the query. Returns false if there are no more.
     async fn draw(&mut self, cursor: &mut Cursor, wire: &Wire) -> SqlResult<bool> {
         let Some(running) = &mut cursor.running else { return Ok(false) };
+        running.execution.continue_as(&self.context);
         if !self.pull(running, wire).await? {
             cursor.running = None;
             return Ok(false);

@@ -205,6 +205,7 @@ impl Session {
         if self.block.state != State::Idle {
             self.portals.put(name, portal);
         }
+        self.send_pending_notices(wire);
         match ran {
             PortalOutcome::Done(tag) => complete(statement.kind(), Some(tag), wire),
             PortalOutcome::Suspended => backend::portal_suspended(&mut wire.out),

@@ -516,6 +516,7 @@ impl Session {
         if self.derived.encoding != before.1 {
             self.recode(wire);
         }
+        self.send_pending_notices(wire);
         self.ready(&mut wire.out);
         // Update the activity before the flush, because the client may immediately query it from another session.
         self.activity.mark_idle(self.transaction_lock_count());

@@ -376,6 +376,13 @@ impl Session {
         }
     }
 
+    /// Sends the notices that were raised outside a planned statement, as by FETCH, COPY or a deferred trigger.
+    pub(super) fn send_pending_notices(&self, wire: &mut Wire) {
+        for notice in self.context.take_notices() {
+            self.notify(notice.severity, &notice.fields, wire);
+        }
+    }
+
     /// Sends a notice if `client_min_messages` allows its severity. INFO is always sent.
     pub(super) fn notify(&self, severity: &str, notice: &SqlError, wire: &mut Wire) {
         self.derived.write_notice(severity, notice, wire);

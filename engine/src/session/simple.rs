@@ -138,6 +138,7 @@ impl Session {
         if last {
             self.finish_implicit(wire).await?;
         }
+        self.send_pending_notices(wire);
         complete(kind, tag, wire);
         Ok(())
     }

@@ -7,11 +7,11 @@ use std::sync::Arc;
 use sextant_parser::ast::TypeName;
 use sextant_sql::catalog::{CatalogSnapshot, NameResolver};
 use sextant_sql::{
-    Column, IsolationLevel, NestedExecute, NotifyChannels, ParsedStatement, ReindexObjectKind, StatementKind,
-    TransactionModes,
+    Column, IsolationLevel, NestedExecute, NotifyChannels, ParsedStatement, PreparedPlan, ReindexObjectKind,
+    StatementKind, TransactionModes,
 };
 use sextant_values::{
-    Datum, FormatContext, SqlError, SqlResult, SqlType, cast, decode_text, sqlstate, to_text,
+    Datum, FormatContext, SqlError, SqlResult, SqlType, TypeCatalog, cast, decode_text, sqlstate, to_text,
 };
 
 use super::block::State;
@@ -376,16 +376,22 @@ impl Session {
     ) -> Result<Vec<Datum>, Failure> {
         let types = statement.parameters();
         let plan = self.plan(select, &[]).await?;
-        let mut running = self.start(&plan, &StatementKind::Query, Vec::new())?;
-        let mut values = Vec::new();
-        while self.pull(&mut running, wire).await? {
-            if let Some(row) = running.batch.rows().next() {
-                values = row.to_vec();
+        let mut values = self.only_row(&plan, Vec::new(), wire).await?;
+        let mut given: Vec<SqlType> = plan.columns.iter().map(|column| column.ty).collect();
+        let view = statement.plan.as_ref().map(|_| self.db.catalog.snapshot_for(self.block.txn.as_ref()));
+        for ((value, from), to) in values.iter_mut().zip(&mut given).zip(types) {
+            if let Some(view) = view.as_deref().filter(|view| view.has_assignment_cast(*from, *to)) {
+                let name = NameResolver::new(Some(view), &[])
+                    .object_name(SqlType::REGTYPE, to.oid)
+                    .unwrap_or_default();
+                let cast = sextant_sql::parse(&format!("SELECT $1::{name}"))?.remove(0);
+                let plan = self.plan(&cast, &[view.type_oid(*from)]).await?;
+                *value =
+                    self.only_row(&plan, vec![std::mem::take(value)], wire).await?.pop().unwrap_or_default();
+                *from = *to;
             }
         }
-        let given = plan.columns.iter().map(|column| column.ty);
         let session = self.context.session();
-        let view = statement.plan.as_ref().map(|_| self.db.catalog.snapshot_for(self.block.txn.as_ref()));
         let names = NameResolver::new(view.as_deref(), &session.search_path);
         for ((value, from), to) in values.iter_mut().zip(given).zip(types) {
             if from.oid != to.oid && !value.is_null() {
@@ -398,6 +404,23 @@ impl Session {
                     true => cast::cast(value, from, *to, false, &formatting)?,
                     false => decode_text(&to_text(value, from, &formatting), *to, &formatting)?,
                 };
+            }
+        }
+        Ok(values)
+    }
+
+    /// Runs a query without FROM and returns its row.
+    async fn only_row(
+        &mut self,
+        plan: &Arc<PreparedPlan>,
+        parameters: Vec<Datum>,
+        wire: &Wire,
+    ) -> Result<Vec<Datum>, Failure> {
+        let mut running = self.start(plan, &StatementKind::Query, parameters)?;
+        let mut values = Vec::new();
+        while self.pull(&mut running, wire).await? {
+            if let Some(row) = running.batch.rows().next() {
+                values = row.to_vec();
             }
         }
         Ok(values)
@@ -525,9 +548,7 @@ impl Session {
             let work = pin!(sextant_sql::vacuum(&self.db, &self.context, txn, spec));
             self.guard.run(wire, work).await
         };
-        for notice in self.context.take_notices() {
-            self.notify(notice.severity, &notice.fields, wire);
-        }
+        self.send_pending_notices(wire);
         Ok(Cow::Borrowed(tag?))
     }
 

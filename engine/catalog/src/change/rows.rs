@@ -205,16 +205,17 @@ pub(crate) fn attribute(table: u32, n: usize, column: &ColumnInfo) -> CatalogRow
         // `attinhcount` stores only the `merged` flag. The real count is computed when pg_attribute is
         // queried.
         ("attinhcount", Datum::Int4(column.merged.into())),
-        ("attcollation", stored_collation(column.ty)),
+        ("attcollation", stored_collation(column.ty, column.declared.as_deref())),
         ("attmissingval", missing),
     ]);
     (&system_tables::PG_ATTRIBUTE, row)
 }
 
 /// Returns the collation OID to store for a type. The default collation is stored as 0, so that it remains the default in a copy
-/// of the database.
-fn stored_collation(ty: SqlType) -> Datum {
-    Datum::Oid(if ty.collation.is_default() { 0 } else { ty.collation.oid })
+/// of the database, unless it overrides the collation of the domain that the type is `declared` as.
+fn stored_collation(ty: SqlType, declared: Option<&TypeInfo>) -> Datum {
+    let overrides = declared.is_some_and(|domain| !domain.value_type().collation.is_default());
+    Datum::Oid(if ty.collation.is_default() && !overrides { 0 } else { ty.collation.oid })
 }
 
 /// Returns the TOAST storage strategy (`attstorage`) that PostgreSQL would use for a type.
@@ -420,7 +421,7 @@ pub fn type_rows(info: &TypeInfo) -> Vec<CatalogRow> {
             set.push(("typbasetype", Datum::Oid(below)));
             set.push(("typtypmod", Datum::Int4(typmod)));
             set.push(("typnotnull", Datum::Bool(domain.not_null)));
-            set.push(("typcollation", stored_collation(base)));
+            set.push(("typcollation", stored_collation(base, domain.below.as_deref())));
             set.push((
                 "typdefault",
                 domain.default.as_deref().map_or(Datum::Null, |text| Datum::text(to_stored(text))),

@@ -226,7 +226,12 @@ impl CatalogSnapshot {
 
     /// Whether a definition uses a member of an extension, which need not be installed.
     pub fn uses_extension(&self, extension: &crate::Extension) -> bool {
-        self.dependencies.mentioning(extension.oid).next().is_some()
+        self.users_of_extension(extension).next().is_some()
+    }
+
+    /// Returns the definitions that use a member of an extension.
+    pub fn users_of_extension(&self, extension: &crate::Extension) -> impl Iterator<Item = ObjectId> {
+        self.dependencies.mentioning(extension.oid)
     }
 
     /// Returns the sequences that the columns of a table own, oldest first.

@@ -180,6 +180,9 @@ impl CatalogSnapshot {
         {
             return Ok(ty);
         }
+        if kept == sextant_values::collation::DEFAULT_COLLATION {
+            return Ok(ty.with_collation(Collation { oid: kept, ..self.default_collation }));
+        }
         Ok(ty.with_collation(self.collation(kept)?))
     }
 

@@ -103,6 +103,13 @@ impl Binder<'_> {
             (_, Some(SpecialCallSyntax::IsNotNormalized)) => {
                 Ok(TypedExpr::new(Expr::Not(Box::new(self.call(name, args)?.expr)), SqlType::BOOL))
             }
+            // These two convert their argument like an operand of `||`.
+            ("quote_literal" | "quote_nullable", _) if matches!(&args[..], [arg] if self.catalog_snapshot.cast(arg.ty.oid, SqlType::TEXT.oid).is_some()) =>
+            {
+                let args =
+                    args.into_iter().map(|arg| self.concatenation_operand(arg)).collect::<SqlResult<_>>()?;
+                self.call(name, args)
+            }
             ("nextval", _) => self.next_value(args),
             ("setval", _) => self.set_value(args),
             ("pg_typeof", _) => self.pg_typeof(args),

@@ -280,6 +280,23 @@ impl Binder<'_> {
         }
     }
 
+    /// Marks a cast to text that `bytea_output` or `extra_float_digits` affects in this session. It counts as IMMUTABLE, as in
+    /// PostgreSQL, but must not be matched with an index or partition key.
+    pub(super) fn mark_session_format(&self, mut typed: TypedExpr) -> TypedExpr {
+        if let Expr::Cast(cast) = &mut typed.expr
+            && self.db.is_some()
+            && cast.target_type.element().unwrap_or(cast.target_type).is_string()
+        {
+            let styles = &self.ctx.session().styles;
+            cast.has_session_format = match cast.source_type.element().unwrap_or(cast.source_type).oid {
+                oids::BYTEA => styles.bytea_escape,
+                oids::FLOAT4 | oids::FLOAT8 => styles.float_digits <= 0,
+                _ => false,
+            };
+        }
+        typed
+    }
+
     /// Checks that an expression is boolean, coercing type unknown to boolean. `clause` names the construct in the error message.
     pub(super) fn condition(&mut self, typed: TypedExpr, clause: &str) -> SqlResult<Expr> {
         match typed.ty.oid {
@@ -379,6 +396,7 @@ pub(super) fn convert(typed: TypedExpr, to: SqlType, explicit: bool) -> TypedExp
         target_type: plain_to,
         explicit,
         is_compared: false,
+        has_session_format: false,
         enum_type: None,
     };
     TypedExpr { expr: Expr::Cast(Box::new(cast)), ty: to, ..typed }

@@ -64,7 +64,7 @@ pub fn find_collation(
                 SqlError::new(sqlstate::INVALID_SCHEMA, format!("schema \"{schema}\" does not exist"))
             })?]
         }
-        None => std::iter::once(PG_CATALOG).chain(ctx.effective_search_path(view)).collect(),
+        None => std::iter::once(PG_CATALOG).chain(ctx.permanent_search_path(view)).collect(),
     };
     for namespace in namespaces {
         if namespace == PG_CATALOG
@@ -189,13 +189,6 @@ impl Binder<'_> {
             }
         }
         Ok(found)
-    }
-
-    /// Derives the collation of a user-defined routine's result. Index expressions and partition keys use
-    /// only the collations recorded in their stored text, so that keys written by release 0.2.0 keep their
-    /// order.
-    pub(super) fn collation_for_routine(&self, args: &[TypedExpr]) -> SqlResult<DerivedCollation> {
-        if self.db.is_some() { self.common_collation(args) } else { Ok(DerivedCollation::default()) }
     }
 
     /// Returns the implicit collation that a value of this type contributes to an expression. The type `name` has the collation

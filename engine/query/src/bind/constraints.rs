@@ -269,6 +269,13 @@ fn formula(view: &Arc<CatalogSnapshot>, table: &TableInfo, text: &str, bound: &E
     }
     let formula = formula?;
     if !bound.may_suspend() && index_expr_tree(&formula) != bound {
+        let is_collated = |part: &Expr| matches!(part, Expr::Routine(call) if call.callee.input_collation.0.is_some_and(|own| !own.is_default()));
+        if bound.any_subexpr(&mut |part| is_collated(part)) {
+            return Err(SqlError::unsupported(
+                "an index on a call whose default or VARIADIC argument takes a collation",
+            )
+            .hint("Pass every argument, and write VARIADIC ARRAY[...] for a variadic one."));
+        }
         return Err(SqlError::unsupported("an index on a literal whose value depends on the time zone")
             .hint("Write the literal with its offset from UTC."));
     }

@@ -9,7 +9,7 @@ use sextant_catalog::ViewInfo;
 use sextant_catalog::stored_expr::ExprExpansions;
 use sextant_parser::ast;
 use sextant_parser::ast::{FromItem, JoinCondition, SourcePosition};
-use sextant_values::{Datum, SqlResult, SqlType};
+use sextant_values::{Collation, Datum, SqlResult, SqlType};
 
 use super::column_aliases::{AliasList, ColumnOrigin};
 use super::locking::is_hidden;
@@ -34,6 +34,9 @@ pub(crate) struct DeparseNotes {
     pub(super) open_casts: Vec<OpenCast>,
     /// The operands of `||` that a user-defined cast converts to text.
     pub(super) cast_operands: Vec<NodeKey>,
+    /// The arguments of user-defined routines that have another collation inside the routine: each with the type that it must be
+    /// cast to first if it is an untyped literal, and that collation.
+    pub(super) collated_arguments: Vec<(NodeKey, Option<SqlType>, Collation)>,
     /// The fields that each whole row, `t.*` or `(row).*` stands for.
     pub(super) row_fields: ExprExpansions,
     /// The column alias lists, by the position of the FROM item and the alias.

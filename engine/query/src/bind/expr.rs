@@ -73,7 +73,9 @@ impl Binder<'_> {
                 Ok(TypedExpr::new(Expr::Not(Box::new(condition)), SqlType::BOOL))
             }
             ExprKind::Unary { op, arg } => self.prefix(op, expr.at, arg, scope),
-            ExprKind::Cast { arg, ty } => self.cast(arg, ty, scope),
+            ExprKind::Cast { arg, ty } => {
+                self.cast(arg, ty, scope).map(|cast| self.mark_session_format(cast))
+            }
             ExprKind::Call(call) => self.function(call, scope),
             ExprKind::Keyword(value) => self.keyword(*value),
             ExprKind::Subquery(query) => self.scalar_subquery(query, scope),
@@ -237,12 +239,25 @@ impl Binder<'_> {
         };
 
         let is_assignment = matches!(&ty.name.parts[..], [first, _, _] if first == super::ASSIGNMENT_CAST);
-        let typed =
-            self.coerce(typed, of.ty, if is_assignment { Context::Assignment } else { Context::Explicit })?;
+        // A parameter, and the elements of an array literal, are input of their domain, which rejects what a cast would truncate.
+        let is_input = typed.ty.oid == SqlType::UNKNOWN.oid
+            && of
+                .user_type
+                .as_ref()
+                .is_some_and(|user| user.is_element_of(of.ty) || matches!(typed.expr, Expr::Param(_)));
+        let explicit = typed.explicit.filter(|_| self.db.is_some()).map(|at| (at, typed.ty.collation));
+        let typed = self.coerce(
+            typed,
+            of.ty,
+            if is_assignment || is_input { Context::Assignment } else { Context::Explicit },
+        )?;
         let typed = self.fold(typed);
-        Ok(self
-            .coerce_to_domain(typed, of.user_type.as_deref())?
-            .with_domain(ValueDomain::declared(of.user_type.as_deref())))
+        let mut typed = self.coerce_to_domain(typed, of.user_type.as_deref())?;
+        // COLLATE takes precedence over the collation of a domain.
+        if let Some((at, collation)) = explicit.filter(|_| typed.ty.is_collatable()) {
+            (typed.ty, typed.explicit) = (typed.ty.with_collation(collation), Some(at));
+        }
+        Ok(typed.with_domain(ValueDomain::declared(of.user_type.as_deref())))
     }
 
     /// Binds SQL value functions that have no parentheses, such as CURRENT_DATE.

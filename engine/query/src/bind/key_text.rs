@@ -12,6 +12,7 @@ use sextant_catalog::stored_expr::{
 };
 use sextant_parser::ast::{Expr, ExprKind};
 use sextant_parser::{Node, walk_expression};
+use sextant_values::collation::DEFAULT_COLLATION;
 use sextant_values::{Collation, SqlError, SqlResult, oids};
 
 use super::operands::{NodeKey, stored_type, wrap_operands};
@@ -32,13 +33,20 @@ fn without_derived_collations(expr: &Expr) -> Expr {
     expr
 }
 
+fn derived_collate_clause(collation: Collation) -> String {
+    format!(
+        "COLLATE {}",
+        derived_collation_name(if collation.is_default() { DEFAULT_COLLATION } else { collation.oid })
+    )
+}
+
 impl Binder<'_> {
     /// Returns the text to store for a key expression of `table` that has been bound.
     pub(super) fn key_text(&self, table: &TableInfo, expr: &Expr) -> SqlResult<String> {
         self.spelled_out_key(table, &self.stored_expr_text(&without_derived_collations(expr))?)
     }
 
-    /// Rewrites a key's stored text to make three things explicit: the collations of function results, the
+    /// Rewrites a key's stored text to make three things explicit: the collations of function arguments and results, the
     /// types of literals under COLLATE, and the casts of `||` operands.
     pub(super) fn spelled_out_key(&self, table: &TableInfo, text: &str) -> SqlResult<String> {
         let mut expr = without_derived_collations(&parse_stored_expression(text)?);
@@ -60,14 +68,15 @@ impl Binder<'_> {
             notes.cast_operands.iter().map(|operand| (*operand, "$1::text".to_owned())).collect();
         walk_expression(&mut expr, &mut |node| match node {
             Node::Expr(Expr { kind: ExprKind::Call(call), at })
-                if routine_oid_in_name(&call.name).is_some() =>
+                if let Some(routine) = routine_oid_in_name(&call.name) =>
             {
                 let collation = notes.types.get(&(at.0, 0)).map_or(Collation::NONE, |ty| ty.collation);
-                if collation.oid != 0 && collation != Collation::INDETERMINATE {
-                    wrappers.insert(
-                        NodeKey::at(*at),
-                        format!("$1 COLLATE {}", derived_collation_name(collation.oid)),
-                    );
+                let has_own = self
+                    .catalog_snapshot
+                    .routine(routine)
+                    .is_some_and(|one| one.result.ty.collation.oid != 0);
+                if (collation.oid != 0 || has_own) && collation != Collation::INDETERMINATE {
+                    wrappers.insert(NodeKey::at(*at), format!("$1 {}", derived_collate_clause(collation)));
                 }
             }
             Node::Expr(Expr { kind: ExprKind::Collate { arg, .. }, .. })
@@ -84,6 +93,11 @@ impl Binder<'_> {
             }
             _ => {}
         });
+        for (argument, cast, collation) in &notes.collated_arguments {
+            let cast =
+                cast.map(|ty| format!("::{}", stored_type(&self.catalog_snapshot, ty))).unwrap_or_default();
+            wrappers.insert(*argument, format!("$1{cast} {}", derived_collate_clause(*collation)));
+        }
         wrap_operands(&mut expr, &|operand| wrappers.get(&operand).cloned());
         Ok(expr.to_string())
     }

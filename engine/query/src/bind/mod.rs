@@ -12,7 +12,7 @@
 //! | `outer_refs` | references to columns of enclosing queries |
 //! | `presence` | whole-row references on the nullable side of outer joins |
 //! | `set_returning` | set-returning functions |
-//! | `routine`, `inline_body`, `declarations`, `variables` | calls of user-defined routines, and the variables inside them |
+//! | `routine`, `arguments`, `inline_body`, `declarations`, `variables` | calls of user-defined routines, and the variables inside them |
 //! | `overload` | the choice between built-in and user-defined functions of one name |
 //! | `body` | SQL-standard function bodies |
 //! | `aggregate`, `grouping`, `window`, `frame` | aggregates, GROUP BY and window functions |
@@ -44,6 +44,7 @@
 
 mod aggregate;
 mod alter;
+mod arguments;
 mod array;
 mod assign;
 mod body;

@@ -1,10 +1,12 @@
 //! Operator resolution (PostgreSQL 15 manual, section 10.2): chooses the operand types and the implementing function.
 
+use std::sync::Arc;
+
 use sextant_catalog::{RoutineInfo, limits, operators, stored_expr};
 use sextant_parser::ast;
 use sextant_parser::ast::{ExprKind, InfixOperation, Operator, SourcePosition};
 use sextant_values::functions::resolve::OverloadError;
-use sextant_values::{SqlError, SqlResult, SqlType, TypeCategory, oids, sqlstate};
+use sextant_values::{Collation, SqlError, SqlResult, SqlType, TypeCategory, oids, sqlstate};
 
 use super::call::undetermined_polymorphic_type;
 use super::coerce::convert;
@@ -154,9 +156,12 @@ impl Binder<'_> {
         let mut made = self.routines_by_name(&name);
         made.retain(|routine| routine.operator().is_some());
         let given: Vec<SqlType> = sides.iter().map(|side| side.ty).collect();
-        let is_exact = |routine: &std::sync::Arc<RoutineInfo>| {
+        let is_exact = |routine: &Arc<RoutineInfo>| {
             routine.inputs().map(|input| input.of.ty.oid).eq(given.iter().map(|ty| ty.oid))
         };
+        if self.extension_operator_wins(&name, &given, &made) {
+            return Ok(Err(sides));
+        }
         if op.qualifier.is_empty() && !made.is_empty() {
             if operators::find_exact(&op.symbol, &given).is_some() {
                 return Ok(Err(sides));
@@ -177,6 +182,41 @@ impl Binder<'_> {
             }
             RoutineResolution::Other(sides) => Ok(Err(sides)),
         }
+    }
+
+    /// Whether an extension has an operator for exactly these operands that hides the user-defined ones in `made`, because the name
+    /// or the search path leads to the extension's schema first.
+    fn extension_operator_wins(
+        &self,
+        name: &ast::ObjectName,
+        given: &[SqlType],
+        made: &[Arc<RoutineInfo>],
+    ) -> bool {
+        // An untyped literal takes the type of the other operand, or else that of the operator.
+        let fits = |one: &&operators::Operator| {
+            one.symbol == name.name()
+                && one.operand_types.len() == given.len()
+                && given.iter().any(|ty| ty.oid != oids::UNKNOWN)
+                && one
+                    .operand_types
+                    .iter()
+                    .zip(given)
+                    .all(|(own, ty)| ty.oid == own.oid || ty.oid == oids::UNKNOWN)
+        };
+        let hides = |one: &operators::Operator| {
+            let Some(extension) = one.extension else { return false };
+            let own = self.catalog_snapshot.extension_schema(extension);
+            let is_same = |other: &RoutineInfo| {
+                other.input_oids().into_iter().eq(one.operand_types.iter().map(|ty| ty.oid))
+            };
+            made.iter().any(|other| is_same(other))
+                && made.iter().filter(|other| is_same(other)).all(|other| {
+                    own == Some(other.namespace)
+                        || name.schema().is_none() && self.extension_precedes(extension, other.namespace)
+                })
+        };
+        self.recorded_routines(name).is_none()
+            && operators::extension_operators().iter().filter(fits).any(hides)
     }
 
     /// Binds a call of the function that implements a built-in operator: `int4pl(a, b)` is `a + b`.
@@ -365,6 +405,11 @@ impl Binder<'_> {
         left: TypedExpr,
         right: TypedExpr,
     ) -> SqlResult<(TypedExpr, TypedExpr)> {
+        // A literal of type `name` has the collation "C", even if the other operand has taken the default from a string.
+        let literal_type = |other: SqlType| match literal_type(other) {
+            ty if ty.oid == oids::NAME && ty.collation.is_default() => ty.with_collation(Collation::NONE),
+            ty => ty,
+        };
         match (left.ty.oid == oids::UNKNOWN, right.ty.oid == oids::UNKNOWN) {
             (true, true) => Ok((self.unknown_to_text(left)?, self.unknown_to_text(right)?)),
             (true, false) => {

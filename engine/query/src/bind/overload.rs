@@ -3,14 +3,15 @@
 use std::sync::Arc;
 
 use sextant_catalog::stored_expr::is_from_stored_text;
-use sextant_catalog::{DeclaredType, Extension, PG_CATALOG, RoutineInfo};
+use sextant_catalog::{DeclaredType, Extension, PG_CATALOG, RoutineInfo, operators};
 use sextant_parser::ast::{FunctionCall, ObjectName};
 
 use sextant_values::functions::resolve::{Callable, OverloadError, ResolvedCall, resolve};
-use sextant_values::{SqlError, SqlResult, SqlType, sqlstate};
+use sextant_values::{SqlError, SqlResult, SqlType, cast, oids, sqlstate};
 
 use super::routine::Candidate;
 use super::{Binder, Scope, TypedExpr, ValueDomain};
+use crate::system::casts::has_cast_function;
 use crate::{aggregates, functions};
 
 /// The declared types of one overload for the arguments of a call.
@@ -36,7 +37,23 @@ impl Overload {
         }
         let found = functions::find(name, given).map(of);
         let found = found.or_else(|_| functions::find_set_returning(name, given).map(of));
-        found.or_else(|_| aggregates::find(name, given).map(of)).ok()
+        let found = found.or_else(|_| aggregates::find(name, given).map(of)).ok();
+        let found = found.or_else(|| operators::resolve_by_function(name, given).map(of));
+        Overload::cast_function(name, given).or(found).or_else(|| Overload::enum_function(name, given))
+    }
+
+    /// Returns one of the enum functions, which the binder implements itself.
+    fn enum_function(name: &str, given: &[SqlType]) -> Option<Overload> {
+        let is_it =
+            matches!((name, given.len()), ("enum_first" | "enum_last" | "enum_range", 1) | ("enum_range", 2));
+        let any = SqlType::from_oid_unchecked(oids::ANYENUM);
+        is_it.then(|| Overload { types: vec![any; given.len()], result: any, is_builtin: true })
+    }
+
+    /// Returns the function that casts exactly this argument to the type `name`, such as `date(timestamptz)`.
+    fn cast_function(name: &str, given: &[SqlType]) -> Option<Overload> {
+        let (&[from], to) = (given, SqlType::from_name(name)?) else { return None };
+        has_cast_function(from, to).then(|| Overload { types: vec![from], result: to, is_builtin: true })
     }
 
     /// Whether this built-in function matches better than all user-defined candidates. A candidate with the
@@ -89,8 +106,16 @@ impl Binder<'_> {
     ) -> bool {
         let name = call.name.name();
         let is_positional = call.args.iter().all(|arg| arg.name.is_none());
-        let Some(builtin) = Overload::builtin(name, given).filter(|_| is_positional) else { return false };
         let is_recorded = self.recorded_routines(&call.name).is_some();
+        let Some(builtin) = Overload::builtin(name, given).filter(|_| is_positional) else {
+            // A type's name is a cast, unless a function of that name takes exactly the argument.
+            let (&[from], Some(to)) = (given, SqlType::from_name(name)) else { return false };
+            return is_positional
+                && !is_recorded
+                && call.name.schema().is_none()
+                && cast::context(from, to).is_some()
+                && !candidates.iter().any(|one| one.base_oids().eq([from.oid]));
+        };
         let Some(extension) = Extension::providing_function(name, &builtin.types) else {
             let hides = |schema| is_recorded || self.precedes_pg_catalog(schema);
             return call.name.schema().is_none() && builtin.wins(candidates, given, hides);
@@ -105,7 +130,7 @@ impl Binder<'_> {
                 is_recorded && builtin.has_types(given)
                     || self
                         .ctx
-                        .effective_search_path(&self.catalog_snapshot)
+                        .permanent_search_path(&self.catalog_snapshot)
                         .any(|one| Some(one) == installed_in)
             }
         };

@@ -1,22 +1,21 @@
-//! Binds calls of user-defined functions and procedures: overload resolution and argument matching.
+//! Binds calls of user-defined functions and procedures, and resolves their overloads.
 
 use std::sync::Arc;
 
-use sextant_catalog::{
-    DefinitionId, NameResolver, PG_CATALOG, RoutineInfo, TEMP_SCHEMA_PREFIX, signature, stored_expr,
-};
+use sextant_catalog::{DefinitionId, NameResolver, PG_CATALOG, RoutineInfo, signature, stored_expr};
 use sextant_parser::ast;
 use sextant_parser::ast::{FunctionCall, ObjectName, QueryBody};
 use sextant_values::functions::resolve::{Callable, OverloadError, PolymorphicTypes, resolve};
 use sextant_values::{RowField, RowShape, SqlError, SqlResult, SqlType, oids, sqlstate};
 
+use super::arguments::PlacedArguments;
 use super::collation::DerivedCollation;
 use super::inline_body::body_as_query;
 use super::set::is_bare;
 use super::variables::{VariableUse, Variables};
 use super::{Binder, Scope, TypedExpr, UserAggregate};
 use crate::expr::cast::Context;
-use crate::expr::{Callee, ColumnMapping, Expr, FunctionScanItem, RoutineCall, RowsSource};
+use crate::expr::{Callee, ColumnMapping, Expr, FunctionScanItem, InputCollation, RoutineCall, RowsSource};
 use crate::session::changed_settings::apply_routine_search_path;
 use crate::{aggregates, functions};
 
@@ -45,7 +44,7 @@ pub(super) struct Candidate {
     /// The parameter type for each argument of the call.
     types: Vec<SqlType>,
     /// The index of the input parameter for each argument.
-    places: Vec<usize>,
+    pub(super) places: Vec<usize>,
     /// Whether the trailing arguments are collected into a VARIADIC array.
     pub(super) spreads: bool,
 }
@@ -136,21 +135,11 @@ impl Binder<'_> {
         if named.is_empty() {
             return Vec::new();
         }
-        // Temporary functions must be schema-qualified, so that they cannot shadow other functions.
-        let is_temporary = |one: &u32| {
-            self.catalog_snapshot
-                .namespace_name(*one)
-                .is_some_and(|schema| schema.starts_with(TEMP_SCHEMA_PREFIX))
-        };
         let namespaces: Vec<u32> = match name.schema() {
             Some(schema) => {
                 self.catalog_snapshot.namespace(self.ctx.resolve_schema_alias(schema)).into_iter().collect()
             }
-            None => self
-                .ctx
-                .effective_search_path(&self.catalog_snapshot)
-                .filter(|one| !is_temporary(one))
-                .collect(),
+            None => self.ctx.permanent_search_path(&self.catalog_snapshot).collect(),
         };
         let mut found: Vec<Arc<RoutineInfo>> = Vec::new();
         for namespace in namespaces.into_iter().filter(|namespace| *namespace != PG_CATALOG) {
@@ -274,14 +263,14 @@ impl Binder<'_> {
             };
             return Err(SqlError::new(sqlstate::WRONG_OBJECT_TYPE, message).hint(hint));
         }
-        let collation = self.collation_for_routine(&args)?;
-        let (args, input_types) = self.placed_arguments(candidate, &types, args)?;
-        let callee = self.bind_callee(&candidate.routine, input_types, result)?;
+        let placed = self.placed_arguments(candidate, &types, args)?;
+        let result = placed.result_type(result);
+        let callee = self.bind_callee(&candidate.routine, (placed.types, placed.input_collation), result)?;
         if !candidate.routine.is_builtin() {
             self.use_routine(&candidate.routine);
             self.note_routine(&call.name, &candidate.routine);
         }
-        Ok(RoutineResolution::Routine(callee, args, collation))
+        Ok(RoutineResolution::Routine(callee, placed.args, placed.result_collation))
     }
 
     /// Whether a call refers to a user-defined aggregate. If plain functions of that name also fit, the argument types decide.
@@ -331,70 +320,19 @@ impl Binder<'_> {
             Err(why) => return Err(self.unresolved(name, &given, why)),
         };
         let (candidate, types, result) = (chosen.function, chosen.types, chosen.result);
-        let result = self.collation_for_routine(&args)?.apply_to(result);
-        let (args, types) = self.placed_arguments(candidate, &types, args)?;
+        let placed = self.placed_arguments(candidate, &types, args)?;
+        let (result, PlacedArguments { args, types, .. }) = (placed.result_type(result), placed);
         self.use_routine(&candidate.routine);
         self.note_routine(&call.name, &candidate.routine);
         let made = self.user_aggregate(&candidate.routine, &types)?;
         Ok(Ok(UserAggregateCall { made, args, types, result }))
     }
 
-    /// Coerces the arguments, puts them in parameter order and fills in defaults. Also returns their types.
-    fn placed_arguments(
-        &mut self,
-        candidate: &Candidate,
-        types: &[SqlType],
-        args: Vec<TypedExpr>,
-    ) -> SqlResult<(Vec<Expr>, Vec<SqlType>)> {
-        let inputs: Vec<_> = candidate.routine.inputs().cloned().collect();
-        let mut placed: Vec<Option<TypedExpr>> = vec![None; inputs.len()];
-        let mut elements = Vec::new();
-        let mut element = None;
-        for ((arg, ty), place) in args.into_iter().zip(types).zip(&candidate.places) {
-            let arg = self.coerce(arg, *ty, Context::Implicit)?;
-            if candidate.spreads && place + 1 == inputs.len() {
-                element = Some(*ty);
-                elements.push(arg);
-            } else {
-                placed[*place] = Some(arg);
-            }
-        }
-        if let (Some(element), Some(last)) = (element, placed.last_mut()) {
-            *last = Some(self.array_of(elements, Some(element))?);
-        }
-        let (mut exprs, mut of) = (Vec::with_capacity(inputs.len()), Vec::with_capacity(inputs.len()));
-        for (input, placed) in inputs.iter().zip(placed) {
-            let typed = match placed {
-                Some(typed) => typed,
-                None => {
-                    let text = input.default.as_deref().unwrap_or("NULL");
-                    let tree = stored_expr::parse_stored_expression(text)?;
-                    self.bind_stored(|binder| {
-                        let typed = binder.expr(&tree, &Scope::default())?;
-                        match is_polymorphic(input.of.ty) {
-                            true => binder.unknown_to_text(typed),
-                            false => binder.coerce(typed, input.of.ty, Context::Assignment),
-                        }
-                    })?
-                }
-            };
-            let info = self.catalog_snapshot.type_info(input.of.defining_oid()).cloned();
-            let typed = match info.as_ref().and_then(|info| info.domain()) {
-                Some(_) => self.coerce(typed, input.of.ty, Context::Assignment)?,
-                None => typed,
-            };
-            let typed = self.coerce_to_domain(typed, info.as_deref())?;
-            of.push(typed.ty);
-            exprs.push(typed.expr);
-        }
-        Ok((exprs, of))
-    }
-
     /// Builds the call target for a routine with the given argument and result types.
     pub fn bind_callee(
         &mut self,
         routine: &Arc<RoutineInfo>,
-        types: Vec<SqlType>,
+        (types, input_collation): (Vec<SqlType>, InputCollation),
         result: SqlType,
     ) -> SqlResult<Arc<Callee>> {
         self.catalog_snapshot.require_loaded(DefinitionId::Routine(routine.oid))?;
@@ -415,6 +353,7 @@ impl Binder<'_> {
         Ok(Arc::new(Callee {
             routine: routine.clone(),
             arg_types: types,
+            input_collation,
             result_type: result,
             result_shape: shape,
             inlined_body: direct,

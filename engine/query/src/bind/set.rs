@@ -216,6 +216,7 @@ fn converted(query: BoundQuery, types: &[SqlType]) -> Rel {
                 target_type: *ty,
                 explicit: false,
                 is_compared: false,
+                has_session_format: false,
                 enum_type: None,
             }))
         })

@@ -3,7 +3,7 @@
 use std::borrow::Cow;
 use std::sync::Arc;
 
-use sextant_catalog::{AggregateFunctions, RoutineInfo, stored_expr};
+use sextant_catalog::{AggregateFunctions, ObjectAddress, PrivilegeSet, RoutineInfo, stored_expr};
 use sextant_parser::ast;
 use sextant_parser::ast::FunctionCall;
 use sextant_values::{Datum, SqlError, SqlResult, SqlType};
@@ -11,8 +11,8 @@ use sextant_values::{Datum, SqlError, SqlResult, SqlType};
 use super::routine::{params_to_columns, resolve_polymorphic};
 use super::variables::VariableType;
 use super::{Binder, Scope, TypedExpr, Variables};
-use crate::expr::Expr;
 use crate::expr::cast::Context;
+use crate::expr::{Expr, InputCollation};
 
 /// A bound support function of an aggregate, as an expression over the state followed by the arguments.
 #[derive(Debug, Clone)]
@@ -129,12 +129,14 @@ impl Binder<'_> {
         routine: &RoutineInfo,
         (types, direct): (&[SqlType], usize),
     ) -> SqlResult<UserAggregateFunctions> {
-        let state = resolve_polymorphic(steps.state.ty, routine, types);
+        let collation = types.iter().find(|ty| ty.is_collatable()).map(|ty| ty.collation);
+        let state = InputCollation(collation).apply_to(resolve_polymorphic(steps.state.ty, routine, types));
         let all: Vec<SqlType> = std::iter::once(state).chain(types.iter().copied()).collect();
         let of_rows = [&all[..1], &all[1 + direct..]].concat();
         let mut bound = |text: &String, types: &[SqlType]| {
-            self.bind_aggregate_support_call(&stored_expr::parse_stored_expression(text)?, types)
-                .map(|(step, _)| step)
+            let (step, _) =
+                self.bind_aggregate_support_call(&stored_expr::parse_stored_expression(text)?, types)?;
+            self.check_support_function(routine, &step.expr).map(|()| step)
         };
         let transition = bound(&steps.transition, &of_rows)?;
         let inverse = steps.inverse.as_ref().map(|text| bound(text, &of_rows)).transpose()?;
@@ -157,6 +159,22 @@ impl Binder<'_> {
             inverse_transition: inverse,
             final_function: finish,
         })
+    }
+
+    /// Fails with 42501 if the owner of an aggregate may no longer execute a support function. The caller's privileges do not
+    /// matter.
+    fn check_support_function(&self, aggregate: &RoutineInfo, call: &Expr) -> SqlResult<()> {
+        let (view, Expr::Routine(call)) = (&self.catalog_snapshot, call) else { return Ok(()) };
+        let owner = view.effective_owner(ObjectAddress::Routine(aggregate.oid));
+        let function = ObjectAddress::Routine(call.callee.routine.oid);
+        let will_run = self.db.is_some() && !self.describe_only && self.recorder.is_none();
+        if will_run
+            && !view.is_superuser(owner)
+            && !view.privileges_on(owner, function).contains(PrivilegeSet::EXECUTE)
+        {
+            return Err(view.permission_denied(function));
+        }
+        Ok(())
     }
 
     /// Parses `text` as a value of an aggregate's state type.

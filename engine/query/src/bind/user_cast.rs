@@ -9,7 +9,7 @@ use sextant_values::{Datum, SqlResult, SqlType, TypeCategory, oids};
 use super::operands::NodeKey;
 use super::{Binder, TypedExpr};
 use crate::expr::cast::Context;
-use crate::expr::{Expr, RoutineCall};
+use crate::expr::{Expr, InputCollation, RoutineCall};
 
 /// A conversion in a stored definition that a user-defined cast performs or would perform.
 #[derive(Debug, Clone, Copy)]
@@ -137,7 +137,12 @@ impl Binder<'_> {
                 return self.convert_with_enum(text, to, true);
             }
         }
-        let mut callee = self.bind_callee(routine, types, target)?;
+        let collation = if source.is_collatable() {
+            self.input_collation(source.collation)
+        } else {
+            InputCollation(None)
+        };
+        let mut callee = self.bind_callee(routine, (types, collation), target)?;
         Arc::make_mut(&mut callee).for_each_element = elements.is_some();
         let call = Expr::Routine(Box::new(RoutineCall { callee, args }));
         Ok(TypedExpr { expr: call, ty: to.without_modifier(), ..typed.clone() })

@@ -78,8 +78,11 @@ impl Binder<'_> {
     /// Binds a positional reference to a routine argument, such as `$1`.
     pub(super) fn argument(&mut self, number: u32) -> Option<TypedExpr> {
         let variables = self.variables_here()?;
-        let place = usize::try_from(number).ok()?.checked_sub(1)?;
-        let variable = *variables.argument_indexes.get(place)?;
+        let variable = match usize::try_from(number).ok()?.checked_sub(1) {
+            Some(place) => *variables.argument_indexes.get(place)?,
+            // A polymorphic PL/pgSQL function has a variable of its result type.
+            None => variables.find(&["$0".to_owned()])?.0,
+        };
         let ty = match &variables.types[variable] {
             VariableType::Value(ty) => *ty,
             VariableType::Row(shape) => shape.ty,

@@ -32,7 +32,7 @@ pub(crate) use implies::implies;
 pub use in_list::{HashedInListCache, InListId, InListItems};
 pub use large_object::LargeObjectOp;
 pub(crate) use pure_call::pure_part;
-pub use routine::{Callee, RoutineCall};
+pub use routine::{Callee, InputCollation, RoutineCall};
 pub use row_codec::encode_values;
 pub(crate) use set_returning::ColumnMapping;
 pub use set_returning::{FunctionScanItem, RowsSource, SetReturningCall};
@@ -153,6 +153,8 @@ pub struct Cast {
     pub(crate) explicit: bool,
     /// Whether the result is only compared. A date beyond the range of timestamps then sorts after every finite timestamp.
     pub(crate) is_compared: bool,
+    /// Whether the session prints the value differently from the default settings, with which index and partition keys are computed.
+    pub(crate) has_session_format: bool,
     /// The target enum type, if this is a cast to an enum.
     pub enum_type: Option<Arc<EnumType>>,
 }

@@ -7,9 +7,9 @@
 use std::borrow::Cow;
 use std::sync::Arc;
 
-use sextant_catalog::{ObjectAddress, PrivilegeSet, RoutineInfo};
+use sextant_catalog::{ObjectAddress, PrivilegeSet, RoutineInfo, is_name_type};
 use sextant_values::functions::Volatility;
-use sextant_values::{Array, Datum, RowShape, SqlError, SqlResult, SqlType, sqlstate};
+use sextant_values::{Array, Collation, Datum, RowShape, SqlError, SqlResult, SqlType, sqlstate};
 
 use super::{EvalCx, Expr, PendingCall, encode_values};
 
@@ -19,6 +19,7 @@ pub struct Callee {
     pub routine: Arc<RoutineInfo>,
     /// The type of each input parameter.
     pub arg_types: Vec<SqlType>,
+    pub input_collation: InputCollation,
     pub result_type: SqlType,
     /// The row type of the result, if it has several columns.
     pub result_shape: Option<Arc<RowShape>>,
@@ -30,6 +31,35 @@ pub struct Callee {
     pub(crate) for_each_element: bool,
     /// Whether the routine is a support function of an aggregate, for which the privilege on the aggregate suffices.
     pub(crate) is_aggregate_support: bool,
+}
+
+impl Callee {
+    /// Whether two call sites of one routine give the same result for the same arguments, which depends on their collations.
+    pub(super) fn is_equivalent_to(&self, other: &Callee) -> bool {
+        let collation = |ty: &SqlType| if ty.collation.is_default() { 0 } else { ty.collation.oid };
+        self.routine.oid == other.routine.oid
+            && (self.arg_types.iter().map(collation).eq(other.arg_types.iter().map(collation))
+                || self.inlined_body.is_some() && self.inlined_body == other.inlined_body)
+    }
+}
+
+/// The collation that a call's arguments have in common, which the routine's parameters and variables take. There is none if no
+/// argument is collatable, or if their collations conflict.
+#[derive(Debug, Clone, Copy, Default)]
+pub struct InputCollation(pub Option<Collation>);
+
+impl InputCollation {
+    /// Returns the type of a parameter or variable that is declared as `ty`.
+    pub fn apply_to(self, ty: SqlType) -> SqlType {
+        match self.0 {
+            None => ty,
+            // Only `name` needs the default spelled out, because it otherwise sorts by bytes.
+            Some(input) if input.is_default() && (input.order.is_byte_order() || !is_name_type(ty)) => {
+                ty.with_collation(Collation::NONE)
+            }
+            Some(input) => ty.with_collation(input),
+        }
+    }
 }
 
 /// A call of a user-defined routine.

@@ -290,8 +290,8 @@ impl Expr {
         self.has_immutable_value() && !self.any_subexpr(&mut |part| matches!(part, Expr::Domain(..)))
     }
 
-    /// Like [`Expr::is_immutable`], but allows checks of domain constraints, which can reject a value but never change it.
-    pub(crate) fn has_immutable_value(&self) -> bool {
+    /// Whether the value depends only on the input row. This allows checks of domain constraints, which can reject a value but never change it.
+    pub fn has_immutable_value(&self) -> bool {
         !self.any_subexpr(&mut |part| match part {
             Expr::Aggregate(_) | Expr::Window(_) | Expr::Grouping(_) | Expr::SetReturning(_) => true,
             Expr::NextVal(_) | Expr::Subquery(_) | Expr::Param(_) => true,
@@ -336,9 +336,6 @@ impl PartialEq for Expr {
     fn eq(&self, other: &Expr) -> bool {
         use Expr as E;
         match (self, other) {
-            // 0 and -0 are equal numbers, but not the same constant.
-            (E::Const(Datum::Float8(a)), E::Const(Datum::Float8(b))) => a.to_bits() == b.to_bits(),
-            (E::Const(Datum::Float4(a)), E::Const(Datum::Float4(b))) => a.to_bits() == b.to_bits(),
             (E::Const(a), E::Const(b)) => a == b,
             (E::Column(a), E::Column(b))
             | (E::Param(a), E::Param(b))
@@ -365,6 +362,7 @@ impl PartialEq for Expr {
                 a.target_type == b.target_type
                     && a.source_type == b.source_type
                     && a.explicit == b.explicit
+                    && a.has_session_format == b.has_session_format
                     && a.expr == b.expr
             }
             (E::Call(a), E::Call(b)) => {
@@ -376,9 +374,7 @@ impl PartialEq for Expr {
                     && a.array == b.array
                     && a.comparison == b.comparison
             }
-            (E::Routine(a), E::Routine(b)) => {
-                a.callee.routine.oid == b.callee.routine.oid && a.args == b.args
-            }
+            (E::Routine(a), E::Routine(b)) => a.args == b.args && a.callee.is_equivalent_to(&b.callee),
             (E::SubPlan(a), E::SubPlan(b)) => Arc::ptr_eq(&a.query, &b.query) && a.outer_refs == b.outer_refs,
             (E::Row(s, a), E::Row(t, b)) => s == t && a == b,
             (E::Field(a, n), E::Field(b, m)) => n == m && a == b,

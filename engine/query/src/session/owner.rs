@@ -28,6 +28,22 @@ impl SessionContext {
         Ok(())
     }
 
+    /// Continues an open cursor's query for whoever fetches from it now. As in PostgreSQL, its functions then run as that role,
+    /// even if a SECURITY DEFINER routine opened the cursor.
+    pub fn continue_as(&mut self, fetcher: &SessionContext) {
+        let identity = |ctx: &SessionContext| {
+            (ctx.session.role, ctx.session.session_role, ctx.session.lends_rights, ctx.is_restricted)
+        };
+        if identity(self) != identity(fetcher) {
+            *self = SessionContext {
+                catalog_snapshot: self.catalog_snapshot.take(),
+                catalog_at_snapshot: self.catalog_at_snapshot.take(),
+                may_end_transaction: false,
+                ..fetcher.clone()
+            };
+        }
+    }
+
     /// Begins a restricted operation that runs as the owner of a relation.
     ///
     /// # Errors

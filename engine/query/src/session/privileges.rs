@@ -74,6 +74,13 @@ impl SessionContext {
         })
     }
 
+    /// Returns the search path for objects other than relations and types. It leaves out the temporary schema, in which any role
+    /// could otherwise shadow what a SECURITY DEFINER routine uses.
+    pub fn permanent_search_path<'a>(&'a self, view: &'a CatalogSnapshot) -> impl Iterator<Item = u32> + 'a {
+        let temporary = view.namespace(self.temporary_schema());
+        self.effective_search_path(view).filter(move |schema| Some(*schema) != temporary)
+    }
+
     /// Fails with 42501 if the current role lacks CREATE on a schema.
     pub fn check_create_privilege(&self, view: &CatalogSnapshot, schema: u32) -> SqlResult<()> {
         if view.is_superuser(self.role())

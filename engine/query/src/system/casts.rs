@@ -48,6 +48,17 @@ fn is_listed(from: SqlType, to: SqlType) -> bool {
     }
 }
 
+/// Whether PostgreSQL has a function for this cast, which is named after the target type.
+pub(crate) fn has_cast_function(from: SqlType, to: SqlType) -> bool {
+    let is_builtin = |ty: SqlType| SqlType::from_oid(ty.oid).is_some() && !ty.is_array();
+    from.oid != to.oid
+        && is_builtin(from)
+        && is_builtin(to)
+        && is_listed(from, to)
+        && !is_same_value(from, to)
+        && cast::context(from, to).is_some()
+}
+
 /// Whether casts are listed for a type. Extension types need their extension to be installed, and `xid` and `cid` have none.
 fn has_casts(ty: SqlType, seen: &SystemScanContext<'_>) -> bool {
     match ty.oid {

@@ -30,7 +30,7 @@
 //! | `empty` | empty relations for features that Sextant lacks |
 
 pub mod aggregates;
-mod casts;
+pub(crate) mod casts;
 mod cluster;
 mod connections;
 mod dependencies;

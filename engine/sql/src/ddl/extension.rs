@@ -1,6 +1,7 @@
 //! CREATE, ALTER and DROP EXTENSION.
 
-use sextant_catalog::{BOOTSTRAP_SUPERUSER_OID, Extension, ObjectAddress, ObjectId, PLPGSQL};
+use sextant_catalog::operators::{Operator, extension_operators};
+use sextant_catalog::{BOOTSTRAP_SUPERUSER_OID, Extension, FIRST_USER_OID, ObjectAddress, ObjectId, PLPGSQL};
 use sextant_parser::ast::{AlterExtension, CreateExtension, ExtensionChange, FunctionSignature, ObjectName};
 use sextant_query::Notice;
 use sextant_query::system::procedures;
@@ -15,8 +16,12 @@ fn missing(name: &str) -> SqlError {
     SqlError::new(sqlstate::UNDEFINED_OBJECT, format!("extension \"{name}\" does not exist"))
 }
 
-/// Returns the extension that has a function with this name and these parameter types.
+/// Returns the extension that has a function or operator with this name and these parameter types.
 fn extension_of_function(name: &str, types: &[u32]) -> Option<&'static Extension> {
+    let is_it = |one: &&Operator| one.symbol == name && one.operand_types.iter().map(|ty| &ty.oid).eq(types);
+    if let Some(operator) = extension_operators().iter().find(is_it) {
+        return operator.extension;
+    }
     Extension::providing_any_overload_of(name)?;
     procedures::named(name).iter().find(|one| one.arg_types().iter().map(|ty| &ty.oid).eq(types))?.extension()
 }
@@ -125,6 +130,7 @@ impl Ddl<'_> {
             }
         };
         self.ctx.check_create_privilege(&self.db.catalog.view(Some(self.txn)), namespace)?;
+        self.refuse_foreign_users(extension)?;
         self.check_member_names(extension, namespace)?;
         self.db.catalog.create_extension(self.txn, extension, namespace, self.ctx.role()).await?;
         // Release 0.2.0 would not enforce the privileges on the functions of extensions.
@@ -143,6 +149,28 @@ impl Ddl<'_> {
             self.db.catalog.init_member_acl(self.txn, ObjectAddress::Routine(oid), role, namespace).await?;
         }
         Ok(())
+    }
+
+    /// Fails with 42501 if other roles' objects already use an extension that the current role is installing. Its types and
+    /// functions work without CREATE EXTENSION, and its owner could drop those objects with CASCADE.
+    fn refuse_foreign_users(&mut self, extension: &Extension) -> SqlResult<()> {
+        let Some(view) = self.view_unless_superuser() else { return Ok(()) };
+        let is_foreign = |oid: u32| {
+            let on = match () {
+                () if view.relation(oid).is_some() => ObjectAddress::Relation(oid, 0),
+                () if view.type_info(oid).is_some() => ObjectAddress::Type(oid),
+                () if view.routine(oid).is_some() => ObjectAddress::Routine(oid),
+                () => return false,
+            };
+            oid >= FIRST_USER_OID && !view.has_ownership(self.ctx.role(), on)
+        };
+        if !view.users_of_extension(extension).any(|user| is_foreign(user.base_oid())) {
+            return Ok(());
+        }
+        let message = format!("permission denied to create extension \"{}\"", extension.name);
+        Err(SqlError::new(sqlstate::INSUFFICIENT_PRIVILEGE, message)
+            .detail("Objects of other roles already use it, and would depend on it.")
+            .hint("Must be superuser to create this extension."))
     }
 
     /// Returns an installed extension and the OID of its schema.

@@ -61,7 +61,8 @@ impl Ddl<'_> {
                 identifiers::display_name(name)
             )),
             ObjectReference::Cast(from, to) => {
-                let (from, to) = (self.type_shown(from)?, self.type_shown(to)?);
+                let (from, to) = (self.routine_type(from)?, self.routine_type(to)?);
+                let (from, to) = (self.cast_side(from)?, self.cast_side(to)?);
                 undefined(format!("cast from type {from} to type {to} does not exist"))
             }
             _ => return Err(SqlError::unsupported(format!("DROP {}", kind.sql_keywords()))),

@@ -14,6 +14,18 @@ use super::Ddl;
 use super::table::create::is_pseudo_type;
 
 impl Ddl<'_> {
+    /// Warns of the SET clauses of a routine that will make every call fail.
+    pub(super) fn warn_of_invalid_settings(&mut self, clauses: &[(String, Option<String>)]) {
+        let Some(settings) = self.ctx.settings() else { return };
+        for (name, value) in clauses.iter().filter(|(_, value)| value.is_some()) {
+            if let Err(error) = settings.check(name, value.as_deref()) {
+                let message =
+                    format!("calls of this routine will fail because of its SET clause: {}", error.message);
+                self.notices.push(Notice::warning(message));
+            }
+        }
+    }
+
     /// Warns of what the transaction's catalog changes from index `first` on have made unportable.
     pub(super) fn warn_of_unportable_definitions(&mut self, first: usize, before: &CatalogSnapshot) {
         let view = self.view();

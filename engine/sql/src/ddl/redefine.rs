@@ -239,7 +239,7 @@ impl<'a> Ddl<'a> {
         let remains = |side: &Parameter| !deletion.contains(ObjectId::Type(view.type_oid(side.of.ty)));
         let cast = |object| {
             let ObjectId::Cast(oid) = object else { return None };
-            let routine = view.routine(oid)?;
+            let routine = view.routine(oid).filter(|cast| !view.is_ignored_cast(cast))?;
             let [from, to] = &routine.parameters[..] else { return None };
             (remains(from) && remains(to)).then_some((
                 from.of.ty.oid,

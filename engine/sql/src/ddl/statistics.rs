@@ -127,7 +127,7 @@ impl Ddl<'_> {
         let view = self.view();
         let namespaces: Vec<u32> = match name.schema() {
             Some(schema) => self.ctx.schema_oid_by_name(&view, schema)?.into_iter().collect(),
-            None => self.ctx.effective_search_path(&view).collect(),
+            None => self.ctx.permanent_search_path(&view).collect(),
         };
         let all = view.extended_statistics();
         let find = |namespace: &u32| {

@@ -88,6 +88,11 @@ impl Execution {
         Box::pin(self.counted(txn))
     }
 
+    /// Computes the remaining rows of a cursor as the role of `fetcher`.
+    pub fn continue_as(&mut self, fetcher: &SessionContext) {
+        self.ctx.continue_as(fetcher);
+    }
+
     /// Whether [`Execution::next_batch`] is known to have no more rows. May be false until that call has returned `None`.
     #[must_use]
     pub fn is_exhausted(&self) -> bool {

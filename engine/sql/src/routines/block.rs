@@ -63,8 +63,9 @@ impl Runner<'_> {
 
     async fn handle(&mut self, handler: &Handler, error: SqlError) -> SqlResult<Flow> {
         let before = self.frame.open(None);
+        let ty = self.input_collation.apply_to(SqlType::TEXT);
         let text = |name: &str, value: &str| {
-            Slot::new(name, SlotType::Value(SqlType::TEXT, None), Datum::text(value)).constant()
+            Slot::new(name, SlotType::Value(ty, None), Datum::text(value)).constant()
         };
         self.frame.declare(text("sqlstate", error.sqlstate));
         self.frame.declare(text("sqlerrm", &error.message));
@@ -78,8 +79,7 @@ impl Runner<'_> {
     async fn declare(&mut self, one: &Declaration) -> SqlResult<()> {
         match &one.what {
             DeclarationKind::Variable { constant, ty, not_null, default } => {
-                let holds = self.declared(one.id, ty)?;
-                let holds = self.with_call_collation(holds);
+                let holds = self.variable_type(one.id, ty)?;
                 let slot = Slot { not_null: *not_null, ..Slot::new(&one.name, holds, Datum::Null) };
                 let place = self.frame.slots.len();
                 // Add the variable's name to the scope only after evaluating its default, so that the same name in the default

@@ -56,10 +56,10 @@ impl Runner<'_> {
         let mut given = Vec::with_capacity(args.len());
         for (arg, (own, ty)) in args.iter().zip(&bound.parameters) {
             // Set the high bit so that this cache key cannot collide with a fragment ID.
-            let holds = self.declared(arg.id | 1 << 31, ty)?;
+            let holds = self.variable_type(arg.id | 1 << 31, ty)?;
             let (value, from) = self.value(arg).await?;
             let value = match &holds {
-                SlotType::Value(ty, _) => super::evaluate::coerce_value(value, from, *ty, &self.ctx)?,
+                SlotType::Value(ty, _) => self.coerce(value, from, *ty).await?,
                 _ => value,
             };
             given.push(Slot::new(own, holds, value));
@@ -178,7 +178,7 @@ impl Runner<'_> {
             Direction::Backward(Some(count)) => FetchDirection::Backward(Some(self.row_count(count).await?)),
         };
         let mut cursor = take_cursor(self.txn, &name).ok_or_else(|| missing(&name))?;
-        let (count, row) = cursor.move_to(to, self.txn).await?;
+        let (count, row) = cursor.move_to(to, &self.ctx, self.txn).await?;
         let shape = shape_of(&cursor.prepared.columns);
         cursors::put_back(self.txn, &name, cursor);
         self.count = if is_move { count } else { u64::from(row.is_some()) };
@@ -218,7 +218,7 @@ impl Runner<'_> {
         self.start_cursor((cursor, &name), Some(false), prepared, params).await?;
         loop {
             let mut open = take_cursor(self.txn, &name).ok_or_else(|| missing(&name))?;
-            let next = open.move_to(FetchDirection::Forward(Some(1)), self.txn).await;
+            let next = open.move_to(FetchDirection::Forward(Some(1)), &self.ctx, self.txn).await;
             let (_, Some(row)) = next.map_err(|error| within_statement(error, &text))? else { break };
             cursors::put_back(self.txn, &name, open);
             any = true;

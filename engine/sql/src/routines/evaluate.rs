@@ -18,7 +18,8 @@ use sextant_query::{SessionContext, SessionInfo};
 use sextant_values::cast::Context;
 use sextant_values::functions::Volatility;
 use sextant_values::{
-    Datum, RowShape, SqlError, SqlResult, SqlType, cast, coerce_length, decode_text, oids, sqlstate, to_text,
+    Collation, Datum, RowShape, SqlError, SqlResult, SqlType, cast, coerce_length, decode_text, oids,
+    sqlstate, to_text,
 };
 
 use super::frame::{Slot, SlotType};
@@ -70,6 +71,16 @@ fn calls_non_volatile_routine(expr: &Expr) -> bool {
 }
 
 impl Runner<'_> {
+    /// Converts a value for assignment: with a user-defined cast if one applies, and otherwise like [`coerce_value`].
+    pub(super) async fn coerce(&mut self, value: Datum, from: SqlType, to: SqlType) -> SqlResult<Datum> {
+        if !self.ctx.catalog_snapshot().is_some_and(|view| view.has_assignment_cast(from, to)) {
+            return coerce_value(value, from, to, &self.ctx);
+        }
+        let cast =
+            self.binder(Arc::default())?.coerce_for_variable(TypedExpr::new(Expr::Column(0), from), to)?;
+        Box::pin(self.evaluate(&cast, &[value], &[])).await
+    }
+
     /// Evaluates a bound expression over `row` and the variables in `used`.
     pub(super) async fn evaluate(
         &mut self,
@@ -245,7 +256,7 @@ impl Runner<'_> {
         let finish = |binder: &mut Binder<'_>, typed| Ok((binder.coerce_for_variable(typed, ty)?, ty));
         let planned = self.planned(fragment, &finish).await?;
         let (value, from) = self.value_of(&planned).await?;
-        coerce_value(value, from, ty, &self.ctx)
+        self.coerce(value, from, ty).await
     }
 
     /// Evaluates a condition. NULL counts as false.
@@ -315,7 +326,7 @@ impl Runner<'_> {
                     let message = format!("record \"{}\" has no field \"{field}\"", slot.name);
                     return Err(SqlError::new(sqlstate::UNDEFINED_COLUMN, message));
                 };
-                let value = coerce_value(value, from, shape.fields[n].ty, &self.ctx)?;
+                let value = self.coerce(value, from, shape.fields[n].ty).await?;
                 if let Some((_, rules)) = self.field_rules(shape.ty)?.iter().find(|(field, _)| *field == n) {
                     self.check_value(rules, &value).await?;
                 }
@@ -343,7 +354,7 @@ impl Runner<'_> {
     pub(super) async fn assign_slot(&mut self, place: usize, value: Datum, from: SqlType) -> SqlResult<()> {
         let to = match self.frame.slots[place].holds.clone() {
             SlotType::Value(ty, _) => {
-                let value = coerce_value(value, from, ty, &self.ctx)?;
+                let value = self.coerce(value, from, ty).await?;
                 return self.set(place, value).await;
             }
             SlotType::Row(shape) => Some(shape),
@@ -375,7 +386,7 @@ impl Runner<'_> {
         let mut row = Vec::with_capacity(to.fields.len());
         for field in &to.fields {
             row.push(match given.next() {
-                Some((value, own)) => coerce_value(value, own.ty, field.ty, &self.ctx)?,
+                Some((value, own)) => self.coerce(value, own.ty, field.ty).await?,
                 None => Datum::Null,
             });
         }
@@ -435,6 +446,26 @@ impl Runner<'_> {
             self.put(target, values.next().unwrap_or_default(), ty).await?;
         }
         Ok(())
+    }
+
+    /// Returns the type of a variable in this call. COLLATE and `%TYPE` fix the collation; any other variable takes that of the call.
+    pub(super) fn variable_type(&mut self, id: u32, ty: &DataType) -> SqlResult<SlotType> {
+        let holds = self.declared(id, ty)?;
+        Ok(if matches!(ty, DataType::Named(_)) { self.with_input_collation(holds) } else { holds })
+    }
+
+    /// Returns the type of the variable that holds the operand of CASE. As in PostgreSQL, it has the collation of the call or else
+    /// of the operand's domain, and never that of the operand itself.
+    pub(super) fn case_operand_type(&mut self, operand: &SqlFragment, ty: SqlType) -> SqlResult<SqlType> {
+        if self.input_collation.0.is_some() || ty.collation.is_default() {
+            return Ok(self.input_collation.apply_to(ty));
+        }
+        let query = sextant_parser::parse_query(&format!("SELECT {}", operand.text))
+            .map_err(|_| SqlError::internal("the operand of CASE was evaluated, but cannot be parsed"))?;
+        let mut binder = self.binder(Arc::new(self.frame.variables()))?;
+        let domain = binder.bind_query(&query)?.domains.first().copied().unwrap_or_default();
+        let domain = domain.for_column(ty, &binder.catalog_snapshot);
+        Ok(ty.with_collation(domain.map_or(Collation::NONE, |domain| domain.value_type().collation)))
     }
 
     /// Resolves the declared type of a variable.

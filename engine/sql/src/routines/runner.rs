@@ -6,13 +6,13 @@ use sextant_catalog::{DeclaredType, NameResolver, ObjectAddress, RoutineInfo, Ro
 use sextant_executor::modify::bulk_insert;
 use sextant_executor::{ExecCx, ReturnedRows, ReturnedRowsBuilder};
 use sextant_parser::plpgsql::VariableConflict;
-use sextant_query::expr::Callee;
+use sextant_query::expr::{Callee, InputCollation};
 use sextant_query::routine_body::{BodyKind, ParsedBody, parsed_body};
 use sextant_query::session::changed_settings::{SavedSettings, apply_routine_settings};
 use sextant_query::{OpenDatabase, SessionContext};
 use sextant_tables::txn::{Snapshot, Transaction};
 use sextant_values::functions::Volatility;
-use sextant_values::{Collation, Datum, RowShape, SqlError, SqlResult, SqlType, TypeCatalog, oids, sqlstate};
+use sextant_values::{Datum, RowShape, SqlError, SqlResult, SqlType, TypeCatalog, oids, sqlstate};
 
 use super::cursor::Cursors;
 use super::evaluate::coerce_value;
@@ -64,8 +64,7 @@ pub(super) struct Runner<'a> {
     /// The routine's name as shown in error context.
     pub(super) name: String,
     pub(super) cursors: Cursors,
-    /// The collation of the call's arguments, which PL/pgSQL variables take unless they have their own.
-    call_collation: Collation,
+    pub(super) input_collation: InputCollation,
 }
 
 impl ResultSpec {
@@ -199,7 +198,7 @@ impl<'a> Runner<'a> {
             has_just_begun: false,
             name: String::new(),
             cursors: Cursors::default(),
-            call_collation: Collation::default(),
+            input_collation: InputCollation::default(),
         }
     }
 
@@ -207,12 +206,7 @@ impl<'a> Runner<'a> {
     fn enter(&mut self, callee: &Callee, args: Vec<Datum>) -> SqlResult<()> {
         let routine = &callee.routine;
         self.frame.open(Some(&routine.name));
-        let mut collations =
-            callee.arg_types.iter().map(|ty| ty.collation).filter(|collation| collation.oid != 0);
-        let first = collations.next().unwrap_or_default();
-        if collations.all(|other| other.oid == first.oid) {
-            self.call_collation = first;
-        }
+        self.input_collation = callee.input_collation;
         let mut given = args.into_iter().zip(&callee.arg_types);
         let mut columns = callee.result_shape.iter().flat_map(|shape| shape.fields.iter());
         for (n, parameter) in routine.parameters.iter().enumerate() {
@@ -229,7 +223,7 @@ impl<'a> Runner<'a> {
                 row => row,
             };
             let name = parameter.name.clone().unwrap_or_else(|| format!("${}", n + 1));
-            let place = self.frame.declare(Slot::new(&name, self.with_call_collation(holds), value));
+            let place = self.frame.declare(Slot::new(&name, self.with_input_collation(holds), value));
             if parameter.name.is_some() {
                 self.frame.name(&format!("${}", n + 1), place);
             }
@@ -239,19 +233,17 @@ impl<'a> Runner<'a> {
             }
         }
         if sextant_query::bind::is_polymorphic(routine.result.ty) && routine.outputs().count() == 0 {
-            self.frame.declare(Slot::new("$0", self.slot_type_for(callee.result_type), Datum::Null));
+            let holds = self.with_input_collation(self.slot_type_for(callee.result_type));
+            self.frame.declare(Slot::new("$0", holds, Datum::Null));
         }
         self.declare_found();
         Ok(())
     }
 
-    pub(super) fn with_call_collation(&self, holds: SlotType) -> SlotType {
+    /// Gives a variable that is declared without a collation that of the call.
+    pub(super) fn with_input_collation(&self, holds: SlotType) -> SlotType {
         match holds {
-            SlotType::Value(ty, rules)
-                if self.call_collation.oid != 0 && ty.collation.oid == 0 && ty.is_collatable() =>
-            {
-                SlotType::Value(ty.with_collation(self.call_collation), rules)
-            }
+            SlotType::Value(ty, rules) => SlotType::Value(self.input_collation.apply_to(ty), rules),
             holds => holds,
         }
     }

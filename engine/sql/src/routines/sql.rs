@@ -9,7 +9,6 @@ use sextant_query::{Column, ParsedStatement, StatementKind};
 use sextant_values::{Datum, RowShape, SqlError, SqlResult, SqlType, TypeCatalog, oids, sqlstate};
 
 use super::domains::FieldRules;
-use super::evaluate::coerce_value;
 use super::frame::Slot;
 use super::plans::FragmentPlan;
 use super::queries::{disallowed_statement_error, shape_of};
@@ -98,7 +97,7 @@ impl Runner<'_> {
                 continue;
             }
             let first = batch.into_rows().next().unwrap_or_default();
-            let value = self.one_result(first, &from)?;
+            let value = self.one_result(first, &from).await?;
             match &value {
                 Datum::Record(record) if self.result_spec.columns.is_some() => {
                     self.check_fields(&rules, &record.values).await?
@@ -124,7 +123,7 @@ impl Runner<'_> {
     ) -> SqlResult<RowBatch> {
         let mut rows = RowBatch::new(self.result_spec.width());
         for row in batch.into_rows() {
-            let row = self.coerce_result_row(row, from)?;
+            let row = self.coerce_result_row(row, from).await?;
             self.check_fields(rules, &row).await?;
             rows.push(row);
         }
@@ -132,11 +131,11 @@ impl Runner<'_> {
     }
 
     /// Converts one row to the function's result type.
-    fn coerce_result_row(&self, row: Vec<Datum>, from: &Arc<RowShape>) -> SqlResult<Vec<Datum>> {
-        let Some(to) = &self.result_spec.columns else {
+    async fn coerce_result_row(&mut self, row: Vec<Datum>, from: &Arc<RowShape>) -> SqlResult<Vec<Datum>> {
+        let Some(to) = self.result_spec.columns.clone() else {
             let ty = from.fields.first().map_or(self.result_spec.ty, |field| field.ty);
             let value = row.into_iter().next().unwrap_or_default();
-            return Ok(vec![coerce_value(value, ty, self.result_spec.ty, &self.ctx)?]);
+            return Ok(vec![self.coerce(value, ty, self.result_spec.ty).await?]);
         };
         // A single composite column is expanded into its fields.
         if let ([value], [field]) = (&row[..], &from.fields[..])
@@ -144,7 +143,9 @@ impl Runner<'_> {
             && (to.fields.len() != 1 || !to.fields[0].ty.is_row())
         {
             return match value {
-                Datum::Record(record) => self.coerce_result_row(record.values.clone(), &record.shape),
+                Datum::Record(record) => {
+                    Box::pin(self.coerce_result_row(record.values.clone(), &record.shape)).await
+                }
                 _ => Ok(vec![Datum::Null; to.fields.len()]),
             };
         }
@@ -157,16 +158,16 @@ impl Runner<'_> {
             return Err(SqlError::new(sqlstate::INVALID_FUNCTION_DEFINITION, message)
                 .detail(format!("Final statement returns too {amount} columns.")));
         }
-        let fields = from.fields.iter().zip(&to.fields);
-        row.into_iter()
-            .zip(fields)
-            .map(|(value, (own, to))| coerce_value(value, own.ty, to.ty, &self.ctx))
-            .collect()
+        let mut result = Vec::with_capacity(row.len());
+        for (value, (own, to)) in row.into_iter().zip(from.fields.iter().zip(&to.fields)) {
+            result.push(self.coerce(value, own.ty, to.ty).await?);
+        }
+        Ok(result)
     }
 
-    fn one_result(&self, row: Vec<Datum>, from: &Arc<RowShape>) -> SqlResult<Datum> {
-        if let (Some(shape), true) = (&self.result_spec.columns, self.result_spec.ty.is_row()) {
-            return Ok(Datum::record(shape.clone(), self.coerce_result_row(row, from)?));
+    async fn one_result(&mut self, row: Vec<Datum>, from: &Arc<RowShape>) -> SqlResult<Datum> {
+        if let (Some(shape), true) = (self.result_spec.columns.clone(), self.result_spec.ty.is_row()) {
+            return Ok(Datum::record(shape, self.coerce_result_row(row, from).await?));
         }
         if self.result_spec.ty.oid == oids::RECORD {
             return Ok(match &row[..] {
@@ -174,7 +175,7 @@ impl Runner<'_> {
                 _ => Datum::record(from.clone(), row),
             });
         }
-        Ok(self.coerce_result_row(row, from)?.into_iter().next().unwrap_or_default())
+        Ok(self.coerce_result_row(row, from).await?.into_iter().next().unwrap_or_default())
     }
 }
 
@@ -221,7 +222,8 @@ pub(crate) fn check_result(
     }
     for (n, (column, ty)) in columns.iter().zip(&wanted).enumerate() {
         let fits = sextant_values::cast::context(column.ty, *ty)
-            .is_some_and(|needed| needed <= sextant_values::cast::Context::Assignment);
+            .is_some_and(|needed| needed <= sextant_values::cast::Context::Assignment)
+            || names.catalog_snapshot().is_some_and(|view| view.has_assignment_cast(column.ty, *ty));
         if !fits && !polymorphic(*ty) && !polymorphic(column.ty) {
             return Err(mismatch(match routine.result.ty.is_row() {
                 true => format!(

@@ -128,6 +128,7 @@ impl Runner<'_> {
         if let Some(operand) = operand {
             let (value, ty) = self.value(operand).await?;
             let ty = if ty.oid == oids::UNKNOWN { SqlType::TEXT } else { ty };
+            let ty = self.case_operand_type(operand, ty)?;
             let holds = self.slot_type_for(ty);
             self.frame.declare(super::frame::Slot::new(OPERAND, holds, value));
         }

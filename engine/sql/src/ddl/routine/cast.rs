@@ -5,12 +5,12 @@ use std::sync::Arc;
 
 use sextant_catalog::{
     CAST_ROUTINE_NAME, CacheSlot, CastInfo, DeclaredType, Language, ObjectAddress, PG_CATALOG, Parameter,
-    ParameterMode, RoutineBody, RoutineInfo,
+    ParameterMode, RoutineBody, RoutineInfo, quote_if_needed,
 };
 use sextant_parser::ast::{CreateCast, TypeName};
 use sextant_query::Notice;
 use sextant_values::functions::Volatility;
-use sextant_values::{SqlError, SqlResult, TypeCategory, sqlstate};
+use sextant_values::{SqlError, SqlResult, TypeCategory, oids, sqlstate};
 
 use super::definition::is_binary_coercible;
 use crate::ddl::Ddl;
@@ -24,15 +24,24 @@ impl Ddl<'_> {
     pub(crate) async fn create_cast(&mut self, create: &CreateCast) -> SqlResult<()> {
         let (from, to) = (self.routine_type(&create.from)?, self.routine_type(&create.to)?);
         let (shown_from, shown_to) = (self.cast_side(from)?, self.cast_side(to)?);
+        for name in [&create.from, &create.to] {
+            let declared = self.binder()?.resolve_type_or_row_type(name)?;
+            if declared.user_type.is_some_and(|user| self.is_untracked_domain_array(declared.ty, &user)) {
+                return Err(SqlError::unsupported(
+                    "a cast on an array of a domain from before catalog format 16",
+                ));
+            }
+        }
+        let mut is_ignored = false;
         for (side, which, shown) in [(from, "source", &shown_from), (to, "target", &shown_to)] {
             if side.ty.category() == TypeCategory::Pseudo {
                 let message = format!("{which} data type {shown} is a pseudo-type");
                 return Err(SqlError::new(sqlstate::WRONG_OBJECT_TYPE, message));
             }
-            if side.oid != side.ty.oid
-                && self.view().type_info(side.oid).is_some_and(|of| of.domain().is_some())
-            {
-                let message = format!("cast will be ignored because the {which} data type is a domain");
+            if side.domain(&self.view()).is_some() {
+                let kind = if side.oid == side.defining_oid() { "a domain" } else { "an array of a domain" };
+                let message = format!("cast will be ignored because the {which} data type is {kind}");
+                is_ignored = true;
                 self.notices.push(Notice::warning(message));
             }
         }
@@ -43,7 +52,7 @@ impl Ddl<'_> {
         if from.oid == to.oid {
             return Err(invalid("source data type and target data type are the same".to_owned()));
         }
-        if self.view().cast(from.ty.oid, to.ty.oid).is_some() {
+        if self.view().declared_cast(from.oid, to.oid).is_some() {
             let message = format!("cast from type {shown_from} to type {shown_to} already exists");
             return Err(SqlError::new(sqlstate::DUPLICATE_OBJECT, message));
         }
@@ -69,8 +78,13 @@ impl Ddl<'_> {
         if is_same && self.view_unless_superuser().is_some() {
             return Err(denied("must be superuser to create a cast WITHOUT FUNCTION"));
         }
+        if from.ty.is_enum() && to.oid == oids::JSON && call.is_some() && !is_ignored {
+            let message =
+                "to_json and related functions do not use this cast; cast their arguments explicitly";
+            self.notices.push(Notice::warning(message));
+        }
         let cast = CastInfo { call, is_same, context: create.context };
-        if cast.call.is_some() {
+        if cast.call.is_some() && !is_ignored {
             self.pin_casts(vec![(from.ty.oid, to.ty.oid, cast.coercion_context())], &BTreeSet::new()).await?;
         }
         let side = |of| Parameter { name: None, way: ParameterMode::In, of, default: None };
@@ -97,8 +111,12 @@ impl Ddl<'_> {
         self.define_routine(new, false).await.map(drop)
     }
 
-    fn cast_side(&mut self, of: DeclaredType) -> SqlResult<String> {
-        Ok(self.binder()?.type_display_name(of.ty))
+    /// Returns the name of a cast's source or target type for messages.
+    pub(crate) fn cast_side(&mut self, of: DeclaredType) -> SqlResult<String> {
+        let Some(domain) = of.domain(&self.view()).cloned() else {
+            return Ok(self.binder()?.type_display_name(of.ty));
+        };
+        Ok(format!("{}{}", quote_if_needed(&domain.name), if of.oid == domain.oid { "" } else { "[]" }))
     }
 
     /// Returns the user-defined cast between two types, or `None` if there is none.
@@ -108,6 +126,6 @@ impl Ddl<'_> {
         to: &TypeName,
     ) -> SqlResult<Option<Arc<RoutineInfo>>> {
         let (from, to) = (self.routine_type(from)?, self.routine_type(to)?);
-        Ok(self.view().cast(from.ty.oid, to.ty.oid).cloned())
+        Ok(self.view().declared_cast(from.oid, to.oid).cloned())
     }
 }
