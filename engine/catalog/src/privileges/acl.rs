@@ -212,8 +212,21 @@ impl Acl {
 
     /// Returns the ACL without a role's privileges and those that depend on them.
     pub fn without_role(&self, role: u32, owner: u32, inherits: &Inherits<'_>) -> SqlResult<Acl> {
+        self.without_grants_to(role, &|_| true, owner, inherits)
+    }
+
+    /// Like [`Acl::without_role`], for only the privileges whose grantor `is_revocable` accepts.
+    pub fn without_grants_to(
+        &self,
+        role: u32,
+        is_revocable: &dyn Fn(u32) -> bool,
+        owner: u32,
+        inherits: &Inherits<'_>,
+    ) -> SqlResult<Acl> {
         let mut acl = self.clone();
-        while let Some(held) = acl.0.iter().find(|one| one.grantee == role).copied() {
+        while let Some(held) =
+            acl.0.iter().find(|one| one.grantee == role && is_revocable(one.grantor)).copied()
+        {
             let all = !PrivilegeSet::NONE;
             acl.take(AclItem { privileges: all, grant_options: all, ..held }, owner, true, inherits)?;
         }

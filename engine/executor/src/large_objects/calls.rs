@@ -139,11 +139,9 @@ impl Calls<'_> {
             }
             LargeObjectOp::Put(oid, at, bytes) => {
                 let newest = txn.unbounded_snapshot();
-                find_metadata(self.view, &newest, oid).await?.check_privilege(
-                    self.view,
-                    self.ctx,
-                    PrivilegeSet::UPDATE,
-                )?;
+                let object = find_metadata(self.view, &newest, oid).await?;
+                object.check_privilege(self.view, self.ctx, PrivilegeSet::SELECT)?;
+                object.check_privilege(self.view, self.ctx, PrivilegeSet::UPDATE)?;
                 refuse_beyond(at.saturating_add(bytes.len() as i64), "size")?;
                 pages.write(txn, oid, (at, &bytes)).await?;
                 Datum::text("")
@@ -172,9 +170,8 @@ impl Calls<'_> {
         let writes = mode & WRITE != 0;
         let snapshot = if writes { txn.unbounded_snapshot() } else { txn.snapshot() };
         let object = find_metadata(self.view, &snapshot, oid).await?;
-        if mode & READ != 0 {
-            object.check_privilege(self.view, self.ctx, PrivilegeSet::SELECT)?;
-        }
+        // A descriptor that is open for writing can also be read.
+        object.check_privilege(self.view, self.ctx, PrivilegeSet::SELECT)?;
         if writes {
             object.check_privilege(self.view, self.ctx, PrivilegeSet::UPDATE)?;
         }

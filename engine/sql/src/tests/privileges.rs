@@ -82,3 +82,27 @@ async fn what_is_dropped_meanwhile_gets_no_owner() {
     // The dropped table leaves no dependency that blocks DROP ROLE.
     one.sql("drop role anna").await;
 }
+
+#[tokio::test]
+async fn a_role_cannot_install_an_extension_that_others_already_use() {
+    let mut client = fresh().await;
+    client
+        .run(&[
+            "create role anna",
+            "create schema anna authorization anna",
+            "do $$ begin execute format('grant create on database %I to anna', current_database()); end $$",
+            "create table t (h hstore)",
+            "set role anna",
+            "create table anna.own (c citext)",
+            "create extension citext schema anna",
+        ])
+        .await;
+    assert_eq!(client.err("create extension hstore schema anna").await.sqlstate, "42501");
+}
+
+#[tokio::test]
+async fn a_role_stores_a_point_in_time_only_for_itself() {
+    let mut client = fresh().await;
+    client.run(&["create role anna createrole", "create role bert", "set role anna"]).await;
+    assert_eq!(client.err("alter role bert set sextant.as_of = '2026-01-01'").await.sqlstate, "42501");
+}

@@ -413,7 +413,7 @@ impl Ddl<'_> {
         self.db.catalog.set_acl(self.txn, on, after).await
     }
 
-    fn warn(&mut self, code: &'static str, message: String) {
+    pub(super) fn warn(&mut self, code: &'static str, message: String) {
         self.notices.push(Notice { severity: "WARNING", fields: SqlError::new(code, message) });
     }
 }

@@ -4,7 +4,7 @@ use std::sync::Arc;
 
 use sextant_catalog::{
     Acl, AclObjectKind, BOOTSTRAP_SUPERUSER_OID, CatalogSnapshot, DefaultAclKey, NameResolver, ObjectAddress,
-    ObjectId, Relation,
+    ObjectId, PrivilegeSet, Relation,
 };
 use sextant_executor::large_objects;
 use sextant_executor::large_objects::LargeObjectMetadata;
@@ -194,7 +194,30 @@ impl Ddl<'_> {
         let Some(new) = new.first().copied() else { return Ok(()) };
         for owner in owners {
             self.refuse_system_owner(owner, "reassign ownership of")?;
-            for on in owned(&self.view(), owner) {
+            let view = self.view();
+            for on in owned(&view, owner) {
+                // PostgreSQL checks these kinds as for OWNER TO, but not relations and types.
+                match on {
+                    _ if owner == new => {}
+                    ObjectAddress::Routine(oid) => {
+                        let schema =
+                            view.routine(oid).filter(|one| one.cast().is_none() && one.rule().is_none());
+                        self.check_new_owner(new, schema.map(|routine| routine.namespace))?;
+                    }
+                    ObjectAddress::Collation(oid) => {
+                        self.check_new_owner(new, view.collation_name(oid).map(|(schema, _)| schema))?;
+                    }
+                    ObjectAddress::Schema(_) => {
+                        self.require_privilege(
+                            self.db.catalog.current_database_address(),
+                            PrivilegeSet::CREATE,
+                        )?;
+                    }
+                    ObjectAddress::Database(_) if !self.has_createdb() => {
+                        return Err(super::role::denied("permission denied to change owner of database"));
+                    }
+                    _ => {}
+                }
                 match on {
                     ObjectAddress::EventTrigger(oid) => self.change_event_trigger_owner(oid, new).await?,
                     _ => self.db.catalog.set_owner(self.txn, on, new).await?,
@@ -235,7 +258,22 @@ impl Ddl<'_> {
             if owner == role {
                 continue;
             }
-            let acl = acl.without_role(role, owner, &inherits)?;
+            // Like REVOKE, this removes only what the current role granted or could have granted.
+            let is_revocable = |grantor| view.has_privs_of(self.ctx.role(), grantor);
+            let kept = acl.without_grants_to(role, &is_revocable, owner, &inherits)?;
+            if kept == **acl && kept != acl.without_role(role, owner, &inherits)? {
+                let name = match on {
+                    ObjectAddress::Relation(oid, _) => view.relation(oid).map(|one| one.name().1),
+                    ObjectAddress::Routine(oid) => view.routine(oid).map(|one| one.name.as_str()),
+                    ObjectAddress::Type(oid) => view.type_info(oid).map(|one| one.name.as_str()),
+                    ObjectAddress::Schema(oid) => view.namespace_name(oid),
+                    ObjectAddress::Database(oid) => Some(self.ctx.database_name(&view, oid)),
+                    _ => None,
+                };
+                let object = name.map_or_else(|| "an object".to_owned(), |name| format!("\"{name}\""));
+                self.warn("01006", format!("no privileges could be revoked for {object}"));
+            }
+            let acl = kept;
             let acl = Some(acl).filter(|acl| place.2 == 0 || *acl != Acl::default());
             self.db.catalog.set_acl(self.txn, on, acl).await?;
         }

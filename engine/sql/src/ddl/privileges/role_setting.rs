@@ -1,7 +1,8 @@
 //! ALTER ROLE and ALTER DATABASE with SET and RESET, which define the initial settings of new sessions.
 
-use sextant_catalog::RoleSettingsKey;
+use sextant_catalog::{ObjectAddress, RoleSettingsKey};
 use sextant_parser::ast::{AlterRoleSet, SetValue, SetVariable};
+use sextant_query::SessionSettings;
 use sextant_query::database::sessions::undefined_database;
 use sextant_query::parse::setting_value;
 use sextant_values::SqlResult;
@@ -41,10 +42,22 @@ impl Ddl<'_> {
             Some(name) => Some(self.database_named(name)?),
             None => None,
         };
-        if role == 0 && !self.is_superuser() {
-            return Err(denied("must be superuser to alter settings globally"));
+        match database {
+            Some(database) if role == 0 => self.must_own(ObjectAddress::Database(database))?,
+            None if role == 0 && !self.is_superuser() => {
+                return Err(denied("must be superuser to alter settings globally"));
+            }
+            _ => {}
         }
         self.change_settings((database.unwrap_or(0), role), alter.variable.as_ref()).await
+    }
+
+    /// Whether a name is that of an application's own setting. Policies may rely on one that is stored for a role, so only
+    /// superusers can change it there.
+    fn is_custom_setting(&self, name: &str) -> bool {
+        let is_listed =
+            |all: &dyn SessionSettings| all.all().iter().any(|one| one.name.eq_ignore_ascii_case(name));
+        name.contains('.') && !self.ctx.settings().is_some_and(is_listed)
     }
 
     /// Sets or resets one setting for a combination of database and role. Resets all of its settings if `to` is `None`.
@@ -57,11 +70,18 @@ impl Ddl<'_> {
         match to {
             None if self.is_superuser() => all.clear(),
             // As in PostgreSQL, RESET ALL keeps what the role could not set.
-            None => all
-                .retain(|one| one.split_once('=').is_some_and(|(name, _)| self.ctx.is_superuser_only(name))),
+            None => all.retain(|one| {
+                one.split_once('=')
+                    .is_some_and(|(name, _)| self.ctx.is_superuser_only(name) || self.is_custom_setting(name))
+            }),
             Some(SetVariable { name, value, .. }) => {
                 self.ctx.check_set_privilege(&self.db.catalog.view(Some(self.txn)), name)?;
                 let settings = self.ctx.settings();
+                // A stored point in time would silently show past data to other roles, and to their dumps.
+                let is_for_others = name.eq_ignore_ascii_case("sextant.as_of") && place.1 != self.ctx.role();
+                if (is_for_others || self.is_custom_setting(name)) && !self.is_superuser() {
+                    return Err(denied(format!("permission denied to set parameter \"{name}\"")));
+                }
                 let value = match (value, settings) {
                     (SetValue::Current, Some(settings)) => Some(settings.show(name)?),
                     (value, _) => setting_value(name, value)?,
