@@ -32,6 +32,7 @@ const BATCH_ROWS: i64 = 20_000;
 const TABLES: &str = "SELECT c.oid, pg_catalog.format('%I.%I', n.nspname, c.relname)
     FROM pg_catalog.pg_class c JOIN pg_catalog.pg_namespace n ON n.oid = c.relnamespace
     WHERE c.relkind IN ('r', 'm') AND c.relpersistence <> 't' AND c.oid >= 16384 ORDER BY 2";
+const TABLE_EXISTS: &str = "SELECT FROM pg_catalog.pg_class WHERE oid = $1";
 
 /// Compare every table with its indexes, partition bounds and constraints, and load every stored definition, while the database is in
 /// use. Prints each bad row and the statement that repairs it. Exit code 0: nothing was found; 1: something was found or not checked
@@ -143,10 +144,11 @@ impl Run {
             let place = format!("{database}: table {} of {}, {name}", n + 1, tables.len());
             match self.table(client, database, table.try_get(0)?, &place).await {
                 Ok(()) => self.report.tables += 1,
-                // The table has been dropped since it was listed.
-                Err(CheckError::Sql(error)) if error.code() == Some(&SqlState::UNDEFINED_TABLE) => {}
                 Err(CheckError::Sql(error)) if !client.is_closed() && error.as_db_error().is_some() => {
-                    self.report.unchecked(database, &format!("table {name}"), describe(&error));
+                    // The table may have been dropped since it was listed.
+                    if client.query_opt(TABLE_EXISTS, &[&table.try_get::<_, u32>(0)?]).await?.is_some() {
+                        self.report.unchecked(database, &format!("table {name}"), describe(&error));
+                    }
                 }
                 Err(error) => return Err(error),
             }

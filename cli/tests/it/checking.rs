@@ -124,3 +124,18 @@ async fn a_repair_deletes_no_row_that_the_check_has_not_named() {
     drop(client);
     cluster.stop();
 }
+
+#[tokio::test(flavor = "multi_thread")]
+async fn a_table_whose_constraint_cannot_run_is_reported_as_unchecked() {
+    let mut cluster = Cluster::new();
+    cluster.start(&[]);
+    let script = "create table limits (n int);
+        create function fits(int) returns bool language plpgsql as 'begin return not exists (select from limits); end';
+        create table t (n int check (fits(n)));
+        insert into t values (1);
+        drop table limits";
+    cluster.connect().await.batch_execute(script).await.expect(script);
+    let (code, report) = run(&cluster, &["check", "--quiet"]);
+    assert_eq!((code, &report["ok"]), (Some(1), &Value::Bool(false)), "{report:#}");
+    assert!(report["unchecked"].to_string().contains("public.t"), "{report:#}");
+}

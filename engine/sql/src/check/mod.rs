@@ -32,8 +32,35 @@ struct Finding {
     repair: String,
 }
 
+/// Rewrites the quoted identifiers that contain control characters with Unicode escapes, so that a statement can be printed on one
+/// line and still names the same object.
+fn with_escaped_names(statement: &str) -> String {
+    let (mut result, mut rest) = (String::new(), statement);
+    while let Some(start) = rest.find(['"', '\'']) {
+        let quote = &rest[start..=start];
+        // A doubled quote does not end the token.
+        let mut end = start;
+        while rest[end..].starts_with(quote) {
+            end = rest[end + 1..].find(quote).map_or(rest.len(), |n| end + n + 2);
+        }
+        let token = &rest[start..end];
+        result += &rest[..start];
+        if quote == "\"" && token.contains(char::is_control) {
+            result += "U&";
+            result.extend(token.chars().map(|c| match c {
+                _ if c.is_control() || c == '\\' => format!("\\{:04X}", u32::from(c)),
+                _ => c.to_string(),
+            }));
+        } else {
+            result += token;
+        }
+        rest = &rest[end..];
+    }
+    result + rest
+}
+
 fn as_json(findings: Vec<Finding>) -> Datum {
-    let one = |Finding { kind, object, row, problem, repair }| json!({ "kind": kind, "object": object, "row": row, "problem": problem, "repair": repair });
+    let one = |Finding { kind, object, row, problem, repair }| json!({ "kind": kind, "object": object, "row": row, "problem": problem, "repair": with_escaped_names(&repair) });
     Datum::text(findings.into_iter().map(one).collect::<Value>().to_string())
 }
 

@@ -7,6 +7,7 @@ use sextant_executor::{
     EnforceConstraints, ExecCx, check_key_visible, check_not_null, enforce_check_constraints, referenced_key,
 };
 use sextant_query::bind::{Binder, ForeignKeyLink, RowConstraints};
+use sextant_query::expr::DomainConstraints;
 use sextant_tables::table::{RowBatch, RowId, TableScan};
 use sextant_tables::txn::{Snapshot, TableLock};
 use sextant_tables::yielding;
@@ -21,6 +22,7 @@ pub(super) struct CheckedTable {
     pub(super) table: Arc<TableInfo>,
     view: Arc<CatalogSnapshot>,
     rules: RowConstraints,
+    has_immutable_domains: bool,
     foreign_keys: Vec<Arc<ForeignKeyLink>>,
 }
 
@@ -77,6 +79,14 @@ pub(super) fn violation<T>(outcome: SqlResult<T>) -> SqlResult<Result<T, SqlErro
     }
 }
 
+/// Whether a value satisfies a domain's constraints regardless of the session and of other tables.
+fn is_immutable(domain: &DomainConstraints) -> bool {
+    let mut nested =
+        domain.element_constraints.iter().chain(domain.field_constraints.iter().map(|(_, field)| field));
+    domain.checks.iter().all(|(_, check)| check.has_immutable_value())
+        && nested.all(|inner| is_immutable(inner))
+}
+
 impl CheckedTable {
     /// Locks a table and the tables it references against DDL, binds its constraints, and takes the snapshot.
     async fn lock(oid: u32, cx: &mut ExecCx<'_>) -> SqlResult<(CheckedTable, Snapshot)> {
@@ -103,7 +113,8 @@ impl CheckedTable {
             let locks: Vec<(u32, TableLock)> = used.map(|oid| (oid, TableLock::AccessShare)).collect();
             drop(binder);
             lock_tables(cx.txn, &locks).await?;
-            let checked = CheckedTable { table, view, rules, foreign_keys };
+            let has_immutable_domains = rules.domain_columns.iter().all(|(_, domain)| is_immutable(domain));
+            let checked = CheckedTable { table, view, rules, has_immutable_domains, foreign_keys };
             if cx.db.is_replica() {
                 return Ok((checked, cx.snapshot.clone()));
             }
@@ -144,12 +155,17 @@ impl CheckedTable {
         let (table, values) = (&self.table, row.values);
         let columns: Vec<usize> = self.rules.domain_columns.iter().map(|(n, _)| *n).collect();
         let mut outcomes = vec![
-            ("not_null_violation", check_not_null(table, values)),
-            ("domain_violation", self.rules.check_domain_constraints(&columns, values, cx).await),
+            ("not_null_violation", true, check_not_null(table, values)),
+            (
+                "domain_violation",
+                self.has_immutable_domains,
+                self.rules.check_domain_constraints(&columns, values, cx).await,
+            ),
         ];
         for check in &self.rules.checks {
             outcomes.push((
                 "check_violation",
+                check.condition.has_immutable_value(),
                 enforce_check_constraints(table, std::slice::from_ref(check), values, cx).await,
             ));
         }
@@ -158,9 +174,9 @@ impl CheckedTable {
                 Ok(Some(key)) => check_key_visible(link, &key, cx.snapshot).await,
                 other => other.map(drop),
             };
-            outcomes.push(("foreign_key_violation", outcome));
+            outcomes.push(("foreign_key_violation", true, outcome));
         }
-        for (kind, outcome) in outcomes {
+        for (kind, is_immutable, outcome) in outcomes {
             if let Err(error) = violation(outcome)? {
                 // The constraint errors are worded for INSERT, so reword them for an existing row.
                 let problem = describe(&error).replacen("new row", "row", 1).replacen(
@@ -168,7 +184,12 @@ impl CheckedTable {
                     "row of",
                     1,
                 );
-                findings.push(self.bad_row(kind, row.id, problem));
+                let mut finding = self.bad_row(kind, row.id, problem);
+                if !is_immutable {
+                    finding.problem += " The constraint is not IMMUTABLE, so the row may have satisfied it when it was written.";
+                    finding.repair.insert_str(0, "-- Only if the row is wrong: ");
+                }
+                findings.push(finding);
             }
         }
         indexes::check(self, row, findings, cx).await

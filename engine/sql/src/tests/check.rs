@@ -260,3 +260,57 @@ async fn a_valid_index_that_a_partition_lacks_is_found_and_built() {
     c.repair(call, &["broken_definition"]).await;
     assert_eq!(c.err("insert into t values (2)").await.sqlstate, "23505");
 }
+
+#[tokio::test]
+async fn a_row_is_not_deleted_for_a_constraint_that_depends_on_the_session() {
+    let mut c = fresh().await;
+    c.run(&[
+        "create domain midnight as timestamptz check (value::time = '00:00')",
+        "create table t (at timestamptz, day date, began midnight, check (at::date = day))",
+        "set timezone = 'Asia/Tokyo'",
+        "insert into t values ('2020-01-01 01:00', '2020-01-01', '2020-01-01')",
+        "set timezone = 'UTC'",
+    ])
+    .await;
+    let findings = c.findings("sextant_check_rows('t', 0, 100)").await;
+    assert_eq!(findings.len(), 2, "{findings:#?}");
+    for finding in findings {
+        assert!(finding["problem"].as_str().unwrap().contains("not IMMUTABLE"), "{finding}");
+        assert!(finding["repair"].as_str().unwrap().starts_with("-- "), "{finding}");
+    }
+}
+
+#[tokio::test]
+async fn a_leftover_entry_of_a_partial_index_changes_no_answer() {
+    let mut c = fresh().await;
+    c.run(&[
+        "create function small(int) returns bool immutable language sql as 'select $1 < 10'",
+        "create table t (a int, b int)",
+        "create unique index on t (b) where small(a)",
+        "insert into t values (1, 1), (5, 5)",
+        "create or replace function small(int) returns bool immutable language sql as 'select $1 < 3'",
+        "insert into t values (2, 5)",
+    ])
+    .await;
+    c.check(&[("select a from t where small(a) and b = 5", "2")]).await;
+    c.repair("sextant_check_rows('t', 0, 100)", &[]).await;
+}
+
+#[tokio::test]
+async fn a_repair_names_a_table_with_control_characters_on_one_line() {
+    let mut c = fresh().await;
+    c.run(&[
+        "create function ok(int) returns bool language sql immutable return true",
+        "create table \"it's \"\"x\"\"\n\\y\" (i int check (ok(i)))",
+        "insert into \"it's \"\"x\"\"\n\\y\" values (1)",
+        "create or replace function ok(int) returns bool language sql immutable return false",
+    ])
+    .await;
+    let call = "pg_class c, sextant_check_rows(c.oid, 0, 100) where relname like 'it''s%'";
+    let findings = c.findings(call).await;
+    assert!(
+        findings[0]["repair"].as_str().unwrap().contains(r#"U&"it's ""x""\000A\005Cy""#),
+        "{findings:#?}"
+    );
+    c.repair(call, &["check_violation"]).await;
+}
