@@ -242,7 +242,7 @@ impl Catalog {
     #[must_use]
     pub fn snapshot_for(&self, txn: Option<&Transaction>) -> Arc<CatalogSnapshot> {
         if let Some(pinned) = self.pinned_on_replica(txn) {
-            return pinned.clone();
+            return pinned;
         }
         match txn.and_then(Transaction::attached::<Overlay>) {
             Some(overlay) => overlay.read(Arc::clone),

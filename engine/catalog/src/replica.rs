@@ -105,7 +105,7 @@ impl Catalog {
             return Ok(false);
         }
         if txn.isolation().uses_transaction_snapshot() && txn.attached::<CatalogAtSnapshot>().is_none() {
-            txn.attach(Box::new(CatalogAtSnapshot(self.state.committed.read().clone())));
+            txn.attach(Box::new(CatalogAtSnapshot::new(self.state.committed.read().clone())));
         }
         txn.begin_statement();
         // The writer may have advanced the sequences since their values were cached.

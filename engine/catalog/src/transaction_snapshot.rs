@@ -2,11 +2,13 @@
 //!
 //! As in PostgreSQL, a writer binds statements with the latest catalog, but a query on `pg_class` or another
 //! system relation sees the definitions as of the transaction's snapshot. `pg_dump` relies on that. A replica
-//! uses those older definitions for binding too.
+//! uses those older definitions for binding too. Privileges never come from the snapshot: once the catalog has changed, the latest
+//! one decides them.
 
 use std::sync::Arc;
 use std::sync::atomic::Ordering;
 
+use parking_lot::Mutex;
 use sextant_redo::Lsn;
 use sextant_tables::txn::{Transaction, TransactionAttachment};
 use sextant_values::SqlResult;
@@ -15,7 +17,32 @@ use crate::snapshot::Overlay;
 use crate::{Catalog, CatalogSnapshot};
 
 /// The committed catalog at the time of a transaction's snapshot.
-pub(crate) struct CatalogAtSnapshot(pub(crate) Arc<CatalogSnapshot>);
+pub(crate) struct CatalogAtSnapshot(Mutex<Pinned>);
+
+struct Pinned {
+    view: Arc<CatalogSnapshot>,
+    /// The version of the committed catalog whose privileges `view` applies.
+    privileges_version: u64,
+}
+
+impl CatalogAtSnapshot {
+    pub(crate) fn new(view: Arc<CatalogSnapshot>) -> CatalogAtSnapshot {
+        CatalogAtSnapshot(Mutex::new(Pinned { privileges_version: view.version, view }))
+    }
+
+    /// Returns the definitions as of the snapshot, with the latest privileges of `catalog`.
+    fn view(&self, catalog: &Catalog) -> Arc<CatalogSnapshot> {
+        let mut pinned = self.0.lock();
+        if pinned.privileges_version != catalog.version(None) {
+            let latest = catalog.view(None);
+            pinned.privileges_version = latest.version;
+            // A past version of the database has no newer definitions, only newer privileges.
+            pinned.view =
+                if latest.is_past() { latest } else { Arc::new(pinned.view.with_privileges_of(latest)) };
+        }
+        pinned.view.clone()
+    }
+}
 
 impl TransactionAttachment for CatalogAtSnapshot {
     fn committed(&mut self, _: Lsn) {}
@@ -41,17 +68,14 @@ impl Catalog {
         // commit LSN is published before the catalog, so the LSN read here is at least as new as `after`.
         let after = self.view(None);
         let is_visible = Some(Lsn(self.state.lsn.load(Ordering::Acquire))) <= txn.current_snapshot_lsn();
-        txn.attach(Box::new(CatalogAtSnapshot(if is_visible { after } else { before })));
+        txn.attach(Box::new(CatalogAtSnapshot::new(if is_visible { after } else { before })));
         Ok(())
     }
 
     /// On a replica, returns the catalog snapshot that is pinned for all statements of the transaction, if
     /// there is one.
-    pub(crate) fn pinned_on_replica<'t>(
-        &self,
-        txn: Option<&'t Transaction>,
-    ) -> Option<&'t Arc<CatalogSnapshot>> {
-        txn.filter(|_| self.is_replica())?.attached::<CatalogAtSnapshot>().map(|kept| &kept.0)
+    pub(crate) fn pinned_on_replica(&self, txn: Option<&Transaction>) -> Option<Arc<CatalogSnapshot>> {
+        txn.filter(|_| self.is_replica())?.attached::<CatalogAtSnapshot>().map(|kept| kept.view(self))
     }
 
     /// Returns the catalog as of the transaction's snapshot, for queries on system relations. Returns `None`
@@ -60,6 +84,6 @@ impl Catalog {
         let has_changes = txn.attached::<Overlay>().is_some_and(|overlay| !overlay.changes.is_empty());
         txn.attached::<CatalogAtSnapshot>()
             .filter(|_| !has_changes && !self.is_replica())
-            .map(|kept| kept.0.clone())
+            .map(|kept| kept.view(self))
     }
 }

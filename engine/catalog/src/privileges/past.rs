@@ -1,9 +1,10 @@
-//! Privileges in a past version of a database (`sextant.as_of`).
+//! Privileges in a past version of a database (`sextant.as_of`), and in the catalog that a transaction's snapshot has pinned.
 //!
 //! A past snapshot keeps its own roles, owners and ACLs for display, but every privilege check consults the present catalog.
 //!
 //! Invariants: an object that no longer exists has no owner and no ACL. A past definition lends its owner's privileges only if it is
-//! still the same today.
+//! still the same today. A pinned snapshot is more lenient, so that a dump survives concurrent DDL: a dropped object keeps its last
+//! privileges, and a replaced one has those of its successor.
 
 use std::sync::Arc;
 use std::sync::atomic::Ordering;
@@ -39,7 +40,22 @@ impl CatalogSnapshot {
     /// Whether this is a past version of the database.
     #[must_use]
     pub fn is_past(&self) -> bool {
+        self.present.is_some() && !self.is_pinned
+    }
+
+    /// Whether a policy comes from the present catalog, and was created or altered after this snapshot.
+    #[must_use]
+    pub fn is_newer_policy(&self, policy: &PolicyInfo) -> bool {
         self.present.is_some()
+            && self.policies.get(&policy.oid).is_none_or(|own| !std::ptr::eq(&**own, policy))
+    }
+
+    /// Returns a pinned snapshot of these definitions whose privileges `latest` decides. No cached plan is valid for it.
+    pub(crate) fn with_privileges_of(&self, latest: Arc<CatalogSnapshot>) -> CatalogSnapshot {
+        let mut view = self.clone();
+        (view.present, view.is_pinned, view.version) = (Some(latest), true, fresh_version());
+        view.stamps.touch(Lookup::Everything);
+        view
     }
 
     /// Returns the snapshot whose roles apply: the present one.
@@ -51,7 +67,19 @@ impl CatalogSnapshot {
     pub(crate) fn authority_for(&self, on: ObjectAddress) -> Option<&CatalogSnapshot> {
         match &self.present {
             None => Some(self),
+            Some(present) if self.is_pinned => Some(if present.has_object(on) { present } else { self }),
             Some(present) => self.is_same_object(present, on).then_some(present),
+        }
+    }
+
+    fn has_object(&self, on: ObjectAddress) -> bool {
+        match on {
+            _ if on.object_key().1 < FIRST_USER_OID => true,
+            ObjectAddress::Relation(oid, _) => self.relation(oid).is_some(),
+            ObjectAddress::Routine(oid) => self.routine(oid).is_some(),
+            ObjectAddress::Schema(oid) => self.namespace_name(oid).is_some(),
+            ObjectAddress::Type(oid) => self.type_info(oid).is_some(),
+            _ => true,
         }
     }
 
@@ -114,8 +142,8 @@ impl CatalogSnapshot {
     #[must_use]
     pub fn view_privilege_role(&self, view: &ViewInfo) -> Option<u32> {
         let on = ObjectAddress::Relation(view.oid, 0);
-        let Some(present) = &self.present else {
-            return (!view.is_security_invoker()).then(|| self.owner_of(on));
+        let Some(present) = self.present.as_ref().filter(|_| !self.is_pinned) else {
+            return (!view.is_security_invoker()).then(|| self.effective_owner(on));
         };
         match self.authority_for(on)?.relation(view.oid)? {
             Relation::View(now) if now.definition == view.definition && now.options == view.options => {

@@ -78,6 +78,8 @@ pub struct CatalogSnapshot {
     pub(crate) ownership: Arc<Ownership>,
     /// The present catalog, if this snapshot is a past version. It decides all privileges.
     pub(crate) present: Option<Arc<CatalogSnapshot>>,
+    /// Whether this snapshot is older than `present` only because a running transaction has pinned it.
+    pub(crate) is_pinned: bool,
     /// The OID of the database that this catalog describes.
     pub(crate) database: u32,
     pub(crate) databases: Arc<Databases>,
