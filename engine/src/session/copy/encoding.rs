@@ -57,6 +57,17 @@ pub(in crate::session) fn utf8(bytes: &[u8]) -> SqlResult<&str> {
     }
 }
 
+/// Returns the character of a byte that the WHATWG standard maps differently from the encoding's own standard: it reads LATIN5 as
+/// Windows-1254, and KOI8-U as KOI8-RU.
+fn corrected(encoding: CopyEncoding, byte: u8) -> Option<char> {
+    match (encoding, byte) {
+        (CopyEncoding::Latin5, 0x80..=0x9f) => Some(char::from(byte)),
+        (CopyEncoding::Koi8U, 0xae) => Some('\u{255d}'),
+        (CopyEncoding::Koi8U, 0xbe) => Some('\u{256c}'),
+        _ => None,
+    }
+}
+
 impl Decoder {
     pub(in crate::session) fn new(encoding: CopyEncoding) -> Decoder {
         let other = Encoding::for_label(encoding.label().as_bytes());
@@ -72,6 +83,12 @@ impl Decoder {
             CopyEncoding::Latin1 => {
                 out.extend(bytes.iter().map(|byte| char::from(*byte)));
                 Ok(())
+            }
+            encoding @ (CopyEncoding::Latin5 | CopyEncoding::Koi8U) => {
+                let mut text = String::new();
+                let taken = self.take_other(bytes, false, &mut text);
+                out.extend(text.chars().zip(bytes).map(|(c, byte)| corrected(encoding, *byte).unwrap_or(c)));
+                taken
             }
             _ => self.take_other(bytes, false, out),
         };
@@ -157,16 +174,39 @@ impl Decoder {
 
 /// Appends `text` converted to `encoding`.
 pub(in crate::session) fn encode(text: &str, encoding: CopyEncoding, out: &mut Vec<u8>) -> SqlResult<()> {
-    let refused = |c: char| {
-        let mut bytes = [0; 4];
-        untranslatable(c.encode_utf8(&mut bytes).as_bytes(), "UTF8", encoding.name())
-    };
-    if encoding == CopyEncoding::Latin1 {
-        for c in text.chars() {
-            out.push(u8::try_from(c).map_err(|_| refused(c))?);
+    match encoding {
+        CopyEncoding::Latin1 => {
+            for c in text.chars() {
+                out.push(u8::try_from(c).map_err(|_| unmappable(c, encoding))?);
+            }
         }
-        return Ok(());
+        CopyEncoding::Latin5 | CopyEncoding::Koi8U => {
+            for c in text.chars() {
+                let own = (0x80..=0xbe)
+                    .filter(|_| !c.is_ascii())
+                    .find(|byte| corrected(encoding, *byte) == Some(c));
+                if let Some(byte) = own {
+                    out.push(byte);
+                    continue;
+                }
+                encode_by_whatwg(c.encode_utf8(&mut [0; 4]), encoding, out)?;
+                if out.pop_if(|byte| corrected(encoding, *byte).is_some()).is_some() {
+                    return Err(unmappable(c, encoding));
+                }
+            }
+        }
+        // The WHATWG standard would turn the yen sign into a backslash.
+        CopyEncoding::EucJp if text.contains('¥') => return Err(unmappable('¥', encoding)),
+        _ => encode_by_whatwg(text, encoding, out)?,
     }
+    Ok(())
+}
+
+fn unmappable(c: char, encoding: CopyEncoding) -> SqlError {
+    untranslatable(c.encode_utf8(&mut [0; 4]).as_bytes(), "UTF8", encoding.name())
+}
+
+fn encode_by_whatwg(text: &str, encoding: CopyEncoding, out: &mut Vec<u8>) -> SqlResult<()> {
     let other = Encoding::for_label(encoding.label().as_bytes()).filter(|_| encoding != CopyEncoding::Utf8);
     let Some(other) = other else {
         out.extend_from_slice(text.as_bytes());
@@ -181,7 +221,7 @@ pub(in crate::session) fn encode(text: &str, encoding: CopyEncoding, out: &mut V
         match result {
             EncoderResult::InputEmpty => return Ok(()),
             EncoderResult::OutputFull => {}
-            EncoderResult::Unmappable(c) => return Err(refused(c)),
+            EncoderResult::Unmappable(c) => return Err(unmappable(c, encoding)),
         }
     }
 }
@@ -233,6 +273,21 @@ mod tests {
                 "character with byte sequence 0xe2 0x82 0xac in encoding \"UTF8\" has no equivalent in encoding \"LATIN1\""
             )
         );
+    }
+
+    #[test]
+    fn latin5_and_koi8u_follow_their_own_standards() {
+        for (encoding, bytes, text, missing) in [
+            (CopyEncoding::Latin5, &b"\x80\x9f\xf0a"[..], "\u{80}\u{9f}ğa", "€"),
+            (CopyEncoding::Koi8U, b"\xae\xbe\xa4a", "╝╬єa", "ў"),
+            (CopyEncoding::EucJp, b"\xa4\xa2", "あ", "¥"),
+        ] {
+            assert_eq!(decoded(encoding, &[bytes]).unwrap(), text);
+            let mut out = Vec::new();
+            encode(text, encoding, &mut out).unwrap();
+            assert_eq!(encode(missing, encoding, &mut out).unwrap_err().sqlstate, "22P05");
+            assert_eq!(out, bytes);
+        }
     }
 
     proptest! {
