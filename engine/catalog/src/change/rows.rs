@@ -214,8 +214,13 @@ pub(crate) fn attribute(table: u32, n: usize, column: &ColumnInfo) -> CatalogRow
 /// Returns the collation OID to store for a type. The default collation is stored as 0, so that it remains the default in a copy
 /// of the database, unless it overrides the collation of the domain that the type is `declared` as.
 fn stored_collation(ty: SqlType, declared: Option<&TypeInfo>) -> Datum {
-    let overrides = declared.is_some_and(|domain| !domain.value_type().collation.is_default());
-    Datum::Oid(if ty.collation.is_default() && !overrides { 0 } else { ty.collation.oid })
+    let domain = declared.filter(|domain| !domain.value_type().collation.is_default());
+    Datum::Oid(match domain {
+        _ if !ty.collation.is_default() => ty.collation.oid,
+        Some(domain) if !domain.is_element_of(ty) => sextant_values::collation::DEFAULT_COLLATION,
+        Some(_) => ty.collation.oid,
+        None => 0,
+    })
 }
 
 /// Returns the TOAST storage strategy (`attstorage`) that PostgreSQL would use for a type.

@@ -245,7 +245,11 @@ impl Binder<'_> {
                 .user_type
                 .as_ref()
                 .is_some_and(|user| user.is_element_of(of.ty) || matches!(typed.expr, Expr::Param(_)));
-        let explicit = typed.explicit.filter(|_| self.db.is_some()).map(|at| (at, typed.ty.collation));
+        // COLLATE takes precedence over the collation of a domain, and a cast to the value's own domain changes nothing.
+        let domain = ValueDomain::declared(of.user_type.as_deref());
+        let is_own_domain = matches!(domain, ValueDomain::Of(_)) && typed.domain == domain;
+        let kept = (self.db.is_some() && (typed.explicit.is_some() || is_own_domain))
+            .then_some((typed.explicit, typed.ty.collation));
         let typed = self.coerce(
             typed,
             of.ty,
@@ -253,11 +257,10 @@ impl Binder<'_> {
         )?;
         let typed = self.fold(typed);
         let mut typed = self.coerce_to_domain(typed, of.user_type.as_deref())?;
-        // COLLATE takes precedence over the collation of a domain.
-        if let Some((at, collation)) = explicit.filter(|_| typed.ty.is_collatable()) {
-            (typed.ty, typed.explicit) = (typed.ty.with_collation(collation), Some(at));
+        if let Some((explicit, collation)) = kept.filter(|_| typed.ty.is_collatable()) {
+            (typed.ty, typed.explicit) = (typed.ty.with_collation(collation), explicit);
         }
-        Ok(typed.with_domain(ValueDomain::declared(of.user_type.as_deref())))
+        Ok(typed.with_domain(domain))
     }
 
     /// Binds SQL value functions that have no parentheses, such as CURRENT_DATE.

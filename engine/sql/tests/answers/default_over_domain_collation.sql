@@ -36,3 +36,31 @@ SELECT attname, attcollation = 100 FROM pg_attribute WHERE attrelid = 'copied'::
 --> own|f
 --> exact|t
 --> recollated|t
+
+CREATE FUNCTION trimmed(text) RETURNS email LANGUAGE sql IMMUTABLE AS 'SELECT trim($1)::answers.email';
+--> CREATE FUNCTION
+
+CREATE VIEW derived AS SELECT own, exact, trimmed(exact::text) AS computed FROM addresses;
+--> CREATE VIEW
+
+CREATE TABLE stored AS TABLE derived;
+--> SELECT 2
+
+CREATE MATERIALIZED VIEW materialized AS TABLE derived;
+--> SELECT 2
+
+CREATE TABLE alike (LIKE derived);
+--> CREATE TABLE
+
+INSERT INTO alike TABLE derived;
+--> INSERT 0 2
+
+SELECT count(DISTINCT own), count(DISTINCT exact), count(DISTINCT computed) FROM stored
+UNION ALL SELECT count(DISTINCT own), count(DISTINCT exact), count(DISTINCT computed) FROM materialized
+UNION ALL SELECT count(DISTINCT own), count(DISTINCT exact), count(DISTINCT computed) FROM alike;
+--> 1|2|2
+--> 1|2|2
+--> 1|2|2
+
+SELECT count(DISTINCT exact::email), count(DISTINCT exact::text::email) FROM addresses;
+--> 2|1
