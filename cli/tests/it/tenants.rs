@@ -9,6 +9,7 @@ use tokio_postgres::{AsyncMessage, Client, NoTls, SimpleQueryMessage};
 
 use crate::branching::sextant;
 use crate::cluster::{Cluster, connect_to};
+use crate::replicas::{any_engine, until};
 
 /// Logs in as `user`. Returns the session and its notices.
 async fn log_in(port: u16, user: &str) -> (Client, UnboundedReceiver<String>) {
@@ -91,6 +92,12 @@ async fn the_privileges_of_today_decide_in_the_past() {
         .await;
     expect(&demoted, &[("TABLE revoked", "42501"), ("SELECT count(*) FROM pg_authid", "42501")]).await;
 
+    // Nor does a transaction's snapshot keep privileges.
+    expect(&admin, &[("ALTER ROLE demoted SUPERUSER", "")]).await;
+    expect(&demoted, &[("BEGIN ISOLATION LEVEL REPEATABLE READ", ""), ("TABLE revoked", "1")]).await;
+    expect(&admin, &[("ALTER ROLE demoted NOSUPERUSER", "")]).await;
+    expect(&demoted, &[("SET ROLE boss", "42501"), ("ROLLBACK", "")]).await;
+
     let mut sessions = Vec::new();
     for (time, expected) in times[1..].iter().zip(["", "", "", "53000"]) {
         sessions.push(log_in(port, "tenant").await.0);
@@ -165,6 +172,64 @@ async fn twenty_greedy_sessions_fail_while_six_others_go_on() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
+async fn a_snapshot_keeps_its_definitions_but_not_its_privileges() {
+    let mut cluster = Cluster::new();
+    cluster.start(&["--replicas", "1"]);
+    let admin = cluster.connect().await;
+    let before = "
+        CREATE ROLE tenant LOGIN IN ROLE pg_read_all_settings; CREATE ROLE team ROLE tenant;
+        CREATE TABLE revoked AS SELECT 1 AS a; CREATE TABLE dropped AS SELECT 2 AS a; CREATE TABLE secured AS SELECT generate_series(3, 4) AS a;
+        CREATE FUNCTION definer() RETURNS int LANGUAGE plpgsql SECURITY DEFINER AS 'BEGIN RETURN (TABLE revoked); END';
+        GRANT SELECT ON revoked, dropped, secured TO tenant";
+    admin.batch_execute(before).await.expect("created");
+    let observer = any_engine(cluster.port() + 1).await;
+    until(&observer, "SELECT count(*) FROM secured", "2").await;
+    let (writer, replica) =
+        (log_in(cluster.port(), "tenant").await.0, log_in(cluster.port() + 1, "tenant").await.0);
+    let hidden = "SELECT count(*) FROM pg_settings WHERE name = 'data_directory'";
+    for session in [&writer, &replica] {
+        expect(session, &[("BEGIN ISOLATION LEVEL REPEATABLE READ", ""), (hidden, "1")]).await;
+    }
+    expect(&replica, &[("TABLE revoked", "1")]).await;
+    let since = "
+        REVOKE ALL ON revoked FROM tenant; REVOKE team, pg_read_all_settings FROM tenant; DROP TABLE dropped;
+        ALTER TABLE secured ENABLE ROW LEVEL SECURITY; CREATE POLICY p ON secured USING (a = 4)";
+    admin.batch_execute(since).await.expect("changed");
+    until(&observer, "SELECT count(*) FROM pg_policy", "1").await;
+    for session in [&writer, &replica] {
+        expect(
+            session,
+            &[(hidden, "0"), ("TABLE secured", "4"), ("SELECT definer()", "1"), ("SAVEPOINT s", "")],
+        )
+        .await;
+        expect(
+            session,
+            &[
+                ("TABLE revoked", "42501"),
+                ("ROLLBACK TO s", ""),
+                ("SET ROLE team", "42501"),
+                ("ROLLBACK TO s", ""),
+            ],
+        )
+        .await;
+    }
+    expect(&replica, &[("TABLE dropped", "2")]).await;
+    cluster.stop();
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn a_reset_of_the_session_returns_to_the_default_role() {
+    let mut cluster = Cluster::started();
+    let roles = "CREATE ROLE low; CREATE ROLE pooled LOGIN SUPERUSER; ALTER ROLE pooled SET role = low";
+    cluster.connect().await.batch_execute(roles).await.expect("created");
+    let session = log_in(cluster.port(), "pooled").await.0;
+    for reset in ["DISCARD ALL", "RESET SESSION AUTHORIZATION"] {
+        expect(&session, &[("SET ROLE NONE", ""), (reset, ""), ("SELECT current_user", "low")]).await;
+    }
+    cluster.stop();
+}
+
+#[tokio::test(flavor = "multi_thread")]
 async fn a_role_has_the_limits_that_an_administrator_gave_it() {
     let mut cluster = Cluster::started();
     let roles = "
@@ -188,6 +253,32 @@ async fn a_role_has_the_limits_that_an_administrator_gave_it() {
         (&sorted(300_000), "300000"),
         (&sorted(3_000_000), "53400"),
         ("CREATE TABLE t AS SELECT repeat('x', 1000) FROM generate_series(1, 50000)", ""),
+    ];
+    expect(&tenant, &cases).await;
+    // Parameters count too: while they are decoded, and while a portal holds them.
+    let mut tenant = tenant;
+    let transaction = tenant.transaction().await.expect("begun");
+    let (length, text) =
+        (transaction.prepare("SELECT length($1::text)").await.expect("prepared"), "x".repeat(1_000_000));
+    let mut portals = Vec::new();
+    while let Ok(portal) = transaction.bind(&length, &[&text]).await {
+        portals.push(portal);
+        assert!(portals.len() < 50, "portals are not counted");
+    }
+    assert!(portals.len() > 2, "{}", portals.len());
+    drop(portals);
+    transaction.rollback().await.expect("rolled back");
+    let refused =
+        tenant.query("SELECT cardinality($1::text[])", &[&vec![""; 2_000_000]]).await.expect_err("too large");
+    assert_eq!(refused.code().map(|code| code.code()), Some("53200"));
+    let path = format!("$[{}1]", "1,".repeat(1_000_000));
+    let cases = [
+        ("PREPARE path(jsonpath) AS SELECT $1 IS NULL", ""),
+        (&format!("EXECUTE path('{path}')"), "53200"),
+        (
+            "DO $$ DECLARE t text := '$[' || repeat('1,', 1000000) || '1]'; p jsonpath; BEGIN SELECT t INTO p; END $$",
+            "53200",
+        ),
     ];
     expect(&tenant, &cases).await;
     let mut prepared = 0;

@@ -15,6 +15,7 @@ use sextant_query::bind::{Binder, ForeignKeyGraph, RowConstraints, Scope, resolv
 use sextant_query::expr::{EvalCx, Expr};
 use sextant_query::statement::CopyFilter;
 use sextant_query::{Column, CopySpec, OpenDatabase, SessionContext};
+use sextant_resources::interruptible;
 use sextant_tables::txn::{TableLock, Transaction};
 use sextant_values::{
     Datum, FormatContext, SqlError, SqlResult, SqlType, UserTypes, decode_binary, decode_text, sqlstate,
@@ -306,15 +307,15 @@ impl CopyIn {
 
     /// Decodes a text-format value. Only if that fails is the whole catalog consulted, which types such as `regclass` need.
     fn decode_field(&self, text: &str, ty: SqlType) -> SqlResult<Datum> {
-        match decode_text(text, ty, &self.formatting()) {
+        interruptible(|| match decode_text(text, ty, &self.formatting()) {
             Err(_) => decode_text(text, ty, &self.ctx.formatting(&self.ctx.name_resolver())),
             decoded => decoded,
-        }
+        })?
     }
 
     /// Decodes a binary-format value of one of [`CopyIn::columns`].
     pub fn decode_binary(&self, bytes: &[u8], column: &Column) -> SqlResult<Datum> {
-        decode_binary(bytes, column.ty, &self.formatting())
+        interruptible(|| decode_binary(bytes, column.ty, &self.formatting()))?
     }
 
     fn formatting(&self) -> FormatContext<'_> {
@@ -324,7 +325,7 @@ impl CopyIn {
     /// Decodes the current row's binary-format value for the `n`th of [`CopyIn::columns`].
     pub fn decode_binary_column(&mut self, bytes: &[u8], n: usize) -> SqlResult<Datum> {
         self.error_location = CopyErrorLocation::Column(n);
-        decode_binary(bytes, self.columns[n].ty, &self.formatting())
+        self.decode_binary(bytes, &self.columns[n])
     }
 
     /// Adds a row of already decoded values (binary format).

@@ -224,7 +224,10 @@ impl Authenticator {
             let message = format!("certificate authentication failed for user \"{}\"", claim.user);
             return Err(refused(LoginFailure::Certificate, message));
         }
-        if !login.is_role && !is_open {
+        // The client may have paused during the exchange, while its role was altered or dropped.
+        let proved_role = login.is_role.then_some(login.role);
+        let login = sextant_sql::lookup_login(database, claim.user, claim.database)?;
+        if !is_open && (!login.is_role || proved_role != Some(login.role)) {
             return Err(refused(LoginFailure::NoRole, format!("role \"{}\" does not exist", claim.user)));
         }
         login.check_can_login().map_err(|error| Stop::Refused(LoginFailure::NoLogin, error))?;

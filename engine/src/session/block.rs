@@ -357,7 +357,15 @@ impl Session {
                     Some(txn) => self.commit_below(txn, wire).await,
                     None => Ok(()),
                 };
-                committed.map(|()| self.mailbox.committed(outgoing))
+                match committed {
+                    Ok(()) => self.mailbox.committed(outgoing),
+                    Err(ref error) if error.sqlstate == super::codes::TRANSACTION_RESOLUTION_UNKNOWN => {
+                        let store = self.db.txns.pool().store().clone();
+                        self.mailbox.deliver_when_durable(outgoing, store, self.guard.unresolved_commit());
+                    }
+                    Err(_) => {}
+                }
+                committed
             }
             (Err(error), txn) => {
                 txn.into_iter().for_each(Transaction::rollback);
@@ -370,6 +378,8 @@ impl Session {
 
     /// Runs the deferred constraint checks and triggers.
     async fn run_deferred(&mut self, wire: &Wire) -> SqlResult<()> {
+        self.refresh();
+        self.publish_transaction_settings();
         let Some(mut txn) = self.block.txn.take() else { return Ok(()) };
         let settled = {
             let asked = pin!(sextant_sql::run_pre_commit(&self.db, &self.context, &mut txn));

@@ -13,6 +13,7 @@ use sextant_redo::Lsn;
 use sextant_sql::NotifyChannels;
 use sextant_values::{SqlError, SqlResult, sqlstate};
 use sextant_volume::BoxFuture;
+use sextant_volume::LogStore;
 use tokio::sync::{Notify, OwnedMutexGuard};
 
 /// The maximum total size of the queued notifications of all sessions, in bytes.
@@ -159,6 +160,23 @@ impl Mailbox {
         if let Some(outgoing) = outgoing {
             self.hub.deliver(self.database, &outgoing.all);
         }
+    }
+
+    /// Delivers the notifications of a transaction whose commit is no longer awaited, if that commit becomes durable.
+    pub(super) fn deliver_when_durable(
+        &self,
+        outgoing: Option<Outgoing>,
+        store: Arc<dyn LogStore>,
+        commit: Lsn,
+    ) {
+        let (Some(outgoing), hub, database) = (outgoing, self.hub.clone(), self.database) else { return };
+        tokio::spawn(async move {
+            if store.durable(commit).await.is_ok() {
+                hub.deliver(database, &outgoing.all);
+            }
+            // This releases the lock that orders notifying commits.
+            drop(outgoing);
+        });
     }
 
     /// Removes and returns the notifications received so far, in order.

@@ -45,7 +45,14 @@ impl Session {
     /// Whether statements have to wait before they are planned.
     pub(super) fn waits_for_commits(&self) -> bool {
         let Consistency { after, is_global } = self.derived.consistency;
-        is_global && self.db.is_replica() || after > self.db.txns.pool().store().vdl()
+        is_global && self.db.is_replica()
+            || after.max(self.unresolved_commit()) > self.db.txns.pool().store().vdl()
+    }
+
+    /// Returns the LSN of a commit that ended with 08007. The session's next statement waits for it, so that the client can check
+    /// the outcome.
+    fn unresolved_commit(&self) -> Lsn {
+        if self.db.is_replica() { Lsn(0) } else { self.guard.unresolved_commit() }
     }
 
     /// Waits until the required commits are visible, if a statement of this kind reads data.
@@ -67,10 +74,13 @@ impl Session {
             after = after.max(self.guard.run(wire, newest).await?);
         }
         let store = self.db.txns.pool().store();
+        let failed = |error: sextant_volume::VolumeError| {
+            SqlError::from(sextant_tables::txn::TxnError::Storage(error.into()))
+        };
         let visible = pin!(async {
+            store.durable(self.unresolved_commit()).await.map_err(failed)?;
             match tokio::time::timeout_at(ends, store.durable(after)).await {
-                Ok(visible) => visible
-                    .map_err(|error| SqlError::from(sextant_tables::txn::TxnError::Storage(error.into()))),
+                Ok(visible) => visible.map_err(failed),
                 Err(_) => Err(too_late(after, store.vdl())),
             }
         });

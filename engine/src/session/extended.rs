@@ -75,7 +75,7 @@ impl Session {
             _ => Box::pin(self.parse_anew(text, declared, wire)).await?,
         };
         if !name.is_empty() {
-            sextant_resources::check_memory(0).map_err(SqlError::from)?;
+            sextant_resources::check_memory(name.len()).map_err(SqlError::from)?;
         }
         self.statements.list(name, text, &statement, false);
         self.statements.put(name, statement);
@@ -111,8 +111,7 @@ impl Session {
         self.portals.check_free(bind.portal)?;
         self.await_commits(statement.kind(), wire).await?;
         let statement = self.replan_if_stale(bind.statement, statement).await?;
-        let path = &self.context.session().search_path;
-        let parameters = parameters(bind, &statement, &self.derived, path, self.began())?;
+        let parameters = self.decode_parameters(bind, &statement)?;
         let columns = match &statement.plan {
             Some(plan) => plan.columns.len(),
             None => self.columns_of(&statement).map_or(0, |columns| columns.len()),
@@ -121,11 +120,21 @@ impl Session {
         let mut portal = Portal::new(&statement, parameters, formats);
         portal.serial = self.block.serial;
         if !bind.portal.is_empty() {
+            sextant_resources::check_memory(bind.portal.len()).map_err(SqlError::from)?;
             Box::pin(self.open_portal(&mut portal, wire)).await?;
         }
         self.portals.put(bind.portal, portal);
         backend::bind_complete(&mut wire.out);
         Ok(())
+    }
+
+    /// Decodes the parameter values of a Bind message, within the session's limits on time and memory.
+    pub(super) fn decode_parameters(&self, bind: &Bind<'_>, statement: &Statement) -> SqlResult<Vec<Datum>> {
+        let view = statement.with_parameters().map(|plan| plan.catalog_snapshot());
+        let names = NameResolver::new(view.as_deref(), &self.context.session().search_path)
+            .for_role(self.context.role());
+        let formatting = FormatContext { styles: &self.derived.styles, catalog: &names, began: self.began() };
+        sextant_resources::interruptible(|| parameters(bind, statement, &self.derived, &formatting))?
     }
 
     /// Returns the statement, replanned if the catalog or the settings have changed. The result columns must stay the same,
@@ -214,18 +223,13 @@ impl Session {
     }
 }
 
-/// Decodes the parameter values of a Bind message.
-pub(super) fn parameters(
+fn parameters(
     bind: &Bind<'_>,
     statement: &Statement,
     derived: &DerivedSettings,
-    path: &[String],
-    began: Option<i64>,
+    formatting: &FormatContext<'_>,
 ) -> SqlResult<Vec<Datum>> {
     let types = statement.parameters();
-    let view = statement.with_parameters().map(|plan| plan.catalog_snapshot());
-    let names = NameResolver::new(view.as_deref(), path);
-    let formatting = FormatContext { styles: &derived.styles, catalog: &names, began };
     if bind.parameters.len() != types.len() {
         let (got, name, needed) = (bind.parameters.len(), bind.statement, types.len());
         return Err(SqlError::new(
@@ -244,8 +248,8 @@ pub(super) fn parameters(
                 let is_binary = formats.binary(n);
                 let bytes = decode_value(bytes, is_binary, *ty, derived.encoding)?;
                 match is_binary {
-                    true => decode_binary(&bytes, *ty, &formatting)?,
-                    false => decode_text(utf8(&bytes)?, *ty, &formatting)?,
+                    true => decode_binary(&bytes, *ty, formatting)?,
+                    false => decode_text(utf8(&bytes)?, *ty, formatting)?,
                 }
             }
         });

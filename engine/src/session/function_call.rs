@@ -7,7 +7,6 @@ use sextant_sql::catalog::NameResolver;
 use sextant_values::{Datum, FormatContext, SqlError, SqlType};
 
 use super::encoding::{put_value, try_message};
-use super::extended::parameters;
 use super::{Failure, Session, codes};
 use crate::wire::Wire;
 use crate::wire::frontend::{Bind, FunctionCall};
@@ -56,8 +55,7 @@ impl Session {
             parameters: call.arguments,
             result_formats: call.formats,
         };
-        let path = &self.context.session().search_path;
-        let values = parameters(&bind, &statement, &self.derived, path, self.began())?;
+        let values = self.decode_parameters(&bind, &statement)?;
         let plan = statement.plan.as_ref().map(Arc::clone);
         let plan = plan.ok_or_else(|| SqlError::internal("the function call has no plan"))?;
         let mut running = self.start(&plan, &StatementKind::Query, values)?;

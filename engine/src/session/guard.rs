@@ -11,6 +11,7 @@
 use std::future::{Future, poll_fn};
 use std::pin::{Pin, pin};
 use std::sync::Arc;
+use std::sync::atomic::{AtomicU64, Ordering::Relaxed};
 use std::task::{Context, Poll, ready};
 use std::time::Duration;
 
@@ -88,6 +89,8 @@ pub(super) struct Guard {
     deadline: Option<Instant>,
     /// The interval for checking that the client is still connected during a long statement.
     client_check: Option<Duration>,
+    /// The LSN of the last commit whose outcome was reported as unknown, or 0.
+    unresolved_commit: AtomicU64,
 }
 
 impl Guard {
@@ -100,6 +103,7 @@ impl Guard {
             store,
             deadline: None,
             client_check: None,
+            unresolved_commit: AtomicU64::new(0),
         }
     }
 
@@ -109,6 +113,20 @@ impl Guard {
 
     pub(super) fn account(&self) -> &Arc<Account> {
         &self.account
+    }
+
+    /// Returns the LSN of the last commit whose outcome was reported as unknown. It takes effect if it becomes durable.
+    pub(super) fn unresolved_commit(&self) -> Lsn {
+        Lsn(self.unresolved_commit.load(Relaxed))
+    }
+
+    fn unknown_outcome(&self, commit: Lsn, why: &SqlError) -> SqlError {
+        self.unresolved_commit.store(commit.0, Relaxed);
+        SqlError::new(
+            codes::TRANSACTION_RESOLUTION_UNKNOWN,
+            format!("{} while a commit was being written to storage: its outcome is unknown", why.message),
+        )
+        .hint("The transaction may have been committed. Check whether it was before retrying it.")
     }
 
     /// Discards a cancel request that arrived before the current message.
@@ -234,7 +252,7 @@ impl Guard {
         loop {
             let durable = tokio::time::timeout_at(limit, self.store.durable(commit)).await;
             if !matches!(durable, Ok(Ok(_))) {
-                return Err(unknown_outcome(&error));
+                return Err(self.unknown_outcome(commit, &error));
             }
             if after == AfterCommit::Stop {
                 return Err(error);
@@ -245,7 +263,9 @@ impl Guard {
             match poll_fn(|cx| Poll::Ready(poll_with_commit_lsn(work.as_mut(), cx))).await {
                 (Poll::Ready(result), _) => return result,
                 (Poll::Pending, None) => return Err(error),
-                (Poll::Pending, Some(_)) if Instant::now() > limit => return Err(unknown_outcome(&error)),
+                (Poll::Pending, Some(next)) if Instant::now() > limit => {
+                    return Err(self.unknown_outcome(next, &error));
+                }
                 (Poll::Pending, Some(next)) => commit = next,
             }
         }
@@ -294,12 +314,4 @@ async fn until(time: Option<Instant>) {
 
 fn timed_out() -> SqlError {
     SqlError::new(sqlstate::QUERY_CANCELED, "canceling statement due to statement timeout")
-}
-
-fn unknown_outcome(why: &SqlError) -> SqlError {
-    SqlError::new(
-        codes::TRANSACTION_RESOLUTION_UNKNOWN,
-        format!("{} while a commit was being written to storage: its outcome is unknown", why.message),
-    )
-    .hint("The transaction may have been committed. Check whether it was before retrying it.")
 }

@@ -147,6 +147,12 @@ impl Session {
         let mut cursors = self.portals.cursors();
         cursors.extend(self.block.txn.iter().flat_map(sextant_sql::routine_cursors));
         self.context.set_cursors(cursors);
+        self.publish_transaction_settings();
+        Ok(())
+    }
+
+    /// Applies the current read-only mode and lock timeout to the work that the transaction does next.
+    pub(super) fn publish_transaction_settings(&mut self) {
         let read_only = self.read_only();
         if self.context.session().read_only != read_only {
             // Publish the read-only flag in the context, where statements inside functions check it.
@@ -155,7 +161,6 @@ impl Session {
         if let Some(txn) = self.block.txn.as_mut() {
             txn.set_lock_timeout(self.derived.lock_timeout);
         }
-        Ok(())
     }
 
     /// Begins a transaction before planning, to hold the locks that planning takes.
@@ -294,7 +299,10 @@ impl Session {
         let plan = portal.plan.clone().ok_or_else(no_transaction)?;
         let mut running = match std::mem::replace(&mut portal.progress, Progress::Done) {
             Progress::Ready(parameters) => Box::new(self.start(&plan, portal.kind(), parameters)?),
-            Progress::Running(running) => running,
+            Progress::Running(mut running) => {
+                running.execution.continue_as(&self.context);
+                running
+            }
             Progress::Cursor(_) => {
                 return Err(SqlError::internal("cannot run a cursor as a statement").into());
             }

@@ -195,6 +195,7 @@ impl Session {
             self.warn_no_block("SET CONSTRAINTS", wire);
         }
         self.ensure_transaction()?;
+        self.publish_transaction_settings();
         let Some(txn) = self.block.txn.as_mut() else { return Ok("SET CONSTRAINTS".into()) };
         let work = pin!(sextant_sql::set_constraints(&self.db, &self.context, txn, settings));
         self.guard.run(wire, work).await?;
@@ -400,10 +401,11 @@ impl Session {
                 // An untyped literal arrives as text, and is read with the input function.
                 let has_cast = !from.is_string()
                     && cast::context(from, *to).is_some_and(|needed| needed <= cast::Context::Assignment);
-                *value = match has_cast {
-                    true => cast::cast(value, from, *to, false, &formatting)?,
-                    false => decode_text(&to_text(value, from, &formatting), *to, &formatting)?,
-                };
+                *value = sextant_resources::interruptible(|| match has_cast {
+                    true => cast::cast(value, from, *to, false, &formatting),
+                    false => decode_text(&to_text(value, from, &formatting), *to, &formatting),
+                })
+                .map_err(SqlError::from)??;
             }
         }
         Ok(values)

@@ -103,3 +103,34 @@ async fn a_commit_that_stays_in_flight_is_answered_as_unknown_before_the_session
         assert_eq!(rows(&boss).await, 2);
     }
 }
+
+#[tokio::test(flavor = "multi_thread")]
+async fn after_an_unknown_outcome_the_session_sees_the_commit_and_listeners_hear_of_it() {
+    let (front, boss, mut victim, pid) = stage().await;
+    boss.batch_execute("insert into t values (0)").await.unwrap();
+    let (mut listener, _) = session(&front).await;
+    listener.ask(&query("listen changes")).await;
+    front.store.hold_vdl(true);
+    victim.send(&query("insert into t values (1); notify changes")).await;
+    logged(&boss).await;
+    signal(&boss, "cancel", pid).await;
+    assert!(told(&victim.until_ready().await).ends_with("08007 Z"));
+    victim.send(&query("select from t")).await;
+    tokio::time::sleep(MOMENT).await;
+    front.store.hold_vdl(false);
+    assert_eq!(told(&victim.until_ready().await), "T D D C Z");
+    assert_eq!(in_time(listener.next()).await.map(|message| message.tag), Some('A'));
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn deferred_checks_wait_no_longer_than_the_latest_lock_timeout() {
+    let (_front, boss, mut victim, _) = stage().await;
+    let tables = "create table p (id int primary key); insert into p values (1); create table f (id int references p initially deferred)";
+    boss.batch_execute(tables).await.unwrap();
+    boss.batch_execute("begin; delete from p").await.unwrap();
+    for last in ["commit", "set constraints all immediate"] {
+        victim.ask(&query("begin; insert into f values (1); set lock_timeout = 50")).await;
+        assert_eq!(told(&in_time(victim.ask(&query(last))).await.1), "55P03 Z", "{last}");
+        victim.ask(&query("rollback")).await;
+    }
+}

@@ -204,3 +204,17 @@ async fn what_a_function_leaves_open_is_read_on() {
             .concat();
     assert_eq!(raw.ask(&whole).await.0, "1tT2DDDDDDDDCZ");
 }
+
+#[tokio::test]
+async fn a_portal_runs_its_functions_as_the_role_that_executes_it() {
+    let mut raw = started().await;
+    let function =
+        "create function f() returns bigint language plpgsql as 'begin return (select count(*) from t); end'";
+    for statement in ["create role reader", function, "begin"] {
+        raw.ask(&query(statement)).await;
+    }
+    assert_eq!(raw.ask(&[parse("", "select f()"), bind("p", "", &[]), sync()].concat()).await.0, "12Z");
+    raw.ask(&query("set session authorization reader")).await;
+    let (tags, messages) = raw.ask(&[execute("p", 0), sync()].concat()).await;
+    assert_eq!((tags.as_str(), messages[0].field('C').as_deref()), ("EZ", Some("42501")));
+}

@@ -107,12 +107,15 @@ async fn a_cancellation_ends_a_statement_wherever_it_is() {
 #[tokio::test(flavor = "multi_thread")]
 async fn a_commit_that_waits_for_a_quorum_is_never_called_done_when_it_is_stopped() {
     let front = filled().await;
-    let client = front.connect().await;
-    client.batch_execute("set statement_timeout = '100ms'").await.unwrap();
+    let (autocommit, block, client) = (front.connect().await, front.connect().await, front.connect().await);
+    for timed in [&autocommit, &block] {
+        timed.batch_execute("set statement_timeout = '100ms'").await.unwrap();
+    }
     front.store.hold_vdl(true);
-    assert_eq!(code(&client, "insert into t values (-1)").await, "08007");
-    assert_eq!(code(&client, "begin; insert into t values (-2); commit").await, "08007");
-    client.batch_execute("set statement_timeout = 0").await.unwrap();
+    assert_eq!(code(&autocommit, "insert into t values (-1)").await, "08007");
+    assert_eq!(code(&block, "begin; insert into t values (-2); commit").await, "08007");
+    // A retry first waits for the pending commit, so it times out before it has done anything.
+    assert_eq!(code(&autocommit, "insert into t values (-1)").await, "57014");
     let token = client.cancel_token();
     let cancel = async {
         tokio::time::sleep(Duration::from_millis(50)).await;

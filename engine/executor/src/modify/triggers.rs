@@ -363,6 +363,16 @@ impl AfterRowEvent {
         {
             return Ok(());
         }
-        call(&self.triggers, one, self.event, rows, None, cx).await.map(drop)
+        // The function may have been replaced since the event was queued.
+        let current = view
+            .routine(one.info.routine)
+            .filter(|_| matches!(one.action, TriggerAction::Call(_)))
+            .map(|routine| BoundTrigger {
+                info: one.info.clone(),
+                action: TriggerAction::Call(routine.clone()),
+                condition: None,
+                update_of_columns: Vec::new(),
+            });
+        call(&self.triggers, current.as_ref().unwrap_or(one), self.event, rows, None, cx).await.map(drop)
     }
 }

@@ -248,10 +248,10 @@ impl PreparedStatements {
         self.0.lock().clear();
     }
 
-    /// Returns the number of statements and the total length of their texts.
+    /// Returns the number of statements and the total length of their names and texts.
     pub fn count_and_bytes(&self) -> (usize, usize) {
         let all = self.0.lock();
-        (all.len(), all.values().map(|info| info.statement.len()).sum())
+        (all.len(), all.iter().map(|(name, info)| name.len() + info.statement.len()).sum())
     }
 
     pub fn all(&self) -> Vec<(Box<str>, PreparedInfo)> {

@@ -46,14 +46,13 @@ pub(super) fn coerce_value(
     let names = ctx.name_resolver();
     let formatting = ctx.formatting(&names);
     let by_assignment = cast::context(from, to).is_some_and(|needed| needed <= Context::Assignment);
-    if by_assignment && !is_same {
-        return cast::cast(&value, from, to, false, &formatting);
-    }
-    if is_same {
-        return coerce_length(value, to, false);
-    }
-    let text = to_text(&value, from, &formatting);
-    coerce_length(decode_text(&text, to, &formatting)?, to, false)
+    sextant_resources::interruptible(|| match (is_same, by_assignment) {
+        (true, _) => coerce_length(value, to, false),
+        (false, true) => cast::cast(&value, from, to, false, &formatting),
+        (false, false) => {
+            coerce_length(decode_text(&to_text(&value, from, &formatting), to, &formatting)?, to, false)
+        }
+    })?
 }
 
 /// Whether two session states are the same. They are compared by value as well as by pointer, because a routine with its own

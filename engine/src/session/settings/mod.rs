@@ -172,14 +172,17 @@ impl Settings {
         }
     }
 
-    /// Updates `is_superuser` after a change of user. Changing `session_authorization` also resets `role`.
-    fn follow_identity(&mut self, changed: &Key, local: bool) {
+    /// Updates `is_superuser` after a change of user. Setting `session_authorization` clears `role`, and resetting it resets `role`.
+    fn follow_identity(&mut self, changed: &Key, is_reset: bool, local: bool) {
         let follows = |name: &str| table::find(name).map(Key::Known);
         let Some(setting) = changed.setting() else { return };
         match setting.name {
             "session_authorization" => {
-                if let Some(role) = follows("role").filter(|role| self.value(role) != "none") {
-                    self.change(&role, Cow::Borrowed("none"), local);
+                if let Some(role) = follows("role") {
+                    let value = if is_reset { self.value_at_start(&role) } else { Cow::Borrowed("none") };
+                    if self.value(&role) != value {
+                        self.change(&role, value, local);
+                    }
                 }
             }
             "role" => {}
@@ -255,12 +258,12 @@ impl Settings {
     pub fn set(&mut self, name: &str, value: Option<&str>, local: bool) -> SqlResult<()> {
         let key = key(name)?;
         key.setting().map_or(Ok(()), |setting| check_context(setting, name, false))?;
-        let value = match value {
+        let new = match value {
             Some(value) => self.spelled(&key, name, value)?,
             None => self.value_at_start(&key),
         };
-        self.change(&key, value, local);
-        self.follow_identity(&key, local);
+        self.change(&key, new, local);
+        self.follow_identity(&key, value.is_none(), local);
         Ok(())
     }
 
