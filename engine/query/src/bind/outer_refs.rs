@@ -257,6 +257,11 @@ impl Binder<'_> {
         for level in (0..self.around.len()).rev().filter(|n| !self.around[*n].hidden).collect::<Vec<_>>() {
             all_columns(&self.around[level].scope, Some(table), &mut found);
             if !found.is_empty() {
+                for output in &found {
+                    if let Expr::Column(n) = output.typed.expr {
+                        self.note_column(&self.around[level].scope.columns[n]);
+                    }
+                }
                 let passed = |output: Output| {
                     let typed =
                         TypedExpr { expr: self.outer_reference(level, output.typed.expr), ..output.typed };
