@@ -126,3 +126,29 @@ async fn a_parallel_scan_on_a_replica_sees_rows_added_after_the_first_one() {
     assert_eq!(text(&replica, "select count(*) from t").await, "2600");
     cluster.stop();
 }
+
+#[tokio::test(flavor = "multi_thread")]
+async fn a_table_that_is_rewritten_after_a_snapshot_never_looks_empty() {
+    let mut cluster = Cluster::new();
+    cluster.start(&["--replicas", "1"]);
+    let writer = cluster.connect().await;
+    run(&writer, "create table t as select generate_series(1, 2) a").await;
+    run(&writer, "create function counted() returns bigint language plpgsql stable as 'begin return (select count(*) from t); end'").await;
+    let port = cluster.port() + 1;
+    let (leader, worker, cursor, observer) =
+        (any_engine(port).await, any_engine(port).await, any_engine(port).await, any_engine(port).await);
+    until(&observer, "select counted()", "2").await;
+    run(&leader, "begin isolation level repeatable read").await;
+    let snapshot = text(&leader, "select pg_export_snapshot()").await;
+    run(&cursor, "begin; declare c cursor for select counted()").await;
+    run(&writer, "alter table t alter a type bigint").await;
+    until(&observer, "select pg_typeof(a) from t", "bigint").await;
+    // This is what the workers of a parallel pg_dump do.
+    run(&worker, &format!("begin isolation level repeatable read; set transaction snapshot '{snapshot}'"))
+        .await;
+    assert_eq!(text(&worker, "select count(*) || ' ' || pg_typeof(min(a)) from t").await, "2 integer");
+    assert_eq!(text(&cursor, "fetch c").await, "40001");
+    assert_eq!(text(&leader, "select count(*) from t").await, "2");
+    assert_eq!(text(&observer, "select counted()").await, "2");
+    cluster.stop();
+}

@@ -172,15 +172,18 @@ async fn twenty_greedy_sessions_fail_while_six_others_go_on() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn a_snapshot_keeps_its_definitions_but_not_its_privileges() {
+async fn a_snapshot_allows_only_what_was_allowed_then_and_still_is() {
     let mut cluster = Cluster::new();
     cluster.start(&["--replicas", "1"]);
     let admin = cluster.connect().await;
     let before = "
         CREATE ROLE tenant LOGIN IN ROLE pg_read_all_settings; CREATE ROLE team ROLE tenant;
         CREATE TABLE revoked AS SELECT 1 AS a; CREATE TABLE dropped AS SELECT 2 AS a; CREATE TABLE secured AS SELECT generate_series(3, 4) AS a;
+        CREATE TABLE kept AS TABLE secured; ALTER TABLE kept ENABLE ROW LEVEL SECURITY; CREATE POLICY p ON kept USING (a = 3);
+        CREATE VIEW narrowed AS TABLE revoked; CREATE VIEW given AS TABLE kept; ALTER VIEW given OWNER TO team;
         CREATE FUNCTION definer() RETURNS int LANGUAGE plpgsql SECURITY DEFINER AS 'BEGIN RETURN (TABLE revoked); END';
-        GRANT SELECT ON revoked, dropped, secured TO tenant";
+        CREATE FUNCTION taken() RETURNS name LANGUAGE sql SECURITY DEFINER AS 'SELECT current_user'; ALTER FUNCTION taken OWNER TO tenant;
+        GRANT SELECT ON revoked, dropped, secured, kept, given TO tenant; GRANT SELECT ON kept TO team";
     admin.batch_execute(before).await.expect("created");
     let observer = any_engine(cluster.port() + 1).await;
     until(&observer, "SELECT count(*) FROM secured", "2").await;
@@ -188,32 +191,29 @@ async fn a_snapshot_keeps_its_definitions_but_not_its_privileges() {
         (log_in(cluster.port(), "tenant").await.0, log_in(cluster.port() + 1, "tenant").await.0);
     let hidden = "SELECT count(*) FROM pg_settings WHERE name = 'data_directory'";
     for session in [&writer, &replica] {
-        expect(session, &[("BEGIN ISOLATION LEVEL REPEATABLE READ", ""), (hidden, "1")]).await;
+        expect(session, &[("BEGIN ISOLATION LEVEL REPEATABLE READ", ""), (hidden, "1"), ("SAVEPOINT s", "")])
+            .await;
     }
     expect(&replica, &[("TABLE revoked", "1")]).await;
     let since = "
-        REVOKE ALL ON revoked FROM tenant; REVOKE team, pg_read_all_settings FROM tenant; DROP TABLE dropped;
+        REVOKE ALL ON revoked, dropped FROM tenant; REVOKE team, pg_read_all_settings FROM tenant; DROP TABLE dropped;
+        CREATE OR REPLACE VIEW narrowed AS SELECT a FROM revoked WHERE false; GRANT SELECT ON narrowed TO tenant;
+        ALTER VIEW given OWNER TO postgres; ALTER FUNCTION taken OWNER TO postgres; ANALYZE kept; CREATE INDEX ON kept (a);
         ALTER TABLE secured ENABLE ROW LEVEL SECURITY; CREATE POLICY p ON secured USING (a = 4)";
     admin.batch_execute(since).await.expect("changed");
-    until(&observer, "SELECT count(*) FROM pg_policy", "1").await;
+    until(&observer, "SELECT count(*) FROM pg_policy", "2").await;
     for session in [&writer, &replica] {
-        expect(
-            session,
-            &[(hidden, "0"), ("TABLE secured", "4"), ("SELECT definer()", "1"), ("SAVEPOINT s", "")],
-        )
-        .await;
-        expect(
-            session,
-            &[
-                ("TABLE revoked", "42501"),
-                ("ROLLBACK TO s", ""),
-                ("SET ROLE team", "42501"),
-                ("ROLLBACK TO s", ""),
-            ],
-        )
-        .await;
+        expect(session, &[(hidden, "0"), ("TABLE kept", "3"), ("SELECT definer()", "1")]).await;
+        expect(session, &[("SELECT pg_get_viewdef('narrowed') LIKE '%WHERE%'", "f")]).await;
+        for refused in ["TABLE revoked", "SET ROLE team"] {
+            expect(session, &[(refused, "42501"), ("ROLLBACK TO s", "")]).await;
+        }
     }
-    expect(&replica, &[("TABLE dropped", "2")]).await;
+    expect(&writer, &[("TABLE secured", "4")]).await;
+    expect(&replica, &[("TABLE given", "3"), ("SELECT taken()", "tenant")]).await;
+    for refused in ["TABLE dropped", "TABLE narrowed", "TABLE secured"] {
+        expect(&replica, &[(refused, "42501"), ("ROLLBACK TO s", "")]).await;
+    }
     cluster.stop();
 }
 
@@ -273,6 +273,7 @@ async fn a_role_has_the_limits_that_an_administrator_gave_it() {
     assert_eq!(refused.code().map(|code| code.code()), Some("53200"));
     let path = format!("$[{}1]", "1,".repeat(1_000_000));
     let cases = [
+        (&format!("CREATE TABLE paths (p jsonpath DEFAULT '{path}')")[..], "53200"),
         ("PREPARE path(jsonpath) AS SELECT $1 IS NULL", ""),
         (&format!("EXECUTE path('{path}')"), "53200"),
         (

@@ -146,6 +146,11 @@ struct State {
     lsn: AtomicU64,
     committed: RwLock<Arc<CatalogSnapshot>>,
     recent: Mutex<RecentCommits>,
+    /// The catalogs that match the exported snapshots, by identifier.
+    exported: Mutex<std::collections::HashMap<String, std::sync::Weak<CatalogSnapshot>>>,
+    /// On a replica, the tables that were rewritten or truncated since it started: the root of each one's new storage, and the LSN
+    /// from which that has rows.
+    rewrites: Mutex<std::collections::HashMap<u32, (sextant_redo::PageId, Lsn)>>,
 }
 
 /// The source of catalog versions. They are unique across all databases of the process, so a session that switches databases never
@@ -219,6 +224,8 @@ impl Catalog {
             lsn: AtomicU64::new(0),
             committed: RwLock::new(view),
             recent: Mutex::default(),
+            exported: Mutex::default(),
+            rewrites: Mutex::default(),
         });
         joint.register(&state, next_oid);
         let (others, has_objects) = (OnceLock::new(), AtomicBool::new(false));

@@ -54,6 +54,7 @@ impl Catalog {
                 }
                 _ => newest.clone(),
             };
+            catalog.record_rewrites(&view, at);
             views.push((*catalog, view));
         }
         let _gone = std::mem::replace(&mut *self.shared.followed.lock(), advanced);
@@ -67,6 +68,42 @@ impl Catalog {
             catalog.state.version.store(version, Ordering::Release);
         }
         show();
+        Ok(())
+    }
+
+    /// Records the tables that have other storage in `next`, which is about to be published at LSN `at`.
+    fn record_rewrites(&self, next: &CatalogSnapshot, at: Lsn) {
+        let current = self.view(None);
+        if current.version == next.version {
+            return;
+        }
+        let mut rewrites = self.state.rewrites.lock();
+        rewrites.retain(|oid, _| next.table(*oid).is_some());
+        rewrites.extend(
+            next.tables_with_other_storage(&current).map(|table| (table.oid, (table.store.tree.root, at))),
+        );
+    }
+
+    /// Fails with 40001 if a statement on a replica would read a table whose storage is newer than its snapshot, and so would find no
+    /// rows. Locks prevent that on the writer. It affects imported snapshots, and functions that use their caller's snapshot.
+    pub fn check_not_rewritten_since(
+        &self,
+        snapshot: Lsn,
+        view: &CatalogSnapshot,
+        tables: impl Iterator<Item = u32>,
+    ) -> SqlResult<()> {
+        let rewrites = self.state.rewrites.lock();
+        for (oid, (root, at)) in tables.filter_map(|oid| Some((oid, rewrites.get(&oid)?))) {
+            if let Some(table) =
+                view.table(oid).filter(|table| *at > snapshot && table.store.tree.root == *root)
+            {
+                let detail = format!(
+                    "Table \"{}\" was rewritten or truncated after the snapshot was taken.",
+                    table.name
+                );
+                return Err(recovery_conflict().detail(detail));
+            }
+        }
         Ok(())
     }
 

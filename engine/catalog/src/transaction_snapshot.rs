@@ -2,11 +2,10 @@
 //!
 //! As in PostgreSQL, a writer binds statements with the latest catalog, but a query on `pg_class` or another
 //! system relation sees the definitions as of the transaction's snapshot. `pg_dump` relies on that. A replica
-//! uses those older definitions for binding too. Privileges never come from the snapshot: once the catalog has changed, the latest
-//! one decides them.
+//! uses those older definitions for binding too. A privilege that has been revoked since no longer applies.
 
-use std::sync::Arc;
 use std::sync::atomic::Ordering;
+use std::sync::{Arc, Weak};
 
 use parking_lot::Mutex;
 use sextant_redo::Lsn;
@@ -30,15 +29,14 @@ impl CatalogAtSnapshot {
         CatalogAtSnapshot(Mutex::new(Pinned { privileges_version: view.version, view }))
     }
 
-    /// Returns the definitions as of the snapshot, with the latest privileges of `catalog`.
+    /// Returns the definitions as of the snapshot, restricted by the latest privileges of `catalog`.
     fn view(&self, catalog: &Catalog) -> Arc<CatalogSnapshot> {
         let mut pinned = self.0.lock();
         if pinned.privileges_version != catalog.version(None) {
             let latest = catalog.view(None);
             pinned.privileges_version = latest.version;
             // A past version of the database has no newer definitions, only newer privileges.
-            pinned.view =
-                if latest.is_past() { latest } else { Arc::new(pinned.view.with_privileges_of(latest)) };
+            pinned.view = if latest.is_past() { latest } else { Arc::new(pinned.view.restricted_by(latest)) };
         }
         pinned.view.clone()
     }
@@ -70,6 +68,28 @@ impl Catalog {
         let is_visible = Some(Lsn(self.state.lsn.load(Ordering::Acquire))) <= txn.current_snapshot_lsn();
         txn.attach(Box::new(CatalogAtSnapshot::new(if is_visible { after } else { before })));
         Ok(())
+    }
+
+    /// Exports the transaction's snapshot together with the catalog that matches it, and returns its identifier.
+    pub fn export_snapshot(&self, txn: &mut Transaction) -> String {
+        let name = txn.export_snapshot();
+        if let Some(kept) = txn.attached::<CatalogAtSnapshot>() {
+            let view = kept.0.lock().view.clone();
+            let mut exported = self.state.exported.lock();
+            exported.retain(|_, view| view.strong_count() > 0);
+            exported.insert(name.clone(), Arc::downgrade(view.pinned.as_ref().unwrap_or(&view)));
+        }
+        name
+    }
+
+    /// Imports an exported snapshot and its catalog. Returns false if the snapshot no longer exists.
+    pub fn import_snapshot(&self, txn: &mut Transaction, name: &str) -> bool {
+        let view = self.state.exported.lock().get(name).and_then(Weak::upgrade);
+        let is_imported = txn.import_snapshot(name);
+        if let Some(view) = view.filter(|_| is_imported) {
+            txn.attach(Box::new(CatalogAtSnapshot::new(view)));
+        }
+        is_imported
     }
 
     /// On a replica, returns the catalog snapshot that is pinned for all statements of the transaction, if

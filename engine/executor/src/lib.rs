@@ -257,7 +257,7 @@ impl<'a> ExecCx<'a> {
                     drawn.record_new_row_xmin(self.txn.id_for_write().await?.0)
                 }
                 Attempt::Wait(PendingCall::ExportSnapshot) => {
-                    let name = self.txn.export_snapshot();
+                    let name = self.db.catalog.export_snapshot(self.txn);
                     drawn.record_call_result(EXPORT_SNAPSHOT_MEMO_KEY, Datum::text(name));
                 }
                 Attempt::Wait(PendingCall::LargeObject(request)) => {

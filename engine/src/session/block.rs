@@ -246,7 +246,7 @@ impl Session {
             return Err(SqlError::new(sqlstate::FEATURE_NOT_SUPPORTED, message));
         }
         self.ensure_transaction()?;
-        if !self.block.txn.as_mut().is_some_and(|txn| txn.import_snapshot(name)) {
+        if !self.block.txn.as_mut().is_some_and(|txn| self.db.catalog.import_snapshot(txn, name)) {
             let message = format!("invalid snapshot identifier: \"{name}\"");
             return Err(SqlError::new(sqlstate::INVALID_PARAMETER_VALUE, message));
         }

@@ -393,7 +393,7 @@ impl Session {
             }
         }
         let session = self.context.session();
-        let names = NameResolver::new(view.as_deref(), &session.search_path);
+        let names = NameResolver::new(view.as_deref(), &session.search_path).for_role(session.role);
         for ((value, from), to) in values.iter_mut().zip(given).zip(types) {
             if from.oid != to.oid && !value.is_null() {
                 let formatting =

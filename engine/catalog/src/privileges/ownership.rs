@@ -202,6 +202,9 @@ impl CatalogSnapshot {
 
     /// Whether a role has the privileges of an object's owner, or is a superuser.
     pub fn has_ownership(&self, role: u32, on: ObjectAddress) -> bool {
+        if let Some((then, now)) = self.pinned_and_latest() {
+            return now.is_superuser(role) || then.has_ownership(role, on) && now.has_ownership(role, on);
+        }
         self.is_superuser(role)
             || self.authority_for(on).is_some_and(|view| view.inherits_privileges(role, view.owner_of(on)))
     }
@@ -210,6 +213,10 @@ impl CatalogSnapshot {
     pub fn privileges_on(&self, role: u32, on: ObjectAddress) -> PrivilegeSet {
         if self.is_superuser(role) {
             return !PrivilegeSet::NONE;
+        }
+        if let Some((then, now)) = self.pinned_and_latest() {
+            let both = then.privileges_on(role, on) & now.privileges_on(role, on);
+            return if then.is_guarded_alike(now, on) { both } else { PrivilegeSet::NONE };
         }
         let inherits = |role: u32, of: u32| self.inherits_privileges(role, of);
         let kind = self.acl_object_kind(on);

@@ -3,8 +3,8 @@
 //! A past snapshot keeps its own roles, owners and ACLs for display, but every privilege check consults the present catalog.
 //!
 //! Invariants: an object that no longer exists has no owner and no ACL. A past definition lends its owner's privileges only if it is
-//! still the same today. A pinned snapshot is more lenient, so that a dump survives concurrent DDL: a dropped object keeps its last
-//! privileges, and a replaced one has those of its successor.
+//! still the same today. In a pinned snapshot, a role has only the privileges that it had then and still has, and old definitions
+//! run with their old owners and policies. So no mixture of two catalogs allows what neither of them does.
 
 use std::sync::Arc;
 use std::sync::atomic::Ordering;
@@ -13,9 +13,18 @@ use sextant_values::types::ROW_TYPE_OID_OFFSET;
 
 use crate::snapshot::Lookup;
 use crate::{
-    Catalog, CatalogSnapshot, FIRST_USER_OID, ObjectAddress, PolicyInfo, Relation, RowSecurity, TableInfo,
-    ViewInfo, fresh_version,
+    Catalog, CatalogSnapshot, FIRST_USER_OID, ObjectAddress, PolicyCondition, PolicyInfo, Relation,
+    RowSecurity, TableInfo, ViewInfo, fresh_version,
 };
+
+fn is_same_policy(a: &PolicyInfo, b: &PolicyInfo) -> bool {
+    let is_same = |a: &Option<PolicyCondition>, b: &Option<PolicyCondition>| {
+        a.as_ref().map(|condition| &condition.definition) == b.as_ref().map(|condition| &condition.definition)
+    };
+    (a.command, a.permissive, &a.roles) == (b.command, b.permissive, &b.roles)
+        && is_same(&a.using, &b.using)
+        && is_same(&a.check, &b.check)
+}
 
 impl Catalog {
     /// Makes `present` decide the privileges in this catalog, which is a past version of it. Cached plans become invalid.
@@ -40,22 +49,21 @@ impl CatalogSnapshot {
     /// Whether this is a past version of the database.
     #[must_use]
     pub fn is_past(&self) -> bool {
-        self.present.is_some() && !self.is_pinned
+        self.present.is_some() && self.pinned.is_none()
     }
 
-    /// Whether a policy comes from the present catalog, and was created or altered after this snapshot.
-    #[must_use]
-    pub fn is_newer_policy(&self, policy: &PolicyInfo) -> bool {
-        self.present.is_some()
-            && self.policies.get(&policy.oid).is_none_or(|own| !std::ptr::eq(&**own, policy))
-    }
-
-    /// Returns a pinned snapshot of these definitions whose privileges `latest` decides. No cached plan is valid for it.
-    pub(crate) fn with_privileges_of(&self, latest: Arc<CatalogSnapshot>) -> CatalogSnapshot {
-        let mut view = self.clone();
-        (view.present, view.is_pinned, view.version) = (Some(latest), true, fresh_version());
+    /// Returns a pinned snapshot of these definitions whose privileges `latest` restricts. No cached plan is valid for it.
+    pub(crate) fn restricted_by(self: &Arc<Self>, latest: Arc<CatalogSnapshot>) -> CatalogSnapshot {
+        let mut view = CatalogSnapshot::clone(self);
+        view.pinned.get_or_insert_with(|| self.clone());
+        (view.present, view.version) = (Some(latest), fresh_version());
         view.stamps.touch(Lookup::Everything);
         view
+    }
+
+    /// Returns the catalog as it was pinned and the latest one, if this snapshot is pinned and they differ.
+    pub(crate) fn pinned_and_latest(&self) -> Option<(&CatalogSnapshot, &CatalogSnapshot)> {
+        self.pinned.as_deref().zip(self.present.as_deref())
     }
 
     /// Returns the snapshot whose roles apply: the present one.
@@ -67,18 +75,28 @@ impl CatalogSnapshot {
     pub(crate) fn authority_for(&self, on: ObjectAddress) -> Option<&CatalogSnapshot> {
         match &self.present {
             None => Some(self),
-            Some(present) if self.is_pinned => Some(if present.has_object(on) { present } else { self }),
+            Some(_) if self.pinned.is_some() => Some(self),
             Some(present) => self.is_same_object(present, on).then_some(present),
         }
     }
 
-    fn has_object(&self, on: ObjectAddress) -> bool {
+    /// Whether an object still exists in `latest`, with the row-level security that it has in this snapshot.
+    pub(crate) fn is_guarded_alike(&self, latest: &CatalogSnapshot, on: ObjectAddress) -> bool {
         match on {
             _ if on.object_key().1 < FIRST_USER_OID => true,
-            ObjectAddress::Relation(oid, _) => self.relation(oid).is_some(),
-            ObjectAddress::Routine(oid) => self.routine(oid).is_some(),
-            ObjectAddress::Schema(oid) => self.namespace_name(oid).is_some(),
-            ObjectAddress::Type(oid) => self.type_info(oid).is_some(),
+            ObjectAddress::Relation(oid, _) => match self.table(oid).zip(latest.table(oid)) {
+                Some((_, now)) if !now.security.enabled => true,
+                Some((then, now)) => {
+                    let (old, new) = (self.policies_on(oid), latest.policies_on(oid));
+                    then.security == now.security
+                        && old.len() == new.len()
+                        && old.iter().zip(new).all(|(old, new)| is_same_policy(old, new))
+                }
+                None => latest.relation(oid).is_some(),
+            },
+            ObjectAddress::Routine(oid) => latest.routine(oid).is_some(),
+            ObjectAddress::Schema(oid) => latest.namespace_name(oid).is_some(),
+            ObjectAddress::Type(oid) => latest.type_info(oid).is_some() == self.type_info(oid).is_some(),
             _ => true,
         }
     }
@@ -142,8 +160,8 @@ impl CatalogSnapshot {
     #[must_use]
     pub fn view_privilege_role(&self, view: &ViewInfo) -> Option<u32> {
         let on = ObjectAddress::Relation(view.oid, 0);
-        let Some(present) = self.present.as_ref().filter(|_| !self.is_pinned) else {
-            return (!view.is_security_invoker()).then(|| self.effective_owner(on));
+        let Some(present) = self.present.as_ref().filter(|_| self.pinned.is_none()) else {
+            return (!view.is_security_invoker()).then(|| self.owner_of(on));
         };
         match self.authority_for(on)?.relation(view.oid)? {
             Relation::View(now) if now.definition == view.definition && now.options == view.options => {

@@ -78,8 +78,8 @@ pub struct CatalogSnapshot {
     pub(crate) ownership: Arc<Ownership>,
     /// The present catalog, if this snapshot is a past version. It decides all privileges.
     pub(crate) present: Option<Arc<CatalogSnapshot>>,
-    /// Whether this snapshot is older than `present` only because a running transaction has pinned it.
-    pub(crate) is_pinned: bool,
+    /// This snapshot without `present`, if it is older only because a running transaction has pinned it.
+    pub(crate) pinned: Option<Arc<CatalogSnapshot>>,
     /// The OID of the database that this catalog describes.
     pub(crate) database: u32,
     pub(crate) databases: Arc<Databases>,
@@ -118,6 +118,26 @@ impl CatalogSnapshot {
     pub fn find_relation(&self, namespace: u32, name: &str) -> Option<&Relation> {
         Lookup::RelationName(namespace, name).record();
         self.relation(self.relation_names.find(namespace, name)?)
+    }
+
+    /// Returns the tables that also exist in `before`, but with other storage.
+    pub(crate) fn tables_with_other_storage<'a>(
+        &'a self,
+        before: &'a CatalogSnapshot,
+    ) -> impl Iterator<Item = &'a Arc<TableInfo>> {
+        // Both maps are sorted by OID.
+        let mut old = before.relations.iter().peekable();
+        self.relations.iter().filter_map(move |(oid, relation)| {
+            while old.next_if(|(earlier, _)| *earlier < oid).is_some() {}
+            match (old.next_if(|(same, _)| *same == oid)?.1, relation) {
+                (Relation::Table(old), Relation::Table(new))
+                    if old.store.tree.root != new.store.tree.root =>
+                {
+                    Some(new)
+                }
+                _ => None,
+            }
+        })
     }
 
     /// Returns all relations, oldest first.

@@ -218,8 +218,14 @@ impl Binder<'_> {
             self.note_value_type(of.oid);
         }
         let cx = self.eval_cx();
-        decode_text(text, ty, &cx.format_context())
-            .or_else(|error| self.renamed_literal(text, ty).ok_or(error))
+        let decode = || decode_text(text, ty, &cx.format_context());
+        // The literals of DDL can be stopped too, but not those of a stored definition, which would then count as broken.
+        let value = if self.db.is_some() && self.source.is_some() {
+            sextant_resources::interruptible(decode)?
+        } else {
+            decode()
+        };
+        value.or_else(|error| self.renamed_literal(text, ty).ok_or(error))
     }
 
     /// Resolves a literal such as `'mood'::regtype` to the type's OID.

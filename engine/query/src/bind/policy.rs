@@ -86,7 +86,7 @@ impl Policies {
         if let Some((_, known)) = self.bound.iter().find(|(known, _)| *known == key) {
             return Ok(Some(known.clone()));
         }
-        let expr = match binder.catalog_snapshot.is_past() || binder.catalog_snapshot.is_newer_policy(of) {
+        let expr = match binder.catalog_snapshot.is_past() {
             true => binder.bind_policy_in_past(&self.table, &of.name, condition)?,
             false => binder.bind_policy_condition(&self.table, condition)?,
         };

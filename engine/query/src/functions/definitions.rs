@@ -328,7 +328,7 @@ fn is_secured(cx: &EvalCx<'_>, table: u32) -> SqlResult<Datum> {
 
 /// Implements `pg_get_viewdef`. A query that can no longer be bound is returned as it is stored.
 fn of_view(cx: &EvalCx<'_>, view: u32, style: Style) -> SqlResult<Datum> {
-    let state = cx.catalog_snapshot()?;
+    let state = cx.visible_catalog()?;
     let Some(relation) = state.relation(view) else { return Ok(Datum::Null) };
     let Some(definition) = relation.view_definition() else { return Ok(Datum::Null) };
     let shown = match definition.query() {

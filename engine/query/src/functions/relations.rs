@@ -24,7 +24,7 @@ fn partition_root(cx: &EvalCx<'_>, relation: u32) -> SqlResult<Datum> {
 
 /// Implements `pg_get_ruledef`. A view's `_RETURN` rule has the view's OID.
 fn rule(cx: &EvalCx<'_>, rule: u32, pretty: bool) -> SqlResult<Datum> {
-    let view = cx.catalog_snapshot()?;
+    let view = cx.visible_catalog()?;
     if let Some(routine) = view.routine(rule)
         && let Some(of) = routine.rule()
     {

@@ -357,7 +357,11 @@ impl Execution {
             if !self.prepared.validity.is_current(&self.db.catalog, Some(txn)) {
                 self.prepare_again(txn).await?;
             } else if self.db.catalog.begin_statement(txn, self.prepared.validity.catalog_version())? {
-                return Ok(());
+                let snapshot = self.seen.as_ref().map(|seen| seen.lsn).or(txn.current_snapshot_lsn());
+                let tables = self.prepared.tables.iter().map(|(oid, _)| *oid);
+                return snapshot.map_or(Ok(()), |at| {
+                    self.db.catalog.check_not_rewritten_since(at, &self.prepared.view, tables)
+                });
             }
         }
     }
