@@ -22,6 +22,7 @@ use sextant_values::{
 };
 use sextant_volume::BoxFuture;
 
+use crate::prepare::error_redaction::redact_error;
 use crate::prepare::lock_tables;
 use crate::routines::plain_cx;
 
@@ -449,13 +450,24 @@ impl CopyIn {
             if let Some(number) = bulk_insert::take_failed_row_number(txn) {
                 self.error_location = CopyErrorLocation::Written(number);
             }
-            closed
+            closed.map_err(self.error_redactor())
         })
     }
 
     /// Completes the COPY and returns the row count for the command tag "COPY n".
     pub fn finish<'a>(self, txn: &'a mut Transaction) -> BoxFuture<'a, SqlResult<u64>> {
-        Box::pin(self.end(txn))
+        let redact = self.error_redactor();
+        Box::pin(async { self.end(txn).await.map_err(redact) })
+    }
+
+    /// Returns a function that removes from an error the values that the session's role may not read.
+    fn error_redactor(&self) -> impl FnOnce(SqlError) -> SqlError + use<> {
+        let (view, role, table) =
+            (self.ctx.catalog_snapshot().cloned(), self.ctx.role(), self.table_name.clone());
+        move |error| match view {
+            Some(view) => redact_error(&view, role, Some(&table), error),
+            None => error.without_detail(),
+        }
     }
 
     async fn end(mut self, txn: &mut Transaction) -> SqlResult<u64> {

@@ -163,3 +163,20 @@ async fn copy_of_a_partitioned_table_reads_its_partitions() {
         assert_eq!((tags.as_str(), &reported[1].body[..]), ("HdcCZ", &b"7\n"[..]));
     }
 }
+
+#[tokio::test(flavor = "multi_thread")]
+async fn errors_show_only_the_values_that_the_role_may_read() {
+    let tables = "create role loader; create table t (n int unique check (n < 9), x text default 'secret');
+        insert into t values (1); grant insert (n) on t to loader";
+    let (_front, mut raw) = session(tables).await;
+    for (role, has_detail) in [("none", true), ("loader", false)] {
+        raw.ask(&query(&format!("set role {role}"))).await;
+        for (data, state) in [("9\n", "23514"), ("1\n", "23505")] {
+            let reported = copy_in(&mut raw, "copy t (n) from stdin", data.as_bytes()).await;
+            assert_eq!(
+                (reported.field('C').as_deref(), reported.field('D').is_some()),
+                (Some(state), has_detail)
+            );
+        }
+    }
+}

@@ -83,6 +83,7 @@ impl Binder<'_> {
         };
         let triggers = match self.triggers_of_view(&view)?.filter(fires) {
             Some(triggers) => triggers,
+            None if self.is_replaced_by_rules => self.view_triggers(&view, Vec::new())?,
             None if self.is_stored_action
                 && self
                     .check_updatable(&view)

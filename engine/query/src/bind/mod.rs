@@ -139,7 +139,7 @@ pub use redefine::{DefinitionEdit, DefinitionEditor};
 pub use rel::{JoinKind, LockMark, LockMarkKind, Rel, RowLocking, SetOperation, SortKey, WorkingTable};
 pub use routine::is_polymorphic;
 pub use rule::rule_variables;
-pub(crate) use rule::{ASSIGNMENT_CAST, RULE_ROWS_ALIAS};
+pub(crate) use rule::{ASSIGNMENT_CAST, RULE_RETURNING_ALIAS, RULE_ROWS_ALIAS};
 use sextant_catalog::{
     CatalogSnapshot, ColumnInfo, ObjectAddress, PG_CATALOG, Relation, TableInfo, TypeInfo, ViewInfo,
     identifiers, limits,
@@ -355,6 +355,8 @@ pub struct Binder<'a> {
     pub describe_only: bool,
     /// Whether the statement is a rule action or routine body that is bound only to validate or print it.
     is_stored_action: bool,
+    /// Whether INSTEAD rules replace the statement, so that a write to a view does not reach its base table.
+    is_replaced_by_rules: bool,
     /// Whether the call of an aggregate's support function is being bound.
     is_aggregate_support: bool,
     /// Whether the statement contains text of a rule.
@@ -450,6 +452,7 @@ impl<'a> Binder<'a> {
             uses: RefCell::default(),
             describe_only: false,
             is_stored_action: false,
+            is_replaced_by_rules: false,
             is_aggregate_support: false,
             has_rule_text: false,
             is_legacy_body: false,

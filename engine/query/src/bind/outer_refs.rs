@@ -4,6 +4,7 @@
 //! an enclosing query becomes an argument of that subquery and of every query level in between. A plan therefore depends only on
 //! the argument values that it is run with, however deeply it is nested.
 
+use std::ops::Range;
 use std::sync::Arc;
 
 use sextant_catalog::{FIRST_USER_OID, Relation, row_shape};
@@ -120,14 +121,18 @@ impl Binder<'_> {
 
     /// Runs `f` with the sibling items of the FROM clause hidden, as required for an item without LATERAL.
     pub(super) fn without_lateral<T>(&mut self, f: impl FnOnce(&mut Self) -> SqlResult<T>) -> SqlResult<T> {
-        self.with_levels_hidden(self.from_base, f)
+        self.with_levels_hidden(self.from_base..self.around.len(), f)
     }
 
-    /// Runs `f` with the enclosing levels from `first` inward hidden.
-    fn with_levels_hidden<T>(&mut self, first: usize, f: impl FnOnce(&mut Self) -> T) -> T {
-        let beside = first..self.around.len();
+    /// Runs `f` for a LATERAL item with all enclosing levels hidden except its sibling items.
+    pub(super) fn with_only_siblings<T>(&mut self, f: impl FnOnce(&mut Self) -> T) -> T {
+        self.with_levels_hidden(0..self.from_base, f)
+    }
+
+    /// Runs `f` with the given enclosing levels hidden.
+    fn with_levels_hidden<T>(&mut self, levels: Range<usize>, f: impl FnOnce(&mut Self) -> T) -> T {
         let hidden: Vec<usize> =
-            beside.filter(|n| !std::mem::replace(&mut self.around[*n].hidden, true)).collect();
+            levels.filter(|n| !std::mem::replace(&mut self.around[*n].hidden, true)).collect();
         let result = f(self);
         hidden.into_iter().for_each(|n| self.around[n].hidden = false);
         result
@@ -186,7 +191,9 @@ impl Binder<'_> {
         f: impl FnOnce(&mut Self, &Scope) -> T,
     ) -> T {
         match self.shadowed_table_level(qualifier, scope) {
-            Some(level) => self.with_levels_hidden(level + 1, |binder| f(binder, &Scope::default())),
+            Some(level) => {
+                self.with_levels_hidden(level + 1..self.around.len(), |binder| f(binder, &Scope::default()))
+            }
             None => f(self, scope),
         }
     }

@@ -21,6 +21,9 @@ use super::{
 /// The alias of the affected-rows query in rewritten statements.
 pub(crate) const RULE_ROWS_ALIAS: &str = "*RULE*";
 
+/// The alias of a subquery that holds an expression of the original statement's RETURNING list.
+pub(crate) const RULE_RETURNING_ALIAS: &str = "*RETURNING*";
+
 /// A marker that the rewriter puts first in a three-part type name. The binder treats a cast to such a name
 /// as an assignment cast.
 pub(crate) const ASSIGNMENT_CAST: &str = "*ASSIGN*";
@@ -31,11 +34,21 @@ impl Binder<'_> {
         let outer = std::mem::replace(&mut self.is_stored_action, true);
         let result = self.validate_action(action);
         self.is_stored_action = outer;
-        result
+        match result {
+            Err(error) if error.sqlstate == sqlstate::OBJECT_NOT_IN_STATE => Ok(()),
+            other => other,
+        }
+    }
+
+    /// Checks the names and privileges of a statement that INSTEAD rules replace, and that is therefore never planned.
+    pub fn check_replaced_statement(mut self, statement: &Statement) -> SqlResult<()> {
+        (self.is_stored_action, self.is_replaced_by_rules) = (true, true);
+        self.validate_action(statement)?;
+        self.check_relation_privileges()
     }
 
     fn validate_action(&mut self, action: &Statement) -> SqlResult<()> {
-        let bound = match action {
+        match action {
             Statement::Query(query) => self.bind_query(query).map(drop),
             Statement::Insert(insert) => match self.bind_instead_of_insert(insert)? {
                 Some(_) => Ok(()),
@@ -51,10 +64,6 @@ impl Binder<'_> {
             },
             Statement::Merge(merge) => self.bind_merge(merge).map(drop),
             _ => Ok(()),
-        };
-        match bound {
-            Err(error) if error.sqlstate == sqlstate::OBJECT_NOT_IN_STATE => Ok(()),
-            other => other,
         }
     }
 
@@ -171,7 +180,7 @@ impl Binder<'_> {
         );
     }
 
-    /// Runs `f` with the session's privileges if the FROM item is the subquery that holds the user's original statement.
+    /// Runs `f` with the session's privileges if the FROM item is a subquery that holds part of the user's original statement.
     pub(super) fn as_written<T>(
         &mut self,
         item: &FromItem,
@@ -180,6 +189,17 @@ impl Binder<'_> {
         match item {
             FromItem::Query { alias: Some(alias), .. } if alias.name == RULE_ROWS_ALIAS => {
                 self.with_privileges_of(self.session, f)
+            }
+            FromItem::Query { alias: Some(alias), lateral: true, .. }
+                if alias.name == RULE_RETURNING_ALIAS =>
+            {
+                // The user's expression must not see the action's tables and CTEs.
+                let ctes = self.has_rule_text.then(|| std::mem::take(&mut self.common));
+                let bound = self.with_only_siblings(|binder| binder.with_privileges_of(binder.session, f));
+                if let Some(ctes) = ctes {
+                    self.common = ctes;
+                }
+                bound
             }
             _ => f(self),
         }

@@ -4,14 +4,14 @@ use std::collections::BTreeSet;
 
 use sextant_catalog::{CatalogSnapshot, RuleInfo, stored_expr};
 use sextant_parser::ast::{Expr, ExprKind, FromItem, Insert, Literal, Query, QueryBody, Statement, Target};
-use sextant_parser::{Clause, Node, Walk, walk_expression, walk_query};
+use sextant_parser::{Clause, Node, Walk, walk_query};
 use sextant_values::{SqlError, SqlResult};
 
 use super::rows::{
     OldNewColumn, RuleTargetStatement, named_by, named_in, old_new_column_name, old_new_value, side,
 };
 use super::tree::{assignment_cast, column, expr, item, select, target};
-use crate::bind::{RULE_ROWS_ALIAS, implied_column_name};
+use crate::bind::{RULE_RETURNING_ALIAS, RULE_ROWS_ALIAS, implied_column_name};
 
 /// Replaces a reference to `old` or `new` with the corresponding columns of [`RULE_ROWS_ALIAS`].
 fn substitute(rule: &RuleInfo, view: &CatalogSnapshot, node: Node<'_>) {
@@ -35,9 +35,6 @@ fn keep_output_name(clause: Clause<'_>) {
         }
     }
 }
-
-/// Parameter numbers from this one up are temporary placeholders for the action's RETURNING values.
-const FIRST_OWN: u32 = 1 << 30;
 
 impl RuleTargetStatement<'_> {
     /// Builds the statement for one rule action. Also returns whether it provides the original statement's RETURNING list.
@@ -70,7 +67,7 @@ impl RuleTargetStatement<'_> {
         };
         if let Some(own) = own {
             answers = !own.is_empty() && !returning.is_empty();
-            *own = if answers { self.answered(own, returning)? } else { Vec::new() };
+            *own = if answers { self.answered(own, returning) } else { Vec::new() };
         }
         if let Some(rows) = rows {
             if let Statement::Insert(insert) = &mut action {
@@ -99,47 +96,55 @@ impl RuleTargetStatement<'_> {
 
     /// Rewrites the original RETURNING list over the action's RETURNING list `own`, which has one value per column of the
     /// relation.
-    fn answered(&self, own: &[Target], returning: &[Target]) -> SqlResult<Vec<Target>> {
+    fn answered(&self, own: &[Target], returning: &[Target]) -> Vec<Target> {
         // Columns that the statement cannot use are either dropped or come last, so the positions match those of `own`.
         let usable = self.names.iter().filter(|(_, is_usable)| *is_usable);
-        let live: Vec<&str> = usable.map(|(name, _)| name.as_str()).collect();
-        let place = |name: &str| live.iter().position(|one| *one == name).filter(|n| *n < own.len());
+        let row: Vec<Target> =
+            usable.zip(own).map(|((name, _), own)| target(own.value.clone(), Some(name.clone()))).collect();
         let mut answered = Vec::with_capacity(returning.len());
-        for Target { value: wanted, alias } in returning {
-            if let ExprKind::Star(names) = &wanted.kind
+        for Target { value, alias } in returning {
+            if let ExprKind::Star(names) = &value.kind
                 && names.last().is_none_or(|name| *name == self.alias)
             {
-                let all = live.iter().zip(own);
-                answered.extend(all.map(|(name, own)| target(own.value.clone(), Some((*name).to_owned()))));
-                continue;
+                answered.extend(row.iter().cloned());
+            } else if let ExprKind::AllFields(composite) = &value.kind {
+                answered
+                    .push(target(expr(ExprKind::AllFields(Box::new(self.over_row(composite, &row)))), None));
+            } else {
+                let name = alias.clone().or_else(|| implied_column_name(value));
+                answered
+                    .push(target(self.over_row(value, &row), name.or_else(|| Some("?column?".to_owned()))));
             }
-            let name = alias.clone().or_else(|| implied_column_name(wanted));
-            let mut wanted = wanted.clone();
-            walk_expression(&mut wanted, &mut |node| {
-                let Node::Expr(part) = node else { return };
-                let ExprKind::Column(names) = &part.kind else { return };
-                let found = match &names[..] {
-                    [name] => place(name),
-                    [.., table, name] if *table == self.alias => place(name),
-                    _ => None,
-                };
-                if let Some(n) = found {
-                    part.kind = ExprKind::Parameter(FIRST_OWN + n as u32);
-                }
-            });
-            // Substitute in a second pass, because the inserted expressions use the action's names, which must not be replaced
-            // again.
-            walk_expression(&mut wanted, &mut |node| {
-                if let Node::Expr(part) = node
-                    && let ExprKind::Parameter(number) = part.kind
-                    && let Some(own) = number.checked_sub(FIRST_OWN).and_then(|n| own.get(n as usize))
-                {
-                    *part = own.value.clone();
-                }
-            });
-            answered.push(target(wanted, name));
         }
-        Ok(answered)
+        answered
+    }
+
+    /// Returns an expression of the original RETURNING list as a value that the action can return. `row` has the relation's columns.
+    fn over_row(&self, value: &Expr, row: &[Target]) -> Expr {
+        let name = match &value.kind {
+            ExprKind::Column(names) if names.len() == 1 || names[names.len() - 2] == self.alias => {
+                names.last()
+            }
+            _ => None,
+        };
+        if let Some(column) = row.iter().find(|column| column.alias.as_ref() == name) {
+            return column.value.clone();
+        }
+        // Any other expression is bound in a subquery of its own, which sees only `row` and has the caller's privileges.
+        let mut query = select(vec![target(value.clone(), Some("value".to_owned()))], Vec::new(), None);
+        query.with = match self.statement {
+            Statement::Insert(insert) => insert.with.clone(),
+            Statement::Update(update) => update.with.clone(),
+            Statement::Delete(delete) => delete.with.clone(),
+            _ => None,
+        };
+        let mut caller = item(query, RULE_RETURNING_ALIAS, Vec::new());
+        if let FromItem::Query { lateral, .. } = &mut caller {
+            *lateral = true;
+        }
+        let row = item(select(row.to_vec(), Vec::new(), None), &self.alias, Vec::new());
+        let result = target(column(RULE_RETURNING_ALIAS, "value"), None);
+        expr(ExprKind::Subquery(Box::new(select(vec![result], vec![row, caller], None))))
     }
 }
 

@@ -38,6 +38,8 @@ pub struct RewrittenStatements {
     pub row_count_step: Option<usize>,
     /// The index of the statement that provides the RETURNING rows.
     pub returning_step: Option<usize>,
+    /// Whether an unconditional INSTEAD rule applies, so that the original statement is not among the steps.
+    pub replaces_original: bool,
     /// A query over all values that the original statement assigns, used to infer parameter types.
     pub parameter_query: Option<Query>,
     /// The kind of rule that prevents use in WITH or COPY, if any, for the error message.
@@ -169,7 +171,7 @@ fn put_together(
             .hint(format!("You need an unconditional ON {word} DO INSTEAD rule with a RETURNING clause.")));
     }
     if instead {
-        return Ok(made);
+        return Ok(RewrittenStatements { replaces_original: true, ..made });
     }
     let own = (change.restricted_original(&conditions)?, of(true));
     let place = if rules[0].event == TriggerEventSet::INSERT { 0 } else { made.steps.len() };

@@ -11,7 +11,7 @@
 //! | `own_transaction` | statements that manage their own transactions |
 
 mod copy_to;
-mod error_redaction;
+pub(crate) mod error_redaction;
 mod execution;
 mod lock;
 mod own_transaction;

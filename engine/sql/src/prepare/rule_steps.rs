@@ -90,12 +90,17 @@ fn rewritten(
     declared: &[u32],
 ) -> SqlResult<Option<(RewrittenStatements, Vec<u32>)>> {
     let Some(tree) = statement.tree.as_deref() else { return Ok(None) };
-    let mut binder = Binder::new(db, ctx, view.clone(), declared)?.with_source(&statement.source);
-    binder.variables = statement.variables.clone();
-    binder.has_rule_text = statement.rule_expansion.is_some();
-    if let Some(relation) = statement.rule_expansion.as_ref().and_then(|fired| fired.privilege_relation()) {
-        binder.use_rule_owner_privileges(relation);
-    }
+    let new_binder = || {
+        let mut binder = Binder::new(db, ctx, view.clone(), declared)?.with_source(&statement.source);
+        binder.variables = statement.variables.clone();
+        binder.has_rule_text = statement.rule_expansion.is_some();
+        if let Some(relation) = statement.rule_expansion.as_ref().and_then(|fired| fired.privilege_relation())
+        {
+            binder.use_rule_owner_privileges(relation);
+        }
+        SqlResult::Ok(binder)
+    };
+    let mut binder = new_binder()?;
     if let Statement::Explain(explain) = tree {
         return match rewrite(&binder, &explain.statement, None)? {
             Some(_) => {
@@ -106,6 +111,9 @@ fn rewritten(
     }
     let Some(made) = rewrite(&binder, tree, statement.rule_expansion.as_ref())? else { return Ok(None) };
     binder.check_privileges()?;
+    if made.replaces_original {
+        new_binder()?.check_replaced_statement(tree)?;
+    }
     let mut types = declared.to_vec();
     if let (true, Some(whole)) =
         (statement.source.contains('$') && statement.variables.is_none(), &made.parameter_query)
