@@ -152,3 +152,39 @@ async fn a_table_that_is_rewritten_after_a_snapshot_never_looks_empty() {
     assert_eq!(text(&observer, "select counted()").await, "2");
     cluster.stop();
 }
+
+#[tokio::test(flavor = "multi_thread")]
+async fn a_function_with_an_older_snapshot_refuses_a_restructured_table() {
+    let mut cluster = Cluster::new();
+    cluster.start(&["--replicas", "1"]);
+    let writer = cluster.connect().await;
+    let (reader, observer) = (any_engine(cluster.port() + 1).await, any_engine(cluster.port() + 1).await);
+    let function = "create table step as select 0 n;
+        create function total() returns bigint language plpgsql stable as 'begin return (select sum(v) from t where v > 10); end'";
+    run(&writer, function).await;
+    let changes = [
+        ("alter table t add z int; create index on t (v); analyze t", "11"),
+        ("create table n as table t; drop table t; alter table n rename to t", "40001"),
+        (
+            "delete from rest; create table high partition of t for values from (10) to (20); insert into t values (1, 11)",
+            "40001",
+        ),
+        (
+            "alter table t add z int; update t set z = k; alter table t drop k; alter table t rename z to k",
+            "40001",
+        ),
+        ("alter table t detach partition rest", "40001"),
+    ];
+    for (n, (change, expected)) in changes.into_iter().enumerate() {
+        let fresh = "drop table if exists t, rest; create table t (k int, v int) partition by range (v);
+            create table rest partition of t default; insert into t values (1, 11)";
+        run(&writer, &format!("{fresh}; update step set n = {}", 2 * n + 1)).await;
+        until(&observer, "table step", &(2 * n + 1).to_string()).await;
+        run(&reader, "begin; declare c cursor for select total()").await;
+        run(&writer, &format!("{change}; update step set n = n + 1")).await;
+        until(&observer, "table step", &(2 * n + 2).to_string()).await;
+        assert_eq!(text(&reader, "fetch c").await, expected, "{change}");
+        run(&reader, "rollback").await;
+    }
+    cluster.stop();
+}

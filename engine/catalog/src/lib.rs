@@ -148,9 +148,7 @@ struct State {
     recent: Mutex<RecentCommits>,
     /// The catalogs that match the exported snapshots, by identifier.
     exported: Mutex<std::collections::HashMap<String, std::sync::Weak<CatalogSnapshot>>>,
-    /// On a replica, the tables that were rewritten or truncated since it started: the root of each one's new storage, and the LSN
-    /// from which that has rows.
-    rewrites: Mutex<std::collections::HashMap<u32, (sextant_redo::PageId, Lsn)>>,
+    restructured: Mutex<snapshot::RestructuredTables>,
 }
 
 /// The source of catalog versions. They are unique across all databases of the process, so a session that switches databases never
@@ -225,7 +223,7 @@ impl Catalog {
             committed: RwLock::new(view),
             recent: Mutex::default(),
             exported: Mutex::default(),
-            rewrites: Mutex::default(),
+            restructured: Mutex::default(),
         });
         joint.register(&state, next_oid);
         let (others, has_objects) = (OnceLock::new(), AtomicBool::new(false));

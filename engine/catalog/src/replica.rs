@@ -54,7 +54,10 @@ impl Catalog {
                 }
                 _ => newest.clone(),
             };
-            catalog.record_rewrites(&view, at);
+            let current = catalog.view(None);
+            if current.version != view.version {
+                catalog.state.restructured.lock().record(&current, &view, at);
+            }
             views.push((*catalog, view));
         }
         let _gone = std::mem::replace(&mut *self.shared.followed.lock(), advanced);
@@ -71,40 +74,20 @@ impl Catalog {
         Ok(())
     }
 
-    /// Records the tables that have other storage in `next`, which is about to be published at LSN `at`.
-    fn record_rewrites(&self, next: &CatalogSnapshot, at: Lsn) {
-        let current = self.view(None);
-        if current.version == next.version {
-            return;
-        }
-        let mut rewrites = self.state.rewrites.lock();
-        rewrites.retain(|oid, _| next.table(*oid).is_some());
-        rewrites.extend(
-            next.tables_with_other_storage(&current).map(|table| (table.oid, (table.store.tree.root, at))),
-        );
-    }
-
-    /// Fails with 40001 if a statement on a replica would read a table whose storage is newer than its snapshot, and so would find no
-    /// rows. Locks prevent that on the writer. It affects imported snapshots, and functions that use their caller's snapshot.
-    pub fn check_not_rewritten_since(
+    /// Fails with 40001 if a statement on a replica would read a table that was created or restructured after its snapshot.
+    pub fn check_not_restructured_since(
         &self,
         snapshot: Lsn,
         view: &CatalogSnapshot,
         tables: impl Iterator<Item = u32>,
     ) -> SqlResult<()> {
-        let rewrites = self.state.rewrites.lock();
-        for (oid, (root, at)) in tables.filter_map(|oid| Some((oid, rewrites.get(&oid)?))) {
-            if let Some(table) =
-                view.table(oid).filter(|table| *at > snapshot && table.store.tree.root == *root)
-            {
-                let detail = format!(
-                    "Table \"{}\" was rewritten or truncated after the snapshot was taken.",
-                    table.name
-                );
-                return Err(recovery_conflict().detail(detail));
-            }
-        }
-        Ok(())
+        let restructured = self.state.restructured.lock();
+        let newer =
+            tables.filter(|oid| restructured.is_newer(*oid, view, snapshot)).find_map(|oid| view.table(oid));
+        let Some(table) = newer else { return Ok(()) };
+        let detail =
+            format!("Table \"{}\" was created or restructured after the snapshot was taken.", table.name);
+        Err(recovery_conflict().detail(detail))
     }
 
     /// Reloads the stored catalog whose pg_class has the root page `root`, adds it to the map `advanced`, and

@@ -6,6 +6,7 @@
 //! | `holders` | updates the definitions that hold a copy of a changed one |
 //! | `maps` | the persistent indexes that a snapshot consists of |
 //! | `overlay` | the snapshot that a transaction with uncommitted changes sees |
+//! | `restructured` | the tables that a replica must not read with an older snapshot |
 //! | `validity` | decides whether a plan still holds in a later snapshot |
 //!
 //! Invariant: every map is persistent, so copying a snapshot takes constant time, and a change copies only the paths to the entries
@@ -15,6 +16,7 @@ mod apply;
 mod holders;
 mod maps;
 mod overlay;
+mod restructured;
 mod validity;
 
 use std::collections::BTreeSet;
@@ -26,6 +28,7 @@ use imbl::{HashMap, OrdMap, OrdSet};
 pub(crate) use maps::{Groups, LinkKind, name_hash};
 use maps::{Links, Names};
 pub(crate) use overlay::{Overlay, RecentCommits};
+pub(crate) use restructured::RestructuredTables;
 use sextant_values::types::{ARRAY_TYPE_OID_OFFSET, ROW_TYPE_OID_OFFSET};
 use sextant_values::{Collation, SqlType};
 pub(crate) use validity::Lookup;
@@ -118,26 +121,6 @@ impl CatalogSnapshot {
     pub fn find_relation(&self, namespace: u32, name: &str) -> Option<&Relation> {
         Lookup::RelationName(namespace, name).record();
         self.relation(self.relation_names.find(namespace, name)?)
-    }
-
-    /// Returns the tables that also exist in `before`, but with other storage.
-    pub(crate) fn tables_with_other_storage<'a>(
-        &'a self,
-        before: &'a CatalogSnapshot,
-    ) -> impl Iterator<Item = &'a Arc<TableInfo>> {
-        // Both maps are sorted by OID.
-        let mut old = before.relations.iter().peekable();
-        self.relations.iter().filter_map(move |(oid, relation)| {
-            while old.next_if(|(earlier, _)| *earlier < oid).is_some() {}
-            match (old.next_if(|(same, _)| *same == oid)?.1, relation) {
-                (Relation::Table(old), Relation::Table(new))
-                    if old.store.tree.root != new.store.tree.root =>
-                {
-                    Some(new)
-                }
-                _ => None,
-            }
-        })
     }
 
     /// Returns all relations, oldest first.

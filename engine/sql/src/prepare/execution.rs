@@ -360,7 +360,7 @@ impl Execution {
                 let snapshot = self.seen.as_ref().map(|seen| seen.lsn).or(txn.current_snapshot_lsn());
                 let tables = self.prepared.tables.iter().map(|(oid, _)| *oid);
                 return snapshot.map_or(Ok(()), |at| {
-                    self.db.catalog.check_not_rewritten_since(at, &self.prepared.view, tables)
+                    self.db.catalog.check_not_restructured_since(at, &self.prepared.view, tables)
                 });
             }
         }
