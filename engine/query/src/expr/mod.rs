@@ -285,6 +285,13 @@ impl<'a> EvalCx<'a> {
         self.ctx.catalog_at_snapshot().map_or_else(|| self.catalog_snapshot(), |view| Ok(view.clone()))
     }
 
+    /// Runs `describe` with [`EvalCx::visible_catalog`] as the statement's catalog, so that a definition and the names in it match.
+    pub(crate) fn with_visible_catalog<T>(&self, describe: impl FnOnce(&EvalCx<'_>) -> T) -> T {
+        let Some(view) = self.ctx.catalog_at_snapshot() else { return describe(self) };
+        let ctx = self.ctx.with_catalog(view.clone());
+        describe(&EvalCx { db: self.db, ..EvalCx::detached(&ctx) })
+    }
+
     /// Fails with 42501 unless the current role has one of these privileges on a routine or sequence. Statements are checked when
     /// they are bound; this also covers the expressions that DDL and PL/pgSQL evaluate.
     fn require_privilege(&self, on: ObjectAddress, any_of: PrivilegeSet) -> SqlResult<()> {

@@ -156,38 +156,40 @@ fn included(index: &IndexInfo, table: &TableInfo) -> String {
 
 /// Implements `pg_get_constraintdef`. A constraint backed by an index has the index's OID.
 fn of_constraint(cx: &EvalCx<'_>, constraint: u32, pretty: bool) -> SqlResult<Datum> {
-    let view = cx.visible_catalog()?;
-    if let Some(Relation::Index(index)) = view.relation(constraint)
-        && let Some(table) = view.table(index.table)
-        && index.constraint
-    {
-        return Ok(Datum::text(match &index.exclusion {
-            Some(of) => exclusion_definition(cx, &view, index, (table, of), pretty)?,
-            None => key_definition(index, table),
-        }));
-    }
-    let owner = view.constraint_owner(constraint).unwrap_or_default();
-    if let Some(table) = view.table(owner) {
-        if let Some(check) = table.checks.iter().find(|check| check.oid == constraint) {
-            return check_definition(cx, &view, table, check, pretty).map(Datum::text);
+    cx.with_visible_catalog(|cx| {
+        let view = cx.catalog_snapshot()?;
+        if let Some(Relation::Index(index)) = view.relation(constraint)
+            && let Some(table) = view.table(index.table)
+            && index.constraint
+        {
+            return Ok(Datum::text(match &index.exclusion {
+                Some(of) => exclusion_definition(cx, &view, index, (table, of), pretty)?,
+                None => key_definition(index, table),
+            }));
         }
-        if let Some(key) = table.foreign_keys.iter().find(|key| key.oid == constraint) {
-            return Ok(Datum::text(foreign_definition(cx, &view, table, key)));
+        let owner = view.constraint_owner(constraint).unwrap_or_default();
+        if let Some(table) = view.table(owner) {
+            if let Some(check) = table.checks.iter().find(|check| check.oid == constraint) {
+                return check_definition(cx, &view, table, check, pretty).map(Datum::text);
+            }
+            if let Some(key) = table.foreign_keys.iter().find(|key| key.oid == constraint) {
+                return Ok(Datum::text(foreign_definition(cx, &view, table, key)));
+            }
         }
-    }
-    if let Some(info) = view.type_info(owner) {
-        let checks = info.domain().map_or(&[][..], |domain| &domain.checks);
-        if let Some(check) = checks.iter().find(|check| check.oid == constraint) {
-            let over = DeparseScope::Value(info.value_type());
-            let condition = deparse::expression(cx, &view, over, &check.condition, pretty)?;
-            let valid = if check.valid { "" } else { " NOT VALID" };
-            return Ok(Datum::text(format!("CHECK ({condition}){valid}")));
+        if let Some(info) = view.type_info(owner) {
+            let checks = info.domain().map_or(&[][..], |domain| &domain.checks);
+            if let Some(check) = checks.iter().find(|check| check.oid == constraint) {
+                let over = DeparseScope::Value(info.value_type());
+                let condition = deparse::expression(cx, &view, over, &check.condition, pretty)?;
+                let valid = if check.valid { "" } else { " NOT VALID" };
+                return Ok(Datum::text(format!("CHECK ({condition}){valid}")));
+            }
         }
-    }
-    if let Some(trigger) = view.trigger(constraint).filter(|trigger| trigger.constraint.is_some()) {
-        return Ok(Datum::text(format!("TRIGGER{}", shown_timing(trigger.deferral_mode()))));
-    }
-    Ok(Datum::Null)
+        if let Some(trigger) = view.trigger(constraint).filter(|trigger| trigger.constraint.is_some()) {
+            return Ok(Datum::text(format!("TRIGGER{}", shown_timing(trigger.deferral_mode()))));
+        }
+        Ok(Datum::Null)
+    })
 }
 
 /// Formats an exclusion constraint, such as `EXCLUDE USING gist (a WITH =, b WITH &&)`.
@@ -289,26 +291,28 @@ fn shown_timing(timing: ConstraintTiming) -> &'static str {
 
 /// Implements `pg_get_expr` for the stored expressions, lists of expressions and partition bounds that the catalogs show.
 fn of_expression(cx: &EvalCx<'_>, stored: &Datum, relation: u32, pretty: bool) -> SqlResult<Datum> {
-    let (view, stored) = (cx.visible_catalog()?, stored.as_str().unwrap_or_default());
-    let table = view.table(relation);
-    if let Some((table, condition)) = table.zip(parse_policy_condition(relation, stored)) {
-        return deparse::policy(cx, &view, table, &condition, pretty).map(Datum::text);
-    }
-    let mut shown = Vec::new();
-    for text in stored_expr::list_from_stored(stored) {
-        let over = match table {
-            Some(_) if text == "DEFAULT" || text.starts_with("FOR VALUES ") => {
-                return Ok(Datum::text(text));
-            }
-            Some(table) => DeparseScope::table(table),
-            None if relation == 0 => domain_scope(&view, &text).unwrap_or(DeparseScope::NONE),
-            // The default expressions of views, domains and parameters refer to no column, so they need no scope.
-            None if relation < FIRST_USER_OID || view.relation(relation).is_some() => DeparseScope::NONE,
-            None => return Ok(Datum::Null),
-        };
-        shown.push(deparse::expression(cx, &view, over, &text, pretty)?);
-    }
-    Ok(Datum::text(shown.join(", ")))
+    cx.with_visible_catalog(|cx| {
+        let (view, stored) = (cx.catalog_snapshot()?, stored.as_str().unwrap_or_default());
+        let table = view.table(relation);
+        if let Some((table, condition)) = table.zip(parse_policy_condition(relation, stored)) {
+            return deparse::policy(cx, &view, table, &condition, pretty).map(Datum::text);
+        }
+        let mut shown = Vec::new();
+        for text in stored_expr::list_from_stored(stored) {
+            let over = match table {
+                Some(_) if text == "DEFAULT" || text.starts_with("FOR VALUES ") => {
+                    return Ok(Datum::text(text));
+                }
+                Some(table) => DeparseScope::table(table),
+                None if relation == 0 => domain_scope(&view, &text).unwrap_or(DeparseScope::NONE),
+                // The default expressions of views, domains and parameters refer to no column, so they need no scope.
+                None if relation < FIRST_USER_OID || view.relation(relation).is_some() => DeparseScope::NONE,
+                None => return Ok(Datum::Null),
+            };
+            shown.push(deparse::expression(cx, &view, over, &text, pretty)?);
+        }
+        Ok(Datum::text(shown.join(", ")))
+    })
 }
 
 /// Returns the deparse scope of a domain that has a CHECK constraint with this text. The scope gives VALUE its type.
@@ -328,14 +332,16 @@ fn is_secured(cx: &EvalCx<'_>, table: u32) -> SqlResult<Datum> {
 
 /// Implements `pg_get_viewdef`. A query that can no longer be bound is returned as it is stored.
 fn of_view(cx: &EvalCx<'_>, view: u32, style: Style) -> SqlResult<Datum> {
-    let state = cx.visible_catalog()?;
-    let Some(relation) = state.relation(view) else { return Ok(Datum::Null) };
-    let Some(definition) = relation.view_definition() else { return Ok(Datum::Null) };
-    let shown = match definition.query() {
-        Ok(_) => deparse::view_query(cx, &state, relation, style)?,
-        Err(_) => Some(format!(" {};", definition.text())),
-    };
-    Ok(shown.map_or(Datum::Null, Datum::text))
+    cx.with_visible_catalog(|cx| {
+        let state = cx.catalog_snapshot()?;
+        let Some(relation) = state.relation(view) else { return Ok(Datum::Null) };
+        let Some(definition) = relation.view_definition() else { return Ok(Datum::Null) };
+        let shown = match definition.query() {
+            Ok(_) => deparse::view_query(cx, &state, relation, style)?,
+            Err(_) => Some(format!(" {};", definition.text())),
+        };
+        Ok(shown.map_or(Datum::Null, Datum::text))
+    })
 }
 
 /// The style of `pg_get_viewdef(view)`.
