@@ -24,22 +24,24 @@ fn partition_root(cx: &EvalCx<'_>, relation: u32) -> SqlResult<Datum> {
 
 /// Implements `pg_get_ruledef`. A view's `_RETURN` rule has the view's OID.
 fn rule(cx: &EvalCx<'_>, rule: u32, pretty: bool) -> SqlResult<Datum> {
-    let view = cx.visible_catalog()?;
-    if let Some(routine) = view.routine(rule)
-        && let Some(of) = routine.rule()
-    {
-        return deparse::rule(cx, &view, of, routine.rule_name(), pretty).map(Datum::text);
-    }
-    let Some(relation @ Relation::View(of)) = view.relation(rule) else { return Ok(Datum::Null) };
-    let Some(query) = deparse::view_query(cx, &view, relation, Style { pretty, wrap: 0 })? else {
-        return Ok(Datum::Null);
-    };
-    let schema = view.namespace_name(of.namespace).unwrap_or_default();
-    let name = match pretty {
-        true => cx.name_resolver.object_name(SqlType::REGCLASS, of.oid).unwrap_or_default(),
-        false => format!("{}.{}", quote_if_needed(schema), quote_if_needed(&of.name)),
-    };
-    Ok(Datum::text(format!("CREATE RULE \"_RETURN\" AS\n    ON SELECT TO {name} DO INSTEAD {query}")))
+    cx.with_visible_catalog(|cx| {
+        let view = cx.catalog_snapshot()?;
+        if let Some(routine) = view.routine(rule)
+            && let Some(of) = routine.rule()
+        {
+            return deparse::rule(cx, &view, of, routine.rule_name(), pretty).map(Datum::text);
+        }
+        let Some(relation @ Relation::View(of)) = view.relation(rule) else { return Ok(Datum::Null) };
+        let Some(query) = deparse::view_query(cx, &view, relation, Style { pretty, wrap: 0 })? else {
+            return Ok(Datum::Null);
+        };
+        let schema = view.namespace_name(of.namespace).unwrap_or_default();
+        let name = match pretty {
+            true => cx.name_resolver.object_name(SqlType::REGCLASS, of.oid).unwrap_or_default(),
+            false => format!("{}.{}", quote_if_needed(schema), quote_if_needed(&of.name)),
+        };
+        Ok(Datum::text(format!("CREATE RULE \"_RETURN\" AS\n    ON SELECT TO {name} DO INSTEAD {query}")))
+    })
 }
 
 /// Implements `pg_index_column_has_property` for a 1-based column. Returns `None` if the property is unknown or does not apply.
