@@ -168,10 +168,7 @@ impl Binder<'_> {
         let owner = view.effective_owner(ObjectAddress::Routine(aggregate.oid));
         let function = ObjectAddress::Routine(call.callee.routine.oid);
         let will_run = self.db.is_some() && !self.describe_only && self.recorder.is_none();
-        if will_run
-            && !view.is_superuser(owner)
-            && !view.privileges_on(owner, function).contains(PrivilegeSet::EXECUTE)
-        {
+        if will_run && !view.privileges_on(owner, function).contains(PrivilegeSet::EXECUTE) {
             return Err(view.permission_denied(function));
         }
         Ok(())

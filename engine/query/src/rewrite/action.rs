@@ -10,7 +10,7 @@ use sextant_values::{SqlError, SqlResult};
 use super::rows::{
     OldNewColumn, RuleTargetStatement, named_by, named_in, old_new_column_name, old_new_value, side,
 };
-use super::tree::{assignment_cast, column, expr, item, select, target};
+use super::tree::{assignment_cast, column, expr, item, lateral_item, select, target};
 use crate::bind::{RULE_RETURNING_ALIAS, RULE_ROWS_ALIAS, implied_column_name};
 
 /// Replaces a reference to `old` or `new` with the corresponding columns of [`RULE_ROWS_ALIAS`].
@@ -138,10 +138,7 @@ impl RuleTargetStatement<'_> {
             Statement::Delete(delete) => delete.with.clone(),
             _ => None,
         };
-        let mut caller = item(query, RULE_RETURNING_ALIAS, Vec::new());
-        if let FromItem::Query { lateral, .. } = &mut caller {
-            *lateral = true;
-        }
+        let caller = lateral_item(query, RULE_RETURNING_ALIAS);
         let row = item(select(row.to_vec(), Vec::new(), None), &self.alias, Vec::new());
         let result = target(column(RULE_RETURNING_ALIAS, "value"), None);
         expr(ExprKind::Subquery(Box::new(select(vec![result], vec![row, caller], None))))
@@ -212,12 +209,7 @@ fn beside(rows: &FromItem, query: &Query) -> Query {
             return query;
         }
     }
-    let own = FromItem::Query {
-        lateral: true,
-        query: Box::new(query.clone()),
-        alias: Some(sextant_parser::ast::Alias { name: "*ACTION*".to_owned(), columns: Vec::new() }),
-        at: super::tree::NOWHERE,
-    };
+    let own = lateral_item(query.clone(), "*ACTION*");
     let all = target(expr(ExprKind::Star(vec!["*ACTION*".to_owned()])), None);
     select(vec![all], vec![rows.clone(), own], None)
 }

@@ -47,6 +47,11 @@ pub(super) fn item(query: Query, name: &str, columns: Vec<String>) -> FromItem {
     FromItem::Query { lateral: false, query: Box::new(query), alias, at: NOWHERE }
 }
 
+pub(super) fn lateral_item(query: Query, name: &str) -> FromItem {
+    let alias = Some(Alias { name: name.to_owned(), columns: Vec::new() });
+    FromItem::Query { lateral: true, query: Box::new(query), alias, at: NOWHERE }
+}
+
 pub(super) fn both(a: Option<Expr>, b: Option<Expr>) -> Option<Expr> {
     match (a, b) {
         (Some(a), Some(b)) => Some(expr(ExprKind::And(vec![a, b]))),

@@ -28,7 +28,7 @@ impl SessionContext {
         Ok(())
     }
 
-    /// Continues an open cursor's query for whoever fetches from it now. As in PostgreSQL, its functions then run as that role,
+    /// Continues an open cursor's query as the role of `fetcher`. As in PostgreSQL, the query's functions then run as that role,
     /// even if a SECURITY DEFINER routine opened the cursor.
     pub fn continue_as(&mut self, fetcher: &SessionContext) {
         let identity = |ctx: &SessionContext| {

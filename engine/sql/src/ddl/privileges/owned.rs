@@ -273,8 +273,7 @@ impl Ddl<'_> {
                 let object = name.map_or_else(|| "an object".to_owned(), |name| format!("\"{name}\""));
                 self.warn("01006", format!("no privileges could be revoked for {object}"));
             }
-            let acl = kept;
-            let acl = Some(acl).filter(|acl| place.2 == 0 || *acl != Acl::default());
+            let acl = Some(kept).filter(|acl| place.2 == 0 || *acl != Acl::default());
             self.db.catalog.set_acl(self.txn, on, acl).await?;
         }
         for (place, acl) in view.default_acls() {
