@@ -25,7 +25,12 @@ const READ_ALL_DATA: u32 = 6181;
 const WRITE_ALL_DATA: u32 = 6182;
 
 /// The system relations with sensitive data, which only superusers and pg_read_all_data may read.
-const SECRET: [u32; 7] = [1260, 1418, 2613, 12_005, 12_110, 12_118, object_tables::TABLE_STATISTICS.oid];
+const SECRET: [u32; 8] =
+    [1260, 1418, 2613, PG_SUBSCRIPTION, 12_005, 12_110, 12_118, object_tables::TABLE_STATISTICS.oid];
+/// The OID of `pg_subscription`, of which every role may read all columns but `subconninfo`.
+const PG_SUBSCRIPTION: u32 = 6100;
+/// The number of the column `subconninfo`.
+const SUBCONNINFO: i32 = 11;
 
 /// The key of a default privileges entry: the creating role, the schema (0 for any) and the object kind.
 pub type DefaultAclKey = (u32, u32, AclObjectKind);
@@ -231,6 +236,9 @@ impl CatalogSnapshot {
                 let may_read = !SECRET.contains(&oid) || self.has_privs_of(role, READ_ALL_DATA);
                 held = if may_read { PrivilegeSet::SELECT } else { PrivilegeSet::NONE };
             }
+            ObjectAddress::Relation(PG_SUBSCRIPTION, column) if column > 0 && column != SUBCONNINFO => {
+                held = PrivilegeSet::SELECT;
+            }
             ObjectAddress::Relation(_, 0) => {
                 if self.has_privs_of(role, READ_ALL_DATA) {
                     held = held | PrivilegeSet::SELECT;
@@ -286,7 +294,8 @@ impl CatalogSnapshot {
         let class = system_tables::PG_CLASS.oid;
         Lookup::Relation(relation).record();
         let all = (class, relation, 1)..=(class, relation, i32::MAX);
-        self.authority().ownership.acls.range(all).map(|((.., column), _)| *column)
+        let built_in = (relation == PG_SUBSCRIPTION).then_some(1);
+        self.authority().ownership.acls.range(all).map(|((.., column), _)| *column).chain(built_in)
     }
 
     /// Returns the ACL that ALTER DEFAULT PRIVILEGES stored under this key.

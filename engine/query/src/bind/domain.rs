@@ -26,6 +26,7 @@ impl Scope {
             attnum: 0,
             is_qualified_only: false,
             is_function_value: false,
+            target_use: None,
             domain: ValueDomain::Base,
         };
         Scope { columns: vec![value], ..Scope::default() }

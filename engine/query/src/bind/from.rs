@@ -335,6 +335,7 @@ impl Binder<'_> {
                 attnum: 0,
                 is_qualified_only: false,
                 is_function_value: false,
+                target_use: None,
                 domain,
             };
             scope.columns.push(column);
@@ -481,6 +482,7 @@ fn of_system(relation: &'static SystemRelation, view: &CatalogSnapshot, table: &
         attnum: n as i16 + 1,
         is_qualified_only: false,
         is_function_value: false,
+        target_use: None,
         domain: ValueDomain::Unknown,
     };
     let columns = relation.columns.iter().enumerate().map(column).collect();
@@ -583,6 +585,7 @@ fn of_sequence(sequence: &SequenceInfo, shown: &str) -> (Rel, Scope) {
         attnum: n as i16 + 1,
         is_qualified_only: false,
         is_function_value: false,
+        target_use: None,
         domain: ValueDomain::Unknown,
     };
     let names = [("last_value", SqlType::INT8), ("log_cnt", SqlType::INT8), ("is_called", SqlType::BOOL)];
@@ -601,6 +604,7 @@ pub(super) fn scope_from_columns(columns: &[crate::Column], domains: &[ValueDoma
         attnum: c.attnum,
         is_qualified_only: false,
         is_function_value: false,
+        target_use: None,
         domain: domains.get(n).copied().unwrap_or_default(),
     });
     Scope { columns: columns.collect(), ..Scope::default() }

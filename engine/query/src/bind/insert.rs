@@ -325,7 +325,7 @@ impl Binder<'_> {
         table: &TableInfo,
         given: &[usize],
     ) -> SqlResult<Vec<(usize, Expr)>> {
-        let way = WritePath(vec![(self.use_relation(table.oid, PrivilegeSet::INSERT), None)]);
+        let way = WritePath(vec![(self.use_target(table.oid, PrivilegeSet::INSERT), None)]);
         given.iter().for_each(|n| self.use_written(&way, *n, PrivilegeSet::INSERT));
         let others = table.columns.iter().enumerate().filter(|(n, _)| !given.contains(n));
         others.map(|(n, column)| Ok((n, self.bind_column_default(column)?))).collect()

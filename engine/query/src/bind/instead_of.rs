@@ -99,7 +99,7 @@ impl Binder<'_> {
             TriggerEventSet::UPDATE => PrivilegeSet::UPDATE,
             _ => PrivilegeSet::DELETE,
         };
-        let way = WritePath(vec![(self.use_relation(view.oid, needs), None)]);
+        let way = WritePath(vec![(self.use_target(view.oid, needs), None)]);
         Ok(Some((view, triggers, way)))
     }
 
@@ -233,6 +233,7 @@ impl Binder<'_> {
         }
         let mut scope = Scope::of_columns(&columns, alias, view.oid);
         self.apply_recorded_column_names(view.oid, &mut scope);
+        scope.mark_as_target(write_path.named_target());
         Ok(TriggerTarget { name: view.name.clone(), scope, write_path, columns })
     }
 

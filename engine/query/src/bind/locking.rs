@@ -185,6 +185,7 @@ pub(super) fn id_column(table: &TableInfo, alias: &str) -> ScopeColumn {
         attnum: 0,
         is_qualified_only: true,
         is_function_value: false,
+        target_use: None,
         domain: ValueDomain::Base,
     }
 }

@@ -89,7 +89,7 @@ impl Binder<'_> {
             let condition = condition.map(|condition| dml_scope.to_runtime_row(&target, condition));
             whens.push(MergeWhenClause { is_matched: when.matched, condition, action });
         }
-        let (seen, policy_checks) = self.merge_policy_checks(&target.table)?;
+        let (seen, policy_checks) = self.merge_policy_checks(&target)?;
         target.policy_filters = seen;
         let is_outer = merge.whens.iter().any(|when| !when.matched);
         // In an outer join, a subquery is a semi join only if its condition reads nothing but the target.

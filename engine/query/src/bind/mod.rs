@@ -216,6 +216,8 @@ pub struct ScopeColumn {
     pub is_qualified_only: bool,
     /// Whether the FROM item is a function with a scalar result. The item's name then stands for this value, and not for a row.
     is_function_value: bool,
+    /// For a column of the relation that the statement modifies, the entry in the required privileges that records its use.
+    target_use: Option<usize>,
     domain: ValueDomain,
 }
 
@@ -632,6 +634,7 @@ impl ScopeColumn {
             attnum: 0,
             is_qualified_only: true,
             is_function_value: false,
+            target_use: None,
             domain: ValueDomain::Base,
         }
     }
@@ -654,6 +657,7 @@ impl Scope {
             attnum: n as i16 + 1,
             is_qualified_only: c.dropped,
             is_function_value: false,
+            target_use: None,
             domain: ValueDomain::declared(c.declared.as_deref()),
         });
         Scope { columns: columns.collect(), ..Scope::default() }

@@ -334,15 +334,18 @@ impl Binder<'_> {
     /// may not be modified raises an error.
     pub(super) fn merge_policy_checks(
         &mut self,
-        table: &Arc<TableInfo>,
+        target: &DmlTarget,
     ) -> SqlResult<(Vec<Expr>, RowSecurityChecks)> {
         let (mut found, mut guards) = (Vec::new(), RowSecurityChecks::default());
-        let Some(mut policies) = self.policies(table)? else { return Ok((found, guards)) };
-        policies.add_row_filters(self, Command::Select, &mut found)?;
+        let Some(mut policies) = self.policies(&target.table)? else { return Ok((found, guards)) };
+        let reads = self.reads_target(&target.write_path);
+        if reads {
+            policies.add_row_filters(self, Command::Select, &mut found)?;
+        }
         policies.checks(self, Command::Update, false, &mut guards.pre_update_checks)?;
         policies.checks(self, Command::Delete, false, &mut guards.pre_delete_checks)?;
         policies.checks(self, Command::Insert, true, &mut guards.inserted_row_checks)?;
-        self.guard_updated(&mut policies, true, &mut guards)?;
+        self.guard_updated(&mut policies, reads, &mut guards)?;
         Ok((found, guards))
     }
 

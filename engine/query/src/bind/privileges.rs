@@ -12,7 +12,7 @@ use sextant_catalog::{CatalogSnapshot, Extension, ObjectAddress, PrivilegeSet, R
 use sextant_parser::ast::ObjectName;
 use sextant_values::{SqlResult, SqlType};
 
-use super::{Binder, ScopeColumn};
+use super::{Binder, Scope, ScopeColumn};
 use crate::expr::Expr;
 use crate::system::procedures;
 
@@ -37,11 +37,18 @@ struct RelationUse {
     needs: PrivilegeSet,
     /// The 1-based numbers of the columns used, each with the kind of access.
     columns: BTreeSet<(i16, ColumnUse)>,
-    /// If this relation is written through a view, the index of that view's `RelationUse`. If the view needs SELECT, so does this
-    /// relation.
-    behind: Option<usize>,
-    /// Whether the relation is written through a view. Reading its columns then needs SELECT only if the view is read.
-    is_behind: bool,
+    place: Place,
+}
+
+/// Where a statement uses a relation.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+enum Place {
+    /// In any number of FROM clauses.
+    Source,
+    /// As the relation that it modifies. A use of the same relation in FROM does not count as reading the target.
+    Target,
+    /// Behind a view that it modifies, given by the index of its `RelationUse`. The relation needs SELECT only if the view does.
+    Behind(Option<usize>),
 }
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
@@ -78,14 +85,16 @@ pub(super) fn read_privileges(is_locked: bool) -> PrivilegeSet {
 }
 
 impl RequiredPrivileges {
-    fn relation(&mut self, oid: u32, role: u32, needs: PrivilegeSet) -> usize {
-        let is_it = |one: &RelationUse| (one.oid, one.role, one.is_behind) == (oid, role, false);
-        if let Some(n) = self.relations.iter().position(is_it) {
-            self.relations[n].needs = self.relations[n].needs | needs;
-            return n;
+    fn relation(&mut self, oid: u32, role: u32, needs: PrivilegeSet) {
+        let is_it = |one: &RelationUse| (one.oid, one.role, one.place) == (oid, role, Place::Source);
+        match self.relations.iter().position(is_it) {
+            Some(n) => self.relations[n].needs = self.relations[n].needs | needs,
+            None => _ = self.add(oid, role, needs, Place::Source),
         }
-        let columns = BTreeSet::new();
-        self.relations.push(RelationUse { oid, role, needs, columns, behind: None, is_behind: false });
+    }
+
+    fn add(&mut self, oid: u32, role: u32, needs: PrivilegeSet, place: Place) -> usize {
+        self.relations.push(RelationUse { oid, role, needs, columns: BTreeSet::new(), place });
         self.relations.len() - 1
     }
 
@@ -99,7 +108,10 @@ impl RequiredPrivileges {
     fn check(&self, view: &CatalogSnapshot, session: PrivilegeRole) -> SqlResult<()> {
         let mut needed = Vec::with_capacity(self.relations.len());
         for one in &self.relations {
-            let above: Option<&PrivilegeSet> = one.behind.and_then(|above| needed.get(above));
+            let above: Option<&PrivilegeSet> = match one.place {
+                Place::Behind(Some(view)) => needed.get(view),
+                _ => None,
+            };
             let needs = one.needs | above.map_or(PrivilegeSet::NONE, |above| *above & PrivilegeSet::SELECT);
             needed.push(needs);
             if !one.is_allowed(needs, view) {
@@ -122,7 +134,28 @@ impl RequiredPrivileges {
     }
 }
 
+impl Scope {
+    /// Marks the columns as those of a modified relation, whose privileges the entry `used` records.
+    pub(super) fn mark_as_target(&mut self, used: Option<usize>) {
+        self.columns.iter_mut().for_each(|column| column.target_use = used);
+    }
+}
+
+impl WritePath {
+    /// Returns the entry of the relation that the statement names.
+    pub(super) fn named_target(&self) -> Option<usize> {
+        self.0.first()?.0
+    }
+}
+
 impl RelationUse {
+    fn read_column(&mut self, attnum: i16) {
+        self.columns.insert((attnum, ColumnUse::Read));
+        if !matches!(self.place, Place::Behind(_)) {
+            self.needs = self.needs | PrivilegeSet::SELECT;
+        }
+    }
+
     fn is_allowed(&self, needs: PrivilegeSet, view: &CatalogSnapshot) -> bool {
         let lacking = needs.without(view.privileges_on(self.role, ObjectAddress::Relation(self.oid, 0)));
         // A privilege that is missing on the relation may instead be granted on every column that needs it.
@@ -158,15 +191,17 @@ impl Binder<'_> {
         self.uses.borrow().check(&self.catalog_snapshot, None)
     }
 
-    /// Records that the effective role needs the privileges `needs` on a relation. Returns the index of the recorded
-    /// `RelationUse`, or `None` if checks are skipped.
-    pub(super) fn use_relation(&self, oid: u32, needs: PrivilegeSet) -> Option<usize> {
-        self.whose.map(|role| self.uses.borrow_mut().relation(oid, role, needs))
+    /// Records that the effective role needs the privileges `needs` on a relation in FROM.
+    pub(super) fn use_relation(&self, oid: u32, needs: PrivilegeSet) {
+        if let Some(role) = self.whose {
+            self.uses.borrow_mut().relation(oid, role, needs);
+        }
     }
 
-    /// Records the privileges needed to modify a relation, even if its rules rewrite the statement.
-    pub(crate) fn require_modify_privileges(&self, oid: u32, needs: PrivilegeSet) {
-        self.use_relation(oid, needs);
+    /// Records the privileges needed to modify a relation. Returns the index of the recorded `RelationUse`, or `None` if checks are
+    /// skipped.
+    pub(crate) fn use_target(&self, oid: u32, needs: PrivilegeSet) -> Option<usize> {
+        self.whose.map(|role| self.uses.borrow_mut().add(oid, role, needs, Place::Target))
     }
 
     /// Records the privileges needed on a relation that is written through a view.
@@ -176,11 +211,7 @@ impl Binder<'_> {
         needs: PrivilegeSet,
         view: Option<usize>,
     ) -> Option<usize> {
-        let role = self.whose?;
-        let relations = &mut self.uses.borrow_mut().relations;
-        let columns = BTreeSet::new();
-        relations.push(RelationUse { oid, role, needs, columns, behind: view, is_behind: true });
-        Some(relations.len() - 1)
+        self.whose.map(|role| self.uses.borrow_mut().add(oid, role, needs, Place::Behind(view)))
     }
 
     /// Whether a statement reads the relation that it modifies. Assumed true if privileges are not checked.
@@ -194,23 +225,26 @@ impl Binder<'_> {
     /// Records that a column is read.
     pub(super) fn use_column(&self, column: &ScopeColumn) {
         if column.attnum > 0 {
-            self.use_attribute(column.table_oid, column.attnum);
+            self.use_attribute(column, column.attnum);
         }
     }
 
-    /// Records that a system column is read, which needs SELECT on the whole table.
-    pub(super) fn use_system_column(&self, table: u32) {
-        self.use_attribute(table, SYSTEM_COLUMN);
+    /// Records that a system column of the table of `beside` is read, which needs SELECT on the whole table.
+    pub(super) fn use_system_column(&self, beside: &ScopeColumn) {
+        self.use_attribute(beside, SYSTEM_COLUMN);
     }
 
-    fn use_attribute(&self, table: u32, attnum: i16) {
+    fn use_attribute(&self, of: &ScopeColumn, attnum: i16) {
         let Some(role) = self.whose else { return };
-        let mut uses = self.uses.borrow_mut();
-        for one in uses.relations.iter_mut().filter(|one| (one.oid, one.role) == (table, role)) {
-            one.columns.insert((attnum, ColumnUse::Read));
-            if !one.is_behind {
-                one.needs = one.needs | PrivilegeSet::SELECT;
-            }
+        let relations = &mut self.uses.borrow_mut().relations;
+        let is_it = |one: &RelationUse| (one.oid, one.role) == (of.table_oid, role);
+        if let Some(target) = of.target_use.and_then(|n| relations.get_mut(n)).filter(|one| is_it(one)) {
+            return target.read_column(attnum);
+        }
+        match relations.iter_mut().find(|one| is_it(one) && one.place == Place::Source) {
+            Some(source) => source.read_column(attnum),
+            // A subquery passes on the origin of its columns, but not whether they are the target's.
+            None => relations.iter_mut().filter(|one| is_it(one)).for_each(|one| one.read_column(attnum)),
         }
     }
 

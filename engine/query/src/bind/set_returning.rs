@@ -94,6 +94,7 @@ impl Binder<'_> {
                 attnum: 0,
                 is_qualified_only: merged,
                 is_function_value: is_one_row_type && is_scalar,
+                target_use: None,
                 domain: column_domains.get(n).copied().unwrap_or(ValueDomain::Base),
             }
         };

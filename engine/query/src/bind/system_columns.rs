@@ -71,10 +71,11 @@ impl Binder<'_> {
         };
         let owner = scope.table_oid(table);
         // A policy needs no privileges on the columns of its table, and clears their numbers.
-        if let Some(owner) =
-            owner.filter(|owner| scope.columns.iter().any(|c| c.table_oid == *owner && c.attnum > 0))
+        let of_owner = || scope.columns.iter().filter(|c| Some(c.table_oid) == owner && c.attnum > 0);
+        if let Some(beside) =
+            of_owner().find(|c| Some(&*c.table_alias) == table).or_else(|| of_owner().next())
         {
-            self.use_system_column(owner);
+            self.use_system_column(beside);
         }
         if let (Some(owner), true) = (owner, self.sees_inserted) {
             match name {

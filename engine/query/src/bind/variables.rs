@@ -106,6 +106,7 @@ impl Binder<'_> {
             attnum: 0,
             is_qualified_only: false,
             is_function_value: false,
+            target_use: None,
             domain: ValueDomain::Unknown,
         });
         let scope = Scope { columns: columns.collect(), ..Scope::default() };

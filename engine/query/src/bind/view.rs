@@ -457,12 +457,13 @@ impl Binder<'_> {
     ) -> SqlResult<DmlTarget> {
         let shown = alias.unwrap_or(name.name());
         if let Some(Relation::View(view)) = self.find_relation(name)? {
-            let used = self.use_relation(view.oid, needs);
+            let used = self.use_target(view.oid, needs);
             let (table, mut through) = self.unfold(&view, verb, false, (used, needs))?;
             let mut way = WritePath(vec![(used, None)]);
             way.0.append(&mut through.way.0);
             let mut scope = Scope::of_columns(&view.columns, shown, view.oid);
             self.apply_recorded_column_names(view.oid, &mut scope);
+            scope.mark_as_target(used);
             let (whose, through) = (through.whose, Some(through));
             let (alias, name, seen) = (table.name.clone(), view.name.clone(), Vec::new());
             let parts = self.parts_for(&table, verb);
@@ -481,10 +482,11 @@ impl Binder<'_> {
             });
         }
         let table = self.resolve_table(name, TableLock::RowExclusive)?;
-        let way = WritePath(vec![(self.use_relation(table.oid, needs), None)]);
+        let way = WritePath(vec![(self.use_target(table.oid, needs), None)]);
         let alias = shown.to_owned();
         let mut scope = Scope::for_table(&table, &alias);
         self.apply_recorded_column_names(table.oid, &mut scope);
+        scope.mark_as_target(way.named_target());
         let (name, whose, seen) = (table.name.clone(), self.whose, Vec::new());
         let parts = self.parts_for(&table, verb);
         Ok(DmlTarget {
@@ -570,6 +572,7 @@ impl Binder<'_> {
                 }
             };
             binder.apply_recorded_column_names(found.oid(), &mut scope);
+            scope.mark_as_target(base);
             let scope = binder.alias_relation((&found, name.at), (Rel::SingleRow, scope), alias)?.1;
             binder.aggregates = Some(Vec::new());
             binder.windows = Some(super::window::Windows::default());

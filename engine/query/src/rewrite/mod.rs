@@ -117,7 +117,7 @@ pub fn rewrite(
         }
         around = one.before.as_ref();
     }
-    binder.require_modify_privileges(
+    binder.use_target(
         relation.oid(),
         match event {
             TriggerEventSet::INSERT => PrivilegeSet::INSERT,

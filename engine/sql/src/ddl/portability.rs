@@ -8,22 +8,26 @@ use sextant_catalog::{
 use sextant_query::Notice;
 use sextant_query::bind::is_polymorphic;
 use sextant_query::expr::cast;
-use sextant_values::oids;
+use sextant_values::{SqlResult, oids, sqlstate};
 
 use super::Ddl;
 use super::table::create::is_pseudo_type;
 
 impl Ddl<'_> {
-    /// Warns of the SET clauses of a routine that will make every call fail.
-    pub(super) fn warn_of_invalid_settings(&mut self, clauses: &[(String, Option<String>)]) {
-        let Some(settings) = self.ctx.settings() else { return };
+    /// Warns of the SET clauses of a routine that will make every call fail, and rejects a value that is too long.
+    pub(super) fn check_set_clauses(&mut self, clauses: &[(String, Option<String>)]) -> SqlResult<()> {
+        let Some(settings) = self.ctx.settings() else { return Ok(()) };
         for (name, value) in clauses.iter().filter(|(_, value)| value.is_some()) {
             if let Err(error) = settings.check(name, value.as_deref()) {
+                if error.sqlstate == sqlstate::PROGRAM_LIMIT {
+                    return Err(error);
+                }
                 let message =
                     format!("calls of this routine will fail because of its SET clause: {}", error.message);
                 self.notices.push(Notice::warning(message));
             }
         }
+        Ok(())
     }
 
     /// Warns of what the transaction's catalog changes from index `first` on have made unportable.

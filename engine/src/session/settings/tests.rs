@@ -117,6 +117,13 @@ fn a_path_is_split_at_commas_outside_of_quotes() {
 }
 
 #[test]
+fn only_a_custom_setting_takes_a_huge_value() {
+    let (mut settings, huge) = (Settings::default(), "a,".repeat(200_000) + "a");
+    assert_eq!(settings.set("search_path", Some(&huge), false).unwrap_err().sqlstate, "54000");
+    settings.set("app.document", Some(&huge), false).unwrap();
+}
+
+#[test]
 fn only_changes_are_reported() {
     let mut settings = Settings::default();
     let mut names = Vec::new();

@@ -28,8 +28,15 @@ pub(super) fn is_ignored(setting: &str, value: &str) -> bool {
     }
 }
 
+/// The maximum length of a built-in setting's value. Some, such as `search_path`, are parsed again by many statements.
+const VALUE_BYTES_MAX: usize = 256 << 10;
+
 /// Returns the canonical form of `value`. `now` is the setting's current value, and `name` is its name as the client wrote it.
 pub(super) fn canonical(setting: &Setting, name: &str, value: &str, now: &str) -> SqlResult<String> {
+    if value.len() > VALUE_BYTES_MAX {
+        let message = format!("the value of parameter \"{name}\" is longer than {VALUE_BYTES_MAX} bytes");
+        return Err(SqlError::new(sqlstate::PROGRAM_LIMIT, message));
+    }
     match &setting.kind {
         Kind::Bool => match boolean(value) {
             Some(on) => boolean_of(setting, on),

@@ -72,7 +72,27 @@ impl Index {
         row: RowId,
     ) -> Result<Option<Conflict>, TxnError> {
         txn.pinned();
-        for other in self.rows_with_key(table, key, row).await? {
+        let mut from = Some(Bound::Included(key.to_vec()));
+        // A deferrable index may have many rows with the key, and the first leaf usually decides.
+        while let Some(start) = from {
+            let others;
+            (others, from) = self.rows_with_key(table, key, row, &start).await?;
+            if let Some(conflict) = self.first_conflict(txn, table, key, others).await? {
+                return Ok(Some(conflict));
+            }
+        }
+        Ok(None)
+    }
+
+    /// Returns the first of these rows that has the key or may get it.
+    async fn first_conflict(
+        &self,
+        txn: &mut Transaction,
+        table: &Table,
+        key: &[u8],
+        others: Vec<RowId>,
+    ) -> Result<Option<Conflict>, TxnError> {
+        for other in others {
             let Some(value) = table.stored(other).await? else {
                 continue;
             };
@@ -124,42 +144,40 @@ impl Index {
         Ok(table.system.pool().run(step).await?.is_some_and(|had| had.bytes == key))
     }
 
-    /// Returns the rows other than `row` that have an index entry with exactly this key.
-    async fn rows_with_key(&self, table: &Table, key: &[u8], row: RowId) -> Result<Vec<RowId>, TxnError> {
-        let mut rows = Vec::new();
-        let mut from = Bound::Included(key.to_vec());
-        loop {
-            let start = from.clone();
-            let (found, resume) = table
-                .system
-                .pool()
-                .run(|| {
-                    let mut found = Vec::new();
-                    let from = start.as_ref().map(Vec::as_slice);
-                    let resume = self.tree.scan_leaf(
-                        table.system.pool(),
-                        from,
-                        Direction::Forward,
-                        &mut |entry, _| match split_entry(entry) {
-                            Some((k, other)) if k == key => {
-                                if other != row {
-                                    found.push(other);
-                                }
-                                ControlFlow::Continue(())
+    /// Returns the rows other than `row` that have an entry with exactly this key in one leaf, and where more of them may follow.
+    async fn rows_with_key(
+        &self,
+        table: &Table,
+        key: &[u8],
+        row: RowId,
+        from: &Bound<Vec<u8>>,
+    ) -> Result<(Vec<RowId>, Option<Bound<Vec<u8>>>), TxnError> {
+        let pool = table.system.pool();
+        let step = || {
+            let mut found = Vec::new();
+            let from = from.as_ref().map(Vec::as_slice);
+            let resume =
+                self.tree.scan_leaf(
+                    pool,
+                    from,
+                    Direction::Forward,
+                    &mut |entry, _| match split_entry(entry) {
+                        Some((k, other)) if k == key => {
+                            if other != row {
+                                found.push(other);
                             }
-                            _ if entry.starts_with(key) => ControlFlow::Continue(()),
-                            _ => ControlFlow::Break(()),
-                        },
-                    )?;
-                    Ok((found, resume))
-                })
-                .await?;
-            rows.extend(found);
-            match resume {
-                Resume::Continue(next) => from = next,
-                Resume::Done | Resume::Stopped => return Ok(rows),
-            }
-        }
+                            ControlFlow::Continue(())
+                        }
+                        _ if entry.starts_with(key) => ControlFlow::Continue(()),
+                        _ => ControlFlow::Break(()),
+                    },
+                )?;
+            Ok(match resume {
+                Resume::Continue(next) => (found, Some(next)),
+                Resume::Done | Resume::Stopped => (found, None),
+            })
+        };
+        Ok(pool.run(step).await?)
     }
 }
 

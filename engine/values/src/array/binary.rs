@@ -49,15 +49,22 @@ pub(crate) fn decode(bytes: &[u8], element: SqlType, f: &FormatContext<'_>) -> S
     if dims.iter().any(|dim| dim.len < 0) {
         return Err(rest.bad());
     }
-    let mut items = Vec::new();
-    while !rest.is_empty() {
+    let expected: usize = dims.iter().fold(1, |product, dim| dim.len as usize * product.min(1 << 31));
+    let expected = if dims.is_empty() { 0 } else { expected };
+    // Each element starts with its length, in four bytes.
+    if expected > bytes.len() / 4 {
+        return Err(rest.bad());
+    }
+    sextant_resources::reserve(expected * size_of::<Datum>());
+    let mut items = Vec::with_capacity(expected);
+    for _ in 0..expected {
+        sextant_resources::checkpoint();
         items.push(match rest.field()? {
             None => Datum::Null,
             Some(bytes) => decode_binary(bytes, element, f)?,
         });
     }
-    let expected: usize = dims.iter().fold(1, |product, dim| dim.len as usize * product.min(1 << 31));
-    if items.len() != if dims.is_empty() { 0 } else { expected } {
+    if !rest.is_empty() {
         return Err(rest.bad());
     }
     Array::with_dims(element, dims, items)
