@@ -174,9 +174,11 @@ async fn a_function_with_an_older_snapshot_refuses_a_restructured_table() {
             "40001",
         ),
         ("alter table t detach partition rest", "40001"),
+        ("alter table t alter s type text collate \"en-x-icu\"", "40001"),
     ];
     for (n, (change, expected)) in changes.into_iter().enumerate() {
-        let fresh = "drop table if exists t, rest; create table t (k int, v int) partition by range (v);
+        let fresh =
+            "drop table if exists t, rest; create table t (k int, v int, s text) partition by range (v);
             create table rest partition of t default; insert into t values (1, 11)";
         run(&writer, &format!("{fresh}; update step set n = {}", 2 * n + 1)).await;
         until(&observer, "table step", &(2 * n + 1).to_string()).await;

@@ -229,7 +229,7 @@ pub fn unique_violation(table: &TableInfo, index: &IndexInfo, row: &[Datum]) -> 
         sqlstate::UNIQUE_VIOLATION,
         format!("duplicate key value violates unique constraint \"{}\"", index.name),
     )
-    .detail(format!("Key ({})=({}) already exists.", names.join(", "), values.join(", ")))
+    .row_detail(table.oid, format!("Key ({})=({}) already exists.", names.join(", "), values.join(", ")))
     .schema(table.schema.clone())
     .table(table.name.clone())
     .constraint(index.name.clone())

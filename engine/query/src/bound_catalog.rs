@@ -69,6 +69,9 @@ impl QueryLayer for BuiltinQueryLayer {
         if expr.may_suspend() {
             return Err(SqlError::unsupported(
                 "an index on a function whose body is not a single expression",
+            )
+            .hint(
+                "If it is one, qualify its names with their schemas, or give the function a SET search_path.",
             ));
         }
         let mut routines = Vec::new();

@@ -242,9 +242,9 @@ pub struct RuleExpansion {
 }
 
 impl RuleExpansion {
-    /// For a rule action, returns the relation whose owner's privileges apply. Returns `None` for the original statement.
-    pub fn privilege_relation(&self) -> Option<u32> {
-        (!self.is_own).then_some(self.relation)
+    /// For a rule action, returns the relation whose owner's privileges apply. Returns `None` for the user's own statement.
+    pub(crate) fn privilege_relation(&self) -> Option<u32> {
+        if self.is_own { self.before.as_ref()?.privilege_relation() } else { Some(self.relation) }
     }
 }
 

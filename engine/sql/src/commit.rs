@@ -13,6 +13,7 @@ use sextant_volume::BoxFuture;
 
 use crate::ddl::before_commit;
 use crate::routines::plain_cx;
+use crate::row_details::reveal_to_session;
 
 /// Runs all deferred constraint checks and triggers, and applies the ON COMMIT actions of temporary tables. Call this before the
 /// transaction commits. After an error the transaction can only be rolled back.
@@ -76,7 +77,8 @@ async fn run_due_checks(
         }
         txn.begin_statement();
         let snapshot = txn.snapshot();
-        run_checks(checks, &mut plain_cx(db, ctx, txn, &snapshot)).await?;
+        let checked = run_checks(checks, &mut plain_cx(db, ctx, txn, &snapshot)).await;
+        checked.map_err(|error| reveal_to_session(db, ctx, Some(txn), error))?;
     }
     Ok(())
 }

@@ -22,9 +22,9 @@ use sextant_values::{
 };
 use sextant_volume::BoxFuture;
 
-use crate::prepare::error_redaction::redact_error;
 use crate::prepare::lock_tables;
 use crate::routines::plain_cx;
+use crate::row_details::reveal_row_detail;
 
 /// A batch is flushed when it has this many rows.
 const BATCH: usize = 1024;
@@ -450,23 +450,22 @@ impl CopyIn {
             if let Some(number) = bulk_insert::take_failed_row_number(txn) {
                 self.error_location = CopyErrorLocation::Written(number);
             }
-            closed.map_err(self.error_redactor())
+            closed.map_err(self.row_detail_revealer())
         })
     }
 
     /// Completes the COPY and returns the row count for the command tag "COPY n".
     pub fn finish<'a>(self, txn: &'a mut Transaction) -> BoxFuture<'a, SqlResult<u64>> {
-        let redact = self.error_redactor();
-        Box::pin(async { self.end(txn).await.map_err(redact) })
+        let reveal = self.row_detail_revealer();
+        Box::pin(async { self.end(txn).await.map_err(reveal) })
     }
 
-    /// Returns a function that removes from an error the values that the session's role may not read.
-    fn error_redactor(&self) -> impl FnOnce(SqlError) -> SqlError + use<> {
-        let (view, role, table) =
-            (self.ctx.catalog_snapshot().cloned(), self.ctx.role(), self.table_name.clone());
+    /// Returns a function that adds to an error the row values that the session's role may read.
+    fn row_detail_revealer(&self) -> impl FnOnce(SqlError) -> SqlError + use<> {
+        let (view, role) = (self.ctx.catalog_snapshot().cloned(), self.ctx.role());
         move |error| match view {
-            Some(view) => redact_error(&view, role, Some(&table), error),
-            None => error.without_detail(),
+            Some(view) => reveal_row_detail(&view, role, error),
+            None => error,
         }
     }
 
@@ -502,7 +501,7 @@ fn fast_path_not_null_columns(
     foreign_key_graph: &ForeignKeyGraph,
     is_whole: bool,
 ) -> Option<Vec<usize>> {
-    let leaf = leaves.get(0);
+    let leaf = leaves.as_slice().first()?;
     let asks_nothing = |rules: &RowConstraints| {
         rules.generated_columns.is_empty()
             && rules.checks.is_empty()

@@ -26,6 +26,7 @@ mod handle;
 mod password;
 mod prepare;
 mod routines;
+mod row_details;
 #[cfg(test)]
 mod tests;
 mod vacuum;

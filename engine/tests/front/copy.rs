@@ -155,6 +155,12 @@ async fn the_binary_header_shares_a_message_with_the_first_row() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
+async fn a_table_without_partitions_refuses_a_row() {
+    let (_front, mut raw) = session("create table t (id int) partition by list (id)").await;
+    assert_eq!(copy_in(&mut raw, "copy t from stdin", b"1\n").await.field('C').unwrap_or_default(), "23514");
+}
+
+#[tokio::test(flavor = "multi_thread")]
 async fn copy_of_a_partitioned_table_reads_its_partitions() {
     let setup = "create table p (a int) partition by list (a); create table p1 partition of p default; insert into p values (7)";
     let (_front, mut raw) = session(setup).await;

@@ -8,8 +8,15 @@ pub type SqlResult<T> = Result<T, SqlError>;
 /// A statement error, with the fields of PostgreSQL's ErrorResponse (PostgreSQL manual, "Error and Notice Message Fields"). Only the
 /// SQLSTATE and the message are required. The fields are boxed to keep `Result` small.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
-#[error("{}: {}", .0.sqlstate, .0.message)]
-pub struct SqlError(Box<Fields>);
+#[error("{}: {}", .0.fields.sqlstate, .0.fields.message)]
+pub struct SqlError(Box<Contents>);
+
+#[derive(Debug, Clone, PartialEq, Eq)]
+struct Contents {
+    fields: Fields,
+    /// A DETAIL that shows values of the table with this OID. See [`SqlError::row_detail`].
+    withheld: Option<(u32, String)>,
+}
 
 /// The fields of an error.
 #[derive(Debug, Clone, PartialEq, Eq, Default)]
@@ -43,7 +50,7 @@ pub struct Fields {
 impl std::ops::Deref for SqlError {
     type Target = Fields;
     fn deref(&self) -> &Fields {
-        &self.0
+        &self.0.fields
     }
 }
 
@@ -52,7 +59,7 @@ macro_rules! setters {
         $(#[doc = concat!("Returns the error with ", $what, ".")]
         #[must_use]
         pub fn $name(mut self, value: impl Into<String>) -> SqlError {
-            self.0.$name = Some(value.into());
+            self.0.fields.$name = Some(value.into());
             self
         })*
     };
@@ -60,7 +67,8 @@ macro_rules! setters {
 
 impl SqlError {
     pub fn new(sqlstate: &'static str, message: impl Into<String>) -> SqlError {
-        SqlError(Box::new(Fields { sqlstate, message: message.into(), ..Fields::default() }))
+        let fields = Fields { sqlstate, message: message.into(), ..Fields::default() };
+        SqlError(Box::new(Contents { fields, withheld: None }))
     }
 
     setters! {
@@ -78,14 +86,14 @@ impl SqlError {
     /// Sets the error position in the statement, as a 1-based character offset.
     #[must_use]
     pub fn position(mut self, at: usize) -> SqlError {
-        self.0.position = Some(at);
+        self.0.fields.position = Some(at);
         self
     }
 
     /// Appends an outer CONTEXT line after the existing ones.
     #[must_use]
     pub fn with_context_line(mut self, line: impl AsRef<str>) -> SqlError {
-        self.0.context = Some(match self.0.context.take() {
+        self.0.fields.context = Some(match self.0.fields.context.take() {
             Some(inner) => format!("{inner}\n{}", line.as_ref()),
             None => line.as_ref().to_owned(),
         });
@@ -95,14 +103,37 @@ impl SqlError {
     /// Clears the error position, for errors in SQL text that the client did not send.
     #[must_use]
     pub fn without_position(mut self) -> SqlError {
-        self.0.position = None;
+        self.0.fields.position = None;
+        self
+    }
+
+    /// Attaches a DETAIL that shows values of a row of `table`. A role may be allowed to write a table but not to read it, so the
+    /// text is withheld until [`SqlError::reveal_row_detail`] permits it.
+    #[must_use]
+    pub fn row_detail(mut self, table: u32, text: impl Into<String>) -> SqlError {
+        self.0.withheld = Some((table, text.into()));
+        self
+    }
+
+    /// Returns the text of [`SqlError::row_detail`], if it is still withheld.
+    #[must_use]
+    pub fn withheld_detail(&self) -> Option<&str> {
+        self.0.withheld.as_ref().map(|(_, text)| text.as_str())
+    }
+
+    /// Replaces the DETAIL by the withheld one if `may_read` accepts its table, and otherwise discards it.
+    #[must_use]
+    pub fn reveal_row_detail(mut self, may_read: impl FnOnce(u32) -> bool) -> SqlError {
+        if let Some((_, text)) = self.0.withheld.take().filter(|(table, _)| may_read(*table)) {
+            self.0.fields.detail = Some(text);
+        }
         self
     }
 
     /// Clears the DETAIL text.
     #[must_use]
     pub fn without_detail(mut self) -> SqlError {
-        self.0.detail = None;
+        self.0.fields.detail = None;
         self
     }
 

@@ -410,8 +410,10 @@ impl Catalog {
         let found = table.store.get(&snapshot, id, &mut bytes).await;
         let wanted = |n| index.store.reads.contains(&n);
         match (found, stored::decode(table, id, &bytes, wanted).await) {
-            (Ok(true), Ok(row)) => match &relation::unique_violation(table, index, &row).detail {
-                Some(detail) => error.detail(detail.replace("already exists", "is duplicated")),
+            (Ok(true), Ok(row)) => match relation::unique_violation(table, index, &row).withheld_detail() {
+                Some(detail) => {
+                    error.row_detail(table.oid, detail.replace("already exists", "is duplicated"))
+                }
                 None => error,
             },
             _ => error,

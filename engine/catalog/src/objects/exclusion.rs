@@ -339,11 +339,11 @@ pub async fn validate_exclusion(
         for (id, bytes) in batch.iter() {
             let row = stored::decode(table, id, bytes, |n| index.store.reads.contains(&n)).await?;
             let asked = check_exclusion(txn, table, index, &row, true).await;
-            asked.map_err(|error| match &error.detail {
+            asked.map_err(|error| match error.withheld_detail() {
                 Some(detail) if error.sqlstate == sqlstate::EXCLUSION_VIOLATION => {
                     let message = format!("could not create exclusion constraint \"{}\"", index.name);
                     SqlError::new(sqlstate::EXCLUSION_VIOLATION, message)
-                        .detail(detail.replace("existing key", "key"))
+                        .row_detail(table.oid, detail.replace("existing key", "key"))
                         .schema(table.schema.clone())
                         .table(table.name.clone())
                         .constraint(index.name.clone())
@@ -374,7 +374,8 @@ fn conflict(
     let detail =
         format!("Key ({names})=({}) conflicts with existing key ({names})=({}).", shown(new), shown(there));
     SqlError::new(sqlstate::EXCLUSION_VIOLATION, message)
-        .detail(detail)
+        .detail("Key conflicts with existing key.")
+        .row_detail(table.oid, detail)
         .schema(table.schema.clone())
         .table(table.name.clone())
         .constraint(index.name.clone())

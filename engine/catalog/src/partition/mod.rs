@@ -306,11 +306,14 @@ impl Partitions {
         };
         let values: Vec<String> = key.iter().zip(keys).map(value).collect();
         let message = format!("no partition of relation \"{}\" found for row", self.parent_table.name);
-        SqlError::new(sqlstate::CHECK_VIOLATION, message).detail(format!(
-            "Partition key of the failing row contains ({}) = ({}).",
-            names.join(", "),
-            values.join(", ")
-        ))
+        SqlError::new(sqlstate::CHECK_VIOLATION, message).row_detail(
+            self.parent_table.oid,
+            format!(
+                "Partition key of the failing row contains ({}) = ({}).",
+                names.join(", "),
+                values.join(", ")
+            ),
+        )
     }
 
     /// Returns all leaf partitions, each with the positions of the parent's columns in it.

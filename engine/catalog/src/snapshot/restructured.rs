@@ -50,5 +50,8 @@ fn has_same_structure(a: &TableInfo, b: &TableInfo) -> bool {
     std::ptr::eq(a, b)
         || (a.store.tree.root, &a.inherits, &a.partition_of)
             == (b.store.tree.root, &b.inherits, &b.partition_of)
-            && a.columns.iter().zip(&b.columns).all(|(a, b)| (&a.name, a.dropped) == (&b.name, b.dropped))
+            && a.columns
+                .iter()
+                .zip(&b.columns)
+                .all(|(a, b)| (&a.name, a.dropped, a.ty) == (&b.name, b.dropped, b.ty))
 }

@@ -106,7 +106,7 @@ pub(super) fn check_bound(
 pub(crate) fn outside_bound(table: &TableInfo, row: &[Datum]) -> SqlError {
     let message = format!("new row for relation \"{}\" violates partition constraint", table.name);
     SqlError::new(sqlstate::CHECK_VIOLATION, message)
-        .detail(failing(table, row))
+        .row_detail(table.oid, failing(table, row))
         .schema(table.schema.clone())
         .table(table.name.clone())
 }
@@ -122,7 +122,7 @@ pub fn check_not_null(table: &TableInfo, row: &[Datum]) -> SqlResult<()> {
             column.name, table.name
         ),
     )
-    .detail(failing(table, row))
+    .row_detail(table.oid, failing(table, row))
     .schema(table.schema.clone())
     .table(table.name.clone())
     .column(column.name.clone()))
@@ -159,7 +159,8 @@ pub(crate) async fn check_views(
     for BoundCheck { name, condition } in checks {
         if !cx.eval_with_retry(&mut |eval| condition.is_true(row, eval)).await? {
             let message = format!("new row violates check option for view \"{name}\"");
-            return Err(SqlError::new(sqlstate::CHECK_OPTION_VIOLATION, message).detail(failing(table, row)));
+            return Err(SqlError::new(sqlstate::CHECK_OPTION_VIOLATION, message)
+                .row_detail(table.oid, failing(table, row)));
         }
     }
     Ok(())
@@ -170,7 +171,7 @@ fn forbidden(table: &TableInfo, check: &str, row: &[Datum]) -> SqlError {
         sqlstate::CHECK_VIOLATION,
         format!("new row for relation \"{}\" violates check constraint \"{check}\"", table.name),
     )
-    .detail(failing(table, row))
+    .row_detail(table.oid, failing(table, row))
     .schema(table.schema.clone())
     .table(table.name.clone())
     .constraint(check.to_owned())

@@ -448,9 +448,17 @@ impl ModifyTable {
             let there = self.leaf_tables.get(to);
             let (gone, come) = ((&*leaf.table, id, &old[..]), (&*there.table, &there.constraints, new));
             let stays = |row: &[Datum]| self.leaf_tables.is_row_in_partition(to, row);
-            let moved =
-                Box::pin(move_row(&self.foreign_key_graph, gone, come, &stays, cx, &mut changed.keys))
-                    .await?;
+            let policies = Some((&self.leaf_tables, to, &self.policy_checks.updated_row_checks[..]));
+            let moved = Box::pin(move_row(
+                &self.foreign_key_graph,
+                gone,
+                come,
+                &stays,
+                policies,
+                cx,
+                &mut changed.keys,
+            ))
+            .await?;
             let Some((id, moved)) = moved else { return Ok(()) };
             new = moved;
             place = Some([Datum::Int8(id.0.cast_signed()), Datum::Int8(there.table.oid.into())]);

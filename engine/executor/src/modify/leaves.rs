@@ -208,11 +208,11 @@ impl TargetLeafTables {
                 (at, own)
             }
         };
-        self.complete_in_leaf(at, &mut own, policies, cx).await?;
-        // The constraints of a row that moves are checked after the BEFORE INSERT triggers of its new partition.
         if from.is_none_or(|(from, _)| from == at) {
-            self.all[at].constraints.validate_row(&self.all[at].table, &own, cx).await?;
+            return self.validate_in_leaf(at, own, policies, cx).await;
         }
+        // A row that moves is checked after the BEFORE INSERT triggers of its new partition.
+        self.all[at].constraints.compute_generated_columns(&mut own, cx).await?;
         Ok((at, own))
     }
 
@@ -224,26 +224,25 @@ impl TargetLeafTables {
         policies: &[PolicyCheck],
         cx: &mut ExecCx<'_>,
     ) -> SqlResult<(usize, Vec<Datum>)> {
-        self.complete_in_leaf(at, &mut own, policies, cx).await?;
-        self.all[at].constraints.validate_row(&self.all[at].table, &own, cx).await?;
+        let leaf = &self.all[at];
+        leaf.constraints.compute_generated_columns(&mut own, cx).await?;
+        if !policies.is_empty() {
+            self.check_policies_in_leaf(at, &own, policies, cx).await?;
+        }
+        leaf.constraints.validate_row(&leaf.table, &own, cx).await?;
         Ok((at, own))
     }
 
-    /// Computes generated columns and checks policies.
-    async fn complete_in_leaf(
+    /// Checks the policies for a new row that is in the layout of leaf `at`.
+    pub(crate) async fn check_policies_in_leaf(
         &self,
         at: usize,
-        own: &mut [Datum],
+        own: &[Datum],
         policies: &[PolicyCheck],
         cx: &mut ExecCx<'_>,
     ) -> SqlResult<()> {
-        let leaf = &self.all[at];
-        leaf.constraints.compute_generated_columns(own, cx).await?;
-        if !policies.is_empty() {
-            let shared = leaf.to_target_layout(own.to_vec());
-            check_policies(self.table(), policies, (&shared, PolicyRowKind::New), cx).await?;
-        }
-        Ok(())
+        let shared = self.all[at].to_target_layout(own.to_vec());
+        check_policies(self.table(), policies, (&shared, PolicyRowKind::New), cx).await
     }
 
     /// Routes and validates a batch of new rows. Consecutive rows for the same leaf table are returned as one batch.

@@ -1,24 +1,26 @@
 //! Moves rows between partitions when an update changes their partition key.
 
 use sextant_catalog::{TableInfo, TriggerEventSet, TriggerFiringTime, relation};
-use sextant_query::bind::{ForeignKeyGraph, ForeignKeyLink, RowConstraints, Triggers};
+use sextant_query::bind::{ForeignKeyGraph, ForeignKeyLink, PolicyCheck, RowConstraints, Triggers};
 use sextant_tables::table::RowId;
 use sextant_values::{Datum, SqlError, SqlResult, sqlstate};
 
 use super::constraints::{EnforceConstraints, outside_bound};
 use super::foreign_keys::AfterEventQueue;
+use super::leaves::TargetLeafTables;
 use super::self_modified::check_unchanged;
 use super::triggers::FireTriggers;
 use crate::ExecCx;
 
 /// Moves a locked row to another partition, and returns its new id and values. As in PostgreSQL, triggers see a DELETE and an
 /// INSERT. Returns `None` if a trigger skips the row. `stays` checks that a row modified by a trigger still belongs to the
-/// destination.
+/// destination. `policies` gives the statement's tables, the index of the destination among them, and the checks on the new row.
 pub(crate) async fn move_row(
     foreign_key_graph: &ForeignKeyGraph,
     (from, id, old): (&TableInfo, RowId, &[Datum]),
     (to, rules, mut new): (&TableInfo, &RowConstraints, Vec<Datum>),
     stays: &(dyn Fn(&[Datum]) -> SqlResult<bool> + Sync),
+    policies: Option<(&TargetLeafTables, usize, &[PolicyCheck])>,
     cx: &mut ExecCx<'_>,
     made: &mut AfterEventQueue,
 ) -> SqlResult<Option<(RowId, Vec<Datum>)>> {
@@ -49,6 +51,9 @@ pub(crate) async fn move_row(
         if !stays(&new)? {
             return Err(trigger_moved_row_error(triggers, to, &new));
         }
+    }
+    if let Some((leaves, at, checks)) = policies.filter(|(.., checks)| !checks.is_empty()) {
+        leaves.check_policies_in_leaf(at, &new, checks, cx).await?;
     }
     rules.validate_row(to, &new, cx).await?;
     let id = relation::insert(cx.txn, to, &new).await?;

@@ -10,6 +10,7 @@ use sextant_values::{SqlError, SqlResult, SqlType, sqlstate};
 
 use super::{Binder, Scope, TypedExpr};
 use crate::expr::immutable::index_expr_tree;
+use crate::expr::means_the_same;
 use crate::expr::{DomainConstraints, Expr};
 
 /// The generated columns and constraints that apply to every new row of a table.
@@ -278,6 +279,11 @@ fn formula(view: &Arc<CatalogSnapshot>, table: &TableInfo, text: &str, bound: &E
         }
         return Err(SqlError::unsupported("an index on a literal whose value depends on the time zone")
             .hint("Write the literal with its offset from UTC."));
+    }
+    if !means_the_same(index_expr_tree(&formula), std::slice::from_ref(bound)) {
+        return Err(SqlError::unsupported("an index or partition key on a function that depends on the session's settings")
+            .detail("There, the body runs in UTC with the default styles, and looks names up in public and then in the function's schema.")
+            .hint("Write AT TIME ZONE, the format or the text search configuration in the body, and qualify its names with their schemas."));
     }
     Ok(formula)
 }

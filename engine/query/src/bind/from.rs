@@ -381,7 +381,7 @@ impl Binder<'_> {
             && let Some(relation) = system::find(name.schema(), name.name())
         {
             locks.refuse(shown, "a system catalog")?;
-            self.use_relation(relation.oid, read_privileges(false));
+            self.use_relation(relation.oid, read_privileges(locks.lock_for(shown).is_some()));
             self.note_in(|notes| {
                 notes.relations.insert(name.at.0, relation.oid);
             });

@@ -139,7 +139,7 @@ pub use redefine::{DefinitionEdit, DefinitionEditor};
 pub use rel::{JoinKind, LockMark, LockMarkKind, Rel, RowLocking, SetOperation, SortKey, WorkingTable};
 pub use routine::is_polymorphic;
 pub use rule::rule_variables;
-pub(crate) use rule::{ASSIGNMENT_CAST, RULE_RETURNING_ALIAS, RULE_ROWS_ALIAS};
+pub(crate) use rule::{ASSIGNMENT_CAST, RULE_AUTHOR_PREFIX, RULE_RETURNING_ALIAS, RULE_ROWS_ALIAS};
 use sextant_catalog::{
     CatalogSnapshot, ColumnInfo, ObjectAddress, PG_CATALOG, Relation, TableInfo, TypeInfo, ViewInfo,
     identifiers, limits,
@@ -362,7 +362,9 @@ pub struct Binder<'a> {
     /// Whether the call of an aggregate's support function is being bound.
     is_aggregate_support: bool,
     /// Whether the statement contains text of a rule.
-    pub has_rule_text: bool,
+    has_rule_text: bool,
+    /// In the action of a rule, the number of CTEs that belong to the user's enclosing statement.
+    ctes_outside_rule: usize,
     /// Whether the statement is from a function body that release 0.2.0 stored, whose names are being recorded.
     is_legacy_body: bool,
     /// The catalog with which the statement was first bound, if it is being bound again.
@@ -457,6 +459,7 @@ impl<'a> Binder<'a> {
             is_replaced_by_rules: false,
             is_aggregate_support: false,
             has_rule_text: false,
+            ctes_outside_rule: 0,
             is_legacy_body: false,
             last_aggregate: std::cell::Cell::default(),
             first_catalog: None,

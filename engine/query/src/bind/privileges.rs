@@ -186,11 +186,6 @@ impl Binder<'_> {
         self.uses.borrow().check(&self.catalog_snapshot, self.session)
     }
 
-    /// Like [`Binder::check_privileges`], without routines and sequences, for a statement whose expressions are not evaluated.
-    pub(super) fn check_relation_privileges(&self) -> SqlResult<()> {
-        self.uses.borrow().check(&self.catalog_snapshot, None)
-    }
-
     /// Records that the effective role needs the privileges `needs` on a relation in FROM.
     pub(super) fn use_relation(&self, oid: u32, needs: PrivilegeSet) {
         if let Some(role) = self.whose {

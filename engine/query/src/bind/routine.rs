@@ -357,6 +357,7 @@ impl Binder<'_> {
             result_type: result,
             result_shape: shape,
             inlined_body: direct,
+            settings: self.ctx.session().styles.clone(),
             may_suspend,
             for_each_element: false,
             is_aggregate_support: self.is_aggregate_support,

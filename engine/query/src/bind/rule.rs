@@ -9,17 +9,21 @@ use sextant_parser::ast::{
 };
 use sextant_parser::{Clause, Node, Walk};
 use sextant_values::types::ROW_TYPE_OID_OFFSET;
-use sextant_values::{RowField, RowShape, SqlResult, SqlType, sqlstate};
+use sextant_values::{RowField, RowShape, SqlError, SqlResult, SqlType, sqlstate};
 
 use super::locking::Locks;
 use super::operands::UNNOTED;
-use super::privileges::privilege_role;
+use super::privileges::{PrivilegeRole, privilege_role};
 use super::{
     Binder, DeparseNotes, Scope, VariableNames, VariableType, Variables, implied_column_name, undefined_table,
 };
+use crate::rewrite::RuleExpansion;
 
 /// The alias of the affected-rows query in rewritten statements.
 pub(crate) const RULE_ROWS_ALIAS: &str = "*RULE*";
+
+/// The start of the alias that marks a subquery with its author: the OID of a rule's relation, or 0 for the user.
+pub(crate) const RULE_AUTHOR_PREFIX: &str = "*AUTHOR* ";
 
 /// The alias of a subquery that holds an expression of the original statement's RETURNING list.
 pub(crate) const RULE_RETURNING_ALIAS: &str = "*RETURNING*";
@@ -40,11 +44,31 @@ impl Binder<'_> {
         }
     }
 
-    /// Checks the names and privileges of a statement that INSTEAD rules replace, and that is therefore never planned.
-    pub fn check_replaced_statement(mut self, statement: &Statement) -> SqlResult<()> {
+    /// Checks the names and privileges of a statement that rules rewrite, and that is therefore never planned as it was written.
+    pub fn check_rewritten_statement(mut self, statement: &Statement) -> SqlResult<()> {
+        self.use_rewritten_statement(statement)?;
+        self.check_privileges()
+    }
+
+    /// Records the privileges that a statement needs on relations before rules rewrite it. Nothing of it is evaluated.
+    pub(super) fn use_rewritten_statement(&mut self, statement: &Statement) -> SqlResult<()> {
+        let before = (self.is_stored_action, self.is_replaced_by_rules);
+        let (subqueries, changes) = (self.subqueries.len(), self.modifying_ctes.len());
         (self.is_stored_action, self.is_replaced_by_rules) = (true, true);
-        self.validate_action(statement)?;
-        self.check_relation_privileges()
+        let checked = self.without_recording_calls(|binder| binder.validate_action(statement));
+        (self.is_stored_action, self.is_replaced_by_rules) = before;
+        self.subqueries.truncate(subqueries);
+        self.modifying_ctes.truncate(changes);
+        checked
+    }
+
+    /// Runs `f`, which binds the action of a rule, with the privileges of the relation's owner.
+    pub(super) fn as_rule_action<T>(&mut self, fired: &RuleExpansion, f: impl FnOnce(&mut Self) -> T) -> T {
+        let before = (self.whose, self.has_rule_text, self.ctes_outside_rule);
+        self.enter_rule_expansion(fired);
+        let bound = f(self);
+        (self.whose, self.has_rule_text, self.ctes_outside_rule) = before;
+        bound
     }
 
     fn validate_action(&mut self, action: &Statement) -> SqlResult<()> {
@@ -172,37 +196,49 @@ impl Binder<'_> {
         Ok(inner.bind_query(&query)?.columns.len())
     }
 
-    /// Makes the binder check privileges as the owner of the rule's relation.
-    pub fn use_rule_owner_privileges(&mut self, relation: u32) {
-        self.whose = privilege_role(
-            &self.catalog_snapshot,
-            self.catalog_snapshot.owner_of(ObjectAddress::Relation(relation, 0)),
-        );
+    /// Prepares the binder for a statement that rules produced. A rule's action has the privileges of the relation's owner.
+    pub fn enter_rule_expansion(&mut self, fired: &RuleExpansion) {
+        if !std::mem::replace(&mut self.has_rule_text, true) {
+            self.ctes_outside_rule = self.common.len();
+        }
+        self.whose = self.privileges_of_rule_text(fired.privilege_relation());
     }
 
-    /// Runs `f` with the session's privileges if the FROM item is a subquery that holds part of the user's original statement.
+    /// Runs `f`, which binds a FROM item, with the privileges of the item's author if the rewriter has marked it.
     pub(super) fn as_written<T>(
         &mut self,
         item: &FromItem,
         f: impl FnOnce(&mut Self) -> SqlResult<T>,
     ) -> SqlResult<T> {
-        match item {
-            FromItem::Query { alias: Some(alias), .. } if alias.name == RULE_ROWS_ALIAS => {
-                self.with_privileges_of(self.session, f)
-            }
-            FromItem::Query { alias: Some(alias), lateral: true, .. }
-                if alias.name == RULE_RETURNING_ALIAS =>
-            {
-                // The user's expression must not see the action's tables and CTEs.
-                let ctes = self.has_rule_text.then(|| std::mem::take(&mut self.common));
-                let bound = self.with_only_siblings(|binder| binder.with_privileges_of(binder.session, f));
-                if let Some(ctes) = ctes {
-                    self.common = ctes;
-                }
-                bound
-            }
-            _ => f(self),
+        let FromItem::Query { alias: Some(alias), lateral, .. } = item else { return f(self) };
+        let is_returning = alias.name == RULE_RETURNING_ALIAS;
+        let author = alias.name.strip_prefix(RULE_AUTHOR_PREFIX).and_then(|oid| oid.parse().ok());
+        if !is_returning && author.is_none() || !self.within.is_empty() {
+            return f(self);
         }
+        // Every statement is bound as it was written before it is rewritten, so users cannot forge a mark.
+        if !self.has_rule_text {
+            let message = format!("alias \"{}\" is reserved", alias.name);
+            return Err(SqlError::syntax(message));
+        }
+        let whose = self.privileges_of_rule_text(author.filter(|relation| *relation != 0));
+        if *lateral && !is_returning {
+            return self.with_privileges_of(whose, f);
+        }
+        // The affected rows and RETURNING must not see the CTEs of the action around them, nor RETURNING its tables.
+        let ctes = self.common.split_off(self.ctes_outside_rule.min(self.common.len()));
+        let bound = match is_returning {
+            true => self.with_only_siblings(|binder| binder.with_privileges_of(whose, f)),
+            false => self.with_privileges_of(whose, f),
+        };
+        self.common.extend(ctes);
+        bound
+    }
+
+    /// Returns the role whose privileges apply to the text of a rule on `relation`, or else to the user's own statement.
+    fn privileges_of_rule_text(&self, relation: Option<u32>) -> PrivilegeRole {
+        let owner = |relation| self.catalog_snapshot.owner_of(ObjectAddress::Relation(relation, 0));
+        relation.map_or(self.session, |relation| privilege_role(&self.catalog_snapshot, owner(relation)))
     }
 }
 

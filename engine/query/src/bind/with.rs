@@ -14,6 +14,7 @@ use super::rel::{Rel, WorkingTable};
 use super::{Binder, BoundDelete, BoundInsert, BoundQuery, BoundUpdate, Scope};
 use crate::Column;
 use crate::expr::Expr;
+use crate::rewrite::{RuleExpansion, rewrite};
 
 /// The bound statement of a data-modifying CTE.
 #[derive(Debug)]
@@ -165,11 +166,21 @@ impl Binder<'_> {
             let message = "WITH clause containing a data-modifying statement must be at the top level";
             return Err(SqlError::new(sqlstate::FEATURE_NOT_SUPPORTED, message));
         }
-        let rewritten = match crate::rewrite::rewrite(self, change, None)? {
-            Some(made) => Some(made.into_single_statement("data-modifying statements in WITH")?),
-            None => None,
-        };
-        let change = rewritten.as_ref().unwrap_or(change);
+        self.change_with_rules(change, None)
+    }
+
+    /// Binds the statement of a data-modifying CTE, or the action of the rule that replaces it. `fired` is the rule expansion that
+    /// produced the statement.
+    fn change_with_rules(
+        &mut self,
+        change: &Statement,
+        fired: Option<&Arc<RuleExpansion>>,
+    ) -> SqlResult<(BoundQuery, BoundModifyingCte)> {
+        if let Some(made) = rewrite(self, change, fired)? {
+            let (action, fired) = made.into_single_statement("data-modifying statements in WITH")?;
+            self.use_rewritten_statement(change)?;
+            return self.as_rule_action(&fired, |binder| binder.change_with_rules(&action, Some(&fired)));
+        }
         let (change, columns): (BoundModifyingCte, Vec<Column>) = match change {
             Statement::Insert(insert) => {
                 let mut bound = self.bind_insert(insert)?;

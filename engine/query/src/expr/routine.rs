@@ -9,7 +9,9 @@ use std::sync::Arc;
 
 use sextant_catalog::{ObjectAddress, PrivilegeSet, RoutineInfo, is_name_type};
 use sextant_values::functions::Volatility;
-use sextant_values::{Array, Collation, Datum, RowShape, SqlError, SqlResult, SqlType, sqlstate};
+use sextant_values::{
+    Array, Collation, Datum, FormatSettings, RowShape, SqlError, SqlResult, SqlType, sqlstate,
+};
 
 use super::{EvalCx, Expr, PendingCall, encode_values};
 
@@ -25,6 +27,8 @@ pub struct Callee {
     pub result_shape: Option<Arc<RowShape>>,
     /// The inlined body, if it is a single expression over the arguments.
     pub inlined_body: Option<Expr>,
+    /// The settings of the session that bound the call.
+    pub(crate) settings: FormatSettings,
     /// Whether the routine runs asynchronously in the middle of expression evaluation.
     pub may_suspend: bool,
     /// Whether the first argument is an array, and the routine is a cast that converts each of its elements.

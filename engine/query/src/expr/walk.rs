@@ -299,7 +299,7 @@ impl Expr {
             Expr::Call(call) => call.function.volatility != Volatility::Immutable,
             Expr::Routine(call) => call.volatility() != Volatility::Immutable,
             Expr::Quantified(of) => !of.comparison.has_immutable_value(),
-            Expr::Cast(cast) => depends_on_session(cast.source_type, cast.target_type),
+            Expr::Cast(cast) => cast.depends_on_session(),
             _ => false,
         })
     }
@@ -384,7 +384,13 @@ impl PartialEq for Expr {
     }
 }
 
-/// Whether a cast depends on the time zone, on output format settings or on catalog names.
+impl super::Cast {
+    /// Whether the cast depends on the time zone, on output format settings or on catalog names.
+    pub(super) fn depends_on_session(&self) -> bool {
+        depends_on_session(self.source_type, self.target_type)
+    }
+}
+
 fn depends_on_session(from: SqlType, to: SqlType) -> bool {
     if let (Some(from), Some(to)) = (from.element(), to.element()) {
         return depends_on_session(from, to);

@@ -7,10 +7,9 @@ use sextant_values::functions::Volatility;
 use sextant_values::key::KeyOrder;
 
 use super::inverted::GinIndexAccess;
-use super::term::{Term, TermKind, terms};
+use super::term::{Term, TermKind, has_all_rows, terms};
 use super::{OrderedBy, Ordering, estimate, inverted};
-use crate::expr::immutable::index_expr_tree;
-use crate::expr::{Comparison, Expr, implies};
+use crate::expr::{Comparison, Expr};
 
 /// An access path.
 #[derive(Debug)]
@@ -262,12 +261,10 @@ fn choose_ordered(table: &TableInfo, filters: &[Expr], order: &[OrderedBy]) -> A
 
 fn best(table: &TableInfo, filters: &[Expr], order: &[OrderedBy], terms: &[Term<'_>]) -> Option<IndexAccess> {
     let mut best: Option<(u32, IndexAccess)> = None;
-    for index in table.indexes.iter().filter(|index| index.supports_key_lookup()) {
-        let has_all = match &index.predicate {
-            None => true,
-            Some(predicate) if implies(filters, index_expr_tree(predicate)) => false,
-            Some(_) => continue,
-        };
+    for index in
+        table.indexes.iter().filter(|index| index.supports_key_lookup() && has_all_rows(index, filters))
+    {
+        let has_all = index.predicate.is_none();
         let mut access = fit(index, terms);
         let gives_order = orient_for_order(&mut access, order);
         // A partial index gets a bonus, because it covers fewer rows than the table has.

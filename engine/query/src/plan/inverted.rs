@@ -5,9 +5,8 @@ use std::sync::Arc;
 use sextant_catalog::{IndexInfo, TableInfo};
 use sextant_values::inverted::GinStrategy;
 
-use super::term::is_value_of;
-use crate::expr::immutable::index_expr_tree;
-use crate::expr::{Comparison, Expr, implies};
+use super::term::{has_all_rows, is_value_of};
+use crate::expr::{Comparison, Expr};
 
 /// A scan of an inverted index.
 #[derive(Debug)]
@@ -30,7 +29,7 @@ pub enum GinIndexQuery {
 pub(super) fn choose(table: &TableInfo, filters: &[Expr]) -> Option<GinIndexAccess> {
     let mut best: Option<GinIndexAccess> = None;
     for index in table.indexes.iter().filter(|index| index.is_inverted()) {
-        if index.predicate.as_ref().is_some_and(|predicate| !implies(filters, index_expr_tree(predicate))) {
+        if !has_all_rows(index, filters) {
             continue;
         }
         let asked = filters.iter().filter_map(|filter| Some((filter.clone(), index_query(index, filter)?)));

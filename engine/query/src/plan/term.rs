@@ -1,11 +1,11 @@
 //! Extracts indexable conditions from filters.
 
-use sextant_catalog::{IndexColumn, KeySource};
+use sextant_catalog::{IndexColumn, IndexInfo, KeySource};
 use sextant_values::{Datum, SqlType};
 
 use super::access::Bounds;
 use crate::expr::immutable::index_expr_tree;
-use crate::expr::{Comparison, Expr};
+use crate::expr::{Comparison, Expr, implies, means_the_same};
 use crate::functions::LIKE;
 
 /// An indexable condition on one column or expression.
@@ -178,9 +178,21 @@ impl Term<'_> {
 pub(super) fn is_value_of(part: &IndexColumn, expr: &Expr) -> bool {
     match (&part.source, expr) {
         (KeySource::Column(n), Expr::Column(m)) => n == m,
-        (KeySource::Expr(formula), of) => index_expr_tree(formula) == of,
+        (KeySource::Expr(formula), of) => {
+            let stored = index_expr_tree(formula);
+            stored == of && means_the_same(stored, std::slice::from_ref(of))
+        }
         (KeySource::Column(_), _) => false,
     }
+}
+
+/// Whether an index has an entry for every row that passes `filters`.
+pub(super) fn has_all_rows(index: &IndexInfo, filters: &[Expr]) -> bool {
+    index
+        .predicate
+        .iter()
+        .map(|predicate| index_expr_tree(predicate))
+        .all(|stored| implies(filters, stored) && means_the_same(stored, filters))
 }
 
 pub(super) fn is_integer(ty: SqlType) -> bool {

@@ -67,6 +67,12 @@ impl RuleTargetStatement<'_> {
         };
         if let Some(own) = own {
             answers = !own.is_empty() && !returning.is_empty();
+            if answers && self.returns_joined_columns(returning) {
+                return Err(SqlError::unsupported(
+                    "RETURNING * beside FROM or USING, through an INSTEAD rule,",
+                )
+                .hint(format!("Write RETURNING {}.*.", self.alias)));
+            }
             *own = if answers { self.answered(own, returning) } else { Vec::new() };
         }
         if let Some(rows) = rows {
@@ -76,6 +82,19 @@ impl RuleTargetStatement<'_> {
             read_rows(&mut action, item(rows, RULE_ROWS_ALIAS, Vec::new()))?;
         }
         Ok((action, answers))
+    }
+
+    /// Whether the original RETURNING list includes the columns of other relations by `*`. The action cannot return those.
+    fn returns_joined_columns(&self, returning: &[Target]) -> bool {
+        let is_joined = match self.statement {
+            Statement::Update(update) => !update.from.is_empty(),
+            Statement::Delete(delete) => !delete.using.is_empty(),
+            _ => false,
+        };
+        is_joined
+            && returning
+                .iter()
+                .any(|target| matches!(&target.value.kind, ExprKind::Star(names) if names.is_empty()))
     }
 
     /// Builds the query for the affected rows that satisfy a rule's condition.

@@ -9,10 +9,12 @@
 //! | `rows` | the query that returns `old` and `new` |
 //! | `action` | turns an action into a standalone statement |
 //! | `original` | restricts the original statement |
+//! | `author` | marks each part with the role whose privileges apply |
 //! | `expand_star` | expands `*` in an action before it is stored |
 //! | `tree` | syntax tree constructors |
 
 mod action;
+mod author;
 mod expand_star;
 mod original;
 mod rows;
@@ -38,8 +40,6 @@ pub struct RewrittenStatements {
     pub row_count_step: Option<usize>,
     /// The index of the statement that provides the RETURNING rows.
     pub returning_step: Option<usize>,
-    /// Whether an unconditional INSTEAD rule applies, so that the original statement is not among the steps.
-    pub replaces_original: bool,
     /// A query over all values that the original statement assigns, used to infer parameter types.
     pub parameter_query: Option<Query>,
     /// The kind of rule that prevents use in WITH or COPY, if any, for the error message.
@@ -47,16 +47,18 @@ pub struct RewrittenStatements {
 }
 
 impl RewrittenStatements {
-    /// Returns the single rewritten statement. Fails with 0A000 if the rules produce several or none.
-    pub fn into_single_statement(self, place: &str) -> SqlResult<Statement> {
+    /// Returns the single rewritten statement and its rule expansion. Fails with 0A000 if the rules produce several or none.
+    pub fn into_single_statement(self, place: &str) -> SqlResult<(Statement, Arc<RuleExpansion>)> {
         if let Some(what) = self.unsupported_rule_kind {
             // Match PostgreSQL's wording.
             let the = if (what, place) == ("DO ALSO rules", "COPY") { "the " } else { "" };
             let message = format!("{what} are not supported for {the}{place}");
             return Err(SqlError::new(sqlstate::FEATURE_NOT_SUPPORTED, message));
         }
-        let first = self.steps.into_iter().next().map(|(statement, _)| statement);
-        first.ok_or_else(|| SqlError::internal("rule rewriting produced no statement"))
+        self.steps
+            .into_iter()
+            .next()
+            .ok_or_else(|| SqlError::internal("rule rewriting produced no statement"))
     }
 }
 
@@ -125,7 +127,12 @@ pub fn rewrite(
             _ => PrivilegeSet::DELETE,
         },
     );
-    let change = RuleTargetStatement::new(binder, &relation, statement)?;
+    let change = RuleTargetStatement::new(
+        binder,
+        &relation,
+        statement,
+        fired.and_then(|fired| fired.privilege_relation()),
+    )?;
     let of =
         |is_own| Arc::new(RuleExpansion { relation: relation.oid(), event, is_own, before: fired.cloned() });
     put_together(&change, &relation, &rules, returning, &of).map(Some)
@@ -171,7 +178,7 @@ fn put_together(
             .hint(format!("You need an unconditional ON {word} DO INSTEAD rule with a RETURNING clause.")));
     }
     if instead {
-        return Ok(RewrittenStatements { replaces_original: true, ..made });
+        return Ok(made);
     }
     let own = (change.restricted_original(&conditions)?, of(true));
     let place = if rules[0].event == TriggerEventSet::INSERT { 0 } else { made.steps.len() };

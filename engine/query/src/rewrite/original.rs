@@ -7,6 +7,7 @@ use sextant_parser::ast::{ColumnTarget, ExprKind, Statement};
 use sextant_parser::{Node, walk_expression};
 use sextant_values::{SqlError, SqlResult};
 
+use super::author::expression_by;
 use super::rows::{RuleTargetStatement, named_in, old_new_column_name, old_new_value};
 use super::tree::{NOWHERE, both, column, expr, item, null, select, target};
 use crate::bind::RULE_ROWS_ALIAS;
@@ -31,7 +32,11 @@ impl RuleTargetStatement<'_> {
             if let Some(error) = failed {
                 return Err(error);
             }
-            let not = ExprKind::IsBool { arg: Box::new(condition), value: Some(true), negated: true };
+            let not = ExprKind::IsBool {
+                arg: Box::new(expression_by(Some(rule.relation), condition)),
+                value: Some(true),
+                negated: true,
+            };
             unmet = both(unmet, Some(expr(not)));
         }
         match &mut own {
@@ -67,10 +72,12 @@ impl RuleTargetStatement<'_> {
         let mut result = Ok(());
         let mut of = |side| match is_insert {
             true => column(RULE_ROWS_ALIAS, &old_new_column_name(side)),
-            false => self.value(side).unwrap_or_else(|error| {
-                result = Err(error);
-                null()
-            }),
+            false => {
+                self.value(side).map(|value| expression_by(self.author, value)).unwrap_or_else(|error| {
+                    result = Err(error);
+                    null()
+                })
+            }
         };
         if let Some(value) = old_new_value(rule, self.view, part, &mut of) {
             *part = value;

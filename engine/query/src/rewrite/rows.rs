@@ -14,6 +14,7 @@ use sextant_parser::{Node, walk_expression, walk_statement};
 use sextant_values::types::ROW_TYPE_OID_OFFSET;
 use sextant_values::{SqlError, SqlResult};
 
+use super::author::query_by;
 use super::tree::{assignment_cast, column, expr, item, null, select, target, typed};
 use crate::bind::Binder;
 
@@ -30,6 +31,8 @@ pub(super) struct RuleTargetStatement<'a> {
     pub(super) alias: String,
     /// The assigned columns by index, with their values. For an INSERT, the values refer to the columns of its source.
     pub(super) set: Vec<(usize, Expr)>,
+    /// The relation of the rule whose action the statement is, or `None` if the user wrote it.
+    pub(super) author: Option<u32>,
 }
 
 /// A column index of the new row (`true`) or of the old row (`false`).
@@ -100,6 +103,7 @@ impl<'a> RuleTargetStatement<'a> {
         binder: &'a Binder<'_>,
         relation: &'a Relation,
         statement: &'a Statement,
+        author: Option<u32>,
     ) -> SqlResult<RuleTargetStatement<'a>> {
         let view = &*binder.catalog_snapshot;
         let columns = match relation {
@@ -122,7 +126,8 @@ impl<'a> RuleTargetStatement<'a> {
             Some(_) => columns.iter().map(|column| (column.name.clone(), !column.dropped)).collect(),
             None => binder.column_names_in_statement(relation),
         };
-        let mut change = RuleTargetStatement { view, statement, columns, names, alias, set: Vec::new() };
+        let mut change =
+            RuleTargetStatement { view, statement, columns, names, alias, set: Vec::new(), author };
         change.set = match statement {
             Statement::Insert(insert) => change.inserted(insert, binder)?,
             Statement::Update(update) => change.assigned(&update.assignments)?,
@@ -297,12 +302,16 @@ impl<'a> RuleTargetStatement<'a> {
 
     /// Builds the affected-rows query with all assigned columns.
     pub(super) fn whole(&self) -> SqlResult<Option<Query>> {
-        self.rows(&self.set.iter().map(|(n, _)| (true, *n)).collect())
+        self.unmarked_rows(&self.set.iter().map(|(n, _)| (true, *n)).collect())
     }
 
     /// Builds the affected-rows query with the columns `sides`. Returns `None` if none are needed and the rule applies once to the
     /// whole statement.
     pub(super) fn rows(&self, sides: &BTreeSet<OldNewColumn>) -> SqlResult<Option<Query>> {
+        Ok(self.unmarked_rows(sides)?.map(|rows| query_by(self.author, rows)))
+    }
+
+    fn unmarked_rows(&self, sides: &BTreeSet<OldNewColumn>) -> SqlResult<Option<Query>> {
         let (from, filter, with) = self.read()?;
         let is_insert = matches!(self.statement, Statement::Insert(_));
         if sides.is_empty() && !is_insert && filter.is_none() && from.len() == 1 {

@@ -113,7 +113,11 @@ impl SavedValue {
 
 /// Overrides the search path for a routine without changing the session's setting.
 fn set_path(ctx: &mut SessionContext, value: &str) {
-    let path = sextant_catalog::search_path(value, &ctx.current_user_name());
+    set_path_for(ctx, value, &ctx.current_user_name());
+}
+
+pub(super) fn set_path_for(ctx: &mut SessionContext, value: &str, user: &str) {
+    let path = sextant_catalog::search_path(value, user);
     ctx.update_session_info(|session| session.search_path = path);
     ctx.routine_path = Some((ctx.applied_setting_changes, value.into()));
 }

@@ -89,6 +89,18 @@ pub fn lookup_login(db: &OpenDatabase, name: &str, database: &str) -> SqlResult<
     })
 }
 
+impl SessionContext {
+    /// Switches to the search path that a new session of `role` would have.
+    pub fn use_login_search_path(&mut self, view: &CatalogSnapshot, role: u32) {
+        let settings = settings_places(view.current_database_oid(), role)
+            .into_iter()
+            .flat_map(|place| view.role_settings(place));
+        let stored = settings.filter_map(|setting| setting.strip_prefix("search_path=")).next_back();
+        let user = view.role(role).map_or("", |role| &role.name);
+        super::changed_settings::set_path_for(self, stored.unwrap_or("\"$user\", public"), user);
+    }
+}
+
 /// Returns the scopes of a session's initial settings, in increasing precedence: global, per database, per role, and per role in
 /// the database.
 fn settings_places(database: u32, role: u32) -> [RoleSettingsKey; 4] {

@@ -79,7 +79,7 @@ fn statements(relation: &SystemRelation, seen: &SystemScanContext<'_>) -> SqlRes
             ("userid", Datum::Oid(BOOTSTRAP_OWNER)),
             ("dbid", Datum::Oid(seen.view.current_database_oid())),
             ("toplevel", Datum::Bool(true)),
-            ("queryid", Datum::Int8(tally.id)),
+            ("queryid", if may_watch { Datum::Int8(tally.id) } else { Datum::Null }),
             ("query", Datum::text(if may_watch { tally.text.as_str() } else { INSUFFICIENT_PRIVILEGE_TEXT })),
             ("total_plan_time", Datum::Float8(0.0)),
             ("min_plan_time", Datum::Float8(0.0)),

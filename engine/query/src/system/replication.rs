@@ -31,6 +31,14 @@ fn lsn(lsn: Lsn) -> Datum {
     sextant_values::lsn::lsn_to_datum(lsn.0)
 }
 
+/// Keeps only the first `public` columns of a row, unless the role may see the activity of others.
+fn restricted(mut row: Vec<Datum>, public: usize, seen: &SystemScanContext<'_>) -> Vec<Datum> {
+    if !seen.may_see_activity_of(BOOTSTRAP_OWNER) {
+        row[public..].fill(Datum::Null);
+    }
+    row
+}
+
 /// Computes `pg_stat_replication`. Replicas are always asynchronous, because the storage nodes make the log durable.
 fn followers(relation: &SystemRelation, seen: &SystemScanContext<'_>) -> SqlResult<Vec<Vec<Datum>>> {
     let Some(others) = seen.cx.db()?.replication() else { return Ok(Vec::new()) };
@@ -42,10 +50,10 @@ fn followers(relation: &SystemRelation, seen: &SystemScanContext<'_>) -> SqlResu
             &FormatContext::default(),
         )?;
         let address = follower.peer.ip().to_canonical().to_string();
-        Ok(relation.row(&[
+        let row = relation.row(&[
             ("pid", Datum::Int4(number)),
             ("usesysid", Datum::Oid(BOOTSTRAP_OWNER)),
-            ("usename", Datum::text(seen.cx.ctx.session().user.as_str())),
+            ("usename", Datum::text(seen.cx.ctx.role_display_name(&seen.view, BOOTSTRAP_OWNER))),
             ("application_name", Datum::text(follower.instance)),
             ("client_addr", decode_text(&address, SqlType::INET, &FormatContext::default())?),
             ("client_hostname", Datum::Null),
@@ -62,7 +70,8 @@ fn followers(relation: &SystemRelation, seen: &SystemScanContext<'_>) -> SqlResu
             ("replay_lag", lag),
             ("sync_state", Datum::text("async")),
             ("reply_time", Datum::TimestampTz(now)),
-        ]))
+        ]);
+        Ok(restricted(row, 4, seen))
     };
     (1..).zip(others.followers()).map(row).collect()
 }
@@ -90,5 +99,5 @@ fn receiver(relation: &SystemRelation, seen: &SystemScanContext<'_>) -> SqlResul
             ("conninfo", Datum::Null),
         ])
     };
-    Ok(state.map(row).into_iter().collect())
+    Ok(state.map(|state| restricted(row(state), 1, seen)).into_iter().collect())
 }

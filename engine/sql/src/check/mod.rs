@@ -96,7 +96,7 @@ pub(crate) async fn run(
 
 /// Returns an error's message and detail as one string.
 fn describe(error: &SqlError) -> String {
-    match &error.detail {
+    match error.withheld_detail().or(error.detail.as_deref()) {
         Some(detail) => format!("{}. {detail}", error.message),
         None => error.message.clone(),
     }

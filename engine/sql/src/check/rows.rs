@@ -2,12 +2,12 @@
 
 use std::sync::Arc;
 
-use sextant_catalog::{CatalogSnapshot, ColumnInfo, TableInfo, quote_if_needed, stored};
+use sextant_catalog::{CatalogSnapshot, ColumnInfo, ObjectAddress, TableInfo, quote_if_needed, stored};
 use sextant_executor::{
     EnforceConstraints, ExecCx, check_key_visible, check_not_null, enforce_check_constraints, referenced_key,
 };
 use sextant_query::bind::{Binder, ForeignKeyLink, RowConstraints};
-use sextant_query::expr::DomainConstraints;
+use sextant_query::expr::{DomainConstraints, Expr};
 use sextant_tables::table::{RowBatch, RowId, TableScan};
 use sextant_tables::txn::{Snapshot, TableLock};
 use sextant_tables::yielding;
@@ -44,8 +44,11 @@ pub(super) async fn check(table: u32, first: i64, limit: i64, cx: &mut ExecCx<'_
         let message = "first_row must not be negative, and max_rows must be positive";
         return Err(SqlError::new(sqlstate::INVALID_PARAMETER_VALUE, message));
     };
-    let (checked, snapshot) = CheckedTable::lock(table, cx).await?;
-    let nested = cx.ctx.for_nested_call()?;
+    // Functions with string bodies look their names up when they are bound and run.
+    let (mut nested, view) = (cx.ctx.for_nested_call()?, cx.db.catalog.view(Some(cx.txn)));
+    nested.use_login_search_path(&view, view.owner_of(ObjectAddress::Relation(table, 0)));
+    let (checked, snapshot) =
+        CheckedTable::lock(table, &mut plain_cx(cx.db, &nested, cx.txn, cx.snapshot)).await?;
     let owner = nested.restricted_to_owner_of(&checked.view, checked.table.oid)?;
     let mut cx = plain_cx(cx.db, &owner, cx.txn, &snapshot);
     let table = &checked.table;
@@ -83,8 +86,13 @@ pub(super) fn violation<T>(outcome: SqlResult<T>) -> SqlResult<Result<T, SqlErro
 fn is_immutable(domain: &DomainConstraints) -> bool {
     let mut nested =
         domain.element_constraints.iter().chain(domain.field_constraints.iter().map(|(_, field)| field));
-    domain.checks.iter().all(|(_, check)| check.has_immutable_value())
-        && nested.all(|inner| is_immutable(inner))
+    domain.checks.iter().all(|(_, check)| is_certain(check)) && nested.all(|inner| is_immutable(inner))
+}
+
+/// Whether a condition is immutable. A function's own declaration is not trusted, because its body may depend on the session.
+fn is_certain(condition: &Expr) -> bool {
+    let mut is_doubtful = |part: &Expr| matches!(part, Expr::Routine(call) if !call.callee.inlined_body.as_ref().is_some_and(is_certain));
+    condition.has_immutable_value() && !condition.any_subexpr(&mut is_doubtful)
 }
 
 impl CheckedTable {
@@ -165,7 +173,7 @@ impl CheckedTable {
         for check in &self.rules.checks {
             outcomes.push((
                 "check_violation",
-                check.condition.has_immutable_value(),
+                is_certain(&check.condition),
                 enforce_check_constraints(table, std::slice::from_ref(check), values, cx).await,
             ));
         }
@@ -186,7 +194,7 @@ impl CheckedTable {
                 );
                 let mut finding = self.bad_row(kind, row.id, problem);
                 if !is_immutable {
-                    finding.problem += " The constraint is not IMMUTABLE, so the row may have satisfied it when it was written.";
+                    finding.problem += " The constraint may depend on the session, so the row may have satisfied it when it was written.";
                     finding.repair.insert_str(0, "-- Only if the row is wrong: ");
                 }
                 findings.push(finding);

@@ -71,7 +71,7 @@ pub(super) fn kind_accepts(kind: ObjectKind, relation: &Relation) -> bool {
 }
 
 impl Ddl<'_> {
-    /// Resolves the relation that an ALTER statement names. Returns `None` if it is missing and `if_exists` is set.
+    /// Resolves the relation that an ALTER statement names, which the current role must own. Returns `None` if it is missing and `if_exists` is set.
     pub(super) fn resolve_relation(
         &mut self,
         kind: ObjectKind,
@@ -79,7 +79,7 @@ impl Ddl<'_> {
         if_exists: bool,
     ) -> SqlResult<Option<Relation>> {
         match self.find(name)? {
-            Some(found) if kind_accepts(kind, &found) => Ok(Some(found)),
+            Some(found) if kind_accepts(kind, &found) => self.must_own_relation(&found).map(|()| Some(found)),
             Some(other) => Err(wrong_kind_error(&other, kind)),
             None if if_exists => {
                 self.skip_missing(name);

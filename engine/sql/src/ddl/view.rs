@@ -52,6 +52,10 @@ impl Ddl<'_> {
             }
             let (bound, meant) = bound?;
             self.check_column_type_usage(&bound.columns)?;
+            for (domain, column) in bound.domains.iter().zip(&bound.columns) {
+                let domain = domain.for_column(column.ty, &self.view());
+                self.check_type_usage(domain.as_ref())?;
+            }
             let columns = view_columns(&bound.columns, &create.columns)?;
             let definition = ViewDefinition::new(&self.spellings.with_normalized_literals(&query), meant)?;
             if check_option(&options).is_some() {

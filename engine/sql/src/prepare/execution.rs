@@ -17,6 +17,7 @@ use super::task::Task;
 use super::{PreparedPlan, prepare_again};
 use crate::ddl::{DdlInput, Params, run as run_ddl};
 use crate::routines::{plain_cx, run_block};
+use crate::row_details::reveal_to_session;
 
 /// One execution of a prepared statement.
 pub struct Execution {
@@ -157,7 +158,7 @@ impl Execution {
         if let Some(current) = current {
             txn.resume(current);
         }
-        let batch = batch?;
+        let batch = batch.map_err(|error| reveal_to_session(&self.db, &self.ctx, Some(txn), error))?;
         txn.record_read_dependency(self.ctx.sequence_lsn());
         self.rows += batch.as_ref().map_or(0, RowBatch::len) as u64;
         if batch.is_none() || node.is_exhausted() {
@@ -212,7 +213,7 @@ impl Execution {
             task => {
                 let batch = Box::pin(self.run_task(&prepared, txn))
                     .await
-                    .map_err(|error| prepared.redact_error(error))?;
+                    .map_err(|error| reveal_to_session(&self.db, &self.ctx, Some(txn), error))?;
                 if matches!(task, Task::Change(_)) || prepared.has_modifying_cte() {
                     let written = prepared.tables.iter().filter(|(_, lock)| *lock >= TableLock::RowExclusive);
                     self.db.catalog.check_not_altered_in_use(

@@ -7,11 +7,9 @@
 //! | `lock` | the locks taken before anything is read |
 //! | `execution` | one execution of a prepared statement |
 //! | `rule_steps` | statements rewritten by rules |
-//! | `error_redaction` | hiding row values in error details |
 //! | `own_transaction` | statements that manage their own transactions |
 
 mod copy_to;
-pub(crate) mod error_redaction;
 mod execution;
 mod lock;
 mod own_transaction;
@@ -358,12 +356,11 @@ async fn bind(
     let mut binder = Binder::new(db, ctx, view.clone(), declared)?.with_source(&statement.source);
     binder.variables = statement.variables.clone();
     binder.first_catalog.clone_from(&first_catalog);
-    binder.has_rule_text = statement.rule_expansion.is_some();
     let tree = statement.tree.as_deref();
     let tree =
         tree.ok_or_else(|| SqlError::internal("a session-level statement unexpectedly reached the planner"))?;
-    if let Some(relation) = statement.rule_expansion.as_ref().and_then(|fired| fired.privilege_relation()) {
-        binder.use_rule_owner_privileges(relation);
+    if let Some(fired) = &statement.rule_expansion {
+        binder.enter_rule_expansion(fired);
     }
     copy_to::check_copied(statement, tree)?;
     let given = copy_to::table_query(&binder, statement)?;

@@ -10,6 +10,7 @@ use sextant_volume::BoxFuture;
 
 use crate::ddl;
 use crate::ddl::{create_concurrently, drop_concurrently};
+use crate::row_details::reveal_to_session;
 
 /// Runs CREATE or DROP INDEX CONCURRENTLY and returns its notices. Must be called outside a transaction. `lock_timeout` limits
 /// each lock wait.
@@ -19,7 +20,11 @@ pub fn run_concurrent_index_ddl<'a>(
     statement: &'a ParsedStatement,
     lock_timeout: Option<Duration>,
 ) -> BoxFuture<'a, SqlResult<Vec<Notice>>> {
-    Box::pin(run_concurrently(db, ctx, statement, lock_timeout))
+    Box::pin(async move {
+        run_concurrently(db, ctx, statement, lock_timeout)
+            .await
+            .map_err(|error| reveal_to_session(db, ctx, None, error))
+    })
 }
 
 /// Runs CREATE or DROP DATABASE in its own transaction and returns its notices.

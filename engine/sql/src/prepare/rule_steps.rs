@@ -93,10 +93,8 @@ fn rewritten(
     let new_binder = || {
         let mut binder = Binder::new(db, ctx, view.clone(), declared)?.with_source(&statement.source);
         binder.variables = statement.variables.clone();
-        binder.has_rule_text = statement.rule_expansion.is_some();
-        if let Some(relation) = statement.rule_expansion.as_ref().and_then(|fired| fired.privilege_relation())
-        {
-            binder.use_rule_owner_privileges(relation);
+        if let Some(fired) = &statement.rule_expansion {
+            binder.enter_rule_expansion(fired);
         }
         SqlResult::Ok(binder)
     };
@@ -111,9 +109,7 @@ fn rewritten(
     }
     let Some(made) = rewrite(&binder, tree, statement.rule_expansion.as_ref())? else { return Ok(None) };
     binder.check_privileges()?;
-    if made.replaces_original {
-        new_binder()?.check_replaced_statement(tree)?;
-    }
+    new_binder()?.check_rewritten_statement(tree)?;
     let mut types = declared.to_vec();
     if let (true, Some(whole)) =
         (statement.source.contains('$') && statement.variables.is_none(), &made.parameter_query)
@@ -202,9 +198,6 @@ impl RuleSteps {
 
 /// Returns the single rewritten statement for COPY of a data-modifying statement.
 fn copied(of: &ParsedStatement, made: RewrittenStatements) -> SqlResult<ParsedStatement> {
-    let fired = made.steps.first().map(|(_, fired)| fired.clone());
-    let tree = made.into_single_statement("COPY")?;
-    let fired = fired
-        .ok_or_else(|| SqlError::internal("cannot apply rules to a statement that has no syntax tree"))?;
+    let (tree, fired) = made.into_single_statement("COPY")?;
     Ok(ParsedStatement { kind: of.kind.clone(), ..parsed(&tree, fired, of)? })
 }

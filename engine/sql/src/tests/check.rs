@@ -275,9 +275,27 @@ async fn a_row_is_not_deleted_for_a_constraint_that_depends_on_the_session() {
     let findings = c.findings("sextant_check_rows('t', 0, 100)").await;
     assert_eq!(findings.len(), 2, "{findings:#?}");
     for finding in findings {
-        assert!(finding["problem"].as_str().unwrap().contains("not IMMUTABLE"), "{finding}");
+        assert!(finding["problem"].as_str().unwrap().contains("may depend on the session"), "{finding}");
         assert!(finding["repair"].as_str().unwrap().starts_with("-- "), "{finding}");
     }
+}
+
+#[tokio::test]
+async fn constraints_are_evaluated_with_the_search_path_of_the_owner() {
+    let mut c = fresh().await;
+    c.run(&[
+        "create type status as enum ('a')",
+        "create function is_status(text) returns bool language plpgsql immutable as
+         'begin perform $1::status; return true; exception when others then return false; end'",
+        "create function positive(int) returns bool language sql immutable as 'select $1 > 0'",
+        "create function valid(int) returns bool language sql immutable as 'select positive($1)'",
+        "create table t (s text check (is_status(s)), n int check (valid(n)))",
+        "insert into t values ('a', 1)",
+        "set search_path = pg_catalog",
+    ])
+    .await;
+    let findings = c.findings("sextant_check_rows('public.t', 0, 100)").await;
+    assert!(findings.is_empty(), "{findings:#?}");
 }
 
 #[tokio::test]

@@ -163,6 +163,9 @@ impl Client {
                     .into_iter()
                     .find(|style| style.eq_ignore_ascii_case(name));
                 self.ctx.update_session_info(|session| {
+                    if name == "search_path" {
+                        session.search_path = sextant_catalog::search_path(&new, &session.user);
+                    }
                     style.inspect(|style| session.styles.set(style, &new));
                     session.settings.insert(name.clone(), new);
                 });
@@ -254,7 +257,9 @@ impl Client {
         let mut sink = CopyIn::start(&self.db, &self.ctx, &mut txn, spec).await?;
         for line in lines {
             let row = sink.parse_text_row(line.iter().copied())?;
-            sink.push_row(&mut txn, row).await?;
+            if let Err(error) = sink.push_row(&mut txn, row).await {
+                sink.resolve_earliest_error(&mut txn, Err(error)).await?;
+            }
         }
         let count = sink.finish(&mut txn).await?;
         txn.commit().await?;

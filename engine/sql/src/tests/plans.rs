@@ -232,6 +232,35 @@ async fn a_partial_index_gives_the_rows_of_the_table() {
 }
 
 #[tokio::test]
+async fn an_index_on_a_function_needs_a_session_that_reads_its_body_alike() {
+    let mut c = fresh().await;
+    c.run(&[
+        "create function day_of(timestamptz) returns date language sql immutable as 'select $1::date'",
+        "create function parsed(text) returns date language sql immutable as 'select $1::date'",
+        "create function words(text) returns tsvector language sql immutable as 'select to_tsvector($1)'",
+        "create function norm(text) returns text language sql immutable as 'select $1'",
+        "create schema app",
+        "create function app.norm(text) returns text language sql immutable as 'select lower($1)'",
+        "create function app.key(text) returns text language sql immutable as 'select norm($1)'",
+        "create table t (at timestamptz, s text, written text)",
+    ])
+    .await;
+    for (setting, differing, alike, key) in [
+        ("timezone", "'Asia/Tokyo'", "'Etc/UTC'", "day_of(at)"),
+        ("datestyle", "'ISO, DMY'", "'ISO, MDY'", "parsed(written)"),
+        ("default_text_search_config", "simple", "english", "words(s)"),
+        ("search_path", "app, public", "public, app", "app.key(s)"),
+    ] {
+        c.sql(&format!("set {setting} = {differing}")).await;
+        assert_eq!(c.err(&format!("create index on t ({key})")).await.sqlstate, "0A000", "{key}");
+        c.sql(&format!("set {setting} = {alike}")).await;
+        c.sql(&format!("create index on t ({key})")).await;
+    }
+    c.run(&["insert into t values (null, 'A')", "set search_path = app, public"]).await;
+    assert_eq!(c.sql("select count(*) from t where key(s) = 'a'").await, "1");
+}
+
+#[tokio::test]
 async fn entries_of_rows_that_left_a_partial_index_are_cleaned_up() {
     let mut c = fresh().await;
     c.run(&[

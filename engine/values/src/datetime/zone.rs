@@ -39,6 +39,19 @@ impl TimeZone {
         TimeZone { name: name.to_owned(), rule: Rule::Fixed(offset) }
     }
 
+    /// Whether two zones have the same offset at all times, like `UTC` and `Etc/GMT`.
+    #[must_use]
+    pub fn has_offsets_of(&self, other: &TimeZone) -> bool {
+        let is_utc = |zone: &TimeZone| match zone.rule {
+            Rule::Fixed(offset) => offset == 0,
+            Rule::Named(tz) => {
+                matches!(tz, Tz::UTC | Tz::Etc__UTC | Tz::GMT | Tz::Etc__GMT | Tz::Universal | Tz::Zulu)
+            }
+            Rule::Abbreviated(_) => false,
+        };
+        self == other || is_utc(self) && is_utc(other)
+    }
+
     /// Parses a value of the `TimeZone` setting. A bare number means hours east of UTC; anything else is looked up with
     /// [`TimeZone::find`].
     pub fn parse(text: &str) -> SqlResult<TimeZone> {

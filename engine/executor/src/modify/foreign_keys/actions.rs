@@ -84,7 +84,7 @@ pub(super) async fn apply_action(
             if following.lock(id, RowLock::Update, cx).await?.is_some() {
                 let (gone, come) = ((&**child, id, &row[..]), (&*to.table, &to.row_constraints, new));
                 let stays = |row: &[Datum]| to.row_constraints.satisfies_partition_bounds(row);
-                Box::pin(move_row(foreign_key_graph, gone, come, &stays, cx, made)).await?;
+                Box::pin(move_row(foreign_key_graph, gone, come, &stays, None, cx, made)).await?;
             }
             continue;
         }

@@ -185,9 +185,10 @@ fn refers_to_nothing(link: &ForeignKeyLink) -> SqlError {
 }
 
 fn not_there(link: &ForeignKeyLink, key: &[Datum]) -> SqlError {
-    let key = shown(link, &link.referencing_table, key);
+    let (key, parent) = (shown(link, &link.referencing_table, key), &link.referenced_table.name);
     refers_to_nothing(link)
-        .detail(format!("Key {key} is not present in table \"{}\".", link.referenced_table.name))
+        .detail(format!("Key is not present in table \"{parent}\"."))
+        .row_detail(link.referencing_table.oid, format!("Key {key} is not present in table \"{parent}\"."))
 }
 
 fn still_needed(link: &ForeignKeyLink, key: &[Datum]) -> SqlError {
@@ -197,7 +198,10 @@ fn still_needed(link: &ForeignKeyLink, key: &[Datum]) -> SqlError {
         "update or delete on table \"{parent}\" violates foreign key constraint \"{name}\" on table \"{child}\""
     );
     let key = shown(link, &link.referenced_table, key);
-    of_child(link, message).detail(format!("Key {key} is still referenced from table \"{child}\"."))
+    of_child(link, message).detail(format!("Key is still referenced from table \"{child}\".")).row_detail(
+        link.referenced_table.oid,
+        format!("Key {key} is still referenced from table \"{child}\"."),
+    )
 }
 
 fn of_child(link: &ForeignKeyLink, message: String) -> SqlError {

@@ -12,6 +12,7 @@ use sextant_volume::BoxFuture;
 
 use super::concurrent::begin;
 use crate::ddl::{Ddl, refuse_system, reindex_concurrently, undefined_schema};
+use crate::row_details::reveal_to_session;
 
 /// Runs REINDEX and returns its notices. Unlike PostgreSQL, which locks only the index exclusively, this blocks readers of the
 /// table.
@@ -21,7 +22,9 @@ pub fn reindex<'a>(
     txn: &'a mut Transaction,
     spec: &'a ReindexSpec,
 ) -> BoxFuture<'a, SqlResult<Vec<Notice>>> {
-    Box::pin(run(db, ctx, txn, spec))
+    Box::pin(async move {
+        run(db, ctx, txn, spec).await.map_err(|error| reveal_to_session(db, ctx, Some(txn), error))
+    })
 }
 
 async fn run(
@@ -71,7 +74,7 @@ async fn run_all(
         } else {
             let mut txn = begin(db);
             txn.set_lock_timeout(lock_timeout);
-            match run(db, ctx, &mut txn, &one).await {
+            match reindex(db, ctx, &mut txn, &one).await {
                 Ok(told) => txn.commit().await.map(|_| told).map_err(SqlError::from),
                 Err(error) => Err(error),
             }
@@ -97,13 +100,10 @@ fn tables_of(
         ReindexObjectKind::Schema => {
             Some(ctx.schema_oid_by_name(view, name)?.ok_or_else(|| undefined_schema(name))?)
         }
-        ReindexObjectKind::Database if *name != ctx.session().database => {
+        ReindexObjectKind::Database | ReindexObjectKind::System if *name != ctx.session().database => {
             let message = "can only reindex the currently open database";
             return Err(SqlError::new(sqlstate::FEATURE_NOT_SUPPORTED, message));
         }
-        // System indexes share the storage of all other pages and are never corrupted on their own, so there is nothing to
-        // rebuild.
-        ReindexObjectKind::System => return Ok(Vec::new()),
         _ => None,
     };
     let (kind, on) = match schema {
@@ -113,6 +113,10 @@ fn tables_of(
     if !view.has_ownership(ctx.role(), on) {
         let message = format!("must be owner of {kind} {name}");
         return Err(SqlError::new(sqlstate::INSUFFICIENT_PRIVILEGE, message));
+    }
+    // System indexes share the storage of all other pages and are never corrupted on their own, so there is nothing to rebuild.
+    if spec.of == ReindexObjectKind::System {
+        return Ok(Vec::new());
     }
     let tables = view.relations().filter_map(|relation| match relation {
         Relation::Table(table) if !table.is_system() && !table.indexes.is_empty() => Some(table),
@@ -168,6 +172,8 @@ impl Ddl<'_> {
                     return Err(SqlError::new(sqlstate::WRONG_OBJECT_TYPE, message));
                 }
             };
+            let named = ObjectAddress::Relation(found.as_ref().map_or(oid, Relation::oid), 0);
+            self.must_own(named)?;
             self.lock_with_partitions(oid, lock).await?;
             // Look the relation up again now that the lock is held.
             let view = self.view();
@@ -175,7 +181,7 @@ impl Ddl<'_> {
             let same = again.as_ref().map(Relation::oid) == found.as_ref().map(Relation::oid);
             let (true, Some(table)) = (same, view.table(oid)) else { continue };
             refuse_system(table)?;
-            self.must_own(ObjectAddress::Relation(found.as_ref().map_or(oid, Relation::oid), 0))?;
+            self.must_own(named)?;
             let leaves = match view.partitions(table) {
                 Some(partitions) => partitions.leaf_partitions().into_iter().map(|(leaf, _)| leaf).collect(),
                 None => vec![table.clone()],

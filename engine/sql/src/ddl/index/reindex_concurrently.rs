@@ -12,6 +12,7 @@ use sextant_volume::BoxFuture;
 
 use super::concurrent::{begin, complete_concurrent_build, current_table_and_index, drop_index_concurrently};
 use crate::ddl::Ddl;
+use crate::row_details::reveal_to_session;
 
 /// Runs REINDEX CONCURRENTLY and returns its notices. Must be called outside a transaction.
 pub fn reindex_concurrently<'a>(
@@ -20,7 +21,9 @@ pub fn reindex_concurrently<'a>(
     spec: &'a ReindexSpec,
     lock_timeout: Option<Duration>,
 ) -> BoxFuture<'a, SqlResult<Vec<Notice>>> {
-    Box::pin(run(db, ctx, spec, lock_timeout))
+    Box::pin(async move {
+        run(db, ctx, spec, lock_timeout).await.map_err(|error| reveal_to_session(db, ctx, None, error))
+    })
 }
 
 async fn run(

@@ -1,5 +1,5 @@
-//! Privilege checks for DDL. Each statement runs its checks after it has resolved and locked its target, so that the target cannot
-//! be replaced after the check.
+//! Privilege checks for DDL. Each statement checks before it locks its target, so that a role without privileges cannot block others,
+//! and again afterwards, because the target may have been replaced.
 
 use std::sync::Arc;
 

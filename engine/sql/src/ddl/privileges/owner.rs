@@ -94,6 +94,7 @@ impl Ddl<'_> {
         name: &ObjectName,
         owner: &RoleName,
     ) -> SqlResult<()> {
+        self.must_own_relation(relation)?;
         match relation {
             Relation::Index(index) => {
                 let message = format!("cannot change owner of index \"{}\"", index.name);

@@ -63,7 +63,7 @@ impl Ddl<'_> {
                 let ask = |ddl: &mut Self, table: &TableInfo| ddl.check_like_privilege(table.oid);
                 self.lock_with_check(&like.table, TableLock::AccessShare, ask).await?
             }
-            Some(Relation::Table(table)) => table,
+            Some(Relation::Table(table)) => self.check_like_privilege(table.oid).map(|()| table)?,
             Some(Relation::View(view)) => {
                 self.check_like_privilege(view.oid)?;
                 let domains = self.binder()?.view_column_domains(&view);

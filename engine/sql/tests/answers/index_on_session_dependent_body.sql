@@ -1,0 +1,48 @@
+-- A query gives the same rows with and without an index whose function depends on the session, although it is declared IMMUTABLE.
+SET timezone = 'UTC';
+--> SET
+
+CREATE FUNCTION day_of(timestamptz) RETURNS date LANGUAGE sql IMMUTABLE AS 'SELECT $1::date';
+--> CREATE FUNCTION
+
+CREATE TABLE visits (at timestamptz);
+--> CREATE TABLE
+
+INSERT INTO visits VALUES ('2020-01-01 20:00+00');
+--> INSERT 0 1
+
+CREATE INDEX ON visits (day_of(at));
+--> CREATE INDEX
+
+CREATE INDEX ON visits (at) WHERE day_of(at) = '2020-01-02';
+--> CREATE INDEX
+
+SET enable_indexscan = off;
+--> SET
+
+SET enable_bitmapscan = off;
+--> SET
+
+SET enable_indexonlyscan = off;
+--> SET
+
+SELECT count(*) FROM visits WHERE day_of(at) = '2020-01-01';
+--> 1
+
+SET timezone = 'Asia/Tokyo';
+--> SET
+
+SELECT count(*) FROM visits WHERE day_of(at) = '2020-01-02';
+--> 1
+
+SELECT count(*) FROM visits WHERE day_of(at) = '2020-01-02' AND at > '2000-01-01';
+--> 1
+
+CREATE FUNCTION joined(text[]) RETURNS text LANGUAGE sql IMMUTABLE AS $$ SELECT array_to_string($1, ',') $$;
+--> CREATE FUNCTION
+
+CREATE TABLE tags (names text[]);
+--> CREATE TABLE
+
+CREATE INDEX ON tags (joined(names));
+--> CREATE INDEX
