@@ -277,8 +277,8 @@ fn formula(view: &Arc<CatalogSnapshot>, table: &TableInfo, text: &str, bound: &E
             )
             .hint("Pass every argument, and write VARIADIC ARRAY[...] for a variadic one."));
         }
-        return Err(SqlError::unsupported("an index on a literal whose value depends on the time zone")
-            .hint("Write the literal with its offset from UTC."));
+        return Err(SqlError::unsupported("an index on a literal or cast that depends on the session's settings")
+            .hint("Write times with their offset from UTC, and use the default bytea_output and extra_float_digits."));
     }
     if !means_the_same(index_expr_tree(&formula), std::slice::from_ref(bound)) {
         return Err(SqlError::unsupported("an index or partition key on a function that depends on the session's settings")

@@ -5,8 +5,9 @@ use std::sync::Arc;
 use sextant_catalog::{DefinitionId, NameResolver, PG_CATALOG, RoutineInfo, signature, stored_expr};
 use sextant_parser::ast;
 use sextant_parser::ast::{FunctionCall, ObjectName, QueryBody};
+use sextant_values::functions::Volatility;
 use sextant_values::functions::resolve::{Callable, OverloadError, PolymorphicTypes, resolve};
-use sextant_values::{RowField, RowShape, SqlError, SqlResult, SqlType, oids, sqlstate};
+use sextant_values::{FormatSettings, RowField, RowShape, SqlError, SqlResult, SqlType, oids, sqlstate};
 
 use super::arguments::PlacedArguments;
 use super::collation::DerivedCollation;
@@ -349,6 +350,13 @@ impl Binder<'_> {
             true => None,
             false => self.direct(routine, &types, result),
         };
+        let has_own_styles = self.db.is_some() && self.ctx.session().styles != FormatSettings::default();
+        let is_inlined_in_index = routine.volatility == Volatility::Immutable && !routine.settings.is_empty();
+        let body_in_index = (has_own_styles && is_inlined_in_index)
+            .then(|| {
+                Binder::detached(self.ctx, self.catalog_snapshot.clone()).direct(routine, &types, result)
+            })
+            .flatten();
         let may_suspend = direct.as_ref().is_none_or(Expr::may_suspend);
         Ok(Arc::new(Callee {
             routine: routine.clone(),
@@ -357,6 +365,7 @@ impl Binder<'_> {
             result_type: result,
             result_shape: shape,
             inlined_body: direct,
+            body_in_index,
             settings: self.ctx.session().styles.clone(),
             may_suspend,
             for_each_element: false,

@@ -6,7 +6,7 @@
 use sextant_values::functions::Volatility;
 use sextant_values::{FormatSettings, SqlType, TypeCategory, oids};
 
-use super::{Callee, Expr};
+use super::{Callee, Expr, FunctionImpl};
 
 /// Whether each function of the index expression `stored` means what it means in the session's expressions `asked`.
 pub(crate) fn means_the_same(stored: &Expr, asked: &[Expr]) -> bool {
@@ -22,53 +22,63 @@ pub(crate) fn means_the_same(stored: &Expr, asked: &[Expr]) -> bool {
 
 fn is_alike(stored: &Callee, asked: &Callee) -> bool {
     let Some(body) = &stored.inlined_body else { return true };
-    asked.inlined_body.as_ref().is_none_or(|other| called_routines(body) == called_routines(other))
-        && (stored.settings == asked.settings
-            || !depends_on_difference(body, &stored.settings, &asked.settings))
+    // The bound bodies show what their names and literals mean.
+    let is_same = |other: &Expr| body == other && means_the_same(body, std::slice::from_ref(other));
+    asked.inlined_body.as_ref().or(asked.body_in_index.as_ref()).is_none_or(is_same)
+        && !may_differ(body, &stored.settings, &asked.settings)
 }
 
-/// Returns the OIDs of the routines that an expression calls, including those in their bodies.
-fn called_routines(expr: &Expr) -> Vec<u32> {
-    let mut found = Vec::new();
-    expr.any_subexpr(&mut |part| {
-        if let Expr::Routine(call) = part {
-            found.push(call.callee.routine.oid);
-            found.extend(call.callee.inlined_body.iter().flat_map(called_routines));
-        }
-        false
-    });
-    found
-}
-
-/// Whether the value of `body` may depend on a setting in which `a` and `b` differ.
-fn depends_on_difference(body: &Expr, a: &FormatSettings, b: &FormatSettings) -> bool {
+/// Whether `body` may have another value without a session and with the settings `a` than in a session with the settings `b`.
+fn may_differ(body: &Expr, a: &FormatSettings, b: &FormatSettings) -> bool {
     let differs_for = |types: &[SqlType], has_text_form: bool| {
-        types.iter().map(|ty| ty.element().unwrap_or(*ty)).any(|ty| {
-            // A row or range may contain values of any type.
-            let is_container = ty.is_row() || ty.category() == TypeCategory::Range;
-            let is_zoned = is_container || matches!(ty.oid, oids::TIMESTAMPTZ | oids::TIMETZ);
-            let is_dated = is_container || matches!(ty.oid, oids::DATE | oids::TIMESTAMP | oids::TIMESTAMPTZ);
-            is_zoned && !a.timezone.has_offsets_of(&b.timezone)
-                || has_text_form && is_dated && (a.date_style, a.date_order) != (b.date_style, b.date_order)
-                || has_text_form
-                    && (is_container || ty.oid == oids::INTERVAL)
-                    && a.interval_style != b.interval_style
-        })
+        let mut types = types.iter().map(|ty| ty.element().unwrap_or(*ty));
+        types.any(|ty| zone_differs(ty, a, b) || has_text_form && text_form_differs(ty, a, b))
     };
     body.any_subexpr(&mut |part| match part {
-        Expr::Routine(call) => call.callee.inlined_body.iter().any(|body| depends_on_difference(body, a, b)),
-        Expr::Cast(cast) if cast.depends_on_session() => {
+        Expr::Routine(call) => call.callee.inlined_body.iter().any(|body| may_differ(body, a, b)),
+        Expr::Cast(cast) => {
             let types = [cast.source_type, cast.target_type];
-            differs_for(&types, types.iter().any(|ty| ty.element().unwrap_or(*ty).is_string()))
+            let has_text_form = types.iter().any(|ty| ty.element().unwrap_or(*ty).is_string());
+            (has_text_form || cast.depends_on_session()) && differs_for(&types, has_text_form)
         }
         Expr::Call(call) if call.function.volatility != Volatility::Immutable => {
             let types = [&call.arg_types[..], &[call.result_type]].concat();
             // A function that takes values of any type, such as `concat`, uses their text form.
             let has_text_form = call.function.args.iter().any(|ty| ty.category() == TypeCategory::Pseudo);
-            let is_text_search = types.iter().any(|ty| matches!(ty.oid, oids::TSVECTOR | oids::TSQUERY));
-            differs_for(&types, has_text_form)
+            let is_text_search = call.function.name == "@@"
+                || call.function.name.starts_with("ts_")
+                || types.iter().any(|ty| matches!(ty.oid, oids::TSVECTOR | oids::TSQUERY));
+            matches!(call.function.run, FunctionImpl::Session(_))
+                || differs_for(&types, has_text_form)
                 || is_text_search && a.search_configuration != b.search_configuration
         }
         _ => false,
     })
+}
+
+/// Whether the type is a row or range, which may contain values of any type.
+fn is_container(ty: SqlType) -> bool {
+    ty.is_row() || ty.category() == TypeCategory::Range
+}
+
+fn zone_differs(ty: SqlType, a: &FormatSettings, b: &FormatSettings) -> bool {
+    (is_container(ty) || matches!(ty.oid, oids::TIMESTAMPTZ | oids::TIMETZ))
+        && !a.timezone.has_offsets_of(&b.timezone)
+}
+
+fn text_form_differs(ty: SqlType, a: &FormatSettings, b: &FormatSettings) -> bool {
+    let dates = (a.date_style, a.date_order) != (b.date_style, b.date_order);
+    let intervals = a.interval_style != b.interval_style;
+    // All positive values print the shortest exact form.
+    let floats = a.float_digits.min(1) != b.float_digits.min(1);
+    let bytes = a.bytea_escape != b.bytea_escape;
+    match ty.oid {
+        oids::DATE | oids::TIMESTAMP | oids::TIMESTAMPTZ => dates,
+        oids::INTERVAL => intervals,
+        oids::FLOAT4 | oids::FLOAT8 => floats,
+        oids::BYTEA => bytes,
+        // Without a session, the names of objects are unknown.
+        oids::REGCLASS | oids::REGTYPE => true,
+        _ => is_container(ty) && (dates || intervals || floats || bytes),
+    }
 }

@@ -318,7 +318,9 @@ impl<'a> EvalCx<'a> {
 
     pub fn db(&self) -> SqlResult<&'a OpenDatabase> {
         self.db.ok_or_else(|| {
-            SqlError::internal("an expression needs the database but was evaluated without one")
+            SqlError::unsupported(
+                "a function that reads the session or the database, in an index or partition key,",
+            )
         })
     }
 

@@ -27,6 +27,8 @@ pub struct Callee {
     pub result_shape: Option<Arc<RowShape>>,
     /// The inlined body, if it is a single expression over the arguments.
     pub inlined_body: Option<Expr>,
+    /// For a function that only index expressions inline, its body with the literals as the session reads them.
+    pub(crate) body_in_index: Option<Expr>,
     /// The settings of the session that bound the call.
     pub(crate) settings: FormatSettings,
     /// Whether the routine runs asynchronously in the middle of expression evaluation.

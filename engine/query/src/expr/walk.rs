@@ -284,10 +284,17 @@ impl Expr {
         })
     }
 
-    /// Whether the value depends only on the input row.
+    /// Whether the value depends only on the input row, so that it can be computed without a session.
     pub(crate) fn is_immutable(&self) -> bool {
-        // A domain check is not immutable, because the domain's constraints can be altered.
-        self.has_immutable_value() && !self.any_subexpr(&mut |part| matches!(part, Expr::Domain(..)))
+        let mut needs_session = |part: &Expr| match part {
+            // The domain's constraints can be altered.
+            Expr::Domain(..) => true,
+            Expr::Cast(cast) => cast.has_session_format,
+            // A function may be declared IMMUTABLE although its body is not.
+            Expr::Routine(call) => call.callee.inlined_body.as_ref().is_some_and(|body| !body.is_immutable()),
+            _ => false,
+        };
+        self.has_immutable_value() && !self.any_subexpr(&mut needs_session)
     }
 
     /// Whether the value depends only on the input row. This allows checks of domain constraints, which can reject a value but never change it.

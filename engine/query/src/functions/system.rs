@@ -37,8 +37,10 @@ fn setting(cx: &EvalCx<'_>, name: &str, missing_ok: bool) -> SqlResult<Datum> {
     if !name.contains('.') {
         cx.ctx.check_show_privilege(&*view(cx)?, name)?;
     }
-    let settings =
-        cx.ctx.settings().ok_or_else(|| SqlError::internal("cannot access settings outside a session"))?;
+    let settings = cx
+        .ctx
+        .settings()
+        .ok_or_else(|| SqlError::unsupported("reading a setting in an index or partition key"))?;
     match settings.show(name) {
         Ok(value) => Ok(Datum::text(value)),
         Err(_) if missing_ok => Ok(Datum::Null),

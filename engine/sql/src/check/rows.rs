@@ -95,6 +95,16 @@ fn is_certain(condition: &Expr) -> bool {
     condition.has_immutable_value() && !condition.any_subexpr(&mut is_doubtful)
 }
 
+/// Comments the repair out if the finding rests on an expression that may depend on the session.
+fn with_doubt(mut finding: Finding, is_doubtful: bool) -> Finding {
+    if is_doubtful {
+        finding.problem +=
+            " The expression may depend on the session, so the row may have been right when it was written.";
+        finding.repair.insert_str(0, "-- Only if the row is wrong: ");
+    }
+    finding
+}
+
 impl CheckedTable {
     /// Locks a table and the tables it references against DDL, binds its constraints, and takes the snapshot.
     async fn lock(oid: u32, cx: &mut ExecCx<'_>) -> SqlResult<(CheckedTable, Snapshot)> {
@@ -192,12 +202,7 @@ impl CheckedTable {
                     "row of",
                     1,
                 );
-                let mut finding = self.bad_row(kind, row.id, problem);
-                if !is_immutable {
-                    finding.problem += " The constraint may depend on the session, so the row may have satisfied it when it was written.";
-                    finding.repair.insert_str(0, "-- Only if the row is wrong: ");
-                }
-                findings.push(finding);
+                findings.push(with_doubt(self.bad_row(kind, row.id, problem), !is_immutable));
             }
         }
         indexes::check(self, row, findings, cx).await
@@ -224,11 +229,17 @@ impl CheckedTable {
                     );
                     let (table, ctid) = (self.table.qualified_name(), ctid(row.id));
                     let repair = format!("UPDATE ONLY {table} SET {name} = DEFAULT WHERE ctid = '{ctid}';");
-                    findings.push(self.finding("wrong_generated_value", row.id, problem, repair));
+                    findings.push(with_doubt(
+                        self.finding("wrong_generated_value", row.id, problem, repair),
+                        !is_certain(expr),
+                    ));
                 }
                 Err(error) => {
                     let problem = format!("generated column {name} cannot be computed: {}", error.message);
-                    findings.push(self.bad_row("wrong_generated_value", row.id, problem));
+                    findings.push(with_doubt(
+                        self.bad_row("wrong_generated_value", row.id, problem),
+                        !is_certain(expr),
+                    ));
                 }
             }
         }

@@ -239,7 +239,13 @@ async fn an_index_on_a_function_needs_a_session_that_reads_its_body_alike() {
         "create function parsed(text) returns date language sql immutable as 'select $1::date'",
         "create function words(text) returns tsvector language sql immutable as 'select to_tsvector($1)'",
         "create function norm(text) returns text language sql immutable as 'select $1'",
+        "create function late(timestamptz) returns bool language sql immutable as $$select $1 > '2020-01-01'$$",
+        "create function later(timestamptz) returns bool language sql immutable set search_path = public as 'select late($1)'",
+        "create function runs(text) returns bool language sql immutable as $$select $1 @@ 'running'$$",
         "create schema app",
+        "create domain short as varchar(1)",
+        "create domain app.short as varchar(5)",
+        "create function app.cut(text) returns text language sql immutable as 'select $1::short::text'",
         "create function app.norm(text) returns text language sql immutable as 'select lower($1)'",
         "create function app.key(text) returns text language sql immutable as 'select norm($1)'",
         "create table t (at timestamptz, s text, written text)",
@@ -247,6 +253,10 @@ async fn an_index_on_a_function_needs_a_session_that_reads_its_body_alike() {
     .await;
     for (setting, differing, alike, key) in [
         ("timezone", "'Asia/Tokyo'", "'Etc/UTC'", "day_of(at)"),
+        ("timezone", "'Asia/Tokyo'", "'UTC'", "late(at)"),
+        ("timezone", "'Asia/Tokyo'", "'UTC'", "later(at)"),
+        ("default_text_search_config", "simple", "english", "runs(s)"),
+        ("search_path", "app, public", "public, app", "app.cut(s)"),
         ("datestyle", "'ISO, DMY'", "'ISO, MDY'", "parsed(written)"),
         ("default_text_search_config", "simple", "english", "words(s)"),
         ("search_path", "app, public", "public, app", "app.key(s)"),
@@ -255,6 +265,13 @@ async fn an_index_on_a_function_needs_a_session_that_reads_its_body_alike() {
         assert_eq!(c.err(&format!("create index on t ({key})")).await.sqlstate, "0A000", "{key}");
         c.sql(&format!("set {setting} = {alike}")).await;
         c.sql(&format!("create index on t ({key})")).await;
+    }
+    for body in ["length($1)::oid::regclass::text", "$1 || extract(year from now())", "current_setting($1)"] {
+        c.sql(&format!(
+            "create or replace function f(text) returns text language sql immutable as 'select {body}'"
+        ))
+        .await;
+        assert_eq!(c.err("create index on t (f(s))").await.sqlstate, "0A000", "{body}");
     }
     c.run(&["insert into t values (null, 'A')", "set search_path = app, public"]).await;
     assert_eq!(c.sql("select count(*) from t where key(s) = 'a'").await, "1");

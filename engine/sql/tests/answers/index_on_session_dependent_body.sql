@@ -46,3 +46,30 @@ CREATE TABLE tags (names text[]);
 
 CREATE INDEX ON tags (joined(names));
 --> CREATE INDEX
+
+SELECT count(*) FROM visits WHERE day_of('2020-01-01 01:00') = '2020-01-01';
+--> 1
+
+CREATE FUNCTION spelled(bytea) RETURNS text LANGUAGE sql IMMUTABLE AS 'SELECT $1::text';
+--> CREATE FUNCTION
+
+CREATE TABLE blobs (content bytea);
+--> CREATE TABLE
+
+INSERT INTO blobs VALUES ('a');
+--> INSERT 0 1
+
+CREATE INDEX ON blobs (spelled(content));
+--> CREATE INDEX
+
+SET bytea_output = escape;
+--> SET
+
+SELECT count(*) FROM blobs WHERE spelled(content) = 'a';
+--> 1
+
+SET extra_float_digits = 0;
+--> SET
+
+SELECT count(*) FROM blobs WHERE (0.1::float8 + 0.2)::text = '0.3';
+--> 1
