@@ -115,7 +115,7 @@ pub use privileges::role::{
     ROLE_PG_READ_ALL_SETTINGS, RoleInfo, RoleSettingsKey,
 };
 use query_layer::QueryLayer;
-pub use races::{DependencyTarget, concurrent_ddl_error, is_concurrent_ddl};
+pub use races::{DependencyTarget, concurrent_ddl_error, dropped_role, is_concurrent_ddl};
 pub use replica::recovery_conflict;
 pub use replication::{FollowerState, ReceiverState, Replication};
 pub use row_batch::{RetainProgress, RowBatch};

@@ -18,6 +18,12 @@ use crate::privileges::role::RoleChange;
 
 const CONCURRENT_DDL: &str = "could not serialize access due to a concurrent change of the catalog";
 
+/// Returns the error for a session whose role has been dropped, and so cannot own anything.
+#[must_use]
+pub fn dropped_role(role: u32) -> SqlError {
+    SqlError::new(sqlstate::UNDEFINED_OBJECT, format!("role {role} was concurrently dropped"))
+}
+
 /// Returns the 40001 error for a definition that another transaction changed after the statement read it.
 pub fn concurrent_ddl_error() -> SqlError {
     SqlError::new(sqlstate::SERIALIZATION_FAILURE, CONCURRENT_DDL)

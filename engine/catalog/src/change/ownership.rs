@@ -3,7 +3,7 @@
 use std::sync::Arc;
 
 use sextant_redo::Lsn;
-use sextant_tables::txn::{Transaction, TransactionAttachment};
+use sextant_tables::txn::{LockWait, RowLock, Transaction, TransactionAttachment};
 use sextant_values::{Datum, SqlResult};
 
 use super::Catalog;
@@ -80,8 +80,14 @@ impl Catalog {
         self.set_acl(txn, on, Some(acl.with_new_owner(role, view.owner_of(on)))).await
     }
 
+    /// Keeps other transactions from changing an object's owner until this one ends.
+    pub async fn pin_owner(&self, txn: &mut Transaction, on: ObjectAddress) -> SqlResult<()> {
+        lock_owner(txn, on, RowLock::KeyShare).await
+    }
+
     /// Changes an object's owner. The new owner also replaces the old one in the ACLs of the object and its columns.
     pub async fn set_owner(&self, txn: &mut Transaction, on: ObjectAddress, owner: u32) -> SqlResult<()> {
+        lock_owner(txn, on, RowLock::Update).await?;
         let view = self.view(Some(txn));
         let old = view.owner_of(on);
         if old == owner {
@@ -167,4 +173,10 @@ impl Catalog {
         txn.begin_statement();
         Ok(())
     }
+}
+
+/// Locks the ownership of an object, as a row of the object's catalog. The high bit keeps the key distinct from real row IDs.
+async fn lock_owner(txn: &mut Transaction, on: ObjectAddress, lock: RowLock) -> SqlResult<()> {
+    let (class, oid, _) = on.object_key();
+    Ok(txn.lock_row_id(class, 1 << 61 | u64::from(oid), lock, LockWait::Block).await?)
 }

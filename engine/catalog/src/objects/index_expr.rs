@@ -195,13 +195,18 @@ fn reachable_types<'c>(
 }
 
 impl TableInfo {
-    /// Whether an index or the partition key calls a function whose string body names something that has since been dropped or renamed.
-    pub(crate) fn calls_broken_routine(&self, view: &CatalogSnapshot) -> bool {
+    /// Returns the expressions of the table's indexes and partition key.
+    pub fn index_expressions(&self) -> impl Iterator<Item = &Arc<IndexExpr>> {
         let keys = self.indexes.iter().flat_map(|index| &index.columns);
         let keys = keys.chain(self.partitioning.iter().flat_map(|by| &by.keys));
         let predicates = self.indexes.iter().flat_map(|index| &index.predicate);
+        keys.filter_map(IndexColumn::expression).chain(predicates)
+    }
+
+    /// Whether an index or the partition key calls a function whose string body names something that has since been dropped or renamed.
+    pub(crate) fn calls_broken_routine(&self, view: &CatalogSnapshot) -> bool {
         let view = Arc::new(view.without_relations());
-        keys.filter_map(IndexColumn::expression).chain(predicates).any(|expr| {
+        self.index_expressions().any(|expr| {
             !expr.routines.is_empty()
                 && IndexExpr::from_text(expr.text(), &self.name, &self.columns, &view).is_err()
         })

@@ -184,8 +184,18 @@ impl CatalogSnapshot {
         self.authority_for(ObjectAddress::Relation(table, 0)).map_or(&[], |view| view.policies_on(table))
     }
 
-    /// Whether every object and column that a present policy condition uses existed in this past snapshot. Otherwise its names
-    /// could resolve to other objects.
+    /// Whether no label of an enum type in this past snapshot has been renamed since.
+    fn has_present_labels(&self, oid: u32) -> bool {
+        let [then, now] =
+            [self, self.authority()].map(|view| view.type_info(oid).and_then(|info| info.enum_type()));
+        let (Some(then), Some(now)) = (then, now) else { return true };
+        then.labels()
+            .iter()
+            .all(|label| now.label_by_oid(label.oid).is_some_and(|same| same.name == label.name))
+    }
+
+    /// Whether every object and column that a present policy condition uses existed in this past snapshot, with the same
+    /// enum labels. Otherwise its names could resolve to other objects.
     #[must_use]
     pub fn has_references_of(&self, condition: &ViewInfo) -> bool {
         condition.definition.references().iter().all(|used| {
@@ -195,7 +205,7 @@ impl CatalogSnapshot {
                 None => {
                     oid < FIRST_USER_OID
                         || self.routine(oid).is_some()
-                        || self.type_info(oid).is_some()
+                        || self.type_info(oid).is_some() && self.has_present_labels(oid)
                         || self.collation_name(oid).is_some()
                 }
             }

@@ -59,8 +59,7 @@ impl Calls<'_> {
                 Datum::Oid(oid)
             }
             LargeObjectOp::Unlink(oid) => {
-                let newest = txn.unbounded_snapshot();
-                let object = find_metadata(self.view, &newest, oid).await?;
+                let object = owners::lock_metadata(self.view, txn, oid).await?;
                 check_owner(self.view, self.ctx, &object)?;
                 open::close_all(txn, oid);
                 owners::remove(self.view, txn, &object).await?;
@@ -150,6 +149,7 @@ impl Calls<'_> {
     }
 
     async fn create(&self, txn: &mut Transaction, wanted: u32) -> SqlResult<u32> {
+        self.view.role(self.ctx.role()).ok_or_else(|| sextant_catalog::dropped_role(self.ctx.role()))?;
         self.db.catalog.enable_large_objects().await?;
         let mut oid = wanted;
         while oid == 0 {

@@ -18,7 +18,8 @@ mod pages;
 
 pub use calls::run;
 pub use owners::{
-    LargeObjectMetadata, check_owner, find_metadata, find_objects_depending_on_role, put_metadata,
+    LargeObjectMetadata, check_owner, find_metadata, find_objects_depending_on_role, lock_metadata,
+    put_metadata,
 };
 use sextant_values::{SqlError, sqlstate};
 

@@ -93,6 +93,21 @@ pub async fn find_metadata(
     look_up(view, snapshot, oid).await?.ok_or_else(|| missing(oid))
 }
 
+/// Locks the metadata of a large object, and returns its newest version.
+pub async fn lock_metadata(
+    view: &CatalogSnapshot,
+    txn: &mut Transaction,
+    oid: u32,
+) -> SqlResult<LargeObjectMetadata> {
+    let found = find_metadata(view, &txn.unbounded_snapshot(), oid).await?;
+    match found.row_id {
+        Some(row) if relation::lock(txn, table(view)?, row).await? => {
+            find_metadata(view, &txn.unbounded_snapshot(), oid).await
+        }
+        _ => Err(missing(oid)),
+    }
+}
+
 pub(super) async fn look_up(
     view: &CatalogSnapshot,
     snapshot: &Snapshot,
@@ -113,11 +128,7 @@ pub async fn put_metadata(
     let table = table(view)?;
     match object.row_id {
         Some(row) => {
-            if !relation::lock(txn, table, row).await? {
-                return Err(missing(object.oid));
-            }
-            let newest = txn.unbounded_snapshot();
-            let old = find_metadata(view, &newest, object.oid).await?;
+            let old = lock_metadata(view, txn, object.oid).await?;
             relation::update(txn, table, row, &old.values(), &object.values()).await?;
         }
         None => _ = relation::insert(txn, table, &object.values()).await?,

@@ -294,6 +294,9 @@ impl Binder<'_> {
         let Expr::Const(Datum::Oid(oid)) = typed.expr else { return self.call("nextval", vec![typed]) };
         match self.catalog_snapshot.relation(oid) {
             Some(Relation::Sequence(sequence)) => {
+                if self.db.is_some() && self.notes.is_none() {
+                    self.ctx.refuse_others_temporary_schema(&self.catalog_snapshot, sequence.namespace)?;
+                }
                 self.use_sequence(oid);
                 // ALTER SEQUENCE copies the sequence's position. Without this lock, a value allocated between that copy and the
                 // commit of the ALTER would be allocated a second time.

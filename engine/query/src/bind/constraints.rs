@@ -264,8 +264,8 @@ fn formula(view: &Arc<CatalogSnapshot>, table: &TableInfo, text: &str, bound: &E
     if bound.may_suspend() && !formula.as_ref().is_ok_and(IndexExpr::routines_set_only_search_path) {
         return Err(SqlError::unsupported("an index on a function whose body is not a single expression")
             .hint(
-                "Write the function as a single SELECT, or in PL/pgSQL with only IF and RETURN. \
-                 Otherwise, index a generated column.",
+                "Write the function as a single SELECT, or in PL/pgSQL with only IF and RETURN, without row parameters \
+                 and without SET clauses other than search_path. Otherwise, index a generated column.",
             ));
     }
     let formula = formula?;

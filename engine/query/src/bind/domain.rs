@@ -198,8 +198,7 @@ impl Binder<'_> {
         domain: &DomainInfo,
         value: &ast::Expr,
     ) -> SqlResult<()> {
-        let typed = self.expr(value, &Scope::default())?;
-        self.assign(typed, &ColumnInfo::new(name, domain.base)).map(|_| ())
+        self.bind_new_default(&ColumnInfo::new(name, domain.base), value).map(drop)
     }
 }
 

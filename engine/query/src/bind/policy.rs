@@ -7,10 +7,9 @@
 use std::sync::Arc;
 
 use sextant_catalog::{
-    PolicyCommand as Command, PolicyCondition, PolicyInfo, Relation, TableInfo, ViewDefinition,
+    PolicyCommand as Command, PolicyCondition, PolicyInfo, Relation, RoutineBody, TableInfo, ViewDefinition,
 };
 use sextant_parser::ast;
-use sextant_values::functions::Volatility;
 use sextant_values::{Datum, SqlError, SqlResult, SqlType, sqlstate};
 
 use super::privileges::WritePath;
@@ -206,13 +205,17 @@ impl Binder<'_> {
         };
         if !self.catalog_snapshot.has_references_of(condition) {
             return Err(refused(
-                "It uses another table, or an object or column that did not exist at that time.",
+                "It uses another table, or an object, column or enum label that did not exist at that time.",
             ));
         }
         let expr = self.bind_policy_condition(table, condition)?;
         let view = self.catalog_snapshot.clone();
-        let may_read =
-            |oid: u32| view.routine(oid).is_some_and(|routine| routine.volatility != Volatility::Immutable);
+        // A function that is declared IMMUTABLE may read tables too.
+        let may_read = |oid: u32| {
+            view.routine(oid).is_some_and(|routine| {
+                matches!(routine.body, RoutineBody::Text(_) | RoutineBody::Statements(..))
+            })
+        };
         let mut inlined = Vec::new();
         expr.any_subexpr(&mut |part| {
             if let Expr::Routine(call) = part
@@ -225,7 +228,7 @@ impl Binder<'_> {
         let reads_rows = |oid: u32| {
             oid != table.oid && view.relation(oid).is_some() || may_read(oid) && !inlined.contains(&oid)
         };
-        if condition.definition.references().iter().any(|used| reads_rows(used.oid)) {
+        if expr.may_suspend() || condition.definition.references().iter().any(|used| reads_rows(used.oid)) {
             return Err(refused("It reads a table, or calls a function that may do so."));
         }
         Ok(expr)

@@ -14,7 +14,10 @@ fn oid(d: &Datum) -> u32 {
 
 fn sequence(cx: &EvalCx<'_>, oid: u32) -> SqlResult<Arc<SequenceInfo>> {
     match cx.catalog_snapshot()?.relation(oid) {
-        Some(Relation::Sequence(sequence)) => Ok(sequence.clone()),
+        Some(Relation::Sequence(sequence)) => {
+            cx.ctx.refuse_others_temporary_schema(&*cx.catalog_snapshot()?, sequence.namespace)?;
+            Ok(sequence.clone())
+        }
         Some(other) => {
             let message = format!("\"{}\" is not a sequence", other.name().1);
             Err(SqlError::new(sqlstate::WRONG_OBJECT_TYPE, message))

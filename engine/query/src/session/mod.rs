@@ -712,6 +712,24 @@ impl SessionContext {
         }
     }
 
+    /// Fails with 0A000 if a schema holds the temporary objects of another session.
+    pub(crate) fn refuse_others_temporary_schema(
+        &self,
+        view: &CatalogSnapshot,
+        schema: u32,
+    ) -> SqlResult<()> {
+        let is_others = |name: &str| {
+            name.starts_with(sextant_catalog::TEMP_SCHEMA_PREFIX) && name != self.temporary_schema()
+        };
+        match view.namespace_name(schema).is_some_and(is_others) {
+            true => Err(SqlError::new(
+                sqlstate::FEATURE_NOT_SUPPORTED,
+                "cannot access temporary tables of other sessions",
+            )),
+            false => Ok(()),
+        }
+    }
+
     /// Returns the name of the session's temporary schema, which may not exist yet.
     pub fn temporary_schema(&self) -> &str {
         &self.own.temporary.schema

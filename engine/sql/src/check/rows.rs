@@ -2,12 +2,14 @@
 
 use std::sync::Arc;
 
-use sextant_catalog::{CatalogSnapshot, ColumnInfo, ObjectAddress, TableInfo, quote_if_needed, stored};
+use sextant_catalog::{
+    CatalogSnapshot, ColumnInfo, ObjectAddress, RoutineBody, TableInfo, quote_if_needed, stored,
+};
 use sextant_executor::{
     EnforceConstraints, ExecCx, check_key_visible, check_not_null, enforce_check_constraints, referenced_key,
 };
 use sextant_query::bind::{Binder, ForeignKeyLink, RowConstraints};
-use sextant_query::expr::{DomainConstraints, Expr};
+use sextant_query::expr::{Callee, DomainConstraints, Expr};
 use sextant_tables::table::{RowBatch, RowId, TableScan};
 use sextant_tables::txn::{Snapshot, TableLock};
 use sextant_tables::yielding;
@@ -89,10 +91,17 @@ fn is_immutable(domain: &DomainConstraints) -> bool {
     domain.checks.iter().all(|(_, check)| is_certain(check)) && nested.all(|inner| is_immutable(inner))
 }
 
-/// Whether a condition is immutable. A function's own declaration is not trusted, because its body may depend on the session.
-fn is_certain(condition: &Expr) -> bool {
-    let mut is_doubtful = |part: &Expr| matches!(part, Expr::Routine(call) if !call.callee.inlined_body.as_ref().is_some_and(is_certain));
-    condition.has_immutable_value() && !condition.any_subexpr(&mut is_doubtful)
+/// Whether an expression is immutable. A function's own declaration is not trusted, because a string body is read with the
+/// session's settings.
+fn is_certain(expr: &Expr) -> bool {
+    let mut is_doubtful = |part: &Expr| match part {
+        Expr::Routine(call) => {
+            let Callee { routine, inlined_body, .. } = &*call.callee;
+            matches!(routine.body, RoutineBody::Text(_)) || !inlined_body.as_ref().is_some_and(is_certain)
+        }
+        _ => false,
+    };
+    expr.has_immutable_value() && !expr.any_subexpr(&mut is_doubtful)
 }
 
 /// Comments the repair out if the finding rests on an expression that may depend on the session.

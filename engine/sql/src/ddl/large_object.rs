@@ -10,12 +10,12 @@ use super::Ddl;
 use super::privileges::grant::RequestedPrivileges;
 
 impl Ddl<'_> {
+    /// Locks a large object, so that its owner and privileges stay as they are returned.
     async fn large_object(&mut self, object: &ObjectReference) -> SqlResult<LargeObjectMetadata> {
         let ObjectReference::LargeObject(oid) = object else {
             return Err(SqlError::internal("expected a large object OID"));
         };
-        let (view, newest) = (self.view(), self.txn.unbounded_snapshot());
-        large_objects::find_metadata(&view, &newest, *oid).await
+        large_objects::lock_metadata(&self.view(), self.txn, *oid).await
     }
 
     pub(super) async fn alter_large_object_owner(&mut self, set: &SetOwner) -> SqlResult<()> {

@@ -12,8 +12,8 @@ use std::borrow::Cow;
 use std::sync::Arc;
 
 use sextant_catalog::{
-    CatalogSnapshot, DependencyTarget, PartitionBound, TableInfo, concurrent_ddl_error, is_concurrent_ddl,
-    system_tables,
+    CatalogSnapshot, DependencyTarget, PartitionBound, TableInfo, concurrent_ddl_error, dropped_role,
+    is_concurrent_ddl, system_tables,
 };
 use sextant_query::{Notice, OpenDatabase, SessionContext};
 use sextant_tables::txn::{LockWait, RowLock, TableLock, Transaction, TxnError};
@@ -46,11 +46,11 @@ pub(super) async fn run_attempts(
     loop {
         let attempt =
             DdlAttempt { version: db.catalog.committed_version(), changes: db.catalog.change_count(txn) };
-        let before = db.catalog.view(Some(txn));
+        let (committed, before) = (db.catalog.view(None), db.catalog.view(Some(txn)));
         let DdlInput { statement, source, params } = given;
         let mut ddl = Ddl { source, params, attempt: Some(attempt), ..Ddl::new(db, ctx, txn, notices) };
         let result = match Box::pin(ddl.run(statement)).await {
-            Ok(tag) => Box::pin(ddl.finish_attempt(attempt, &before)).await.map(|()| tag),
+            Ok(tag) => Box::pin(ddl.finish_attempt(attempt, &committed, &before)).await.map(|()| tag),
             failed => failed,
         };
         match result {
@@ -156,9 +156,29 @@ impl Ddl<'_> {
         }
     }
 
-    /// Locks the objects that the attempt dropped or created dependencies on, and then loads the definitions
-    /// that it wrote.
-    async fn finish_attempt(&mut self, attempt: DdlAttempt, before: &CatalogSnapshot) -> SqlResult<()> {
+    /// Keeps the owners of the objects that the statement needed to own, and starts again if one has changed since `committed`.
+    /// Otherwise a former owner could store a definition, such as a SECURITY DEFINER function, under the new owner.
+    async fn pin_owners(&mut self, committed: &CatalogSnapshot) -> SqlResult<()> {
+        let owned = std::mem::take(&mut self.owned);
+        for on in &owned {
+            self.db.catalog.pin_owner(self.txn, *on).await?;
+        }
+        let now = self.db.catalog.view(None);
+        match owned.iter().any(|on| now.owner_of(*on) != committed.owner_of(*on)) {
+            true => Err(concurrent_ddl_error()),
+            false => Ok(()),
+        }
+    }
+
+    /// Locks the objects that the attempt dropped or created dependencies on, and then loads the definitions that it wrote.
+    /// `committed` is the catalog at the start of the attempt, and `before` is the same with the transaction's earlier changes.
+    async fn finish_attempt(
+        &mut self,
+        attempt: DdlAttempt,
+        committed: &CatalogSnapshot,
+        before: &CatalogSnapshot,
+    ) -> SqlResult<()> {
+        self.pin_owners(committed).await?;
         let concerned = self.db.catalog.ddl_dependencies(self.txn, attempt.changes, before);
         let held = self.txn.lock_mark();
         for object in concerned.removed_objects.iter().filter(|object| before.contains_object(**object)) {
@@ -172,6 +192,11 @@ impl Ddl<'_> {
         let lacks_needed = concerned.referenced_objects.iter().any(|object| !view.contains_object(*object));
         if (may_have_dependents || lacks_needed) && self.has_concurrent_ddl() {
             return Err(concurrent_ddl_error());
+        }
+        if self.db.catalog.change_count(self.txn) > attempt.changes
+            && !before.contains_object(DependencyTarget::Role(self.ctx.role()))
+        {
+            return Err(dropped_role(self.ctx.role()));
         }
         self.db.catalog.reload_changed_objects(self.txn, attempt.changes).await?;
         self.warn_of_unportable_definitions(attempt.changes, before);

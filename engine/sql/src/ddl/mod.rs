@@ -91,6 +91,8 @@ struct Ddl<'a> {
     spellings: BinderResolutions,
     /// The current attempt, or `None` if the statement cannot be retried.
     attempt: Option<DdlAttempt>,
+    /// The objects whose ownership gave the role the right to run the statement.
+    owned: Vec<ObjectAddress>,
     /// The OID and the query of a new table that is filled once the attempt has succeeded.
     unfilled: Option<(u32, Box<table::create_as::BoundSource>)>,
 }
@@ -113,6 +115,7 @@ impl<'a> Ddl<'a> {
             only: false,
             spellings: BinderResolutions::default(),
             attempt: None,
+            owned: Vec::new(),
             unfilled: None,
         }
     }

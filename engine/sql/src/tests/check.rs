@@ -267,7 +267,8 @@ async fn a_row_is_not_deleted_for_a_constraint_that_depends_on_the_session() {
     c.run(&[
         "create domain midnight as timestamptz check (value::time = '00:00')",
         "create function day_of(timestamptz) returns date language sql immutable as 'select $1::date'",
-        "create table t (at timestamptz, day date, began midnight, check (at::date = day),
+        "create function recent(timestamptz) returns bool language sql immutable as $$select $1 >= '2020-01-01'$$",
+        "create table t (at timestamptz check (recent(at)), day date, began midnight, check (at::date = day),
                          derived date generated always as (day_of(at)) stored)",
         "set timezone = 'Asia/Tokyo'",
         "insert into t values ('2020-01-01 01:00', '2020-01-01', '2020-01-01')",
@@ -275,7 +276,7 @@ async fn a_row_is_not_deleted_for_a_constraint_that_depends_on_the_session() {
     ])
     .await;
     let findings = c.findings("sextant_check_rows('t', 0, 100)").await;
-    assert_eq!(findings.len(), 3, "{findings:#?}");
+    assert_eq!(findings.len(), 4, "{findings:#?}");
     for finding in findings {
         assert!(finding["problem"].as_str().unwrap().contains("may depend on the session"), "{finding}");
         assert!(finding["repair"].as_str().unwrap().starts_with("-- "), "{finding}");

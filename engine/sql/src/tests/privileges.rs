@@ -101,6 +101,32 @@ async fn a_role_cannot_install_an_extension_that_others_already_use() {
 }
 
 #[tokio::test]
+async fn a_function_in_an_index_calls_only_what_its_owner_may_call() {
+    let mut c = fresh().await;
+    c.run(&[
+        "create role tenant",
+        "grant create on schema public to tenant",
+        "create function revoked(int) returns int immutable return 1",
+        "revoke all on function revoked from public",
+        "create schema closed",
+        "create function closed.hidden(int) returns int immutable return 1",
+        "set role = tenant",
+        "create function own(int) returns int language sql immutable as 'select $1'",
+        "create function by_path(int) returns int language plpgsql immutable set search_path = closed as 'begin return hidden($1); end'",
+        "create table t (a int)",
+        "create index on t (own(a))",
+    ])
+    .await;
+    for called in ["revoked", "closed.hidden"] {
+        let replace = format!(
+            "create or replace function own(int) returns int language plpgsql immutable as 'begin return {called}($1); end'"
+        );
+        assert_eq!(c.err(&replace).await.sqlstate, "42501", "{called}");
+    }
+    assert_eq!(c.err("create index on t (by_path(a))").await.sqlstate, "42501");
+}
+
+#[tokio::test]
 async fn a_role_stores_a_point_in_time_only_for_itself() {
     let mut client = fresh().await;
     client.run(&["create role anna createrole", "create role bert", "set role anna"]).await;

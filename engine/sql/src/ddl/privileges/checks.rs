@@ -5,9 +5,11 @@ use std::sync::Arc;
 
 use sextant_catalog::{
     CatalogSnapshot, IndexColumn, IndexExpr, KeySource, NameResolver, ObjectAddress, PrivilegeSet, Relation,
-    RoutineInfo, TableInfo, TypeInfo, identifiers,
+    RoutineBody, RoutineInfo, TableInfo, TypeInfo, identifiers,
 };
 use sextant_parser::ast::{ObjectName, RoleName};
+use sextant_query::expr::immutable::index_expr_tree;
+use sextant_query::expr::{Callee, Expr};
 use sextant_values::{SqlResult, SqlType, TypeCatalog};
 
 use super::role::denied;
@@ -27,7 +29,10 @@ impl Ddl<'_> {
         match on {
             // The caller has already checked the permission to alter roles.
             ObjectAddress::Role(_) => Ok(()),
-            _ if view.has_ownership(self.ctx.role(), on) => Ok(()),
+            _ if view.has_ownership(self.ctx.role(), on) => {
+                self.note_if_owned(&view, on);
+                Ok(())
+            }
             ObjectAddress::Database(oid) => {
                 Err(denied(format!("must be owner of database {}", self.ctx.database_name(&view, oid))))
             }
@@ -72,7 +77,18 @@ impl Ddl<'_> {
                 }
                 _ => view.permission_denied(on),
             }),
-            _ => Ok(()),
+            Some(view) => {
+                self.note_if_owned(&view, on);
+                Ok(())
+            }
+            None => Ok(()),
+        }
+    }
+
+    /// Records that the statement may have a privilege only because the role owns the object.
+    fn note_if_owned(&mut self, view: &CatalogSnapshot, on: ObjectAddress) {
+        if view.has_ownership(self.ctx.role(), on) {
+            self.owned.push(on);
         }
     }
 
@@ -110,6 +126,7 @@ impl Ddl<'_> {
                 .contains(PrivilegeSet::REFERENCES)
         };
         if has(0) || !columns.is_empty() && columns.iter().all(|n| has(*n as i32 + 1)) {
+            self.note_if_owned(&view, ObjectAddress::Relation(table, 0));
             return Ok(());
         }
         Err(view.permission_denied(ObjectAddress::Relation(table, 0)))
@@ -141,9 +158,43 @@ impl Ddl<'_> {
             KeySource::Expr(expr) => Some(expr),
             KeySource::Column(_) => None,
         });
-        keys.chain(predicate).flat_map(|expr| expr.routines()).try_for_each(|routine| {
-            self.require_privilege(ObjectAddress::Routine(routine.oid), PrivilegeSet::EXECUTE)
+        keys.chain(predicate).try_for_each(|expr| {
+            for routine in expr.routines() {
+                self.require_privilege(ObjectAddress::Routine(routine.oid), PrivilegeSet::EXECUTE)?;
+            }
+            self.check_bodies(index_expr_tree(expr), None)
         })
+    }
+
+    /// Checks the privileges that the new definition of a routine needs in the indexes and partition keys that call it.
+    pub(crate) fn check_routine_in_keys(&mut self, routine: u32) -> SqlResult<()> {
+        let Some(view) = self.view_unless_superuser() else { return Ok(()) };
+        for table in view.tables_bound_with(routine).into_iter().filter_map(|oid| view.table(oid)) {
+            for expr in table.index_expressions() {
+                self.check_bodies(index_expr_tree(expr), Some(routine))?;
+            }
+        }
+        Ok(())
+    }
+
+    /// Checks EXECUTE on what the bodies of an index expression's functions call, and USAGE on the schemas that string bodies name.
+    /// With `only`, it checks the body of that function alone. Nothing is checked later, because the expression runs without a role.
+    fn check_bodies(&mut self, expr: &Expr, only: Option<u32>) -> SqlResult<()> {
+        for callee in callees(expr) {
+            let Some(body) = &callee.inlined_body else { continue };
+            let is_checked = only.is_none_or(|oid| oid == callee.routine.oid);
+            for called in callees(body).iter().filter(|_| is_checked) {
+                self.require_privilege(ObjectAddress::Routine(called.routine.oid), PrivilegeSet::EXECUTE)?;
+                if matches!(callee.routine.body, RoutineBody::Text(_)) {
+                    self.require_privilege(
+                        ObjectAddress::Schema(called.routine.namespace),
+                        PrivilegeSet::USAGE,
+                    )?;
+                }
+            }
+            self.check_bodies(body, only.filter(|_| !is_checked))?;
+        }
+        Ok(())
     }
 
     /// Checks a change of ownership: the current role must be a member of the new owner, and the new owner needs CREATE on the
@@ -197,4 +248,18 @@ impl Ddl<'_> {
         self.must_own(ObjectAddress::Routine(routine.oid))?;
         Ok(routine)
     }
+}
+
+/// Returns the user-defined functions that an expression calls directly.
+fn callees(expr: &Expr) -> Vec<Arc<Callee>> {
+    let mut found = Vec::new();
+    expr.any_subexpr(&mut |part| {
+        if let Expr::Routine(call) = part
+            && !call.callee.routine.is_builtin()
+        {
+            found.push(call.callee.clone());
+        }
+        false
+    });
+    found
 }
