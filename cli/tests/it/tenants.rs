@@ -57,6 +57,9 @@ async fn the_privileges_of_today_decide_in_the_past() {
         CREATE VIEW narrowed AS TABLE revoked; CREATE VIEW unchanged AS TABLE revoked;
         CREATE FUNCTION definer() RETURNS int LANGUAGE plpgsql SECURITY DEFINER AS 'BEGIN RETURN (TABLE revoked); END';
         CREATE FUNCTION lowest() RETURNS int LANGUAGE sql STABLE RETURN 6;
+        CREATE FUNCTION highest(top int DEFAULT 6) RETURNS int IMMUTABLE RETURN top; CREATE TYPE state AS ENUM ('open', 'closed');
+        CREATE TABLE by_default AS TABLE secured; CREATE TABLE by_label AS SELECT 'open'::state AS a; CREATE TABLE by_name AS TABLE secured;
+        GRANT SELECT ON by_default, by_label, by_name TO tenant;
         GRANT SELECT ON revoked, dropped, secured, joined, members, narrowed, unchanged TO tenant; GRANT SELECT ON of_team TO team;
         SELECT lo_from_bytea(7, 'a'); GRANT SELECT ON LARGE OBJECT 7 TO tenant";
     admin.batch_execute(before).await.expect("created");
@@ -69,7 +72,12 @@ async fn the_privileges_of_today_decide_in_the_past() {
         REVOKE ALL ON revoked FROM tenant; GRANT SELECT ON granted TO tenant; DROP TABLE dropped; REVOKE team FROM tenant;
         ALTER TABLE moved SET SCHEMA closed;
         ALTER ROLE demoted NOSUPERUSER; ALTER TABLE granted RENAME TO renamed; CREATE ROLE newcomer LOGIN IN ROLE team;
-        ALTER TABLE secured ENABLE ROW LEVEL SECURITY; CREATE POLICY p ON secured USING (a >= lowest());
+        ALTER TABLE secured ENABLE ROW LEVEL SECURITY; CREATE POLICY p ON secured USING (a >= lowest() AND (SELECT current_user) = 'tenant');
+        CREATE OR REPLACE FUNCTION highest(top int DEFAULT 5) RETURNS int IMMUTABLE RETURN top;
+        ALTER TABLE by_default ENABLE ROW LEVEL SECURITY; CREATE POLICY p ON by_default USING (a <= highest());
+        ALTER TYPE state RENAME VALUE 'open' TO 'other';
+        ALTER TABLE by_label ENABLE ROW LEVEL SECURITY; CREATE POLICY p ON by_label USING (a::text = 'open');
+        ALTER TABLE by_name ENABLE ROW LEVEL SECURITY; CREATE POLICY p ON by_name USING (has_table_privilege('granted', 'select'));
         ALTER TABLE joined ENABLE ROW LEVEL SECURITY; CREATE POLICY p ON joined USING (a IN (TABLE members)); DELETE FROM members;
         CREATE OR REPLACE VIEW narrowed AS SELECT a FROM revoked WHERE false; REVOKE ALL ON LARGE OBJECT 7 FROM tenant";
     admin.batch_execute(since).await.expect("changed");
@@ -79,8 +87,19 @@ async fn the_privileges_of_today_decide_in_the_past() {
     let tenant = log_in(port, "tenant").await.0;
     expect(&tenant, &[(past, ""), ("TABLE granted", "2"), ("TABLE secured", "6"), ("TABLE unchanged", "1")])
         .await;
-    for refused in ["revoked", "dropped", "moved", "of_team", "joined", "narrowed", "definer()", "lo_get(7)"]
-    {
+    for refused in [
+        "revoked",
+        "dropped",
+        "moved",
+        "of_team",
+        "joined",
+        "narrowed",
+        "by_default",
+        "by_label",
+        "by_name",
+        "definer()",
+        "lo_get(7)",
+    ] {
         expect(&tenant, &[(&format!("SELECT * FROM {refused}"), "42501")]).await;
     }
     expect(&admin, &[("REVOKE ALL ON renamed FROM tenant", "")]).await;

@@ -29,6 +29,12 @@ pub const CALL_DEPTH_MAX: u32 = 200;
 /// The maximum number of statement parameters, which is the most that the wire protocol can carry.
 pub const PARAMETERS_MAX: usize = 65_535;
 
+/// The maximum number of fields in a row, counting those of nested rows. Each level of nesting can multiply it.
+pub const NESTED_FIELDS_MAX: usize = 100_000;
+
+/// The maximum number of statements that rules may produce from one statement.
+pub const RULE_STEPS_MAX: usize = 10_000;
+
 /// Fails with 54001 if `count` exceeds `max`.
 pub fn check_limit(count: usize, max: usize, what: &str) -> SqlResult<()> {
     if count <= max {

@@ -35,6 +35,8 @@ pub struct BoundRowExpr {
     pub display_text: String,
     /// The user-defined routines whose bodies are part of `expr`, including those that they call.
     pub embedded_routines: Vec<Arc<RoutineInfo>>,
+    /// The schemas of the routines that string bodies call by name.
+    pub named_schemas: Vec<u32>,
 }
 
 /// The names that a stored expression can refer to.

@@ -6,7 +6,7 @@ use sextant_catalog::query_layer::{
     BoundRowExpr, BoundUses, ExpressionScope, QueryLayer, RowExpr, SystemView,
 };
 use sextant_catalog::{
-    Catalog, CatalogSnapshot, ColumnInfo, RoutineInfo, RuleInfo, quote_if_needed, stored_expr,
+    Catalog, CatalogSnapshot, ColumnInfo, RoutineBody, RoutineInfo, RuleInfo, quote_if_needed, stored_expr,
 };
 use sextant_parser::ast::Query;
 use sextant_redo::Lsn;
@@ -33,15 +33,25 @@ impl BoundCatalog {
     }
 }
 
-/// Collects the routines that an expression calls, also from the bodies of other routines.
-fn collect_routines(expr: &Expr, routines: &mut Vec<Arc<RoutineInfo>>) {
+/// Collects the routines that an expression calls, also from the bodies of other routines, and the schemas of those that a string
+/// body names. `is_string_body` tells whether the expression is such a body.
+fn collect_routines(
+    expr: &Expr,
+    is_string_body: bool,
+    routines: &mut Vec<Arc<RoutineInfo>>,
+    schemas: &mut Vec<u32>,
+) {
     expr.any_subexpr(&mut |part| {
         if let Expr::Routine(call) = part {
-            routines.push(call.callee.routine.clone());
-            call.callee.inlined_body.iter().for_each(|body| collect_routines(body, routines));
+            let routine = &call.callee.routine;
+            routines.push(routine.clone());
+            schemas.extend((is_string_body && !routine.is_builtin()).then_some(routine.namespace));
+            if let Some(body) = &call.callee.inlined_body {
+                collect_routines(body, matches!(routine.body, RoutineBody::Text(_)), routines, schemas);
+            }
         }
         if let Expr::Domain(_, rules) = part {
-            rules.for_each_check(&mut |check| collect_routines(check, routines));
+            rules.for_each_check(&mut |check| collect_routines(check, false, routines, schemas));
         }
         false
     });
@@ -74,8 +84,8 @@ impl QueryLayer for BuiltinQueryLayer {
                 "If it is one, qualify its names with their schemas, or give the function a SET search_path.",
             ));
         }
-        let mut routines = Vec::new();
-        collect_routines(&expr, &mut routines);
+        let (mut routines, mut named_schemas) = (Vec::new(), Vec::new());
+        collect_routines(&expr, false, &mut routines, &mut named_schemas);
         let mut inputs = Vec::new();
         expr.collect_columns(&mut inputs);
         inputs.sort_unstable();
@@ -87,6 +97,7 @@ impl QueryLayer for BuiltinQueryLayer {
             ty,
             input_columns: inputs,
             display_text: shown,
+            named_schemas,
             embedded_routines: routines,
         })
     }

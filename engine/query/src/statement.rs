@@ -239,6 +239,8 @@ pub struct RuleExpansion {
     pub(crate) is_own: bool,
     /// The enclosing rule expansion, if the rewritten statement itself came from a rule.
     pub(crate) before: Option<Arc<RuleExpansion>>,
+    /// The number of statements that rules have produced so far from the user's statement.
+    pub(crate) step_count: Arc<std::sync::atomic::AtomicUsize>,
 }
 
 impl RuleExpansion {

@@ -503,7 +503,8 @@ fn fast_path_not_null_columns(
 ) -> Option<Vec<usize>> {
     let leaf = leaves.as_slice().first()?;
     let asks_nothing = |rules: &RowConstraints| {
-        rules.generated_columns.is_empty()
+        rules.definition_error.is_none()
+            && rules.generated_columns.is_empty()
             && rules.checks.is_empty()
             && rules.partition_constraint.is_none()
             && rules.domain_columns.is_empty()

@@ -109,7 +109,9 @@ impl Catalog {
         old: &TableInfo,
         mut new: TableInfo,
     ) -> SqlResult<TableInfo> {
-        self.view(Some(txn)).require_writable(&new)?;
+        let view = self.view(Some(txn));
+        view.require_writable(&new)?;
+        new.require_key_privileges(&view, None)?;
         txn.record_truncation(relations(old))?;
         let tree = self.fresh_tree(txn, old.store.tree).await?;
         new.store = self.system.table(old.oid, tree);

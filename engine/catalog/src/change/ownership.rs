@@ -80,6 +80,19 @@ impl Catalog {
         self.set_acl(txn, on, Some(acl.with_new_owner(role, view.owner_of(on)))).await
     }
 
+    /// Locks a role as a row of `pg_authid`, whose locks all databases share. The high bit keeps the key distinct from real row IDs.
+    pub async fn lock_role(&self, txn: &mut Transaction, role: u32, lock: RowLock) -> SqlResult<()> {
+        Ok(txn
+            .lock_row_id(system_tables::PG_AUTHID.oid, 1 << 62 | u64::from(role), lock, LockWait::Block)
+            .await?)
+    }
+
+    /// Keeps a role from being dropped until the transaction ends. Fails with 42704 if it has been dropped already.
+    pub async fn pin_role(&self, txn: &mut Transaction, role: u32) -> SqlResult<()> {
+        self.lock_role(txn, role, RowLock::KeyShare).await?;
+        self.view(Some(txn)).role(role).map(drop).ok_or_else(|| crate::dropped_role(role))
+    }
+
     /// Keeps other transactions from changing an object's owner until this one ends.
     pub async fn pin_owner(&self, txn: &mut Transaction, on: ObjectAddress) -> SqlResult<()> {
         lock_owner(txn, on, RowLock::KeyShare).await

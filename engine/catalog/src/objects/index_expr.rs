@@ -7,8 +7,8 @@ use sextant_values::{Datum, SqlError, SqlResult, SqlType};
 use crate::query_layer::{BoundRowExpr, RowExpr};
 use crate::snapshot::ANY_TYPE;
 use crate::{
-    CatalogSnapshot, ColumnInfo, IndexColumn, IndexInfo, KeySource, RoutineInfo, TableInfo, TypeInfo,
-    TypeKind, stored_expr,
+    CatalogSnapshot, ColumnInfo, IndexColumn, IndexInfo, KeySource, ObjectAddress, PrivilegeSet, RoutineInfo,
+    TableInfo, TypeInfo, TypeKind, stored_expr,
 };
 
 /// A bound expression over the columns of one table. Its value depends on the row alone.
@@ -22,6 +22,8 @@ pub struct IndexExpr {
     display_text: String,
     /// The definitions of the routines that `expr` was bound with.
     routines: Vec<Arc<RoutineInfo>>,
+    /// The schemas of the routines that string bodies call by name.
+    named_schemas: Vec<u32>,
     /// The number of overloads of `routines` at binding time. A new overload makes the expression stale,
     /// because a call in a function's string body may now resolve to it.
     overloads: usize,
@@ -45,10 +47,12 @@ impl IndexExpr {
             input_columns: inputs,
             display_text: shown,
             embedded_routines: routines,
+            named_schemas,
         } = view.query_layer()?.bind_row_expr(text, table, columns, view)?;
         let types = reachable_types(text, inputs.iter().filter_map(|n| columns.get(*n)), view);
         Ok(IndexExpr {
             types,
+            named_schemas,
             overloads: count_overloads(&routines, view),
             last_type_change: view.last_type_change,
             text: text.to_owned(),
@@ -72,6 +76,7 @@ impl IndexExpr {
             input_columns: inputs,
             display_text: format!("({text})"),
             routines: Vec::new(),
+            named_schemas: Vec::new(),
             overloads: 0,
             types: Vec::new(),
             last_type_change: 0,
@@ -88,6 +93,17 @@ impl IndexExpr {
     #[must_use]
     pub fn routines(&self) -> &[Arc<RoutineInfo>] {
         &self.routines
+    }
+
+    /// Fails with 42501 unless `role` may call the routines of the expression, which is itself evaluated without a role.
+    pub fn require_privileges(&self, view: &CatalogSnapshot, role: u32) -> SqlResult<()> {
+        let routines =
+            self.routines.iter().map(|routine| (ObjectAddress::Routine(routine.oid), PrivilegeSet::EXECUTE));
+        let schemas = self.named_schemas.iter().map(|oid| (ObjectAddress::Schema(*oid), PrivilegeSet::USAGE));
+        match routines.chain(schemas).find(|(on, needed)| !view.privileges_on(role, *on).contains(*needed)) {
+            Some((on, _)) => Err(view.permission_denied(on)),
+            None => Ok(()),
+        }
     }
 
     /// Returns the result type.
@@ -196,11 +212,20 @@ fn reachable_types<'c>(
 
 impl TableInfo {
     /// Returns the expressions of the table's indexes and partition key.
-    pub fn index_expressions(&self) -> impl Iterator<Item = &Arc<IndexExpr>> {
+    fn index_expressions(&self) -> impl Iterator<Item = &Arc<IndexExpr>> {
         let keys = self.indexes.iter().flat_map(|index| &index.columns);
         let keys = keys.chain(self.partitioning.iter().flat_map(|by| &by.keys));
         let predicates = self.indexes.iter().flat_map(|index| &index.predicate);
         keys.filter_map(IndexColumn::expression).chain(predicates)
+    }
+
+    /// Fails with 42501 unless the table's owner, or else `writer`, may call the routines in its indexes and partition key. Their
+    /// bodies and the meaning of their names can change at any time, so each statement that evaluates them checks this.
+    pub fn require_key_privileges(&self, view: &CatalogSnapshot, writer: Option<u32>) -> SqlResult<()> {
+        self.index_expressions().filter(|expr| !expr.routines.is_empty()).try_for_each(|expr| {
+            let of_owner = expr.require_privileges(view, view.owner_of(ObjectAddress::Relation(self.oid, 0)));
+            of_owner.or_else(|error| writer.map_or(Err(error), |role| expr.require_privileges(view, role)))
+        })
     }
 
     /// Whether an index or the partition key calls a function whose string body names something that has since been dropped or renamed.

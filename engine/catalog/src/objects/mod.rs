@@ -20,6 +20,7 @@ pub(crate) mod index_clauses;
 pub(crate) mod index_expr;
 pub(crate) mod inverted;
 pub(crate) mod large_objects;
+mod nested_fields;
 pub(crate) mod object_row;
 pub(crate) mod operator;
 pub(crate) mod operator_class;

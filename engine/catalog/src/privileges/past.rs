@@ -11,6 +11,9 @@ use std::sync::atomic::Ordering;
 
 use sextant_values::types::ROW_TYPE_OID_OFFSET;
 
+use sextant_values::SqlType;
+
+use crate::TypeKind;
 use crate::snapshot::Lookup;
 use crate::{
     Catalog, CatalogSnapshot, FIRST_USER_OID, ObjectAddress, PolicyCondition, PolicyInfo, Relation,
@@ -184,18 +187,30 @@ impl CatalogSnapshot {
         self.authority_for(ObjectAddress::Relation(table, 0)).map_or(&[], |view| view.policies_on(table))
     }
 
-    /// Whether no label of an enum type in this past snapshot has been renamed since.
-    fn has_present_labels(&self, oid: u32) -> bool {
-        let [then, now] =
-            [self, self.authority()].map(|view| view.type_info(oid).and_then(|info| info.enum_type()));
-        let (Some(then), Some(now)) = (then, now) else { return true };
-        then.labels()
-            .iter()
-            .all(|label| now.label_by_oid(label.oid).is_some_and(|same| same.name == label.name))
+    /// Returns the present catalog, if this is a past snapshot.
+    pub fn present(&self) -> Option<&Arc<CatalogSnapshot>> {
+        self.present.as_ref()
     }
 
-    /// Whether every object and column that a present policy condition uses existed in this past snapshot, with the same
-    /// enum labels. Otherwise its names could resolve to other objects.
+    /// Whether the labels and field names in values of a type are the same in this past snapshot as at present.
+    pub fn has_present_names(&self, ty: SqlType) -> bool {
+        let oid = ty.element().unwrap_or(ty).oid;
+        let [then, now] = [self, self.authority()].map(|view| view.type_info(oid).map(|info| &info.kind));
+        match (then, now) {
+            (Some(TypeKind::Enum(then)), Some(TypeKind::Enum(now))) => then
+                .labels()
+                .iter()
+                .all(|label| now.label_by_oid(label.oid).is_some_and(|same| same.name == label.name)),
+            (Some(TypeKind::Composite(then)), Some(TypeKind::Composite(now))) => then
+                .iter()
+                .zip(&**now)
+                .all(|(then, now)| then.name == now.name && self.has_present_names(then.ty)),
+            (then, _) => then.is_none(),
+        }
+    }
+
+    /// Whether every object and column that a present policy condition uses existed in this past snapshot. Otherwise its names
+    /// could resolve to other objects.
     #[must_use]
     pub fn has_references_of(&self, condition: &ViewInfo) -> bool {
         condition.definition.references().iter().all(|used| {
@@ -205,7 +220,7 @@ impl CatalogSnapshot {
                 None => {
                     oid < FIRST_USER_OID
                         || self.routine(oid).is_some()
-                        || self.type_info(oid).is_some() && self.has_present_labels(oid)
+                        || self.type_info(oid).is_some()
                         || self.collation_name(oid).is_some()
                 }
             }

@@ -212,7 +212,7 @@ impl CatalogSnapshot {
     }
 
     /// Returns the tables whose index expressions or partition key were bound with the definition of a routine or type.
-    pub fn tables_bound_with(&self, oid: u32) -> Vec<u32> {
+    pub(crate) fn tables_bound_with(&self, oid: u32) -> Vec<u32> {
         self.linked(LinkKind::BoundWith, oid).collect()
     }
 

@@ -149,7 +149,7 @@ impl Calls<'_> {
     }
 
     async fn create(&self, txn: &mut Transaction, wanted: u32) -> SqlResult<u32> {
-        self.view.role(self.ctx.role()).ok_or_else(|| sextant_catalog::dropped_role(self.ctx.role()))?;
+        self.db.catalog.pin_role(txn, self.ctx.role()).await?;
         self.db.catalog.enable_large_objects().await?;
         let mut oid = wanted;
         while oid == 0 {

@@ -4,13 +4,14 @@ use sextant_catalog::{NameResolver, identifiers, row_shape};
 use sextant_parser::ast::{self, ExprKind, SourcePosition};
 use sextant_values::types::ROW_TYPE_OID_OFFSET;
 use sextant_values::{
-    Collation, Datum, RowField, RowShape, SqlError, SqlResult, SqlType, TypeCatalog, decode_text, oids,
-    sqlstate,
+    Collation, Datum, RowField, RowShape, SqlError, SqlResult, SqlType, TypeCatalog, TypeCategory,
+    decode_text, oids, sqlstate,
 };
 
 use super::operands::NodeKey;
 use super::{Binder, TypedExpr};
 use crate::expr::cast::Context;
+use crate::expr::is_printed_with_floats;
 use crate::expr::{Cast, Expr, cast};
 use crate::functions::common_type;
 
@@ -273,7 +274,10 @@ impl Binder<'_> {
     /// Folds a cast or unary operator that is applied to a constant. If evaluation fails, the expression is left to fail at run
     /// time.
     pub(super) fn fold(&self, typed: TypedExpr) -> TypedExpr {
-        let constant = matches!(&typed.expr, Expr::Cast(c) if matches!(c.expr, Expr::Const(_)))
+        // Reading a date from text depends on the session and the clock, so the result is no constant.
+        let reads_date =
+            |c: &Cast| c.source_type.is_string() && c.target_type.category() == TypeCategory::DateTime;
+        let constant = matches!(&typed.expr, Expr::Cast(c) if matches!(c.expr, Expr::Const(_)) && !reads_date(c))
             || matches!(&typed.expr, Expr::Unary(_, a) if matches!(**a, Expr::Const(_)));
         if !constant {
             return typed;
@@ -294,11 +298,9 @@ impl Binder<'_> {
             && cast.target_type.element().unwrap_or(cast.target_type).is_string()
         {
             let styles = &self.ctx.session().styles;
-            cast.has_session_format = match cast.source_type.element().unwrap_or(cast.source_type).oid {
-                oids::BYTEA => styles.bytea_escape,
-                oids::FLOAT4 | oids::FLOAT8 => styles.float_digits <= 0,
-                _ => false,
-            };
+            let from = cast.source_type.element().unwrap_or(cast.source_type);
+            cast.has_session_format = from.oid == oids::BYTEA && styles.bytea_escape
+                || is_printed_with_floats(from) && styles.float_digits <= 0;
         }
         typed
     }

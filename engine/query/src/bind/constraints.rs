@@ -82,7 +82,11 @@ impl Binder<'_> {
     /// Like `bind_row_constraints`, but without the partition constraint, which rows routed to the table already satisfy.
     pub(super) fn rules_without_bound(&mut self, table: &TableInfo) -> SqlResult<RowConstraints> {
         let mut rules = RowConstraints {
-            definition_error: self.catalog_snapshot.require_writable(table).err(),
+            definition_error: self
+                .catalog_snapshot
+                .require_writable(table)
+                .and_then(|()| table.require_key_privileges(&self.catalog_snapshot, Some(self.ctx.role())))
+                .err(),
             ..RowConstraints::default()
         };
         for (n, column) in table.live_columns().filter(|(_, column)| column.generated) {

@@ -90,7 +90,7 @@ impl Binder<'_> {
             let wanted = binder.wanted(update.filter.as_ref(), &target, &dml_scope, &others)?;
             let returning = binder.returning(&update.returning, &target, &dml_scope)?;
             let policy_checks = binder.apply_target_policies(&mut target, Command::Update)?;
-            let found = binder.found(wanted, &target, others);
+            let found = binder.found(wanted, &target, others)?;
             let leaves = binder.bind_leaf_tables(&target.table, target.parts.clone())?;
             let foreign_key_graph = binder.foreign_key_graph(&target.table, target.parts.as_deref())?;
             let table = target.table;
@@ -118,7 +118,7 @@ impl Binder<'_> {
             let wanted = binder.wanted(delete.filter.as_ref(), &target, &dml_scope, &others)?;
             let returning = binder.returning(&delete.returning, &target, &dml_scope)?;
             binder.apply_target_policies(&mut target, Command::Delete)?;
-            let found = binder.found(wanted, &target, others);
+            let found = binder.found(wanted, &target, others)?;
             let leaves = binder.bind_leaf_tables(&target.table, target.parts.clone())?;
             let foreign_key_graph = binder.foreign_key_graph(&target.table, target.parts.as_deref())?;
             binder.reject_bypass(&delete.table.name, TriggerEventSet::DELETE, false)?;
@@ -185,11 +185,21 @@ impl Binder<'_> {
         ))
     }
 
-    fn found(&mut self, wanted: RowSelection, target: &DmlTarget, others: Option<Rel>) -> TargetRowSource {
+    fn found(
+        &mut self,
+        wanted: RowSelection,
+        target: &DmlTarget,
+        others: Option<Rel>,
+    ) -> SqlResult<TargetRowSource> {
         let own = match wanted {
             RowSelection::Current(cursor) => {
-                let alias = target.alias.clone();
-                return TargetRowSource::CurrentOf { cursor, alias, filter: target.conditions() };
+                let (alias, filter) = (target.alias.clone(), target.conditions());
+                if filter.as_ref().is_some_and(Expr::may_suspend) {
+                    return Err(SqlError::unsupported(
+                        "WHERE CURRENT OF under a policy or view that needs a subquery or a routine for each row",
+                    ));
+                }
+                return Ok(TargetRowSource::CurrentOf { cursor, alias, filter });
             }
             RowSelection::Rows(own) => own,
         };
@@ -203,7 +213,7 @@ impl Binder<'_> {
                 && !self.uses_system_columns
                 && !filter.as_ref().is_some_and(Expr::may_suspend) =>
             {
-                return TargetRowSource::SingleTable { alias: target.alias.clone(), filter, semi_joins };
+                return Ok(TargetRowSource::SingleTable { alias: target.alias.clone(), filter, semi_joins });
             }
             None => match wanted {
                 Some(filter) => Rel::Filter(Box::new(self.rows_to_change(target)), filter),
@@ -216,7 +226,7 @@ impl Binder<'_> {
         };
         let condition =
             Expr::from_conjuncts(target.barrier_condition().into_iter().chain(rechecked).collect());
-        TargetRowSource::Joined { rel, condition, semi_joins, divided: target.parts.is_some() }
+        Ok(TargetRowSource::Joined { rel, condition, semi_joins, divided: target.parts.is_some() })
     }
 
     /// Returns the target rows that the statement may modify, after row-level security and security barriers.

@@ -81,6 +81,7 @@ mod operator;
 mod outer_refs;
 mod overload;
 mod partition;
+mod past_policy;
 mod policy;
 mod predicate;
 mod presence;
@@ -363,6 +364,8 @@ pub struct Binder<'a> {
     is_aggregate_support: bool,
     /// Whether the statement contains text of a rule.
     has_rule_text: bool,
+    /// The number of calls that have been inlined below the outermost call.
+    inlined_calls: usize,
     /// In the action of a rule, the number of CTEs that belong to the user's enclosing statement.
     ctes_outside_rule: usize,
     /// Whether the statement is from a function body that release 0.2.0 stored, whose names are being recorded.
@@ -459,6 +462,7 @@ impl<'a> Binder<'a> {
             is_replaced_by_rules: false,
             is_aggregate_support: false,
             has_rule_text: false,
+            inlined_calls: 0,
             ctes_outside_rule: 0,
             is_legacy_body: false,
             last_aggregate: std::cell::Cell::default(),

@@ -7,7 +7,7 @@
 use std::sync::Arc;
 
 use sextant_catalog::{
-    PolicyCommand as Command, PolicyCondition, PolicyInfo, Relation, RoutineBody, TableInfo, ViewDefinition,
+    PolicyCommand as Command, PolicyCondition, PolicyInfo, Relation, TableInfo, ViewDefinition,
 };
 use sextant_parser::ast;
 use sextant_values::{Datum, SqlError, SqlResult, SqlType, sqlstate};
@@ -186,52 +186,6 @@ impl Binder<'_> {
             .iter()
             .filter(|policy| policy.roles.iter().any(is_for));
         Ok(Some(Policies { table: table.clone(), all: all.cloned().collect(), bound: Vec::new() }))
-    }
-
-    /// Binds a condition of a present policy to a past version of its table. A condition that reads other rows is refused, because
-    /// it would read their past versions, such as a membership that has since been deleted.
-    fn bind_policy_in_past(
-        &mut self,
-        table: &Arc<TableInfo>,
-        policy: &str,
-        condition: &PolicyCondition,
-    ) -> SqlResult<Expr> {
-        let refused = |why: &str| {
-            let message =
-                format!("policy \"{policy}\" of table \"{}\" cannot be applied to the past", table.name);
-            SqlError::new(sqlstate::INSUFFICIENT_PRIVILEGE, message)
-                .detail(why)
-                .hint("Use sextant.as_of with a role that bypasses row-level security.")
-        };
-        if !self.catalog_snapshot.has_references_of(condition) {
-            return Err(refused(
-                "It uses another table, or an object, column or enum label that did not exist at that time.",
-            ));
-        }
-        let expr = self.bind_policy_condition(table, condition)?;
-        let view = self.catalog_snapshot.clone();
-        // A function that is declared IMMUTABLE may read tables too.
-        let may_read = |oid: u32| {
-            view.routine(oid).is_some_and(|routine| {
-                matches!(routine.body, RoutineBody::Text(_) | RoutineBody::Statements(..))
-            })
-        };
-        let mut inlined = Vec::new();
-        expr.any_subexpr(&mut |part| {
-            if let Expr::Routine(call) = part
-                && !call.callee.may_suspend
-            {
-                inlined.push(call.callee.routine.oid);
-            }
-            false
-        });
-        let reads_rows = |oid: u32| {
-            oid != table.oid && view.relation(oid).is_some() || may_read(oid) && !inlined.contains(&oid)
-        };
-        if expr.may_suspend() || condition.definition.references().iter().any(|used| reads_rows(used.oid)) {
-            return Err(refused("It reads a table, or calls a function that may do so."));
-        }
-        Ok(expr)
     }
 
     /// Filters a scan to the rows that the effective role may see. Locked rows must also pass the UPDATE policies.

@@ -2,7 +2,7 @@
 //!
 //! The binder records each use with its effective role: the session's role, or the owner of the view that contains the use. A
 //! single check then compares all uses with the granted privileges. A plan reuses the result until the catalog or the role
-//! changes. Nothing is recorded for a superuser.
+//! changes. For a superuser, only the use of a target is recorded, because it decides which policies apply behind a view.
 
 use std::collections::BTreeSet;
 use std::sync::Arc;
@@ -33,7 +33,7 @@ pub(crate) struct RequiredPrivileges {
 #[derive(Debug)]
 struct RelationUse {
     oid: u32,
-    role: u32,
+    role: PrivilegeRole,
     needs: PrivilegeSet,
     /// The 1-based numbers of the columns used, each with the kind of access.
     columns: BTreeSet<(i16, ColumnUse)>,
@@ -86,14 +86,14 @@ pub(super) fn read_privileges(is_locked: bool) -> PrivilegeSet {
 
 impl RequiredPrivileges {
     fn relation(&mut self, oid: u32, role: u32, needs: PrivilegeSet) {
-        let is_it = |one: &RelationUse| (one.oid, one.role, one.place) == (oid, role, Place::Source);
+        let is_it = |one: &RelationUse| (one.oid, one.role, one.place) == (oid, Some(role), Place::Source);
         match self.relations.iter().position(is_it) {
             Some(n) => self.relations[n].needs = self.relations[n].needs | needs,
-            None => _ = self.add(oid, role, needs, Place::Source),
+            None => _ = self.add(oid, Some(role), needs, Place::Source),
         }
     }
 
-    fn add(&mut self, oid: u32, role: u32, needs: PrivilegeSet, place: Place) -> usize {
+    fn add(&mut self, oid: u32, role: PrivilegeRole, needs: PrivilegeSet, place: Place) -> usize {
         self.relations.push(RelationUse { oid, role, needs, columns: BTreeSet::new(), place });
         self.relations.len() - 1
     }
@@ -157,7 +157,8 @@ impl RelationUse {
     }
 
     fn is_allowed(&self, needs: PrivilegeSet, view: &CatalogSnapshot) -> bool {
-        let lacking = needs.without(view.privileges_on(self.role, ObjectAddress::Relation(self.oid, 0)));
+        let Some(role) = self.role else { return true };
+        let lacking = needs.without(view.privileges_on(role, ObjectAddress::Relation(self.oid, 0)));
         // A privilege that is missing on the relation may instead be granted on every column that needs it.
         let of_columns = [
             (PrivilegeSet::SELECT, ColumnUse::Read),
@@ -165,8 +166,7 @@ impl RelationUse {
             (PrivilegeSet::UPDATE, ColumnUse::Update),
         ];
         let is_given = |right: PrivilegeSet, column: i16| {
-            view.privileges_on(self.role, ObjectAddress::Relation(self.oid, i32::from(column)))
-                .contains(right)
+            view.privileges_on(role, ObjectAddress::Relation(self.oid, i32::from(column))).contains(right)
         };
         lacking.iter().all(|right| {
             let Some((_, how)) = of_columns.iter().find(|(of, _)| *of == right) else { return false };
@@ -193,10 +193,9 @@ impl Binder<'_> {
         }
     }
 
-    /// Records the privileges needed to modify a relation. Returns the index of the recorded `RelationUse`, or `None` if checks are
-    /// skipped.
+    /// Records the privileges needed to modify a relation. Returns the index of the recorded `RelationUse`.
     pub(crate) fn use_target(&self, oid: u32, needs: PrivilegeSet) -> Option<usize> {
-        self.whose.map(|role| self.uses.borrow_mut().add(oid, role, needs, Place::Target))
+        Some(self.uses.borrow_mut().add(oid, self.whose, needs, Place::Target))
     }
 
     /// Records the privileges needed on a relation that is written through a view.
@@ -206,15 +205,13 @@ impl Binder<'_> {
         needs: PrivilegeSet,
         view: Option<usize>,
     ) -> Option<usize> {
-        self.whose.map(|role| self.uses.borrow_mut().add(oid, role, needs, Place::Behind(view)))
+        Some(self.uses.borrow_mut().add(oid, self.whose, needs, Place::Behind(view)))
     }
 
-    /// Whether a statement reads the relation that it modifies. Assumed true if privileges are not checked.
+    /// Whether a statement reads the relation that it modifies.
     pub(super) fn reads_target(&self, way: &WritePath) -> bool {
-        let relations = &self.uses.borrow().relations;
-        let is_read =
-            |used: Option<usize>| used.is_none_or(|n| relations[n].needs.contains(PrivilegeSet::SELECT));
-        way.0.iter().any(|(used, _)| is_read(*used))
+        way.named_target()
+            .is_none_or(|n| self.uses.borrow().relations[n].needs.contains(PrivilegeSet::SELECT))
     }
 
     /// Records that a column is read.
@@ -230,14 +227,14 @@ impl Binder<'_> {
     }
 
     fn use_attribute(&self, of: &ScopeColumn, attnum: i16) {
-        let Some(role) = self.whose else { return };
         let relations = &mut self.uses.borrow_mut().relations;
-        let is_it = |one: &RelationUse| (one.oid, one.role) == (of.table_oid, role);
+        let is_it = |one: &RelationUse| (one.oid, one.role) == (of.table_oid, self.whose);
         if let Some(target) = of.target_use.and_then(|n| relations.get_mut(n)).filter(|one| is_it(one)) {
             return target.read_column(attnum);
         }
         match relations.iter_mut().find(|one| is_it(one) && one.place == Place::Source) {
             Some(source) => source.read_column(attnum),
+            None if self.whose.is_none() => {}
             // A subquery passes on the origin of its columns, but not whether they are the target's.
             None => relations.iter_mut().filter(|one| is_it(one)).for_each(|one| one.read_column(attnum)),
         }

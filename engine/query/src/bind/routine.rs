@@ -22,6 +22,8 @@ use crate::{aggregates, functions};
 
 /// The maximum nesting depth of SQL functions that are bound as plain expressions.
 const INLINE_DEPTH_MAX: usize = 12;
+/// The maximum number of calls that are inlined below one call. Each level of nesting can multiply it.
+const INLINED_CALLS_MAX: usize = 1000;
 
 /// The result of resolving a call against user-defined routines.
 pub(super) enum RoutineResolution {
@@ -375,7 +377,11 @@ impl Binder<'_> {
 
     /// Binds a function's body as a single expression over its arguments, if possible.
     fn direct(&mut self, routine: &Arc<RoutineInfo>, types: &[SqlType], result: SqlType) -> Option<Expr> {
-        if self.direct >= INLINE_DEPTH_MAX || types.iter().any(|ty| ty.is_row()) {
+        self.inlined_calls = if self.direct == 0 { 0 } else { self.inlined_calls + 1 };
+        if self.direct >= INLINE_DEPTH_MAX
+            || self.inlined_calls > INLINED_CALLS_MAX
+            || types.iter().any(|ty| ty.is_row())
+        {
             return None;
         }
         // Calls inside a SECURITY DEFINER function must run as its owner, and with its settings. Index expressions are exempt,
@@ -399,7 +405,10 @@ impl Binder<'_> {
         inner.variables = Some(Arc::new(variables));
         inner.direct = self.direct + 1;
         inner.session = self.session;
-        let typed = inner.query_as_expression(&query).ok()??;
+        inner.inlined_calls = self.inlined_calls;
+        let typed = inner.query_as_expression(&query);
+        self.inlined_calls = inner.inlined_calls;
+        let typed = typed.ok()??;
         let typed = inner.coerce(typed, result, Context::Assignment).ok()?;
         let info = self.catalog_snapshot.type_info(routine.result.defining_oid()).cloned();
         let typed = inner.coerce_to_domain(typed, info.as_deref()).ok()?;

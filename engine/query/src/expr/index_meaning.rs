@@ -8,8 +8,18 @@ use sextant_values::{FormatSettings, SqlType, TypeCategory, oids};
 
 use super::{Callee, Expr, FunctionImpl};
 
-/// Whether each function of the index expression `stored` means what it means in the session's expressions `asked`.
+/// The functions that depend on the time zone, but are known not to use the text form of their arguments.
+const WITHOUT_TEXT_FORM: [&str; 8] =
+    ["+", "-", "date_part", "date_trunc", "extract", "to_char", "to_date", "to_timestamp"];
+
+/// Whether the index expression `stored` means what it means in the session's expressions `asked`.
 pub(crate) fn means_the_same(stored: &Expr, asked: &[Expr]) -> bool {
+    // Release 0.2.0 accepted a few built-in functions in indexes that depend on the session.
+    stored.has_immutable_value() && has_alike_functions(stored, asked)
+}
+
+/// Whether each function that `stored` calls has the same body, with the same meaning, wherever `asked` calls it.
+pub(crate) fn has_alike_functions(stored: &Expr, asked: &[Expr]) -> bool {
     !stored.any_subexpr(&mut |part| {
         let Expr::Routine(own) = part else { return false };
         let mut differs = |part: &Expr| {
@@ -23,7 +33,7 @@ pub(crate) fn means_the_same(stored: &Expr, asked: &[Expr]) -> bool {
 fn is_alike(stored: &Callee, asked: &Callee) -> bool {
     let Some(body) = &stored.inlined_body else { return true };
     // The bound bodies show what their names and literals mean.
-    let is_same = |other: &Expr| body == other && means_the_same(body, std::slice::from_ref(other));
+    let is_same = |other: &Expr| body == other && has_alike_functions(body, std::slice::from_ref(other));
     asked.inlined_body.as_ref().or(asked.body_in_index.as_ref()).is_none_or(is_same)
         && !may_differ(body, &stored.settings, &asked.settings)
 }
@@ -39,17 +49,22 @@ fn may_differ(body: &Expr, a: &FormatSettings, b: &FormatSettings) -> bool {
         Expr::Cast(cast) => {
             let types = [cast.source_type, cast.target_type];
             let has_text_form = types.iter().any(|ty| ty.element().unwrap_or(*ty).is_string());
-            (has_text_form || cast.depends_on_session()) && differs_for(&types, has_text_form)
+            // Without a session, only the definition of a scalar enum type is known.
+            let target = cast.target_type.element().unwrap_or(cast.target_type);
+            let needs_catalog =
+                has_text_form && (target.is_composite() || target.is_enum() && cast.enum_type.is_none());
+            needs_catalog
+                || (has_text_form || cast.depends_on_session()) && differs_for(&types, has_text_form)
         }
         Expr::Call(call) if call.function.volatility != Volatility::Immutable => {
             let types = [&call.arg_types[..], &[call.result_type]].concat();
-            // A function that takes values of any type, such as `concat`, uses their text form.
-            let has_text_form = call.function.args.iter().any(|ty| ty.category() == TypeCategory::Pseudo);
-            let is_text_search = call.function.name == "@@"
-                || call.function.name.starts_with("ts_")
-                || types.iter().any(|ty| matches!(ty.oid, oids::TSVECTOR | oids::TSQUERY));
+            let name = call.function.name;
+            let is_text_search = name == "@@"
+                || name.starts_with("ts_")
+                || types.iter().any(|ty| matches!(ty.oid, oids::TSVECTOR | oids::TSQUERY | oids::REGCONFIG));
             matches!(call.function.run, FunctionImpl::Session(_))
-                || differs_for(&types, has_text_form)
+                || differs_for(&types, !WITHOUT_TEXT_FORM.contains(&name))
+                || name.ends_with("_tz") && !a.timezone.has_offsets_of(&b.timezone)
                 || is_text_search && a.search_configuration != b.search_configuration
         }
         _ => false,
@@ -75,10 +90,15 @@ fn text_form_differs(ty: SqlType, a: &FormatSettings, b: &FormatSettings) -> boo
     match ty.oid {
         oids::DATE | oids::TIMESTAMP | oids::TIMESTAMPTZ => dates,
         oids::INTERVAL => intervals,
-        oids::FLOAT4 | oids::FLOAT8 => floats,
+        _ if is_printed_with_floats(ty) => floats,
         oids::BYTEA => bytes,
         // Without a session, the names of objects are unknown.
         oids::REGCLASS | oids::REGTYPE => true,
         _ => is_container(ty) && (dates || intervals || floats || bytes),
     }
+}
+
+/// Whether the text form of a type depends on `extra_float_digits`.
+pub(crate) fn is_printed_with_floats(ty: SqlType) -> bool {
+    matches!(ty.oid, oids::FLOAT4 | oids::FLOAT8) || ty.category() == TypeCategory::Geometric
 }

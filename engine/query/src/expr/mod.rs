@@ -31,7 +31,7 @@ pub(crate) use function::SessionBody;
 pub use function::{Function, FunctionImpl};
 pub(crate) use implies::implies;
 pub use in_list::{HashedInListCache, InListId, InListItems};
-pub(crate) use index_meaning::means_the_same;
+pub(crate) use index_meaning::{has_alike_functions, is_printed_with_floats, means_the_same};
 pub use large_object::LargeObjectOp;
 pub(crate) use pure_call::pure_part;
 pub use routine::{Callee, InputCollation, RoutineCall};

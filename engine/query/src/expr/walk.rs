@@ -413,6 +413,7 @@ fn depends_on_session(from: SqlType, to: SqlType) -> bool {
     let zoned = |ty: SqlType| ty.oid == oids::TIMESTAMPTZ;
     let gets_zone = zoned(from) != zoned(to) || to.oid == oids::TIMETZ && from.oid != to.oid;
     // A cast to or from an enum is not immutable, because a label can be renamed.
-    let named = from.is_enum() != to.is_enum();
+    let is_enum = |ty: SqlType| ty.element().unwrap_or(ty).is_enum();
+    let named = is_enum(from) != is_enum(to);
     named || gets_zone || written(from, to) || written(to, from)
 }

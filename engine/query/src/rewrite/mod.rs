@@ -21,10 +21,11 @@ mod rows;
 mod tree;
 
 use std::sync::Arc;
+use std::sync::atomic::Ordering;
 
 pub use expand_star::expand_rule_stars;
 use rows::RuleTargetStatement;
-use sextant_catalog::{PrivilegeSet, Relation, RuleInfo, TriggerEventSet};
+use sextant_catalog::{PrivilegeSet, Relation, RuleInfo, TriggerEventSet, limits};
 use sextant_parser::ast::{ObjectName, Query, Statement, Target};
 use sextant_values::{SqlError, SqlResult, sqlstate};
 
@@ -133,9 +134,15 @@ pub fn rewrite(
         statement,
         fired.and_then(|fired| fired.privilege_relation()),
     )?;
-    let of =
-        |is_own| Arc::new(RuleExpansion { relation: relation.oid(), event, is_own, before: fired.cloned() });
-    put_together(&change, &relation, &rules, returning, &of).map(Some)
+    let step_count = fired.map(|fired| fired.step_count.clone()).unwrap_or_default();
+    let of = |is_own| {
+        let (before, step_count) = (fired.cloned(), step_count.clone());
+        Arc::new(RuleExpansion { relation: relation.oid(), event, is_own, before, step_count })
+    };
+    let made = put_together(&change, &relation, &rules, returning, &of)?;
+    let count = step_count.fetch_add(made.steps.len(), Ordering::Relaxed) + made.steps.len();
+    limits::check_limit(count, limits::RULE_STEPS_MAX, "rules produce too many statements")?;
+    Ok(Some(made))
 }
 
 fn put_together(

@@ -94,11 +94,15 @@ fn is_immutable(domain: &DomainConstraints) -> bool {
 /// Whether an expression is immutable. A function's own declaration is not trusted, because a string body is read with the
 /// session's settings.
 fn is_certain(expr: &Expr) -> bool {
+    let is_text = |ty: SqlType| ty.element().unwrap_or(ty).is_string();
     let mut is_doubtful = |part: &Expr| match part {
         Expr::Routine(call) => {
             let Callee { routine, inlined_body, .. } = &*call.callee;
             matches!(routine.body, RoutineBody::Text(_)) || !inlined_body.as_ref().is_some_and(is_certain)
         }
+        Expr::Domain(_, domain) => !is_immutable(domain),
+        // The text form of many types depends on settings.
+        Expr::Cast(cast) => is_text(cast.source_type) != is_text(cast.target_type),
         _ => false,
     };
     expr.has_immutable_value() && !expr.any_subexpr(&mut is_doubtful)

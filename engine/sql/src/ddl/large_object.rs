@@ -32,6 +32,7 @@ impl Ddl<'_> {
         object: LargeObjectMetadata,
         owner: u32,
     ) -> SqlResult<()> {
+        self.db.catalog.pin_role(self.txn, owner).await?;
         let acl = object.acl.as_ref().map(|acl| acl.with_new_owner(object.owner_oid, owner));
         large_objects::put_metadata(
             &self.view(),
@@ -49,6 +50,9 @@ impl Ddl<'_> {
         to: &[u32],
     ) -> SqlResult<()> {
         let wanted = RequestedPrivileges::of_large_objects(&grant.privileges)?;
+        for role in to.iter().filter(|role| **role != 0) {
+            self.db.catalog.pin_role(self.txn, *role).await?;
+        }
         for object in objects {
             let object = self.large_object(object).await?;
             let view = self.view();

@@ -13,17 +13,13 @@ use std::sync::Arc;
 
 use sextant_catalog::{
     CatalogSnapshot, DependencyTarget, PartitionBound, TableInfo, concurrent_ddl_error, dropped_role,
-    is_concurrent_ddl, system_tables,
+    is_concurrent_ddl,
 };
 use sextant_query::{Notice, OpenDatabase, SessionContext};
 use sextant_tables::txn::{LockWait, RowLock, TableLock, Transaction, TxnError};
 use sextant_values::SqlResult;
 
 use super::{Ddl, DdlInput};
-
-/// A role is locked as a row of `pg_authid`, whose locks all databases share. This bit keeps the lock key distinct from real row
-/// IDs.
-const ROLE_ROWS: u64 = 1 << 62;
 
 /// The state of the catalog at the start of one attempt to run a DDL statement.
 #[derive(Clone, Copy)]
@@ -139,8 +135,7 @@ impl Ddl<'_> {
             DependencyTarget::Local(oid) => self.lock_oid(oid, TableLock::AccessShare).await,
             DependencyTarget::Role(oid) => {
                 let lock = if to_remove { RowLock::Update } else { RowLock::KeyShare };
-                let row = ROLE_ROWS | u64::from(oid);
-                Ok(self.txn.lock_row_id(system_tables::PG_AUTHID.oid, row, lock, LockWait::Block).await?)
+                self.db.catalog.lock_role(self.txn, oid, lock).await
             }
         }
     }
@@ -198,6 +193,7 @@ impl Ddl<'_> {
         {
             return Err(dropped_role(self.ctx.role()));
         }
+        view.check_nested_fields(self.db.catalog.changed_oids(self.txn, attempt.changes, before))?;
         self.db.catalog.reload_changed_objects(self.txn, attempt.changes).await?;
         self.warn_of_unportable_definitions(attempt.changes, before);
         Ok(())

@@ -175,7 +175,7 @@ impl Ddl<'_> {
         }
         let options = Options::of(&create.options)?;
         let new = options.apply(SqlType::INT8, None)?.named(namespace, name);
-        let owner = self.new_owner(options.owner.flatten(), namespace).await?;
+        let owner = self.new_owner(options.owner.flatten(), namespace, self.ctx.role()).await?;
         let sequence = self.db.catalog.create_sequence(self.txn, new).await?;
         if create.persistence == Persistence::Unlogged {
             self.mark_unlogged(sequence.oid, true).await?;
@@ -215,7 +215,8 @@ impl Ddl<'_> {
                 let message = "cannot change ownership of identity sequence";
                 return Err(SqlError::new(sqlstate::FEATURE_NOT_SUPPORTED, message));
             }
-            let owner = self.new_owner(owner, sequence.namespace).await?;
+            let role = self.view().owner_of(ObjectAddress::Relation(sequence.oid, 0));
+            let owner = self.new_owner(owner, sequence.namespace, role).await?;
             changed.owner = owner.map(|(table, n)| (table, n as i16 + 1));
         }
         if !options.change_values() {
@@ -260,11 +261,12 @@ impl Ddl<'_> {
         sequence.is_identity_of(table.columns.get(n)?).then_some((table, n))
     }
 
-    /// Resolves OWNED BY to a table OID and a 0-based column number.
+    /// Resolves OWNED BY to a table OID and a 0-based column number, for a sequence in `namespace` that `role` owns.
     async fn new_owner(
         &mut self,
         column: Option<&ObjectName>,
         namespace: u32,
+        role: u32,
     ) -> SqlResult<Option<(u32, usize)>> {
         let Some(column) = column else { return Ok(None) };
         let Some((name, table)) = column.parts.split_last().filter(|(_, table)| !table.is_empty()) else {
@@ -274,6 +276,10 @@ impl Ddl<'_> {
         let table = ObjectName { parts: table.to_vec(), at: column.at };
         let table = self.lock_with_check(&table, TableLock::AccessShare, |_, _| Ok(())).await?;
         super::refuse_materialized(&table)?;
+        if self.view().owner_of(ObjectAddress::Relation(table.oid, 0)) != role {
+            let message = "sequence must have same owner as table it is linked to";
+            return Err(SqlError::new(sqlstate::OBJECT_NOT_IN_STATE, message));
+        }
         if table.namespace != namespace {
             let message = "sequence must be in same schema as table it is linked to";
             return Err(SqlError::new(sqlstate::OBJECT_NOT_IN_STATE, message));

@@ -11,7 +11,9 @@ use sextant_query::parse::parse;
 use sextant_query::rewrite::{RewrittenStatements, RuleExpansion, rewrite};
 use sextant_query::statement::{Column, ParsedStatement, StatementKind};
 use sextant_query::{OpenDatabase, SessionContext};
+use sextant_resources::interruptible;
 use sextant_tables::txn::Transaction;
+use sextant_tables::yielding;
 use sextant_values::{Datum, SqlError, SqlResult, SqlType, sqlstate};
 
 use crate::prepare::{PreparedPlan, execute, prepare};
@@ -66,7 +68,9 @@ pub(crate) async fn prepare_with_rules(
     view: &Arc<CatalogSnapshot>,
     (statement, declared): (&ParsedStatement, &[u32]),
 ) -> SqlResult<Option<Arc<PreparedPlan>>> {
-    let Some((made, types)) = rewritten(db, ctx, view, statement, declared)? else { return Ok(None) };
+    let Some((made, types)) = interruptible(|| rewritten(db, ctx, view, statement, declared))?? else {
+        return Ok(None);
+    };
     if matches!(statement.kind, StatementKind::CopyTo(_)) {
         let copied = copied(statement, made)?;
         return Box::pin(prepare(db, ctx, txn, &copied, &types)).await.map(Some);
@@ -152,6 +156,8 @@ impl RuleSteps {
         let (row_count_step, returning_step) = (made.row_count_step, made.returning_step);
         let (mut steps, mut all) = (Vec::with_capacity(made.steps.len()), RuleParameters::default());
         for (tree, fired) in made.steps {
+            // The statement can be cancelled, and its memory is checked, only where it yields.
+            yielding::yield_if_due().await;
             let step = parsed(&tree, fired, statement)?;
             let prepared = Box::pin(prepare(db, ctx, txn.as_deref_mut(), &step, &types)).await;
             let prepared = prepared.map_err(SqlError::without_position)?;
@@ -175,6 +181,7 @@ impl RuleSteps {
     ) -> SqlResult<(u64, ReturnedRows)> {
         let (mut count, mut answer) = (0, ReturnedRows::empty());
         for (n, step) in self.steps.iter().enumerate() {
+            yielding::yield_if_due().await;
             let own = step.params.iter().map(|n| params[*n].clone()).collect();
             let mut execution = execute(db, ctx, txn, &step.prepared, own);
             let mut rows = ReturnedRowsBuilder::new(step.prepared.columns.len());

@@ -113,17 +113,49 @@ async fn a_function_in_an_index_calls_only_what_its_owner_may_call() {
         "set role = tenant",
         "create function own(int) returns int language sql immutable as 'select $1'",
         "create function by_path(int) returns int language plpgsql immutable set search_path = closed as 'begin return hidden($1); end'",
-        "create table t (a int)",
-        "create index on t (own(a))",
+        "create table t (a int, b int)",
+        "insert into t values (1)",
+        "create index own on t (own(a))",
     ])
     .await;
     for called in ["revoked", "closed.hidden"] {
         let replace = format!(
             "create or replace function own(int) returns int language plpgsql immutable as 'begin return {called}($1); end'"
         );
-        assert_eq!(c.err(&replace).await.sqlstate, "42501", "{called}");
+        c.sql(&replace).await;
+        for evaluates in [
+            "insert into t values (1)",
+            "reindex table t",
+            "alter table t alter b type bigint",
+            "cluster t using own",
+        ] {
+            assert_eq!(c.err(evaluates).await.sqlstate, "42501", "{called}: {evaluates}");
+            c.txn = None;
+        }
+        assert_eq!(c.copy("copy t from stdin", &[&[Some("1"), None]]).await.unwrap_err().sqlstate, "42501");
     }
     assert_eq!(c.err("create index on t (by_path(a))").await.sqlstate, "42501");
+}
+
+#[tokio::test]
+async fn small_definitions_cannot_multiply_without_limit() {
+    let mut c = fresh().await;
+    c.run(&[
+        "create type c0 as (a int)",
+        "create function f0(int) returns int language sql immutable as 'select $1'",
+    ])
+    .await;
+    for (n, below) in (1..=11).zip(0..) {
+        c.sql(&format!("create type c{n} as (a c{below}, b c{below})")).await;
+        c.sql(&format!("create function f{n}(int) returns int language sql immutable as 'select f{below}($1) + f{below}($1)'")).await;
+    }
+    c.run(&["create table t (a int)"]).await;
+    let many =
+        |ty: &str, verb: &str| (0..50).map(|n| format!("{verb} x{n} {ty}")).collect::<Vec<_>>().join(", ");
+    assert_eq!(c.err(&format!("create type wide as ({})", many("c11", ""))).await.sqlstate, "54001");
+    assert_eq!(c.err(&format!("alter type c0 {}", many("int", "add attribute"))).await.sqlstate, "54001");
+    assert_eq!(c.err("create index on t (f11(a))").await.sqlstate, "0A000");
+    assert_eq!(c.sql("select f11(1)").await, "2048");
 }
 
 #[tokio::test]

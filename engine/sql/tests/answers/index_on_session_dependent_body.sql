@@ -73,3 +73,33 @@ SET extra_float_digits = 0;
 
 SELECT count(*) FROM blobs WHERE (0.1::float8 + 0.2)::text = '0.3';
 --> 1
+
+CREATE TYPE tag AS ENUM ('a');
+--> CREATE TYPE
+
+CREATE TABLE events (day date, hour time, at timestamptz, tags tag[]);
+--> CREATE TABLE
+
+CREATE INDEX ON events (timestamptz(day, hour));
+--! 42P17 functions in index expression must be marked IMMUTABLE
+
+CREATE INDEX ON events (quote_nullable(day));
+--! 42P17 functions in index expression must be marked IMMUTABLE
+
+CREATE INDEX ON events (((at, interval '1 day') OVERLAPS (at, at)));
+--! 42P17 functions in index expression must be marked IMMUTABLE
+
+CREATE INDEX ON events ((tags::text));
+--! 42P17 functions in index expression must be marked IMMUTABLE
+
+CREATE INDEX ON events ((day < '01/12/2020'::text::date));
+--! 42P17 functions in index expression must be marked IMMUTABLE
+
+CREATE TABLE daily (day date) PARTITION BY RANGE (day);
+--> CREATE TABLE
+
+CREATE TABLE first_day PARTITION OF daily FOR VALUES FROM ('2020-01-01'::text::date) TO ('2020-01-02'::varchar::date);
+--> CREATE TABLE
+
+INSERT INTO daily VALUES ('2020-01-01'::text::date) RETURNING day;
+--> 2020-01-01

@@ -14,7 +14,10 @@ INSERT INTO notes VALUES (1, 'a'), (2, 'b');
 CREATE VIEW own_notes WITH (security_invoker) AS TABLE notes;
 --> CREATE VIEW
 
-GRANT ALL ON notes, own_notes TO sweeper;
+CREATE VIEW outer_notes AS TABLE own_notes;
+--> CREATE VIEW
+
+GRANT ALL ON notes, own_notes, outer_notes TO sweeper;
 --> GRANT
 
 ALTER TABLE notes ENABLE ROW LEVEL SECURITY;
@@ -205,6 +208,18 @@ BEGIN;
 
 MERGE INTO notes USING (SELECT 1) o ON true WHEN MATCHED THEN UPDATE SET note = note;
 --> MERGE 1
+
+ROLLBACK;
+--> ROLLBACK
+
+BEGIN;
+--> BEGIN
+
+UPDATE outer_notes SET note = 'c';
+--> UPDATE 2
+
+UPDATE outer_notes SET note = note;
+--> UPDATE 1
 
 ROLLBACK;
 --> ROLLBACK

@@ -199,7 +199,7 @@ pub(super) static ALL: &[Function<ScalarBody>] = &[
     function!("+", [TIME, DATE] -> TIMESTAMP, |_, a| joined(a)),
     function!("+", [DATE, TIMETZ] -> TIMESTAMPTZ, |_, a| joined(a)),
     function!("+", [TIMETZ, DATE] -> TIMESTAMPTZ, |_, a| joined(a)),
-    function!("timestamptz", [DATE, TIME] -> TIMESTAMPTZ, |cx, a| match joined(a)? {
+    function!(stable "timestamptz", [DATE, TIME] -> TIMESTAMPTZ, |cx, a| match joined(a)? {
         Datum::Timestamp(us) => Ok(Datum::TimestampTz(cx.timezone().to_utc(us))),
         other => Ok(other),
     }),
@@ -290,9 +290,9 @@ pub(super) static ALL: &[Function<ScalarBody>] = &[
     function!(nullable "overlaps", [TIMESTAMP, TIMESTAMP, TIMESTAMP, INTERVAL] -> BOOL, overlaps),
     function!(nullable "overlaps", [TIMESTAMP, INTERVAL, TIMESTAMP, TIMESTAMP] -> BOOL, overlaps),
     function!(nullable "overlaps", [TIMESTAMPTZ, TIMESTAMPTZ, TIMESTAMPTZ, TIMESTAMPTZ] -> BOOL, overlaps),
-    function!(nullable "overlaps", [TIMESTAMPTZ, INTERVAL, TIMESTAMPTZ, INTERVAL] -> BOOL, overlaps),
-    function!(nullable "overlaps", [TIMESTAMPTZ, TIMESTAMPTZ, TIMESTAMPTZ, INTERVAL] -> BOOL, overlaps),
-    function!(nullable "overlaps", [TIMESTAMPTZ, INTERVAL, TIMESTAMPTZ, TIMESTAMPTZ] -> BOOL, overlaps),
+    function!(stable nullable "overlaps", [TIMESTAMPTZ, INTERVAL, TIMESTAMPTZ, INTERVAL] -> BOOL, overlaps),
+    function!(stable nullable "overlaps", [TIMESTAMPTZ, TIMESTAMPTZ, TIMESTAMPTZ, INTERVAL] -> BOOL, overlaps),
+    function!(stable nullable "overlaps", [TIMESTAMPTZ, INTERVAL, TIMESTAMPTZ, TIMESTAMPTZ] -> BOOL, overlaps),
     function!(nullable "overlaps", [TIME, TIME, TIME, TIME] -> BOOL, overlaps),
     function!(nullable "overlaps", [TIME, INTERVAL, TIME, INTERVAL] -> BOOL, overlaps),
     function!(nullable "overlaps", [TIME, TIME, TIME, INTERVAL] -> BOOL, overlaps),

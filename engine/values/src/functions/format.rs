@@ -202,7 +202,7 @@ pub(super) static ALL: &[Function<ScalarBody>] = &[
     function!(nullable "quote_nullable", [TEXT] -> TEXT, |_, a| {
         Ok(Datum::text(a[0].as_str().map_or_else(|| "NULL".to_owned(), literal)))
     }),
-    function!(nullable "quote_nullable", [ANYELEMENT] -> TEXT, |cx, a| {
+    function!(stable nullable "quote_nullable", [ANYELEMENT] -> TEXT, |cx, a| {
         let shown = (!a[0].is_null()).then(|| literal(&to_text(&a[0], cx.types[0], cx)));
         Ok(Datum::text(shown.unwrap_or_else(|| "NULL".to_owned())))
     }),

@@ -171,7 +171,7 @@ pub(super) static ALL: &[Function<ScalarBody>] = &[
     function!(nullable "#=", [ANYELEMENT, HSTORE] -> ANYELEMENT, populated),
     function!(nullable "populate_record", [ANYELEMENT, HSTORE] -> ANYELEMENT, populated),
     function!(nullable "_hstore_assign", [HSTORE, TEXT, TEXT] -> HSTORE, |_, a| assigned(a)),
-    function!(nullable "hstore", [RECORD] -> HSTORE, |cx, a| of_row(cx, &a[0])),
+    function!(stable nullable "hstore", [RECORD] -> HSTORE, |cx, a| of_row(cx, &a[0])),
     Function {
         strict: false,
         ..function!("hstore", [TEXT, TEXT] -> HSTORE, |_, a| match a[0].as_str() {

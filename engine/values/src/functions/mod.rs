@@ -130,6 +130,7 @@ const fn one_column(function: Function<SetReturningBody>) -> SetReturningFunctio
 /// non-strict.
 #[macro_export]
 macro_rules! function {
+    (stable nullable $($rest:tt)*) => { $crate::function!(@Stable false $($rest)*) };
     (stable $($rest:tt)*) => { $crate::function!(@Stable true $($rest)*) };
     (volatile $($rest:tt)*) => { $crate::function!(@Volatile true $($rest)*) };
     (nullable $($rest:tt)*) => { $crate::function!(@Immutable false $($rest)*) };

@@ -182,10 +182,11 @@ impl Ddl<'_> {
             let (true, Some(table)) = (same, view.table(oid)) else { continue };
             refuse_system(table)?;
             self.must_own(named)?;
-            let leaves = match view.partitions(table) {
+            let leaves: Vec<Arc<TableInfo>> = match view.partitions(table) {
                 Some(partitions) => partitions.leaf_partitions().into_iter().map(|(leaf, _)| leaf).collect(),
                 None => vec![table.clone()],
             };
+            leaves.iter().try_for_each(|leaf| leaf.require_key_privileges(&view, Some(self.ctx.role())))?;
             let is_meant = |own: &u32| match &again {
                 Some(Relation::Index(index)) => {
                     *own == index.oid || view.partition_ancestors(*own).contains(&index.oid)

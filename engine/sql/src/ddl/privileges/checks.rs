@@ -5,11 +5,9 @@ use std::sync::Arc;
 
 use sextant_catalog::{
     CatalogSnapshot, IndexColumn, IndexExpr, KeySource, NameResolver, ObjectAddress, PrivilegeSet, Relation,
-    RoutineBody, RoutineInfo, TableInfo, TypeInfo, identifiers,
+    RoutineInfo, TableInfo, TypeInfo, identifiers,
 };
 use sextant_parser::ast::{ObjectName, RoleName};
-use sextant_query::expr::immutable::index_expr_tree;
-use sextant_query::expr::{Callee, Expr};
 use sextant_values::{SqlResult, SqlType, TypeCatalog};
 
 use super::role::denied;
@@ -158,43 +156,8 @@ impl Ddl<'_> {
             KeySource::Expr(expr) => Some(expr),
             KeySource::Column(_) => None,
         });
-        keys.chain(predicate).try_for_each(|expr| {
-            for routine in expr.routines() {
-                self.require_privilege(ObjectAddress::Routine(routine.oid), PrivilegeSet::EXECUTE)?;
-            }
-            self.check_bodies(index_expr_tree(expr), None)
-        })
-    }
-
-    /// Checks the privileges that the new definition of a routine needs in the indexes and partition keys that call it.
-    pub(crate) fn check_routine_in_keys(&mut self, routine: u32) -> SqlResult<()> {
-        let Some(view) = self.view_unless_superuser() else { return Ok(()) };
-        for table in view.tables_bound_with(routine).into_iter().filter_map(|oid| view.table(oid)) {
-            for expr in table.index_expressions() {
-                self.check_bodies(index_expr_tree(expr), Some(routine))?;
-            }
-        }
-        Ok(())
-    }
-
-    /// Checks EXECUTE on what the bodies of an index expression's functions call, and USAGE on the schemas that string bodies name.
-    /// With `only`, it checks the body of that function alone. Nothing is checked later, because the expression runs without a role.
-    fn check_bodies(&mut self, expr: &Expr, only: Option<u32>) -> SqlResult<()> {
-        for callee in callees(expr) {
-            let Some(body) = &callee.inlined_body else { continue };
-            let is_checked = only.is_none_or(|oid| oid == callee.routine.oid);
-            for called in callees(body).iter().filter(|_| is_checked) {
-                self.require_privilege(ObjectAddress::Routine(called.routine.oid), PrivilegeSet::EXECUTE)?;
-                if matches!(callee.routine.body, RoutineBody::Text(_)) {
-                    self.require_privilege(
-                        ObjectAddress::Schema(called.routine.namespace),
-                        PrivilegeSet::USAGE,
-                    )?;
-                }
-            }
-            self.check_bodies(body, only.filter(|_| !is_checked))?;
-        }
-        Ok(())
+        let view = self.view();
+        keys.chain(predicate).try_for_each(|expr| expr.require_privileges(&view, self.ctx.role()))
     }
 
     /// Checks a change of ownership: the current role must be a member of the new owner, and the new owner needs CREATE on the
@@ -248,18 +211,4 @@ impl Ddl<'_> {
         self.must_own(ObjectAddress::Routine(routine.oid))?;
         Ok(routine)
     }
-}
-
-/// Returns the user-defined functions that an expression calls directly.
-fn callees(expr: &Expr) -> Vec<Arc<Callee>> {
-    let mut found = Vec::new();
-    expr.any_subexpr(&mut |part| {
-        if let Expr::Routine(call) = part
-            && !call.callee.routine.is_builtin()
-        {
-            found.push(call.callee.clone());
-        }
-        false
-    });
-    found
 }

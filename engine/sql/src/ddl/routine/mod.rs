@@ -459,7 +459,6 @@ impl Ddl<'_> {
                 self.must_own(ObjectAddress::Routine(old.oid))?;
                 self.check_replaced(old, &new)?;
                 self.db.catalog.alter_routine(self.txn, RoutineInfo { oid: old.oid, ..new }).await?;
-                self.check_routine_in_keys(old.oid)?;
                 Ok(old.oid)
             }
         }
@@ -630,7 +629,6 @@ impl Ddl<'_> {
         new.cost = said.cost.unwrap_or(old.cost);
         new.rows = said.rows.unwrap_or(old.rows);
         self.db.catalog.alter_routine(self.txn, new).await?;
-        self.check_routine_in_keys(old.oid)?;
         Ok(match alter.kind {
             ObjectKind::Procedure => "ALTER PROCEDURE",
             ObjectKind::Routine => "ALTER ROUTINE",

@@ -1,0 +1,137 @@
+//! Binds the present policies of a table for a query of its past rows (`sextant.as_of`).
+//!
+//! A policy is applied only if it means in the past catalog what it means at present, and reads nothing but its row and the session.
+//! Otherwise it could show rows that it hides today, for example because of a membership that has since been deleted.
+
+use std::sync::Arc;
+
+use sextant_catalog::{CatalogSnapshot, PolicyCondition, TableInfo};
+use sextant_values::functions::Volatility;
+use sextant_values::{SqlError, SqlResult, oids, sqlstate};
+
+use super::{Binder, Rel};
+use crate::expr::{Expr, FunctionImpl, has_alike_functions};
+
+/// The beginnings of the names of the built-in functions that read the session, but no definitions of the past catalog.
+const SESSION_FUNCTIONS: [&str; 12] = [
+    "age",
+    "clock_timestamp",
+    "current_",
+    "inet_",
+    "local",
+    "now",
+    "pg_backend_pid",
+    "pg_has_role",
+    "session_user",
+    "statement_timestamp",
+    "transaction_timestamp",
+    "user",
+];
+
+impl Binder<'_> {
+    /// Binds a condition of a present policy to a past version of its table. Fails with 42501 if it cannot be applied there.
+    pub(super) fn bind_policy_in_past(
+        &mut self,
+        table: &Arc<TableInfo>,
+        policy: &str,
+        condition: &PolicyCondition,
+    ) -> SqlResult<Expr> {
+        let refused = |why: &str| {
+            let message =
+                format!("policy \"{policy}\" of table \"{}\" cannot be applied to the past", table.name);
+            SqlError::new(sqlstate::INSUFFICIENT_PRIVILEGE, message)
+                .detail(why)
+                .hint("Use sextant.as_of with a role that bypasses row-level security.")
+        };
+        let past = self.catalog_snapshot.clone();
+        if !past.has_references_of(condition) {
+            return Err(refused(
+                "It uses another table, or an object or column that did not exist at that time.",
+            ));
+        }
+        let subqueries = self.subqueries.len();
+        let expr = self.bind_policy_condition(table, condition)?;
+        let is_other_relation = |oid: u32| oid != table.oid && past.relation(oid).is_some();
+        if expr.may_suspend()
+            || reads_catalog(&expr)
+            || self.subqueries[subqueries..].iter().any(|subquery| reads_relation(&subquery.rel))
+            || condition.definition.references().iter().any(|used| is_other_relation(used.oid))
+        {
+            return Err(refused("It reads a table or the catalog, or calls a function that may do so."));
+        }
+        match self.has_present_meaning((&expr, subqueries), table, condition, &past) {
+            true => Ok(expr),
+            false => Err(refused("A function, type or column that it uses has changed since then.")),
+        }
+    }
+
+    /// Whether a condition is the same when it is bound in the present catalog. `bound` is the past expression, with the number of
+    /// subqueries that precede its own.
+    fn has_present_meaning(
+        &self,
+        bound: (&Expr, usize),
+        table: &TableInfo,
+        condition: &PolicyCondition,
+        past: &CatalogSnapshot,
+    ) -> bool {
+        let (Some(db), Some(present)) = (self.db, past.present()) else { return false };
+        let (Some(now), Ok(mut binder)) =
+            (present.table(table.oid), Binder::new(db, self.ctx, present.clone(), &[]))
+        else {
+            return false;
+        };
+        // The subqueries then get the same numbers.
+        binder.subqueries = self.subqueries[..bound.1].to_vec();
+        let Ok(expr) = binder.bind_policy_condition(now, condition) else { return false };
+        let is_same =
+            |then: &Expr, now: &Expr| then == now && has_alike_functions(then, std::slice::from_ref(now));
+        let mut columns = Vec::new();
+        bound.0.collect_columns(&mut columns);
+        is_same(bound.0, &expr)
+            && self.subqueries.len() == binder.subqueries.len()
+            && self.subqueries.iter().zip(&binder.subqueries).skip(bound.1).all(|(then, now)| {
+                let (then, now) = (expressions(&then.rel), expressions(&now.rel));
+                then.len() == now.len() && then.iter().zip(&now).all(|(then, now)| is_same(then, now))
+            })
+            && columns
+                .iter()
+                .filter_map(|n| table.columns.get(*n))
+                .all(|column| past.has_present_names(column.ty))
+    }
+}
+
+fn expressions(rel: &Rel) -> Vec<Expr> {
+    let mut all = Vec::new();
+    rel.any_expr(&mut |expr| {
+        all.push(expr.clone());
+        false
+    });
+    all
+}
+
+/// Whether a subquery does more than compute values, as `(SELECT current_user)` does.
+fn reads_relation(rel: &Rel) -> bool {
+    match rel {
+        Rel::SingleRow => false,
+        Rel::Project(input, exprs) => {
+            reads_relation(input) || exprs.iter().any(|expr| expr.may_suspend() || reads_catalog(expr))
+        }
+        _ => true,
+    }
+}
+
+/// Whether an expression looks up names or definitions when it runs.
+fn reads_catalog(expr: &Expr) -> bool {
+    expr.any_subexpr(&mut |part| match part {
+        Expr::Routine(call) => call.callee.inlined_body.as_ref().is_some_and(reads_catalog),
+        Expr::Call(call) => {
+            matches!(call.function.run, FunctionImpl::Session(_))
+                && call.function.volatility != Volatility::Immutable
+                && !SESSION_FUNCTIONS.iter().any(|known| call.function.name.starts_with(known))
+        }
+        Expr::Cast(cast) => [cast.source_type, cast.target_type]
+            .iter()
+            .any(|ty| matches!(ty.oid, oids::REGCLASS | oids::REGTYPE)),
+        _ => false,
+    })
+}
