@@ -59,7 +59,7 @@ async fn the_privileges_of_today_decide_in_the_past() {
         CREATE FUNCTION lowest() RETURNS int LANGUAGE sql STABLE RETURN 6;
         CREATE FUNCTION highest(top int DEFAULT 6) RETURNS int IMMUTABLE RETURN top; CREATE TYPE state AS ENUM ('open', 'closed');
         CREATE TABLE by_default AS TABLE secured; CREATE TABLE by_label AS SELECT 'open'::state AS a; CREATE TABLE by_name AS TABLE secured;
-        GRANT SELECT ON by_default, by_label, by_name TO tenant;
+        CREATE TYPE pair AS (a int, b int); GRANT SELECT ON by_default, by_label, by_name TO tenant;
         GRANT SELECT ON revoked, dropped, secured, joined, members, narrowed, unchanged TO tenant; GRANT SELECT ON of_team TO team;
         SELECT lo_from_bytea(7, 'a'); GRANT SELECT ON LARGE OBJECT 7 TO tenant";
     admin.batch_execute(before).await.expect("created");
@@ -75,7 +75,6 @@ async fn the_privileges_of_today_decide_in_the_past() {
         ALTER TABLE secured ENABLE ROW LEVEL SECURITY; CREATE POLICY p ON secured USING (a >= lowest() AND (SELECT current_user) = 'tenant');
         CREATE OR REPLACE FUNCTION highest(top int DEFAULT 5) RETURNS int IMMUTABLE RETURN top;
         ALTER TABLE by_default ENABLE ROW LEVEL SECURITY; CREATE POLICY p ON by_default USING (a <= highest());
-        ALTER TYPE state RENAME VALUE 'open' TO 'other';
         ALTER TABLE by_label ENABLE ROW LEVEL SECURITY; CREATE POLICY p ON by_label USING (a::text = 'open');
         ALTER TABLE by_name ENABLE ROW LEVEL SECURITY; CREATE POLICY p ON by_name USING (has_table_privilege('granted', 'select'));
         ALTER TABLE joined ENABLE ROW LEVEL SECURITY; CREATE POLICY p ON joined USING (a IN (TABLE members)); DELETE FROM members;
@@ -95,12 +94,20 @@ async fn the_privileges_of_today_decide_in_the_past() {
         "joined",
         "narrowed",
         "by_default",
-        "by_label",
         "by_name",
         "definer()",
         "lo_get(7)",
     ] {
         expect(&tenant, &[(&format!("SELECT * FROM {refused}"), "42501")]).await;
+    }
+    for (rename, undo) in [
+        ("state RENAME VALUE 'open' TO 'other'", "state RENAME VALUE 'other' TO 'open'"),
+        ("pair RENAME ATTRIBUTE a TO x", "pair RENAME ATTRIBUTE x TO a"),
+    ] {
+        expect(&tenant, &[("TABLE by_label", "open")]).await;
+        expect(&admin, &[(&format!("ALTER TYPE {rename}"), "")]).await;
+        expect(&tenant, &[("TABLE by_label", "42501")]).await;
+        expect(&admin, &[(&format!("ALTER TYPE {undo}"), "")]).await;
     }
     expect(&admin, &[("REVOKE ALL ON renamed FROM tenant", "")]).await;
     expect(&tenant, &[("TABLE granted", "42501"), ("SET ROLE team", "42501")]).await;

@@ -32,6 +32,9 @@ pub const PARAMETERS_MAX: usize = 65_535;
 /// The maximum number of fields in a row, counting those of nested rows. Each level of nesting can multiply it.
 pub const NESTED_FIELDS_MAX: usize = 100_000;
 
+/// The maximum number of defaults and domain constraints that one of them may use, directly or through others.
+pub const NESTED_DEFINITIONS_MAX: usize = 2000;
+
 /// The maximum number of statements that rules may produce from one statement.
 pub const RULE_STEPS_MAX: usize = 10_000;
 

@@ -11,14 +11,12 @@ use std::sync::atomic::Ordering;
 
 use sextant_values::types::ROW_TYPE_OID_OFFSET;
 
-use sextant_values::SqlType;
-
-use crate::TypeKind;
 use crate::snapshot::Lookup;
 use crate::{
     Catalog, CatalogSnapshot, FIRST_USER_OID, ObjectAddress, PolicyCondition, PolicyInfo, Relation,
     RowSecurity, TableInfo, ViewInfo, fresh_version,
 };
+use crate::{ColumnInfo, TypeInfo, TypeKind};
 
 fn is_same_policy(a: &PolicyInfo, b: &PolicyInfo) -> bool {
     let is_same = |a: &Option<PolicyCondition>, b: &Option<PolicyCondition>| {
@@ -192,21 +190,28 @@ impl CatalogSnapshot {
         self.present.as_ref()
     }
 
-    /// Whether the labels and field names in values of a type are the same in this past snapshot as at present.
-    pub fn has_present_names(&self, ty: SqlType) -> bool {
-        let oid = ty.element().unwrap_or(ty).oid;
-        let [then, now] = [self, self.authority()].map(|view| view.type_info(oid).map(|info| &info.kind));
-        match (then, now) {
-            (Some(TypeKind::Enum(then)), Some(TypeKind::Enum(now))) => then
-                .labels()
-                .iter()
-                .all(|label| now.label_by_oid(label.oid).is_some_and(|same| same.name == label.name)),
-            (Some(TypeKind::Composite(then)), Some(TypeKind::Composite(now))) => then
-                .iter()
-                .zip(&**now)
-                .all(|(then, now)| then.name == now.name && self.has_present_names(then.ty)),
-            (then, _) => then.is_none(),
-        }
+    /// Whether all enum labels, and the names of all fields of rows, are the same in this past snapshot as at present.
+    pub fn has_present_value_names(&self) -> bool {
+        let present = self.authority();
+        let same_fields = |then: &[ColumnInfo], now: &[ColumnInfo]| {
+            then.iter().zip(now).all(|(then, now)| (&then.name, then.dropped) == (&now.name, now.dropped))
+        };
+        let same_type =
+            |then: &Arc<TypeInfo>| match (&then.kind, present.type_info(then.oid).map(|now| &now.kind)) {
+                (TypeKind::Enum(then), Some(TypeKind::Enum(now))) => then
+                    .labels()
+                    .iter()
+                    .all(|label| now.label_by_oid(label.oid).is_some_and(|same| same.name == label.name)),
+                (TypeKind::Composite(then), Some(TypeKind::Composite(now))) => same_fields(then, now),
+                _ => true,
+            };
+        let same_row_type = |column: &ColumnInfo| {
+            let ty = column.ty.element().unwrap_or(column.ty);
+            let [then, now] =
+                [self, present].map(|view| view.relation(ty.oid.checked_sub(ROW_TYPE_OID_OFFSET)?));
+            then.zip(now).is_none_or(|(then, now)| same_fields(then.columns(), now.columns()))
+        };
+        self.types().all(same_type) && self.relations().flat_map(Relation::columns).all(same_row_type)
     }
 
     /// Whether every object and column that a present policy condition uses existed in this past snapshot. Otherwise its names

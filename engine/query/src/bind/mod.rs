@@ -366,6 +366,10 @@ pub struct Binder<'a> {
     has_rule_text: bool,
     /// The number of calls that have been inlined below the outermost call.
     inlined_calls: usize,
+    /// The number of stored definitions that are being bound, one inside another.
+    stored_depth: usize,
+    /// The number of stored definitions that have been bound below the outermost definition or inlined call.
+    nested_definitions: usize,
     /// In the action of a rule, the number of CTEs that belong to the user's enclosing statement.
     ctes_outside_rule: usize,
     /// Whether the statement is from a function body that release 0.2.0 stored, whose names are being recorded.
@@ -463,6 +467,8 @@ impl<'a> Binder<'a> {
             is_aggregate_support: false,
             has_rule_text: false,
             inlined_calls: 0,
+            stored_depth: 0,
+            nested_definitions: 0,
             ctes_outside_rule: 0,
             is_legacy_body: false,
             last_aggregate: std::cell::Cell::default(),
@@ -490,10 +496,20 @@ impl<'a> Binder<'a> {
 
     /// Runs `f` to bind a stored definition, without privilege checks or error positions.
     fn bind_stored<T>(&mut self, f: impl FnOnce(&mut Self) -> SqlResult<T>) -> SqlResult<T> {
+        self.nested_definitions =
+            if self.stored_depth + self.direct == 0 { 0 } else { self.nested_definitions + 1 };
+        let what = "defaults and domain constraints use too many others";
+        sextant_catalog::limits::check_limit(
+            self.nested_definitions,
+            sextant_catalog::limits::NESTED_DEFINITIONS_MAX,
+            what,
+        )?;
         // A definition does not depend on what the defaults and constraints of its tables use.
         let (recorder, outer_views) =
             (self.recorder.take(), std::mem::replace(&mut self.outer_views, self.within.len()));
+        self.stored_depth += 1;
         let result = self.with_privileges_of(None, |binder| binder.without_source(f));
+        self.stored_depth -= 1;
         (self.recorder, self.outer_views) = (recorder, outer_views);
         result
     }

@@ -66,6 +66,9 @@ impl Binder<'_> {
         table: &Arc<TableInfo>,
         parts: Option<Arc<Partitions>>,
     ) -> SqlResult<LeafTables> {
+        if self.db.is_some() && !self.is_stored_action {
+            self.catalog_snapshot.require_routing_privileges(table, self.ctx.role())?;
+        }
         let Some(partitions) = parts else {
             let own = (0..table.columns.len()).map(Some).collect();
             return Ok(LeafTables {

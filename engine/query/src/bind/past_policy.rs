@@ -5,9 +5,9 @@
 
 use std::sync::Arc;
 
-use sextant_catalog::{CatalogSnapshot, PolicyCondition, TableInfo};
+use sextant_catalog::{CatalogSnapshot, FIRST_USER_OID, PolicyCondition, TableInfo};
 use sextant_values::functions::Volatility;
-use sextant_values::{SqlError, SqlResult, oids, sqlstate};
+use sextant_values::{SqlError, SqlResult, SqlType, oids, sqlstate};
 
 use super::{Binder, Rel};
 use crate::expr::{Expr, FunctionImpl, has_alike_functions};
@@ -87,16 +87,24 @@ impl Binder<'_> {
             |then: &Expr, now: &Expr| then == now && has_alike_functions(then, std::slice::from_ref(now));
         let mut columns = Vec::new();
         bound.0.collect_columns(&mut columns);
+        // Enum labels and field names can be read from values of user-defined types, which a function may also make.
+        let is_named = |ty: SqlType| ty.is_enum() || ty.is_row();
+        let uses_named_values = columns
+            .iter()
+            .filter_map(|n| table.columns.get(*n))
+            .any(|column| is_named(column.ty.element().unwrap_or(column.ty)))
+            || condition
+                .definition
+                .references()
+                .iter()
+                .any(|used| used.oid != table.oid && used.oid >= FIRST_USER_OID);
         is_same(bound.0, &expr)
             && self.subqueries.len() == binder.subqueries.len()
             && self.subqueries.iter().zip(&binder.subqueries).skip(bound.1).all(|(then, now)| {
                 let (then, now) = (expressions(&then.rel), expressions(&now.rel));
                 then.len() == now.len() && then.iter().zip(&now).all(|(then, now)| is_same(then, now))
             })
-            && columns
-                .iter()
-                .filter_map(|n| table.columns.get(*n))
-                .all(|column| past.has_present_names(column.ty))
+            && (!uses_named_values || past.has_present_value_names())
     }
 }
 

@@ -405,9 +405,10 @@ impl Binder<'_> {
         inner.variables = Some(Arc::new(variables));
         inner.direct = self.direct + 1;
         inner.session = self.session;
-        inner.inlined_calls = self.inlined_calls;
+        let nested = if self.stored_depth + self.direct == 0 { 0 } else { self.nested_definitions };
+        (inner.inlined_calls, inner.nested_definitions) = (self.inlined_calls, nested);
         let typed = inner.query_as_expression(&query);
-        self.inlined_calls = inner.inlined_calls;
+        (self.inlined_calls, self.nested_definitions) = (inner.inlined_calls, inner.nested_definitions);
         let typed = typed.ok()??;
         let typed = inner.coerce(typed, result, Context::Assignment).ok()?;
         let info = self.catalog_snapshot.type_info(routine.result.defining_oid()).cloned();

@@ -251,7 +251,7 @@ impl Binder<'_> {
             let message = format!("enum {} contains no values", of.name());
             SqlError::new(sqlstate::OBJECT_NOT_IN_STATE, message)
         })?;
-        Ok(TypedExpr::new(Expr::Const(of.value_if_committed(label)?), ty))
+        self.call("_from_catalog", vec![TypedExpr::new(Expr::Const(of.value_if_committed(label)?), ty)])
     }
 
     /// Binds `enum_range(e)` or `enum_range(from, to)` to a constant array of labels. The bounds must be literals.
@@ -266,7 +266,12 @@ impl Binder<'_> {
         let of = self.enum_type(ty)?;
         let mut ends = Vec::new();
         for arg in &args {
-            ends.push(match &arg.expr {
+            // A bound may itself be `enum_first` or `enum_last`.
+            let value = match &arg.expr {
+                Expr::Call(call) if call.function.name == "_from_catalog" => &call.args[0],
+                other => other,
+            };
+            ends.push(match value {
                 Expr::Const(Datum::Null) => None,
                 Expr::Const(Datum::Enum(label)) => of.labels().iter().position(|one| one.oid == label.oid),
                 // With a single argument, only its type matters.
@@ -282,6 +287,9 @@ impl Binder<'_> {
         let labels =
             labels.iter().map(|label| of.value_if_committed(label)).collect::<SqlResult<Vec<Datum>>>()?;
         let array = ty.array().ok_or_else(|| self.undefined_function("enum_range", &types))?;
-        Ok(TypedExpr::new(Expr::Const(Datum::array(Array::from_items(ty, labels))), array))
+        self.call(
+            "_from_catalog",
+            vec![TypedExpr::new(Expr::Const(Datum::array(Array::from_items(ty, labels))), array)],
+        )
     }
 }

@@ -34,7 +34,8 @@ fn is_alike(stored: &Callee, asked: &Callee) -> bool {
     let Some(body) = &stored.inlined_body else { return true };
     // The bound bodies show what their names and literals mean.
     let is_same = |other: &Expr| body == other && has_alike_functions(body, std::slice::from_ref(other));
-    asked.inlined_body.as_ref().or(asked.body_in_index.as_ref()).is_none_or(is_same)
+    stored.routine.strict == asked.routine.strict
+        && asked.inlined_body.as_ref().or(asked.body_in_index.as_ref()).is_none_or(is_same)
         && !may_differ(body, &stored.settings, &asked.settings)
 }
 

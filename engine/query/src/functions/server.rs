@@ -36,6 +36,8 @@ pub(super) static ALL: &[SessionFunction] = &[
     }),
     function!(stable "pg_trigger_depth", [] -> INT4, |cx, _| Ok(Datum::Int4(cx.ctx.trigger_depth() as i32))),
     function!(volatile "pg_jit_available", [] -> BOOL, |_, _| Ok(Datum::Bool(false))),
+    // Marks a value that the binder has read from the catalog, so that it does not count as immutable.
+    function!(stable "_from_catalog", [ANYELEMENT] -> ANYELEMENT, |_, a| Ok(a[0].clone())),
     // The server logs to standard error, so there is no log file.
     function!(volatile "pg_current_logfile", [] -> TEXT, |_, _| Ok(Datum::Null)),
     // The binder normally replaces this call with the argument's collation. This fallback reports the default collation.

@@ -97,7 +97,8 @@ macro_rules! typed {
     () => {
         "(SELECT c.relnamespace, c.relname, CASE c.relkind WHEN 'c' THEN 'USER-DEFINED TYPE' ELSE 'TABLE' END, a.attnum::int4, \
          a.atttypid, a.attcollation FROM pg_class c JOIN pg_attribute a ON a.attrelid = c.oid WHERE a.attnum > 0 \
-         AND NOT a.attisdropped AND c.relkind IN ('r', 'v', 'p', 'c') AND (c.relkind = 'c' OR pg_has_role(c.relowner, 'USAGE') \
+         AND NOT a.attisdropped AND c.relkind IN ('r', 'v', 'p', 'c') AND (pg_has_role(c.relowner, 'USAGE') \
+         OR c.relkind = 'c' AND has_type_privilege(c.reltype, 'USAGE') \
          OR has_column_privilege(c.oid, a.attnum, 'SELECT, INSERT, UPDATE, REFERENCES')) \
          UNION ALL SELECT typnamespace, typname, 'DOMAIN', 1, typbasetype, typcollation FROM pg_type WHERE typtype = 'd' \
          AND (pg_has_role(typowner, 'USAGE') OR has_type_privilege(oid, 'USAGE')) \

@@ -41,14 +41,16 @@ pub(crate) const ALL: &[SystemView] = &[
         STANDARD,
         "column_udt_usage",
         "SELECT udt_catalog, udt_schema, udt_name, table_catalog, table_schema, table_name, column_name FROM \
-         information_schema.columns",
+         information_schema.columns WHERE EXISTS (SELECT FROM pg_type t JOIN pg_namespace n ON n.oid = t.typnamespace \
+         WHERE n.nspname = udt_schema AND t.typname = udt_name AND pg_has_role(t.typowner, 'USAGE'))",
     ),
     (
         13_434,
         STANDARD,
         "column_domain_usage",
         "SELECT domain_catalog, domain_schema, domain_name, table_catalog, table_schema, table_name, column_name FROM \
-         information_schema.columns WHERE domain_name IS NOT NULL",
+         information_schema.columns WHERE EXISTS (SELECT FROM pg_type t JOIN pg_namespace n ON n.oid = t.typnamespace \
+         WHERE n.nspname = domain_schema AND t.typname = domain_name AND pg_has_role(t.typowner, 'USAGE'))",
     ),
     (
         13_435,
@@ -64,7 +66,8 @@ pub(crate) const ALL: &[SystemView] = &[
         "domain_udt_usage",
         "SELECT current_database() AS udt_catalog, nb.nspname AS udt_schema, b.typname AS udt_name, current_database() AS \
          domain_catalog, n.nspname AS domain_schema, t.typname AS domain_name FROM pg_type t JOIN pg_namespace n ON n.oid = \
-         t.typnamespace JOIN pg_type b ON b.oid = t.typbasetype JOIN pg_namespace nb ON nb.oid = b.typnamespace WHERE t.typtype = 'd'",
+         t.typnamespace JOIN pg_type b ON b.oid = t.typbasetype JOIN pg_namespace nb ON nb.oid = b.typnamespace WHERE t.typtype = 'd' \
+         AND pg_has_role(b.typowner, 'USAGE')",
     ),
     (
         13_437,

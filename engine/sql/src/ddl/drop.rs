@@ -156,7 +156,10 @@ impl Ddl<'_> {
     }
 
     async fn type_to_drop(&mut self, kind: ObjectKind, ty: &TypeName) -> SqlResult<DropTarget> {
-        let Some(info) = self.lock_type(&ty.name, TableLock::AccessExclusive).await? else {
+        let ask = |ddl: &mut Self, info: &sextant_catalog::TypeInfo| {
+            ddl.must_own_or_schema(ObjectAddress::Type(info.oid), info.namespace)
+        };
+        let Some(info) = self.lock_type(&ty.name, TableLock::AccessExclusive, ask).await? else {
             return Ok(Err(undefined_type(ty.name.schema(), ty.name.name())));
         };
         if kind == ObjectKind::Domain && info.domain().is_none() {

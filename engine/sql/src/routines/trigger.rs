@@ -129,7 +129,8 @@ impl Runner<'_> {
         );
         args.dims.iter_mut().for_each(|dim| dim.lower = 0);
         let holds = SlotType::Value(SqlType::TEXT_ARRAY, None);
-        self.frame.declare(Slot::new("tg_argv", holds, Datum::array(args)));
+        let args = if trigger.args.is_empty() { Datum::Null } else { Datum::array(args) };
+        self.frame.declare(Slot::new("tg_argv", holds, args));
     }
 
     /// Converts the returned value to a row of the trigger's relation.

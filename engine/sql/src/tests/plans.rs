@@ -273,6 +273,11 @@ async fn an_index_on_a_function_needs_a_session_that_reads_its_body_alike() {
         .await;
         assert_eq!(c.err("create index on t (f(s))").await.sqlstate, "0A000", "{body}");
     }
+    c.run(&["create extension hstore", "create type pair as (d date)", "create table h (p pair, h hstore)"])
+        .await;
+    for key in ["(p #= h).d", "(populate_record(p, h)).d"] {
+        assert_eq!(c.err(&format!("create index on h (({key}))")).await.sqlstate, "42P17", "{key}");
+    }
     c.run(&["insert into t values (null, 'A')", "set search_path = app, public"]).await;
     assert_eq!(c.sql("select count(*) from t where key(s) = 'a'").await, "1");
 }

@@ -116,6 +116,7 @@ async fn a_function_in_an_index_calls_only_what_its_owner_may_call() {
         "create table t (a int, b int)",
         "insert into t values (1)",
         "create index own on t (own(a))",
+        "create table p (a int) partition by list (own(a))",
     ])
     .await;
     for called in ["revoked", "closed.hidden"] {
@@ -125,6 +126,8 @@ async fn a_function_in_an_index_calls_only_what_its_owner_may_call() {
         c.sql(&replace).await;
         for evaluates in [
             "insert into t values (1)",
+            "insert into p values (1)",
+            "create table part partition of p default",
             "reindex table t",
             "alter table t alter b type bigint",
             "cluster t using own",
@@ -156,6 +159,14 @@ async fn small_definitions_cannot_multiply_without_limit() {
     assert_eq!(c.err(&format!("alter type c0 {}", many("int", "add attribute"))).await.sqlstate, "54001");
     assert_eq!(c.err("create index on t (f11(a))").await.sqlstate, "0A000");
     assert_eq!(c.sql("select f11(1)").await, "2048");
+    c.sql("create domain d0 int").await;
+    let mut refused = None;
+    for (n, below) in (1..=14).zip(0..) {
+        let created =
+            c.try_sql(&format!("create domain d{n} int check (value::d{below} = value::d{below})")).await;
+        refused = refused.or(created.err().map(|error| error.sqlstate));
+    }
+    assert_eq!(refused, Some("54001"));
 }
 
 #[tokio::test]

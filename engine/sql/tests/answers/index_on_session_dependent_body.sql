@@ -103,3 +103,12 @@ CREATE TABLE first_day PARTITION OF daily FOR VALUES FROM ('2020-01-01'::text::d
 
 INSERT INTO daily VALUES ('2020-01-01'::text::date) RETURNING day;
 --> 2020-01-01
+
+CREATE INDEX ON events (day) WHERE tags[1] <> enum_last(NULL::tag);
+--! 42P17 functions in index predicate must be marked IMMUTABLE
+
+CREATE INDEX ON events ((tags = enum_range(NULL::tag)));
+--! 42P17 functions in index expression must be marked IMMUTABLE
+
+SELECT enum_range(enum_first(NULL::tag), enum_last(NULL::tag)), pg_typeof(enum_first(NULL::tag));
+--> {a}|tag

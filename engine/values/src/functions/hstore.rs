@@ -168,8 +168,8 @@ pub(super) static ALL: &[Function<ScalarBody>] = &[
     function!("->", [HSTORE, TEXT_ARRAY] -> TEXT_ARRAY, |_, a| values_of(a)),
     function!("%%", [HSTORE] -> TEXT_ARRAY, |_, a| as_array(&a[0], false)),
     function!("%#", [HSTORE] -> TEXT_ARRAY, |_, a| as_array(&a[0], true)),
-    function!(nullable "#=", [ANYELEMENT, HSTORE] -> ANYELEMENT, populated),
-    function!(nullable "populate_record", [ANYELEMENT, HSTORE] -> ANYELEMENT, populated),
+    function!(stable nullable "#=", [ANYELEMENT, HSTORE] -> ANYELEMENT, populated),
+    function!(stable nullable "populate_record", [ANYELEMENT, HSTORE] -> ANYELEMENT, populated),
     function!(nullable "_hstore_assign", [HSTORE, TEXT, TEXT] -> HSTORE, |_, a| assigned(a)),
     function!(stable nullable "hstore", [RECORD] -> HSTORE, |cx, a| of_row(cx, &a[0])),
     Function {

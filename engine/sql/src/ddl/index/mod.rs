@@ -293,7 +293,7 @@ impl Ddl<'_> {
         for part in &key.columns {
             let (column, clauses) = self.index_column(table, part, (key.method, key.constraint))?;
             if key.unique {
-                refuse_other_equality(clauses.opclass, column.ty)?;
+                refuse_other_equality("a unique index", clauses.opclass, column.ty)?;
             }
             keys.push(clauses);
             let twice = |other: &IndexColumn| other.column().is_some() && other.column() == column.column();

@@ -93,20 +93,20 @@ pub(super) fn inverted_class(
     }
 }
 
-/// Rejects an operator class for a unique index if it defines equality differently from the column's type.
-/// The index would enforce the type's equality, not that of the class.
-pub(super) fn refuse_other_equality(class: Option<&OperatorClass>, ty: SqlType) -> SqlResult<()> {
+/// Rejects an operator class for `what`, a unique index or a partition key, if it defines equality differently from the column's
+/// type. The type's equality would apply, not that of the class.
+pub(crate) fn refuse_other_equality(what: &str, class: Option<&OperatorClass>, ty: SqlType) -> SqlResult<()> {
     let Some(class) = class else { return Ok(()) };
     let is_special = |ty: SqlType| ty.is_bpchar_or_citext();
     let differs =
         ty.is_string() && class.input_type.oid != ty.oid && (is_special(ty) || is_special(class.input_type));
     if differs || class.name == "record_image_ops" {
         return Err(SqlError::unsupported(format!(
-            "a unique index on type {} with operator class {}",
+            "{what} on type {} with operator class {}",
             ty.name(),
             class.name
         ))
-        .hint("Index an expression that casts the column to the type of the operator class."));
+        .hint("Use an expression that casts the column to the type of the operator class."));
     }
     Ok(())
 }

@@ -160,7 +160,9 @@ impl Ddl<'_> {
     async fn locked_targets(&mut self, on: &GrantTarget) -> SqlResult<(ObjectKind, Vec<ObjectAddress>)> {
         loop {
             let (kind, targets) = self.targets(on)?;
-            for on in &targets {
+            // A role that can change nothing must not block others.
+            let (view, role) = (self.view(), self.ctx.role());
+            for on in targets.iter().filter(|on| may_grant_anything(&view, role, **on)) {
                 let oid = match on {
                     // For a database, lock the OID of `pg_database`. The database's own OID cannot serve as
                     // the lock key, because an unrelated object in another database may have the same OID.
@@ -416,4 +418,13 @@ impl Ddl<'_> {
     pub(super) fn warn(&mut self, code: &'static str, message: String) {
         self.notices.push(Notice { severity: "WARNING", fields: SqlError::new(code, message) });
     }
+}
+
+/// Whether a role has any grant option on an object or on one of its columns.
+fn may_grant_anything(view: &sextant_catalog::CatalogSnapshot, role: u32, on: ObjectAddress) -> bool {
+    let has_option = |on| !view.grantable_privileges(role, on).is_empty();
+    view.is_superuser(role)
+        || has_option(on)
+        || matches!(on, ObjectAddress::Relation(oid, _)
+            if view.columns_with_acl(oid).any(|column| has_option(ObjectAddress::Relation(oid, column))))
 }

@@ -20,6 +20,7 @@ use super::inherit::check_child_columns;
 use super::partition_repair::has_lost_bound;
 use crate::ddl::Ddl;
 use crate::ddl::index::KeyColumn;
+use crate::ddl::index::operator_class::refuse_other_equality;
 
 fn invalid(message: String) -> SqlError {
     SqlError::new(sqlstate::INVALID_OBJECT_DEFINITION, message)
@@ -59,7 +60,9 @@ impl Ddl<'_> {
                 true => {
                     Err(SqlError::unsupported("a partition key whose collation differs from its column's"))
                 }
-                false => Ok((key, clauses)),
+                false => {
+                    refuse_other_equality("a partition key", clauses.opclass, key.ty).map(|()| (key, clauses))
+                }
             });
             key.map_err(|error| match error.sqlstate {
                 sqlstate::UNDEFINED_COLUMN => {
@@ -98,6 +101,7 @@ impl Ddl<'_> {
         lock: TableLock,
     ) -> SqlResult<(Arc<TableInfo>, Arc<Partitioning>)> {
         let table = self.lock(name, lock).await?;
+        self.view().require_routing_privileges(&table, self.ctx.role())?;
         self.lock_default_partition(table.oid).await?;
         match table.partitioning.clone() {
             Some(partitioning) => Ok((table, partitioning)),

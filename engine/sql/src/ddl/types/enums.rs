@@ -50,21 +50,24 @@ impl Ddl<'_> {
         Err(SqlError::new(sqlstate::DUPLICATE_OBJECT, format!("type \"{name}\" already exists")))
     }
 
-    /// Locks a user-defined type and returns its current definition.
+    /// Locks a user-defined type and returns its current definition. The permission check `ask` runs both before and after locking.
     pub(crate) async fn lock_type(
         &mut self,
         name: &ObjectName,
         lock: TableLock,
+        ask: impl Fn(&mut Self, &TypeInfo) -> SqlResult<()>,
     ) -> SqlResult<Option<Arc<TypeInfo>>> {
         let (schema, name) = (name.schema(), name.name());
         loop {
             let Some(found) = find_type(&self.view(), self.ctx, schema, name)? else {
                 return Ok(None);
             };
+            ask(self, &found)?;
             self.lock_oid(found.oid, lock).await?;
             // Look the name up again: after the lock wait, it may refer to another type or to none.
             let again = find_type(&self.view(), self.ctx, schema, name)?;
             if let Some(again) = again.filter(|again| again.oid == found.oid) {
+                ask(self, &again)?;
                 return Ok(Some(again));
             }
         }
@@ -76,9 +79,7 @@ impl Ddl<'_> {
         name: &ObjectName,
         lock: TableLock,
     ) -> SqlResult<Option<Arc<TypeInfo>>> {
-        let info = self.lock_type(name, lock).await?;
-        info.iter().try_for_each(|info| self.must_own(ObjectAddress::Type(info.oid)))?;
-        Ok(info)
+        self.lock_type(name, lock, |ddl, info| ddl.must_own(ObjectAddress::Type(info.oid))).await
     }
 
     /// Locks a type that a column will use, so that it cannot be dropped. Fails with 42704 if it no longer exists.
