@@ -86,6 +86,27 @@ async fn a_timeout_ends_a_statement_wherever_it_is() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
+async fn a_timeout_ends_a_statement_that_rules_multiply() {
+    let front = Front::start().await;
+    let client = front.connect().await;
+    client.batch_execute("create table u0 (a int)").await.unwrap();
+    for (n, below) in (1..=12).zip(0..) {
+        let action = format!("insert into u{below} values (new.a)");
+        let ddl = format!(
+            "create table u{n} (a int); create rule r as on insert to u{n} do instead ({action}; {action})"
+        );
+        client.batch_execute(&ddl).await.unwrap();
+    }
+    client.batch_execute("set statement_timeout = '50ms'").await.unwrap();
+    let sql = "insert into u12 values (0)";
+    ends_soon(sql, async || {
+        let started = Instant::now();
+        (code(&client, sql).await, started)
+    })
+    .await;
+}
+
+#[tokio::test(flavor = "multi_thread")]
 async fn a_cancellation_ends_a_statement_wherever_it_is() {
     let front = filled().await;
     let client = front.connect().await;

@@ -13,10 +13,9 @@ use sextant_values::types::ROW_TYPE_OID_OFFSET;
 
 use crate::snapshot::Lookup;
 use crate::{
-    Catalog, CatalogSnapshot, FIRST_USER_OID, ObjectAddress, PolicyCondition, PolicyInfo, Relation,
-    RowSecurity, TableInfo, ViewInfo, fresh_version,
+    Catalog, CatalogSnapshot, ColumnInfo, FIRST_USER_OID, ObjectAddress, PolicyCondition, PolicyInfo,
+    Relation, RowSecurity, TableInfo, TypeInfo, TypeKind, ViewInfo, fresh_version,
 };
-use crate::{ColumnInfo, TypeInfo, TypeKind};
 
 fn is_same_policy(a: &PolicyInfo, b: &PolicyInfo) -> bool {
     let is_same = |a: &Option<PolicyCondition>, b: &Option<PolicyCondition>| {
