@@ -4,8 +4,8 @@ use sextant_catalog::{NameResolver, identifiers, row_shape};
 use sextant_parser::ast::{self, ExprKind, SourcePosition};
 use sextant_values::types::ROW_TYPE_OID_OFFSET;
 use sextant_values::{
-    Collation, Datum, RowField, RowShape, SqlError, SqlResult, SqlType, TypeCatalog, TypeCategory,
-    decode_text, oids, sqlstate,
+    Collation, Datum, RowField, RowShape, SqlError, SqlResult, SqlType, TypeCatalog, decode_text, oids,
+    sqlstate,
 };
 
 use super::operands::NodeKey;
@@ -274,10 +274,11 @@ impl Binder<'_> {
     /// Folds a cast or unary operator that is applied to a constant. If evaluation fails, the expression is left to fail at run
     /// time.
     pub(super) fn fold(&self, typed: TypedExpr) -> TypedExpr {
-        // Reading a date from text depends on the session and the clock, so the result is no constant.
-        let reads_date =
-            |c: &Cast| c.source_type.is_string() && c.target_type.category() == TypeCategory::DateTime;
-        let constant = matches!(&typed.expr, Expr::Cast(c) if matches!(c.expr, Expr::Const(_)) && !reads_date(c))
+        // The result of a cast that depends on the session is no constant. A name of an object is still resolved now, like a literal.
+        let is_name =
+            |c: &Cast| matches!(c.target_type.oid, oids::REGCLASS | oids::REGTYPE) || c.target_type.is_enum();
+        let is_fixed = |c: &Cast| !c.depends_on_session() || is_name(c);
+        let constant = matches!(&typed.expr, Expr::Cast(c) if matches!(c.expr, Expr::Const(_)) && is_fixed(c))
             || matches!(&typed.expr, Expr::Unary(_, a) if matches!(**a, Expr::Const(_)));
         if !constant {
             return typed;

@@ -393,7 +393,7 @@ impl PartialEq for Expr {
 
 impl super::Cast {
     /// Whether the cast depends on the time zone, on output format settings or on catalog names.
-    pub(super) fn depends_on_session(&self) -> bool {
+    pub(crate) fn depends_on_session(&self) -> bool {
         depends_on_session(self.source_type, self.target_type)
     }
 }

@@ -112,3 +112,15 @@ CREATE INDEX ON events ((tags = enum_range(NULL::tag)));
 
 SELECT enum_range(enum_first(NULL::tag), enum_last(NULL::tag)), pg_typeof(enum_first(NULL::tag));
 --> {a}|tag
+
+CREATE INDEX ON events (day) WHERE at >= '2020-03-01'::date::timestamptz;
+--! 42P17 functions in index predicate must be marked IMMUTABLE
+
+CREATE INDEX ON events (day) WHERE at IN (timestamp '2020-03-01 01:00', timestamp '2020-03-01 02:00');
+--! 42P17 functions in index predicate must be marked IMMUTABLE
+
+CREATE TABLE derived (n int, shown text GENERATED ALWAYS AS (date '2020-02-01'::text) STORED);
+--! 42P17 generation expression is not immutable
+
+CREATE TABLE derived (n int, shown text GENERATED ALWAYS AS (tableoid::regclass::text) STORED);
+--! 42P17 generation expression is not immutable
