@@ -275,9 +275,9 @@ impl Binder<'_> {
     /// time.
     pub(super) fn fold(&self, typed: TypedExpr) -> TypedExpr {
         // The result of a cast that depends on the session is no constant. A name of an object is still resolved now, like a literal.
-        let is_name =
-            |c: &Cast| matches!(c.target_type.oid, oids::REGCLASS | oids::REGTYPE) || c.target_type.is_enum();
-        let is_fixed = |c: &Cast| !c.depends_on_session() || is_name(c);
+        let is_fixed = |c: &Cast| {
+            c.expr == Expr::Const(Datum::Null) || !c.depends_on_session() || c.target_type.is_oid_alias()
+        };
         let constant = matches!(&typed.expr, Expr::Cast(c) if matches!(c.expr, Expr::Const(_)) && is_fixed(c))
             || matches!(&typed.expr, Expr::Unary(_, a) if matches!(**a, Expr::Const(_)));
         if !constant {

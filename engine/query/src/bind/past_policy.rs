@@ -7,10 +7,10 @@ use std::sync::Arc;
 
 use sextant_catalog::{CatalogSnapshot, FIRST_USER_OID, PolicyCondition, TableInfo};
 use sextant_values::functions::Volatility;
-use sextant_values::{SqlError, SqlResult, SqlType, oids, sqlstate};
+use sextant_values::{SqlError, SqlResult, SqlType, sqlstate};
 
 use super::{Binder, Rel};
-use crate::expr::{Expr, FunctionImpl, has_alike_functions};
+use crate::expr::{Expr, FunctionImpl, has_alike_functions, is_printed_as_name};
 
 /// The beginnings of the names of the built-in functions that read the session, but no definitions of the past catalog.
 const SESSION_FUNCTIONS: [&str; 12] = [
@@ -137,9 +137,7 @@ fn reads_catalog(expr: &Expr) -> bool {
                 && call.function.volatility != Volatility::Immutable
                 && !SESSION_FUNCTIONS.iter().any(|known| call.function.name.starts_with(known))
         }
-        Expr::Cast(cast) => [cast.source_type, cast.target_type]
-            .iter()
-            .any(|ty| matches!(ty.oid, oids::REGCLASS | oids::REGTYPE)),
+        Expr::Cast(cast) => [cast.source_type, cast.target_type].iter().any(|ty| is_printed_as_name(*ty)),
         _ => false,
     })
 }

@@ -6,7 +6,7 @@
 use sextant_values::functions::Volatility;
 use sextant_values::{FormatSettings, SqlType, TypeCategory, oids};
 
-use super::{Callee, Expr, FunctionImpl};
+use super::{Callee, Expr, FunctionImpl, is_printed_as_name};
 
 /// The functions that depend on the time zone, but are known not to use the text form of their arguments.
 const WITHOUT_TEXT_FORM: [&str; 8] =
@@ -94,7 +94,7 @@ fn text_form_differs(ty: SqlType, a: &FormatSettings, b: &FormatSettings) -> boo
         _ if is_printed_with_floats(ty) => floats,
         oids::BYTEA => bytes,
         // Without a session, the names of objects are unknown.
-        oids::REGCLASS | oids::REGTYPE => true,
+        _ if is_printed_as_name(ty) => true,
         _ => is_container(ty) && (dates || intervals || floats || bytes),
     }
 }

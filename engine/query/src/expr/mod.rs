@@ -57,6 +57,7 @@ pub use volatile_memo::{
     large_object_memo_key, sequence_position, transaction_status_memo_key,
 };
 pub(crate) use volatile_memo::{next_value, set_value};
+pub(crate) use walk::is_printed_as_name;
 
 use super::subquery::{CorrelatedSubquery, SubPlan};
 use super::{OpenDatabase, SessionContext};

@@ -407,7 +407,8 @@ fn depends_on_session(from: SqlType, to: SqlType) -> bool {
         let ty = ty.element().unwrap_or(ty);
         matches!(ty.category(), C::DateTime | C::Timespan | C::Range)
             || ty.is_row()
-            || matches!(ty.oid, oids::MONEY | oids::REGCLASS | oids::REGTYPE)
+            || ty.oid == oids::MONEY
+            || is_printed_as_name(ty)
     };
     let written = |a: SqlType, b: SqlType| is_styled(a) && b.category() == TypeCategory::String;
     let zoned = |ty: SqlType| ty.oid == oids::TIMESTAMPTZ;
@@ -416,4 +417,9 @@ fn depends_on_session(from: SqlType, to: SqlType) -> bool {
     let is_enum = |ty: SqlType| ty.element().unwrap_or(ty).is_enum();
     let named = is_enum(from) != is_enum(to);
     named || gets_zone || written(from, to) || written(to, from)
+}
+
+/// Whether values of a type are printed as names that depend on the catalog. Those of text search objects are all built in.
+pub(crate) fn is_printed_as_name(ty: SqlType) -> bool {
+    ty.is_oid_alias() && !matches!(ty.oid, oids::REGCONFIG | oids::REGDICTIONARY)
 }

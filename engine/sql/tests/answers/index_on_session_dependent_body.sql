@@ -124,3 +124,12 @@ CREATE TABLE derived (n int, shown text GENERATED ALWAYS AS (date '2020-02-01'::
 
 CREATE TABLE derived (n int, shown text GENERATED ALWAYS AS (tableoid::regclass::text) STORED);
 --! 42P17 generation expression is not immutable
+
+CREATE INDEX ON events (day) WHERE tags[1] = 'a'::text::tag;
+--! 42P17 functions in index predicate must be marked IMMUTABLE
+
+CREATE INDEX ON events (day) WHERE day_of(at)::text = 'day_of'::regproc::text;
+--! 42P17 functions in index predicate must be marked IMMUTABLE
+
+CREATE TABLE derived (n int, shown text GENERATED ALWAYS AS ('day_of'::regproc::text) STORED);
+--! 42P17 generation expression is not immutable
