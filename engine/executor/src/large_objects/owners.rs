@@ -137,20 +137,16 @@ pub async fn put_metadata(
     Ok(())
 }
 
+/// Deletes metadata that [`lock_metadata`] has returned.
 pub(super) async fn remove(
     view: &CatalogSnapshot,
     txn: &mut Transaction,
     object: &LargeObjectMetadata,
 ) -> SqlResult<()> {
-    let table = table(view)?;
-    if let Some(row) = object.row_id
-        && relation::lock(txn, table, row).await?
-    {
-        table.store.delete(txn, row).await?;
-        txn.begin_statement();
-        return Ok(());
-    }
-    Err(missing(object.oid))
+    let row = object.row_id.ok_or_else(|| missing(object.oid))?;
+    table(view)?.store.delete(txn, row).await?;
+    txn.begin_statement();
+    Ok(())
 }
 
 /// Returns the large objects that a role owns or that name the role in their ACL.

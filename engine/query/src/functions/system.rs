@@ -3,8 +3,7 @@
 use std::sync::Arc;
 
 use sextant_catalog::{
-    CatalogSnapshot, EXTENSIONS, Extension, ObjectAddress, OperatorClass, Strategy, TEMP_SCHEMA_PREFIX,
-    operators,
+    CatalogSnapshot, EXTENSIONS, Extension, ObjectAddress, OperatorClass, Strategy, operators,
 };
 use sextant_values::functions::Function;
 use sextant_values::{Array, Datum, SqlError, SqlResult, SqlType, function, sqlstate};
@@ -194,9 +193,7 @@ pub(super) static ALL: &[SessionFunction] = &[
         Ok(Datum::Oid(view(cx)?.namespace(cx.ctx.temporary_schema()).unwrap_or_default()))
     }),
     function!(stable "pg_is_other_temp_schema", [OID] -> BOOL, |cx, a| {
-        let view = view(cx)?;
-        let name = view.namespace_name(oid(&a[0]));
-        Ok(Datum::Bool(name.is_some_and(|name| name.starts_with(TEMP_SCHEMA_PREFIX) && name != cx.ctx.temporary_schema())))
+        Ok(Datum::Bool(cx.ctx.is_others_temporary_schema(&*view(cx)?, oid(&a[0]))))
     }),
     function!(stable "getdatabaseencoding", [] -> NAME, |_, _| Ok(Datum::text("UTF8"))),
     function!(stable "pg_client_encoding", [] -> NAME, |cx, _| setting(cx, "client_encoding", false)),

@@ -712,16 +712,20 @@ impl SessionContext {
         }
     }
 
+    /// Whether a schema holds the temporary objects of another session.
+    pub(crate) fn is_others_temporary_schema(&self, view: &CatalogSnapshot, schema: u32) -> bool {
+        view.namespace_name(schema).is_some_and(|name| {
+            name.starts_with(sextant_catalog::TEMP_SCHEMA_PREFIX) && name != self.temporary_schema()
+        })
+    }
+
     /// Fails with 0A000 if a schema holds the temporary objects of another session.
     pub(crate) fn refuse_others_temporary_schema(
         &self,
         view: &CatalogSnapshot,
         schema: u32,
     ) -> SqlResult<()> {
-        let is_others = |name: &str| {
-            name.starts_with(sextant_catalog::TEMP_SCHEMA_PREFIX) && name != self.temporary_schema()
-        };
-        match view.namespace_name(schema).is_some_and(is_others) {
+        match self.is_others_temporary_schema(view, schema) {
             true => Err(SqlError::new(
                 sqlstate::FEATURE_NOT_SUPPORTED,
                 "cannot access temporary tables of other sessions",

@@ -1,6 +1,6 @@
 //! ALTER, GRANT ON and COMMENT ON LARGE OBJECT.
 
-use sextant_catalog::{Acl, AclChange, AclObjectKind, ObjectAddress};
+use sextant_catalog::{Acl, AclChange, AclObjectKind, ObjectAddress, PUBLIC_GRANTEE};
 use sextant_executor::large_objects;
 use sextant_executor::large_objects::LargeObjectMetadata;
 use sextant_parser::ast::{Grant, ObjectReference, SetOwner};
@@ -50,7 +50,7 @@ impl Ddl<'_> {
         to: &[u32],
     ) -> SqlResult<()> {
         let wanted = RequestedPrivileges::of_large_objects(&grant.privileges)?;
-        for role in to.iter().filter(|role| **role != 0) {
+        for role in to.iter().filter(|role| **role != PUBLIC_GRANTEE) {
             self.db.catalog.pin_role(self.txn, *role).await?;
         }
         for object in objects {

@@ -28,7 +28,7 @@ impl Ddl<'_> {
             // The caller has already checked the permission to alter roles.
             ObjectAddress::Role(_) => Ok(()),
             _ if view.has_ownership(self.ctx.role(), on) => {
-                self.note_if_owned(&view, on);
+                self.owned.push(on);
                 Ok(())
             }
             ObjectAddress::Database(oid) => {
