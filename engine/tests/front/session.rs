@@ -260,6 +260,10 @@ async fn plain_strings_have_escapes_when_a_session_says_so() {
     assert_eq!(raw.ask(&query(asked)).await.0, "EZ");
     raw.ask(&query("set standard_conforming_strings = off")).await;
     assert_eq!(values(&mut raw, asked).await, [r"a\bit's"]);
+    raw.ask(&query(r"create table t(a text default 'x\\y' check (a <> '\\'))")).await;
+    let definitions = "select pg_get_expr(adbin, adrelid) from pg_attrdef union all select pg_get_constraintdef(oid) \
+        from pg_constraint where conrelid = 't'::regclass";
+    assert_eq!(values(&mut raw, definitions).await, [r"'x\\y'::text", r"CHECK ((a <> '\\'::text))"]);
     raw.ask(&query("set standard_conforming_strings = on")).await;
     assert_eq!(values(&mut raw, r"select 'a\b'").await, [r"a\b"]);
 }

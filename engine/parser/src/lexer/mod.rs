@@ -10,6 +10,7 @@ pub(crate) mod keywords;
 mod numbers;
 mod operators;
 mod strings;
+pub(crate) mod text;
 
 pub use identifiers::truncate_identifier;
 pub(crate) use identifiers::{fold_identifier, is_identifier_part, is_identifier_start};

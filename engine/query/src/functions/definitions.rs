@@ -20,6 +20,29 @@ fn oid(d: &Datum) -> u32 {
     d.as_i64().and_then(|n| u32::try_from(n).ok()).unwrap_or_default()
 }
 
+/// Returns a definition in the form that the session would read with the same meaning.
+pub(super) fn in_session_syntax(cx: &EvalCx<'_>, definition: SqlResult<Datum>) -> SqlResult<Datum> {
+    let definition = definition?;
+    let has_escapes = || cx.ctx.setting("standard_conforming_strings").is_some_and(|value| value == "off");
+    Ok(match definition.as_str() {
+        Some(text) if text.contains('\\') && has_escapes() => {
+            Datum::text(sextant_parser::double_backslashes(text).into_owned())
+        }
+        _ => definition,
+    })
+}
+
+/// Declares a stable function that returns SQL text.
+macro_rules! definition_function {
+    ($name:literal, [$($arg:ident),*], $body:expr) => {
+        function!(stable $name, [$($arg),*] -> TEXT, |cx, a| {
+            let body: fn(&EvalCx<'_>, &[Datum]) -> SqlResult<Datum> = $body;
+            $crate::functions::definitions::in_session_syntax(cx, body(cx, a))
+        })
+    };
+}
+pub(super) use definition_function;
+
 fn names(table: &TableInfo, columns: &[usize]) -> String {
     let names: Vec<String> = columns.iter().map(|n| quote_if_needed(&table.columns[*n].name)).collect();
     names.join(", ")
@@ -464,29 +487,31 @@ pub(super) static ALL: &[SessionFunction] = &[
     function!(stable "pg_column_is_updatable", [REGCLASS, INT2, BOOL] -> BOOL, |cx, a| {
         column_is_updatable(cx, oid(&a[0]), a[1].as_i64().unwrap_or(0), a[2].is_true())
     }),
-    function!(stable "pg_get_indexdef", [OID] -> TEXT, |cx, a| of_index(cx, oid(&a[0]), 0, false)),
-    function!(stable "pg_get_indexdef", [OID, INT4, BOOL] -> TEXT, |cx, a| {
+    definition_function!("pg_get_indexdef", [OID], |cx, a| of_index(cx, oid(&a[0]), 0, false)),
+    definition_function!("pg_get_indexdef", [OID, INT4, BOOL], |cx, a| {
         of_index(cx, oid(&a[0]), a[1].as_i64().unwrap_or(0), a[2].is_true())
     }),
-    function!(stable "pg_get_viewdef", [OID] -> TEXT, |cx, a| of_view(cx, oid(&a[0]), PLAIN)),
-    function!(stable "pg_get_viewdef", [OID, BOOL] -> TEXT, |cx, a| of_view(cx, oid(&a[0]), chosen(&a[1]))),
-    function!(stable "pg_get_viewdef", [OID, INT4] -> TEXT, |cx, a| of_view(cx, oid(&a[0]), wrapped(&a[1]))),
-    function!(stable "pg_get_viewdef", [TEXT] -> TEXT, |cx, a| {
+    definition_function!("pg_get_viewdef", [OID], |cx, a| of_view(cx, oid(&a[0]), PLAIN)),
+    definition_function!("pg_get_viewdef", [OID, BOOL], |cx, a| of_view(cx, oid(&a[0]), chosen(&a[1]))),
+    definition_function!("pg_get_viewdef", [OID, INT4], |cx, a| of_view(cx, oid(&a[0]), wrapped(&a[1]))),
+    definition_function!("pg_get_viewdef", [TEXT], |cx, a| {
         of_view(cx, relation_named(cx, &a[0])?, PLAIN)
     }),
-    function!(stable "pg_get_viewdef", [TEXT, BOOL] -> TEXT, |cx, a| {
+    definition_function!("pg_get_viewdef", [TEXT, BOOL], |cx, a| {
         of_view(cx, relation_named(cx, &a[0])?, chosen(&a[1]))
     }),
-    function!(stable "pg_get_constraintdef", [OID] -> TEXT, |cx, a| of_constraint(cx, oid(&a[0]), false)),
-    function!(stable "pg_get_constraintdef", [OID, BOOL] -> TEXT, |cx, a| {
+    definition_function!("pg_get_constraintdef", [OID], |cx, a| of_constraint(cx, oid(&a[0]), false)),
+    definition_function!("pg_get_constraintdef", [OID, BOOL], |cx, a| {
         of_constraint(cx, oid(&a[0]), a[1].is_true())
     }),
-    function!(stable "pg_get_statisticsobjdef", [OID] -> TEXT, |cx, a| of_statistics(cx, oid(&a[0]), true)),
-    function!(stable "pg_get_statisticsobjdef_columns", [OID] -> TEXT, |cx, a| of_statistics(cx, oid(&a[0]), false)),
-    function!(stable "pg_get_expr", [TEXT, OID] -> TEXT, |cx, a| {
-        of_expression(cx, &a[0], oid(&a[1]), false)
-    }),
-    function!(stable "pg_get_expr", [TEXT, OID, BOOL] -> TEXT, |cx, a| {
+    definition_function!("pg_get_statisticsobjdef", [OID], |cx, a| of_statistics(cx, oid(&a[0]), true)),
+    definition_function!("pg_get_statisticsobjdef_columns", [OID], |cx, a| of_statistics(
+        cx,
+        oid(&a[0]),
+        false
+    )),
+    definition_function!("pg_get_expr", [TEXT, OID], |cx, a| { of_expression(cx, &a[0], oid(&a[1]), false) }),
+    definition_function!("pg_get_expr", [TEXT, OID, BOOL], |cx, a| {
         of_expression(cx, &a[0], oid(&a[1]), a[2].is_true())
     }),
 ];

@@ -4,6 +4,7 @@ use sextant_catalog::{AccessMethod, IndexInfo, Relation, quote_if_needed};
 use sextant_values::{Datum, SqlResult, SqlType, TypeCatalog, function};
 
 use super::SessionFunction;
+use super::definitions::definition_function;
 use super::partition_condition::partition_constraint;
 use crate::deparse;
 use crate::deparse::Style;
@@ -91,11 +92,9 @@ fn encoding(name: &str) -> i32 {
 
 pub(super) static ALL: &[SessionFunction] = &[
     function!(stable "pg_partition_root", [REGCLASS] -> REGCLASS, |cx, a| partition_root(cx, oid(&a[0]))),
-    function!(stable "pg_get_ruledef", [OID] -> TEXT, |cx, a| rule(cx, oid(&a[0]), false)),
-    function!(stable "pg_get_ruledef", [OID, BOOL] -> TEXT, |cx, a| {
-        rule(cx, oid(&a[0]), a[1].is_true())
-    }),
-    function!(stable "pg_get_partition_constraintdef", [OID] -> TEXT, |cx, a| {
+    definition_function!("pg_get_ruledef", [OID], |cx, a| rule(cx, oid(&a[0]), false)),
+    definition_function!("pg_get_ruledef", [OID, BOOL], |cx, a| { rule(cx, oid(&a[0]), a[1].is_true()) }),
+    definition_function!("pg_get_partition_constraintdef", [OID], |cx, a| {
         let view = cx.catalog_snapshot()?;
         let Some(table) = view.table(oid(&a[0])) else { return Ok(Datum::Null) };
         Ok(partition_constraint(cx, &view, table)?.map_or(Datum::Null, Datum::text))

@@ -8,6 +8,7 @@ use sextant_values::functions::Volatility;
 use sextant_values::{Datum, SqlError, SqlResult, SqlType, TypeCatalog, function, sqlstate};
 
 use super::SessionFunction;
+use super::definitions::definition_function;
 use crate::deparse;
 use crate::expr::EvalCx;
 use crate::system::procedures::{self, BuiltinProc};
@@ -302,16 +303,14 @@ fn argument_default(cx: &EvalCx<'_>, a: &[Datum]) -> SqlResult<Datum> {
 }
 
 pub(super) static ALL: &[SessionFunction] = &[
-    function!(stable "pg_get_functiondef", [OID] -> TEXT, |cx, a| {
+    definition_function!("pg_get_functiondef", [OID], |cx, a| {
         if let Some(system) = crate::system::procedures::by_oid(oid(&a[0])) {
             let message = format!("{} is a built-in function and has no SQL definition", system.name);
             return Err(SqlError::new(sqlstate::WRONG_OBJECT_TYPE, message));
         }
         of_routine(cx, a, |routine| definition(cx, routine).map(Some))
     }),
-    function!(stable "pg_get_function_arguments", [OID] -> TEXT, |cx, a| {
-        argument_list(cx, a, true)
-    }),
+    definition_function!("pg_get_function_arguments", [OID], |cx, a| { argument_list(cx, a, true) }),
     function!(stable "pg_get_function_identity_arguments", [OID] -> TEXT, |cx, a| {
         argument_list(cx, a, false)
     }),
@@ -321,11 +320,15 @@ pub(super) static ALL: &[SessionFunction] = &[
         }
         of_routine(cx, a, |routine| Ok(result(&cx.name_resolver, routine)))
     }),
-    function!(stable "pg_get_function_arg_default", [OID, INT4] -> TEXT, argument_default),
-    function!(stable "pg_get_function_sqlbody", [OID] -> TEXT, |cx, a| {
+    definition_function!("pg_get_function_arg_default", [OID, INT4], argument_default),
+    definition_function!("pg_get_function_sqlbody", [OID], |cx, a| {
         of_routine(cx, a, |routine| crate::deparse::body(cx, &cx.catalog_snapshot()?, routine))
     }),
-    function!(stable "pg_get_triggerdef", [OID] -> TEXT, |cx, a| of_trigger(cx, oid(&a[0]), false)),
-    function!(stable "pg_get_triggerdef", [OID, BOOL] -> TEXT, |cx, a| of_trigger(cx, oid(&a[0]), a[1].is_true())),
+    definition_function!("pg_get_triggerdef", [OID], |cx, a| of_trigger(cx, oid(&a[0]), false)),
+    definition_function!("pg_get_triggerdef", [OID, BOOL], |cx, a| of_trigger(
+        cx,
+        oid(&a[0]),
+        a[1].is_true()
+    )),
     function!(stable "pg_function_is_visible", [OID] -> BOOL, |cx, a| is_visible(cx, oid(&a[0]))),
 ];

@@ -9,6 +9,7 @@ use sextant_values::functions::Function;
 use sextant_values::{Array, Datum, SqlError, SqlResult, SqlType, function, sqlstate};
 
 use super::SessionFunction;
+use super::definitions::definition_function;
 use super::definitions::key_with_clauses;
 use super::privileges::may_signal;
 use crate::deparse::builtin_type_name;
@@ -198,7 +199,7 @@ pub(super) static ALL: &[SessionFunction] = &[
     function!(stable "getdatabaseencoding", [] -> NAME, |_, _| Ok(Datum::text("UTF8"))),
     function!(stable "pg_client_encoding", [] -> NAME, |cx, _| setting(cx, "client_encoding", false)),
     function!(stable "pg_relation_is_publishable", [REGCLASS] -> BOOL, |_, _| Ok(Datum::Bool(false))),
-    function!(stable "pg_get_partkeydef", [OID] -> TEXT, |cx, a| partition_key(cx, oid(&a[0]))),
+    definition_function!("pg_get_partkeydef", [OID], |cx, a| partition_key(cx, oid(&a[0]))),
     function!(stable "version", [] -> TEXT, |_, _| Ok(Datum::text(VERSION))),
     function!(stable "current_schema", [] -> NAME, |cx, _| current_schema(cx)),
     function!(stable "current_database", [] -> NAME, |cx, _| Ok(Datum::text(cx.ctx.session().database.as_str()))),

@@ -1,0 +1,53 @@
+//! Operations on SQL text that need its tokens, but not its syntax tree.
+
+use std::borrow::Cow;
+
+use super::{TokenKind, Tokens, fold_identifier};
+
+/// Rewrites `text` so that it keeps its meaning with `standard_conforming_strings = off`.
+pub fn double_backslashes(text: &str) -> Cow<'_, str> {
+    if !text.contains('\\') {
+        return Cow::Borrowed(text);
+    }
+    let (mut doubled, mut copied) = (String::with_capacity(text.len() + 8), 0);
+    for token in Tokens::tokenize(text, false).list {
+        let (start, end) = (token.start as usize, token.end as usize);
+        if token.kind == TokenKind::String && text[start..].starts_with('\'') {
+            doubled.push_str(&text[copied..start]);
+            doubled.push_str(&text[start..end].replace('\\', "\\\\"));
+            copied = end;
+        }
+    }
+    Cow::Owned(doubled + &text[copied..])
+}
+
+/// Returns the identifiers and keywords of `text`, folded as names are, up to its first lexical error.
+pub fn identifiers(text: &str) -> Vec<String> {
+    let tokens = Tokens::tokenize(text, false);
+    let names = tokens.list.iter().filter_map(|token| match token.kind {
+        TokenKind::Identifier | TokenKind::Keyword(_) => {
+            Some(fold_identifier(&text[token.start as usize..token.end as usize]))
+        }
+        TokenKind::QuotedIdentifier => {
+            Some(super::truncate_identifier(tokens.value(*token, text)).to_owned())
+        }
+        _ => None,
+    });
+    names.collect()
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn only_plain_strings_get_doubled_backslashes() {
+        let text = r#"f('a\b''\', E'\n', $x$'\'$x$, "it's\", '\')"#;
+        assert_eq!(double_backslashes(text), r#"f('a\\b''\\', E'\n', $x$'\'$x$, "it's\", '\\')"#);
+    }
+
+    #[test]
+    fn identifiers_are_folded_and_unquoted() {
+        assert_eq!(identifiers(r#"SELECT 'x'::App."My ""T""" -- y"#), ["select", "app", r#"My "T""#]);
+    }
+}
