@@ -9,7 +9,7 @@ use crate::objects::object_row::RowKey;
 use crate::objects::routine_row;
 use crate::privileges::ownership::OwnershipChange;
 use crate::privileges::role::RoleChange;
-use crate::snapshot::{ANY_TYPE, Change};
+use crate::snapshot::Change;
 use crate::system_tables::{self as tables, SystemRow};
 use crate::{
     AclObjectKind, CatalogSnapshot, ColumnInfo, DefaultAclKey, FIRST_USER_OID, ObjectAddress, ObjectId,
@@ -103,7 +103,7 @@ impl RowOwner {
                 mentioning(oid)
             }
             RowOwner::Definition(oid) if view.type_info(oid).is_some() => {
-                [mentioning(oid), view.tables_bound_with(oid), view.tables_bound_with(ANY_TYPE)].concat()
+                [mentioning(oid), view.tables_bound_with(oid)].concat()
             }
             RowOwner::Definition(oid) => match view.relation(oid) {
                 Some(Relation::Index(index)) => vec![index.table],

@@ -1,11 +1,12 @@
 //! Expressions that the catalog holds in bound form: index keys, index predicates and partition keys.
 
+use std::collections::HashSet;
 use std::sync::Arc;
 
 use sextant_values::{Datum, SqlError, SqlResult, SqlType};
 
+use super::body_names::{BodyNames, stored_types};
 use crate::query_layer::{BoundRowExpr, RowExpr};
-use crate::snapshot::ANY_TYPE;
 use crate::{
     CatalogSnapshot, ColumnInfo, IndexColumn, IndexInfo, KeySource, ObjectAddress, PrivilegeSet, RoutineInfo,
     TableInfo, TypeInfo, TypeKind, stored_expr,
@@ -29,8 +30,10 @@ pub struct IndexExpr {
     overloads: usize,
     /// The definitions of the user-defined types that `expr` may have captured.
     types: Vec<Arc<TypeInfo>>,
-    /// The snapshot's `last_type_change` at binding time.
-    last_type_change: u64,
+    /// The names that the bodies of `routines` use.
+    body_names: BodyNames,
+    /// The types that `body_names` denoted at binding time.
+    named_types: Vec<u32>,
 }
 
 impl IndexExpr {
@@ -46,15 +49,24 @@ impl IndexExpr {
             ty,
             input_columns: inputs,
             display_text: shown,
-            embedded_routines: routines,
+            embedded_routines: mut routines,
             named_schemas,
         } = view.query_layer()?.bind_row_expr(text, table, columns, view)?;
-        let types = reachable_types(text, inputs.iter().filter_map(|n| columns.get(*n)), view);
+        let mut seen = HashSet::new();
+        routines.retain(|routine| seen.insert(routine.oid));
+        let body_names = BodyNames::new(&routines);
+        let named_types = body_names.types(view);
+        let mut used = [numbers(text), named_types.clone()].concat();
+        used.extend(inputs.iter().filter_map(|n| declared_oid(columns.get(*n)?)));
+        for (declared, texts) in routines.iter().map(|routine| stored_types(routine)) {
+            used.extend(declared.into_iter().chain(texts.into_iter().flat_map(numbers)));
+        }
         Ok(IndexExpr {
-            types,
+            types: reachable_types(used, view),
             named_schemas,
             overloads: count_overloads(&routines, view),
-            last_type_change: view.last_type_change,
+            body_names,
+            named_types,
             text: text.to_owned(),
             expr: Ok(expr),
             ty,
@@ -79,7 +91,8 @@ impl IndexExpr {
             named_schemas: Vec::new(),
             overloads: 0,
             types: Vec::new(),
-            last_type_change: 0,
+            body_names: BodyNames::default(),
+            named_types: Vec::new(),
         }
     }
 
@@ -136,9 +149,7 @@ impl IndexExpr {
 
     /// Whether a routine or type that the expression uses has been altered since the expression was bound.
     fn is_stale(&self, view: &CatalogSnapshot) -> bool {
-        // A routine's body may use any type, so every type change makes an expression that calls a routine
-        // stale.
-        if !self.routines.is_empty() && self.last_type_change != view.last_type_change
+        if self.named_types != self.body_names.types(view)
             || self.overloads != count_overloads(&self.routines, view)
         {
             return true;
@@ -153,11 +164,13 @@ impl IndexExpr {
     }
 
     /// Returns the OIDs of the routines and types whose change makes the expression stale.
-    pub(crate) fn bound_with(&self) -> Vec<u32> {
-        match self.routines.is_empty() {
-            true => self.types.iter().map(|info| info.oid).collect(),
-            false => self.routines.iter().map(|routine| routine.oid).chain([ANY_TYPE]).collect(),
-        }
+    pub(crate) fn bound_with(&self) -> impl Iterator<Item = u32> {
+        self.types.iter().map(|info| info.oid).chain(self.routines.iter().map(|routine| routine.oid))
+    }
+
+    /// Returns the names under which a new routine or type may make the expression stale.
+    pub(crate) fn bound_names(&self) -> impl Iterator<Item = &str> {
+        self.body_names.iter()
     }
 
     /// Whether the expression calls a routine with `SET search_path`, and no routine with another SET clause
@@ -179,19 +192,18 @@ fn count_overloads(routines: &[Arc<RoutineInfo>], view: &CatalogSnapshot) -> usi
     routines.iter().map(|routine| view.routines_named(&routine.name).len()).sum()
 }
 
-/// Returns the types that a stored expression names or reads from `columns`, and the types that their definitions use.
-fn reachable_types<'c>(
-    text: &str,
-    columns: impl Iterator<Item = &'c ColumnInfo>,
-    view: &CatalogSnapshot,
-) -> Vec<Arc<TypeInfo>> {
-    // Stored text names types by OID. A number that merely equals a type's OID only causes a needless rebinding.
-    let numbers = |text: &str| -> Vec<u32> {
-        text.split(|c: char| !c.is_ascii_digit()).filter_map(|digits| digits.parse().ok()).collect()
-    };
-    let declared = |column: &ColumnInfo| column.declared.as_ref().map(|info| info.oid);
-    let mut pending = numbers(text);
-    pending.extend(columns.filter_map(declared));
+/// Returns the numbers in a stored text, which names types by OID. A number that merely equals a type's OID only causes a needless
+/// rebinding.
+fn numbers(text: &str) -> Vec<u32> {
+    text.split(|c: char| !c.is_ascii_digit()).filter_map(|digits| digits.parse().ok()).collect()
+}
+
+fn declared_oid(column: &ColumnInfo) -> Option<u32> {
+    column.declared.as_ref().map(|info| info.oid)
+}
+
+/// Returns the user-defined types among the OIDs in `pending`, and the types that their definitions use.
+fn reachable_types(mut pending: Vec<u32>, view: &CatalogSnapshot) -> Vec<Arc<TypeInfo>> {
     let mut found: Vec<Arc<TypeInfo>> = Vec::new();
     while let Some(oid) = pending.pop() {
         let Some(info) = view.type_info(oid).filter(|_| found.iter().all(|known| known.oid != oid)) else {
@@ -203,7 +215,7 @@ fn reachable_types<'c>(
                 pending.extend(domain.below.iter().map(|below| below.oid));
                 pending.extend(domain.checks.iter().flat_map(|check| numbers(&check.condition)));
             }
-            TypeKind::Composite(fields) => pending.extend(fields.iter().filter_map(declared)),
+            TypeKind::Composite(fields) => pending.extend(fields.iter().filter_map(declared_oid)),
         }
         found.push(info.clone());
     }

@@ -19,10 +19,6 @@ use crate::{
     TriggerInfo, TypeInfo, TypeKind,
 };
 
-/// A pseudo-OID for "any type" in [`LinkKind::BoundWith`] links. It links to the tables whose expressions
-/// call routines, because a routine's body may use any type.
-pub(crate) const ANY_TYPE: u32 = 0;
-
 /// A single change to a catalog snapshot.
 #[derive(Debug, Clone)]
 pub(crate) enum Change {
@@ -127,11 +123,9 @@ impl CatalogSnapshot {
             },
             Change::RemoveType(oid) => _ = self.store_type(*oid, None),
             Change::PutRoutine(routine) => {
-                // A function in an index expression may call a dropped routine by name, and this new routine
-                // may now match that call.
-                let changed = self.routine(routine.oid).map_or(ANY_TYPE, |old| old.oid);
                 self.put_routine(routine);
-                self.rebind_tables_bound_with(changed);
+                self.rebind_tables_bound_with(routine.oid);
+                self.rebind_tables_naming(&routine.name);
             }
             Change::RemoveRoutine(oid) => self.remove_routine(*oid),
             Change::PutTrigger(trigger) => self.put_trigger(trigger),
@@ -142,7 +136,10 @@ impl CatalogSnapshot {
             Change::Ownership(change) => Arc::make_mut(&mut self.ownership).apply(change),
             Change::Database(change) => self.apply_to_databases(change),
         }
-        self.rebind_tables_using_types(cascade.altered_types);
+        cascade.altered_types.into_iter().for_each(|oid| self.rebind_tables_bound_with(oid));
+        if let Change::PutType(info) = change {
+            self.rebind_tables_naming(&info.name);
+        }
         self.index_dependencies(change);
         self.forget_repaired(change);
     }
@@ -216,11 +213,10 @@ impl CatalogSnapshot {
         self.linked(LinkKind::BoundWith, oid).collect()
     }
 
-    fn rebind_tables_using_types(&mut self, altered: Vec<u32>) {
-        if !altered.is_empty() {
-            self.last_type_change = crate::fresh_version();
-            altered.into_iter().chain([ANY_TYPE]).for_each(|oid| self.rebind_tables_bound_with(oid));
-        }
+    /// Rebinds the expressions that call a function whose body may now mean the routine or type called `name`.
+    fn rebind_tables_naming(&mut self, name: &str) {
+        let tables: Vec<u32> = self.linked(LinkKind::BoundName, name_hash(name)).collect();
+        tables.into_iter().for_each(|table| self.rebind_expressions(table));
     }
 
     fn rebind_tables_bound_with(&mut self, oid: u32) {
@@ -307,7 +303,8 @@ fn relation_links(relation: Option<&Relation>) -> Vec<Link> {
     let keys = keys.chain(table.partitioning.iter().flat_map(|by| &by.keys));
     let predicates = table.indexes.iter().filter_map(|index| index.predicate.as_ref());
     for expr in keys.filter_map(|key| key.expression()).chain(predicates) {
-        links.extend(expr.bound_with().into_iter().map(|used| (LinkKind::BoundWith, used, oid)));
+        links.extend(expr.bound_with().map(|used| (LinkKind::BoundWith, used, oid)));
+        links.extend(expr.bound_names().map(|name| (LinkKind::BoundName, name_hash(name), oid)));
     }
     links.extend(table.constraints().flat_map(|(own, name)| constraint_links(own, name, oid)));
     links

@@ -22,6 +22,8 @@ pub(crate) enum LinkKind {
     Child,
     /// From a routine or type to a table whose index expressions or partition key were bound with its definition.
     BoundWith,
+    /// From the hash of a name to a table whose index expressions or partition key call a routine that has or uses that name.
+    BoundName,
     /// From a type, or a relation with a row type, to a relation or type that holds a copy of its definition.
     HeldBy,
     RelationInSchema,

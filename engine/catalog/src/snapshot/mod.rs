@@ -23,7 +23,7 @@ use std::collections::BTreeSet;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicU64, Ordering};
 
-pub(crate) use apply::{ANY_TYPE, Change};
+pub(crate) use apply::Change;
 use imbl::{HashMap, OrdMap, OrdSet};
 pub(crate) use maps::{Groups, LinkKind, name_hash};
 use maps::{Links, Names};
@@ -62,8 +62,6 @@ pub struct CatalogSnapshot {
     namespace_names: OrdMap<u32, Arc<str>>,
     types: OrdMap<u32, Arc<TypeInfo>>,
     type_names: Names,
-    /// A number that changes whenever a type is altered.
-    pub(crate) last_type_change: u64,
     pub(crate) links: Links,
     pub(crate) routines: OrdMap<u32, Arc<RoutineInfo>>,
     pub(crate) routines_by_name: Groups<Arc<str>, RoutineInfo>,
@@ -234,7 +232,6 @@ impl CatalogSnapshot {
             namespace_names: self.namespace_names.clone(),
             types: self.types.clone(),
             type_names: self.type_names.clone(),
-            last_type_change: self.last_type_change,
             links: self.links.clone(),
             routines: self.routines.clone(),
             routines_by_name: self.routines_by_name.clone(),

@@ -323,3 +323,22 @@ async fn a_type_that_is_held_along_many_paths_is_updated_once() {
     let work = work_of(&mut c, &["alter type a0 add value 'y'"]).await;
     assert!(work < 500, "{work}");
 }
+
+#[tokio::test]
+async fn an_unrelated_type_does_not_rebind_an_index_on_a_function() {
+    let mut c = fresh().await;
+    c.run(&[
+        "create type grade as enum ('low')",
+        "create function is_low(text) returns bool language sql immutable as $$select $1::grade = 'low'$$",
+        "create table marks (mark text)",
+        "create index on marks (is_low(mark))",
+    ])
+    .await;
+    let oid: u32 = c.sql("select 'marks'::regclass::oid").await.parse().unwrap();
+    let table = |c: &Client| c.db.catalog.view(None).table(oid).cloned().unwrap();
+    let before = table(&c);
+    c.run(&["create type pair as (a int)", "alter type pair add attribute b int"]).await;
+    assert!(Arc::ptr_eq(&before, &table(&c)));
+    c.run(&["alter type grade add value 'high'"]).await;
+    assert!(!Arc::ptr_eq(&before, &table(&c)));
+}
