@@ -218,6 +218,7 @@ impl Expr {
             Expr::SubPlan(_) => true,
             Expr::Routine(call) => call.callee.may_suspend,
             Expr::Call(call) => SUSPENDING_FUNCTIONS.contains(&call.function.name),
+            Expr::Domain(_, rules) => rules.has_check(&Expr::may_suspend),
             _ => false,
         })
     }
@@ -235,6 +236,7 @@ impl Expr {
             Expr::Routine(call) => call.callee.may_suspend || call.volatility() == Volatility::Volatile,
             Expr::Column(_) | Expr::Aggregate(_) | Expr::Window(_) | Expr::Grouping(_) => true,
             Expr::SetReturning(_) | Expr::NextVal(_) => true,
+            Expr::Domain(_, rules) => rules.has_check(&Expr::may_suspend),
             Expr::Call(call) => call.function.volatility == Volatility::Volatile,
             Expr::Quantified(of) => of.comparison.calls_volatile_function(),
             _ => false,
