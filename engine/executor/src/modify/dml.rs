@@ -255,6 +255,7 @@ impl ModifyTable {
         changed.keys.has_child_tables = self.leaf_tables.has_child_tables();
         if let Some(triggers) = self.foreign_key_graph.triggers.get(&self.table.oid) {
             changed.keys.statement = Some(Box::new(TriggeringStatement {
+                is_action: false,
                 triggers: triggers.clone(),
                 events: self.trigger_events(),
                 assigned_columns: self.set_columns(),

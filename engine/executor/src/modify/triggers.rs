@@ -125,12 +125,7 @@ impl FireTriggers for Triggers {
         moved: Option<&TransitionTables>,
         cx: &mut ExecCx<'_>,
     ) -> SqlResult<()> {
-        for one in self.matching_triggers(time, false, event, set) {
-            if passes_when(self, one, None, None, cx).await? {
-                call(self, one, event, (None, None), moved, cx).await?;
-            }
-        }
-        Ok(())
+        fire_for_statement(self, (time, event, set), moved, cx.ctx, cx).await
     }
 
     fn add_to_transition_tables(
@@ -142,6 +137,23 @@ impl FireTriggers for Triggers {
         let shown = |row: Option<&[Datum]>| row.map(|row| self.without_dropped_columns(row));
         moved.note(event_of(old, new), shown(old), shown(new));
     }
+}
+
+/// Fires statement-level triggers. Their WHEN conditions run with `condition_ctx`.
+pub(super) async fn fire_for_statement(
+    triggers: &Triggers,
+    (time, event, set): (TriggerFiringTime, TriggerEventSet, AssignedColumns<'_>),
+    moved: Option<&TransitionTables>,
+    condition_ctx: &sextant_query::SessionContext,
+    cx: &mut ExecCx<'_>,
+) -> SqlResult<()> {
+    for one in triggers.matching_triggers(time, false, event, set) {
+        if passes_when(triggers, one, None, None, &mut ExecCx { ctx: condition_ctx, ..cx.reborrow() }).await?
+        {
+            call(triggers, one, event, (None, None), moved, cx).await?;
+        }
+    }
+    Ok(())
 }
 
 /// Evaluates a trigger's WHEN condition.

@@ -6,18 +6,20 @@
 
 use std::sync::Arc;
 
-use sextant_catalog::{TriggerEventSet, TriggerFiringTime};
+use sextant_catalog::{ObjectAddress, TriggerEventSet, TriggerFiringTime};
 use sextant_query::bind::{ForeignKeyGraph, ForeignKeyLink, Triggers};
 use sextant_values::SqlResult;
 
 use crate::ExecCx;
-use crate::modify::triggers::{FireTriggers, TransitionTables};
+use crate::modify::triggers::{FireTriggers, TransitionTables, fire_for_statement};
 
 /// A main statement, CTE or referential action on a table with triggers.
 pub(crate) struct TriggeringStatement {
     pub(crate) triggers: Arc<Triggers>,
     pub(crate) events: &'static [TriggerEventSet],
     pub(crate) assigned_columns: Vec<usize>,
+    /// Whether this is a referential action, which runs as the table's owner.
+    pub(crate) is_action: bool,
 }
 
 impl TriggeringStatement {
@@ -34,6 +36,7 @@ impl TriggeringStatement {
             triggers: foreign_key_graph.triggers.get(&link.declaring_table.oid)?.clone(),
             events: if deletes { &[TriggerEventSet::DELETE] } else { &[TriggerEventSet::UPDATE] },
             assigned_columns: set.iter().filter_map(of_owner).collect(),
+            is_action: true,
         })
     }
 }
@@ -43,6 +46,8 @@ struct Group {
     event: TriggerEventSet,
     /// The columns that the group's latest statement, CTE or referential action assigns.
     assigned_columns: Vec<usize>,
+    /// Whether the latest part is a referential action.
+    is_action: bool,
     tables: Arc<TransitionTables>,
     /// The number of times that the AFTER triggers are in the queue. Only the last entry fires them.
     queued: usize,
@@ -94,10 +99,18 @@ impl StatementTriggers {
     ) -> usize {
         let n = self.open_group(&part.triggers, event).unwrap_or_else(|| {
             let (triggers, tables) = (part.triggers.clone(), tables.clone());
-            self.0.push(Group { triggers, event, assigned_columns: Vec::new(), tables, queued: 0 });
+            self.0.push(Group {
+                triggers,
+                event,
+                assigned_columns: Vec::new(),
+                is_action: false,
+                tables,
+                queued: 0,
+            });
             self.0.len() - 1
         });
         self.0[n].assigned_columns.clone_from(&part.assigned_columns);
+        self.0[n].is_action = part.is_action;
         self.0[n].queued += 1;
         n
     }
@@ -105,17 +118,18 @@ impl StatementTriggers {
     /// Fires the AFTER triggers of a group, unless a later part of the statement has queued them again.
     pub(super) async fn fire_after(&mut self, group: usize, cx: &mut ExecCx<'_>) -> SqlResult<()> {
         self.0[group].queued -= 1;
-        let Group { triggers, event, assigned_columns, tables, queued: 0 } = &self.0[group] else {
+        let Group { triggers, event, assigned_columns, is_action, tables, queued: 0 } = &self.0[group] else {
             return Ok(());
         };
-        triggers
-            .fire_statement_triggers(
-                TriggerFiringTime::After,
-                *event,
-                Some(assigned_columns),
-                Some(tables),
-                cx,
-            )
-            .await
+        // The WHEN conditions belong to the part that queued the triggers, but their functions run as the statement's role.
+        let mut owner = None;
+        if *is_action {
+            let (view, table) = (cx.db.catalog.view(Some(cx.txn)), triggers.relation_identity.2);
+            owner
+                .insert(Box::new(cx.ctx.clone()))
+                .become_owner_of(&view, ObjectAddress::Relation(table, 0))?;
+        }
+        let which = (TriggerFiringTime::After, *event, Some(&assigned_columns[..]));
+        fire_for_statement(triggers, which, Some(tables), owner.as_deref().unwrap_or(cx.ctx), cx).await
     }
 }
