@@ -95,6 +95,7 @@ impl Ddl<'_> {
         match &rename.object {
             ObjectReference::Function(signature) => {
                 let routine = self.require_owned_routine(rename.of, signature)?;
+                self.require_create(routine.namespace)?;
                 self.move_routine(&routine, routine.namespace, &rename.new_name).await?;
                 return Ok(tag);
             }
@@ -129,6 +130,10 @@ impl Ddl<'_> {
                 let Some(relation) = self.resolve_relation(kind, object, rename.if_exists)? else {
                     return Ok(tag);
                 };
+                if part.is_none() {
+                    self.must_own_relation(&relation)?;
+                    self.require_create(relation.name().0)?;
+                }
                 match (relation, rename.kind, part) {
                     (Relation::Table(table), ObjectKind::Column, Some(_)) if table.of_type != 0 => {
                         let message = "cannot rename column of typed table";

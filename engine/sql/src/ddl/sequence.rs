@@ -307,6 +307,7 @@ impl Ddl<'_> {
             Some(name) => self.creation_namespace(name)?,
             None => (namespace, self.free_name(namespace, table, &column.name, "seq")),
         };
+        self.require_create(namespace)?;
         self.is_taken(namespace, &name, false)?;
         let new = options.apply(column.ty, None)?.named(namespace, name);
         let sequence = self.db.catalog.create_sequence(self.txn, new).await?;

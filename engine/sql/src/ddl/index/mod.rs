@@ -451,15 +451,7 @@ impl Ddl<'_> {
         // otherwise the session that stores the table definition last would overwrite the other session's new index.
         let table = self.lock(&create.table.name, TableLock::ShareRowExclusive).await?;
         if !self.only {
-            // Each partition gets an index in its own schema.
-            let view = self.view();
-            for part in self
-                .partitions_below(table.oid)
-                .into_iter()
-                .filter_map(|part| view.table(part.object_key().1))
-            {
-                self.ctx.check_create_privilege(&view, part.namespace)?;
-            }
+            self.require_create_for_index(&table)?;
             self.lock_with_partitions(table.oid, TableLock::ShareRowExclusive).await?;
         }
         let Some(index) = self.index_definition(&table, create)? else { return Ok(()) };
@@ -512,6 +504,7 @@ impl Ddl<'_> {
         table: &TableInfo,
         create: &ast::CreateIndex,
     ) -> SqlResult<Option<(NewIndex, IndexClauses)>> {
+        self.require_create(table.namespace)?;
         let method =
             create.access_method.as_deref().map_or(Ok(AccessMethod::Btree), AccessMethod::from_name)?;
         refuse_for_method(method, create)?;

@@ -52,6 +52,21 @@ impl Ddl<'_> {
         all.into_iter().filter(|oid| *oid != table).map(|oid| ObjectAddress::Relation(oid, 0)).collect()
     }
 
+    /// Fails with 42501 without the CREATE privilege on a schema, which every new name in it needs.
+    pub(crate) fn require_create(&mut self, schema: u32) -> SqlResult<()> {
+        let view = self.view();
+        self.ctx.check_create_privilege(&view, schema)
+    }
+
+    /// Applies [`Ddl::require_create`] for a new index of a table. Each partition gets an index in its own schema.
+    pub(crate) fn require_create_for_index(&mut self, table: &TableInfo) -> SqlResult<()> {
+        self.require_create(table.namespace)?;
+        let (view, below) =
+            (self.view(), if self.only { Vec::new() } else { self.partitions_below(table.oid) });
+        let mut partitions = below.into_iter().filter_map(|part| view.table(part.object_key().1));
+        partitions.try_for_each(|part| self.require_create(part.namespace))
+    }
+
     pub(crate) fn must_own_relation(&mut self, relation: &Relation) -> SqlResult<()> {
         self.must_own(ObjectAddress::Relation(relation.oid(), 0))
     }

@@ -235,6 +235,7 @@ impl Ddl<'_> {
                         }
                     }
                 }
+                self.require_create_for_index(&table)?;
                 self.add_index(&table, key).await?;
             }
         }

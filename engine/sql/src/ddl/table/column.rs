@@ -89,6 +89,7 @@ impl Ddl<'_> {
             self.db.catalog.set_sequence_owned_by(self.txn, &sequence, table.oid, last).await?;
         }
         for key in definition.keys {
+            self.require_create_for_index(&table)?;
             table = self.add_index(&table, key).await?;
         }
         for (name, condition) in definition.checks {

@@ -330,6 +330,7 @@ impl Ddl<'_> {
         }
         let late: Vec<_> =
             pieces.late_defaults.iter().map(|(n, value)| (*n, pieces.columns[*n].clone(), *value)).collect();
+        pieces.columns.iter().try_for_each(|column| self.check_type_usage(column.declared.as_ref()))?;
         let new = NewTable { columns: pieces.columns, ..new };
         let mut table = self.db.catalog.create_table(self.txn, new).await?;
         for (n, column, value) in late {
