@@ -77,6 +77,13 @@ impl Binder<'_> {
                 tables: vec![(table.clone(), self.bind_row_constraints(table)?, own)],
             });
         };
+        let mut levels = vec![&partitions];
+        while let Some(level) = levels.pop() {
+            for below in level.children.iter().filter_map(|part| part.subpartitions.as_ref()) {
+                self.table_locks.push((below.parent_table.oid, TableLock::RowExclusive));
+                levels.push(below);
+            }
+        }
         let mut tables = Vec::new();
         for (leaf, columns) in partitions.leaf_partitions() {
             self.table_locks.push((leaf.oid, TableLock::RowExclusive));
