@@ -41,7 +41,7 @@ impl Ddl<'_> {
                 "cannot remove constraint from only the partitioned table when partitions exist"
             }
             Action::AddConstraint(constraint)
-                if matches!(constraint.kind, TableConstraintKind::Check { .. }) =>
+                if matches!(constraint.kind, TableConstraintKind::Check { no_inherit: false, .. }) =>
             {
                 "constraint must be added to child tables too"
             }
@@ -104,6 +104,10 @@ impl Ddl<'_> {
         let Some(Relation::Table(table)) = self.find(name)? else { return Ok(()) };
         match action {
             Action::DropColumn { name, .. } => self.refuse_inherited(&table, name, "drop"),
+            Action::DropExpression { column, .. } if self.view().is_inherited_column(&table, column) => {
+                let message = "cannot drop generation expression from inherited column";
+                Err(SqlError::new(sqlstate::INVALID_TABLE_DEFINITION, message))
+            }
             Action::SetType { column, .. } => {
                 self.refuse_inherited(&table, column, "alter")?;
                 self.child_with_other_source(&table, column).map_or(Ok(()), |child| {

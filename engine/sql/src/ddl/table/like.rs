@@ -133,7 +133,7 @@ impl Ddl<'_> {
             }
         }
         if including.indexes {
-            for index in table.indexes.iter().filter(|index| index.valid) {
+            for index in &table.indexes {
                 let mut key = KeySpec::like(&view, index, &table, &renamed)?;
                 key.comment = comment_on(ObjectAddress::Relation(index.oid, 0));
                 pieces.keys.push(key);
