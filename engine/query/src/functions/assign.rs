@@ -91,7 +91,6 @@ fn place(array: &Array, at: &[i32]) -> Option<usize> {
 
 fn set_slice(cx: &CallContext<'_>, a: &[Datum]) -> SqlResult<Datum> {
     let mut array = array(cx, &a[0]);
-    let Some(source) = a[1].as_array() else { return Ok(Datum::array(array)) };
     let mut bounds = Vec::with_capacity(a.len() / 2);
     for (pair, types) in a[2..].chunks_exact(2).zip(cx.types[2..].chunks_exact(2)) {
         let bound = |n: usize| match types[n].oid == SqlType::VOID.oid {
@@ -100,7 +99,14 @@ fn set_slice(cx: &CallContext<'_>, a: &[Datum]) -> SqlResult<Datum> {
         };
         bounds.push((bound(0)?, bound(1)?));
     }
+    let Some(source) = a[1].as_array() else { return Ok(Datum::array(array)) };
     if array.dims.is_empty() {
+        if bounds
+            .iter()
+            .any(|bound| matches!(*bound, (Some(low), Some(high)) if high.checked_add(1) == Some(low)))
+        {
+            return Ok(Datum::array(array));
+        }
         let dims = bounds.iter().map(|bound| {
             let (Some(low), Some(high)) = *bound else {
                 return Err(wrong("array slice subscript must provide both boundaries").detail(
