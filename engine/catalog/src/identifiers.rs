@@ -69,13 +69,14 @@ pub fn split_identifier_list(value: &str) -> Vec<String> {
     names
 }
 
-/// Returns the schemas in a `search_path` value, with `$user` expanded. pg_catalog is left out, because it is always searched.
+/// Returns the schemas in a `search_path` value, with `$user` expanded. A leading pg_catalog is left out, because it
+/// is searched first anyway.
 #[must_use]
 pub fn search_path(value: &str, user: &str) -> Vec<String> {
     let names = split_identifier_list(value)
         .into_iter()
         .map(|name| if name == "$user" { user.to_owned() } else { name });
-    names.filter(|name| !name.is_empty() && name != "pg_catalog").collect()
+    names.filter(|name| !name.is_empty()).skip_while(|name| name == "pg_catalog").collect()
 }
 
 /// Generates candidate names for an unnamed object: `t_a_key`, `t_a_key1` and so on. If a name would be too long, the longer of

@@ -209,8 +209,7 @@ impl Binder<'_> {
 
     /// Whether the search path lists a schema before `pg_catalog`, which otherwise is searched first.
     pub(super) fn precedes_pg_catalog(&self, schema: u32) -> bool {
-        let mut after =
-            self.ctx.effective_search_path(&self.catalog_snapshot).skip_while(|one| *one != schema);
+        let mut after = self.ctx.listed_search_path(&self.catalog_snapshot).skip_while(|one| *one != schema);
         after.any(|one| one == PG_CATALOG)
     }
 

@@ -169,10 +169,13 @@ fn to_oid(cx: &EvalCx<'_>, ty: SqlType, name: &Datum) -> SqlResult<Datum> {
 /// Returns the schemas in the search path that exist and that the current role may use.
 fn current_schemas(cx: &EvalCx<'_>, implicit: bool) -> SqlResult<Datum> {
     let view = view(cx)?;
-    let path =
-        cx.ctx.effective_search_path(&view).filter_map(|oid| view.namespace_name(oid)).map(Datum::text);
-    let system = implicit.then(|| Datum::text("pg_catalog"));
-    Ok(Datum::array(Array::from_items(SqlType::NAME, system.into_iter().chain(path).collect())))
+    let path: Vec<&str> =
+        cx.ctx.listed_search_path(&view).filter_map(|oid| view.namespace_name(oid)).collect();
+    let system = (implicit && !path.contains(&"pg_catalog")).then_some("pg_catalog");
+    Ok(Datum::array(Array::from_items(
+        SqlType::NAME,
+        system.into_iter().chain(path).map(Datum::text).collect(),
+    )))
 }
 
 fn pid(datum: &Datum) -> i32 {

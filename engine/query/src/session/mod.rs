@@ -363,7 +363,7 @@ pub struct SessionInfo {
     /// Whether code runs as an object's owner, and so may not change the role.
     pub lends_rights: bool,
     pub database: String,
-    /// The `search_path` setting without pg_catalog, and with `"$user"` resolved.
+    /// The `search_path` setting without a leading pg_catalog, and with `"$user"` resolved.
     pub search_path: Vec<String>,
     /// The settings that control the text format of values.
     pub styles: FormatSettings,

@@ -65,10 +65,17 @@ impl SessionContext {
         Err(view.permission_denied(ObjectAddress::Schema(schema)))
     }
 
-    /// Returns the schemas in the search path that exist and on which the current role has USAGE.
+    /// Returns the schemas in the search path that exist and on which the current role has USAGE, except `pg_catalog`.
     pub fn effective_search_path<'a>(&'a self, view: &'a CatalogSnapshot) -> impl Iterator<Item = u32> + 'a {
+        self.listed_search_path(view).filter(|schema| *schema != PG_CATALOG)
+    }
+
+    /// Like [`SessionContext::effective_search_path`], but with `pg_catalog` if the path lists it after another schema.
+    pub fn listed_search_path<'a>(&'a self, view: &'a CatalogSnapshot) -> impl Iterator<Item = u32> + 'a {
         let is_free = view.is_superuser(self.role());
-        let path = self.session().search_path.iter().filter_map(|schema| view.namespace(schema));
+        let path = self.session().search_path.iter().filter_map(|schema| {
+            if schema == "pg_catalog" { Some(PG_CATALOG) } else { view.namespace(schema) }
+        });
         path.filter(move |schema| {
             is_free || self.schema_privileges(view, *schema).contains(PrivilegeSet::USAGE)
         })
