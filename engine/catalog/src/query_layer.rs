@@ -37,6 +37,8 @@ pub struct BoundRowExpr {
     pub embedded_routines: Vec<Arc<RoutineInfo>>,
     /// The schemas of the routines that string bodies call by name.
     pub named_schemas: Vec<u32>,
+    /// The OIDs of the functions of extensions that `expr` calls.
+    pub extension_functions: Vec<u32>,
 }
 
 /// The names that a stored expression can refer to.

@@ -13,7 +13,9 @@ use sextant_redo::Lsn;
 use sextant_tables::txn::TransactionSystem;
 use sextant_values::{SqlError, SqlResult, SqlType, oids, sqlstate};
 
-use crate::bind::{Binder, Scope, SystemTrigger, expression_uses, rule_uses, view_columns};
+use crate::bind::{
+    Binder, Scope, SystemTrigger, expression_uses, extension_function_oid, rule_uses, view_columns,
+};
 use crate::database::BoundCatalog;
 use crate::deparse::DeparseScope;
 use crate::expr::immutable::DETACHED_SESSION;
@@ -33,28 +35,39 @@ impl BoundCatalog {
     }
 }
 
-/// Collects the routines that an expression calls, also from the bodies of other routines, and the schemas of those that a string
-/// body names. `is_string_body` tells whether the expression is such a body.
-fn collect_routines(
-    expr: &Expr,
-    is_string_body: bool,
-    routines: &mut Vec<Arc<RoutineInfo>>,
-    schemas: &mut Vec<u32>,
-) {
-    expr.any_subexpr(&mut |part| {
-        if let Expr::Routine(call) = part {
-            let routine = &call.callee.routine;
-            routines.push(routine.clone());
-            schemas.extend((is_string_body && !routine.is_builtin()).then_some(routine.namespace));
-            if let Some(body) = &call.callee.inlined_body {
-                collect_routines(body, matches!(routine.body, RoutineBody::Text(_)), routines, schemas);
+/// What an index expression calls, also from the bodies of routines.
+#[derive(Default)]
+struct Calls {
+    routines: Vec<Arc<RoutineInfo>>,
+    /// The schemas of the routines that a string body names.
+    named_schemas: Vec<u32>,
+    extension_functions: Vec<u32>,
+}
+
+impl Calls {
+    /// Adds the calls of `expr`. `is_string_body` tells whether it is a routine's string body.
+    fn collect(&mut self, expr: &Expr, is_string_body: bool) {
+        expr.any_subexpr(&mut |part| {
+            match part {
+                Expr::Routine(call) => {
+                    let routine = &call.callee.routine;
+                    self.routines.push(routine.clone());
+                    self.named_schemas
+                        .extend((is_string_body && !routine.is_builtin()).then_some(routine.namespace));
+                    if let Some(body) = &call.callee.inlined_body {
+                        self.collect(body, matches!(routine.body, RoutineBody::Text(_)));
+                    }
+                }
+                Expr::Call(call) => {
+                    self.extension_functions
+                        .extend(extension_function_oid(call.function.name, call.function.args));
+                }
+                Expr::Domain(_, rules) => rules.for_each_check(&mut |check| self.collect(check, false)),
+                _ => {}
             }
-        }
-        if let Expr::Domain(_, rules) = part {
-            rules.for_each_check(&mut |check| collect_routines(check, false, routines, schemas));
-        }
-        false
-    });
+            false
+        });
+    }
 }
 
 /// This crate's binder and built-in objects, as the catalog uses them.
@@ -84,8 +97,8 @@ impl QueryLayer for BuiltinQueryLayer {
                 "If it is one, qualify its names with their schemas, or give the function a SET search_path.",
             ));
         }
-        let (mut routines, mut named_schemas) = (Vec::new(), Vec::new());
-        collect_routines(&expr, false, &mut routines, &mut named_schemas);
+        let mut calls = Calls::default();
+        calls.collect(&expr, false);
         let mut inputs = Vec::new();
         expr.collect_columns(&mut inputs);
         inputs.sort_unstable();
@@ -97,8 +110,9 @@ impl QueryLayer for BuiltinQueryLayer {
             ty,
             input_columns: inputs,
             display_text: shown,
-            named_schemas,
-            embedded_routines: routines,
+            named_schemas: calls.named_schemas,
+            extension_functions: calls.extension_functions,
+            embedded_routines: calls.routines,
         })
     }
 

@@ -577,7 +577,11 @@ fn find(
     let undefined =
         || SqlError::new(sqlstate::UNDEFINED_TABLE, format!("relation \"{name}\" does not exist"));
     match binder.find_relation_in_schema(schema, name)? {
-        Some(sextant_catalog::Relation::Table(table)) if !table.is_system() => Ok((table, version)),
+        Some(sextant_catalog::Relation::Table(table))
+            if !table.is_system() && table.materialized.is_none() =>
+        {
+            Ok((table, version))
+        }
         Some(_) => Err(SqlError::new(
             sqlstate::WRONG_OBJECT_TYPE,
             format!("cannot copy to \"{name}\": it is not an ordinary table"),

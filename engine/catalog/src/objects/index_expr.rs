@@ -25,6 +25,8 @@ pub struct IndexExpr {
     routines: Vec<Arc<RoutineInfo>>,
     /// The schemas of the routines that string bodies call by name.
     named_schemas: Vec<u32>,
+    /// The OIDs of the functions of extensions that `expr` calls.
+    extension_functions: Vec<u32>,
     /// The number of overloads of `routines` at binding time. A new overload makes the expression stale,
     /// because a call in a function's string body may now resolve to it.
     overloads: usize,
@@ -51,6 +53,7 @@ impl IndexExpr {
             display_text: shown,
             embedded_routines: mut routines,
             named_schemas,
+            extension_functions,
         } = view.query_layer()?.bind_row_expr(text, table, columns, view)?;
         let mut seen = HashSet::new();
         routines.retain(|routine| seen.insert(routine.oid));
@@ -64,6 +67,7 @@ impl IndexExpr {
         Ok(IndexExpr {
             types: reachable_types(used, view),
             named_schemas,
+            extension_functions,
             overloads: count_overloads(&routines, view),
             body_names,
             named_types,
@@ -89,6 +93,7 @@ impl IndexExpr {
             display_text: format!("({text})"),
             routines: Vec::new(),
             named_schemas: Vec::new(),
+            extension_functions: Vec::new(),
             overloads: 0,
             types: Vec::new(),
             body_names: BodyNames::default(),
@@ -110,8 +115,8 @@ impl IndexExpr {
 
     /// Fails with 42501 unless `role` may call the routines of the expression, which is itself evaluated without a role.
     pub fn require_privileges(&self, view: &CatalogSnapshot, role: u32) -> SqlResult<()> {
-        let routines =
-            self.routines.iter().map(|routine| (ObjectAddress::Routine(routine.oid), PrivilegeSet::EXECUTE));
+        let routines = self.routines.iter().map(|routine| &routine.oid).chain(&self.extension_functions);
+        let routines = routines.map(|oid| (ObjectAddress::Routine(*oid), PrivilegeSet::EXECUTE));
         let schemas = self.named_schemas.iter().map(|oid| (ObjectAddress::Schema(*oid), PrivilegeSet::USAGE));
         match routines.chain(schemas).find(|(on, needed)| !view.privileges_on(role, *on).contains(*needed)) {
             Some((on, _)) => Err(view.permission_denied(on)),
@@ -246,7 +251,9 @@ impl TableInfo {
     /// Fails with 42501 unless the table's owner, or else `writer`, may call the routines in its indexes and partition key. Their
     /// bodies and the meaning of their names can change at any time, so each statement that evaluates them checks this.
     pub fn require_key_privileges(&self, view: &CatalogSnapshot, writer: Option<u32>) -> SqlResult<()> {
-        self.index_expressions().filter(|expr| !expr.routines.is_empty()).try_for_each(|expr| {
+        let has_calls =
+            |expr: &&Arc<IndexExpr>| !expr.routines.is_empty() || !expr.extension_functions.is_empty();
+        self.index_expressions().filter(has_calls).try_for_each(|expr| {
             let of_owner = expr.require_privileges(view, view.owner_of(ObjectAddress::Relation(self.oid, 0)));
             of_owner.or_else(|error| writer.map_or(Err(error), |role| expr.require_privileges(view, role)))
         })

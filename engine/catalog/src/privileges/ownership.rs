@@ -106,6 +106,9 @@ impl CatalogSnapshot {
             ObjectAddress::Constraint(oid) => self.constraint_owner(oid),
             ObjectAddress::Policy(oid) => self.policy(oid).map(|policy| policy.table),
             ObjectAddress::Trigger(oid) => self.trigger(oid).map(|trigger| trigger.relation),
+            ObjectAddress::Routine(oid) => {
+                self.routine(oid).and_then(|routine| Some(routine.rule()?.relation))
+            }
             _ => None,
         };
         match container {

@@ -35,6 +35,7 @@ impl Binder<'_> {
         }
         if !call.within_group.is_empty() && !self.user_aggregate_candidates(call).is_empty() {
             refuse_names(call)?;
+            self.check_schema_of_routine(&call.name)?;
             return self.aggregate(call, scope);
         }
         let routines: Vec<_> = routines.into_iter().filter(|one| one.aggregate().is_none()).collect();

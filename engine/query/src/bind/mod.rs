@@ -136,6 +136,7 @@ pub use merge::{BoundMerge, MergeAction, MergeWhenClause};
 pub use partition::LeafTables;
 pub use policy::{PolicyCheck, RowSecurityChecks};
 pub(crate) use predicate::mixes_bpchar_and_citext;
+pub(crate) use privileges::extension_function_oid;
 pub use redefine::{DefinitionEdit, DefinitionEditor};
 pub use rel::{JoinKind, LockMark, LockMarkKind, Rel, RowLocking, SetOperation, SortKey, WorkingTable};
 pub use routine::is_polymorphic;

@@ -103,6 +103,7 @@ impl Binder<'_> {
         let typed = self.expr(value, &Scope::default())?;
         self.reject_subqueries_and_params(subqueries, &typed.expr, "partition bound")?;
         let typed = self.coerce(typed, ty, Context::Assignment)?;
+        self.require_calls(&typed.expr)?;
         let cx = self.eval_cx();
         Ok(typed.expr.eval(&[], &cx)?.into_owned())
     }

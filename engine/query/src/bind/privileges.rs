@@ -84,6 +84,12 @@ pub(super) fn read_privileges(is_locked: bool) -> PrivilegeSet {
     if is_locked { PrivilegeSet::SELECT | PrivilegeSet::UPDATE } else { PrivilegeSet::SELECT }
 }
 
+/// Returns the OID of the built-in function with these declared parameter types, if it belongs to an extension.
+pub(crate) fn extension_function_oid(name: &str, parameters: &[SqlType]) -> Option<u32> {
+    Extension::providing_function(name, parameters)?;
+    procedures::named(name).iter().find(|one| one.arg_types() == parameters).map(|function| function.oid)
+}
+
 impl RequiredPrivileges {
     fn relation(&mut self, oid: u32, role: u32, needs: PrivilegeSet) {
         let is_it = |one: &RelationUse| (one.oid, one.role, one.place) == (oid, Some(role), Place::Source);
@@ -186,6 +192,12 @@ impl Binder<'_> {
         self.uses.borrow().check(&self.catalog_snapshot, self.session)
     }
 
+    /// Fails with 42501 unless the session's role may make the calls in an expression that DDL is about to evaluate.
+    pub fn require_calls(&self, expr: &Expr) -> SqlResult<()> {
+        self.use_calls(expr);
+        self.check_privileges()
+    }
+
     /// Records that the effective role needs the privileges `needs` on a relation in FROM.
     pub(super) fn use_relation(&self, oid: u32, needs: PrivilegeSet) {
         if let Some(role) = self.whose {
@@ -285,10 +297,9 @@ impl Binder<'_> {
     /// Records that a built-in function with these declared parameter types is called. Only those of extensions have privileges.
     pub(super) fn use_builtin(&self, name: &str, parameters: &[SqlType]) {
         if self.session.is_some()
-            && Extension::providing_function(name, parameters).is_some()
-            && let Some(function) = procedures::named(name).iter().find(|one| one.arg_types() == parameters)
+            && let Some(oid) = extension_function_oid(name, parameters)
         {
-            self.uses.borrow_mut().call(Called::Routine(function.oid));
+            self.uses.borrow_mut().call(Called::Routine(oid));
         }
     }
 

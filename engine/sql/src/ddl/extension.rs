@@ -226,6 +226,11 @@ impl Ddl<'_> {
             let message = format!("extension \"{name}\" does not support SET SCHEMA");
             return Err(SqlError::new(sqlstate::FEATURE_NOT_SUPPORTED, message));
         }
+        // In PostgreSQL, the members of an extension belong to a superuser, whoever created it.
+        if !view.is_superuser(self.ctx.role()) {
+            let message = format!("must be superuser to move the objects of extension \"{name}\"");
+            return Err(SqlError::new(sqlstate::INSUFFICIENT_PRIVILEGE, message));
+        }
         self.check_member_names(extension, to)?;
         let comment = view.extension_comment(extension).unwrap_or_default();
         self.db.catalog.put_object(self.txn, extension.to_catalog_row(to, comment)).await

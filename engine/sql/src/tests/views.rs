@@ -123,3 +123,18 @@ async fn a_referential_action_that_would_skip_a_rule_is_rejected() {
     assert_eq!(e.sqlstate, sqlstate::FEATURE_NOT_SUPPORTED);
     assert_eq!(e.message, "the action of foreign key \"t_p_fkey\" would skip rule \"keep\" on table \"t\"");
 }
+
+#[tokio::test]
+async fn only_a_refresh_adds_rows_to_a_materialized_view() {
+    let mut c = fresh().await;
+    c.run(&[
+        "create materialized view m as select 1 a",
+        "create table child (a int)",
+        "create table parent (a int) partition by list (a)",
+    ])
+    .await;
+    assert_eq!(c.copy("copy m from stdin", &[&[Some("2")]]).await.unwrap_err().sqlstate, "42809");
+    for sql in ["alter table child inherit m", "alter table parent attach partition m default"] {
+        assert_eq!(c.err(sql).await.sqlstate, "42809", "{sql}");
+    }
+}

@@ -43,6 +43,7 @@ pub(crate) async fn create_concurrently(
     let Some((new, clauses)) = ddl.index_definition(&table, create)? else {
         return events.finish(txn, None).await;
     };
+    ddl.check_key_functions(&new.columns, new.predicate.as_ref())?;
     let name = new.name.clone();
     let index = db.catalog.register_concurrent_index(ddl.txn, &table, new).await?;
     ddl.complete_index(&table, &name, clauses).await?;

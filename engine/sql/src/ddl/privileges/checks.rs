@@ -4,8 +4,8 @@
 use std::sync::Arc;
 
 use sextant_catalog::{
-    CatalogSnapshot, IndexColumn, IndexExpr, KeySource, NameResolver, ObjectAddress, PrivilegeSet, Relation,
-    RoutineInfo, TableInfo, TypeInfo, identifiers,
+    CatalogSnapshot, DeclaredType, IndexColumn, IndexExpr, KeySource, NameResolver, ObjectAddress,
+    PrivilegeSet, Relation, RoutineInfo, TableInfo, TypeInfo, identifiers,
 };
 use sextant_parser::ast::{ObjectName, RoleName};
 use sextant_values::{SqlResult, SqlType, TypeCatalog};
@@ -151,6 +151,12 @@ impl Ddl<'_> {
             Some(info) => self.require_privilege(ObjectAddress::Type(info.oid), PrivilegeSet::USAGE),
             None => Ok(()),
         }
+    }
+
+    /// Applies [`Ddl::check_type_usage`] to the result type of a new operator or aggregate.
+    pub(crate) fn check_result_type_usage(&mut self, result: DeclaredType) -> SqlResult<()> {
+        let view = self.view();
+        self.check_type_usage(view.type_info(result.defining_oid()))
     }
 
     /// Fails with 42501 without the USAGE privilege on the types of a query's columns.

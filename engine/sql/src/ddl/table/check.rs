@@ -56,6 +56,10 @@ impl Ddl<'_> {
 
     /// Scans the table and fails with 23514 if a committed row violates `check`.
     pub(crate) async fn validate_check(&mut self, table: &TableInfo, check: &BoundCheck) -> SqlResult<()> {
+        let allowed = self.binder()?.require_calls(&check.condition);
+        if allowed.is_err() && self.has_rows(table).await? {
+            return allowed;
+        }
         let snapshot = self.txn.latest_snapshot();
         let mut scan = TableScan::new(snapshot.clone());
         let mut cx = plain_cx(self.db, self.ctx, self.txn, &snapshot);

@@ -226,6 +226,7 @@ impl Ddl<'_> {
         // For a domain column of an empty table, do not evaluate the default: no row receives it, so it must not cause a domain
         // violation.
         if has_rows || column.domain().is_none() {
+            self.binder()?.require_calls(&value)?;
             let snapshot = self.txn.snapshot();
             let mut cx = plain_cx(self.db, self.ctx, self.txn, &snapshot);
             column.missing = cx.eval_with_retry(&mut |eval| Ok(value.eval(&[], eval)?.into_owned())).await?;
@@ -238,7 +239,7 @@ impl Ddl<'_> {
         self.db.catalog.add_column(self.txn, &table, column).await
     }
 
-    async fn has_rows(&mut self, table: &Arc<TableInfo>) -> SqlResult<bool> {
+    pub(super) async fn has_rows(&mut self, table: &TableInfo) -> SqlResult<bool> {
         let mut scan = TableScan::new(self.txn.unbounded_snapshot());
         let mut batch = RowBatch::new();
         while scan.next_batch(&table.store, &mut batch).await? {

@@ -155,6 +155,7 @@ impl Ddl<'_> {
     pub(crate) async fn inherit(&mut self, name: &ObjectName, parent: &ObjectName) -> SqlResult<()> {
         let table = self.lock(name, TableLock::AccessExclusive).await?;
         let parent = self.lock(parent, TableLock::ShareUpdateExclusive).await?;
+        crate::ddl::refuse_materialized(&parent)?;
         let wrong = |message: String| Err(SqlError::new(sqlstate::WRONG_OBJECT_TYPE, message));
         match () {
             () if table.partition_of.is_some() => {

@@ -422,6 +422,7 @@ impl Ddl<'_> {
     ) -> SqlResult<()> {
         let (parent, by) = self.lock_partitioned(name, TableLock::ShareUpdateExclusive).await?;
         let table = self.lock(part, TableLock::AccessExclusive).await?;
+        crate::ddl::refuse_materialized(&table)?;
         self.lock_tree(table.oid, TableLock::AccessExclusive).await?;
         let Some(bound) = bound else {
             return Err(SqlError::unsupported("ATTACH PARTITION without a bound"));

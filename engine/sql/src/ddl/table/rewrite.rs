@@ -30,6 +30,7 @@ impl Ddl<'_> {
         changed: TableInfo,
         values: &[(usize, Expr)],
     ) -> SqlResult<Arc<TableInfo>> {
+        values.iter().try_for_each(|(_, value)| self.binder()?.require_calls(value))?;
         let changed = self.empty_copy(table, changed).await?;
         // Skip NOT VALID constraints, which existing rows need not satisfy.
         let checks = changed.checks.iter().filter(|check| check.valid).cloned().collect();
