@@ -167,3 +167,23 @@ async fn a_value_is_durable_before_it_is_shown() {
     let mut after = open(&store.crash()).await;
     assert_eq!(after.sql("select nextval('s') > 500, nextval('r') > 1").await, "t|t");
 }
+
+#[tokio::test]
+async fn a_duplicate_key_is_reported_only_when_the_other_row_is_durable() {
+    for sql in ["insert into k values (1)", "insert into k values (1) on conflict do nothing"] {
+        let store = MemoryStore::new();
+        let mut first = open(&store).await;
+        first.sql("create table k (id int primary key)").await;
+        let mut second = Client::new(&first.db);
+        first.begin(Isolation::ReadCommitted);
+        first.sql("insert into k values (1)").await;
+        store.hold_vdl(true);
+        let commit = tokio::spawn(async move { first.commit().await });
+        let duplicate = tokio::spawn(async move { second.try_sql(sql).await });
+        tokio::time::sleep(Duration::from_millis(50)).await;
+        assert!(!duplicate.is_finished(), "{sql} is answered before a crash would keep the other row");
+        store.hold_vdl(false);
+        commit.await.unwrap();
+        assert_eq!(duplicate.await.unwrap().is_ok(), sql.contains("conflict"));
+    }
+}

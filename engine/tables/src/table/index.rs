@@ -240,6 +240,8 @@ impl Index {
                     // A serializable transaction that has already read this key fails with 40001 instead of a
                     // unique violation, so that its client retries.
                     txn.record_write(self.oid, || KeyRange::key(&entry_key(key, row)))?;
+                    // The error tells the client that the other row exists, so a crash must not be able to lose that row.
+                    txn.wait_for_read_dependencies().await?;
                     return Err(TxnError::UniqueViolation { index: self.oid, row: other.0 });
                 }
                 Some(Conflict::Undecided(by)) => {

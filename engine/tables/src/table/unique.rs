@@ -3,6 +3,7 @@
 use std::ops::{Bound, ControlFlow};
 
 use sextant_pages::btree::{Direction, Resume};
+use sextant_redo::Lsn;
 
 use super::index::split_entry;
 use super::{Index, RowId, Table};
@@ -24,6 +25,8 @@ struct Verdict {
     writer: Option<TxId>,
     decided: bool,
     conflict: Option<Option<TxId>>,
+    /// The commit that decided the verdict, if any.
+    commit: Lsn,
 }
 
 impl Verdict {
@@ -33,7 +36,8 @@ impl Verdict {
             return;
         }
         match (outcome, self.writer) {
-            (Outcome::Committed(_), writer) => {
+            (Outcome::Committed(commit), writer) => {
+                self.commit = commit;
                 self.decided = true;
                 self.conflict = has_key.then_some(writer);
             }
@@ -118,7 +122,10 @@ impl Index {
                     return Err(TxnError::Serialization);
                 }
                 None => {}
-                Some(None) => return Ok(Some(Conflict::Live(other))),
+                Some(None) => {
+                    txn.record_read_dependency(verdict.commit);
+                    return Ok(Some(Conflict::Live(other)));
+                }
                 Some(Some(by)) => return Ok(Some(Conflict::Undecided(by))),
             }
         }

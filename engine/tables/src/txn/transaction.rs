@@ -347,6 +347,15 @@ impl Transaction {
         self.observed = self.observed.max(commit);
     }
 
+    /// Waits until the commits that the transaction has seen are durable.
+    pub(crate) async fn wait_for_read_dependencies(&mut self) -> Result<(), TxnError> {
+        let store = self.system.pool().store();
+        if self.observed > store.vdl() {
+            store.durable(self.observed).await.map_err(|e| TxnError::Storage(e.into()))?;
+        }
+        Ok(())
+    }
+
     /// Returns the top-level transaction id, and assigns one if necessary.
     pub async fn assign_id(&mut self) -> Result<TxId, TxnError> {
         let id = self.id_for_write().await?;
