@@ -46,6 +46,12 @@ impl Binder<'_> {
                 _ => self.expr(item, scope)?,
             });
         }
+        // Items that are arrays become the rows of a multidimensional array.
+        if values.iter().any(|value| value.ty.is_array() && !value.ty.is_int2vector_or_oidvector())
+            && !wanted.is_array()
+        {
+            wanted = element.array().unwrap_or(element);
+        }
         self.array_of(values, Some(wanted))
     }
 
@@ -56,8 +62,10 @@ impl Binder<'_> {
         wanted: Option<SqlType>,
     ) -> SqlResult<TypedExpr> {
         let count = items.len();
+        let collated = self.common_collation(&items)?;
         let (args, element) = match wanted {
             Some(element) => {
+                let element = element.with_collation(collated.collation);
                 let convert =
                     |item: TypedExpr| self.coerce(item, element, Context::Explicit).map(|typed| typed.expr);
                 (items.into_iter().map(convert).collect::<SqlResult<Vec<_>>>()?, element)
@@ -78,7 +86,7 @@ impl Binder<'_> {
             result_type: result,
             expands_variadic: false,
         };
-        Ok(self.fold(TypedExpr::new(Expr::Call(Box::new(call)), result)))
+        Ok(self.fold(TypedExpr::new(Expr::Call(Box::new(call)), result)).collated(collated))
     }
 
     /// Binds a subscript of a `name` value, where `name[0]` is the first character. Client tools use this in catalog queries.

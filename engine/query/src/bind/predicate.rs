@@ -256,6 +256,8 @@ impl Binder<'_> {
                     differs_from_in_list(element) && element.oid != left.ty.oid && !left.expr.is_volatile()
                 };
                 let is_mixed = types.iter().any(|ty| ty.oid != types[0].oid);
+                let is_explicit = items.iter().any(|item| item.explicit.is_some());
+                let explicit = is_explicit.then(|| self.common_collation(&items)).transpose()?;
                 if let Some(element) = element.filter(|element| is_mixed || is_own_type(element)) {
                     let collation = types.iter().map(|ty| ty.collation).find(|collation| collation.oid != 0);
                     for item in &mut items {
@@ -264,6 +266,10 @@ impl Binder<'_> {
                             item.ty = item.ty.with_collation(collation);
                         }
                     }
+                }
+                // An explicit collation of one element is that of the array.
+                if let Some(collation) = explicit {
+                    items = items.into_iter().map(|item| item.collated(collation)).collect();
                 }
                 if let Some(not) = is_in.filter(|_| !element.is_some_and(|element| is_own_type(&element))) {
                     return self.in_list(left, items, not);
@@ -328,7 +334,14 @@ impl Binder<'_> {
     fn elements(&mut self, array: &ast::Expr, scope: &Scope) -> SqlResult<Option<Vec<TypedExpr>>> {
         match &array.kind {
             ExprKind::Array(items) if !items.iter().any(|item| matches!(item.kind, ExprKind::Array(_))) => {
-                self.exprs(items, scope).map(Some)
+                let subqueries = self.subqueries.len();
+                let items = self.exprs(items, scope)?;
+                // Items that are arrays are the rows of a multidimensional array, which the caller binds as a whole.
+                if items.iter().any(|item| item.ty.is_array()) {
+                    self.subqueries.truncate(subqueries);
+                    return Ok(None);
+                }
+                Ok(Some(items))
             }
             ExprKind::Cast { arg, ty } if ty.array_bounds.len() == 1 => {
                 let Some(items) = self.elements(arg, scope)? else { return Ok(None) };
