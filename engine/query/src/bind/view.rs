@@ -21,6 +21,7 @@ use super::privileges::{PrivilegeRole, WritePath};
 use super::rel::Rel;
 use super::system_columns::may_mention_system_columns;
 use super::{Binder, BoundCheck, BoundQuery, Scope, ScopeColumn, undefined_table};
+use crate::deparse::shown_default;
 use crate::expr::Expr;
 
 /// The objects and columns that a query references, recorded while a view is created from it.
@@ -640,7 +641,9 @@ impl Binder<'_> {
                 let Expr::Column(n) = expr else { continue };
                 let stored = target.table.columns.get(*n).filter(|stored| !stored.generated);
                 column.declared = stored.and_then(|stored| stored.declared.clone());
-                if column.default.is_none() && column.domain().is_none_or(|domain| domain.default.is_none()) {
+                // A NULL default that PostgreSQL would not store does not hide the table's.
+                let of_domain = column.domain().and_then(|domain| domain.default.as_deref());
+                if shown_default(column).is_none() && of_domain.is_none_or(|text| text == "NULL") {
                     continue;
                 }
                 defaults.retain(|(known, _)| known != n);

@@ -103,6 +103,17 @@ impl Ddl<'_> {
             identity: None,
         };
         own.default = value.map(|value| self.default_expression_text(&new, value)).transpose()?;
+        // A view's column does not record its domain, so the default must name it to remain visible in the catalog.
+        if own.default.as_deref() == Some("NULL") {
+            let n = view.columns.iter().position(|one| one.name == column).unwrap_or_default();
+            let domains = self.binder()?.view_column_domains(&view);
+            if let Some(domain) = domains.get(n).and_then(|domain| domain.for_column(own.ty, &self.view()))
+                && !domain.is_element_of(own.ty)
+            {
+                own.default =
+                    Some(format!("NULL::{}", sextant_catalog::stored_expr::stored_type_name(domain.oid)));
+            }
+        }
         self.db.catalog.alter_view(self.txn, changed).await
     }
 
