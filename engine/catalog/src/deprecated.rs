@@ -194,7 +194,7 @@ impl PartitionBound {
     #[deprecated(since = "0.3.0", note = "renamed to `contains`")]
     pub fn has(&self, key: &[Datum], by: &Partitioning) -> bool { self.contains(key, by) }
     #[deprecated(since = "0.3.0", note = "renamed to `to_sql`")]
-    pub fn shown(&self, by: &Partitioning) -> String { self.to_sql(by) }
+    pub fn shown(&self, by: &Partitioning) -> String { self.to_sql(by, &Default::default()) }
 }
 
 #[rustfmt::skip]

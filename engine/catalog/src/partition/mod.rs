@@ -189,13 +189,13 @@ impl PartitionBound {
         }
     }
 
-    /// Formats the bound as pg_get_expr() does.
-    pub fn to_sql(&self, by: &Partitioning) -> String {
+    /// Formats the bound as pg_get_expr() does, with the settings and object names of `format`.
+    pub fn to_sql(&self, by: &Partitioning, format: &FormatContext<'_>) -> String {
         let value = |(value, key): (&Datum, &IndexColumn)| match value {
             Datum::Null => "NULL".to_owned(),
             Datum::Bool(value) => value.to_string(),
             value => {
-                let text = to_text(value, key.ty, &FormatContext::default());
+                let text = to_text(value, key.ty, format);
                 let is_bare = match value {
                     Datum::Int4(n) => *n >= 0 && text == n.to_string(),
                     Datum::Numeric(_) => text.starts_with(|c: char| c.is_ascii_digit()) && text.contains('.'),

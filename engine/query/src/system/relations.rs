@@ -216,7 +216,12 @@ fn classes(relation: &SystemRelation, seen: &SystemScanContext<'_>) -> SqlResult
                 let of = table.partition_of.as_ref().filter(|_| seen.reads("relpartbound"));
                 let parent = of.and_then(|of| seen.view.table(of.parent)?.partitioning.clone());
                 if let (Some(of), Some(by)) = (of, parent) {
-                    put(relation, row, "relpartbound", Datum::text(to_stored(&of.bound.to_sql(&by))));
+                    put(
+                        relation,
+                        row,
+                        "relpartbound",
+                        Datum::text(to_stored(&of.bound.to_sql(&by, &seen.cx.format_context()))),
+                    );
                 }
             }
             Some(Relation::View(_)) => {

@@ -1,4 +1,5 @@
 -- DDL evaluates no function that the role may not call, and uses no type or schema that it may not use.
+-- Not run in mode migrated: the functions of extensions have privileges only from catalog format 16 on.
 create role ddl_tenant;
 --> CREATE ROLE
 

@@ -21,6 +21,9 @@ insert into x values (2, 2);
 alter table p1 alter w drop expression;
 --! 42P16 cannot drop generation expression from inherited column
 
+alter table only p alter w drop expression;
+--! 0A000 ALTER TABLE / DROP EXPRESSION must be applied to child tables too
+
 alter table p alter w drop expression;
 --> ALTER TABLE
 

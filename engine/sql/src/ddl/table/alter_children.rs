@@ -31,6 +31,10 @@ impl Ddl<'_> {
                 "cannot drop column from only the partitioned table when partitions exist"
             }
             Action::SetType { .. } => "type of inherited column must be changed in child tables too",
+            Action::DropExpression { .. } => {
+                let message = "ALTER TABLE / DROP EXPRESSION must be applied to child tables too";
+                return Err(SqlError::new(sqlstate::FEATURE_NOT_SUPPORTED, message));
+            }
             Action::SetNotNull { .. } if is_divided => "constraint must be added to child tables too",
             Action::DropNotNull { .. } if is_divided => {
                 "cannot remove constraint from only the partitioned table when partitions exist"
