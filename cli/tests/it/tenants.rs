@@ -61,6 +61,8 @@ async fn the_privileges_of_today_decide_in_the_past() {
         CREATE TABLE by_default AS TABLE secured; CREATE TABLE by_label AS SELECT 'open'::state AS a; CREATE TABLE by_name AS TABLE secured;
         CREATE TYPE pair AS (a int, b int); GRANT SELECT ON by_default, by_label, by_name TO tenant;
         GRANT SELECT ON revoked, dropped, secured, joined, members, narrowed, unchanged TO tenant; GRANT SELECT ON of_team TO team;
+        CREATE FUNCTION step(int, int) RETURNS int RETURN $2; CREATE AGGREGATE latest(int) (SFUNC = step, STYPE = int);
+        CREATE FUNCTION lax(int) RETURNS int RETURN 1; CREATE FUNCTION relocated() RETURNS int RETURN 1;
         SELECT lo_from_bytea(7, 'a'); GRANT SELECT ON LARGE OBJECT 7 TO tenant";
     admin.batch_execute(before).await.expect("created");
     let mut times = Vec::new();
@@ -70,7 +72,8 @@ async fn the_privileges_of_today_decide_in_the_past() {
     }
     let since = "
         REVOKE ALL ON revoked FROM tenant; GRANT SELECT ON granted TO tenant; DROP TABLE dropped; REVOKE team FROM tenant;
-        ALTER TABLE moved SET SCHEMA closed;
+        ALTER TABLE moved SET SCHEMA closed; ALTER FUNCTION relocated SET SCHEMA closed; ALTER FUNCTION lax STRICT;
+        CREATE OR REPLACE FUNCTION step(int, int) RETURNS int RETURN 0;
         ALTER ROLE demoted NOSUPERUSER; ALTER TABLE granted RENAME TO renamed; CREATE ROLE newcomer LOGIN IN ROLE team;
         ALTER TABLE secured ENABLE ROW LEVEL SECURITY; CREATE POLICY p ON secured USING (a >= lowest() AND (SELECT current_user) = 'tenant');
         CREATE OR REPLACE FUNCTION highest(top int DEFAULT 5) RETURNS int IMMUTABLE RETURN top;
@@ -97,6 +100,10 @@ async fn the_privileges_of_today_decide_in_the_past() {
         "by_name",
         "definer()",
         "lo_get(7)",
+        "highest()",
+        "lax(NULL)",
+        "relocated()",
+        "(SELECT latest(1)) q",
     ] {
         expect(&tenant, &[(&format!("SELECT * FROM {refused}"), "42501")]).await;
     }

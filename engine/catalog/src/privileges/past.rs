@@ -127,7 +127,10 @@ impl CatalogSnapshot {
             // An earlier body may show what the present one hides.
             ObjectAddress::Routine(oid) => {
                 self.routine(oid).zip(present.routine(oid)).is_some_and(|(then, now)| {
-                    then.body == now.body && then.settings == now.settings && then.definer == now.definer
+                    (&then.body, &then.parameters, &then.settings)
+                        == (&now.body, &now.parameters, &now.settings)
+                        && (then.language, then.strict, then.definer)
+                            == (now.language, now.strict, now.definer)
                 })
             }
             ObjectAddress::Schema(oid) => present
@@ -138,10 +141,20 @@ impl CatalogSnapshot {
         }
     }
 
-    /// Whether a relation has since moved to a schema on which `role` lacks USAGE.
+    /// Whether an object of a past snapshot has since been dropped or replaced.
+    #[must_use]
+    pub fn is_superseded(&self, on: ObjectAddress) -> bool {
+        self.authority_for(on).is_none()
+    }
+
+    /// Whether a relation or routine has since moved to a schema on which `role` lacks USAGE.
     pub(crate) fn has_moved_out_of_reach(&self, role: u32, on: ObjectAddress) -> bool {
-        let (Some(present), ObjectAddress::Relation(oid, _)) = (&self.present, on) else { return false };
-        let schema = |view: &CatalogSnapshot| view.relation(oid).map(|relation| relation.name().0);
+        let Some(present) = &self.present else { return false };
+        let schema = |view: &CatalogSnapshot| match on {
+            ObjectAddress::Relation(oid, _) => view.relation(oid).map(|relation| relation.name().0),
+            ObjectAddress::Routine(oid) => view.routine(oid).map(|routine| routine.namespace),
+            _ => None,
+        };
         schema(present).is_some_and(|now| {
             Some(now) != schema(self)
                 && !present

@@ -111,6 +111,12 @@ reindex table t;
 create table names_own.copy (like source);
 --! 42501 permission denied for type mood
 
+set client_min_messages = warning;
+--> SET
+
+create function names_own.g(source.m%type) returns int return 1;
+--! 42501 permission denied for type mood
+
 create table names_own.typed of pair;
 --! 42501 permission denied for type mood
 

@@ -153,10 +153,10 @@ impl Ddl<'_> {
         }
     }
 
-    /// Applies [`Ddl::check_type_usage`] to the result type of a new operator or aggregate.
-    pub(crate) fn check_result_type_usage(&mut self, result: DeclaredType) -> SqlResult<()> {
+    /// Applies [`Ddl::check_type_usage`] to a type in the signature of a new routine.
+    pub(crate) fn check_declared_type_usage(&mut self, of: DeclaredType) -> SqlResult<()> {
         let view = self.view();
-        self.check_type_usage(view.type_info(result.defining_oid()))
+        self.check_type_usage(view.type_info(of.defining_oid()))
     }
 
     /// Fails with 42501 without the USAGE privilege on the types of a query's columns.

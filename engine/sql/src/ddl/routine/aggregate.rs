@@ -147,7 +147,7 @@ impl Ddl<'_> {
         };
         let inputs = (&inputs[..], direct.map_or(0, |(count, _)| count));
         let (plain, result) = self.aggregate_implementation(&said, "", inputs, is_variadic)?;
-        self.check_result_type_usage(result)?;
+        self.check_declared_type_usage(result)?;
         let moving = match said.value("mstype") {
             Some(_) => {
                 let (moving, other) = self.aggregate_implementation(&said, "m", inputs, is_variadic)?;

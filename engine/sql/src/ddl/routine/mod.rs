@@ -202,7 +202,8 @@ impl Ddl<'_> {
                 _ => rules.oid,
             });
             let user = domain.and_then(|oid| binder.catalog_snapshot.type_info(oid).cloned());
-            return Ok(self.signature_type(ty, user.as_deref()));
+            let declared = self.signature_type(ty, user.as_deref());
+            return self.check_declared_type_usage(declared).map(|()| declared);
         }
         let plain = TypeName { set_of: false, ..name.clone() };
         let declared = binder.resolve_type_or_row_type(&plain)?;

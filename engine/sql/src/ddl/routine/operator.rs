@@ -98,7 +98,7 @@ impl Ddl<'_> {
         };
         check(&of, parameters.len() == 2, found.declared.oid == oids::BOOL)?;
         check_estimators(options)?;
-        self.check_result_type_usage(found.declared)?;
+        self.check_declared_type_usage(found.declared)?;
         let new = RoutineInfo {
             oid: 0,
             namespace,
