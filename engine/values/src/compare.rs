@@ -12,6 +12,7 @@ pub fn compare(a: &Datum, b: &Datum, ty: SqlType) -> Option<Ordering> {
     Some(match (a, b) {
         (Datum::Null, _) | (_, Datum::Null) => return None,
         (Datum::Int4(a), Datum::Int4(b)) => a.cmp(b),
+        (Datum::Int8(a), Datum::Int8(b)) if ty.oid == oids::TID => crate::tid::compare(*a, *b),
         (Datum::Int8(a), Datum::Int8(b)) => a.cmp(b),
         (Datum::Int2(a), Datum::Int2(b)) => a.cmp(b),
         (Datum::Text(a), Datum::Text(b)) => match ty.oid {

@@ -1,5 +1,8 @@
 //! The `tid` type, which holds a row's number within its table. As in PostgreSQL, it is written as a block and an offset, but here
-//! a block is simply 128 consecutive row numbers.
+//! a block is simply 128 consecutive row numbers. A value that names no row, such as the range bound `(5,0)`, is a negative
+//! number that holds its block and offset.
+
+use std::cmp::Ordering;
 
 use crate::{SqlError, SqlResult};
 
@@ -7,14 +10,21 @@ const ROWS_PER_BLOCK: i64 = 128;
 
 /// Splits a row number into a block number and a 1-based offset.
 pub(crate) fn to_block_and_offset(row: i64) -> (u32, u16) {
+    if row < 0 {
+        return ((!row >> 16) as u32, !row as u16);
+    }
     ((row / ROWS_PER_BLOCK) as u32, (row % ROWS_PER_BLOCK) as u16 + 1)
 }
 
-/// Converts a block number and an offset to a row number, or to -1 if the offset is out of range.
+pub(crate) fn compare(a: i64, b: i64) -> Ordering {
+    to_block_and_offset(a).cmp(&to_block_and_offset(b))
+}
+
+/// Converts a block number and an offset to a row number, or to a negative number if the offset is out of range.
 pub(crate) fn from_block_and_offset(block: u32, offset: u16) -> i64 {
     match i64::from(offset) {
         offset @ 1..=ROWS_PER_BLOCK => i64::from(block) * ROWS_PER_BLOCK + offset - 1,
-        _ => -1,
+        offset => !(i64::from(block) << 16 | offset),
     }
 }
 
