@@ -269,7 +269,8 @@ impl Binder<'_> {
                 }
                 // An explicit collation of one element is that of the array.
                 if let Some(collation) = explicit {
-                    items = items.into_iter().map(|item| item.collated(collation)).collect();
+                    let collated = |item| Ok(self.unknown_to_text(item)?.collated(collation));
+                    items = items.into_iter().map(collated).collect::<SqlResult<_>>()?;
                 }
                 if let Some(not) = is_in.filter(|_| !element.is_some_and(|element| is_own_type(&element))) {
                     return self.in_list(left, items, not);

@@ -30,3 +30,9 @@ select array[array[x], array[x]]::numeric[] from t limit 1;
 
 select distinct 'a' = any (array[s]), 2 = any (array[(select x from t limit 1)]), 2 <> all (array[x, x]) from t;
 --> t|t|f
+
+select array[null::int[]], array[null::int[], '{}']::int[];
+--> {}|{}
+
+select count(*) from t where u = any (array[null collate "C", 'a']);
+--> 1
