@@ -30,8 +30,9 @@ const REPORTED: [&str; 13] = [
 const UNLISTED: [&str; 5] = ["default_with_oids", "is_superuser", "role", "seed", "session_authorization"];
 
 /// Settings that RESET ALL leaves alone.
-const KEPT: [&str; 7] = [
+const KEPT: [&str; 8] = [
     "sextant.as_of",
+    "is_superuser",
     "role",
     "seed",
     "session_authorization",
