@@ -110,15 +110,19 @@ impl TypeInfo {
     /// Collects the enum and row types needed to decode this type's values, including those of its fields.
     pub fn collect_decoding_types(&self, enums: &mut Vec<Arc<EnumType>>, rows: &mut Vec<Arc<RowShape>>) {
         enums.extend(self.enum_type().cloned());
-        rows.extend(self.row_shape());
         match &self.kind {
             TypeKind::Composite(fields) => {
-                let declared = fields.iter().filter_map(|field| field.declared.as_ref());
-                declared.for_each(|declared| declared.collect_decoding_types(enums, rows));
+                // Visit each type once, because the number of paths to it can grow exponentially.
+                if rows.iter().all(|known| known.ty.oid != self.value_type().oid) {
+                    rows.extend(self.row_shape());
+                    let declared = fields.iter().filter_map(|field| field.declared.as_ref());
+                    declared.for_each(|declared| declared.collect_decoding_types(enums, rows));
+                }
             }
             TypeKind::Domain(domain) => {
-                if let Some(below) = domain.below.as_ref().filter(|below| below.row_shape().is_some()) {
-                    below.collect_decoding_types(enums, rows);
+                match domain.below.as_ref().filter(|below| below.row_shape().is_some()) {
+                    Some(below) => below.collect_decoding_types(enums, rows),
+                    None => rows.extend(self.row_shape()),
                 }
             }
             TypeKind::Enum(_) => {}

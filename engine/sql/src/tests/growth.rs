@@ -46,3 +46,16 @@ async fn work_grows_with_the_statement() {
         assert!(ratio < 5.0 * LONGER as f64, "{what}: {ratio:.0} times the time");
     }
 }
+
+#[tokio::test]
+async fn a_table_collects_each_nested_type_once() {
+    let mut client = fresh().await;
+    client.sql("create type c0 as (i int)").await;
+    for n in 1..12 {
+        client.sql(&format!("create type c{n} as (x c{0}, y c{0})", n - 1)).await;
+    }
+    let oid: u32 = client.sql("select 'c11'::regtype::oid").await.parse().unwrap();
+    let mut rows = Vec::new();
+    client.db.catalog.view(None).type_info(oid).unwrap().collect_decoding_types(&mut Vec::new(), &mut rows);
+    assert_eq!(rows.len(), 12);
+}
