@@ -5,7 +5,7 @@
 use std::borrow::Cow;
 use std::sync::Arc;
 
-use sextant_catalog::{CatalogSnapshot, LookupRecorder, PlanValidity, RowBatch};
+use sextant_catalog::{CatalogSnapshot, DeclaredType, LookupRecorder, NameResolver, PlanValidity, RowBatch};
 use sextant_executor::ExecCx;
 use sextant_parser::ast::{ColumnTarget, IndirectionStep, Statement};
 use sextant_parser::plpgsql::{DataType, SqlFragment};
@@ -18,8 +18,8 @@ use sextant_query::{SessionContext, SessionInfo};
 use sextant_values::cast::Context;
 use sextant_values::functions::Volatility;
 use sextant_values::{
-    Collation, Datum, RowShape, SqlError, SqlResult, SqlType, cast, coerce_length, decode_text, oids,
-    sqlstate, to_text,
+    Collation, Datum, RowField, RowShape, SqlError, SqlResult, SqlType, TypeCatalog, cast, coerce_length,
+    decode_text, oids, sqlstate, to_text,
 };
 
 use super::frame::{Slot, SlotType};
@@ -362,6 +362,14 @@ impl Runner<'_> {
         match value {
             Datum::Record(row) => self.put_row(place, &row.shape, row.values.clone(), to.as_ref()).await,
             Datum::Null => self.set(place, Datum::Null).await,
+            Datum::Text(_) if let Some(to) = to => {
+                let Datum::Record(row) = self.coerce(value, SqlType::TEXT, to.ty).await? else {
+                    return Err(SqlError::internal("the input function of a row type returned no row"));
+                };
+                let rules = self.field_rules(to.ty)?;
+                self.check_fields(&rules, &row.values).await?;
+                self.put_row(place, &row.shape, row.values.clone(), Some(&to)).await
+            }
             _ => {
                 let message = "cannot assign non-composite value to a record variable";
                 Err(SqlError::new(sqlstate::DATATYPE_MISMATCH, message))
@@ -381,6 +389,7 @@ impl Runner<'_> {
             self.frame.slots[place].shape = Some(from.clone());
             return self.set(place, Datum::record(from.clone(), values)).await;
         };
+        let to = &self.current_row_type(place, to, from);
         let mut given = values.into_iter().zip(&from.fields);
         let mut row = Vec::with_capacity(to.fields.len());
         for field in &to.fields {
@@ -396,12 +405,37 @@ impl Runner<'_> {
         self.set(place, Datum::record(to.clone(), row)).await
     }
 
+    /// Returns the columns with which a row variable receives a row of the shape `from`, and records them in the variable. They differ
+    /// from the `declared` ones if the type has been altered since, for example while the assigning statement waited for a lock.
+    fn current_row_type(&mut self, place: usize, declared: &Arc<RowShape>, from: &RowShape) -> Arc<RowShape> {
+        if declared.fields == from.fields {
+            return declared.clone();
+        }
+        let view = self.db.catalog.view(Some(self.txn));
+        let current = NameResolver::new(Some(&view), &[]).row_shape(declared.ty.oid);
+        let Some(current) = current.filter(|current| current != declared) else { return declared.clone() };
+        // An assignment that fails must not leave the old value under the new columns.
+        let slot = &mut self.frame.slots[place];
+        if let Datum::Record(old) = &slot.value {
+            let kept = |field: &RowField| {
+                let n = declared.fields.iter().position(|known| known == field)?;
+                old.values.get(n).cloned()
+            };
+            let values = current.fields.iter().map(|field| kept(field).unwrap_or_default()).collect();
+            slot.value = Datum::record(current.clone(), values);
+        }
+        slot.holds = SlotType::Row(current.clone());
+        current
+    }
+
     /// Assigns a value that already has the variable's type, checking CONSTANT, NOT NULL and domain constraints.
     pub(super) async fn set(&mut self, place: usize, value: Datum) -> SqlResult<()> {
         let slot: &Slot = &self.frame.slots[place];
         slot.check(&value)?;
-        if let SlotType::Value(_, Some(rules)) = &slot.holds {
-            self.check_value(&rules.clone(), &value).await?;
+        if let SlotType::Value(ty, Some(declared)) = slot.holds.clone() {
+            // The domain may have been altered since the variable was declared.
+            let current = self.type_rules(DeclaredType { ty, oid: declared.oid })?;
+            self.check_value(&current.unwrap_or(declared), &value).await?;
         }
         self.frame.slots[place].value = value;
         Ok(())
@@ -425,6 +459,7 @@ impl Runner<'_> {
                 let shape = shape.clone();
                 let Some(row) = row else {
                     self.frame.slots[place].shape = Some(shape.clone());
+                    let to = to.map(|declared| self.current_row_type(place, &declared, &shape));
                     let nulls = vec![Datum::Null; to.as_ref().unwrap_or(&shape).fields.len()];
                     return self.set(place, Datum::record(to.unwrap_or(shape), nulls)).await;
                 };
