@@ -313,15 +313,31 @@ impl CheckedTable {
             .by_ref()
             .max_by_key(|(n, _)| is_key(*n))
             .map(|(_, column)| quote_if_needed(&column.name));
-        let Some(column) = column else { return Ok(Some(self.bad_row(KIND, row.id, problem))) };
-        let (root, own, ctid) = (root.parent_table.qualified_name(), self.table.oid, ctid(row.id));
+        let (root_table, own, ctid) = (&root.parent_table, self.table.oid, ctid(row.id));
+        let root = root_table.qualified_name();
+        let Some(column) = column else {
+            // No column can be assigned, so the row is deleted and inserted again.
+            let stored = root_table.live_columns().filter(|(_, column)| !column.generated);
+            let names =
+                stored.map(|(_, column)| quote_if_needed(&column.name)).collect::<Vec<_>>().join(", ");
+            let repair = format!(
+                "WITH moved AS (DELETE FROM {root} WHERE tableoid = {own} AND ctid = '{ctid}' RETURNING {names}) \
+                 INSERT INTO {root} ({names}) OVERRIDING SYSTEM VALUE TABLE moved;"
+            );
+            return Ok(Some(self.finding(KIND, row.id, problem, without_triggers(&repair))));
+        };
         let repair =
             format!("UPDATE {root} SET {column} = {column} WHERE tableoid = {own} AND ctid = '{ctid}';");
         // Disable triggers for the repair, so that they cannot suppress or alter the row that it moves.
         let parent = |oid: &u32| Some(self.view.table(*oid)?.partition_of.as_ref()?.parent);
         let mut tables =
             [own, target.oid].into_iter().flat_map(|oid| std::iter::successors(Some(oid), parent));
-        let has_triggers = tables.any(|oid| !self.view.triggers_on(oid).is_empty());
+        // A foreign key that references a partition treats the move as a deletion.
+        let is_referenced = |oid: u32| {
+            oid != root_table.oid
+                && self.view.referencing_foreign_keys(oid).iter().any(|(_, key)| key.parent == oid)
+        };
+        let has_triggers = tables.any(|oid| !self.view.triggers_on(oid).is_empty() || is_referenced(oid));
         let repair = if has_triggers { without_triggers(&repair) } else { repair };
         Ok(Some(self.finding(KIND, row.id, problem, repair)))
     }

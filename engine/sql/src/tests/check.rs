@@ -335,3 +335,33 @@ async fn a_repair_names_a_table_with_control_characters_on_one_line() {
     );
     c.repair(call, &["check_violation"]).await;
 }
+
+#[tokio::test]
+async fn a_misplaced_row_is_moved_even_if_no_column_can_be_assigned() {
+    let mut c = fresh().await;
+    c.run(&[
+        "create table t (id int generated always as identity) partition by list (id)",
+        "create table one partition of t for values in (1)",
+        "create table rest partition of t default",
+    ])
+    .await;
+    c.smuggle("one", "2", true).await;
+    c.repair("sextant_check_rows('one', 0, 100)", &["wrong_partition"]).await;
+    assert_eq!(c.sql("table rest").await, "2");
+}
+
+#[tokio::test]
+async fn moving_a_misplaced_row_runs_no_action_of_a_key_on_its_partition() {
+    let mut c = fresh().await;
+    c.run(&[
+        "create table t (id int) partition by list (id)",
+        "create table one partition of t (unique (id)) for values in (1)",
+        "create table rest partition of t default",
+        "create table child (id int references one (id) on delete cascade)",
+    ])
+    .await;
+    c.smuggle("one", "2", true).await;
+    c.sql("insert into child values (2)").await;
+    c.repair("sextant_check_rows('one', 0, 100)", &["wrong_partition"]).await;
+    assert_eq!(c.sql("select (table rest), (table child)").await, "2|2");
+}
