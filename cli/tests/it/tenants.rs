@@ -63,6 +63,7 @@ async fn the_privileges_of_today_decide_in_the_past() {
         GRANT SELECT ON revoked, dropped, secured, joined, members, narrowed, unchanged TO tenant; GRANT SELECT ON of_team TO team;
         CREATE FUNCTION step(int, int) RETURNS int RETURN $2; CREATE AGGREGATE latest(int) (SFUNC = step, STYPE = int);
         CREATE FUNCTION lax(int) RETURNS int RETURN 1; CREATE FUNCTION relocated() RETURNS int RETURN 1;
+        CREATE FUNCTION old_name() RETURNS int RETURN 1; CREATE FUNCTION overloaded(bigint) RETURNS int RETURN 1;
         SELECT lo_from_bytea(7, 'a'); GRANT SELECT ON LARGE OBJECT 7 TO tenant";
     admin.batch_execute(before).await.expect("created");
     let mut times = Vec::new();
@@ -74,6 +75,7 @@ async fn the_privileges_of_today_decide_in_the_past() {
         REVOKE ALL ON revoked FROM tenant; GRANT SELECT ON granted TO tenant; DROP TABLE dropped; REVOKE team FROM tenant;
         ALTER TABLE moved SET SCHEMA closed; ALTER FUNCTION relocated SET SCHEMA closed; ALTER FUNCTION lax STRICT;
         CREATE OR REPLACE FUNCTION step(int, int) RETURNS int RETURN 0;
+        ALTER FUNCTION old_name RENAME TO new_name; CREATE FUNCTION overloaded(int) RETURNS int RETURN 0;
         ALTER ROLE demoted NOSUPERUSER; ALTER TABLE granted RENAME TO renamed; CREATE ROLE newcomer LOGIN IN ROLE team;
         ALTER TABLE secured ENABLE ROW LEVEL SECURITY; CREATE POLICY p ON secured USING (a >= lowest() AND (SELECT current_user) = 'tenant');
         CREATE OR REPLACE FUNCTION highest(top int DEFAULT 5) RETURNS int IMMUTABLE RETURN top;
@@ -103,6 +105,8 @@ async fn the_privileges_of_today_decide_in_the_past() {
         "highest()",
         "lax(NULL)",
         "relocated()",
+        "old_name()",
+        "overloaded(1)",
         "(SELECT latest(1)) q",
     ] {
         expect(&tenant, &[(&format!("SELECT * FROM {refused}"), "42501")]).await;

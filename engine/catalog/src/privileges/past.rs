@@ -14,7 +14,7 @@ use sextant_values::types::ROW_TYPE_OID_OFFSET;
 use crate::snapshot::Lookup;
 use crate::{
     Catalog, CatalogSnapshot, ColumnInfo, FIRST_USER_OID, ObjectAddress, PolicyCondition, PolicyInfo,
-    Relation, RowSecurity, TableInfo, TypeInfo, TypeKind, ViewInfo, fresh_version,
+    Relation, RoutineInfo, RowSecurity, TableInfo, TypeInfo, TypeKind, ViewInfo, fresh_version,
 };
 
 fn is_same_policy(a: &PolicyInfo, b: &PolicyInfo) -> bool {
@@ -124,13 +124,18 @@ impl CatalogSnapshot {
                 let same_name = then.name().1 == now.name().1;
                 u8::from(same_owner()) + u8::from(same_name) + u8::from(same_content) >= 2
             }
-            // An earlier body may show what the present one hides.
+            // An earlier body may show what the present one hides. So may a function that a string body no longer calls, because
+            // it has been renamed or has a new overload.
             ObjectAddress::Routine(oid) => {
                 self.routine(oid).zip(present.routine(oid)).is_some_and(|(then, now)| {
-                    (&then.body, &then.parameters, &then.settings)
-                        == (&now.body, &now.parameters, &now.settings)
+                    let is_new_overload = |other: &Arc<RoutineInfo>| {
+                        other.namespace == now.namespace && self.routine(other.oid).is_none()
+                    };
+                    (&then.name, &then.body, &then.parameters, &then.settings)
+                        == (&now.name, &now.body, &now.parameters, &now.settings)
                         && (then.language, then.strict, then.definer)
                             == (now.language, now.strict, now.definer)
+                        && !present.routines_named(&now.name).iter().any(is_new_overload)
                 })
             }
             ObjectAddress::Schema(oid) => present
