@@ -1,5 +1,6 @@
 //! Binds domain constraints and applies them to values.
 
+use std::collections::HashMap;
 use std::sync::Arc;
 
 use sextant_catalog::{ColumnInfo, DefinitionId, DomainInfo, TypeInfo, stored_expr};
@@ -126,12 +127,28 @@ impl Binder<'_> {
         declared: Option<&TypeInfo>,
         select: Option<SelectConstraints>,
     ) -> SqlResult<Option<Arc<DomainConstraints>>> {
+        self.collect_nested_rules(ty, declared, select, &mut HashMap::new())
+    }
+
+    /// `known` holds the constraints of the field types visited so far, because the number of paths to a type can grow exponentially.
+    fn collect_nested_rules(
+        &mut self,
+        ty: SqlType,
+        declared: Option<&TypeInfo>,
+        select: Option<SelectConstraints>,
+        known: &mut HashMap<(u32, Option<u32>), Option<Arc<DomainConstraints>>>,
+    ) -> SqlResult<Option<Arc<DomainConstraints>>> {
         let own = self.selected_rules(ty, declared, select)?;
         let mut fields = Vec::new();
         for (n, field) in self.composite_fields(ty.element().unwrap_or(ty)).iter().enumerate() {
-            let rules =
-                self.nested(|binder| binder.nested_rules(field.ty, field.declared.as_deref(), select))?;
-            fields.extend(rules.map(|rules| (n, rules)));
+            let (declared, key) =
+                (field.declared.as_deref(), (field.ty.oid, field.declared.as_ref().map(|of| of.oid)));
+            if !known.contains_key(&key) {
+                let rules =
+                    self.nested(|binder| binder.collect_nested_rules(field.ty, declared, select, known))?;
+                known.insert(key, rules);
+            }
+            fields.extend(known[&key].clone().map(|rules| (n, rules)));
         }
         if fields.is_empty() {
             return Ok(own);

@@ -151,7 +151,7 @@ use sextant_parser::ast::SourcePosition;
 use sextant_tables::txn::TableLock;
 use sextant_values::types::ARRAY_TYPE_OID_OFFSET;
 use sextant_values::{RowShape, SqlError, SqlResult, SqlType, sqlstate};
-pub use system_columns::is_system_column;
+pub use system_columns::{is_system_column, may_mention_system_columns};
 pub(crate) use system_trigger::ALL as SYSTEM_TRIGGERS;
 pub use system_trigger::SystemTrigger;
 pub use trigger::{BoundTrigger, TriggerAction, Triggers};
@@ -482,8 +482,13 @@ impl<'a> Binder<'a> {
     /// Sets the statement text, so that errors report their position in it.
     #[must_use]
     pub fn with_source(self, source: &'a str) -> Binder<'a> {
-        let names_places = system_columns::may_mention_system_columns(source);
-        Binder { source: Some(source), uses_system_columns: names_places, ..self }
+        self.with_scanned_source(source, may_mention_system_columns(source))
+    }
+
+    /// Like [`Binder::with_source`], for a caller that binds many parts of one text. `uses_system_columns` is the result of
+    /// [`may_mention_system_columns`].
+    pub fn with_scanned_source(self, source: &'a str, uses_system_columns: bool) -> Binder<'a> {
+        Binder { source: Some(source), uses_system_columns, ..self }
     }
 
     /// Adds a position to an error, unless it already has one.

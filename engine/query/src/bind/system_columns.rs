@@ -16,7 +16,7 @@ pub fn is_system_column(name: &str) -> bool {
 }
 
 /// Whether the statement text may mention a system column. False positives are possible.
-pub(super) fn may_mention_system_columns(source: &str) -> bool {
+pub fn may_mention_system_columns(source: &str) -> bool {
     let ends = [b"ctid", b"eoid", b"xmin", b"xmax", b"cmin", b"cmax"];
     source.as_bytes().windows(4).any(|word| ends.iter().any(|end| word.eq_ignore_ascii_case(*end)))
 }

@@ -84,6 +84,8 @@ struct Ddl<'a> {
     notices: &'a mut Vec<Notice>,
     /// The SQL text that positions in the statement refer to.
     source: &'a str,
+    /// Whether `source` may mention a system column, once a binder has needed to know.
+    uses_system_columns: Option<bool>,
     params: Params<'a>,
     /// Whether ONLY was specified, which leaves the table's partitions unchanged.
     only: bool,
@@ -111,6 +113,7 @@ impl<'a> Ddl<'a> {
             txn,
             notices,
             source: "",
+            uses_system_columns: None,
             params: Params::default(),
             only: false,
             spellings: BinderResolutions::default(),
@@ -296,7 +299,11 @@ impl Ddl<'_> {
     /// Returns a binder for the expressions in a definition.
     fn binder(&mut self) -> SqlResult<Binder<'_>> {
         let view = self.view();
-        let mut binder = Binder::new(self.db, self.ctx, view, &[])?.with_source(self.source);
+        let scanned = self
+            .uses_system_columns
+            .get_or_insert_with(|| sextant_query::bind::may_mention_system_columns(self.source));
+        let mut binder =
+            Binder::new(self.db, self.ctx, view, &[])?.with_scanned_source(self.source, *scanned);
         binder.param_types = self.params.types.iter().copied().map(Some).collect();
         binder.resolutions = Some(self.spellings.clone());
         Ok(binder)

@@ -59,3 +59,18 @@ async fn a_table_collects_each_nested_type_once() {
     client.db.catalog.view(None).type_info(oid).unwrap().collect_decoding_types(&mut Vec::new(), &mut rows);
     assert_eq!(rows.len(), 12);
 }
+
+#[tokio::test]
+async fn work_grows_with_the_parts_of_a_definition() {
+    let mut client = fresh().await;
+    client.sql("create table p (i int) partition by list (i)").await;
+    let mut times = Vec::new();
+    for count in [SHORT / 4, SHORT / 4 * LONGER] {
+        let values = (0..count).map(|n| n.to_string()).collect::<Vec<_>>().join(",");
+        let sql = format!(
+            "do $$begin create table p1 partition of p for values in ({values}); drop table p1; end$$"
+        );
+        times.push(time(&mut client, &sql).await.as_secs_f64());
+    }
+    assert!(times[1] / times[0] < 4.0 * LONGER as f64, "{times:?}");
+}

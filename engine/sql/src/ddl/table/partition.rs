@@ -136,12 +136,13 @@ impl Ddl<'_> {
             (ast::PartitionBound::In(values), Strategy::List) => {
                 let ty = by.keys[0].ty;
                 let values = values.iter().map(|value| self.binder()?.eval_partition_bound_value(value, ty));
-                let mut all: Vec<Datum> = Vec::new();
-                for value in values.collect::<SqlResult<Vec<Datum>>>()? {
-                    if !all.contains(&value) {
-                        all.push(value);
-                    }
-                }
+                let (mut all, mut seen) =
+                    (values.collect::<SqlResult<Vec<Datum>>>()?, std::collections::HashSet::new());
+                all.retain(|value| {
+                    let mut key = Vec::new();
+                    sextant_values::key::encode_for_equality(value, ty, &mut key);
+                    seen.insert(key)
+                });
                 Ok(PartitionBound::In(all))
             }
             (ast::PartitionBound::Range(from, to), Strategy::Range) => {
