@@ -3,15 +3,19 @@
 
 use std::collections::{BTreeSet, HashMap};
 
-use sextant_values::SqlResult;
 use sextant_values::types::ROW_TYPE_OID_OFFSET;
+use sextant_values::{SqlResult, SqlType};
 
 use crate::{CatalogSnapshot, ColumnInfo, TypeKind, limits};
 
 /// Returns the OID of the composite type or relation whose rows a column holds.
 fn row_type_of(column: &ColumnInfo) -> Option<u32> {
-    let ty = column.ty.element().unwrap_or(column.ty);
-    (!column.dropped && ty.is_composite()).then(|| ty.oid.checked_sub(ROW_TYPE_OID_OFFSET).unwrap_or(ty.oid))
+    row_type_in(column.ty).filter(|_| !column.dropped)
+}
+
+fn row_type_in(ty: SqlType) -> Option<u32> {
+    let ty = ty.element().unwrap_or(ty);
+    ty.is_composite().then(|| ty.oid.checked_sub(ROW_TYPE_OID_OFFSET).unwrap_or(ty.oid))
 }
 
 impl CatalogSnapshot {
@@ -32,6 +36,18 @@ impl CatalogSnapshot {
                 }));
         }
         Ok(())
+    }
+
+    /// Returns the tables whose row types a value of type `ty` may contain, at any depth.
+    #[must_use]
+    pub fn tables_in_type(&self, ty: SqlType) -> Vec<u32> {
+        let (mut pending, mut seen) = (Vec::from_iter(row_type_in(ty)), BTreeSet::new());
+        while let Some(oid) = pending.pop() {
+            if seen.insert(oid) {
+                pending.extend(self.fields_of(oid).iter().filter_map(row_type_of));
+            }
+        }
+        seen.into_iter().filter(|oid| self.table(*oid).is_some_and(|table| !table.is_system())).collect()
     }
 
     fn fields_of(&self, oid: u32) -> &[ColumnInfo] {

@@ -7,10 +7,8 @@ use std::sync::Arc;
 use sextant_catalog::{Language, NameResolver, RoutineInfo};
 use sextant_parser::ast;
 use sextant_parser::plpgsql::{Block, Statement, StatementKind as K};
-use sextant_tables::txn::TableLock;
 use sextant_values::SqlType;
 use sextant_values::functions::Volatility;
-use sextant_values::types::ROW_TYPE_OID_OFFSET;
 
 use super::{Binder, Variables, is_polymorphic};
 use crate::expr::Callee;
@@ -23,15 +21,8 @@ const LOCKED_BODIES_DEPTH_MAX: usize = 4;
 impl Binder<'_> {
     /// Locks the tables of a SQL function together with the statement's own, if PostgreSQL would try to inline the function. Such a
     /// function reads with the statement's snapshot, in which a table that is rewritten during a later lock wait would be empty.
-    ///
-    /// Also locks the table whose rows the function returns, so that the call is bound with the columns that its body will find.
     pub(super) fn lock_tables_of_body(&mut self, callee: &Callee) {
         let routine = &callee.routine;
-        if let Some(table) = callee.result_type.oid.checked_sub(ROW_TYPE_OID_OFFSET)
-            && self.catalog_snapshot.table(table).is_some()
-        {
-            self.function_table_locks.push((table, TableLock::AccessShare));
-        }
         let is_inlined = routine.language == Language::Sql
             && callee.inlined_body.is_none()
             && routine.volatility != Volatility::Volatile

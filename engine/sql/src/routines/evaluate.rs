@@ -195,7 +195,9 @@ impl Runner<'_> {
             let (recorder, view) = (LookupRecorder::start(), binder.catalog_snapshot.clone());
             if let Some(typed) = binder.query_as_expression(query)? {
                 let (expr, ty) = finish(&mut binder, typed)?;
-                let is_alone = binder.subqueries.is_empty() && binder.table_locks.is_empty();
+                let is_alone = binder.subqueries.is_empty()
+                    && binder.table_locks.is_empty()
+                    && binder.function_table_locks.is_empty();
                 if is_alone && !expr.has_subquery() && !calls_non_volatile_routine(&expr) {
                     binder.check_privileges()?;
                     let used = std::mem::take(&mut binder.used_variables);
