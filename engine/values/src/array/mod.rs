@@ -82,9 +82,6 @@ impl Array {
             let message = "multidimensional arrays must have array expressions with matching dimensions";
             SqlError::new(sqlstate::ARRAY_SUBSCRIPT_ERROR, message)
         };
-        if parts.iter().all(|part| part.as_array().is_none_or(|array| array.items.is_empty())) {
-            return Ok(Array::from_items(element, Vec::new()));
-        }
         let arrays = parts.iter().map(|part| part.as_array().ok_or_else(mismatch));
         let arrays = arrays.collect::<SqlResult<Vec<&Array>>>()?;
         let Some(first) = arrays.first() else { return Ok(Array::from_items(element, Vec::new())) };

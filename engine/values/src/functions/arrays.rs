@@ -10,7 +10,8 @@ use crate::{
 pub static ARRAY: Function<ScalarBody> = function!("array", variadic [ANY] -> ANYARRAY, |cx, a| {
     let element = cx.result.element().unwrap_or(SqlType::TEXT);
     if cx.types.first().is_some_and(|ty| ty.is_array()) {
-        return Array::from_subarrays(element, a).map(Datum::array);
+        let parts = if a.iter().all(|part| part.as_array().is_none_or(|array| array.items.is_empty())) { &[] } else { a };
+        return Array::from_subarrays(element, parts).map(Datum::array);
     }
     Ok(Datum::array(Array::from_items(element, a.to_vec())))
 });
