@@ -177,6 +177,8 @@ fn missing(text: &str, column: &ColumnInfo, types: &ValueTypes<'_>) -> SqlResult
             let label = text.parse().ok().and_then(|oid| of.label_by_oid(oid));
             label.map(Datum::Enum).ok_or_else(|| SqlError::corrupt("unknown enum label"))
         }
+        // The elements of an array were written in the form of their own type.
+        None if ty.is_array() => decode_text(text, ty.without_modifier(), &FormatContext::default()),
         None => decode_text(text, to_stored_type(ty).without_modifier(), &FormatContext::default()),
     }
 }

@@ -170,8 +170,9 @@ impl Deparser<'_> {
         if array.len() > 1 {
             let all: Vec<Term<'q>> = std::iter::once(left.clone()).chain(array.iter().cloned()).collect();
             let types: Vec<SqlType> = all.iter().map(|term| term.ty).collect();
-            if let Some(of) =
-                self.common_type_of(&all).filter(|_| !crate::bind::mixes_bpchar_and_citext(&types))
+            if let Some(of) = self
+                .common_type_of(&all)
+                .filter(|of| !of.is_array() && !crate::bind::mixes_bpchar_and_citext(&types))
             {
                 let items = array.drain(..).map(|item| self.converted(item, of)).collect();
                 let beside = Term::new(Kind::Word(String::new()), of);

@@ -35,7 +35,7 @@ pub(crate) fn append_json_with_newlines(
         Datum::Record(record) => append_record(record, f, comma, out)?,
         _ => {
             let text = scalar_text(datum, ty, f);
-            if is_number(datum, &text) { out.push_str(&text) } else { quote(&text, out) }
+            if is_number(datum, ty, &text) { out.push_str(&text) } else { quote(&text, out) }
         }
     }
     Ok(())
@@ -77,16 +77,17 @@ fn append_record(record: &Record, f: &FormatContext<'_>, comma: &str, out: &mut 
 }
 
 /// Whether the datum is a number whose text is also a valid JSON number.
-fn is_number(datum: &Datum, text: &str) -> bool {
-    let is_numeric = matches!(
-        datum,
-        Datum::Int2(_)
-            | Datum::Int4(_)
-            | Datum::Int8(_)
-            | Datum::Float4(_)
-            | Datum::Float8(_)
-            | Datum::Numeric(_)
-    );
+fn is_number(datum: &Datum, ty: SqlType, text: &str) -> bool {
+    let is_numeric = ty.oid != oids::XID8
+        && matches!(
+            datum,
+            Datum::Int2(_)
+                | Datum::Int4(_)
+                | Datum::Int8(_)
+                | Datum::Float4(_)
+                | Datum::Float8(_)
+                | Datum::Numeric(_)
+        );
     // Exclude NaN and infinities, as well as tid and pg_lsn values, which are held as integers.
     is_numeric && !text.contains(['/', '(']) && text.ends_with(|c: char| c.is_ascii_digit())
 }
@@ -134,7 +135,7 @@ pub(crate) fn datum_to_node<'a>(datum: &'a Datum, ty: SqlType, f: &FormatContext
         }
         _ => {
             let text = scalar_text(datum, ty, f);
-            if is_number(datum, &text) { Node::number(&text)? } else { Node::String(Cow::Owned(text)) }
+            if is_number(datum, ty, &text) { Node::number(&text)? } else { Node::String(Cow::Owned(text)) }
         }
     })
 }
