@@ -26,6 +26,7 @@ impl Binder<'_> {
             Ok(Some(relation)) if error.sqlstate == sqlstate::UNDEFINED_OBJECT && relation.has_row_type() => {
                 let row =
                     SqlType::from_oid_unchecked(relation.oid() + sextant_values::types::ROW_TYPE_OID_OFFSET);
+                self.use_row_types(row);
                 Ok(ResolvedType {
                     ty: sextant_catalog::identifiers::apply_array_bounds(row, name)?,
                     user_type: None,

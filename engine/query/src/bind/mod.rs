@@ -94,6 +94,7 @@ mod renamed;
 mod retype;
 mod routine;
 mod row_fields;
+mod row_type_uses;
 mod rule;
 mod rule_names;
 mod select;
@@ -289,6 +290,7 @@ pub struct Binder<'a> {
     pub table_locks: Vec<(u32, TableLock)>,
     /// The tables that called SQL functions read with the statement's snapshot.
     pub function_table_locks: Vec<(u32, TableLock)>,
+    row_type_uses: row_type_uses::RowTypeUses,
     /// The enclosing query levels, innermost last. `from_base` is the index at which the items of the current FROM clause start.
     around: Vec<outer_refs::OuterLevel>,
     from_base: usize,
@@ -429,6 +431,7 @@ impl<'a> Binder<'a> {
             subqueries: Vec::new(),
             table_locks: Vec::new(),
             function_table_locks: Vec::new(),
+            row_type_uses: row_type_uses::RowTypeUses::default(),
             around: Vec::new(),
             from_base: 0,
             whole_rows: HashSet::new(),

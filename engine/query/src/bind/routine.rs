@@ -348,13 +348,6 @@ impl Binder<'_> {
             };
             Arc::new(RowShape { ty: shape.ty, fields: shape.fields.iter().map(settled).collect() })
         });
-        // Lock the tables whose rows the call passes or returns, so that it is bound with the columns that the body will find.
-        let outputs = shape.iter().flat_map(|shape| &shape.fields).map(|field| field.ty);
-        for ty in types.iter().copied().chain([result]).chain(outputs) {
-            let tables = self.catalog_snapshot.tables_in_type(ty).into_iter();
-            self.function_table_locks
-                .extend(tables.map(|oid| (oid, sextant_tables::txn::TableLock::AccessShare)));
-        }
         let direct = match routine.gives_rows || routine.is_procedure || shape.is_some() {
             true => None,
             false => self.direct(routine, &types, result),
@@ -367,6 +360,10 @@ impl Binder<'_> {
             })
             .flatten();
         let may_suspend = direct.as_ref().is_none_or(Expr::may_suspend);
+        if may_suspend {
+            let outputs = shape.iter().flat_map(|shape| &shape.fields).map(|field| field.ty);
+            self.use_signature(routine, types.iter().copied().chain([result]).chain(outputs));
+        }
         Ok(Arc::new(Callee {
             routine: routine.clone(),
             arg_types: types,

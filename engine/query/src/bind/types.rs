@@ -50,7 +50,9 @@ pub fn undefined_type(schema: Option<&str>, name: &str) -> SqlError {
 impl Binder<'_> {
     /// Resolves a type name in the statement. Errors carry the name's position.
     pub fn resolve_type_name(&self, name: &TypeName) -> SqlResult<ResolvedType> {
-        self.declared_type(name).map_err(|error| self.with_position(error, name.name.at))
+        let resolved = self.declared_type(name).map_err(|error| self.with_position(error, name.name.at))?;
+        self.use_row_types(resolved.ty);
+        Ok(resolved)
     }
 
     /// Resolves a type name without adding a position to errors.

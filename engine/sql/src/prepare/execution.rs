@@ -103,7 +103,10 @@ impl Execution {
     /// Fetches the next batch and records the time for `pg_stat_statements`.
     async fn counted(&mut self, txn: &mut Transaction) -> SqlResult<Option<RowBatch>> {
         let began = Instant::now();
-        let batch = self.work(txn).await;
+        let mut batch = self.work(txn).await;
+        if batch.is_ok() && !self.prepared.watched_row_types.is_empty() {
+            batch = self.prepared.check_row_types(&self.db, txn).and(batch);
+        }
         let worked = self.worked.map(|before| before + began.elapsed());
         self.worked = worked.filter(|_| batch.is_ok() && !self.is_exhausted());
         if let (true, Some(time), Some(tally)) =

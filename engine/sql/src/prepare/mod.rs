@@ -60,6 +60,8 @@ pub struct PreparedPlan {
     source_row_locations: Vec<u32>,
     /// The table locks to take before anything is read.
     tables: Vec<(u32, TableLock)>,
+    /// The tables whose row types the statement uses beside a routine that may wait for DDL.
+    watched_row_types: Vec<u32>,
     /// Whether to wait for locks. Only LOCK TABLE ... NOWAIT does not.
     wait: LockWait,
     /// The statement's `pg_stat_statements` counters, or `None` if it is not tracked.
@@ -215,6 +217,31 @@ impl PreparedPlan {
         lock_for_planning(db, txn, &self.kind, &self.tables, &self.validity).await
     }
 
+    /// Fails with 42804 if another transaction has changed the columns of a row type while the statement ran.
+    fn check_row_types(&self, db: &OpenDatabase, txn: &mut Transaction) -> SqlResult<()> {
+        for oid in &self.watched_row_types {
+            let (committed, own) = (db.catalog.view(None), db.catalog.view(Some(txn)));
+            let Some(bound) = self.view.table(*oid) else { continue };
+            let differs = |view: &CatalogSnapshot| {
+                let columns = |of: &'_ sextant_catalog::TableInfo| {
+                    of.live_columns().map(|(_, column)| (column.name.clone(), column.ty)).collect::<Vec<_>>()
+                };
+                view.table(*oid).is_some_and(|now| !Arc::ptr_eq(now, bound) && columns(now) != columns(bound))
+            };
+            // A change that only this transaction sees is the statement's own.
+            if differs(&committed) && differs(&own) {
+                let message = format!(
+                    "the columns of table \"{}\" changed while the statement used its row type",
+                    bound.name
+                );
+                return Err(
+                    SqlError::new(sqlstate::DATATYPE_MISMATCH, message).hint("Run the statement again.")
+                );
+            }
+        }
+        Ok(())
+    }
+
     /// Whether settings that affect planning have changed, so that names may resolve to other tables or literals to other times.
     #[must_use]
     pub fn has_stale_settings(&self, ctx: &SessionContext) -> bool {
@@ -266,6 +293,7 @@ impl PreparedPlan {
             before: InitPlans { subqueries: Vec::new(), modifying_ctes: Vec::new() },
             source_row_locations: Vec::new(),
             tables: Vec::new(),
+            watched_row_types: Vec::new(),
             wait: LockWait::Block,
             tally: None,
             first_catalog: None,
@@ -382,6 +410,7 @@ async fn bind(
         _ => (named.clone(), LockWait::Block),
     };
     let parameters = binder.finish_param_types()?;
+    let watched_row_types = binder.row_types_to_watch();
     let denied = binder.check_privileges().err();
     // If any rule exists, the plan depends on `session_replication_role`, which decides whether rules fire.
     let is_replica = binder
@@ -408,6 +437,7 @@ async fn bind(
         before,
         source_row_locations: places,
         tables,
+        watched_row_types,
         wait,
         validity: Arc::new(recorder.finish(view.clone())),
         view,

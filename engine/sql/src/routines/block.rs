@@ -2,9 +2,8 @@
 //!
 //! A block with an EXCEPTION clause sets a savepoint, and its changes are rolled back before a handler runs.
 
-use sextant_parser::plpgsql::{Block, DataType, Declaration, DeclarationKind, Handler, Statement};
+use sextant_parser::plpgsql::{Block, Declaration, DeclarationKind, Handler, Statement};
 use sextant_query::NotifyChannels;
-use sextant_tables::txn::TableLock;
 use sextant_values::{Datum, SqlError, SqlResult, SqlType, sqlstate};
 use sextant_volume::BoxFuture;
 
@@ -12,7 +11,6 @@ use super::conditions::catches;
 use super::frame::{Slot, SlotType};
 use super::runner::Runner;
 use super::statement::Flow;
-use crate::prepare::lock_tables;
 
 impl Runner<'_> {
     /// Runs a block. An EXIT with the block's label ends it.
@@ -79,29 +77,10 @@ impl Runner<'_> {
         flow
     }
 
-    /// Resolves a variable's type, and locks the tables whose rows it holds, so that their columns stay as the variable has them.
-    async fn locked_variable_type(&mut self, id: u32, ty: &DataType) -> SqlResult<SlotType> {
-        loop {
-            let holds = self.variable_type(id, ty)?;
-            let held = match &holds {
-                SlotType::Row(shape) => shape.ty,
-                SlotType::Value(ty, _) if ty.element().is_some_and(|element| element.is_composite()) => *ty,
-                _ => return Ok(holds),
-            };
-            let view = self.db.catalog.view(Some(self.txn));
-            let locks: Vec<_> =
-                view.tables_in_type(held).into_iter().map(|oid| (oid, TableLock::AccessShare)).collect();
-            lock_tables(self.txn, &locks).await?;
-            if locks.is_empty() || self.db.catalog.version(Some(self.txn)) == view.version {
-                return Ok(holds);
-            }
-        }
-    }
-
     async fn declare(&mut self, one: &Declaration) -> SqlResult<()> {
         match &one.what {
             DeclarationKind::Variable { constant, ty, not_null, default } => {
-                let holds = self.locked_variable_type(one.id, ty).await?;
+                let holds = self.variable_type(one.id, ty)?;
                 let slot = Slot { not_null: *not_null, ..Slot::new(&one.name, holds, Datum::Null) };
                 let place = self.frame.slots.len();
                 // Add the variable's name to the scope only after evaluating its default, so that the same name in the default

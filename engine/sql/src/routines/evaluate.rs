@@ -197,7 +197,7 @@ impl Runner<'_> {
                 let (expr, ty) = finish(&mut binder, typed)?;
                 let is_alone = binder.subqueries.is_empty()
                     && binder.table_locks.is_empty()
-                    && binder.function_table_locks.is_empty();
+                    && binder.row_types_to_watch().is_empty();
                 if is_alone && !expr.has_subquery() && !calls_non_volatile_routine(&expr) {
                     binder.check_privileges()?;
                     let used = std::mem::take(&mut binder.used_variables);
@@ -319,6 +319,11 @@ impl Runner<'_> {
         match path {
             [] => self.assign_slot(place, value, from).await,
             [IndirectionStep::Field(field)] if self.frame.slots[place].fields().is_some() => {
+                if let Slot { holds: SlotType::Row(declared), value: Datum::Null, .. } =
+                    &self.frame.slots[place]
+                {
+                    self.refresh_row_type(place, &declared.clone());
+                }
                 let slot = &self.frame.slots[place];
                 let Some(shape) = slot.fields().cloned() else {
                     return Err(unassigned_record_error(&slot.name));
@@ -410,9 +415,11 @@ impl Runner<'_> {
     /// Returns the columns with which a row variable receives a row of the shape `from`, and records them in the variable. They differ
     /// from the `declared` ones if the type has been altered since, for example while the assigning statement waited for a lock.
     fn current_row_type(&mut self, place: usize, declared: &Arc<RowShape>, from: &RowShape) -> Arc<RowShape> {
-        if declared.fields == from.fields {
-            return declared.clone();
-        }
+        if declared.fields == from.fields { declared.clone() } else { self.refresh_row_type(place, declared) }
+    }
+
+    /// Gives a row variable the columns that its type has now, and returns them.
+    fn refresh_row_type(&mut self, place: usize, declared: &Arc<RowShape>) -> Arc<RowShape> {
         let view = self.db.catalog.view(Some(self.txn));
         let current = NameResolver::new(Some(&view), &[]).row_shape(declared.ty.oid);
         let Some(current) = current.filter(|current| current != declared) else { return declared.clone() };

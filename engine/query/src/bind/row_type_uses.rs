@@ -1,0 +1,50 @@
+//! Tracks the tables whose row types a statement uses without locking them. A routine that the statement calls may wait behind
+//! ALTER TABLE, and then pass it rows with other columns than those that it was bound with.
+//!
+//! Such a table is locked only for a routine that is not volatile. A volatile one may take a stronger lock on it, and two calls would
+//! then deadlock.
+
+use std::cell::RefCell;
+
+use sextant_catalog::RoutineInfo;
+use sextant_tables::txn::TableLock;
+use sextant_values::SqlType;
+use sextant_values::functions::Volatility;
+
+use super::Binder;
+
+/// The row types that a statement uses.
+#[derive(Debug, Default)]
+pub(super) struct RowTypeUses {
+    tables: RefCell<Vec<u32>>,
+    /// Whether the statement calls a routine that runs statements.
+    may_wait: bool,
+}
+
+impl Binder<'_> {
+    /// Records that the statement depends on the columns of the tables whose rows a type contains.
+    pub(super) fn use_row_types(&self, ty: SqlType) {
+        self.row_type_uses.tables.borrow_mut().extend(self.catalog_snapshot.tables_in_type(ty));
+    }
+
+    /// Records a call of a routine that runs statements, with the types that it is passed and returns.
+    pub(super) fn use_signature(&mut self, routine: &RoutineInfo, types: impl Iterator<Item = SqlType>) {
+        self.row_type_uses.may_wait = true;
+        for ty in types {
+            self.use_row_types(ty);
+            if routine.volatility != Volatility::Volatile {
+                let tables = self.catalog_snapshot.tables_in_type(ty).into_iter();
+                self.function_table_locks.extend(tables.map(|oid| (oid, TableLock::AccessShare)));
+            }
+        }
+    }
+
+    /// Returns the tables whose columns could change under the running statement, and must not.
+    pub fn row_types_to_watch(&self) -> Vec<u32> {
+        let mut tables =
+            if self.row_type_uses.may_wait { self.row_type_uses.tables.borrow().clone() } else { Vec::new() };
+        tables.sort_unstable();
+        tables.dedup();
+        tables
+    }
+}
