@@ -5,7 +5,7 @@ use std::sync::Arc;
 use sextant_values::SqlType;
 
 use super::apply::Lateral;
-use super::pushdown::implied;
+use super::pushdown::{implied, implied_by_coalesce, implied_by_constant};
 use super::remapped::RemappedPlan;
 use super::system_scan::tested_column;
 use super::{Join, Plan, Request, apply, filtered, lookup, nullable_side, order, system_join};
@@ -107,8 +107,17 @@ pub(super) fn build(
             _ => here.push(condition),
         }
     }
-    if kind != JoinKind::Full && order::table_of(&right).is_none() {
-        to_right.extend(here.iter().flat_map(|equality| implied_on_right(equality, &to_left, left_width)));
+    for (key, ty) in here.iter().filter_map(|equality| equated_columns(equality, left_width)) {
+        if kind == JoinKind::Full {
+            for [on_left, on_right] in above.iter().filter_map(|filter| implied_by_coalesce(filter, key, ty))
+            {
+                to_left.push(on_left);
+                to_right.push(on_right);
+            }
+        } else if order::table_of(&right).is_none() {
+            to_right.extend(to_left.iter().filter_map(|condition| implied(condition, key, ty)));
+            to_right.extend(implied_by_constant(&left, key, ty));
+        }
     }
     for condition in above.iter().chain(&here) {
         needed.mark(width, condition);
@@ -164,15 +173,12 @@ pub(super) fn build(
     }
 }
 
-/// Derives conditions on the right input from the left input's conditions and a join equality.
-fn implied_on_right(equality: &Expr, on_left: &[Expr], left_width: usize) -> Vec<Expr> {
-    let Expr::Compare(Comparison::Eq, ty, pair) = equality else { return Vec::new() };
-    let (Expr::Column(a), Expr::Column(b)) = **pair else { return Vec::new() };
+/// Returns the left and the right column that a join condition equates, and the type that it compares them as.
+fn equated_columns(equality: &Expr, left_width: usize) -> Option<((usize, usize), SqlType)> {
+    let Expr::Compare(Comparison::Eq, ty, pair) = equality else { return None };
+    let (Expr::Column(a), Expr::Column(b)) = **pair else { return None };
     let (left, right) = (a.min(b), a.max(b));
-    if left >= left_width || right < left_width {
-        return Vec::new();
-    }
-    on_left.iter().filter_map(|condition| implied(condition, (left, right), *ty)).collect()
+    (left < left_width && right >= left_width).then_some(((left, right), *ty))
 }
 
 /// Splits join conditions into hash keys of the form `left = right` and the remaining conditions.

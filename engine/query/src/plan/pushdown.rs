@@ -2,6 +2,7 @@
 
 use sextant_values::{SqlType, oids};
 
+use crate::bind::Rel;
 use crate::expr::{Comparison, Expr};
 
 /// Whether a condition has the same result for all rows of a group, so that it may be applied before the groups are formed.
@@ -61,4 +62,42 @@ pub(super) fn implied(condition: &Expr, (from, to): (usize, usize), ty: SqlType)
     let ty = if are_integers && compared.len() > ty.len() { *compared } else { ty };
     (is_same || are_integers)
         .then(|| Expr::Compare(Comparison::Eq, ty, Box::new((Expr::Column(to), value.clone()))))
+}
+
+/// Returns the value that a column has in every row of `rel`, as in `SELECT 1` or a one-row VALUES.
+fn constant_column(rel: &Rel, column: usize) -> Option<&Expr> {
+    let value = match rel {
+        Rel::Values { rows, .. } if rows.len() == 1 => &rows[0][column],
+        Rel::Project(input, exprs) => match &exprs[column] {
+            Expr::Column(n) => return constant_column(input, *n),
+            value => value,
+        },
+        Rel::Filter(input, _) => return constant_column(input, column),
+        Rel::CteScan(cte, args) if args.is_empty() => return constant_column(cte.inlined()?, column),
+        _ => return None,
+    };
+    value.is_runtime_constant().then_some(value)
+}
+
+/// If column `from` of `rel` is a constant and equals column `to` as type `ty`, returns the implied condition on `to`.
+pub(super) fn implied_by_constant(rel: &Rel, (from, to): (usize, usize), ty: SqlType) -> Option<Expr> {
+    let value = constant_column(rel, from)?.clone();
+    Some(Expr::Compare(Comparison::Eq, ty, Box::new((Expr::Column(to), value))))
+}
+
+/// If `condition` fixes `COALESCE(a, b)` to one value and a FULL JOIN equates `a` and `b` as type `ty`, returns the implied
+/// conditions on `a` and on `b`. The rows that they remove can only have joined each other.
+pub(super) fn implied_by_coalesce(
+    condition: &Expr,
+    (a, b): (usize, usize),
+    ty: SqlType,
+) -> Option<[Expr; 2]> {
+    let Expr::Compare(Comparison::Eq, compared, pair) = condition else { return None };
+    let ((Expr::Coalesce(columns), value) | (value, Expr::Coalesce(columns))) = &**pair else { return None };
+    let keys = [Expr::Column(a), Expr::Column(b)];
+    if columns.len() != 2 || !keys.iter().all(|key| columns.contains(key)) {
+        return None;
+    }
+    let fixed = Expr::Compare(Comparison::Eq, *compared, Box::new((Expr::Column(a), value.clone())));
+    Some([implied(&fixed, (a, a), ty)?, implied(&fixed, (a, b), ty)?])
 }

@@ -1,7 +1,9 @@
 -- Not run in mode literal: only the rewrites keep these queries away from the rows on which they would fail.
+-- Also run with partitions.
 create table a (k int);
 --> CREATE TABLE
 
+-- Also run with partitions.
 create table b (k int, v int, f float8, s text, n numeric);
 --> CREATE TABLE
 
@@ -168,3 +170,38 @@ select count(*) from (select distinct g % 4 as r from many) x where nextval('dra
 
 select currval('drawn');
 --> 2004
+
+-- The key of a grouped view is a constant of another relation, or the merged column of a FULL JOIN.
+-- Also run with partitions.
+create table texts (k int, t text);
+--> CREATE TABLE
+
+insert into texts values (1, '1'), (2, 'bad'), (3, '3');
+--> INSERT 0 3
+
+create view sums as select k, sum(t::int) as s from texts group by k;
+--> CREATE VIEW
+
+with y as (select 1 as k) select * from sums join y using (k);
+--> 1|1
+
+select * from sums join (values (1)) y (k) using (k);
+--> 1|1
+
+select * from (select 3::bigint as k) y left join sums using (k);
+--> 3|3
+
+select * from (select 4 as k) y left join sums using (k);
+--> 4|-
+
+select * from (select null::int as k) y left join sums using (k);
+--> -|-
+
+select * from sums full join sums other using (k) where k = 1;
+--> 1|1|1
+
+select * from sums full join a using (k) where k = 3;
+--> 3|3
+
+select * from (values (1), (5)) y (k) full join sums using (k) where 5 = k;
+--> 5|-

@@ -4,8 +4,9 @@
 use sextant_values::SqlType;
 
 use super::Set;
+use crate::bind::Rel;
 use crate::expr::{Comparison, Expr};
-use crate::plan::pushdown::implied;
+use crate::plan::pushdown::{implied, implied_by_constant};
 
 /// A column of the join group: its relation (`leaf`) and its position among the group's columns.
 #[derive(Debug, Clone, Copy, PartialEq)]
@@ -87,16 +88,21 @@ impl EquivalenceClasses {
         found
     }
 
-    /// Returns the implied `column = value` conditions for the relations that `wanted` selects. `alone` holds each relation's own
-    /// conditions; one that fixes a column to a value implies the same value for the other columns of its class.
-    pub(super) fn implied(&self, alone: &[Vec<Expr>], wanted: &dyn Fn(usize) -> bool) -> Vec<(usize, Expr)> {
+    /// Returns the implied `column = value` conditions. `alone` holds the own conditions of each of `leaves`. A column that they fix
+    /// to a value, or that is a constant, implies the same value for the other columns of its class.
+    ///
+    /// A subquery would otherwise compute unneeded rows and might fail on them. A plain table gets no such condition, because the
+    /// join looks up its rows.
+    pub(super) fn implied(&self, leaves: &[(usize, Rel)], alone: &[Vec<Expr>]) -> Vec<(usize, Expr)> {
         let mut found = Vec::new();
         for (class, ty) in self.classes.iter().zip(&self.types) {
-            for to in class.iter().filter(|column| wanted(column.leaf)) {
+            for to in class.iter().filter(|column| super::table_of(&leaves[column.leaf].1).is_none()) {
                 let fixing = |from: &Column| {
+                    let (first, rel) = &leaves[from.leaf];
                     alone[from.leaf]
                         .iter()
                         .find_map(|condition| implied(condition, (from.place, to.place), *ty))
+                        .or_else(|| implied_by_constant(rel, (from.place - first, to.place), *ty))
                 };
                 if fixing(to).is_none() {
                     found.extend(class.iter().find_map(fixing).map(|condition| (to.leaf, condition)));

@@ -89,9 +89,7 @@ pub(super) fn build(left: Rel, right: Rel, on: Option<Expr>, mut request: Reques
             several.push((set, condition));
         }
     }
-    // Add implied conditions only to relations that are not plain tables, such as subqueries. Such relations would otherwise
-    // compute unneeded rows and might fail on them. A plain table needs none, because the join looks up its rows.
-    let implied = classes.implied(&alone, &|leaf| table_of(&group.leaves[leaf].1).is_none());
+    let implied = classes.implied(&group.leaves, &alone);
     for (leaf, condition) in classes.within().into_iter().chain(implied) {
         alone[leaf].push(condition);
     }
