@@ -73,28 +73,26 @@ pub(super) async fn check(
     Ok(())
 }
 
-/// Returns the name of a unique index of `table` that already contains the key of `row`, if there is one.
-pub(super) async fn would_duplicate<'t>(
+/// Returns the rows of `table` that have a unique key of `row`, each with the name of the index.
+pub(super) async fn duplicates<'t>(
     table: &'t TableInfo,
     row: &[Datum],
     cx: &mut ExecCx<'_>,
-) -> SqlResult<Option<&'t str>> {
+) -> SqlResult<Vec<(&'t str, RowId)>> {
     lock_tables(cx.txn, &[(table.oid, TableLock::AccessShare)]).await?;
-    let now = cx.db.catalog.view(Some(cx.txn));
+    let (now, mut found) = (cx.db.catalog.view(Some(cx.txn)), Vec::new());
     for index in table.indexes.iter().filter(|index| index.unique && index.supports_key_lookup()) {
         // Skip the index if DDL replaced it before the lock was granted.
         let is_current = |now: &IndexInfo| now.store.tree.root == index.store.tree.root;
         let is_current =
             now.table(table.oid).is_some_and(|now| now.indexes.iter().any(|one| is_current(one)));
         let mut key = Vec::new();
-        if is_current
-            && index.encode_key(row, &mut key) == Ok(Some(false))
-            && !rows_with_key(table, index, &key, cx.snapshot).await?.is_empty()
-        {
-            return Ok(Some(&index.name));
+        if is_current && index.encode_key(row, &mut key) == Ok(Some(false)) {
+            let rows = rows_with_key(table, index, &key, cx.snapshot).await?;
+            found.extend(rows.into_iter().map(|id| (index.name.as_str(), id)));
         }
     }
-    Ok(None)
+    Ok(found)
 }
 
 /// Returns the row IDs of all index entries that begin with `prefix`.

@@ -3,7 +3,8 @@
 //! | module | checks |
 //! | --- | --- |
 //! | `definitions` | that every stored definition can be loaded and bound |
-//! | `rows` | a table's rows against its partition bound, generated columns and constraints |
+//! | `rows` | a table's rows against its generated columns and constraints |
+//! | `partitions` | a row against the table's partition bound |
 //! | `indexes` | a row against the table's indexes |
 //!
 //! Invariants: a check changes nothing, blocks no reader or writer, and reports nothing that concurrent transactions could
@@ -12,6 +13,7 @@
 
 mod definitions;
 mod indexes;
+mod partitions;
 mod rows;
 
 use serde_json::{Value, json};

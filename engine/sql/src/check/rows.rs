@@ -1,4 +1,4 @@
-//! Checks a range of a table's rows, all in one snapshot, against the table's partition bound, generated columns and constraints.
+//! Checks a range of a table's rows, all in one snapshot, against the table's generated columns and constraints.
 
 use std::sync::Arc;
 
@@ -15,15 +15,15 @@ use sextant_tables::txn::{Snapshot, TableLock};
 use sextant_tables::yielding;
 use sextant_values::{Datum, FormatContext, SqlError, SqlResult, SqlType, sqlstate, to_text};
 
-use super::{Finding, as_json, describe, indexes};
+use super::{Finding, as_json, describe, indexes, partitions};
 use crate::prepare::lock_tables;
 use crate::routines::plain_cx;
 
 /// A table with everything that its rows must satisfy. Constraints that are NOT VALID, or cannot be bound, are left out.
 pub(super) struct CheckedTable {
     pub(super) table: Arc<TableInfo>,
-    view: Arc<CatalogSnapshot>,
-    rules: RowConstraints,
+    pub(super) view: Arc<CatalogSnapshot>,
+    pub(super) rules: RowConstraints,
     has_immutable_domains: bool,
     foreign_keys: Vec<Arc<ForeignKeyLink>>,
 }
@@ -181,7 +181,7 @@ impl CheckedTable {
     }
 
     async fn row(&self, row: Row<'_>, findings: &mut Vec<Finding>, cx: &mut ExecCx<'_>) -> SqlResult<()> {
-        findings.extend(self.partition(row, cx).await?);
+        findings.extend(partitions::check(self, row, cx).await?);
         self.generated_columns(row, findings, cx).await?;
         let (table, values) = (&self.table, row.values);
         let columns: Vec<usize> = self.rules.domain_columns.iter().map(|(n, _)| *n).collect();
@@ -258,97 +258,14 @@ impl CheckedTable {
         }
         Ok(())
     }
-
-    /// Reports a row that lies outside the bound of its partition. Reports nothing if a bound is unreadable.
-    async fn partition(&self, row: Row<'_>, cx: &mut ExecCx<'_>) -> SqlResult<Option<Finding>> {
-        const KIND: &str = "wrong_partition";
-        let Some((root, ..)) = self.rules.topmost_ancestor(|_| true) else { return Ok(None) };
-        let place = match self.rules.satisfies_partition_bounds(row.values) {
-            Ok(true) => return Ok(None),
-            _ => self.rules.route_from_ancestor(row.values, |_| true),
-        };
-        let all = || self.table.live_columns().map(|(n, column)| shown(&row.values[n], column));
-        let this = format!("row ({})", all().collect::<Vec<_>>().join(", "));
-        let (target, values) = match place {
-            Ok(Some((oid, values))) => (self.view.table(oid), values),
-            Ok(None) => return Ok(None),
-            Err(error) if error.sqlstate == sqlstate::OBJECT_NOT_IN_STATE => return Ok(None),
-            Err(error) => {
-                return Ok(Some(self.bad_row(
-                    KIND,
-                    row.id,
-                    format!("{this} is outside the partition bound: {}", error.message),
-                )));
-            }
-        };
-        let Some(target) = target else { return Ok(None) };
-        let problem = format!("{this} belongs in partition {}", target.qualified_name());
-        if let Some(index) = indexes::would_duplicate(target, &values, cx).await? {
-            return Ok(Some(self.bad_row(
-                KIND,
-                row.id,
-                format!(
-                    "{problem}, which already has a row with the same key in index {}",
-                    quote_if_needed(index)
-                ),
-            )));
-        }
-        let rules = Binder::new(cx.db, cx.ctx, self.view.clone(), &[])?.bind_row_constraints(target);
-        if let Ok(rules) = rules
-            && let Err(error) = violation(rules.validate_row(target, &values, cx).await)?
-        {
-            return Ok(Some(self.bad_row(
-                KIND,
-                row.id,
-                format!("{problem}, which rejects it: {}", error.message),
-            )));
-        }
-        // Repair with an UPDATE of the root table, which moves the row without running ON DELETE actions.
-        let mut settable = root
-            .parent_table
-            .live_columns()
-            .filter(|(_, column)| !column.generated && column.identity != Some('a'));
-        let is_key = |n: usize| root.partitioning.keys.iter().any(|key| key.column() == Some(n));
-        let column = settable
-            .by_ref()
-            .max_by_key(|(n, _)| is_key(*n))
-            .map(|(_, column)| quote_if_needed(&column.name));
-        let (root_table, own, ctid) = (&root.parent_table, self.table.oid, ctid(row.id));
-        let root = root_table.qualified_name();
-        let Some(column) = column else {
-            // No column can be assigned, so the row is deleted and inserted again.
-            let stored = root_table.live_columns().filter(|(_, column)| !column.generated);
-            let names =
-                stored.map(|(_, column)| quote_if_needed(&column.name)).collect::<Vec<_>>().join(", ");
-            let repair = format!(
-                "WITH moved AS (DELETE FROM {root} WHERE tableoid = {own} AND ctid = '{ctid}' RETURNING {names}) \
-                 INSERT INTO {root} ({names}) OVERRIDING SYSTEM VALUE TABLE moved;"
-            );
-            return Ok(Some(self.finding(KIND, row.id, problem, without_triggers(&repair))));
-        };
-        let repair =
-            format!("UPDATE {root} SET {column} = {column} WHERE tableoid = {own} AND ctid = '{ctid}';");
-        // Disable triggers for the repair, so that they cannot suppress or alter the row that it moves.
-        let parent = |oid: &u32| Some(self.view.table(*oid)?.partition_of.as_ref()?.parent);
-        let mut tables =
-            [own, target.oid].into_iter().flat_map(|oid| std::iter::successors(Some(oid), parent));
-        // A foreign key that references a partition treats the move as a deletion.
-        let is_referenced = |oid: u32| {
-            oid != root_table.oid
-                && self.view.referencing_foreign_keys(oid).iter().any(|(_, key)| key.parent == oid)
-        };
-        let has_triggers = tables.any(|oid| !self.view.triggers_on(oid).is_empty() || is_referenced(oid));
-        let repair = if has_triggers { without_triggers(&repair) } else { repair };
-        Ok(Some(self.finding(KIND, row.id, problem, repair)))
-    }
 }
 
 /// Wraps a statement in a transaction in which neither triggers nor foreign key actions run.
-fn without_triggers(statement: &str) -> String {
+pub(super) fn without_triggers(statement: &str) -> String {
     format!("BEGIN; SET LOCAL session_replication_role = replica; {statement} COMMIT;")
 }
 
-fn shown(value: &Datum, column: &ColumnInfo) -> String {
+pub(super) fn shown(value: &Datum, column: &ColumnInfo) -> String {
     match value {
         Datum::Null => "null".to_owned(),
         value => to_text(value, column.ty, &FormatContext::default()),

@@ -365,3 +365,18 @@ async fn moving_a_misplaced_row_runs_no_action_of_a_key_on_its_partition() {
     c.repair("sextant_check_rows('one', 0, 100)", &["wrong_partition"]).await;
     assert_eq!(c.sql("select (table rest), (table child)").await, "2|2");
 }
+
+#[tokio::test]
+async fn rows_that_block_each_others_move_are_moved_together() {
+    let mut c = fresh().await;
+    c.run(&[
+        "create table t (id int, u int) partition by list (id)",
+        "create table one partition of t (unique (u)) for values in (1)",
+        "create table two partition of t (unique (u)) for values in (2)",
+    ])
+    .await;
+    c.smuggle("one", "2, 7", true).await;
+    c.smuggle("two", "1, 7", true).await;
+    c.repair("sextant_check_rows('one', 0, 100)", &["wrong_partition"]).await;
+    assert_eq!(c.sql("select (select id from one), (select id from two)").await, "1|2");
+}
