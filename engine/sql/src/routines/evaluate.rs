@@ -472,9 +472,11 @@ impl Runner<'_> {
                     let nulls = vec![Datum::Null; to.as_ref().unwrap_or(&shape).fields.len()];
                     return self.set(place, Datum::record(to.unwrap_or(shape), nulls)).await;
                 };
-                // A single composite column is treated as the row itself.
-                if let ([Datum::Record(record)], Some(field)) = (&row[..], shape.fields.first())
-                    && field.ty.is_row()
+                // A single composite column is the row itself if the variable's first field cannot hold it. PostgreSQL raises an error.
+                if let ([Datum::Record(record)], Some(first)) =
+                    (&row[..], to.as_ref().and_then(|to| to.fields.first()))
+                    && !first.ty.is_row()
+                    && !first.ty.is_string()
                 {
                     return self
                         .put_row(place, &record.shape.clone(), record.values.clone(), to.as_ref())
