@@ -112,8 +112,7 @@ pub fn context(from: SqlType, to: SqlType) -> Option<Context> {
         (_, TypeCategory::Pseudo) => None,
         (TypeCategory::Composite, TypeCategory::Composite) => None,
         (TypeCategory::String, TypeCategory::String) => {
-            // Casts to name and "char" can truncate, so they are assignment casts. So is the cast to citext.
-            let narrow = matches!(t, oids::CHAR | oids::CITEXT) || (t == oids::NAME && f != oids::CHAR);
+            let narrow = matches!(t, oids::CHAR | oids::CITEXT) || (f, t) == (oids::CITEXT, oids::NAME);
             Some(if narrow { C::Assignment } else { C::Implicit })
         }
         // Every type can be cast to and from a string through its text form.
@@ -343,7 +342,9 @@ pub fn common_type(types: &[SqlType]) -> Option<SqlType> {
     let mut best = SqlType { typmod: -1, ..*first };
     for ty in &known[1..] {
         let forward = context(best, *ty) == Some(Context::Implicit);
-        let back = context(*ty, best) == Some(Context::Implicit);
+        // A string is not truncated to the length of a `name` in another branch.
+        let truncates = best.oid == oids::NAME && !matches!(ty.oid, oids::NAME | oids::CHAR);
+        let back = !truncates && context(*ty, best) == Some(Context::Implicit);
         if forward && !back && !best.is_preferred() {
             best = SqlType { typmod: -1, ..*ty };
         } else if !back {
