@@ -566,7 +566,7 @@ impl SqlType {
     /// Returns the name with its modifier, as format_type() does, such as `character(84)`.
     #[must_use]
     pub fn name_with_modifier(self) -> String {
-        if let Some(element) = self.element() {
+        if let Some(element) = self.element().filter(|_| !self.is_int2vector_or_oidvector()) {
             return element.name_with_modifier() + "[]";
         }
         if let Some(n) = self.max_characters() {

@@ -17,3 +17,15 @@ create view v as select i from m where x in ('{1}'::int[], '{2}'::int[]);
 
 select pg_get_viewdef('v') like '%OR%';
 --> t
+
+-- Also run with partitions.
+create table vectors (o oidvector default '1 2', i int2vector default '3 4');
+--> CREATE TABLE
+
+insert into vectors default values returning *;
+--> 1 2|3 4
+
+select format_type(atttypid, atttypmod), pg_get_expr(adbin, adrelid)
+from pg_attribute join pg_attrdef on (adrelid, adnum) = (attrelid, attnum) where attrelid = 'vectors'::regclass order by attnum;
+--> oidvector|'1 2'::oidvector
+--> int2vector|'3 4'::int2vector
