@@ -26,9 +26,8 @@ use std::sync::Arc;
 use std::time::Duration;
 
 pub use domain::DomainConstraints;
-use function::SESSION_ARGUMENT_BYTES;
-pub(crate) use function::SessionBody;
 pub use function::{Function, FunctionImpl};
+pub(crate) use function::{SESSION_ARGUMENT_BYTES, SessionBody};
 pub(crate) use implies::implies;
 pub use in_list::{HashedInListCache, InListId, InListItems};
 pub(crate) use index_meaning::{has_alike_functions, is_printed_with_floats, means_the_same};

@@ -14,6 +14,7 @@ use super::definitions::key_with_clauses;
 use super::privileges::may_signal;
 use crate::deparse::builtin_type_name;
 use crate::expr::EvalCx;
+use crate::expr::SESSION_ARGUMENT_BYTES;
 
 /// The result of `version()`. It starts like PostgreSQL 15's, because clients parse it, and then names Sextant.
 pub(crate) const VERSION: &str = concat!("PostgreSQL 15.0 (Sextant ", env!("CARGO_PKG_VERSION"), ")");
@@ -53,6 +54,10 @@ fn set_config(cx: &EvalCx<'_>, a: &[Datum]) -> SqlResult<Datum> {
     let Datum::Text(name) = &a[0] else {
         return Err(SqlError::new(sqlstate::INVALID_PARAMETER_VALUE, "SET requires parameter name"));
     };
+    if name.len() > SESSION_ARGUMENT_BYTES {
+        let message = format!("the name of a setting is longer than {SESSION_ARGUMENT_BYTES} bytes");
+        return Err(SqlError::new(sqlstate::PROGRAM_LIMIT, message));
+    }
     cx.ctx.set_for_next_statement(&*view(cx)?, name, a[1].as_str(), a[2].is_true()).map(Datum::text)
 }
 
