@@ -30,13 +30,11 @@ impl Binder<'_> {
     /// Records a call of a routine that runs statements, with the types that it is passed and returns.
     pub(super) fn use_signature(&mut self, routine: &RoutineInfo, types: impl Iterator<Item = SqlType>) {
         self.row_type_uses.may_wait = true;
-        for ty in types {
-            self.use_row_types(ty);
-            if routine.volatility != Volatility::Volatile {
-                let tables = self.catalog_snapshot.tables_in_type(ty).into_iter();
-                self.function_table_locks.extend(tables.map(|oid| (oid, TableLock::AccessShare)));
-            }
+        let tables: Vec<u32> = types.flat_map(|ty| self.catalog_snapshot.tables_in_type(ty)).collect();
+        if routine.volatility != Volatility::Volatile {
+            self.function_table_locks.extend(tables.iter().map(|oid| (*oid, TableLock::AccessShare)));
         }
+        self.row_type_uses.tables.get_mut().extend(tables);
     }
 
     /// Returns the tables whose columns could change under the running statement, and must not.

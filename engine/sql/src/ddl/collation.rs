@@ -185,7 +185,7 @@ impl Ddl<'_> {
             }
             None => old.namespace_oid,
         };
-        self.ctx.check_create_privilege(&view, namespace)?;
+        self.require_create(namespace)?;
         let new = CollationInfo {
             namespace_oid: namespace,
             name: to.unwrap_or(&old.name).to_owned(),

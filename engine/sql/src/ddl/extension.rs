@@ -129,7 +129,7 @@ impl Ddl<'_> {
                 .0
             }
         };
-        self.ctx.check_create_privilege(&self.db.catalog.view(Some(self.txn)), namespace)?;
+        self.require_create(namespace)?;
         self.refuse_foreign_users(extension)?;
         self.check_member_names(extension, namespace)?;
         self.db.catalog.create_extension(self.txn, extension, namespace, self.ctx.role()).await?;
@@ -194,7 +194,7 @@ impl Ddl<'_> {
         let (view, address) = (self.view(), ObjectAddress::Extension(extension.oid));
         if view.has_extension_owner(extension) {
             self.must_own(address)
-        } else if affects_others || self.ctx.check_create_privilege(&view, namespace).is_err() {
+        } else if affects_others || self.require_create(namespace).is_err() {
             self.must_own_or_schema(address, namespace)
         } else {
             Ok(())
@@ -218,7 +218,7 @@ impl Ddl<'_> {
         let ((_, from), view) = (self.installed_extension(name)?, self.view());
         let to = view.namespace(schema).ok_or_else(|| undefined_schema(schema))?;
         self.must_own_extension(extension, from, true)?;
-        self.ctx.check_create_privilege(&view, to)?;
+        self.require_create(to)?;
         if from == to {
             return Ok(());
         }

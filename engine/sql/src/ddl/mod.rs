@@ -326,7 +326,7 @@ impl Ddl<'_> {
                 })?
             }
         };
-        self.ctx.check_create_privilege(&view, namespace)?;
+        self.require_create(namespace)?;
         if namespace == sextant_catalog::PG_CATALOG {
             let message = format!("permission denied to create \"pg_catalog.{name}\"");
             return Err(SqlError::new(sqlstate::INSUFFICIENT_PRIVILEGE, message)

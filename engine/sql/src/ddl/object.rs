@@ -183,7 +183,7 @@ impl Ddl<'_> {
             let view = self.view();
             let namespace = self.ctx.schema_oid_by_name(&view, &set.schema)?;
             let namespace = namespace.ok_or_else(|| undefined_schema(&set.schema))?;
-            self.ctx.check_create_privilege(&view, namespace)?;
+            self.require_create(namespace)?;
             self.move_routine(&routine, namespace, &routine.name).await?;
             return Ok(tag);
         }

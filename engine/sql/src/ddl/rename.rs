@@ -163,7 +163,7 @@ impl Ddl<'_> {
             return Err(SqlError::new(sqlstate::INSUFFICIENT_PRIVILEGE, message));
         }
         self.must_own_relation(relation)?;
-        self.ctx.check_create_privilege(&view, to)?;
+        self.require_create(to)?;
         let free = |ddl: &mut Self, name: &str| match ddl.view().find_relation(to, name) {
             None => Ok(()),
             Some(_) => {

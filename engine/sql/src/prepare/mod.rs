@@ -219,8 +219,8 @@ impl PreparedPlan {
 
     /// Fails with 42804 if another transaction has changed the columns of a row type while the statement ran.
     fn check_row_types(&self, db: &OpenDatabase, txn: &mut Transaction) -> SqlResult<()> {
+        let (committed, own) = (db.catalog.view(None), db.catalog.view(Some(txn)));
         for oid in &self.watched_row_types {
-            let (committed, own) = (db.catalog.view(None), db.catalog.view(Some(txn)));
             let Some(bound) = self.view.table(*oid) else { continue };
             let differs = |view: &CatalogSnapshot| {
                 let columns = |of: &'_ sextant_catalog::TableInfo| {

@@ -35,7 +35,7 @@ pub(crate) fn append_json_with_newlines(
         Datum::Record(record) => append_record(record, f, comma, out)?,
         _ => {
             let text = scalar_text(datum, ty, f);
-            if is_number(datum, ty, &text) { out.push_str(&text) } else { quote(&text, out) }
+            if is_number(ty, &text) { out.push_str(&text) } else { quote(&text, out) }
         }
     }
     Ok(())
@@ -76,20 +76,9 @@ fn append_record(record: &Record, f: &FormatContext<'_>, comma: &str, out: &mut 
     Ok(())
 }
 
-/// Whether the datum is a number whose text is also a valid JSON number.
-fn is_number(datum: &Datum, ty: SqlType, text: &str) -> bool {
-    let is_numeric = ty.oid != oids::XID8
-        && matches!(
-            datum,
-            Datum::Int2(_)
-                | Datum::Int4(_)
-                | Datum::Int8(_)
-                | Datum::Float4(_)
-                | Datum::Float8(_)
-                | Datum::Numeric(_)
-        );
-    // Exclude NaN and infinities, as well as tid and pg_lsn values, which are held as integers.
-    is_numeric && !text.contains(['/', '(']) && text.ends_with(|c: char| c.is_ascii_digit())
+/// Whether a value's text is a valid JSON number, which NaN and the infinities are not.
+fn is_number(ty: SqlType, text: &str) -> bool {
+    crate::cast::numeric_promotion_rank(ty.oid).is_some() && text.ends_with(|c: char| c.is_ascii_digit())
 }
 
 /// Returns the text of a scalar. Dates and timestamps use ISO 8601, regardless of `DateStyle`.
@@ -135,7 +124,7 @@ pub(crate) fn datum_to_node<'a>(datum: &'a Datum, ty: SqlType, f: &FormatContext
         }
         _ => {
             let text = scalar_text(datum, ty, f);
-            if is_number(datum, ty, &text) { Node::number(&text)? } else { Node::String(Cow::Owned(text)) }
+            if is_number(ty, &text) { Node::number(&text)? } else { Node::String(Cow::Owned(text)) }
         }
     })
 }

@@ -131,7 +131,7 @@ impl Ddl<'_> {
             let message = "cannot move objects into or out of the system schema";
             return Err(SqlError::new(sqlstate::INSUFFICIENT_PRIVILEGE, message));
         }
-        self.ctx.check_create_privilege(&view, namespace)?;
+        self.require_create(namespace)?;
         if self.view().find_type(namespace, &info.name).is_some() {
             let message = format!("type \"{}\" already exists in schema \"{schema}\"", info.name);
             return Err(SqlError::new(sqlstate::DUPLICATE_OBJECT, message));
