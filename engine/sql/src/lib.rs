@@ -6,6 +6,7 @@
 //! | preparing and executing a statement | `prepare`; deferred checks before COMMIT: `commit` |
 //! | catalog changes | `ddl` |
 //! | functions, procedures and triggers | `routines`; the cursors that they open: `cursors` |
+//! | row values whose type has been altered | `row_layouts` |
 //! | COPY FROM, VACUUM and ANALYZE | `copy`, `vacuum` |
 //! | consistency checks of definitions, rows and indexes | `check` |
 //!
@@ -27,6 +28,7 @@ mod password;
 mod prepare;
 mod routines;
 mod row_details;
+mod row_layouts;
 #[cfg(test)]
 mod tests;
 mod vacuum;

@@ -18,6 +18,7 @@ use super::{PreparedPlan, prepare_again};
 use crate::ddl::{DdlInput, Params, run as run_ddl};
 use crate::routines::{plain_cx, run_block};
 use crate::row_details::reveal_to_session;
+use crate::row_layouts::{RowConverter, changed_row_type};
 
 /// One execution of a prepared statement.
 pub struct Execution {
@@ -418,6 +419,11 @@ impl Execution {
         let again =
             Box::pin(prepare_again(&self.db, &self.ctx, Some(txn), statement, &declared, first)).await?;
         self.prepared.check_same_result_columns(&again)?;
+        let (before, now) = (self.prepared.catalog_snapshot(), again.catalog_snapshot());
+        // A routine's statement is bound with the columns that its variables had.
+        if RowConverter::new(&before, &now).convert_all(&mut self.params)? && !again.used.is_empty() {
+            return Err(changed_row_type());
+        }
         self.prepared = again;
         Ok(())
     }

@@ -5,7 +5,7 @@
 use std::borrow::Cow;
 use std::sync::Arc;
 
-use sextant_catalog::{CatalogSnapshot, DeclaredType, LookupRecorder, NameResolver, PlanValidity, RowBatch};
+use sextant_catalog::{CatalogSnapshot, DeclaredType, LookupRecorder, PlanValidity, RowBatch};
 use sextant_executor::ExecCx;
 use sextant_parser::ast::{ColumnTarget, IndirectionStep, Statement};
 use sextant_parser::plpgsql::{DataType, SqlFragment};
@@ -18,15 +18,14 @@ use sextant_query::{SessionContext, SessionInfo};
 use sextant_values::cast::Context;
 use sextant_values::functions::Volatility;
 use sextant_values::{
-    Collation, Datum, RowField, RowShape, SqlError, SqlResult, SqlType, TypeCatalog, cast, coerce_length,
-    decode_text, oids, sqlstate, to_text,
+    Collation, Datum, RowShape, SqlError, SqlResult, SqlType, cast, coerce_length, decode_text, oids,
+    sqlstate, to_text,
 };
 
 use super::frame::{Slot, SlotType};
 use super::plans::{CachedFragment, FragmentPlan, Plans};
 use super::runner::Runner;
 use crate::PreparedPlan;
-use crate::prepare::prepare_again;
 use crate::routines::plain_cx;
 
 /// A callback that converts a bound expression to the required form, for example by adding a cast.
@@ -88,6 +87,7 @@ impl Runner<'_> {
         used: &[VariableUse],
     ) -> SqlResult<Datum> {
         let params = self.frame.values(used);
+        self.row_catalogs.refuse_stale(&params)?;
         let snapshot = match &self.caller_snapshot {
             Some(seen) => seen.clone(),
             None => self.txn.snapshot(),
@@ -98,6 +98,7 @@ impl Runner<'_> {
 
     /// Returns the cached plan of a routine's statement, expression or declaration, if it is still valid.
     pub(super) fn cached_plan(&mut self, id: u32) -> Option<Arc<CachedFragment>> {
+        self.adopt_row_types();
         // Transition tables are embedded in the plan, so such plans are not cached.
         let has_tables = !self.frame.tables.is_empty();
         let planned =
@@ -127,7 +128,9 @@ impl Runner<'_> {
     pub(super) async fn locked_cached_plan(&mut self, id: u32) -> SqlResult<Option<Arc<CachedFragment>>> {
         let Some(planned) = self.cached_plan(id) else { return Ok(None) };
         let is_current = match &planned.what {
-            FragmentPlan::Query(prepared) => prepared.lock(self.db, self.txn).await?,
+            FragmentPlan::Query(prepared) => {
+                prepared.lock(self.db, self.txn).await? && !self.adopt_row_types()
+            }
             FragmentPlan::Value(..) | FragmentPlan::Declared(_) => true,
         };
         Ok(is_current.then_some(planned))
@@ -186,7 +189,7 @@ impl Runner<'_> {
         text: &str,
         finish: &Finish<'_>,
     ) -> SqlResult<Arc<CachedFragment>> {
-        let mut statement = parse(text)?.remove(0);
+        let statement = parse(text)?.remove(0);
         let variables = Arc::new(self.frame.variables());
         let first = self.first_catalog(id);
         if let Some(Statement::Query(query)) = statement.tree.as_deref() {
@@ -207,8 +210,7 @@ impl Runner<'_> {
                 }
             }
         }
-        statement.variables = Some(variables);
-        let prepared = prepare_again(self.db, &self.ctx, Some(self.txn), &statement, &[], first).await?;
+        let prepared = self.prepare_with_variables(statement, Arc::unwrap_or_clone(variables), first).await?;
         if prepared.columns.len() != 1 {
             let message = format!("query \"{text}\" returned {} columns", prepared.columns.len());
             return Err(SqlError::syntax(message));
@@ -319,11 +321,7 @@ impl Runner<'_> {
         match path {
             [] => self.assign_slot(place, value, from).await,
             [IndirectionStep::Field(field)] if self.frame.slots[place].fields().is_some() => {
-                if let Slot { holds: SlotType::Row(declared), value: Datum::Null, .. } =
-                    &self.frame.slots[place]
-                {
-                    self.refresh_row_type(place, &declared.clone());
-                }
+                self.adopt_row_types();
                 let slot = &self.frame.slots[place];
                 let Some(shape) = slot.fields().cloned() else {
                     return Err(unassigned_record_error(&slot.name));
@@ -358,6 +356,7 @@ impl Runner<'_> {
     }
 
     pub(super) async fn assign_slot(&mut self, place: usize, value: Datum, from: SqlType) -> SqlResult<()> {
+        self.adopt_row_types();
         let to = match self.frame.slots[place].holds.clone() {
             SlotType::Value(ty, _) => {
                 let value = self.coerce(value, from, ty).await?;
@@ -393,10 +392,12 @@ impl Runner<'_> {
         to: Option<&Arc<RowShape>>,
     ) -> SqlResult<()> {
         let Some(to) = to else {
-            self.frame.slots[place].shape = Some(from.clone());
             return self.set(place, Datum::record(from.clone(), values)).await;
         };
-        let to = &self.current_row_type(place, to, from);
+        let to = &self.row_catalogs.columns_for_assignment(to);
+        if let Some(row) = self.row_catalogs.convert_former_columns(from, &values, to)? {
+            return self.set(place, row).await;
+        }
         let mut given = values.into_iter().zip(&from.fields);
         let mut row = Vec::with_capacity(to.fields.len());
         for field in &to.fields {
@@ -412,31 +413,6 @@ impl Runner<'_> {
         self.set(place, Datum::record(to.clone(), row)).await
     }
 
-    /// Returns the columns with which a row variable receives a row of the shape `from`, and records them in the variable. They differ
-    /// from the `declared` ones if the type has been altered since, for example while the assigning statement waited for a lock.
-    fn current_row_type(&mut self, place: usize, declared: &Arc<RowShape>, from: &RowShape) -> Arc<RowShape> {
-        if declared.fields == from.fields { declared.clone() } else { self.refresh_row_type(place, declared) }
-    }
-
-    /// Gives a row variable the columns that its type has now, and returns them.
-    fn refresh_row_type(&mut self, place: usize, declared: &Arc<RowShape>) -> Arc<RowShape> {
-        let view = self.db.catalog.view(Some(self.txn));
-        let current = NameResolver::new(Some(&view), &[]).row_shape(declared.ty.oid);
-        let Some(current) = current.filter(|current| current != declared) else { return declared.clone() };
-        // An assignment that fails must not leave the old value under the new columns.
-        let slot = &mut self.frame.slots[place];
-        if let Datum::Record(old) = &slot.value {
-            let kept = |field: &RowField| {
-                let n = declared.fields.iter().position(|known| known == field)?;
-                old.values.get(n).cloned()
-            };
-            let values = current.fields.iter().map(|field| kept(field).unwrap_or_default()).collect();
-            slot.value = Datum::record(current.clone(), values);
-        }
-        slot.holds = SlotType::Row(current.clone());
-        current
-    }
-
     /// Assigns a value that already has the variable's type, checking CONSTANT, NOT NULL and domain constraints.
     pub(super) async fn set(&mut self, place: usize, value: Datum) -> SqlResult<()> {
         let slot: &Slot = &self.frame.slots[place];
@@ -446,7 +422,15 @@ impl Runner<'_> {
             let current = self.type_rules(DeclaredType { ty, oid: declared.oid })?;
             self.check_value(&current.unwrap_or(declared), &value).await?;
         }
-        self.frame.slots[place].value = value;
+        let slot = &mut self.frame.slots[place];
+        slot.value = self.row_catalogs.convert_former(&value)?.unwrap_or(value);
+        match (&mut slot.holds, &slot.value) {
+            (SlotType::Row(shape), Datum::Record(row)) if shape.ty == row.shape.ty => {
+                shape.clone_from(&row.shape)
+            }
+            (SlotType::Record, Datum::Record(row)) => slot.shape = Some(row.shape.clone()),
+            _ => {}
+        }
         Ok(())
     }
 
@@ -457,6 +441,7 @@ impl Runner<'_> {
         shape: &Arc<RowShape>,
         row: Option<Vec<Datum>>,
     ) -> SqlResult<()> {
+        self.adopt_row_types();
         if let [one] = targets {
             let (place, _, path) = resolve_assignment_target(&self.frame.scopes, one)?;
             let to = match self.frame.slots[place].holds.clone() {
@@ -467,8 +452,7 @@ impl Runner<'_> {
             if let (Some(to), []) = (to, path) {
                 let shape = shape.clone();
                 let Some(row) = row else {
-                    self.frame.slots[place].shape = Some(shape.clone());
-                    let to = to.map(|declared| self.current_row_type(place, &declared, &shape));
+                    let to = to.map(|declared| self.row_catalogs.columns_for_assignment(&declared));
                     let nulls = vec![Datum::Null; to.as_ref().unwrap_or(&shape).fields.len()];
                     return self.set(place, Datum::record(to.unwrap_or(shape), nulls)).await;
                 };

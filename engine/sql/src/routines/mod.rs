@@ -16,6 +16,7 @@
 //! | `check` | static checks of PL/pgSQL code |
 //! | `plans` | the per-session plan cache |
 //! | `frame` | variables and scopes |
+//! | `altered_rows` | variables whose row type is altered during the call |
 //! | `evaluate`, `parts` | expressions, and assignment to variables and their elements |
 //! | `domains` | domain constraints of parameters, row variables and results |
 //! | `block`, `statement`, `loops` | PL/pgSQL blocks and control flow |
@@ -25,6 +26,7 @@
 //! | `settings` | settings changed while a routine runs |
 //! | `transaction_control` | COMMIT, ROLLBACK and SET TRANSACTION |
 
+mod altered_rows;
 mod block;
 mod check;
 mod conditions;

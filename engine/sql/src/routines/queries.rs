@@ -12,7 +12,7 @@ use sextant_values::{Datum, RowField, RowShape, SqlError, SqlResult, sqlstate};
 use super::plans::{CachedFragment, FragmentPlan};
 use super::runner::Runner;
 use super::{procedure, refused};
-use crate::prepare::{Execution, execute, prepare, prepare_again};
+use crate::prepare::{Execution, execute, prepare};
 use crate::{PreparedPlan, reindex, vacuum};
 
 /// Returns the record type of a result with these columns.
@@ -53,9 +53,13 @@ impl Runner<'_> {
     pub(super) fn execution(
         &mut self,
         prepared: &Arc<PreparedPlan>,
-        params: Vec<Datum>,
+        mut params: Vec<Datum>,
     ) -> SqlResult<Execution> {
         self.has_just_begun = false;
+        self.row_catalogs.refuse_stale(&params)?;
+        if prepared.used.is_empty() && !params.is_empty() {
+            self.convert_arguments(&mut params, prepared)?;
+        }
         if self.caller_snapshot.is_some()
             && let Some(what) = prepared.write_command_name()
         {
@@ -101,9 +105,8 @@ impl Runner<'_> {
             return Ok(Err(statement));
         }
         statement.returns_row_ids = with_places;
-        statement.variables = Some(Arc::new(self.frame.variables()));
         let first = self.first_catalog(fragment.id);
-        let prepared = prepare_again(self.db, &self.ctx, Some(self.txn), &statement, &[], first).await?;
+        let prepared = self.prepare_with_variables(statement, self.frame.variables(), first).await?;
         Ok(Ok(self.cache_query(fragment.id, prepared)))
     }
 

@@ -14,6 +14,7 @@ use sextant_tables::txn::{Snapshot, Transaction};
 use sextant_values::functions::Volatility;
 use sextant_values::{Datum, RowShape, SqlError, SqlResult, SqlType, TypeCatalog, oids, sqlstate};
 
+use super::altered_rows::RowCatalogs;
 use super::cursor::Cursors;
 use super::evaluate::coerce_value;
 use super::frame::{Frame, Slot, SlotType};
@@ -50,6 +51,7 @@ pub(super) struct Runner<'a> {
     pub(super) caller_snapshot: Option<Snapshot>,
     pub(super) code: Arc<ParsedBody>,
     pub(super) frame: Frame,
+    pub(super) row_catalogs: RowCatalogs,
     pub(super) result_spec: ResultSpec,
     pub(super) value: Datum,
     pub(super) rows: Option<ReturnedRowsBuilder>,
@@ -184,6 +186,7 @@ impl<'a> Runner<'a> {
     ) -> Runner<'a> {
         Runner {
             db,
+            row_catalogs: RowCatalogs::new(ctx.catalog_snapshot().cloned()),
             ctx,
             txn,
             caller_snapshot: None,

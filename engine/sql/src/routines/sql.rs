@@ -13,7 +13,6 @@ use super::frame::Slot;
 use super::plans::FragmentPlan;
 use super::queries::{disallowed_statement_error, shape_of};
 use super::runner::Runner;
-use crate::prepare::prepare;
 
 impl Runner<'_> {
     pub(super) async fn run_statements(
@@ -68,9 +67,8 @@ impl Runner<'_> {
         let planned = match self.locked_cached_plan(n).await? {
             Some(kept) => kept,
             None => {
-                let mut statement = statement.clone();
-                statement.variables = Some(variables.clone());
-                let prepared = prepare(self.db, &self.ctx, Some(self.txn), &statement, &[]).await?;
+                let prepared =
+                    self.prepare_with_variables(statement.clone(), Variables::clone(variables), None).await?;
                 // Check the result type again, because the tables may have changed since the function was
                 // created.
                 if let Some(routine) = last_of {

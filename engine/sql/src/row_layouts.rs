@@ -1,0 +1,167 @@
+//! Converts row values to the columns that their type has after DDL.
+//!
+//! Expressions read the fields of a row by position. A value that outlives a change of its type, in a parameter or a variable, must
+//! therefore be converted before a statement that is bound with the new columns reads it.
+
+use std::collections::HashMap;
+use std::sync::Arc;
+
+use sextant_catalog::{CatalogSnapshot, NameResolver};
+use sextant_values::cast::{self, Context};
+use sextant_values::types::ROW_TYPE_OID_OFFSET;
+use sextant_values::{
+    Array, Datum, FormatContext, Record, RowField, RowShape, SqlError, SqlResult, SqlType, TypeCatalog,
+    sqlstate,
+};
+
+/// The columns of one row type before and after a change.
+struct Change {
+    old: Arc<RowShape>,
+    new: Arc<RowShape>,
+    /// The old position of each new column, or `None` for an added one.
+    sources: Vec<Option<usize>>,
+}
+
+/// Converts values from the row types of one catalog snapshot to those of another.
+pub(crate) struct RowConverter<'a> {
+    from: &'a CatalogSnapshot,
+    to: &'a CatalogSnapshot,
+    changes: HashMap<u32, Option<Arc<Change>>>,
+}
+
+/// Returns the error for a value that does not have the current columns of its type.
+pub(crate) fn changed_row_type() -> SqlError {
+    SqlError::new(
+        sqlstate::DATATYPE_MISMATCH,
+        "the columns of a row type changed after a value of it was built",
+    )
+    .hint("Build the value again, or run the statement again.")
+}
+
+fn shape_in(view: &CatalogSnapshot, ty: SqlType) -> Option<Arc<RowShape>> {
+    NameResolver::new(Some(view), &[]).row_shape(ty.oid).filter(|_| ty.is_composite())
+}
+
+/// Whether two lists of fields have the same names and types, apart from modifiers and collations.
+fn is_same_layout(a: &[RowField], b: &[RowField]) -> bool {
+    a.len() == b.len() && a.iter().zip(b).all(|(a, b)| a.name == b.name && a.ty.oid == b.ty.oid)
+}
+
+/// Whether every row in a value has the columns that its type has in `view`.
+pub(crate) fn has_current_columns(value: &Datum, view: &CatalogSnapshot) -> bool {
+    let are_current = |values: &[Datum]| values.iter().all(|value| has_current_columns(value, view));
+    match value {
+        Datum::Array(array) if array.element.is_row() => are_current(&array.items),
+        Datum::Record(row) => {
+            shape_in(view, row.shape.ty).is_none_or(|shape| is_same_layout(&shape.fields, &row.shape.fields))
+                && are_current(&row.values)
+        }
+        _ => true,
+    }
+}
+
+impl<'a> RowConverter<'a> {
+    pub(crate) fn new(from: &'a CatalogSnapshot, to: &'a CatalogSnapshot) -> RowConverter<'a> {
+        RowConverter { from, to, changes: HashMap::new() }
+    }
+
+    /// Returns the new columns of a row type that had exactly the columns of `shape`, or `None` if they have not changed.
+    pub(crate) fn shape(&mut self, shape: &RowShape) -> Option<Arc<RowShape>> {
+        self.change_of(shape).map(|change| change.new.clone())
+    }
+
+    /// Converts values in place, and returns whether any of them changed.
+    pub(crate) fn convert_all(&mut self, values: &mut [Datum]) -> SqlResult<bool> {
+        let mut is_changed = false;
+        for value in values {
+            if let Some(converted) = self.convert(value)? {
+                (*value, is_changed) = (converted, true);
+            }
+        }
+        Ok(is_changed)
+    }
+
+    /// Returns a value with the new columns, or `None` if it needs no change. Fails with 42804 if a field has got a type to which its
+    /// value has no implicit cast.
+    pub(crate) fn convert(&mut self, value: &Datum) -> SqlResult<Option<Datum>> {
+        match value {
+            Datum::Record(row) => self.convert_row(row),
+            Datum::Array(array) if self.may_differ(array.element) => {
+                let mut items = array.items.clone();
+                let is_changed = self.convert_all(&mut items)?;
+                let (element, dims) = (array.element, array.dims.clone());
+                Ok(is_changed.then(|| Datum::array(Array { element, dims, items })))
+            }
+            _ => Ok(None),
+        }
+    }
+
+    fn convert_row(&mut self, row: &Record) -> SqlResult<Option<Datum>> {
+        let mut values = row.values.clone();
+        let has_changed_field = self.convert_all(&mut values)?;
+        let Some(change) = self.change_of(&row.shape) else {
+            return Ok(has_changed_field.then(|| Datum::record(row.shape.clone(), values)));
+        };
+        let field = |(field, source): (&RowField, &Option<usize>)| {
+            let Some(n) = *source else { return Ok(Datum::Null) };
+            let (value, ty) = (std::mem::take(&mut values[n]), change.old.fields[n].ty);
+            if value.is_null() || ty.oid == field.ty.oid {
+                Ok(value)
+            } else if cast::context(ty, field.ty) == Some(Context::Implicit) {
+                cast::cast(&value, ty, field.ty.without_modifier(), false, &FormatContext::default())
+            } else {
+                Err(changed_row_type())
+            }
+        };
+        let values = change.new.fields.iter().zip(&change.sources).map(field).collect::<SqlResult<_>>()?;
+        Ok(Some(Datum::record(change.new.clone(), values)))
+    }
+
+    /// Whether values of a type may contain a row whose columns have changed.
+    fn may_differ(&mut self, ty: SqlType) -> bool {
+        let ty = ty.element().unwrap_or(ty);
+        match shape_in(self.from, ty) {
+            Some(shape) => {
+                self.change(ty).is_some() || shape.fields.iter().any(|field| self.may_differ(field.ty))
+            }
+            None => ty.is_row(),
+        }
+    }
+
+    fn change_of(&mut self, shape: &RowShape) -> Option<Arc<Change>> {
+        self.change(shape.ty).filter(|change| is_same_layout(&change.old.fields, &shape.fields))
+    }
+
+    fn change(&mut self, ty: SqlType) -> Option<Arc<Change>> {
+        let (from, to) = (self.from, self.to);
+        let find = || {
+            let (old, new) = (shape_in(from, ty)?, shape_in(to, ty)?);
+            let sources =
+                table_sources(from, to, ty).unwrap_or_else(|| sources_by_name(&old.fields, &new.fields));
+            let is_unchanged = old == new && sources.iter().enumerate().all(|(n, source)| *source == Some(n));
+            (!is_unchanged).then(|| Arc::new(Change { old, new, sources }))
+        };
+        self.changes.entry(ty.oid).or_insert_with(find).clone()
+    }
+}
+
+/// Matches the columns of a table by their numbers. Returns `None` if the type does not belong to a table.
+fn table_sources(from: &CatalogSnapshot, to: &CatalogSnapshot, ty: SqlType) -> Option<Vec<Option<usize>>> {
+    let oid = ty.oid.checked_sub(ROW_TYPE_OID_OFFSET)?;
+    let old: Vec<usize> = from.table(oid)?.live_columns().map(|(n, _)| n).collect();
+    Some(to.table(oid)?.live_columns().map(|(n, _)| old.binary_search(&n).ok()).collect())
+}
+
+/// Matches the attributes of a composite type, which have no lasting numbers. They keep their positions unless one was dropped.
+fn sources_by_name(old: &[RowField], new: &[RowField]) -> Vec<Option<usize>> {
+    let position = |field: &RowField| old.iter().position(|known| known.name == field.name);
+    let by_name: Vec<Option<usize>> = new.iter().map(position).collect();
+    let has_moved = by_name.iter().enumerate().any(|(n, source)| source.is_some_and(|source| source != n));
+    let has_lost_a_name = by_name.iter().flatten().count() < old.len();
+    if new.len() < old.len() || has_moved && has_lost_a_name {
+        return by_name;
+    }
+    let kept =
+        |n: usize| old.get(n).is_some_and(|was| was.name == new[n].name || was.ty.oid == new[n].ty.oid);
+    (0..new.len()).map(|n| kept(n).then_some(n)).collect()
+}
