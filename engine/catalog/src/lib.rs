@@ -76,7 +76,7 @@ pub use objects::comment::{ObjectAddress, ObjectKey, is_shared_class};
 pub use objects::database::DatabaseInfo;
 pub use objects::domain::{DomainCheck, DomainInfo};
 pub use objects::event_trigger::EventTrigger;
-pub use objects::exclusion::{Exclusion, check_exclusion, is_excluded_by_earlier_row, validate_exclusion};
+pub use objects::exclusion::{Exclusion, check_exclusion, find_excluding_row, validate_exclusion};
 pub use objects::extended_statistics::{ExtendedStatistics, PG_STATISTIC_EXT};
 pub use objects::extension::{EXTENSIONS, Extension, PG_EXTENSION, PLPGSQL};
 pub use objects::firing::{TRIGGER_FIRES_ON_ORIGIN, should_fire};

@@ -243,18 +243,23 @@ async fn find_conflict_once(
     search((table, index, of), (row, values), is_there, &txn.unbounded_snapshot()).await
 }
 
-/// Whether the snapshot sees a conflicting row that was inserted before this one. Takes no locks.
-pub async fn is_excluded_by_earlier_row(
+/// Returns a conflicting row that the snapshot sees: one that was inserted earlier or, if this row is missing from the index, any.
+/// Takes no locks.
+pub async fn find_excluding_row(
     (table, index): (&TableInfo, &IndexInfo),
     (id, row): (RowId, &[Datum]),
+    is_indexed: bool,
     snapshot: &Snapshot,
-) -> SqlResult<bool> {
-    let Some(of) = index.exclusion.as_deref() else { return Ok(false) };
-    let Some(values) = values_of(index, row)? else { return Ok(false) };
-    let looked = search((table, index, of), (row, values), true, snapshot).await?;
-    // Among equal rows, the search treats the first as the checked row, so the reported conflict may be row
-    // `id` itself.
-    Ok(looked.and_then(|looked| looked.found.other).is_some_and(|(other, _)| other <= id))
+) -> SqlResult<Option<RowId>> {
+    let Some(of) = index.exclusion.as_deref() else { return Ok(None) };
+    let Some(values) = values_of(index, row)? else { return Ok(None) };
+    let looked = search((table, index, of), (row, values), is_indexed, snapshot).await?;
+    Ok(match looked.map(|looked| looked.found) {
+        // Among equal rows, the search treats the first as the checked row.
+        Some(Found { own, other: Some((other, _)), .. }) if other == id => own,
+        Some(Found { other: Some((other, _)), .. }) if other < id || !is_indexed => Some(other),
+        _ => None,
+    })
 }
 
 /// Searches a snapshot for rows that conflict with these index values.

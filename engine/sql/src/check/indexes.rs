@@ -4,7 +4,7 @@
 
 use std::ops::Bound;
 
-use sextant_catalog::{IndexInfo, TableInfo, is_excluded_by_earlier_row, quote_if_needed, relation, stored};
+use sextant_catalog::{IndexInfo, TableInfo, find_excluding_row, quote_if_needed, relation, stored};
 use sextant_executor::ExecCx;
 use sextant_pages::btree::Direction;
 use sextant_tables::table::{IndexScan, RowBatch, RowId};
@@ -42,32 +42,38 @@ pub(super) async fn check(
         for key in keys {
             is_indexed = is_indexed && has_entry(table, index, key, row.id, cx.snapshot).await?;
         }
+        // Of two conflicting rows that are both in the index, only the one with the higher row ID is reported. A conflict with a row
+        // that another repair deletes is not reported.
+        let mut conflict = None;
         if index.unique && has_null == Some(false) {
-            // If two rows with the same key are both in the index, report only the one with the higher row ID.
-            let others = rows_with_key(table, index, &key, cx.snapshot).await?;
-            if let Some(other) = others.into_iter().find(|other| *other < row.id || !is_indexed) {
-                let problem = format!(
-                    "{} The other row is {}.",
-                    describe(&relation::unique_violation(table, index, row.values)),
-                    ctid(other)
-                );
-                findings.push(of.bad_row("duplicate_key", row.id, problem));
-                continue;
+            for other in rows_with_key(table, index, &key, cx.snapshot).await? {
+                if (other < row.id || !is_indexed) && of.is_kept(other, row, cx).await? {
+                    let violation = describe(&relation::unique_violation(table, index, row.values));
+                    conflict =
+                        Some(("duplicate_key", format!("{violation} The other row is {}.", ctid(other))));
+                    break;
+                }
             }
         }
-        if !is_indexed {
-            let (problem, repair) = (
-                format!("a search of index {} does not find this row", name()),
-                format!("REINDEX INDEX {};", name()),
-            );
-            findings.push(of.finding("missing_index_entry", row.id, problem, repair));
+        if let Some(other) =
+            find_excluding_row((table, index), (row.id, row.values), is_indexed, cx.snapshot).await?
+            && of.is_kept(other, row, cx).await?
+        {
+            let constraint = quote_if_needed(&index.name);
+            let problem =
+                format!("row conflicts with row {} under exclusion constraint {constraint}", ctid(other));
+            conflict = Some(("exclusion_violation", problem));
         }
-        if is_excluded_by_earlier_row((table, index), (row.id, row.values), cx.snapshot).await? {
-            let problem = format!(
-                "row conflicts with an earlier row under exclusion constraint {}",
-                quote_if_needed(&index.name)
-            );
-            findings.push(of.bad_row("exclusion_violation", row.id, problem));
+        if let Some((kind, problem)) = conflict {
+            findings.push(of.bad_row(kind, row.id, problem));
+        } else if !is_indexed {
+            let problem = format!("a search of index {} does not find this row", name());
+            findings.push(of.finding(
+                "missing_index_entry",
+                row.id,
+                problem,
+                format!("REINDEX INDEX {};", name()),
+            ));
         }
     }
     Ok(())

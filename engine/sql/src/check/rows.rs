@@ -33,7 +33,12 @@ pub(super) struct CheckedTable {
 pub(super) struct Row<'a> {
     pub(super) id: RowId,
     pub(super) values: &'a [Datum],
+    /// The rows whose checks need to know whether this one is kept, because they conflict with it.
+    rivals: &'a [RowId],
 }
+
+/// The longest chain of conflicting rows that is followed to find out whether a row is kept.
+const RIVALS_MAX: usize = 4;
 
 pub(super) fn ctid(id: RowId) -> String {
     to_text(&Datum::Int8(id.0 as i64), SqlType::TID, &FormatContext::default())
@@ -63,7 +68,9 @@ pub(super) async fn check(table: u32, first: i64, limit: i64, cx: &mut ExecCx<'_
             }
             count += 1;
             match stored::decode(table, id, bytes, |_| true).await {
-                Ok(values) => checked.row(Row { id, values: &values }, &mut findings, &mut cx).await?,
+                Ok(values) => {
+                    checked.row(Row { id, values: &values, rivals: &[] }, &mut findings, &mut cx).await?
+                }
                 Err(error) if error.sqlstate == sqlstate::DATA_CORRUPTED => {
                     findings.push(checked.bad_row("unreadable_row", id, describe(&error)));
                 }
@@ -169,15 +176,39 @@ impl CheckedTable {
 
     /// Builds a finding whose repair is to delete the row.
     pub(super) fn bad_row(&self, kind: &'static str, id: RowId, problem: String) -> Finding {
+        self.finding(kind, id, problem, self.deletion(id))
+    }
+
+    /// Whether no repair deletes row `id`, which conflicts with `rival`.
+    pub(super) async fn is_kept(&self, id: RowId, rival: Row<'_>, cx: &mut ExecCx<'_>) -> SqlResult<bool> {
+        if rival.rivals.contains(&id) {
+            // The rows conflict in a cycle, and the earlier one is kept.
+            return Ok(id < rival.id);
+        }
+        let mut bytes = Vec::new();
+        if rival.rivals.len() == RIVALS_MAX || !self.table.store.get(cx.snapshot, id, &mut bytes).await? {
+            return Ok(true);
+        }
+        let values = stored::decode(&self.table, id, &bytes, |_| true).await?;
+        let (rivals, mut findings) = ([rival.rivals, &[rival.id]].concat(), Vec::new());
+        Box::pin(self.row(Row { id, values: &values, rivals: &rivals }, &mut findings, cx)).await?;
+        Ok(!self.deletes(&findings, id))
+    }
+
+    fn deletes(&self, findings: &[Finding], id: RowId) -> bool {
+        findings.iter().any(|finding| finding.repair == self.deletion(id))
+    }
+
+    /// Returns the statement that removes a row.
+    fn deletion(&self, id: RowId) -> String {
         let name = self.table.qualified_name();
         let delete = format!("DELETE FROM ONLY {name} WHERE ctid = '{}';", ctid(id));
-        let repair = match self.table.materialized {
+        match self.table.materialized {
             Some(_) => format!("REFRESH MATERIALIZED VIEW {name};"),
             None if self.view.referencing_foreign_keys(self.table.oid).is_empty() => delete,
             // Disable ON DELETE actions, which would also affect rows that reference another row with the same key.
             None => without_triggers(&delete),
-        };
-        self.finding(kind, id, problem, repair)
+        }
     }
 
     async fn row(&self, row: Row<'_>, findings: &mut Vec<Finding>, cx: &mut ExecCx<'_>) -> SqlResult<()> {
@@ -217,6 +248,9 @@ impl CheckedTable {
                 );
                 findings.push(with_doubt(self.bad_row(kind, row.id, problem), !is_immutable));
             }
+        }
+        if !row.rivals.is_empty() && self.deletes(findings, row.id) {
+            return Ok(());
         }
         indexes::check(self, row, findings, cx).await
     }

@@ -380,3 +380,22 @@ async fn rows_that_block_each_others_move_are_moved_together() {
     c.repair("sextant_check_rows('one', 0, 100)", &["wrong_partition"]).await;
     assert_eq!(c.sql("select (select id from one), (select id from two)").await, "1|2");
 }
+
+#[tokio::test]
+async fn a_row_that_conflicts_only_with_a_deleted_row_is_kept() {
+    let mut c = fresh().await;
+    c.run(&["create table t (a int unique, b int check (b > 0))"]).await;
+    c.smuggle("t", "1, 0", true).await;
+    c.smuggle("t", "1, 2", false).await;
+    c.repair("sextant_check_rows('t', 0, 100)", &["check_violation", "missing_index_entry"]).await;
+    assert_eq!(c.sql("table t").await, "1|2");
+}
+
+#[tokio::test]
+async fn an_excluded_row_is_found_although_the_index_lacks_it() {
+    let mut c = fresh().await;
+    c.run(&["create table t (a int, exclude (a with =))", "insert into t values (1)"]).await;
+    c.smuggle("t", "1", false).await;
+    c.repair("sextant_check_rows('t', 0, 100)", &["exclusion_violation"]).await;
+    assert_eq!(c.sql("table t").await, "1");
+}
