@@ -44,10 +44,19 @@ impl Output {
         use std::io::Write;
         let text = match self {
             Output::Text => report.to_string(),
-            Output::Json => serde_json::to_string_pretty(report)?,
+            Output::Json => json_text(report)?,
         };
         writeln!(std::io::stdout(), "{}", text.trim_end())
     }
+}
+
+/// Formats `report` as JSON for a terminal. It also escapes the control characters that JSON allows in a string.
+pub(crate) fn json_text(report: &impl Serialize) -> serde_json::Result<String> {
+    let escaped = |c: char| match c {
+        '\u{7f}'..='\u{9f}' => format!("\\u{:04x}", u32::from(c)),
+        c => c.to_string(),
+    };
+    Ok(serde_json::to_string_pretty(report)?.chars().map(escaped).collect())
 }
 
 /// Options of the read-only administration commands.
@@ -151,5 +160,13 @@ impl Target {
             }
             None => Err(TargetError::NoCluster { dir: self.data.clone() }),
         }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    #[test]
+    fn json_has_no_raw_control_characters() {
+        assert_eq!(super::json_text(&"\u{1b}é\u{9b}").unwrap(), r#""\u001bé\u009b""#);
     }
 }

@@ -175,7 +175,7 @@ impl ReplaceRequest {
     fn show_end(&self, plan: &Plan) -> Result<(), ReplaceError> {
         let text = match self.output {
             Output::Text => plan.end().to_owned(),
-            Output::Json => serde_json::to_string_pretty(plan).map_err(std::io::Error::from)?,
+            Output::Json => crate::target::json_text(plan).map_err(std::io::Error::from)?,
         };
         Ok(writeln!(std::io::stdout(), "{text}")?)
     }

@@ -64,7 +64,7 @@ pub(crate) async fn run(top: Top) -> Result<(), StatusError> {
             Output::Json => {
                 let rates = now.rates(&first);
                 let Sample { report: status, sessions, refused: sessions_error, .. } = now;
-                serde_json::to_string_pretty(&Now { rates, sessions, sessions_error, status })
+                crate::target::json_text(&Now { rates, sessions, sessions_error, status })
                     .map_err(std::io::Error::from)?
             }
         };

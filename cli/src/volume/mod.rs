@@ -201,7 +201,7 @@ async fn drop_it(client: &MetaClient, volume: &VolumeInfo) -> Result<(), DropErr
 fn show_end(plan: &Plan, output: Output) -> Result<(), DropError> {
     let text = match output {
         Output::Text => plan.end(),
-        Output::Json => serde_json::to_string_pretty(plan).map_err(std::io::Error::from)?,
+        Output::Json => crate::target::json_text(plan).map_err(std::io::Error::from)?,
     };
     Ok(writeln!(std::io::stdout(), "{text}")?)
 }
