@@ -162,7 +162,7 @@ impl CopyIn {
             let view = db.catalog.view(Some(txn));
             let user_types = UserTypes::collect_from(
                 targets.iter().map(|n| table.columns[*n].ty),
-                &NameResolver::new(Some(&view), &ctx.session().search_path),
+                &NameResolver::new(Some(&view), &ctx.session().search_path).for_role(ctx.role()),
             );
             return Ok(CopyIn {
                 plain: fast_path_not_null_columns(

@@ -264,6 +264,7 @@ impl Binder<'_> {
                 match found {
                     Some(found) => found.oid(),
                     None => NameResolver::new(Some(&self.catalog_snapshot), path)
+                        .for_role(self.ctx.role())
                         .object_named(SqlType::REGCLASS, text)?,
                 }
             }

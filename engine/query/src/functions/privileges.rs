@@ -128,7 +128,9 @@ fn routine(cx: &EvalCx<'_>, view: &CatalogSnapshot, object: &Datum) -> SqlResult
 fn of_type(cx: &EvalCx<'_>, view: &CatalogSnapshot, object: &Datum) -> SqlResult<Option<ObjectAddress>> {
     let oid = named(cx, SqlType::REGTYPE, object)?;
     let is_there = view.type_info(oid).is_some() || SqlType::from_stored_oid(oid).is_some();
-    Ok(is_there.then_some(ObjectAddress::Type(oid)))
+    // An array type has the privileges of its element type.
+    let element = SqlType::from_oid_unchecked(oid).element().map(|element| view.type_oid(element));
+    Ok(is_there.then_some(ObjectAddress::Type(element.unwrap_or(oid))))
 }
 
 fn language(_: &EvalCx<'_>, _: &CatalogSnapshot, object: &Datum) -> SqlResult<Option<ObjectAddress>> {

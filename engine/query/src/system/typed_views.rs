@@ -147,7 +147,7 @@ pub(crate) const ALL: &[SystemView] = &[
              LEFT JOIN pg_attrdef d ON d.adrelid = a.attrelid AND d.adnum = a.attnum \
              LEFT JOIN pg_sequence s ON s.seqrelid = CASE WHEN a.attidentity IN ('a', 'd') THEN \
              _identity_sequence(c.oid, a.attname) END \
-             WHERE a.attnum > 0 AND NOT a.attisdropped AND c.relkind IN ('r', 'v', 'f', 'p') \
+             WHERE NOT pg_is_other_temp_schema(c.relnamespace) AND a.attnum > 0 AND NOT a.attisdropped AND c.relkind IN ('r', 'v', 'f', 'p') \
              AND (pg_has_role(c.relowner, 'USAGE') \
              OR has_column_privilege(c.oid, a.attnum, 'SELECT, INSERT, UPDATE, REFERENCES'))",
         ),

@@ -85,8 +85,9 @@ pub(crate) const ALL: &[SystemView] = &[
         "SELECT current_database() AS trigger_catalog, n.nspname AS trigger_schema, t.tgname AS trigger_name, current_database() AS \
          event_object_catalog, n.nspname AS event_object_schema, c.relname AS event_object_table, a.attname AS event_object_column \
          FROM pg_trigger t JOIN pg_class c ON c.oid = t.tgrelid JOIN pg_namespace n ON n.oid = c.relnamespace JOIN pg_attribute a ON \
-         a.attrelid = c.oid AND a.attnum = ANY (t.tgattr) WHERE pg_has_role(c.relowner, 'USAGE') OR has_column_privilege(c.oid, \
-         a.attnum, 'INSERT, UPDATE, REFERENCES')",
+         a.attrelid = c.oid AND a.attnum = ANY (t.tgattr) WHERE NOT pg_is_other_temp_schema(c.relnamespace) \
+         AND (pg_has_role(c.relowner, 'USAGE') OR has_column_privilege(c.oid, \
+         a.attnum, 'INSERT, UPDATE, REFERENCES'))",
     ),
     (
         13_439,

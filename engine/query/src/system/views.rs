@@ -103,7 +103,8 @@ pub(crate) const ALL: &[SystemView] = &[
          s.seqtypid::regtype AS data_type, s.seqstart AS start_value, s.seqmin AS min_value, s.seqmax AS max_value, \
          s.seqincrement AS increment_by, s.seqcycle AS cycle, s.seqcache AS cache_size, \
          CASE WHEN has_sequence_privilege(c.oid, 'SELECT, USAGE') THEN pg_sequence_last_value(c.oid::regclass) END AS last_value \
-         FROM pg_sequence s JOIN pg_class c ON c.oid = s.seqrelid LEFT JOIN pg_namespace n ON n.oid = c.relnamespace",
+         FROM pg_sequence s JOIN pg_class c ON c.oid = s.seqrelid LEFT JOIN pg_namespace n ON n.oid = c.relnamespace \
+         WHERE NOT pg_is_other_temp_schema(c.relnamespace)",
     ),
     (
         12_085,
@@ -137,7 +138,7 @@ pub(crate) const ALL: &[SystemView] = &[
          THEN 'YES' ELSE 'NO' END)::varchar(3) AS is_insertable_into, \
          'NO'::varchar(3) AS is_typed, NULL::varchar AS commit_action \
          FROM pg_class c JOIN pg_namespace n ON n.oid = c.relnamespace WHERE c.relkind IN ('r', 'v', 'f', 'p') \
-         AND (pg_has_role(c.relowner, 'USAGE') \
+         AND NOT pg_is_other_temp_schema(c.relnamespace) AND (pg_has_role(c.relowner, 'USAGE') \
          OR has_table_privilege(c.oid, 'SELECT, INSERT, UPDATE, DELETE, TRUNCATE, REFERENCES, TRIGGER') \
          OR has_any_column_privilege(c.oid, 'SELECT, INSERT, UPDATE, REFERENCES'))",
     ),
@@ -159,7 +160,7 @@ pub(crate) const ALL: &[SystemView] = &[
          (CASE WHEN EXISTS (SELECT 1 FROM pg_trigger WHERE tgrelid = c.oid AND tgtype & 69 = 69) \
          THEN 'YES' ELSE 'NO' END)::varchar(3) AS is_trigger_insertable_into \
          FROM pg_class c JOIN pg_namespace n ON n.oid = c.relnamespace WHERE c.relkind = 'v' \
-         AND (pg_has_role(c.relowner, 'USAGE') \
+         AND NOT pg_is_other_temp_schema(c.relnamespace) AND (pg_has_role(c.relowner, 'USAGE') \
          OR has_table_privilege(c.oid, 'SELECT, INSERT, UPDATE, DELETE, TRUNCATE, REFERENCES, TRIGGER') \
          OR has_any_column_privilege(c.oid, 'SELECT, INSERT, UPDATE, REFERENCES'))",
     ),
@@ -176,7 +177,7 @@ pub(crate) const ALL: &[SystemView] = &[
          'YES'::varchar(3) AS enforced, (CASE WHEN c.contype = 'u' THEN 'YES' END)::varchar(3) AS nulls_distinct \
          FROM pg_constraint c JOIN pg_class r ON r.oid = c.conrelid JOIN pg_namespace nr ON nr.oid = r.relnamespace \
          JOIN pg_namespace nc ON nc.oid = c.connamespace WHERE c.contype IN ('c', 'f', 'p', 'u') \
-         AND (pg_has_role(r.relowner, 'USAGE') \
+         AND NOT pg_is_other_temp_schema(r.relnamespace) AND (pg_has_role(r.relowner, 'USAGE') \
          OR has_table_privilege(r.oid, 'INSERT, UPDATE, DELETE, TRUNCATE, REFERENCES, TRIGGER') \
          OR has_any_column_privilege(r.oid, 'INSERT, UPDATE, REFERENCES')) \
          UNION ALL SELECT current_database(), n.nspname, \
@@ -184,7 +185,7 @@ pub(crate) const ALL: &[SystemView] = &[
          r.relname, 'CHECK', 'NO', 'NO', 'YES', NULL \
          FROM pg_attribute a JOIN pg_class r ON r.oid = a.attrelid JOIN pg_namespace n ON n.oid = r.relnamespace \
          WHERE a.attnotnull AND a.attnum > 0 AND NOT a.attisdropped AND r.relkind IN ('r', 'p') \
-         AND (pg_has_role(r.relowner, 'USAGE') \
+         AND NOT pg_is_other_temp_schema(r.relnamespace) AND (pg_has_role(r.relowner, 'USAGE') \
          OR has_table_privilege(r.oid, 'INSERT, UPDATE, DELETE, TRUNCATE, REFERENCES, TRIGGER') \
          OR has_any_column_privilege(r.oid, 'INSERT, UPDATE, REFERENCES'))",
     ),
@@ -202,6 +203,7 @@ pub(crate) const ALL: &[SystemView] = &[
          JOIN pg_namespace nc ON nc.oid = c.connamespace \
          JOIN pg_attribute a ON a.attrelid = c.conrelid AND a.attnum = p.attnum \
          LEFT JOIN pg_index x ON x.indexrelid = c.conindid WHERE c.contype IN ('f', 'p', 'u') \
+         AND NOT pg_is_other_temp_schema(r.relnamespace) \
          AND (pg_has_role(r.relowner, 'USAGE') OR has_column_privilege(r.oid, a.attnum, 'SELECT, INSERT, UPDATE, REFERENCES'))",
     ),
     (
@@ -262,7 +264,7 @@ pub(crate) const ALL: &[SystemView] = &[
          (CASE WHEN s.seqcycle THEN 'YES' ELSE 'NO' END)::varchar(3) AS cycle_option \
          FROM pg_sequence s JOIN pg_class c ON c.oid = s.seqrelid JOIN pg_namespace n ON n.oid = c.relnamespace \
          WHERE NOT EXISTS (SELECT FROM pg_depend d WHERE d.classid = 1259 AND d.objid = c.oid AND d.deptype = 'i') \
-         AND (pg_has_role(c.relowner, 'USAGE') OR has_sequence_privilege(s.seqrelid, 'SELECT, UPDATE, USAGE'))",
+         AND NOT pg_is_other_temp_schema(c.relnamespace) AND (pg_has_role(c.relowner, 'USAGE') OR has_sequence_privilege(s.seqrelid, 'SELECT, UPDATE, USAGE'))",
     ),
     (
         13_295,
@@ -282,7 +284,7 @@ pub(crate) const ALL: &[SystemView] = &[
          NULL::name AS action_reference_old_row, NULL::name AS action_reference_new_row, NULL::timestamptz(2) AS created \
          FROM pg_trigger t JOIN pg_class c ON c.oid = t.tgrelid JOIN pg_namespace n ON n.oid = c.relnamespace \
          JOIN (VALUES (4, 'INSERT'), (8, 'DELETE'), (16, 'UPDATE')) AS e(mask, word) ON t.tgtype & e.mask > 0 \
-         WHERE (pg_has_role(c.relowner, 'USAGE') \
+         WHERE NOT pg_is_other_temp_schema(c.relnamespace) AND (pg_has_role(c.relowner, 'USAGE') \
          OR has_table_privilege(c.oid, 'INSERT, UPDATE, DELETE, TRUNCATE, REFERENCES, TRIGGER') \
          OR has_any_column_privilege(c.oid, 'INSERT, UPDATE, REFERENCES'))",
     ),

@@ -2,7 +2,7 @@
 
 use std::sync::Arc;
 
-use sextant_catalog::{ForeignKeyInfo, TableInfo, TriggerInfo};
+use sextant_catalog::{ForeignKeyInfo, ObjectAddress, PrivilegeSet, TableInfo, TriggerInfo};
 use sextant_parser::ast::{FiringState, ObjectName, TriggerSelection};
 use sextant_tables::txn::TableLock;
 use sextant_values::{SqlError, SqlResult, sqlstate};
@@ -38,10 +38,14 @@ impl Ddl<'_> {
         Ok(())
     }
 
-    /// Gives a new partition and its own partitions the firing states that their inherited triggers have on `parent`.
+    /// Gives a new partition and its own partitions the firing states that their inherited triggers have on `parent`. As for
+    /// CREATE TRIGGER, the role needs EXECUTE on their functions.
     pub(super) async fn inherit_trigger_states(&mut self, parent: u32, partition: u32) -> SqlResult<()> {
         let view = self.view();
         for trigger in view.inherited_triggers(partition).collect::<Vec<_>>() {
+            if view.routine(trigger.routine).is_some() {
+                self.require_privilege(ObjectAddress::Routine(trigger.routine), PrivilegeSet::EXECUTE)?;
+            }
             let state = view.trigger_state(trigger, parent);
             for table in view.table_and_descendants(partition) {
                 self.db

@@ -11,7 +11,7 @@ use sextant_executor::large_objects::LargeObjectMetadata;
 use sextant_parser::ast::{DropOwned, ReassignOwned, RoleName};
 use sextant_query::expr::LargeObjectOp;
 use sextant_query::{OpenDatabase, SessionContext};
-use sextant_tables::txn::Isolation;
+use sextant_tables::txn::{Isolation, Snapshot};
 use sextant_values::{SqlError, SqlResult, SqlType, TypeCatalog, sqlstate};
 
 use crate::ddl::Ddl;
@@ -57,23 +57,24 @@ fn count_elsewhere(view: &CatalogSnapshot, role: u32) -> usize {
     owned + given + later + view.policies().filter(|policy| policy.roles.contains(&role)).count()
 }
 
-/// Returns the large objects in a database that a role owns or has privileges on.
+/// Returns the large objects in another database that a role owns or has privileges on.
 async fn large_objects_of(db: &Arc<OpenDatabase>, role: u32) -> SqlResult<Vec<LargeObjectMetadata>> {
     let mut txn = db.txns.begin(Isolation::ReadCommitted);
     txn.begin_statement();
     large_objects::find_objects_depending_on_role(&db.catalog.view(None), txn.snapshot(), role).await
 }
 
-/// Fails with 2BP01 if the role owns objects or has privileges on objects in any database.
+/// Fails with 2BP01 if the role owns objects or has privileges on objects in any database. `newest` sees the large objects of the
+/// current transaction.
 pub(crate) async fn refuse_role_in_use(
     db: &Arc<OpenDatabase>,
     ctx: &SessionContext,
-    view: &CatalogSnapshot,
+    (view, newest): (&CatalogSnapshot, Snapshot),
     role: u32,
 ) -> SqlResult<()> {
     let name = ctx.role_display_name(view, role);
     let mut lines: Vec<String> = dependents(ctx, view, role).into_iter().map(|(.., line)| line).collect();
-    let objects = large_objects_of(db, role).await?;
+    let objects = large_objects::find_objects_depending_on_role(view, newest, role).await?;
     lines.extend(objects.iter().map(|object| {
         let how = if object.owner_oid == role { "owner of" } else { "privileges for" };
         format!("{how} large object {}", object.oid)
@@ -252,14 +253,15 @@ impl Ddl<'_> {
         self.remove_role_from_policies(role).await?;
         let view = self.view();
         let inherits = |role: u32, of: u32| view.inherits_privileges(role, of);
+        // Like REVOKE, this removes only what the current role granted or could have granted.
+        let current = self.ctx.role();
+        let is_revocable = |grantor| view.has_privs_of(current, grantor);
         for (place, acl) in view.acls().filter(|(_, acl)| acl.mentions_role(role)) {
             let Some(on) = ObjectAddress::from_object_key(*place) else { continue };
             let owner = view.owner_of(on);
             if owner == role {
                 continue;
             }
-            // Like REVOKE, this removes only what the current role granted or could have granted.
-            let is_revocable = |grantor| view.has_privs_of(self.ctx.role(), grantor);
             let kept = acl.without_grants_to(role, &is_revocable, owner, &inherits)?;
             if kept == **acl && kept != acl.without_role(role, owner, &inherits)? {
                 let name = match on {
@@ -275,6 +277,24 @@ impl Ddl<'_> {
             }
             let acl = Some(kept).filter(|acl| place.2 == 0 || *acl != Acl::default());
             self.db.catalog.set_acl(self.txn, on, acl).await?;
+        }
+        let newest = self.txn.unbounded_snapshot();
+        for found in large_objects::find_objects_depending_on_role(&view, newest, role).await? {
+            let object = large_objects::lock_metadata(&view, self.txn, found.oid).await?;
+            if object.owner_oid != role {
+                let kept = object.effective_acl().without_grants_to(
+                    role,
+                    &is_revocable,
+                    object.owner_oid,
+                    &inherits,
+                )?;
+                large_objects::put_metadata(
+                    &view,
+                    self.txn,
+                    &LargeObjectMetadata { acl: Some(kept), ..object },
+                )
+                .await?;
+            }
         }
         for (place, acl) in view.default_acls() {
             if place.0 == role {

@@ -259,7 +259,7 @@ impl Ddl<'_> {
                 return Err(SqlError::new(sqlstate::DEPENDENT_OBJECTS, message));
             }
             self.lock_to_remove(DependencyTarget::Role(role.oid)).await?;
-            refuse_role_in_use(self.db, self.ctx, &view, role.oid).await?;
+            refuse_role_in_use(self.db, self.ctx, (&view, self.txn.unbounded_snapshot()), role.oid).await?;
             self.db.catalog.drop_role(self.txn, role.oid).await?;
         }
         Ok(())
