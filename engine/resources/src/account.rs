@@ -112,7 +112,7 @@ pub(crate) struct Frame {
 struct Leave<'a>(&'a Frame, *const Frame);
 
 impl Drop for Leave<'_> {
-    #[inline]
+    #[inline(never)]
     fn drop(&mut self) {
         self.0.balance();
         self.0.release();
@@ -128,6 +128,13 @@ pub(crate) fn with_frame<T>(f: impl FnOnce(&Frame) -> T) -> Option<T> {
 }
 
 impl Frame {
+    /// Makes this the thread's frame until the result is dropped.
+    #[inline(never)]
+    fn activate(&self) -> Leave<'_> {
+        self.mark.set(thread_total());
+        Leave(self, CURRENT.replace(self))
+    }
+
     #[inline]
     pub(crate) fn account(&self) -> &Arc<Account> {
         // SAFETY: `Account::enter_as` borrows the account for as long as the frame exists.
@@ -139,7 +146,8 @@ impl Frame {
     fn balance(&self) -> isize {
         let (total, balance) = (thread_total(), &self.account().balance);
         let change = total.wrapping_sub(self.mark.replace(total));
-        let now = balance.fetch_add(change, Relaxed) + change;
+        let now =
+            if change == 0 { balance.load(Relaxed) } else { balance.fetch_add(change, Relaxed) + change };
         if now < 0 {
             // The session has freed memory of other threads, which must not pay for later allocations.
             balance.store(0, Relaxed);
@@ -241,13 +249,13 @@ impl Account {
     ) -> T {
         let frame = Frame {
             account: self,
-            mark: Cell::new(thread_total()),
+            mark: Cell::new(0),
             reserved: Cell::new(0),
             abandoned,
             busy_since: Cell::new(None),
             has_handed_over: Cell::new(false),
         };
-        let _leave = Leave(&frame, CURRENT.replace(&frame));
+        let _leave = frame.activate();
         work()
     }
 
@@ -295,8 +303,13 @@ pub fn check_memory(extra: usize) -> Result<(), Stop> {
 pub fn unattributed<T>(work: impl FnOnce() -> T) -> T {
     let before = thread_total();
     let result = work();
-    with_frame(|frame| frame.mark.set(frame.mark.get().wrapping_add(thread_total().wrapping_sub(before))));
+    skip_allocations_since(before);
     result
+}
+
+#[inline(never)]
+fn skip_allocations_since(total: isize) {
+    with_frame(|frame| frame.mark.set(frame.mark.get().wrapping_add(thread_total().wrapping_sub(total))));
 }
 
 /// Returns the most memory that one sort or hash table should use before it spills to disk, whatever `work_mem` allows.

@@ -110,22 +110,35 @@ pub fn interruptible<T>(work: impl FnOnce() -> T) -> Result<T, Stop> {
 
 #[inline]
 pub(crate) fn in_scope<T>(scope: Scope, work: impl FnOnce() -> T) -> Result<T, Unwind> {
+    let outer = enter_scope(scope);
+    let result = catch_unwind(AssertUnwindSafe(|| {
+        let result = work();
+        leave_scope(outer);
+        result
+    }));
+    result.map_err(|payload| caught(payload, outer))
+}
+
+/// Enters a scope and returns the enclosing one.
+#[inline(never)]
+fn enter_scope(scope: Scope) -> Scope {
     let outer = SCOPE.replace(scope);
     if outer == Scope::Outside {
         STEPS_LEFT.set(STEPS_PER_CHECK);
     }
-    let result = catch_unwind(AssertUnwindSafe(|| {
-        let result = work();
-        // Code without checkpoints may have allocated much.
-        checkpoint();
-        result
-    }));
+    outer
+}
+
+#[inline(never)]
+fn leave_scope(outer: Scope) {
+    // Code without checkpoints may have allocated much.
+    checkpoint();
     SCOPE.set(outer);
-    result.map_err(|payload| caught(payload, outer))
 }
 
 #[cold]
 fn caught(payload: Box<dyn std::any::Any + Send>, outer: Scope) -> Unwind {
+    SCOPE.set(outer);
     match payload.downcast::<Unwind>() {
         Ok(reason) if outer == Scope::Outside || matches!(*reason, Unwind::Move) => *reason,
         Ok(reason) => resume_unwind(reason),

@@ -32,12 +32,14 @@ pub fn flush_thread() {
 }
 
 /// Returns the bytes that the current thread has ever allocated minus those that it has freed.
-#[inline]
+#[inline(never)]
 pub(crate) fn thread_total() -> isize {
     PUBLISHED.get().wrapping_add(PENDING.get())
 }
 
-#[inline]
+// Crates that are optimised less would make a call for each access to a thread-local variable. The same holds for the other
+// functions of this crate that are never inlined.
+#[inline(never)]
 fn count(bytes: isize) {
     let pending = PENDING.get() + bytes;
     PENDING.set(pending);
