@@ -43,11 +43,11 @@ pub(super) async fn check(
             is_indexed = is_indexed && has_entry(table, index, key, row.id, cx.snapshot).await?;
         }
         // Of two conflicting rows that are both in the index, only the one with the higher row ID is reported. A conflict with a row
-        // that another repair deletes is not reported.
+        // that another repair deletes or changes is not reported.
         let mut conflict = None;
         if index.unique && has_null == Some(false) {
             for other in rows_with_key(table, index, &key, cx.snapshot).await? {
-                if (other < row.id || !is_indexed) && of.is_kept(other, row, cx).await? {
+                if (other < row.id || !is_indexed && other != row.id) && of.is_kept(other, row, cx).await? {
                     let violation = describe(&relation::unique_violation(table, index, row.values));
                     conflict =
                         Some(("duplicate_key", format!("{violation} The other row is {}.", ctid(other))));

@@ -37,6 +37,8 @@ pub(super) struct Row<'a> {
     rivals: &'a [RowId],
 }
 
+/// The start of a repair that the user must decide on.
+const DOUBTFUL: &str = "-- Only if the row is wrong: ";
 /// The longest chain of conflicting rows that is followed to find out whether a row is kept.
 const RIVALS_MAX: usize = 4;
 
@@ -117,10 +119,10 @@ fn is_certain(expr: &Expr) -> bool {
 
 /// Comments the repair out if the finding rests on an expression that may depend on the session.
 fn with_doubt(mut finding: Finding, is_doubtful: bool) -> Finding {
-    if is_doubtful {
+    if is_doubtful && !finding.repair.starts_with(DOUBTFUL) {
         finding.problem +=
             " The expression may depend on the session, so the row may have been right when it was written.";
-        finding.repair.insert_str(0, "-- Only if the row is wrong: ");
+        finding.repair.insert_str(0, DOUBTFUL);
     }
     finding
 }
@@ -179,7 +181,7 @@ impl CheckedTable {
         self.finding(kind, id, problem, self.deletion(id))
     }
 
-    /// Whether no repair deletes row `id`, which conflicts with `rival`.
+    /// Whether row `id`, which conflicts with `rival`, stays as it is: no repair deletes, moves or recomputes it.
     pub(super) async fn is_kept(&self, id: RowId, rival: Row<'_>, cx: &mut ExecCx<'_>) -> SqlResult<bool> {
         if rival.rivals.contains(&id) {
             // The rows conflict in a cycle, and the earlier one is kept.
@@ -192,7 +194,8 @@ impl CheckedTable {
         let values = stored::decode(&self.table, id, &bytes, |_| true).await?;
         let (rivals, mut findings) = ([rival.rivals, &[rival.id]].concat(), Vec::new());
         Box::pin(self.row(Row { id, values: &values, rivals: &rivals }, &mut findings, cx)).await?;
-        Ok(!self.deletes(&findings, id))
+        let changes = |finding: &Finding| matches!(finding.kind, "wrong_partition" | "wrong_generated_value");
+        Ok(!self.deletes(&findings, id) && !findings.iter().any(changes))
     }
 
     fn deletes(&self, findings: &[Finding], id: RowId) -> bool {
@@ -211,9 +214,33 @@ impl CheckedTable {
         }
     }
 
+    /// Checks a row as the repairs of its generated columns and of its placement will leave it.
     async fn row(&self, row: Row<'_>, findings: &mut Vec<Finding>, cx: &mut ExecCx<'_>) -> SqlResult<()> {
-        findings.extend(partitions::check(self, row, cx).await?);
-        self.generated_columns(row, findings, cx).await?;
+        let first = findings.len();
+        let recomputed = self.generated_columns(row, findings, cx).await?;
+        let is_doubtful = findings[first..].iter().any(|finding| finding.repair.starts_with(DOUBTFUL));
+        let row = Row { values: recomputed.as_deref().unwrap_or(row.values), ..row };
+        let mut found = Vec::from_iter(partitions::check(self, row, cx).await?);
+        let is_moved = !found.is_empty() && !self.deletes(&found, row.id);
+        self.constraints(row, is_moved, &mut found, cx).await?;
+        if !is_moved && (row.rivals.is_empty() || !self.deletes(&found, row.id)) {
+            indexes::check(self, row, &mut found, cx).await?;
+        }
+        // The UPDATE that recomputes the row also adds its index entries.
+        found.retain(|finding| recomputed.is_none() || !finding.repair.starts_with("REINDEX"));
+        findings.extend(found.into_iter().map(|finding| with_doubt(finding, is_doubtful)));
+        Ok(())
+    }
+
+    /// Checks a row against the table's constraints. A row that `is_moved` has been checked against those of its right partition,
+    /// except for the foreign keys.
+    async fn constraints(
+        &self,
+        row: Row<'_>,
+        is_moved: bool,
+        findings: &mut Vec<Finding>,
+        cx: &mut ExecCx<'_>,
+    ) -> SqlResult<()> {
         let (table, values) = (&self.table, row.values);
         let columns: Vec<usize> = self.rules.domain_columns.iter().map(|(n, _)| *n).collect();
         let mut outcomes = vec![
@@ -231,7 +258,14 @@ impl CheckedTable {
                 enforce_check_constraints(table, std::slice::from_ref(check), values, cx).await,
             ));
         }
-        for link in &self.foreign_keys {
+        if is_moved {
+            outcomes.clear();
+        }
+        let root = self.rules.topmost_ancestor(|_| true).map(|(root, ..)| &root.parent_table);
+        let is_shared =
+            |parent: u32| root.is_some_and(|root| root.foreign_keys.iter().any(|key| key.parent == parent));
+        for link in self.foreign_keys.iter().filter(|link| !is_moved || is_shared(link.referenced_table.oid))
+        {
             let outcome = match referenced_key(link, values) {
                 Ok(Some(key)) => check_key_visible(link, &key, cx.snapshot).await,
                 other => other.map(drop),
@@ -249,18 +283,17 @@ impl CheckedTable {
                 findings.push(with_doubt(self.bad_row(kind, row.id, problem), !is_immutable));
             }
         }
-        if !row.rivals.is_empty() && self.deletes(findings, row.id) {
-            return Ok(());
-        }
-        indexes::check(self, row, findings, cx).await
+        Ok(())
     }
 
+    /// Reports wrong generated values. Returns the row with the right ones, if there are any.
     async fn generated_columns(
         &self,
         row: Row<'_>,
         findings: &mut Vec<Finding>,
         cx: &mut ExecCx<'_>,
-    ) -> SqlResult<()> {
+    ) -> SqlResult<Option<Vec<Datum>>> {
+        let mut recomputed = None;
         for (n, expr) in &self.rules.generated_columns {
             let (column, stored) = (&self.table.columns[*n], &row.values[*n]);
             let (name, text) = (quote_if_needed(&column.name), |value: &Datum| shown(value, column));
@@ -274,6 +307,7 @@ impl CheckedTable {
                         text(stored),
                         text(&computed)
                     );
+                    recomputed.get_or_insert_with(|| row.values.to_vec())[*n] = computed;
                     let (table, ctid) = (self.table.qualified_name(), ctid(row.id));
                     let repair = format!("UPDATE ONLY {table} SET {name} = DEFAULT WHERE ctid = '{ctid}';");
                     findings.push(with_doubt(
@@ -290,7 +324,7 @@ impl CheckedTable {
                 }
             }
         }
-        Ok(())
+        Ok(recomputed)
     }
 }
 

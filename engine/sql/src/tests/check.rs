@@ -399,3 +399,23 @@ async fn an_excluded_row_is_found_although_the_index_lacks_it() {
     c.repair("sextant_check_rows('t', 0, 100)", &["exclusion_violation"]).await;
     assert_eq!(c.sql("table t").await, "1");
 }
+
+#[tokio::test]
+async fn a_row_is_not_deleted_for_a_violation_that_its_other_repair_ends() {
+    let mut c = fresh().await;
+    c.run(&[
+        "create table keys (k int primary key)",
+        "insert into keys values (2)",
+        "create table g (a int, b int generated always as (a * 2) stored references keys unique)",
+        "create table t (id int, u int) partition by list (id)",
+        "create table one partition of t (unique (u)) for values in (1)",
+        "create table two partition of t for values in (2)",
+    ])
+    .await;
+    c.smuggle("g", "1, 5", true).await;
+    c.repair("sextant_check_rows('g', 0, 100)", &["wrong_generated_value"]).await;
+    c.smuggle("one", "2, 7", true).await;
+    c.smuggle("one", "1, 7", false).await;
+    c.repair("sextant_check_rows('one', 0, 100)", &["wrong_partition", "missing_index_entry"]).await;
+    assert_eq!(c.sql("select (select b from g), (select count(*) from t)").await, "2|2");
+}
