@@ -1,4 +1,4 @@
-//! Converts row values to the columns that their type has after DDL.
+//! Converts row values to the columns, and enum values to the labels, that their type has after DDL.
 //!
 //! Expressions read the fields of a row by position. A value that outlives a change of its type, in a parameter or a variable, must
 //! therefore be converted before a statement that is bound with the new columns reads it.
@@ -10,8 +10,8 @@ use sextant_catalog::{CatalogSnapshot, NameResolver};
 use sextant_values::cast::{self, Context};
 use sextant_values::types::ROW_TYPE_OID_OFFSET;
 use sextant_values::{
-    Array, Datum, FormatContext, Record, RowField, RowShape, SqlError, SqlResult, SqlType, TypeCatalog,
-    sqlstate,
+    Array, Datum, EnumType, FormatContext, Record, RowField, RowShape, SqlError, SqlResult, SqlType,
+    TypeCatalog, sqlstate,
 };
 
 /// The columns of one row type before and after a change.
@@ -40,6 +40,10 @@ pub(crate) fn changed_row_type() -> SqlError {
 
 fn shape_in(view: &CatalogSnapshot, ty: SqlType) -> Option<Arc<RowShape>> {
     NameResolver::new(Some(view), &[]).row_shape(ty.oid).filter(|_| ty.is_composite())
+}
+
+fn labels_in(view: &CatalogSnapshot, ty: SqlType) -> Option<Arc<EnumType>> {
+    NameResolver::new(Some(view), &[]).enum_type(ty.oid)
 }
 
 /// Whether two lists of fields have the same names and types, apart from modifiers and collations.
@@ -71,10 +75,14 @@ impl<'a> RowConverter<'a> {
     }
 
     /// Converts values in place, and returns whether any of them changed.
-    pub(crate) fn convert_all(&mut self, values: &mut [Datum]) -> SqlResult<bool> {
+    pub(crate) fn convert_all(
+        &mut self,
+        values: &mut [Datum],
+        types: impl Iterator<Item = SqlType>,
+    ) -> SqlResult<bool> {
         let mut is_changed = false;
-        for value in values {
-            if let Some(converted) = self.convert(value)? {
+        for (value, ty) in values.iter_mut().zip(types) {
+            if let Some(converted) = self.convert(value, ty)? {
                 (*value, is_changed) = (converted, true);
             }
         }
@@ -83,12 +91,16 @@ impl<'a> RowConverter<'a> {
 
     /// Returns a value with the new columns, or `None` if it needs no change. Fails with 42804 if a field has got a type to which its
     /// value has no implicit cast.
-    pub(crate) fn convert(&mut self, value: &Datum) -> SqlResult<Option<Datum>> {
+    pub(crate) fn convert(&mut self, value: &Datum, ty: SqlType) -> SqlResult<Option<Datum>> {
         match value {
+            Datum::Enum(label) => {
+                let now = labels_in(self.to, ty).and_then(|labels| labels.label_by_oid(label.oid));
+                Ok(now.filter(|now| now.name != label.name).map(Datum::Enum))
+            }
             Datum::Record(row) => self.convert_row(row),
             Datum::Array(array) if self.may_differ(array.element) => {
                 let mut items = array.items.clone();
-                let is_changed = self.convert_all(&mut items)?;
+                let is_changed = self.convert_all(&mut items, std::iter::repeat(array.element))?;
                 let (element, dims) = (array.element, array.dims.clone());
                 Ok(is_changed.then(|| Datum::array(Array { element, dims, items })))
             }
@@ -98,7 +110,8 @@ impl<'a> RowConverter<'a> {
 
     fn convert_row(&mut self, row: &Record) -> SqlResult<Option<Datum>> {
         let mut values = row.values.clone();
-        let has_changed_field = self.convert_all(&mut values)?;
+        let has_changed_field =
+            self.convert_all(&mut values, row.shape.fields.iter().map(|field| field.ty))?;
         let Some(change) = self.change_of(&row.shape) else {
             return Ok(has_changed_field.then(|| Datum::record(row.shape.clone(), values)));
         };
@@ -117,14 +130,17 @@ impl<'a> RowConverter<'a> {
         Ok(Some(Datum::record(change.new.clone(), values)))
     }
 
-    /// Whether values of a type may contain a row whose columns have changed.
+    /// Whether values of a type may contain a row or a label that has changed.
     fn may_differ(&mut self, ty: SqlType) -> bool {
         let ty = ty.element().unwrap_or(ty);
         match shape_in(self.from, ty) {
             Some(shape) => {
                 self.change(ty).is_some() || shape.fields.iter().any(|field| self.may_differ(field.ty))
             }
-            None => ty.is_row(),
+            None => match (labels_in(self.from, ty), labels_in(self.to, ty)) {
+                (Some(old), Some(new)) => !Arc::ptr_eq(&old, &new),
+                _ => ty.is_row(),
+            },
         }
     }
 

@@ -421,7 +421,9 @@ impl Execution {
         self.prepared.check_same_result_columns(&again)?;
         let (before, now) = (self.prepared.catalog_snapshot(), again.catalog_snapshot());
         // A routine's statement is bound with the columns that its variables had.
-        if RowConverter::new(&before, &now).convert_all(&mut self.params)? && !again.used.is_empty() {
+        if RowConverter::new(&before, &now).convert_all(&mut self.params, again.parameters.iter().copied())?
+            && !again.used.is_empty()
+        {
             return Err(changed_row_type());
         }
         self.prepared = again;

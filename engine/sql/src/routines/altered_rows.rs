@@ -5,7 +5,7 @@ use std::sync::Arc;
 use sextant_catalog::{CatalogSnapshot, NameResolver};
 use sextant_query::ParsedStatement;
 use sextant_query::bind::Variables;
-use sextant_values::{Datum, RowShape, SqlResult, TypeCatalog};
+use sextant_values::{Datum, RowShape, SqlResult, SqlType, TypeCatalog};
 
 use super::frame::{Slot, SlotType};
 use super::runner::Runner;
@@ -69,8 +69,11 @@ impl RowCatalogs {
         if has_current_columns(value, current) {
             return Ok(None);
         }
-        let mut converted =
-            self.former.iter().rev().map(|former| RowConverter::new(former, current).convert(value));
+        let mut converted = self
+            .former
+            .iter()
+            .rev()
+            .map(|former| RowConverter::new(former, current).convert(value, SqlType::RECORD));
         converted.find_map(Result::transpose).transpose()
     }
 
@@ -102,8 +105,11 @@ impl RowCatalogs {
         now: &CatalogSnapshot,
     ) -> SqlResult<bool> {
         let mut is_changed = false;
-        if let Some(converted) = converter.convert(&slot.value)? {
-            let after = self.earlier_value(&slot.value, now).unwrap_or(converted);
+        let ty = if let SlotType::Value(ty, _) = slot.holds { ty } else { SqlType::RECORD };
+        if let Some(converted) = converter.convert(&slot.value, ty)? {
+            let earlier =
+                self.earlier_value(&slot.value, now).filter(|_| !has_current_columns(&slot.value, now));
+            let after = earlier.unwrap_or(converted);
             let before = std::mem::replace(&mut slot.value, after.clone());
             self.conversions.drain(..self.conversions.len().saturating_sub(CONVERSIONS_MAX - 1));
             self.conversions.push(Conversion { before, after });
@@ -180,7 +186,9 @@ impl Runner<'_> {
     pub(super) fn convert_arguments(&self, values: &mut [Datum], prepared: &PreparedPlan) -> SqlResult<()> {
         let now = prepared.catalog_snapshot();
         match self.row_catalogs.current.as_ref().filter(|before| before.version != now.version) {
-            Some(before) => RowConverter::new(before, &now).convert_all(values).map(drop),
+            Some(before) => RowConverter::new(before, &now)
+                .convert_all(values, prepared.parameters.iter().copied())
+                .map(drop),
             None => Ok(()),
         }
     }

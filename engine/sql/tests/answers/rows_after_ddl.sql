@@ -94,3 +94,17 @@ end $$;
 --> DO
 --. NOTICE: 2 x
 --. NOTICE: 2
+
+-- An enum value in a variable follows a renamed label.
+create type state as enum ('new', 'done');
+--> CREATE TYPE
+
+do $$
+declare one state := 'done'; many state[] := '{new,done}'; held record;
+begin
+    select one as s into held;
+    alter type state rename value 'done' to 'closed';
+    raise notice '% % %', one, many, held;
+end $$;
+--> DO
+--. NOTICE: closed {new,closed} (closed)
