@@ -303,6 +303,9 @@ fn builtin_classes(relation: &SystemRelation) -> Vec<Vec<Datum>> {
     all().map(row).collect()
 }
 
+const SEQUENCE_COLUMNS: [(&str, SqlType); 3] =
+    [("last_value", SqlType::INT8), ("log_cnt", SqlType::INT8), ("is_called", SqlType::BOOL)];
+
 fn attributes(relation: &SystemRelation, seen: &SystemScanContext<'_>) -> SqlResult<Vec<Vec<Datum>>> {
     let mut rows = stored(relation, seen)?;
     let place = |name: &str| relation.position(name).unwrap_or(0);
@@ -345,15 +348,22 @@ fn attributes(relation: &SystemRelation, seen: &SystemScanContext<'_>) -> SqlRes
             row[collation] = collation_of(of);
         }
     }
-    // Indexes have `pg_attribute` rows for their columns too.
-    for index in seen.relations().filter_map(|of| match of {
-        Relation::Index(index) if is_shown(index) => Some(index),
-        _ => None,
-    }) {
-        let Some(table) = seen.view.table(index.table) else { continue };
-        for (n, (name, ty)) in index_columns(table, index).into_iter().enumerate() {
+    // The columns of indexes and sequences are not stored.
+    for of in seen.relations() {
+        let columns = match of {
+            Relation::Index(index)
+                if is_shown(index)
+                    && let Some(table) = seen.view.table(index.table) =>
+            {
+                index_columns(&seen.view, table, index)
+            }
+            Relation::Sequence(_) => SEQUENCE_COLUMNS.map(|(name, ty)| (name.to_owned(), ty)).to_vec(),
+            _ => continue,
+        };
+        for (n, (name, ty)) in columns.into_iter().enumerate() {
             let mut row = relation.row(&[
-                ("attrelid", Datum::Oid(index.oid)),
+                ("attrelid", Datum::Oid(of.oid())),
+                ("attnotnull", Datum::Bool(matches!(of, Relation::Sequence(_)))),
                 ("attname", Datum::text(name)),
                 ("atttypid", Datum::Oid(seen.view.type_oid(ty))),
                 ("atttypmod", Datum::Int4(ty.typmod)),
@@ -364,7 +374,7 @@ fn attributes(relation: &SystemRelation, seen: &SystemScanContext<'_>) -> SqlRes
                 ("attstattarget", Datum::Int4(-1)),
                 ("attislocal", Datum::Bool(true)),
             ]);
-            properties::complete_attribute(relation, &mut row, &seen.view, (index.oid, n + 1));
+            properties::complete_attribute(relation, &mut row, &seen.view, (of.oid(), n + 1));
             rows.push(row);
         }
     }
@@ -393,14 +403,25 @@ fn builtin_attributes(relation: &SystemRelation) -> Vec<Vec<Datum>> {
     rows
 }
 
+/// Returns the name of the function or type that a stored expression refers to by OID.
+fn stored_object_name<'v>(view: &'v sextant_catalog::CatalogSnapshot, stored: &str) -> Option<&'v str> {
+    let oid = stored.parse().ok()?;
+    view.routine(oid).map(|routine| routine.name.as_str()).or_else(|| Some(&view.type_info(oid)?.name))
+}
+
 /// Returns the names and types of an index's columns. Expressions are named as they would be in a select list.
-fn index_columns(table: &TableInfo, index: &IndexInfo) -> Vec<(String, SqlType)> {
+fn index_columns(
+    view: &sextant_catalog::CatalogSnapshot,
+    table: &TableInfo,
+    index: &IndexInfo,
+) -> Vec<(String, SqlType)> {
     let mut columns: Vec<(String, SqlType)> = Vec::new();
     for part in index.columns_in_declared_order() {
         let name = match part.expression() {
             Some(formula) => stored_expr::parse_stored_expression(formula.text())
                 .ok()
-                .and_then(|tree| implied_column_name(&tree)),
+                .and_then(|tree| implied_column_name(&tree))
+                .map(|name| stored_object_name(view, &name).map_or(name.clone(), str::to_owned)),
             None => part.column().map(|n| table.columns[n].name.clone()),
         };
         let name = name.unwrap_or_else(|| "expr".to_owned());
