@@ -168,6 +168,16 @@ impl Binder<'_> {
                 || item.ty.oid == needle.ty.oid
                 || (is_integer(item.ty) && is_integer(needle.ty))
         });
+        let constants = items.iter().filter(|item| item.expr.is_runtime_constant()).count();
+        if !simple && (2..items.len()).contains(&constants) && !needle.expr.is_volatile() {
+            // As in PostgreSQL, the constants form a list of their own, whose type does not depend on the other items.
+            let (constants, others): (Vec<_>, _) =
+                items.into_iter().partition(|item| item.expr.is_runtime_constant());
+            let lists = [constants, others]
+                .map(|items| self.in_list(needle.clone(), items, not).map(|test| test.expr));
+            let parts = lists.into_iter().collect::<SqlResult<_>>()?;
+            return Ok(condition(if not { Expr::And(parts) } else { Expr::Or(parts) }));
+        }
         let collation = self.common_collation(std::iter::once(&needle).chain(&items))?.collation;
         let all_types: Vec<SqlType> = std::iter::once(&needle).chain(&items).map(|typed| typed.ty).collect();
         if !simple

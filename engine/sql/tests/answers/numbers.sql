@@ -154,3 +154,7 @@ select n in (0.1, 1::float4), i in (16777217, 1::float4), n in (0.1, 1), i not i
 
 select bit '101', '101'::bit, bit(2) '101', bit varying '101';
 --> 101|1|10|101
+
+-- The constants of an IN list take their common type with the left operand, whatever the other items are.
+select r in (2, 0.1, f), r not in (2, 0.1, f), r in (2, 3, f), r not in (2, 3, null, f) from (values (0.1::real, 5::float8)) v (r, f);
+--> t|f|f|-
