@@ -8,7 +8,10 @@ use sextant_values::TypeCatalog;
 
 use super::model::{CatalogSnapshot, Change, Relation};
 use crate::lookup::NameResolver;
-use crate::{Catalog, Overlay, TEMP_SCHEMA_PREFIX, quote_if_needed, signature, system_tables};
+use crate::{
+    Catalog, ColumnInfo, ObjectId, ObjectIdentity, Overlay, TEMP_SCHEMA_PREFIX, quote_if_needed, signature,
+    system_tables,
+};
 
 /// The DDL event for which an event trigger fires.
 #[derive(Debug, Default)]
@@ -49,9 +52,12 @@ impl EventObject {
         }
     }
 
-    /// Returns the object's schema, or `None` if the object is itself a schema.
+    /// Returns the object's schema, or `None` if it is in none.
     pub fn schema(&self) -> Option<&str> {
-        self.address_names.first().filter(|_| self.object_type != "schema").map(String::as_str)
+        self.address_names
+            .first()
+            .filter(|_| !matches!(self.object_type, "schema" | "extension"))
+            .map(String::as_str)
     }
 
     pub fn is_temporary(&self) -> bool {
@@ -89,6 +95,63 @@ impl CatalogSnapshot {
         let oids = self.namespaces().map(|(_, oid)| oid).chain(self.relations().map(Relation::oid));
         let oids = oids.chain(self.types().map(|info| info.oid)).chain(self.routines().map(|one| one.oid));
         self.objects_changed_among(other, &oids.chain(self.triggers().map(|one| one.oid)).collect())
+    }
+
+    /// Returns the objects in this snapshot that are missing in `now`, among those with the given OIDs and their parts.
+    pub fn objects_dropped_among(&self, now: &CatalogSnapshot, oids: &BTreeSet<u32>) -> Vec<EventObject> {
+        let changed = self.objects_changed_among(now, oids).into_iter();
+        let mut dropped: Vec<_> = changed.filter_map(|(is_gone, object)| is_gone.then_some(object)).collect();
+        let parts = |view: &CatalogSnapshot| -> BTreeSet<ObjectId> {
+            oids.iter().flat_map(|oid| view.droppable_parts(*oid)).collect()
+        };
+        dropped.extend(parts(self).difference(&parts(now)).filter_map(|part| self.part_for_event(*part)));
+        dropped
+    }
+
+    /// Returns the defaults, constraints, policies, statistics objects, collation and extension that the definition `oid` holds.
+    fn droppable_parts(&self, oid: u32) -> Vec<ObjectId> {
+        let mut parts = Vec::new();
+        let columns = self.relation(oid).map_or(&[][..], Relation::columns).iter().enumerate();
+        let has_default =
+            |column: &ColumnInfo| !column.dropped && column.identity.is_none() && column.default.is_some();
+        parts.extend(
+            columns.filter(|(_, column)| has_default(column)).map(|(n, _)| ObjectId::Default(oid, n)),
+        );
+        if let Some(table) = self.table(oid) {
+            parts.extend(table.constraints().map(|(own, _)| ObjectId::Constraint(oid, own)));
+            let dependents = self.dependents(ObjectId::Relation(oid)).into_iter().map(|edge| edge.dependent);
+            parts.extend(dependents.filter(|part| matches!(part, ObjectId::Statistics(..))));
+        }
+        let checks =
+            self.type_info(oid).and_then(|info| info.domain()).map_or(&[][..], |domain| &domain.checks);
+        parts.extend(checks.iter().map(|check| ObjectId::Constraint(oid, check.oid)));
+        let own =
+            ObjectId::CLASSES.into_iter().filter_map(|class| self.dependencies.definition((class, oid)));
+        parts.extend(own.filter(|part| {
+            matches!(
+                part,
+                ObjectId::Policy(..)
+                    | ObjectId::Statistics(..)
+                    | ObjectId::Collation(_)
+                    | ObjectId::Extension(_)
+            )
+        }));
+        parts
+    }
+
+    fn part_for_event(&self, part: ObjectId) -> Option<EventObject> {
+        let ObjectIdentity { identity, .. } = self.identify_object(part)?;
+        let kind = match part {
+            ObjectId::Default(..) => "default value",
+            ObjectId::Constraint(owner, _) if self.table(owner).is_some() => "table constraint",
+            ObjectId::Constraint(..) => "domain constraint",
+            ObjectId::Policy(..) => "policy",
+            ObjectId::Statistics(..) => "statistics object",
+            ObjectId::Collation(_) => "collation",
+            _ => "extension",
+        };
+        let address = self.address_names(part)?;
+        Some(EventObject { identity, ..EventObject::new(part.object_key(), kind, address) })
     }
 
     /// Like [`CatalogSnapshot::objects_changed_from`], but considers only the objects with the given OIDs.

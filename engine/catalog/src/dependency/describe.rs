@@ -192,6 +192,29 @@ impl CatalogSnapshot {
         })
     }
 
+    /// Returns the unquoted names that lead to a part of a relation or domain, a statistics object, a collation or an extension.
+    pub(crate) fn address_names(&self, object: ObjectId) -> Option<Vec<String>> {
+        let within = |(schema, name): (u32, &str)| {
+            Some(vec![self.namespace_name(schema)?.to_owned(), name.to_owned()])
+        };
+        let own = match object {
+            ObjectId::Statistics(table, oid) => {
+                let (schema, name, ..) = self.stored_statistics_object(table, oid)?;
+                return within((schema, &name));
+            }
+            ObjectId::Collation(oid) => {
+                return self.collation_name(oid).and_then(|(schema, name)| within((schema, &name)));
+            }
+            ObjectId::Extension(_) => return Some(vec![self.kind_and_own_name(object)?.1]),
+            ObjectId::Default(oid, n) => self.column_at(oid, n)?.name.clone(),
+            _ => self.kind_and_own_name(object)?.1,
+        };
+        let domain = || self.type_info(object.base_oid()).map(|info| (info.namespace, info.name.as_str()));
+        let mut names = within(self.relation(object.base_oid()).map(Relation::name).or_else(domain)?)?;
+        names.push(own);
+        Some(names)
+    }
+
     /// Returns the kind and the unquoted name of an object that is in no schema.
     fn kind_and_own_name(&self, object: ObjectId) -> Option<(&'static str, String)> {
         let (kind, name) = match object {

@@ -57,7 +57,7 @@ pub(crate) fn changed_definition(change: &Change) -> Option<ObjectId> {
 }
 
 impl DependencyIndex {
-    pub(super) fn definition(&self, key: DefinitionKey) -> Option<ObjectId> {
+    pub(crate) fn definition(&self, key: DefinitionKey) -> Option<ObjectId> {
         self.definitions.get(&key).map(|(definition, _)| *definition)
     }
 

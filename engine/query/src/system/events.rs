@@ -52,11 +52,16 @@ pub(super) const ALL: &[Definition] = &[
          schema_name text, object_name text, object_identity text, address_names _text, address_args _text",
         |relation, seen| {
             let event = event(seen, "sql_drop", "a sql_drop event trigger function", relation.name)?;
+            let is_dependent = |object: &EventObject| {
+                let kind = object.object_type;
+                matches!(kind, "index" | "trigger" | "default value" | "policy" | "statistics object")
+                    || kind.ends_with(" constraint")
+            };
+            let has_whole = !event.dropped_objects.iter().all(is_dependent);
             let row = |object: &EventObject| {
-                let is_part = matches!(object.object_type, "index" | "trigger");
-                let is_column = object.object_key.2 != 0;
-                let name =
-                    object.address_names.last().filter(|_| !is_column && object.argument_types.is_empty());
+                let is_part = has_whole && is_dependent(object);
+                let is_named = object.address_names.len() <= 2 && object.argument_types.is_empty();
+                let name = object.address_names.last().filter(|_| is_named);
                 let own = [
                     ("original", Datum::Bool(!is_part)),
                     ("normal", Datum::Bool(false)),

@@ -210,9 +210,7 @@ impl EventTriggerState {
             ..CatalogEvent::default()
         };
         if is_wanted(DROP) {
-            let gone =
-                self.before.objects_changed_among(&now, &oids).into_iter().filter(|(is_gone, _)| *is_gone);
-            let dropped: Vec<_> = gone.map(|(_, object)| object).collect();
+            let dropped = self.before.objects_dropped_among(&now, &oids);
             if !dropped.is_empty() {
                 self.fire(CatalogEvent { dropped_objects: dropped, ..event(DROP) }, db, ctx, txn).await?;
             }
