@@ -73,6 +73,15 @@ impl CatalogSnapshot {
 
     /// Returns the partitions or child tables that hold a table's rows, or `None` if only the table itself does.
     pub fn expand_hierarchy(&self, table: &Arc<TableInfo>) -> Option<Arc<Partitions>> {
+        self.expand_hierarchy_except(table, &|_| false)
+    }
+
+    /// Like [`CatalogSnapshot::expand_hierarchy`], without the child tables for which `is_hidden` returns true.
+    pub fn expand_hierarchy_except(
+        &self,
+        table: &Arc<TableInfo>,
+        is_hidden: &dyn Fn(&TableInfo) -> bool,
+    ) -> Option<Arc<Partitions>> {
         if table.partitioning.is_some() {
             return self.partitions(table);
         }
@@ -80,7 +89,7 @@ impl CatalogSnapshot {
         let mut next = 0;
         while let Some(one) = all.get(next) {
             for child in self.child_tables_of(one.oid) {
-                if !all.iter().any(|known| known.oid == child.oid) {
+                if !is_hidden(&child) && !all.iter().any(|known| known.oid == child.oid) {
                     all.push(child);
                 }
             }

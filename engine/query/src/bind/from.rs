@@ -445,11 +445,8 @@ impl Binder<'_> {
         let table = self.resolve_table(name, lock)?;
         self.use_relation(table.oid, read_privileges(is_locked));
         let secured = table.clone();
-        let parts = if only {
-            self.catalog_snapshot.partitions(&table)
-        } else {
-            self.catalog_snapshot.expand_hierarchy(&table)
-        };
+        let parts =
+            if only { self.catalog_snapshot.partitions(&table) } else { self.visible_hierarchy(&table) };
         let (rel, scope) = match parts {
             None => locks.table(table, shown.to_owned()),
             Some(partitions) => {

@@ -24,6 +24,14 @@ pub struct LeafTables {
 }
 
 impl Binder<'_> {
+    /// Returns the partitions or child tables whose rows a statement sees, which excludes the temporary tables of other sessions.
+    pub(super) fn visible_hierarchy(&self, table: &Arc<TableInfo>) -> Option<Arc<Partitions>> {
+        let view = &self.catalog_snapshot;
+        view.expand_hierarchy_except(table, &|child| {
+            self.ctx.is_others_temporary_schema(view, child.namespace)
+        })
+    }
+
     /// Builds a scan of all partitions, using `read` to scan each leaf. With `marks`, the row ID and the leaf's OID follow the
     /// columns.
     pub(super) fn scan_partitions(

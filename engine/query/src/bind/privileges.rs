@@ -187,9 +187,13 @@ impl RelationUse {
 }
 
 impl Binder<'_> {
-    /// Checks all privileges that the statement requires. Fails with 42501 if one is missing.
+    /// Checks all privileges that the statement requires. Fails with 42501 if one is missing, and with 0A000 if the statement
+    /// uses a temporary table of another session.
     pub fn check_privileges(&self) -> SqlResult<()> {
-        self.uses.borrow().check(&self.catalog_snapshot, self.session)
+        let view = &self.catalog_snapshot;
+        self.uses.borrow().check(view, self.session)?;
+        let mut tables = self.table_locks.iter().filter_map(|(oid, _)| view.table(*oid));
+        tables.try_for_each(|table| self.ctx.refuse_others_temporary_schema(view, table.namespace))
     }
 
     /// Fails with 42501 unless the session's role may make the calls in an expression that DDL is about to evaluate.

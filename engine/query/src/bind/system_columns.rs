@@ -123,10 +123,7 @@ impl Binder<'_> {
 
     /// Derives `tableoid` from the values of a row. These identify a partition, but not a child table.
     fn table_of_stored_row(&mut self, owner: u32) -> SqlResult<TypedExpr> {
-        let hierarchy = self
-            .catalog_snapshot
-            .table(owner)
-            .and_then(|table| self.catalog_snapshot.expand_hierarchy(table));
+        let hierarchy = self.catalog_snapshot.table(owner).and_then(|table| self.visible_hierarchy(table));
         if hierarchy.is_some_and(|hierarchy| hierarchy.is_inheritance) {
             return Err(SqlError::unsupported("tableoid in a policy on a table with child tables"));
         }

@@ -511,7 +511,7 @@ impl Binder<'_> {
         if verb == DmlKind::Insert {
             self.catalog_snapshot.partitions(table)
         } else {
-            self.catalog_snapshot.expand_hierarchy(table)
+            self.visible_hierarchy(table)
         }
     }
 

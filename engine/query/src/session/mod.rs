@@ -12,9 +12,10 @@ pub(crate) mod roles;
 mod sequences;
 
 use std::collections::BTreeMap;
+use std::hash::{BuildHasher, RandomState};
 use std::net::SocketAddr;
 use std::sync::atomic::{AtomicBool, AtomicU32, AtomicU64, Ordering};
-use std::sync::{Arc, OnceLock};
+use std::sync::{Arc, LazyLock, OnceLock};
 
 use parking_lot::Mutex;
 use sextant_catalog::limits::CALL_DEPTH_MAX;
@@ -268,8 +269,10 @@ pub struct RowLocation {
     pub row: Option<i64>,
 }
 
-/// The number of sessions created so far, used to name temporary schemas.
-static SESSIONS: AtomicU32 = AtomicU32::new(0);
+/// The number of the next session's temporary schema. It starts at random, because a replica, or a query of the past, also sees the
+/// temporary schemas of another process.
+static SESSIONS: LazyLock<AtomicU64> =
+    LazyLock::new(|| AtomicU64::new(RandomState::new().hash_one(()) >> 16));
 
 /// A session's state for temporary tables.
 #[derive(Debug)]
@@ -713,18 +716,14 @@ impl SessionContext {
     }
 
     /// Whether a schema holds the temporary objects of another session.
-    pub(crate) fn is_others_temporary_schema(&self, view: &CatalogSnapshot, schema: u32) -> bool {
+    pub fn is_others_temporary_schema(&self, view: &CatalogSnapshot, schema: u32) -> bool {
         view.namespace_name(schema).is_some_and(|name| {
             name.starts_with(sextant_catalog::TEMP_SCHEMA_PREFIX) && name != self.temporary_schema()
         })
     }
 
     /// Fails with 0A000 if a schema holds the temporary objects of another session.
-    pub(crate) fn refuse_others_temporary_schema(
-        &self,
-        view: &CatalogSnapshot,
-        schema: u32,
-    ) -> SqlResult<()> {
+    pub fn refuse_others_temporary_schema(&self, view: &CatalogSnapshot, schema: u32) -> SqlResult<()> {
         match self.is_others_temporary_schema(view, schema) {
             true => Err(SqlError::new(
                 sqlstate::FEATURE_NOT_SUPPORTED,

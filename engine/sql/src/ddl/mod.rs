@@ -378,6 +378,7 @@ impl Ddl<'_> {
             };
             refuse_system(&table)?;
             ask(self, &table)?;
+            self.refuse_others_temporary(&table)?;
             self.lock_oid(table.oid, lock).await?;
             // The name may now refer to another table, or to none.
             match self.find(name)? {

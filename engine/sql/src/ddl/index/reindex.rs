@@ -124,6 +124,7 @@ fn tables_of(
     });
     let is_meant = |table: &&Arc<TableInfo>| {
         table.partitioning.is_none()
+            && !ctx.is_others_temporary_schema(view, table.namespace)
             && schema.is_none_or(|schema| schema == table.namespace)
             && view.has_ownership(ctx.role(), ObjectAddress::Relation(table.oid, 0))
     };
@@ -172,6 +173,9 @@ impl Ddl<'_> {
                     return Err(SqlError::new(sqlstate::WRONG_OBJECT_TYPE, message));
                 }
             };
+            if let Some(table) = self.view().table(oid) {
+                self.refuse_others_temporary(table)?;
+            }
             let named = ObjectAddress::Relation(found.as_ref().map_or(oid, Relation::oid), 0);
             self.must_own(named)?;
             self.lock_with_partitions(oid, lock).await?;

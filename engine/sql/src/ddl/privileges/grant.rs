@@ -121,11 +121,14 @@ impl Ddl<'_> {
             self.warn_of_extension_functions(schemas);
         }
         let names_builtins = match &grant.on {
-            GrantTarget::AllInSchemas(_, schemas) => schemas.iter().any(|schema| schema == "pg_catalog"),
+            GrantTarget::AllInSchemas(_, schemas) => {
+                schemas.iter().any(|schema| ["pg_catalog", "information_schema"].contains(&schema.as_str()))
+            }
             _ => targets.iter().any(|on| matches!(on, ObjectAddress::Schema(sextant_catalog::PG_CATALOG))),
         };
         if names_builtins && !grant.grant && to.contains(&PUBLIC_GRANTEE) {
-            let message = "no privileges could be revoked for the built-in objects of schema \"pg_catalog\": every role can still use them";
+            let message =
+                "no privileges could be revoked for built-in objects: every role can still use them";
             self.warn("01006", message.to_owned());
         }
         for on in targets {

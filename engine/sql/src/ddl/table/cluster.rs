@@ -23,9 +23,11 @@ impl Ddl<'_> {
         if let Some(name) = &cluster.table {
             return self.cluster_table(name, cluster.index.as_deref()).await;
         }
-        let (view, role) = (self.view(), self.ctx.role());
+        let (view, ctx, role) = (self.view(), self.ctx, self.ctx.role());
         let is_meant = |table: &&Arc<TableInfo>| {
-            marked(table).is_some() && view.has_ownership(role, ObjectAddress::Relation(table.oid, 0))
+            marked(table).is_some()
+                && view.has_ownership(role, ObjectAddress::Relation(table.oid, 0))
+                && !ctx.is_others_temporary_schema(&view, table.namespace)
         };
         let tables = view.relations().filter_map(|relation| match relation {
             Relation::Table(table) => Some(table),

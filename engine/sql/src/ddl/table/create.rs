@@ -120,7 +120,7 @@ impl Ddl<'_> {
             Some(ty) => self.add_typed(ty, &mut pieces).await?,
             None => 0,
         };
-        let inherits = self.add_parents(&create.inherits, &name, &mut pieces).await?;
+        let inherits = self.add_parents(&create.inherits, (namespace, &name), &mut pieces).await?;
         let inherited_checks = pieces.checks.len();
         let mut refined: Vec<&str> = Vec::new();
         for element in &create.elements {

@@ -61,6 +61,7 @@ impl Ddl<'_> {
             let message = format!("referenced relation \"{}\" is not a table", parent.name);
             return Err(SqlError::new(sqlstate::WRONG_OBJECT_TYPE, message));
         }
+        self.refuse_mixed_foreign_key(&table, &parent)?;
         let columns = columns_of(&table, &spec.columns)?;
         let (index, parent_columns) = referred(&parent, &references.columns)?;
         if parent.oid != table.oid {

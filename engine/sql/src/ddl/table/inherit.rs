@@ -23,7 +23,7 @@ impl Ddl<'_> {
     pub(crate) async fn add_parents(
         &mut self,
         names: &[ObjectName],
-        name: &str,
+        (schema, name): (u32, &str),
         pieces: &mut NewTableParts<'_>,
     ) -> SqlResult<Vec<u32>> {
         let mut parents: Vec<u32> = Vec::new();
@@ -42,6 +42,7 @@ impl Ddl<'_> {
                     table.name
                 ));
             }
+            self.refuse_temporary_parent(schema, &table)?;
             if parents.contains(&table.oid) {
                 let message = format!("relation \"{}\" would be inherited from more than once", table.name);
                 return Err(SqlError::new(sqlstate::DUPLICATE_TABLE, message));
@@ -156,6 +157,7 @@ impl Ddl<'_> {
         let table = self.lock(name, TableLock::AccessExclusive).await?;
         let parent = self.lock(parent, TableLock::ShareUpdateExclusive).await?;
         crate::ddl::refuse_materialized(&parent)?;
+        self.refuse_temporary_parent(table.namespace, &parent)?;
         let wrong = |message: String| Err(SqlError::new(sqlstate::WRONG_OBJECT_TYPE, message));
         match () {
             () if table.partition_of.is_some() => {

@@ -64,6 +64,42 @@ impl Ddl<'_> {
         Ok((namespace, name.name().to_owned()))
     }
 
+    /// Fails with 0A000 if a table is a temporary table of another session, whose rows the statement could read or change.
+    pub(crate) fn refuse_others_temporary(&mut self, table: &TableInfo) -> SqlResult<()> {
+        let view = self.view();
+        self.ctx.refuse_others_temporary_schema(&view, table.namespace)
+    }
+
+    /// Whether a schema holds temporary objects.
+    pub(crate) fn is_temporary_schema(&mut self, schema: u32) -> bool {
+        self.view().namespace_name(schema).is_some_and(|name| name.starts_with(TEMP_SCHEMA_PREFIX))
+    }
+
+    /// Rejects a temporary parent for a table in a permanent schema, which would be dropped with the session.
+    pub(crate) fn refuse_temporary_parent(&mut self, schema: u32, parent: &TableInfo) -> SqlResult<()> {
+        if self.is_temporary_schema(parent.namespace) && !self.is_temporary_schema(schema) {
+            let message = format!("cannot inherit from temporary relation \"{}\"", parent.name);
+            return Err(SqlError::new(sqlstate::WRONG_OBJECT_TYPE, message));
+        }
+        Ok(())
+    }
+
+    /// Rejects a foreign key between a temporary and a permanent table, which other sessions would have to enforce.
+    pub(crate) fn refuse_mixed_foreign_key(
+        &mut self,
+        table: &TableInfo,
+        parent: &TableInfo,
+    ) -> SqlResult<()> {
+        let kind =
+            match (self.is_temporary_schema(table.namespace), self.is_temporary_schema(parent.namespace)) {
+                (true, false) => "temporary",
+                (false, true) => "permanent",
+                _ => return Ok(()),
+            };
+        let message = format!("constraints on {kind} tables may reference only {kind} tables");
+        Err(SqlError::new(sqlstate::INVALID_TABLE_DEFINITION, message))
+    }
+
     /// Rejects mixing temporary and permanent tables in a partition hierarchy. `part` and `of` are the schemas of the partition
     /// and its parent.
     pub(crate) fn refuse_mixed_persistence(
@@ -72,19 +108,12 @@ impl Ddl<'_> {
         (part, of): (u32, u32),
         verb: &str,
     ) -> SqlResult<()> {
-        let view = self.view();
-        let kind = |schema: u32| match view.namespace_name(schema) {
-            Some(name) if name.starts_with(TEMP_SCHEMA_PREFIX) => "temporary",
-            _ => "permanent",
-        };
-        if kind(part) == kind(of) {
+        let [part, of] =
+            [part, of].map(|schema| if self.is_temporary_schema(schema) { "temporary" } else { "permanent" });
+        if part == of {
             return Ok(());
         }
-        let message = format!(
-            "cannot {verb} a {} relation as partition of {} relation \"{parent}\"",
-            kind(part),
-            kind(of)
-        );
+        let message = format!("cannot {verb} a {part} relation as partition of {of} relation \"{parent}\"");
         Err(SqlError::new(sqlstate::WRONG_OBJECT_TYPE, message))
     }
 

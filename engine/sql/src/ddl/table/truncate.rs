@@ -45,7 +45,8 @@ impl Ddl<'_> {
                 false => self.view().partitions_and_children(table.oid),
             };
             for part in followers {
-                if !tables.iter().any(|other| other.oid == part.oid) {
+                let is_hidden = self.ctx.is_others_temporary_schema(&self.view(), part.namespace);
+                if !is_hidden && !tables.iter().any(|other| other.oid == part.oid) {
                     self.lock_oid(part.oid, TableLock::AccessExclusive).await?;
                     tables.extend(self.view().table(part.oid).cloned());
                 }

@@ -230,6 +230,7 @@ impl Ddl<'_> {
         columns: &[usize],
         condition: Option<&Expr>,
     ) -> SqlResult<()> {
+        self.refuse_others_temporary(table)?;
         let snapshot = self.txn.unbounded_snapshot();
         let mut scan = TableScan::new(snapshot.clone());
         let mut batch = RowBatch::new();
