@@ -144,6 +144,30 @@ async fn the_privileges_of_today_decide_in_the_past() {
     cluster.stop();
 }
 
+#[tokio::test(flavor = "multi_thread")]
+async fn the_limit_on_open_times_holds_in_every_database() {
+    let mut cluster = Cluster::started();
+    let admin = cluster.connect().await;
+    expect(
+        &admin,
+        &[("CREATE ROLE tenant LOGIN; CREATE TABLE t ()", ""), ("CREATE DATABASE shop OWNER tenant", "")],
+    )
+    .await;
+    let mut sessions = Vec::new();
+    for expected in ["", "", "", "", "53000"] {
+        expect(&admin, &[("INSERT INTO t DEFAULT VALUES", "")]).await;
+        tokio::time::sleep(Duration::from_millis(300)).await;
+        let now = answer(&admin, "SELECT now()").await;
+        tokio::time::sleep(Duration::from_millis(300)).await;
+        let settings = format!("host=127.0.0.1 port={} user=tenant dbname=shop", cluster.port());
+        let (tenant, connection) = tokio_postgres::connect(&settings, NoTls).await.expect("logged in");
+        tokio::spawn(connection);
+        expect(&tenant, &[(&format!("SET sextant.as_of = '{now}'"), expected)]).await;
+        sessions.push(tenant);
+    }
+    cluster.stop();
+}
+
 /// Statements that would each take gigabytes.
 fn greedy_statements() -> Vec<String> {
     let doubled = |n: usize| format!("c{} AS NOT MATERIALIZED (SELECT a + a AS a FROM c{n})", n + 1);

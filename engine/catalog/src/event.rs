@@ -101,11 +101,54 @@ impl CatalogSnapshot {
     pub fn objects_dropped_among(&self, now: &CatalogSnapshot, oids: &BTreeSet<u32>) -> Vec<EventObject> {
         let changed = self.objects_changed_among(now, oids).into_iter();
         let mut dropped: Vec<_> = changed.filter_map(|(is_gone, object)| is_gone.then_some(object)).collect();
+        dropped.extend(self.parts_missing_in(now, oids).filter_map(|part| self.part_for_event(part)));
+        for oid in oids {
+            dropped.extend(self.dropped_attributes(now, *oid).into_iter().flatten());
+        }
+        let is_gone = |key| now.default_acls().all(|(known, _)| known != key);
+        for ((role, ..), _) in self.default_acls().filter(|(key, _)| oids.contains(&key.0) && is_gone(*key)) {
+            let role = self.role(*role).map_or("", |role| &role.name);
+            let object =
+                EventObject::new((system_tables::PG_DEFAULT_ACL.oid, 0, 0), "default acl", Vec::new());
+            dropped.push(EventObject { identity: format!("for role {}", quote_if_needed(role)), ..object });
+        }
+        dropped
+    }
+
+    /// Returns the attributes that the composite type `oid` has lost in `now`.
+    fn dropped_attributes(&self, now: &CatalogSnapshot, oid: u32) -> Option<Vec<EventObject>> {
+        let info = self.type_info(oid)?;
+        let (old, new) = (info.row_shape()?, now.type_info(oid)?.row_shape()?);
+        let is_gone = |name: &str| new.fields.iter().all(|field| field.name != name);
+        let gone = old.fields.iter().enumerate().filter(|(_, field)| is_gone(&field.name));
+        let object = |(n, field): (usize, &sextant_values::RowField)| {
+            let address = vec![info.schema.clone(), info.name.clone(), field.name.clone()];
+            EventObject::new(
+                (system_tables::PG_CLASS.oid, oid, n as i32 + 1),
+                "composite type column",
+                address,
+            )
+        };
+        // RENAME ATTRIBUTE keeps the number of attributes.
+        (new.fields.len() < old.fields.len()).then(|| gone.map(object).collect())
+    }
+
+    /// Returns the policies, statistics objects, collations and extensions with the given OIDs that `before` lacks.
+    pub fn parts_created_among(&self, before: &CatalogSnapshot, oids: &BTreeSet<u32>) -> Vec<EventObject> {
+        let own = |part: &ObjectId| !matches!(part, ObjectId::Default(..) | ObjectId::Constraint(..));
+        self.parts_missing_in(before, oids).filter(own).filter_map(|part| self.part_for_event(part)).collect()
+    }
+
+    fn parts_missing_in(
+        &self,
+        other: &CatalogSnapshot,
+        oids: &BTreeSet<u32>,
+    ) -> impl Iterator<Item = ObjectId> {
         let parts = |view: &CatalogSnapshot| -> BTreeSet<ObjectId> {
             oids.iter().flat_map(|oid| view.droppable_parts(*oid)).collect()
         };
-        dropped.extend(parts(self).difference(&parts(now)).filter_map(|part| self.part_for_event(*part)));
-        dropped
+        let others = parts(other);
+        parts(self).into_iter().filter(move |part| !others.contains(part))
     }
 
     /// Returns the defaults, constraints, policies, statistics objects, collation and extension that the definition `oid` holds.

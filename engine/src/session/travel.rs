@@ -19,11 +19,18 @@ pub(super) struct Travel {
     time_travel: Option<Arc<TimeTravel>>,
     /// The current database, saved while the session views the past.
     home: Option<Arc<Database>>,
-    past: Option<DatabaseConnection>,
+    past: Option<PastDatabase>,
     /// The time that the session views, as Unix time in microseconds.
     pub(super) micros: Option<u64>,
     /// The value of the setting at the start of the session.
     initial: String,
+}
+
+/// A session's connection to a database of the past.
+struct PastDatabase {
+    _connection: DatabaseConnection,
+    /// The volume's first database at that time. The point counts as open for as long as a session holds it.
+    _point: Arc<Database>,
 }
 
 fn in_block() -> SqlError {
@@ -103,7 +110,8 @@ impl Session {
         let home = self.travel.home.take().unwrap_or_else(|| Arc::clone(&self.db));
         self.travel.home = Some(home);
         self.move_to(Arc::clone(&entered));
-        (self.travel.past, self.travel.micros) = (Some(entered), Some(micros));
+        self.travel.past = Some(PastDatabase { _connection: entered, _point: database });
+        self.travel.micros = Some(micros);
         Ok(())
     }
 

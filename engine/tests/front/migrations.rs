@@ -48,3 +48,26 @@ async fn a_statement_with_its_own_transactions_cannot_share_a_query_string() {
         assert_eq!(error.code().unwrap().code(), "25001", "{statement}");
     }
 }
+
+#[tokio::test(flavor = "multi_thread")]
+async fn an_open_change_of_one_database_blocks_only_changes_of_that_database() {
+    let front = Front::start().await;
+    let (tenant, admin) = (front.connect().await, front.connect().await);
+    for statement in ["create database own", "create database other", "set lock_timeout = 300"] {
+        admin.batch_execute(statement).await.unwrap();
+    }
+    let open = "begin; revoke connect on database own from public; alter database own connection limit 5";
+    tenant.batch_execute(open).await.unwrap();
+    let others = ["revoke connect on database other from public", "alter database other connection limit 1"];
+    for statement in others.into_iter().chain(["drop database other", "create database third"]) {
+        admin.batch_execute(statement).await.expect(statement);
+    }
+    for statement in [
+        "revoke temp on database own from public",
+        "alter database own is_template true",
+        "drop database own",
+    ] {
+        let error = admin.batch_execute(statement).await.expect_err(statement);
+        assert_eq!(error.code().unwrap().code(), "55P03", "{statement}");
+    }
+}

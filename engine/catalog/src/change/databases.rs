@@ -6,7 +6,7 @@ use sextant_pages::btree::Tree;
 use sextant_pages::mtr::MiniTxn;
 use sextant_pages::space;
 use sextant_pages::space::RootSlots;
-use sextant_tables::txn::{LockWait, TableLock, Transaction, TxnError};
+use sextant_tables::txn::{LockWait, RowLock, TableLock, Transaction, TxnError};
 use sextant_values::{Datum, SqlResult};
 
 use super::Catalog;
@@ -48,7 +48,15 @@ impl Catalog {
         trees
     }
 
-    /// Locks pg_database against concurrent changes. If the volume has only one database so far, first
+    /// Locks one database's row of pg_database against concurrent changes. The high bit keeps the key distinct from real row IDs.
+    pub async fn lock_database(&self, txn: &mut Transaction, database: u32) -> SqlResult<()> {
+        let key = 1 << 62 | u64::from(database);
+        txn.lock_row_id(system_tables::PG_DATABASE.oid, key, RowLock::Update, LockWait::Block).await?;
+        txn.begin_statement();
+        Ok(())
+    }
+
+    /// Locks the list of databases against additions, removals and renames. If the volume has only one database so far, first
     /// creates pg_database and registers that database as `name`. Builds that support only one database then
     /// refuse the volume.
     pub async fn lock_databases(&self, txn: &mut Transaction, name: &str) -> SqlResult<()> {
@@ -65,6 +73,7 @@ impl Catalog {
         space::raise_format(self.system.pool(), space::FORMAT_WITH_DATABASES)
             .await
             .map_err(TxnError::from)?;
+        self.lock_database(txn, self.view(None).current_database_oid()).await?;
         let before = self.view(Some(txn));
         let tables = bootstrap::tables(txn, &system_tables::MULTI_DATABASE_TABLES).await?;
         self.add(txn, bootstrap::describe(tables.values())).await?;

@@ -101,6 +101,9 @@ impl Catalog {
     /// Changes an object's owner. The new owner also replaces the old one in the ACLs of the object and its columns.
     pub async fn set_owner(&self, txn: &mut Transaction, on: ObjectAddress, owner: u32) -> SqlResult<()> {
         lock_owner(txn, on, RowLock::Update).await?;
+        if let ObjectAddress::Database(oid) = on {
+            self.lock_database(txn, oid).await?;
+        }
         let view = self.view(Some(txn));
         let old = view.owner_of(on);
         if old == owner {

@@ -127,7 +127,8 @@ impl Binder<'_> {
     /// Binds the default of a parameter.
     fn default_argument(&mut self, input: &Parameter) -> SqlResult<TypedExpr> {
         let tree = stored_expr::parse_stored_expression(input.default.as_deref().unwrap_or("NULL"))?;
-        let typed = self.bind_stored(|binder| {
+        let null = TypedExpr::new(Expr::Const(sextant_values::Datum::Null), input.of.ty);
+        let typed = self.bind_stored_or(null, |binder| {
             let typed = binder.expr(&tree, &Scope::default())?;
             match is_polymorphic(input.of.ty) {
                 true => binder.unknown_to_text(typed),

@@ -523,6 +523,17 @@ impl<'a> Binder<'a> {
         result
     }
 
+    /// Like [`Binder::bind_stored`], but returns `unused` if the definition nests too deeply and is bound only to print another one.
+    /// A definition that uses itself must not make a dump fail.
+    fn bind_stored_or<T>(&mut self, unused: T, f: impl FnOnce(&mut Self) -> SqlResult<T>) -> SqlResult<T> {
+        match self.bind_stored(f) {
+            Err(error) if error.sqlstate == sqlstate::STATEMENT_TOO_COMPLEX && self.notes.is_some() => {
+                Ok(unused)
+            }
+            bound => bound,
+        }
+    }
+
     /// Runs `f` to bind a tree that is not part of the statement text, so positions and routine variables do not apply.
     fn without_source<T>(&mut self, f: impl FnOnce(&mut Self) -> SqlResult<T>) -> SqlResult<T> {
         let (source, variables, notes) = (self.source.take(), self.variables.take(), self.notes.take());

@@ -8,7 +8,7 @@ use sextant_catalog::{
     TriggerEventSet, TriggerFiringTime, ViewInfo, operators, parse_policy_condition, quote_if_needed,
     stored_expr,
 };
-use sextant_values::{Datum, SqlResult, SqlType, TypeCatalog, function};
+use sextant_values::{Datum, SqlError, SqlResult, SqlType, TypeCatalog, function, sqlstate};
 
 use super::SessionFunction;
 use crate::bind::Binder;
@@ -332,6 +332,13 @@ fn of_expression(cx: &EvalCx<'_>, stored: &Datum, relation: u32, pretty: bool) -
                 None if relation < FIRST_USER_OID || view.relation(relation).is_some() => DeparseScope::NONE,
                 None => return Ok(Datum::Null),
             };
+            // Any text can be passed, so one that does not parse is no sign of damage.
+            sextant_parser::parse_expression(&text).map_err(|_| {
+                SqlError::new(
+                    sqlstate::INVALID_PARAMETER_VALUE,
+                    "the argument of pg_get_expr is not a stored expression",
+                )
+            })?;
             shown.push(deparse::expression(cx, &view, over, &text, pretty)?);
         }
         Ok(Datum::text(shown.join(", ")))

@@ -42,7 +42,7 @@ impl NestedExecute {
         match (&mut tree, inner) {
             (Statement::Explain(explain), inner) => explain.statement = inner.clone(),
             (Statement::CreateTableAs(create), Statement::Query(query)) => {
-                create.source = CreateTableSource::Query(query.clone(), SourceText::default());
+                create.source = CreateTableSource::Query(query.clone(), SourceText("EXECUTE".to_owned()));
             }
             _ => {
                 let message = "prepared statement is not a SELECT";

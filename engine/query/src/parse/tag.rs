@@ -9,6 +9,10 @@ pub fn ddl_command_tag(statement: &Statement) -> Option<String> {
     let words = match statement {
         S::CreateTable(_) => "CREATE TABLE",
         S::CreateTableAs(create) if create.materialized_view => "CREATE MATERIALIZED VIEW",
+        // The query of SELECT INTO has no text of its own.
+        S::CreateTableAs(create) if matches!(&create.source, sextant_parser::ast::CreateTableSource::Query(_, text) if text.0.is_empty()) => {
+            "SELECT INTO"
+        }
         S::CreateTableAs(_) => "CREATE TABLE AS",
         S::CreateIndex(_) => "CREATE INDEX",
         S::CreateSequence(_) => "CREATE SEQUENCE",

@@ -17,10 +17,11 @@ use crate::{OpenDatabase, SessionContext};
 pub(super) const REPLICATION_ROLE: &str = "session_replication_role";
 
 /// The settings that only superusers and members of pg_read_all_settings may read, sorted by name.
-const HIDDEN_SETTINGS: [&str; 20] = [
+const HIDDEN_SETTINGS: [&str; 21] = [
     "config_file",
     "data_directory",
     "dynamic_library_path",
+    "extension_destdir",
     "external_pid_file",
     "hba_file",
     "ident_file",

@@ -383,6 +383,7 @@ impl Ddl<'_> {
         let kept_out = dropped.block_connections(0).await.map_err(|others| {
             database_in_use(format!("database \"{name}\" is being accessed by other users"), others)
         })?;
+        self.db.catalog.lock_database(self.txn, database.oid).await?;
         self.db.catalog.drop_database(self.txn, &database, &dropped.catalog).await?;
         Ok(Some((dropped, kept_out)))
     }
@@ -416,6 +417,9 @@ impl Ddl<'_> {
         let kept_out = renamed.block_connections(0).await.map_err(|others| {
             database_in_use(format!("database \"{from}\" is being accessed by other users"), others)
         })?;
+        self.db.catalog.lock_database(self.txn, database.oid).await?;
+        let view = self.view();
+        let database = view.database(database.oid).ok_or_else(|| undefined_database(from))?;
         let changed = DatabaseInfo { name: to.to_owned(), ..DatabaseInfo::clone(database) };
         self.db.catalog.alter_database(self.txn, changed).await?;
         Ok(kept_out)
@@ -433,7 +437,10 @@ impl Ddl<'_> {
                     let message = "cannot disallow connections for current database";
                     return Err(SqlError::new(sqlstate::INVALID_PARAMETER_VALUE, message));
                 }
-                self.lock_databases().await?;
+                if !self.view().has_database_list() {
+                    self.lock_databases().await?;
+                }
+                self.db.catalog.lock_database(self.txn, oid).await?;
                 let view = self.view();
                 let database = view.database(oid).ok_or_else(|| undefined_database(&alter.name))?;
                 let mut changed = DatabaseInfo::clone(database);

@@ -228,10 +228,15 @@ impl EventTriggerState {
         now: &CatalogSnapshot,
         oids: &BTreeSet<u32>,
     ) -> Vec<(String, sextant_catalog::EventObject)> {
-        let (made, changed): (Vec<_>, Vec<_>) =
+        let (mut made, changed): (Vec<_>, Vec<_>) =
             now.objects_changed_among(&self.before, oids).into_iter().partition(|(is_new, _)| *is_new);
+        made.extend(now.parts_created_among(&self.before, oids).into_iter().map(|object| (true, object)));
         let Some((verb, kind)) = self.tag.split_once(' ') else { return Vec::new() };
-        let kind = kind.trim_end_matches(" AS").to_lowercase();
+        let (verb, kind) = match (verb, kind) {
+            ("SELECT", _) => ("CREATE", "table".to_owned()),
+            (_, "STATISTICS") => (verb, "statistics object".to_owned()),
+            _ => (verb, kind.trim_end_matches(" AS").to_lowercase()),
+        };
         let is_named = |object: &sextant_catalog::EventObject| object.object_type == kind;
         if verb == "CREATE" && !made.is_empty() {
             let one = |(_, object): (bool, sextant_catalog::EventObject)| {

@@ -309,6 +309,8 @@ impl Ddl<'_> {
         };
         self.require_create(namespace)?;
         self.is_taken(namespace, &name, false)?;
+        // As in PostgreSQL, OWNED BY is checked, although the sequence then belongs to its own column.
+        self.new_owner(options.owner.flatten(), namespace, self.ctx.role()).await?;
         let new = options.apply(column.ty, None)?.named(namespace, name);
         let sequence = self.db.catalog.create_sequence(self.txn, new).await?;
         Ok((format!("nextval('{}'::regclass)", sequence.oid), sequence))

@@ -61,3 +61,78 @@ drop table t;
 
 drop event trigger dropped;
 --> DROP EVENT TRIGGER
+
+create type pair as (x int, y int);
+--> CREATE TYPE
+
+create role default_grantor;
+--> CREATE ROLE
+
+alter default privileges for role default_grantor grant select on tables to public;
+--> ALTER DEFAULT PRIVILEGES
+
+create function report_kinds() returns event_trigger language plpgsql as $$
+begin
+    raise notice '%', (select string_agg(object_type, ', ') from pg_event_trigger_dropped_objects());
+end $$;
+--> CREATE FUNCTION
+
+create event trigger dropped on sql_drop execute function report_kinds();
+--> CREATE EVENT TRIGGER
+
+alter type pair rename attribute x to z;
+--> ALTER TYPE
+
+alter type pair drop attribute y;
+--> ALTER TYPE
+--. NOTICE: composite type column
+
+alter default privileges for role default_grantor revoke select on tables from public;
+--> ALTER DEFAULT PRIVILEGES
+--. NOTICE: default acl
+
+drop event trigger dropped;
+--> DROP EVENT TRIGGER
+
+drop role default_grantor;
+--> DROP ROLE
+
+-- ddl_command_end lists them when they are created, and SELECT INTO has its own tag.
+create function report_created() returns event_trigger language plpgsql as $$
+begin
+    raise notice '%: %', tg_tag, (select string_agg(command_tag || ' ' || object_identity, ', ') from pg_event_trigger_ddl_commands());
+end $$;
+--> CREATE FUNCTION
+
+create event trigger created on ddl_command_end execute function report_created();
+--> CREATE EVENT TRIGGER
+
+select 1 as a, 2 as b into selected;
+--> SELECT 1
+--. NOTICE: SELECT INTO: SELECT INTO answers.selected
+
+prepare one as select 1 as a;
+--> PREPARE
+
+create table executed as execute one;
+--> SELECT 1
+--. NOTICE: CREATE TABLE AS: CREATE TABLE AS answers.executed
+
+create policy own on selected;
+--> CREATE POLICY
+--. NOTICE: CREATE POLICY: CREATE POLICY own on answers.selected
+
+create statistics both_columns on a, b from selected;
+--> CREATE STATISTICS
+--. NOTICE: CREATE STATISTICS: CREATE STATISTICS answers.both_columns
+
+create collation plain from "C";
+--> CREATE COLLATION
+--. NOTICE: CREATE COLLATION: CREATE COLLATION answers.plain
+
+create extension citext;
+--> CREATE EXTENSION
+--. NOTICE: CREATE EXTENSION: CREATE EXTENSION citext
+
+drop event trigger created;
+--> DROP EVENT TRIGGER

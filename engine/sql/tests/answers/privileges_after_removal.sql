@@ -111,3 +111,10 @@ select lo_unlink(9101);
 
 drop role removed_reader;
 --> DROP ROLE
+
+-- The objects of a predefined role can be neither reassigned nor dropped.
+drop owned by pg_database_owner;
+--! 2BP01 cannot drop objects owned by role pg_database_owner because they are required by the database system
+
+reassign owned by pg_monitor to current_user;
+--! 2BP01 cannot reassign ownership of objects owned by role pg_monitor because they are required by the database system

@@ -174,13 +174,10 @@ impl Ddl<'_> {
             // A role that can change nothing must not block others.
             let (view, role) = (self.view(), self.ctx.role());
             for on in targets.iter().filter(|on| may_grant_anything(&view, role, **on)) {
-                let oid = match on {
-                    // For a database, lock the OID of `pg_database`. The database's own OID cannot serve as
-                    // the lock key, because an unrelated object in another database may have the same OID.
-                    ObjectAddress::Database(_) => on.object_key().0,
-                    _ => on.object_key().1,
-                };
-                self.lock_oid(oid, TableLock::ShareUpdateExclusive).await?;
+                match on {
+                    ObjectAddress::Database(oid) => self.db.catalog.lock_database(self.txn, *oid).await?,
+                    _ => self.lock_oid(on.object_key().1, TableLock::ShareUpdateExclusive).await?,
+                }
             }
             self.txn.begin_statement();
             let places =

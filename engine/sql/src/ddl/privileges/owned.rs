@@ -176,12 +176,12 @@ impl Ddl<'_> {
         Ok(found)
     }
 
-    /// Rejects the bootstrap superuser, which owns the system objects.
+    /// Rejects the bootstrap superuser, which owns the system objects, and the predefined roles.
     fn refuse_system_owner(&mut self, owner: u32, doing: &str) -> SqlResult<()> {
-        if owner != BOOTSTRAP_SUPERUSER_OID {
+        let view = self.view();
+        if owner != BOOTSTRAP_SUPERUSER_OID && view.role(owner).is_none_or(|role| !role.is_system()) {
             return Ok(());
         }
-        let view = self.view();
         let name = self.ctx.role_display_name(&view, owner);
         let message = format!(
             "cannot {doing} objects owned by role {name} because they are required by the database system"

@@ -2,6 +2,7 @@
 //!
 //! Changes to a partitioned table apply to all its partitions. For example, each partition gets its own copy of an index.
 
+use std::collections::HashSet;
 use std::sync::Arc;
 
 use sextant_catalog::{
@@ -29,6 +30,13 @@ fn invalid(message: String) -> SqlError {
 /// Returns a table's schema-qualified name as a syntax node.
 pub(crate) fn name_of(table: &TableInfo) -> ObjectName {
     ObjectName { parts: vec![table.schema.clone(), table.name.clone()], at: SourcePosition(0) }
+}
+
+/// Returns bytes that are the same for equal values of a list bound.
+fn equality_key(value: &Datum, ty: sextant_values::SqlType) -> Vec<u8> {
+    let mut key = Vec::new();
+    sextant_values::key::encode_for_equality(value, ty, &mut key);
+    key
 }
 
 impl Ddl<'_> {
@@ -136,13 +144,8 @@ impl Ddl<'_> {
             (ast::PartitionBound::In(values), Strategy::List) => {
                 let ty = by.keys[0].ty;
                 let values = values.iter().map(|value| self.binder()?.eval_partition_bound_value(value, ty));
-                let (mut all, mut seen) =
-                    (values.collect::<SqlResult<Vec<Datum>>>()?, std::collections::HashSet::new());
-                all.retain(|value| {
-                    let mut key = Vec::new();
-                    sextant_values::key::encode_for_equality(value, ty, &mut key);
-                    seen.insert(key)
-                });
+                let (mut all, mut seen) = (values.collect::<SqlResult<Vec<Datum>>>()?, HashSet::new());
+                all.retain(|value| seen.insert(equality_key(value, ty)));
                 Ok(PartitionBound::In(all))
             }
             (ast::PartitionBound::Range(from, to), Strategy::Range) => {
@@ -202,6 +205,11 @@ impl Ddl<'_> {
         {
             return Err(invalid(format!("empty range bound specified for partition \"{name}\"")));
         }
+        let key = |value: &Datum| equality_key(value, by.keys[0].ty);
+        let listed: HashSet<Vec<u8>> = match bound {
+            PartitionBound::In(values) => values.iter().map(key).collect(),
+            _ => HashSet::new(),
+        };
         for other in self.view().direct_partitions(parent.oid) {
             let Some(of) = &other.partition_of else { continue };
             let meets = match (bound, &of.bound) {
@@ -211,8 +219,8 @@ impl Ddl<'_> {
                         other.name
                     )));
                 }
-                (PartitionBound::In(values), existing @ PartitionBound::In(_)) => {
-                    values.iter().any(|value| existing.contains(std::slice::from_ref(value), by))
+                (PartitionBound::In(_), PartitionBound::In(values)) => {
+                    values.iter().any(|value| listed.contains(&key(value)))
                 }
                 (PartitionBound::Range(from, to), PartitionBound::Range(start, end)) => {
                     compare_range_bounds(from, end, &by.keys).is_lt()
