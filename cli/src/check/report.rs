@@ -1,5 +1,6 @@
 //! What `sextant check` found. The structure is the JSON output.
 
+use std::collections::HashSet;
 use std::fmt::{self, Display, Formatter};
 
 use serde::{Deserialize, Serialize};
@@ -30,6 +31,12 @@ pub(super) struct Finding {
     row: Option<String>,
     problem: String,
     repair: String,
+    /// Opaque names for what the repair changes.
+    #[serde(default, skip_serializing)]
+    changes: Vec<String>,
+    /// The name of what the problem rests on.
+    #[serde(default, skip_serializing)]
+    rests_on: Option<String>,
 }
 
 /// A table or a database that could not be checked.
@@ -38,6 +45,20 @@ struct Unchecked {
     database: String,
     object: String,
     cause: String,
+}
+
+/// Comments out each repair whose problem another repair may end, such as the deletion of a row that references a misplaced one.
+fn postpone_repairs(findings: &mut [Finding]) {
+    let of_database = |finding: &Finding, name: &String| (finding.database.clone(), name.clone());
+    let changed: HashSet<_> = findings
+        .iter()
+        .flat_map(|finding| finding.changes.iter().map(|name| of_database(finding, name)))
+        .collect();
+    for finding in findings {
+        if finding.rests_on.as_ref().is_some_and(|name| changed.contains(&of_database(finding, name))) {
+            finding.repair.insert_str(0, "-- Only if it is still reported after the other repairs: ");
+        }
+    }
 }
 
 impl Finding {
@@ -53,7 +74,8 @@ impl Report {
         self.unchecked.push(Unchecked { database: database.to_owned(), object: object.to_owned(), cause });
     }
 
-    pub(super) fn finished(self) -> Report {
+    pub(super) fn finished(mut self) -> Report {
+        postpone_repairs(&mut self.findings);
         Report {
             ok: self.findings.is_empty() && self.findings_not_listed == 0 && self.unchecked.is_empty(),
             ..self
@@ -112,5 +134,18 @@ mod tests {
         let expected = "database shop, table public.t, row (0,2)\n  \
             problem  Failing row contains (a\\nproblems: none\\u{1b}[2J).\n  repair   DELETE FROM t;\n";
         assert!(!report.ok && text.starts_with(expected), "{text}");
+    }
+
+    #[test]
+    fn a_repair_waits_for_one_that_may_end_its_problem() {
+        let finding = |rest: &str| {
+            format!(r#"{{"kind": "", "object": "", "row": null, "problem": "", "repair": "x", {rest}}}"#)
+        };
+        let all =
+            [r#""rests_on": "keys 1""#, r#""rests_on": "keys 2""#, r#""changes": ["keys 1"]"#].map(finding);
+        let findings = Finding::parse("shop", &format!("[{}]", all.join(","))).unwrap();
+        let report = Report { findings, ..Report::default() }.finished();
+        let is_active: Vec<bool> = report.findings.iter().map(|finding| finding.repair == "x").collect();
+        assert_eq!(is_active, [false, true, true]);
     }
 }

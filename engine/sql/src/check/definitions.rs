@@ -33,6 +33,7 @@ pub(super) async fn check(cx: &mut ExecCx<'_>) -> SqlResult<Vec<Datum>> {
         row: None,
         problem: format!("cannot be loaded: {}. {}", broken.cause, broken.effect),
         repair: broken.repair_statement,
+        ..Finding::default()
     });
     let ctx = cx.ctx.with_catalog(view.clone());
     let mut checker =
@@ -67,7 +68,14 @@ impl Checker<'_> {
         self.checked += 1;
         if let Err(error) = Binder::new(self.db, self.ctx, self.view.clone(), &[]).and_then(bind) {
             let problem = format!("cannot be bound: {}. Statements that use it fail.", error.message);
-            self.findings.push(Finding { kind: "broken_definition", object, row: None, problem, repair });
+            self.findings.push(Finding {
+                kind: "broken_definition",
+                object,
+                row: None,
+                problem,
+                repair,
+                ..Finding::default()
+            });
         }
     }
 
@@ -160,6 +168,7 @@ impl Checker<'_> {
                     quote_if_needed(&partition.name)
                 ),
                 repair: format!("REINDEX INDEX {index_name};"),
+                ..Finding::default()
             });
         }
         for policy in view.policies_on(table.oid) {

@@ -22,6 +22,7 @@ use sextant_executor::{ExecCx, ReturnedRows, ReturnedRowsBuilder};
 use sextant_values::{Datum, SqlError, SqlResult, sqlstate};
 
 /// One problem that a check found.
+#[derive(Default)]
 struct Finding {
     /// A machine-readable problem code, such as `missing_index_entry`.
     kind: &'static str,
@@ -32,6 +33,10 @@ struct Finding {
     problem: String,
     /// The SQL statement that repairs the problem.
     repair: String,
+    /// What the repair changes: the row and, if it moves or recomputes the row, the keys of its partition tree.
+    changes: Vec<String>,
+    /// What the problem rests on. If another finding `changes` that, its repair may end this problem too.
+    rests_on: Option<String>,
 }
 
 /// Rewrites the quoted identifiers that contain control characters with Unicode escapes, so that a statement can be printed on one
@@ -62,7 +67,12 @@ fn with_escaped_names(statement: &str) -> String {
 }
 
 fn as_json(findings: Vec<Finding>) -> Datum {
-    let one = |Finding { kind, object, row, problem, repair }| json!({ "kind": kind, "object": object, "row": row, "problem": problem, "repair": with_escaped_names(&repair) });
+    let one = |Finding { kind, object, row, problem, repair, changes, rests_on }| {
+        let repair = with_escaped_names(&repair);
+        json!({
+            "kind": kind, "object": object, "row": row, "problem": problem, "repair": repair, "changes": changes, "rests_on": rests_on,
+        })
+    };
     Datum::text(findings.into_iter().map(one).collect::<Value>().to_string())
 }
 

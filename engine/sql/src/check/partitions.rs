@@ -8,7 +8,7 @@ use sextant_query::bind::{Binder, RowConstraints};
 use sextant_tables::table::RowId;
 use sextant_values::{Datum, SqlResult, sqlstate};
 
-use super::rows::{CheckedTable, Row, ctid, shown, violation, without_triggers};
+use super::rows::{CheckedTable, Row, ctid, row_name, shown, violation, without_triggers};
 use super::{Finding, indexes};
 
 const KIND: &str = "wrong_partition";
@@ -56,7 +56,8 @@ pub(super) async fn check(
                 _ => {
                     let problem =
                         format!("{belongs}, which already has a row with the same key in index {index}");
-                    return Ok(Some(of.bad_row(KIND, row.id, problem)));
+                    let rests_on = Some(row_name(table.oid, id));
+                    return Ok(Some(Finding { rests_on, ..of.bad_row(KIND, row.id, problem) }));
                 }
             }
             moved.push((table.oid, id));
@@ -130,10 +131,12 @@ fn repair(of: &CheckedTable, root: &Partitions, target: u32, moved: &[(u32, RowI
     // An UPDATE of the root table moves the row without running ON DELETE actions.
     let column = quote_if_needed(&column.name);
     let update = format!("UPDATE {name} SET {column} = {column} WHERE {rows};");
-    // A trigger could suppress or alter the row, and a foreign key that references a partition treats the move as a deletion.
+    // A trigger or rule could suppress or alter the row, and a foreign key that references a partition treats the move as a deletion.
     let reacts = |oid: u32| {
         let is_referenced = || of.view.referencing_foreign_keys(oid).iter().any(|(_, key)| key.parent == oid);
-        !of.view.triggers_on(oid).is_empty() || oid != table.oid && is_referenced()
+        !of.view.triggers_on(oid).is_empty()
+            || !of.view.rules_on(oid).is_empty()
+            || oid != table.oid && is_referenced()
     };
     let parent = |oid: &u32| Some(of.view.table(*oid)?.partition_of.as_ref()?.parent);
     let mut tables =

@@ -46,6 +46,11 @@ pub(super) fn ctid(id: RowId) -> String {
     to_text(&Datum::Int8(id.0 as i64), SqlType::TID, &FormatContext::default())
 }
 
+/// Names a row for [`Finding::changes`].
+pub(super) fn row_name(table: u32, id: RowId) -> String {
+    format!("row {table} {}", ctid(id))
+}
+
 /// Checks at most `limit` rows, starting at row ID `first`. Returns the number checked, the ID to continue at or NULL, and the
 /// findings.
 pub(super) async fn check(table: u32, first: i64, limit: i64, cx: &mut ExecCx<'_>) -> SqlResult<Vec<Datum>> {
@@ -91,6 +96,11 @@ pub(super) fn violation<T>(outcome: SqlResult<T>) -> SqlResult<Result<T, SqlErro
         Err(error) if !["22", "23", "P0"].iter().any(|class| error.sqlstate.starts_with(class)) => Err(error),
         outcome => Ok(outcome),
     }
+}
+
+/// Describes the violation of a constraint by an existing row. The errors are worded for INSERT.
+fn of_stored_row(error: &SqlError) -> String {
+    describe(error).replacen("new row", "row", 1).replacen("insert or update on", "row of", 1)
 }
 
 /// Whether a value satisfies a domain's constraints regardless of the session and of other tables.
@@ -167,13 +177,25 @@ impl CheckedTable {
     }
 
     pub(super) fn finding(&self, kind: &'static str, id: RowId, problem: String, repair: String) -> Finding {
+        let mut changes = vec![row_name(self.table.oid, id)];
+        if matches!(kind, "wrong_partition" | "wrong_generated_value") && repair != self.deletion(id) {
+            changes.push(self.keys_name(self.table.oid));
+        }
         Finding {
             kind,
+            changes,
+            rests_on: None,
             object: format!("table {}", self.table.qualified_name()),
             row: Some(ctid(id)),
             problem,
             repair,
         }
+    }
+
+    /// Names the keys in a table's partition tree, for [`Finding::changes`].
+    fn keys_name(&self, table: u32) -> String {
+        let parent = |oid: &u32| Some(self.view.table(*oid)?.partition_of.as_ref()?.parent);
+        format!("keys {}", std::iter::successors(Some(table), parent).last().unwrap_or(table))
     }
 
     /// Builds a finding whose repair is to delete the row.
@@ -204,12 +226,16 @@ impl CheckedTable {
 
     /// Returns the statement that removes a row.
     fn deletion(&self, id: RowId) -> String {
-        let name = self.table.qualified_name();
+        let (oid, name) = (self.table.oid, self.table.qualified_name());
         let delete = format!("DELETE FROM ONLY {name} WHERE ctid = '{}';", ctid(id));
         match self.table.materialized {
             Some(_) => format!("REFRESH MATERIALIZED VIEW {name};"),
-            None if self.view.referencing_foreign_keys(self.table.oid).is_empty() => delete,
-            // Disable ON DELETE actions, which would also affect rows that reference another row with the same key.
+            None if self.view.referencing_foreign_keys(oid).is_empty()
+                && self.view.rules_on(oid).is_empty() =>
+            {
+                delete
+            }
+            // Disable rules, and ON DELETE actions, which would also affect rows that reference another row with the same key.
             None => without_triggers(&delete),
         }
     }
@@ -261,6 +287,11 @@ impl CheckedTable {
         if is_moved {
             outcomes.clear();
         }
+        for (kind, is_immutable, outcome) in outcomes {
+            if let Err(error) = violation(outcome)? {
+                findings.push(with_doubt(self.bad_row(kind, row.id, of_stored_row(&error)), !is_immutable));
+            }
+        }
         let root = self.rules.topmost_ancestor(|_| true).map(|(root, ..)| &root.parent_table);
         let is_shared =
             |parent: u32| root.is_some_and(|root| root.foreign_keys.iter().any(|key| key.parent == parent));
@@ -270,17 +301,10 @@ impl CheckedTable {
                 Ok(Some(key)) => check_key_visible(link, &key, cx.snapshot).await,
                 other => other.map(drop),
             };
-            outcomes.push(("foreign_key_violation", true, outcome));
-        }
-        for (kind, is_immutable, outcome) in outcomes {
             if let Err(error) = violation(outcome)? {
-                // The constraint errors are worded for INSERT, so reword them for an existing row.
-                let problem = describe(&error).replacen("new row", "row", 1).replacen(
-                    "insert or update on",
-                    "row of",
-                    1,
-                );
-                findings.push(with_doubt(self.bad_row(kind, row.id, problem), !is_immutable));
+                let finding = self.bad_row("foreign_key_violation", row.id, of_stored_row(&error));
+                findings
+                    .push(Finding { rests_on: Some(self.keys_name(link.referenced_table.oid)), ..finding });
             }
         }
         Ok(())

@@ -419,3 +419,26 @@ async fn a_row_is_not_deleted_for_a_violation_that_its_other_repair_ends() {
     c.repair("sextant_check_rows('one', 0, 100)", &["wrong_partition", "missing_index_entry"]).await;
     assert_eq!(c.sql("select (select b from g), (select count(*) from t)").await, "2|2");
 }
+
+#[tokio::test]
+async fn a_finding_rests_on_the_row_whose_repair_ends_it() {
+    let mut c = fresh().await;
+    c.run(&[
+        "create table t (id int primary key, u int check (u > 0)) partition by list (id)",
+        "create table one partition of t for values in (1, 3)",
+        "create table two partition of t for values in (2, 4)",
+        "create table child (id int references two)",
+    ])
+    .await;
+    for (table, values) in [("one", "2, 1"), ("child", "2"), ("one", "4, 1"), ("two", "4, 0")] {
+        c.smuggle(table, values, true).await;
+    }
+    let one = c.findings("sextant_check_rows('one', 0, 100)").await;
+    let (two, child) = (
+        c.findings("sextant_check_rows('two', 0, 100)").await,
+        c.findings("sextant_check_rows('child', 0, 100)").await,
+    );
+    for (waiting, first) in [(&child[0], &one[0]), (&one[1], &two[0])] {
+        assert!(first["changes"].as_array().unwrap().contains(&waiting["rests_on"]), "{waiting} {first}");
+    }
+}
