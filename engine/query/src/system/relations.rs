@@ -284,6 +284,11 @@ fn classes(relation: &SystemRelation, seen: &SystemScanContext<'_>) -> SqlResult
     Ok(rows)
 }
 
+/// Returns the system relations that `pg_class` lists, which excludes those that only supply the rows of a function.
+fn listed() -> impl Iterator<Item = &'static SystemRelation> {
+    all().filter(|system| super::relation_of_function(None, system.name).is_none())
+}
+
 fn builtin_classes(relation: &SystemRelation) -> Vec<Vec<Datum>> {
     let row = |system: &SystemRelation| {
         relation.row(&[
@@ -300,7 +305,7 @@ fn builtin_classes(relation: &SystemRelation) -> Vec<Vec<Datum>> {
             ("relreplident", char("n")),
         ])
     };
-    all().map(row).collect()
+    listed().map(row).collect()
 }
 
 const SEQUENCE_COLUMNS: [(&str, SqlType); 3] =
@@ -384,7 +389,7 @@ fn attributes(relation: &SystemRelation, seen: &SystemScanContext<'_>) -> SqlRes
 
 fn builtin_attributes(relation: &SystemRelation) -> Vec<Vec<Datum>> {
     let mut rows = Vec::new();
-    for system in all() {
+    for system in listed() {
         rows.extend(system.columns.iter().enumerate().map(|(n, (name, ty))| {
             relation.row(&[
                 ("attrelid", Datum::Oid(system.oid)),

@@ -19,3 +19,6 @@ where attrelid in ('on_call'::regclass, 'counter'::regclass) and attnum > 0 orde
 --> counter|last_value|bigint|t
 --> counter|log_cnt|bigint|t
 --> counter|is_called|boolean|t
+
+select count(*) from pg_class where relname in ('pg_event_trigger_ddl_commands', 'pg_event_trigger_dropped_objects');
+--> 0
