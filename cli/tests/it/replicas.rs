@@ -190,3 +190,23 @@ async fn a_function_with_an_older_snapshot_refuses_a_restructured_table() {
     }
     cluster.stop();
 }
+
+#[tokio::test(flavor = "multi_thread")]
+async fn an_unprepared_query_on_a_replica_survives_a_migration() {
+    let mut cluster = Cluster::new();
+    cluster.start(&["--replicas", "1"]);
+    let writer = cluster.connect().await;
+    run(&writer, "create table t as select 1 as id").await;
+    let replica = any_engine(cluster.port() + 1).await;
+    until(&replica, "select count(*) from t", "1").await;
+    let migration = tokio::spawn(async move {
+        for statement in ["alter table t add z int", "alter table t drop z"].repeat(60) {
+            run(&writer, statement).await;
+        }
+    });
+    while !migration.is_finished() {
+        replica.simple_query("select * from t").await.expect("a simple query");
+    }
+    migration.await.expect("migrated");
+    cluster.stop();
+}

@@ -77,6 +77,7 @@ impl Session {
         if !name.is_empty() {
             sextant_resources::check_memory(name.len()).map_err(SqlError::from)?;
         }
+        self.is_unnamed_statement_new |= name.is_empty();
         self.statements.list(name, text, &statement, false);
         self.statements.put(name, statement);
         backend::parse_complete(&mut wire.out);
@@ -110,15 +111,14 @@ impl Session {
         self.refuse_in_failed(statement.kind())?;
         self.portals.check_free(bind.portal)?;
         self.await_commits(statement.kind(), wire).await?;
-        let statement = self.replan_if_stale(bind.statement, statement).await?;
-        let parameters = self.decode_parameters(bind, &statement)?;
-        let columns = match &statement.plan {
-            Some(plan) => plan.columns.len(),
-            None => self.columns_of(&statement).map_or(0, |columns| columns.len()),
+        let is_new = bind.statement.is_empty() && std::mem::take(&mut self.is_unnamed_statement_new);
+        let mut portal = if is_new && bind.portal.is_empty() && self.is_query_on_replica(&statement) {
+            Box::pin(self.start_on_replica(statement, |session, one| session.bound_portal(bind, one), wire))
+                .await?
+        } else {
+            let statement = self.replan_if_stale(bind.statement, statement).await?;
+            self.bound_portal(bind, &statement)?
         };
-        let formats = Formats::read(bind.result_formats, columns, "result")?;
-        let mut portal = Portal::new(&statement, parameters, formats);
-        portal.serial = self.block.serial;
         if !bind.portal.is_empty() {
             sextant_resources::check_memory(bind.portal.len()).map_err(SqlError::from)?;
             Box::pin(self.open_portal(&mut portal, wire)).await?;
@@ -126,6 +126,18 @@ impl Session {
         self.portals.put(bind.portal, portal);
         backend::bind_complete(&mut wire.out);
         Ok(())
+    }
+
+    fn bound_portal(&self, bind: &Bind<'_>, statement: &Arc<Statement>) -> SqlResult<Portal> {
+        let parameters = self.decode_parameters(bind, statement)?;
+        let columns = match &statement.plan {
+            Some(plan) => plan.columns.len(),
+            None => self.columns_of(statement).map_or(0, |columns| columns.len()),
+        };
+        let formats = Formats::read(bind.result_formats, columns, "result")?;
+        let mut portal = Portal::new(statement, parameters, formats);
+        portal.serial = self.block.serial;
+        Ok(portal)
     }
 
     /// Decodes the parameter values of a Bind message, within the session's limits on time and memory.
@@ -163,6 +175,7 @@ impl Session {
     async fn describe_statement(&mut self, name: &str, wire: &mut Wire) -> Result<(), Failure> {
         let statement = Arc::clone(self.statements.get(name)?);
         self.refuse_in_failed(statement.kind())?;
+        self.is_unnamed_statement_new &= !name.is_empty();
         let statement = self.replan_if_stale(name, statement).await?;
         let types: Vec<u32> = statement.plan.iter().flat_map(|plan| plan.parameter_oids()).collect();
         backend::parameter_description(&mut wire.out, types.into_iter());

@@ -16,6 +16,7 @@
 //! | `report`, `codes`, `metrics` | errors, SQLSTATEs, counters |
 //! | `slow`, `audit` | the slow statement log and auditing |
 //! | `consistency` | waits for commits before reading on a replica |
+//! | `replica_start` | starts queries on a replica |
 //! | `travel` | time travel (`sextant.as_of`) |
 //! | `routed` | reports session state to a router, so that it can move the session |
 //!
@@ -41,6 +42,7 @@ mod interrupt;
 mod metrics;
 mod plans;
 mod portal;
+mod replica_start;
 pub mod report;
 mod resources;
 mod routed;
@@ -112,6 +114,8 @@ pub struct Session {
     mailbox: Arc<Mailbox>,
     /// Whether messages are being skipped until Sync, after an error in the extended protocol.
     skipping: bool,
+    /// Whether the unnamed statement has been neither described nor bound, so that the client cannot know its columns.
+    is_unnamed_statement_new: bool,
     /// The session's pg_stat_activity record.
     activity: Arc<Activity>,
     stopwatch: Stopwatch,
@@ -163,6 +167,7 @@ impl Session {
             portals: Portals::default(),
             plans: Plans::default(),
             skipping: false,
+            is_unnamed_statement_new: false,
             activity: Arc::default(),
             stopwatch: Stopwatch::default(),
             travel: Travel::default(),

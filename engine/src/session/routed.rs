@@ -112,6 +112,7 @@ impl Session {
             guard: _,
             block: _,
             skipping: _,
+            is_unnamed_statement_new: _,
             in_cycle: _,
             activity: _,
             stopwatch: _,

@@ -120,7 +120,13 @@ impl Session {
             return Err(SqlError::new(sqlstate::UNDEFINED_PARAMETER, "there is no parameter $1").into());
         }
         let kind = statement.kind();
-        let mut portal = Portal::new(statement, Vec::new(), Formats::Text);
+        let portal_of = |statement: &Arc<Statement>| Portal::new(statement, Vec::new(), Formats::Text);
+        let mut portal = match self.is_query_on_replica(statement) {
+            true => {
+                Box::pin(self.start_on_replica(statement.clone(), |_, one| Ok(portal_of(one)), wire)).await?
+            }
+            false => portal_of(statement),
+        };
         let tag = match kind {
             StatementKind::Empty => None,
             StatementKind::CopyTo(_) => Some(Box::pin(self.copy_out(&mut portal, wire)).await?),

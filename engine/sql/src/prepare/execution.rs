@@ -175,12 +175,20 @@ impl Execution {
     /// Takes a query's locks and snapshot immediately, so that [`Execution::next_batch`] returns rows as of this moment.
     pub fn open<'a>(&'a mut self, txn: &'a mut Transaction) -> BoxFuture<'a, SqlResult<()>> {
         Box::pin(async move {
+            self.begin_query(txn).await?;
+            if let State::Query(node) = &mut self.state {
+                node.hint_early_stop(false);
+            }
+            Ok(())
+        })
+    }
+
+    /// Like [`Execution::open`], for a query whose rows will all be read.
+    pub fn begin_query<'a>(&'a mut self, txn: &'a mut Transaction) -> BoxFuture<'a, SqlResult<()>> {
+        Box::pin(async move {
             if matches!((&self.state, &self.prepared.task), (State::Start, Task::Query(_))) {
                 self.state = State::Done;
                 self.begin(txn).await?;
-                if let State::Query(node) = &mut self.state {
-                    node.hint_early_stop(false);
-                }
             }
             Ok(())
         })
