@@ -4,7 +4,7 @@ use std::collections::BTreeSet;
 use std::sync::Arc;
 
 use sextant_tables::txn::Transaction;
-use sextant_values::TypeCatalog;
+use sextant_values::{RowField, TypeCatalog};
 
 use super::model::{CatalogSnapshot, Change, Relation};
 use crate::lookup::NameResolver;
@@ -121,7 +121,7 @@ impl CatalogSnapshot {
         let (old, new) = (info.row_shape()?, now.type_info(oid)?.row_shape()?);
         let is_gone = |name: &str| new.fields.iter().all(|field| field.name != name);
         let gone = old.fields.iter().enumerate().filter(|(_, field)| is_gone(&field.name));
-        let object = |(n, field): (usize, &sextant_values::RowField)| {
+        let object = |(n, field): (usize, &RowField)| {
             let address = vec![info.schema.clone(), info.name.clone(), field.name.clone()];
             EventObject::new(
                 (system_tables::PG_CLASS.oid, oid, n as i32 + 1),

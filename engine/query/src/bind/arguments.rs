@@ -1,7 +1,7 @@
 //! Matches the arguments of a call with the parameters of a user-defined routine: their order, types, defaults and collation.
 
 use sextant_catalog::{Parameter, RoutineBody, RoutineInfo, stored_expr};
-use sextant_values::{Collation, SqlResult, SqlType, oids};
+use sextant_values::{Collation, Datum, SqlResult, SqlType, oids};
 
 use super::collation::DerivedCollation;
 use super::routine::Candidate;
@@ -127,7 +127,7 @@ impl Binder<'_> {
     /// Binds the default of a parameter.
     fn default_argument(&mut self, input: &Parameter) -> SqlResult<TypedExpr> {
         let tree = stored_expr::parse_stored_expression(input.default.as_deref().unwrap_or("NULL"))?;
-        let null = TypedExpr::new(Expr::Const(sextant_values::Datum::Null), input.of.ty);
+        let null = TypedExpr::new(Expr::Const(Datum::Null), input.of.ty);
         let typed = self.bind_stored_or(null, |binder| {
             let typed = binder.expr(&tree, &Scope::default())?;
             match is_polymorphic(input.of.ty) {

@@ -50,7 +50,7 @@ impl Binder<'_> {
             rules.not_null |= domain.not_null;
             let mut checks = Vec::with_capacity(domain.checks.len());
             for check in &domain.checks {
-                let bound = self.bind_stored_or(Expr::Const(sextant_values::Datum::Null), |binder| {
+                let bound = self.bind_stored_or(Expr::Const(Datum::Null), |binder| {
                     binder.bind_domain_check(
                         domain.base,
                         &stored_expr::parse_stored_expression(&check.condition)?,

@@ -1,6 +1,6 @@
 //! Command tags: PostgreSQL's names for statements.
 
-use sextant_parser::ast::Statement;
+use sextant_parser::ast::{CreateTableSource, Statement};
 
 /// Returns the command tag of a DDL statement, such as `CREATE TABLE`. Returns `None` for a few uncommon statements that fire no
 /// event triggers.
@@ -10,7 +10,7 @@ pub fn ddl_command_tag(statement: &Statement) -> Option<String> {
         S::CreateTable(_) => "CREATE TABLE",
         S::CreateTableAs(create) if create.materialized_view => "CREATE MATERIALIZED VIEW",
         // The query of SELECT INTO has no text of its own.
-        S::CreateTableAs(create) if matches!(&create.source, sextant_parser::ast::CreateTableSource::Query(_, text) if text.0.is_empty()) => {
+        S::CreateTableAs(create) if matches!(&create.source, CreateTableSource::Query(_, text) if text.0.is_empty()) => {
             "SELECT INTO"
         }
         S::CreateTableAs(_) => "CREATE TABLE AS",

@@ -8,9 +8,10 @@ use parking_lot::Mutex;
 use sextant_catalog::rows::CatalogRow;
 use sextant_catalog::stored_expr::to_stored;
 use sextant_catalog::{
-    AccessMethod, EXTENSIONS, FIRST_USER_OID, IndexClauses, IndexInfo, ObjectAddress, ObjectKey,
-    OperatorClass, PG_CATALOG, PG_EXTENSION, PUBLIC_NAMESPACE, PartitionBound, Relation, TEMP_SCHEMA_PREFIX,
-    TableInfo, ViewInfo, attrdef_oid, from_stored_type, is_shared_class, operators, rows, stored_expr,
+    AccessMethod, CatalogSnapshot, EXTENSIONS, FIRST_USER_OID, IndexClauses, IndexInfo, ObjectAddress,
+    ObjectKey, OperatorClass, PG_CATALOG, PG_EXTENSION, PUBLIC_NAMESPACE, PartitionBound, Relation,
+    TEMP_SCHEMA_PREFIX, TableInfo, ViewInfo, attrdef_oid, from_stored_type, is_shared_class, operators, rows,
+    stored_expr,
 };
 use sextant_resources::Lazy;
 
@@ -409,17 +410,13 @@ fn builtin_attributes(relation: &SystemRelation) -> Vec<Vec<Datum>> {
 }
 
 /// Returns the name of the function or type that a stored expression refers to by OID.
-fn stored_object_name<'v>(view: &'v sextant_catalog::CatalogSnapshot, stored: &str) -> Option<&'v str> {
+fn stored_object_name<'v>(view: &'v CatalogSnapshot, stored: &str) -> Option<&'v str> {
     let oid = stored.parse().ok()?;
     view.routine(oid).map(|routine| routine.name.as_str()).or_else(|| Some(&view.type_info(oid)?.name))
 }
 
 /// Returns the names and types of an index's columns. Expressions are named as they would be in a select list.
-fn index_columns(
-    view: &sextant_catalog::CatalogSnapshot,
-    table: &TableInfo,
-    index: &IndexInfo,
-) -> Vec<(String, SqlType)> {
+fn index_columns(view: &CatalogSnapshot, table: &TableInfo, index: &IndexInfo) -> Vec<(String, SqlType)> {
     let mut columns: Vec<(String, SqlType)> = Vec::new();
     for part in index.columns_in_declared_order() {
         let name = match part.expression() {

@@ -248,7 +248,11 @@ impl CheckedTable {
         let row = Row { values: recomputed.as_deref().unwrap_or(row.values), ..row };
         let mut found = Vec::from_iter(partitions::check(self, row, cx).await?);
         let is_moved = !found.is_empty() && !self.deletes(&found, row.id);
-        self.constraints(row, is_moved, &mut found, cx).await?;
+        // A row that is moved has been checked against the constraints of its right partition.
+        if !is_moved {
+            self.constraints(row, &mut found, cx).await?;
+        }
+        self.foreign_keys(row, is_moved, &mut found, cx).await?;
         if !is_moved && (row.rivals.is_empty() || !self.deletes(&found, row.id)) {
             indexes::check(self, row, &mut found, cx).await?;
         }
@@ -258,12 +262,10 @@ impl CheckedTable {
         Ok(())
     }
 
-    /// Checks a row against the table's constraints. A row that `is_moved` has been checked against those of its right partition,
-    /// except for the foreign keys.
+    /// Checks a row against the table's NOT NULL, domain and CHECK constraints.
     async fn constraints(
         &self,
         row: Row<'_>,
-        is_moved: bool,
         findings: &mut Vec<Finding>,
         cx: &mut ExecCx<'_>,
     ) -> SqlResult<()> {
@@ -284,20 +286,28 @@ impl CheckedTable {
                 enforce_check_constraints(table, std::slice::from_ref(check), values, cx).await,
             ));
         }
-        if is_moved {
-            outcomes.clear();
-        }
         for (kind, is_immutable, outcome) in outcomes {
             if let Err(error) = violation(outcome)? {
                 findings.push(with_doubt(self.bad_row(kind, row.id, of_stored_row(&error)), !is_immutable));
             }
         }
+        Ok(())
+    }
+
+    /// Checks a row against the table's foreign keys or, if it `is_moved`, against those that all partitions share.
+    async fn foreign_keys(
+        &self,
+        row: Row<'_>,
+        is_moved: bool,
+        findings: &mut Vec<Finding>,
+        cx: &mut ExecCx<'_>,
+    ) -> SqlResult<()> {
         let root = self.rules.topmost_ancestor(|_| true).map(|(root, ..)| &root.parent_table);
         let is_shared =
             |parent: u32| root.is_some_and(|root| root.foreign_keys.iter().any(|key| key.parent == parent));
         for link in self.foreign_keys.iter().filter(|link| !is_moved || is_shared(link.referenced_table.oid))
         {
-            let outcome = match referenced_key(link, values) {
+            let outcome = match referenced_key(link, row.values) {
                 Ok(Some(key)) => check_key_visible(link, &key, cx.snapshot).await,
                 other => other.map(drop),
             };

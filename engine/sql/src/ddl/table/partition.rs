@@ -33,7 +33,7 @@ pub(crate) fn name_of(table: &TableInfo) -> ObjectName {
 }
 
 /// Returns bytes that are the same for equal values of a list bound.
-fn equality_key(value: &Datum, ty: sextant_values::SqlType) -> Vec<u8> {
+fn equality_key(value: &Datum, ty: SqlType) -> Vec<u8> {
     let mut key = Vec::new();
     sextant_values::key::encode_for_equality(value, ty, &mut key);
     key
