@@ -2,7 +2,7 @@
 
 use std::sync::Arc;
 
-use sextant_catalog::{Partitions, TableInfo, quote_if_needed, stored};
+use sextant_catalog::{Partitions, TableInfo, TriggerFiringTime, quote_if_needed, should_fire, stored};
 use sextant_executor::{EnforceConstraints, ExecCx};
 use sextant_query::bind::{Binder, RowConstraints};
 use sextant_tables::table::RowId;
@@ -63,7 +63,27 @@ pub(super) async fn check(
             moved.push((table.oid, id));
         }
     }
-    Ok(Some(of.finding(KIND, row.id, belongs, repair(of, root, target.oid, &moved))))
+    let mut repair = repair(of, root, target.oid, &moved);
+    if has_replica_trigger(of, root) {
+        repair.insert_str(
+            0,
+            "-- First disable the ENABLE ALWAYS and ENABLE REPLICA triggers, which could skip the row: ",
+        );
+    }
+    Ok(Some(of.finding(KIND, row.id, belongs, repair)))
+}
+
+/// Whether a partition has a BEFORE ROW trigger that fires although a repair turns triggers off.
+fn has_replica_trigger(of: &CheckedTable, root: &Partitions) -> bool {
+    let view = &of.view;
+    view.table_and_descendants(root.parent_table.oid).into_iter().any(|table| {
+        let mut all = view.triggers_on(table).iter().chain(view.inherited_triggers(table));
+        all.any(|one| {
+            one.each_row
+                && one.time == TriggerFiringTime::Before
+                && should_fire(view.trigger_state(one, table), true)
+        })
+    })
 }
 
 async fn placement(

@@ -442,3 +442,20 @@ async fn a_finding_rests_on_the_row_whose_repair_ends_it() {
         assert!(first["changes"].as_array().unwrap().contains(&waiting["rests_on"]), "{waiting} {first}");
     }
 }
+
+#[tokio::test]
+async fn a_move_that_a_replica_trigger_could_skip_is_commented_out() {
+    let mut c = fresh().await;
+    c.run(&[
+        "create table t (id int) partition by list (id)",
+        "create table one partition of t for values in (1)",
+        "create table rest partition of t default",
+        "create function skip() returns trigger language plpgsql as 'begin return null; end'",
+        "create trigger skip before insert on rest for each row execute function skip()",
+        "alter table rest enable replica trigger skip",
+    ])
+    .await;
+    c.smuggle("one", "2", true).await;
+    let findings = c.findings("sextant_check_rows('one', 0, 100)").await;
+    assert!(findings[0]["repair"].as_str().unwrap().starts_with("-- First disable"), "{findings:#?}");
+}
