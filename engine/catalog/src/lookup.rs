@@ -272,7 +272,8 @@ impl<'a> NameResolver<'a> {
                 let named = sextant_parser::parse_types(args).map_err(invalid)?;
                 named
                     .iter()
-                    .map(|ty| self.type_named(view, &ty.to_string()))
+                    .map(ToString::to_string)
+                    .map(|ty| self.check_schema_of(view, &ty).and_then(|()| self.type_named(view, &ty)))
                     .collect::<SqlResult<Vec<u32>>>()?
             }
         };

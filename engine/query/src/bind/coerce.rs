@@ -48,6 +48,7 @@ impl Binder<'_> {
         }
         match cast::context(typed.ty, to) {
             Some(needed) if needed <= context => {
+                self.use_builtin_cast(typed.ty, to);
                 let is_converted = typed.ty.oid != to.oid;
                 let typed = self.convert_with_enum(typed, to, context == Context::Explicit)?;
                 if is_converted { self.check_input_fields(typed) } else { Ok(typed) }

@@ -123,19 +123,23 @@ impl Binder<'_> {
                 return Ok(all.filter(|index| index.unique || index.exclusion.is_some()).cloned().collect());
             }
             Some(ConflictTarget::Constraint(name)) => {
-                let index = table.indexes.iter().find(|index| index.constraint && index.name == *name);
+                // A view has no constraints. One of its table could lead to rows that the view hides.
+                let index = table
+                    .indexes
+                    .iter()
+                    .find(|index| index.constraint && index.name == *name && !target.is_view());
                 return match index {
                     Some(index) if !index.valid => Err(no_arbiter_error()),
                     Some(index) => {
                         let own =
                             index.columns.iter().filter_map(|part| target.scope.columns.get(part.column()?));
-                        own.filter(|_| !target.is_view()).for_each(|column| self.note_column(column));
+                        own.for_each(|column| self.note_column(column));
                         self.note(sextant_catalog::ViewReference::CONSTRAINT.to_owned(), index.oid);
                         Ok(vec![index.clone()])
                     }
                     None => {
                         let message =
-                            format!("constraint \"{name}\" for table \"{}\" does not exist", table.name);
+                            format!("constraint \"{name}\" for table \"{}\" does not exist", target.name);
                         Err(SqlError::new(sqlstate::UNDEFINED_OBJECT, message))
                     }
                 };

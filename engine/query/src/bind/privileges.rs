@@ -10,7 +10,7 @@ use std::sync::Arc;
 use sextant_catalog::stored_expr::is_from_stored_text;
 use sextant_catalog::{CatalogSnapshot, Extension, ObjectAddress, PrivilegeSet, RoutineInfo, ViewInfo};
 use sextant_parser::ast::ObjectName;
-use sextant_values::{SqlResult, SqlType};
+use sextant_values::{SqlResult, SqlType, oids};
 
 use super::{Binder, Scope, ScopeColumn};
 use crate::expr::Expr;
@@ -305,6 +305,18 @@ impl Binder<'_> {
         {
             self.uses.borrow_mut().call(Called::Routine(oid));
         }
+    }
+
+    /// Records the call of the function with which an extension implements a cast.
+    pub(super) fn use_builtin_cast(&self, from: SqlType, to: SqlType) {
+        let name = match (from.oid, to.oid) {
+            (oids::HSTORE, oids::JSON) => "hstore_to_json",
+            (oids::HSTORE, oids::JSONB) => "hstore_to_jsonb",
+            (_, oids::HSTORE) if from.is_array() => "hstore",
+            (oids::BPCHAR | oids::BOOL | oids::INET, oids::CITEXT) => "citext",
+            _ => return,
+        };
+        self.use_builtin(name, &[SqlType::from_oid_unchecked(from.oid)]);
     }
 
     /// Records that `nextval` is called on a sequence.
