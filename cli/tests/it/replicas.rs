@@ -205,7 +205,9 @@ async fn an_unprepared_query_on_a_replica_survives_a_migration() {
         }
     });
     while !migration.is_finished() {
-        replica.simple_query("select * from t").await.expect("a simple query");
+        for query in ["select * from t", "begin; declare c cursor for select * from t; fetch c; rollback"] {
+            replica.simple_query(query).await.expect(query);
+        }
     }
     migration.await.expect("migrated");
     cluster.stop();

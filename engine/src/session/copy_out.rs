@@ -20,19 +20,23 @@ impl Session {
         else {
             return Err(SqlError::internal("COPY TO has no plan").into());
         };
-        let parameters = match std::mem::replace(&mut portal.progress, Progress::Done) {
-            Progress::Ready(parameters) => parameters,
-            Progress::Running(_) | Progress::Cursor(_) | Progress::Done => {
-                return Err(SqlError::internal("COPY TO cannot be run twice").into());
-            }
-        };
         // As in PostgreSQL, the ENCODING option does not apply to the binary format.
         if spec.encoding.is_none() || spec.format == CopyFormat::Binary {
             spec.encoding = Some(self.derived.encoding);
         }
         let columns = &plan.columns;
         let mut writer = Writer::new(&spec, columns)?;
-        let mut running = self.start(&plan, portal.kind(), parameters)?;
+        let mut running = match std::mem::replace(&mut portal.progress, Progress::Done) {
+            Progress::Ready(parameters) => self.start(&plan, portal.kind(), parameters)?,
+            Progress::Running(running) => *running,
+            Progress::Cursor(_) | Progress::Done => {
+                return Err(SqlError::new(
+                    sqlstate::OBJECT_NOT_IN_STATE,
+                    "the portal of COPY TO cannot be run twice",
+                )
+                .into());
+            }
+        };
         let is_binary = spec.format == CopyFormat::Binary;
         backend::copy_response(&mut wire.out, b'H', columns.len() as u16, is_binary);
         if spec.header {

@@ -87,12 +87,10 @@ impl Session {
         }
         self.portals.check_free(name)?;
         let known = outer.statement.of_cursor.clone().filter(|plan| !self.is_stale(plan));
-        let plan = match known {
+        let types: Vec<u32> = outer.statement.parameters().iter().map(|ty| ty.oid).collect();
+        let mut plan = match known {
             Some(plan) => plan,
-            None => {
-                let types: Vec<u32> = outer.statement.parameters().iter().map(|ty| ty.oid).collect();
-                self.plan(query, &types).await?
-            }
+            None => self.plan(query, &types).await?,
         };
         if plan.has_modifying_cte() {
             let message = "DECLARE CURSOR must not contain data-modifying statements in WITH";
@@ -105,8 +103,16 @@ impl Session {
         if parameters.len() != plan.parameters.len() {
             return Err(SqlError::new(sqlstate::UNDEFINED_PARAMETER, "there is no parameter $1").into());
         }
-        let mut running = self.start(&plan, &StatementKind::Query, parameters)?;
-        self.open(&mut running, wire).await?;
+        let running = loop {
+            let mut running = self.start(&plan, &StatementKind::Query, parameters.clone())?;
+            match self.open(&mut running, wire).await {
+                // On a replica, the writer can change the columns after planning.
+                Err(error) if self.has_other_columns(&plan, &error) => {
+                    plan = self.plan(query, &types).await?
+                }
+                opened => break opened.map(|()| running)?,
+            }
+        };
         let statement = Arc::new(Statement {
             parsed: Some(ParsedStatement::clone(query)),
             plan: Some(plan),

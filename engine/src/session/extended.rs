@@ -10,7 +10,7 @@ use sextant_values::{Datum, FormatContext, SqlError, SqlResult, decode_binary, d
 
 use super::block::State;
 use super::encoding::decode_value;
-use super::portal::{Portal, Statement};
+use super::portal::{Portal, Progress, Statement};
 use super::rows::Formats;
 use super::run::{DerivedSettings, PortalOutcome};
 use super::simple::complete;
@@ -213,6 +213,9 @@ impl Session {
             }
             _ if portal.cursor().is_some() => Box::pin(self.run_cursor(&mut portal, limit, wire)).await?,
             _ if portal.plan.is_some() => self.run_planned(&mut portal, limit, wire).await?,
+            _ if matches!(portal.progress, Progress::Done) => {
+                PortalOutcome::Done(super::run::finished(&portal)?)
+            }
             kind => {
                 if let Some(what) = kind.non_transactional_command_name()
                     && self.block.state == State::Implicit
@@ -220,7 +223,9 @@ impl Session {
                 {
                     return Err(super::utility::not_in_block(what).into());
                 }
-                PortalOutcome::Done(Box::pin(self.run_utility(&portal, false, wire)).await?)
+                let tag = Box::pin(self.run_utility(&portal, false, wire)).await?;
+                portal.progress = Progress::Done;
+                PortalOutcome::Done(tag)
             }
         };
         // COMMIT and ROLLBACK close all portals, including this one.

@@ -409,7 +409,7 @@ enum Sent {
 }
 
 /// Returns the result of executing a portal that has already completed.
-fn finished(portal: &Portal) -> SqlResult<Tag> {
+pub(super) fn finished(portal: &Portal) -> SqlResult<Tag> {
     match portal.kind() {
         StatementKind::Query | StatementKind::Explain(_) => Ok(Cow::Borrowed("SELECT 0")),
         _ => {

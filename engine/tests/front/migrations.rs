@@ -71,3 +71,20 @@ async fn an_open_change_of_one_database_blocks_only_changes_of_that_database() {
         assert_eq!(error.code().unwrap().code(), "55P03", "{statement}");
     }
 }
+
+#[tokio::test(flavor = "multi_thread")]
+async fn a_finished_portal_of_execute_does_not_run_again() {
+    let front = Front::start().await;
+    let client = front.connect().await;
+    client.batch_execute("create table t (id int)").await.unwrap();
+    let (mut raw, _) = Raw::session(front.addr, &[]).await;
+    let run = |text| [parse("", text), bind("", "", &[]), execute("", 0)].concat();
+    let all = [
+        run("begin"),
+        run("prepare p as insert into t values (1)"),
+        run("execute p"),
+        execute("", 0),
+        sync(),
+    ];
+    assert_eq!(in_time(raw.ask(&all.concat())).await.0, "12C12C12CEZ");
+}
