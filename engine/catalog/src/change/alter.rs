@@ -51,8 +51,12 @@ impl Catalog {
             .await;
         written.map_err(|error| name_taken(error, &new.name))?;
         for index in &old.indexes {
-            if !new.indexes.iter().any(|other| other.oid == index.oid) {
+            let kept = new.indexes.iter().find(|other| other.oid == index.oid);
+            // A rebuilt index may encode its keys differently, so that new ones miss the ranges that were read.
+            if kept.is_none_or(|kept| kept.store.tree.root != index.store.tree.root) {
                 self.system.on_index_drop(index.oid, old.oid);
+            }
+            if kept.is_none() {
                 txn.drop_tree(index.store.tree).await?;
                 self.change(txn, Change::Remove(index.oid));
             }

@@ -256,6 +256,9 @@ impl Execution {
             self.rows = self.tag.strip_prefix("SELECT ").and_then(|rows| rows.parse().ok()).unwrap_or(0);
             return Ok(None);
         }
+        if matches!(prepared.task, Task::Lock) {
+            return Ok(None);
+        }
         if let Task::Do(program) = &prepared.task {
             return Box::pin(run_block(&self.db, &self.ctx, txn, program)).await.map(|()| None);
         }
@@ -354,7 +357,8 @@ impl Execution {
             self.lock_tables(txn).await?;
         }
         self.db.catalog.wait_until_durable().await?;
-        if self.seen.is_none() {
+        // LOCK TABLE takes no snapshot, so that a transaction sees what was committed before the last of its locks.
+        if self.seen.is_none() && !matches!(self.prepared.task, Task::Lock) {
             txn.begin_statement();
         }
         Ok(())
@@ -365,6 +369,9 @@ impl Execution {
         self.lock_tables(txn).await?;
         if self.is_planned_for_other_role() {
             self.prepare_again(txn).await?;
+        }
+        if matches!(self.prepared.task, Task::Lock) {
+            return Ok(());
         }
         loop {
             if !self.prepared.validity.is_current(&self.db.catalog, Some(txn)) {
