@@ -49,7 +49,11 @@ impl Running {
             };
             let args = cx.eval_with_retry(&mut |eval| call.eval_args(row, eval)).await?;
             if call.callee.routine.strict && args.iter().any(Datum::is_null) {
-                sources.push(None);
+                // A function that does not return a set returns one row of NULLs.
+                let nulls = std::iter::once(Ok(vec![Datum::Null; item.width()]));
+                sources.push(
+                    (!call.callee.routine.gives_rows).then(|| Source::BuiltIn(Mutex::new(Box::new(nulls)))),
+                );
                 continue;
             }
             let rows = cx.routines.rows(&call.callee, args, declared.as_ref(), cx).await?;

@@ -189,6 +189,10 @@ fn declared(cx: &CallContext<'_>, name: &str, objects: &[Document<'_>]) -> SqlRe
 
 fn to_record(cx: &CallContext<'_>, a: &[Datum]) -> SqlResult<Rows> {
     let name = if is_jsonb(a) { "jsonb_to_record" } else { "json_to_record" };
+    if a[0].is_null() {
+        // The function does not return a set, so NULL is one row of NULLs.
+        return Ok(Box::new(std::iter::once(Ok(vec![Datum::Null]))));
+    }
     declared(cx, name, &[document(a)?])
 }
 
@@ -293,8 +297,11 @@ pub(super) static ROWS: &[SetReturningFunction] = &[
     rows(function!("jsonb_each_text", [JSONB] -> RECORD, |_, a| each(a, true)), TEXT_PAIR),
     rows(function!("json_object_keys", [JSON] -> TEXT, |_, a| keys(a)), &[]),
     rows(function!("jsonb_object_keys", [JSONB] -> TEXT, |_, a| keys(a)), &[]),
-    one_column(function!(stable "json_to_record", [JSON] -> RECORD, to_record)),
-    one_column(function!(stable "jsonb_to_record", [JSONB] -> RECORD, to_record)),
+    one_column(Function { strict: false, ..function!(stable "json_to_record", [JSON] -> RECORD, to_record) }),
+    one_column(Function {
+        strict: false,
+        ..function!(stable "jsonb_to_record", [JSONB] -> RECORD, to_record)
+    }),
     one_column(function!(stable "json_to_recordset", [JSON] -> RECORD, to_record_set)),
     one_column(function!(stable "jsonb_to_recordset", [JSONB] -> RECORD, to_record_set)),
     rows(
