@@ -142,6 +142,17 @@ impl Binder<'_> {
         (!levels.is_empty()).then_some(PartitionConstraint(levels))
     }
 
+    /// Fails with 42809 if an exclusion constraint could not evaluate an operator, because its function runs statements.
+    pub fn check_exclusion_operator(&mut self, symbol: &str, ty: SqlType) -> SqlResult<()> {
+        let call = stored_expr::parse_stored_expression(&format!("$1 {symbol} $2"))?;
+        if !self.bind_aggregate_support_call(&call, &[ty, ty])?.0.expr.may_suspend() {
+            return Ok(());
+        }
+        let message = format!("operator {symbol} cannot be used in an exclusion constraint");
+        Err(SqlError::new(sqlstate::WRONG_OBJECT_TYPE, message)
+            .hint("Its function must be a single IMMUTABLE expression."))
+    }
+
     /// Binds the condition of a CHECK constraint.
     pub fn bind_check_condition(&mut self, table: &TableInfo, condition: &ast::Expr) -> SqlResult<Expr> {
         let subqueries = self.subqueries.len();

@@ -384,6 +384,9 @@ impl Ddl<'_> {
         let written =
             (0..columns.len()).filter_map(|n| places.iter().position(|place| *place == n)).collect();
         let exclusion = Exclusion::new(method, operators, written, columns, &self.view())?;
+        for (symbol, part) in exclusion.operators.iter().zip(columns.iter()) {
+            self.binder()?.check_exclusion_operator(symbol, part.ty)?;
+        }
         let has_order = columns.iter().all(|part| part.ty.is_comparable());
         let served = if has_order { AccessMethod::Btree } else { AccessMethod::Gist };
         Ok((served, Some(Arc::new(exclusion))))

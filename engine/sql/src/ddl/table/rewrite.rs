@@ -23,7 +23,7 @@ const REWRITE_BATCH_BYTES: usize = 1 << 20;
 
 impl Ddl<'_> {
     /// Rewrites a locked table to match `changed`. `values` computes the changed columns from the old row. The other columns,
-    /// generated ones included, keep their values. Checks NOT NULL and CHECK constraints.
+    /// generated ones included, keep their values. Checks NOT NULL, and the CHECK constraints on the changed columns.
     pub(crate) async fn rewrite(
         &mut self,
         table: &Arc<TableInfo>,
@@ -34,7 +34,13 @@ impl Ddl<'_> {
         let changed = self.empty_copy(table, changed).await?;
         // Skip NOT VALID constraints, which existing rows need not satisfy.
         let checks = changed.checks.iter().filter(|check| check.valid).cloned().collect();
-        let rules = self.binder()?.bind_row_constraints(&TableInfo { checks, ..changed.clone() })?;
+        let mut rules = self.binder()?.bind_row_constraints(&TableInfo { checks, ..changed.clone() })?;
+        // The other constraints hold already, and their functions must not run with the privileges of whoever alters the table.
+        rules.checks.retain(|check| {
+            let mut columns = Vec::new();
+            check.condition.collect_columns(&mut columns);
+            values.iter().any(|(n, _)| columns.contains(n))
+        });
         let mut scan = TableScan::new(self.txn.unbounded_snapshot());
         let mut batch = RowBatch::new();
         while scan.next_batch(&table.store, &mut batch).await? {
