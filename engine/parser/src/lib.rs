@@ -25,7 +25,7 @@ pub use error::{SyntaxError, SyntaxErrorCode};
 use grammar::cursor::{Parse, Parser, Sign};
 pub use lexer::keywords::Category as KeywordCategory;
 use lexer::keywords::Keyword;
-pub use lexer::text::{double_backslashes, identifiers};
+pub use lexer::text::{double_backslashes, identifiers, identifiers_in};
 pub use lexer::truncate_identifier;
 pub use render::quote_identifier;
 pub use walk::{Clause, Node, Walk, walk_expression, walk_query, walk_statement};

@@ -40,7 +40,7 @@ impl ParsedBody {
         let (mut statements, mut references) = (Vec::new(), Vec::new());
         for text in texts {
             let (sql, recorded) = split_body_statement(text);
-            statements.extend(parse(sql)?);
+            statements.extend(crate::parse::parse_generated(sql)?);
             references.extend(recorded);
         }
         for tree in statements.iter_mut().filter_map(|statement| statement.tree.as_mut()) {

@@ -132,6 +132,12 @@ pub fn relation_oid_from_pseudo_schema(schema: &str) -> Option<u32> {
     schema.strip_prefix(RELATION_BY_OID)?.parse().ok()
 }
 
+/// Whether two adjacent parts of a name refer to an object by its OID.
+pub fn is_oid_based_name(first: &str, second: &str) -> bool {
+    [BY_OID, ROUTINE_BY_OID, COLLATION_BY_OID].contains(&first) && second.parse::<u32>().is_ok()
+        || relation_oid_from_pseudo_schema(first).is_some()
+}
+
 /// Callbacks that resolve the names in a definition to OIDs before it is stored.
 pub struct OidResolvers<'a> {
     /// Resolves a type name, if the type is user-defined.

@@ -23,7 +23,12 @@ pub fn double_backslashes(text: &str) -> Cow<'_, str> {
 
 /// Returns the identifiers and keywords of `text`, folded as names are, up to its first lexical error.
 pub fn identifiers(text: &str) -> Vec<String> {
-    let tokens = Tokens::tokenize(text, false);
+    identifiers_in(text, false)
+}
+
+/// Like [`identifiers`]. If `backslashes` is set, plain strings have backslash escapes.
+pub fn identifiers_in(text: &str, backslashes: bool) -> Vec<String> {
+    let tokens = Tokens::tokenize(text, backslashes);
     let names = tokens.list.iter().filter_map(|token| match token.kind {
         TokenKind::Identifier | TokenKind::Keyword(_) => {
             Some(fold_identifier(&text[token.start as usize..token.end as usize]))

@@ -6,12 +6,14 @@
 //! | `kind` | classifies statements |
 //! | `copy` | the options of COPY |
 //! | `nested_execute` | EXECUTE nested in another statement |
+//! | `reserved_names` | the names that only stored definitions may use |
 //! | `tag` | command tags |
 
 mod copy;
 pub mod explain;
 mod kind;
 mod nested_execute;
+mod reserved_names;
 pub mod tag;
 
 use std::sync::Arc;
@@ -19,6 +21,7 @@ use std::sync::Arc;
 pub use copy::select_from_table;
 pub(crate) use kind::spelled_lock;
 pub use kind::{boolean_option, setting_value};
+pub(crate) use reserved_names::refuse_reserved_names;
 use sextant_parser::{SyntaxError, ast};
 use sextant_values::{SqlError, SqlResult};
 
@@ -32,6 +35,12 @@ pub fn char_position(source: &str, at: usize) -> Option<usize> {
 /// Parses a query string into its statements, in order. An empty string has none. As in PostgreSQL, an error in any statement
 /// rejects the whole string.
 pub fn parse(sql: &str) -> SqlResult<Vec<ParsedStatement>> {
+    sextant_resources::interruptible(|| refuse_reserved_names(sql, false))??;
+    parse_generated(sql)
+}
+
+/// Like [`parse`], for text that the engine wrote, which may refer to objects by OID.
+pub fn parse_generated(sql: &str) -> SqlResult<Vec<ParsedStatement>> {
     sextant_resources::interruptible(|| classify_all(sql, sextant_parser::parse(sql)))?
 }
 
@@ -40,7 +49,10 @@ pub fn parse(sql: &str) -> SqlResult<Vec<ParsedStatement>> {
 /// # Errors
 /// As [`parse`].
 pub fn parse_with_backslashes(sql: &str) -> SqlResult<Vec<ParsedStatement>> {
-    sextant_resources::interruptible(|| classify_all(sql, sextant_parser::parse_with_backslashes(sql)))?
+    sextant_resources::interruptible(|| {
+        refuse_reserved_names(sql, true)?;
+        classify_all(sql, sextant_parser::parse_with_backslashes(sql))
+    })?
 }
 
 fn classify_all(

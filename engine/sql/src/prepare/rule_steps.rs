@@ -7,7 +7,7 @@ use sextant_executor::{ReturnedRows, ReturnedRowsBuilder};
 use sextant_parser::ast::Statement;
 use sextant_parser::plpgsql::VariableConflict;
 use sextant_query::bind::{Binder, VariableUse};
-use sextant_query::parse::parse;
+use sextant_query::parse::parse_generated;
 use sextant_query::rewrite::{RewrittenStatements, RuleExpansion, rewrite};
 use sextant_query::statement::{Column, ParsedStatement, StatementKind};
 use sextant_query::{OpenDatabase, SessionContext};
@@ -129,8 +129,11 @@ fn rewritten(
 fn parsed(tree: &Statement, fired: Arc<RuleExpansion>, of: &ParsedStatement) -> SqlResult<ParsedStatement> {
     let text = tree.to_string();
     let unread = || SqlError::internal(format!("could not parse a statement produced by a rule: {text}"));
-    let read = parse(&text).map_err(|error| match error.sqlstate {
+    let read = parse_generated(&text).map_err(|error| match error.sqlstate {
         sqlstate::STATEMENT_TOO_COMPLEX => error.without_position(),
+        _ if text.contains("CURRENT OF ") => {
+            SqlError::unsupported("WHERE CURRENT OF on a relation with rules")
+        }
         _ => unread(),
     });
     let mut step = read?.into_iter().next().ok_or_else(unread)?;
