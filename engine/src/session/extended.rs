@@ -112,7 +112,11 @@ impl Session {
         self.portals.check_free(bind.portal)?;
         self.await_commits(statement.kind(), wire).await?;
         let is_new = bind.statement.is_empty() && std::mem::take(&mut self.is_unnamed_statement_new);
-        let mut portal = if is_new && bind.portal.is_empty() && self.is_query_on_replica(&statement) {
+        let starts_now = is_new
+            && bind.portal.is_empty()
+            && self.is_query_on_replica(&statement)
+            && statement.plan.as_ref().is_some_and(|plan| !plan.has_stale_settings(&self.context));
+        let mut portal = if starts_now {
             Box::pin(self.start_on_replica(statement, |session, one| session.bound_portal(bind, one), wire))
                 .await?
         } else {
