@@ -39,7 +39,7 @@ pub(crate) fn changed_row_type() -> SqlError {
 }
 
 fn shape_in(view: &CatalogSnapshot, ty: SqlType) -> Option<Arc<RowShape>> {
-    NameResolver::new(Some(view), &[]).row_shape(ty.oid).filter(|_| ty.is_composite())
+    if ty.is_composite() { NameResolver::new(Some(view), &[]).row_shape(ty.oid) } else { None }
 }
 
 fn labels_in(view: &CatalogSnapshot, ty: SqlType) -> Option<Arc<EnumType>> {

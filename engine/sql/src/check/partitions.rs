@@ -158,8 +158,6 @@ fn repair(of: &CheckedTable, root: &Partitions, target: u32, moved: &[(u32, RowI
             || !of.view.rules_on(oid).is_empty()
             || oid != table.oid && is_referenced()
     };
-    let parent = |oid: &u32| Some(of.view.table(*oid)?.partition_of.as_ref()?.parent);
-    let mut tables =
-        [of.table.oid, target].into_iter().flat_map(|oid| std::iter::successors(Some(oid), parent));
+    let mut tables = [of.table.oid, target].into_iter().flat_map(|oid| of.view.partition_ancestors(oid));
     if tables.any(reacts) { without_triggers(&update) } else { update }
 }

@@ -194,8 +194,7 @@ impl CheckedTable {
 
     /// Names the keys in a table's partition tree, for [`Finding::changes`].
     fn keys_name(&self, table: u32) -> String {
-        let parent = |oid: &u32| Some(self.view.table(*oid)?.partition_of.as_ref()?.parent);
-        format!("keys {}", std::iter::successors(Some(table), parent).last().unwrap_or(table))
+        format!("keys {}", self.view.partition_ancestors(table).pop().unwrap_or(table))
     }
 
     /// Builds a finding whose repair is to delete the row.

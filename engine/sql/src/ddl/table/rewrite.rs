@@ -35,7 +35,7 @@ impl Ddl<'_> {
         // Skip NOT VALID constraints, which existing rows need not satisfy.
         let checks = changed.checks.iter().filter(|check| check.valid).cloned().collect();
         let mut rules = self.binder()?.bind_row_constraints(&TableInfo { checks, ..changed.clone() })?;
-        // The other constraints hold already, and their functions must not run with the privileges of whoever alters the table.
+        // The rows already satisfy the constraints on unchanged columns, whose functions must not run as the current role.
         rules.checks.retain(|check| {
             let mut columns = Vec::new();
             check.condition.collect_columns(&mut columns);
