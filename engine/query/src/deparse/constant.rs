@@ -4,6 +4,7 @@ use sextant_catalog::{Extension, NameResolver};
 use sextant_values::{Datum, SqlType, TypeCatalog, decode_text, oids, to_text};
 
 use super::Deparser;
+use super::term::{Kind, Term};
 use crate::bind::ResolvedType;
 
 /// Whether a literal is written with a `::type` cast.
@@ -60,6 +61,26 @@ impl Deparser<'_> {
         {
             self.text.push_str("::");
             self.text.push_str(&self.type_shown(ty));
+        }
+    }
+
+    /// Writes a constant where the grammar accepts no cast, so its type comes first: `date '2020-01-01'`.
+    pub(super) fn grammar_constant(&mut self, term: &Term<'_>) {
+        match &term.kind {
+            Kind::Constant(Datum::Null, _) => self.text.push_str("NULL"),
+            Kind::Constant(value, _) => {
+                let start = self.text.len();
+                self.constant(value, term.ty, LiteralCast::None);
+                if self.text[start..].starts_with('\'') && !matches!(term.ty.oid, oids::TEXT | oids::UNKNOWN)
+                {
+                    let name = self.type_shown(term.ty.without_modifier());
+                    self.text.insert_str(start, &format!("{name} "));
+                }
+            }
+            Kind::Cast(constant, _) if matches!(constant.kind, Kind::Constant(..)) => {
+                self.grammar_constant(constant)
+            }
+            _ => self.write(term, false),
         }
     }
 

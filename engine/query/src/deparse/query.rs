@@ -132,7 +132,7 @@ impl Deparser<'_> {
                 for (word, value) in [(" TO ", mark), (" DEFAULT ", unmarked)] {
                     self.text.push_str(word);
                     let value = self.term(value);
-                    self.write(&value, false);
+                    self.grammar_constant(&value);
                 }
             }
             self.text.push_str(&format!(" USING {}", quote_if_needed(&cycle.path)));

@@ -75,3 +75,17 @@ select pg_get_viewdef('first') like '%FROM second;';
 
 drop view first, second;
 --> DROP VIEW
+
+-- The marks of CYCLE are dumped without casts, which the grammar does not accept there.
+create view marked as with recursive r(n) as (select 1 union all select n % 2 + 1 from r) cycle n set c to 'Y' default 'N' using p select n, c from r;
+--> CREATE VIEW
+
+create view dated as with recursive r(n) as (select 1 union all select n % 2 + 1 from r) cycle n set c to date '2020-01-02' default date '2020-01-01' using p select n, c from r;
+--> CREATE VIEW
+
+select * from marked join dated using (n) order by 1, 2, 3;
+--> 1|N|2020-01-01
+--> 1|N|2020-01-02
+--> 1|Y|2020-01-01
+--> 1|Y|2020-01-02
+--> 2|N|2020-01-01
