@@ -1,7 +1,12 @@
 //! Tests that read replicas show the writer's commits, refuse changes, and survive the writer's failure.
 
+use std::io::{Read, Write};
+use std::net::TcpStream;
 use std::time::{Duration, Instant};
 
+use bytes::BytesMut;
+use postgres_protocol::IsNull;
+use postgres_protocol::message::frontend;
 use sextant_fire::bank::connect_to_engine;
 use tokio_postgres::Client;
 
@@ -210,5 +215,42 @@ async fn an_unprepared_query_on_a_replica_survives_a_migration() {
         }
     }
     migration.await.expect("migrated");
+    cluster.stop();
+}
+
+/// Binds a statement without parameters to the unnamed portal and executes it.
+fn bind_and_execute(statement: &str, out: &mut BytesMut) {
+    let no_values = |(): (), _: &mut BytesMut| Ok(IsNull::No);
+    assert!(frontend::bind("", statement, None, None, no_values, None, out).is_ok());
+    frontend::execute("", 0, out).expect("encoded");
+    frontend::sync(out);
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn an_unnamed_statement_on_a_replica_uses_the_search_path_of_its_bind() {
+    let mut cluster = Cluster::new();
+    cluster.start(&["--replicas", "1"]);
+    let tables = "create schema a; create table a.t as select 'former path' as x; \
+                  create schema b; create table b.t as select 'current path' as x";
+    run(&cluster.connect().await, tables).await;
+    until(&any_engine(cluster.port() + 1).await, "table b.t", "current path").await;
+
+    let mut messages = BytesMut::new();
+    frontend::startup_message([("user", "postgres"), ("search_path", "a")], &mut messages).expect("encoded");
+    for (name, statement) in [("change", "set search_path = b"), ("", "table t")] {
+        frontend::parse(name, statement, None, &mut messages).expect("encoded");
+        frontend::sync(&mut messages);
+    }
+    bind_and_execute("change", &mut messages);
+    bind_and_execute("", &mut messages);
+    frontend::terminate(&mut messages);
+
+    let mut stream = TcpStream::connect(("127.0.0.1", cluster.port() + 1)).expect("the port is open");
+    stream.set_read_timeout(Some(TIMEOUT)).expect("option");
+    stream.write_all(&messages).expect("sent");
+    let mut answer = Vec::new();
+    stream.read_to_end(&mut answer).expect("the replica answers and closes");
+    let answer = String::from_utf8_lossy(&answer);
+    assert!(answer.contains("current path"), "{answer:?}");
     cluster.stop();
 }
