@@ -9,7 +9,7 @@ use sextant_parser::{plpgsql, walk_statement};
 use sextant_values::{SqlError, SqlResult};
 
 use crate::ParsedStatement;
-use crate::parse::parse;
+use crate::parse::{parse, refuse_reserved_names};
 
 /// The parsed body of a routine.
 pub struct ParsedBody {
@@ -83,6 +83,7 @@ pub fn parse_body(routine: &RoutineInfo) -> SqlResult<Arc<ParsedBody>> {
 }
 
 pub fn parse_plpgsql_block(text: &str) -> SqlResult<Arc<ParsedBody>> {
+    refuse_reserved_names(text, false)?;
     // Omit the error position, because it refers to the body and not to the client's statement.
     let refused = |error: sextant_parser::SyntaxError| SqlError::new(error.code.sqlstate(), error.message);
     let lower = text.to_ascii_lowercase();

@@ -14,6 +14,7 @@ use crate::expr::cast::Context;
 use crate::expr::is_printed_with_floats;
 use crate::expr::{Cast, Expr, cast};
 use crate::functions::common_type;
+use crate::parse::refuse_reserved_names;
 
 impl Binder<'_> {
     /// Coerces a value to type `to`, if the cast is allowed in `context`.
@@ -235,6 +236,7 @@ impl Binder<'_> {
         let oid = match text.parse::<u32>() {
             Ok(oid) => oid,
             Err(_) => {
+                refuse_reserved_names(text, false)?;
                 let invalid = || SqlError::syntax(format!("invalid type name \"{text}\""));
                 let named = sextant_parser::parse_types(text).map_err(|_| invalid())?;
                 let [ty] = &named[..] else { return Err(invalid()) };
@@ -253,6 +255,7 @@ impl Binder<'_> {
         let oid = match text.parse::<u32>() {
             Ok(oid) => oid,
             Err(_) => {
+                refuse_reserved_names(text, false)?;
                 // Resolve the name like a table name in a query, so that a view depends on the relation and still finds it after a
                 // rename.
                 let parts = identifiers::split_qualified_name(text).unwrap_or_default();

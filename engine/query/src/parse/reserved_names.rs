@@ -49,6 +49,13 @@ mod tests {
         ] {
             assert_eq!(parse(sql).err().map(|error| error.sqlstate), Some("42939"), "{sql}");
         }
+        for declaration in
+            [r#"pg_type."17""#, r#""pg_class.17".t%rowtype"#, r#"text collate pg_collation."17""#]
+        {
+            let parsed =
+                crate::routine_body::parse_plpgsql_block(&format!("declare v {declaration}; begin end"));
+            assert_eq!(parsed.err().map(|error| error.sqlstate), Some("42939"), "{declaration}");
+        }
         assert!(parse_with_backslashes(r#"select '\'', pg_proc."17"()"#).is_err());
         assert!(parse(r#"select "t1"."17", 'pg_proc."17"' from pg_proc "t1""#).is_ok());
     }
