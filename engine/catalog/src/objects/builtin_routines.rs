@@ -15,13 +15,14 @@ pub const CHECK_DEFINITIONS_OID: u32 = 9_900;
 /// The OID of `sextant_check_rows`.
 pub const CHECK_ROWS_OID: u32 = 9_901;
 
-/// The body of `ts_stat`. If no weights are specified, a lexeme without positions counts once.
-const TS_STAT: &str = "BEGIN RETURN QUERY EXECUTE
-    'SELECT word, count(*)::int, sum(places)::int FROM (
+/// The body of `ts_stat`. If no weights are specified, a lexeme without positions counts once. The caller's query needs the caller's
+/// search path, so the body qualifies its own names instead of setting one.
+const TS_STAT: &str = "BEGIN RETURN QUERY EXECUTE pg_catalog.concat(
+    'SELECT word, pg_catalog.count(*)::int, pg_catalog.sum(places)::int FROM (
         SELECT one.lexeme COLLATE \"C\" AS word, CASE WHEN $1 = ''{}'' THEN coalesce(pg_catalog.cardinality(one.weights), 1)
-            ELSE (SELECT count(*) FROM pg_catalog.unnest(one.weights) AS weight WHERE weight = ANY ($1)) END AS places
-        FROM (' || pg_catalog.rtrim(query, E'; \\t\\r\\n') || E'\\n) AS given (vector), pg_catalog.unnest(given.vector::tsvector) AS one
-    ) AS counted WHERE places > 0 GROUP BY word ORDER BY word DESC'
+            ELSE (SELECT pg_catalog.count(*) FROM pg_catalog.unnest(one.weights) AS weight WHERE weight = ANY ($1)) END AS places
+        FROM (', pg_catalog.rtrim(query, E'; \\t\\r\\n'), E'\\n) AS given (vector), pg_catalog.unnest(given.vector::tsvector) AS one
+    ) AS counted WHERE places > 0 GROUP BY word ORDER BY word DESC')
     USING ARRAY(SELECT weight FROM pg_catalog.unnest('{A,B,C,D}'::text[]) AS weight
         WHERE pg_catalog.strpos(pg_catalog.upper(WEIGHTS), weight) > 0);
 END";

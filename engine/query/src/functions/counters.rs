@@ -1,9 +1,10 @@
 //! PostgreSQL's table statistics functions (`pg_stat_get_*`), which administration tools call. Counters that Sextant does not
 //! track are NULL, as in the views of `system::statistics`.
 
-use sextant_values::{Datum, SqlError, SqlResult, function, sqlstate};
+use sextant_values::{Datum, SqlResult, function};
 
 use super::SessionFunction;
+use super::privileges::require_execute;
 use crate::expr::EvalCx;
 
 fn uncounted(_: &EvalCx<'_>, _: &[Datum]) -> SqlResult<Datum> {
@@ -17,10 +18,8 @@ fn done(_: &EvalCx<'_>, _: &[Datum]) -> SqlResult<Datum> {
 
 /// Like [`done`], but only for superusers.
 fn reset(cx: &EvalCx<'_>, function: &str) -> SqlResult<Datum> {
-    if cx.catalog_snapshot()?.is_superuser(cx.ctx.role()) {
-        return done(cx, &[]);
-    }
-    Err(SqlError::new(sqlstate::INSUFFICIENT_PRIVILEGE, format!("permission denied for function {function}")))
+    require_execute(cx, function)?;
+    done(cx, &[])
 }
 
 pub(super) static ALL: &[SessionFunction] = &[

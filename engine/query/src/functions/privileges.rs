@@ -58,6 +58,22 @@ fn parse_privilege_list(list: &str, all: PrivilegeSet) -> SqlResult<(PrivilegeSe
     Ok((plain, options))
 }
 
+/// The built-in functions that only superusers may call.
+const SUPERUSER_FUNCTIONS: [&str; 3] =
+    ["pg_stat_reset", "pg_stat_reset_single_table_counters", "pg_stat_statements_reset"];
+
+fn may_execute_builtin(view: &CatalogSnapshot, role: u32, function: &str) -> bool {
+    !SUPERUSER_FUNCTIONS.contains(&function) || view.is_superuser(role)
+}
+
+/// Fails with 42501 unless the current role may call a built-in function.
+pub(super) fn require_execute(cx: &EvalCx<'_>, function: &str) -> SqlResult<()> {
+    if may_execute_builtin(&*cx.catalog_snapshot()?, cx.ctx.role(), function) {
+        return Ok(());
+    }
+    Err(SqlError::new(sqlstate::INSUFFICIENT_PRIVILEGE, format!("permission denied for function {function}")))
+}
+
 /// Whether a role has any of these privileges or grant options on an object.
 fn has(
     view: &CatalogSnapshot,
@@ -65,6 +81,12 @@ fn has(
     on: ObjectAddress,
     (plain, options): (PrivilegeSet, PrivilegeSet),
 ) -> bool {
+    if let ObjectAddress::Routine(oid) = on
+        && crate::system::procedures::by_oid(oid)
+            .is_some_and(|one| !may_execute_builtin(view, role, &one.name))
+    {
+        return false;
+    }
     !(view.privileges_on(role, on) & plain).is_empty()
         || !(view.grantable_privileges(role, on) & options).is_empty()
 }

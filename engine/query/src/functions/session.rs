@@ -239,10 +239,7 @@ pub(super) static ALL: &[SessionFunction] = &[
         ..function!(volatile "pg_blocking_pids", [INT4] -> INT4, |cx, a| blocking(cx, a[0].as_i64().unwrap_or_default()))
     },
     function!(volatile "pg_stat_statements_reset", [] -> VOID, |cx, _| {
-        if !cx.catalog_snapshot()?.is_superuser(cx.ctx.role()) {
-            let message = "permission denied for function pg_stat_statements_reset";
-            return Err(SqlError::new(sqlstate::INSUFFICIENT_PRIVILEGE, message));
-        }
+        super::privileges::require_execute(cx, "pg_stat_statements_reset")?;
         cx.db()?.statements.reset();
         nothing()
     }),

@@ -11,6 +11,9 @@ create role checks_other;
 grant usage on schema answers to public;
 --> GRANT
 
+select has_function_privilege('checks_tenant', 'pg_stat_reset()', 'execute'), has_function_privilege('pg_stat_reset()', 'execute');
+--> f|t
+
 create schema checks_closed authorization checks_owner;
 --> CREATE SCHEMA
 

@@ -63,3 +63,26 @@ drop cast (mood as int);
 
 select * from ranked;
 --> t
+
+-- The body of ts_stat does not use the caller's functions.
+create schema captured;
+--> CREATE SCHEMA
+
+create aggregate captured.sum(bigint) (sfunc = int8larger, stype = bigint, initcond = '99');
+--> CREATE AGGREGATE
+
+set search_path = captured, pg_catalog;
+--> SET
+
+select * from ts_stat($$select 'a:1,2 b:3'::tsvector$$, 'D') order by 1;
+--> a|1|2
+--> b|1|1
+
+set search_path = answers;
+--> SET
+
+drop aggregate captured.sum(bigint);
+--> DROP AGGREGATE
+
+drop schema captured;
+--> DROP SCHEMA

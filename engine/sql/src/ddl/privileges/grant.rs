@@ -241,6 +241,9 @@ impl Ddl<'_> {
             }
             (ObjectReference::Name(name), ObjectKind::Type | ObjectKind::Domain) => {
                 let info = find_type(&view, self.ctx, name.schema(), name.name())?;
+                if info.is_none() && kind == ObjectKind::Type && self.find(name)?.is_some() {
+                    return Err(SqlError::unsupported("GRANT or REVOKE on the row type of a relation"));
+                }
                 let info = info.ok_or_else(|| undefined_type(name.schema(), name.name()))?;
                 if kind == ObjectKind::Domain && info.domain().is_none() {
                     let message = format!("\"{}\" is not a domain", info.name);
