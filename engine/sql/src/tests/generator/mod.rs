@@ -28,7 +28,7 @@ use self::schema::Relation;
 use super::vectors::Prng;
 
 /// The seeds of an ordinary test run.
-const SEEDS: Range<u64> = 0..8;
+const SEEDS: Range<u64> = 0..12;
 /// The number of statements generated per seed.
 const STATEMENTS: usize = 60;
 /// The product of the sizes of all relations in a statement stays below this.
