@@ -11,7 +11,7 @@ use sextant_catalog::{
 use sextant_parser::ast::Query;
 use sextant_redo::Lsn;
 use sextant_tables::txn::TransactionSystem;
-use sextant_values::{SqlError, SqlResult, SqlType, oids, sqlstate};
+use sextant_values::{SqlError, SqlResult, SqlType};
 
 use crate::bind::{
     Binder, Scope, SystemTrigger, expression_uses, extension_function_oid, rule_uses, view_columns,
@@ -122,18 +122,8 @@ impl QueryLayer for BuiltinQueryLayer {
         ty: SqlType,
         view: &Arc<CatalogSnapshot>,
     ) -> SqlResult<Box<dyn RowExpr>> {
-        let call = stored_expr::parse_stored_expression(&format!("$1 {symbol} $2"))?;
         let mut binder = Binder::detached(&DETACHED_SESSION, Arc::new(view.without_relations()));
-        let (step, result) = binder.bind_aggregate_support_call(&call, &[ty, ty])?;
-        match result.oid {
-            oids::BOOL => Ok(Box::new(step.expr)),
-            _ => {
-                let message = format!(
-                    "operator {symbol} cannot be used in an exclusion constraint because it does not return boolean"
-                );
-                Err(SqlError::new(sqlstate::WRONG_OBJECT_TYPE, message))
-            }
-        }
+        Ok(Box::new(binder.bind_exclusion_operator(symbol, ty)?))
     }
 
     fn expression_uses(&self, text: &str, scope: ExpressionScope<'_>, view: &CatalogSnapshot) -> BoundUses {

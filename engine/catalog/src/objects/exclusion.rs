@@ -100,10 +100,13 @@ impl Exclusion {
     }
 
     /// Whether two rows conflict. NULL conflicts with nothing.
-    fn excludes(&self, one: &[Datum], other: &[Datum]) -> bool {
-        self.tests.iter().zip(one.iter().zip(other)).all(|(test, (one, other))| {
-            test.value(&[one.clone(), other.clone()]).is_ok_and(|result| result.is_true())
-        })
+    fn excludes(&self, one: &[Datum], other: &[Datum]) -> SqlResult<bool> {
+        for (test, (one, other)) in self.tests.iter().zip(one.iter().zip(other)) {
+            if !test.value(&[one.clone(), other.clone()])?.is_true() {
+                return Ok(false);
+            }
+        }
+        Ok(true)
     }
 }
 
@@ -132,7 +135,7 @@ impl Search<'_> {
     /// Examines an existing row and returns whether it conflicts with the new one.
     fn examine_row(&mut self, id: RowId, there: &[Datum]) -> SqlResult<bool> {
         let Some(other) = values_of(self.index, there)? else { return Ok(false) };
-        let excludes = self.of.excludes(self.values, &other);
+        let excludes = self.of.excludes(self.values, &other)?;
         // With an operator such as <>, a row does not conflict with itself.
         let mut parts = self.index.columns.iter().zip(self.values.iter().zip(&other));
         if !self.found.has_own
@@ -270,7 +273,7 @@ async fn search(
     newest: &Snapshot,
 ) -> SqlResult<Option<ConflictSearchResult>> {
     let (prefix, equal) = (of.prefix(index, &values), of.equal());
-    let excludes_itself = of.excludes(&values, &values);
+    let excludes_itself = of.excludes(&values, &values)?;
     let found = Found { has_own: !is_there, own: None, other: None };
     let mut search = Search { table, index, of, values: &values, newest, found };
     let among = |prefix: &Vec<u8>| match prefix.is_empty() {

@@ -9,6 +9,7 @@ use sextant_parser::ast;
 use sextant_values::{SqlError, SqlResult, SqlType, sqlstate};
 
 use super::{Binder, Scope, TypedExpr};
+use crate::expr::immutable::DETACHED_SESSION;
 use crate::expr::immutable::index_expr_tree;
 use crate::expr::means_the_same;
 use crate::expr::{DomainConstraints, Expr};
@@ -142,15 +143,39 @@ impl Binder<'_> {
         (!levels.is_empty()).then_some(PartitionConstraint(levels))
     }
 
-    /// Fails with 42809 if an exclusion constraint could not evaluate an operator, because its function runs statements.
-    pub fn check_exclusion_operator(&mut self, symbol: &str, ty: SqlType) -> SqlResult<()> {
+    /// Binds the stored operator of an exclusion constraint over a row of its two operands.
+    pub(crate) fn bind_exclusion_operator(&mut self, symbol: &str, ty: SqlType) -> SqlResult<Expr> {
         let call = stored_expr::parse_stored_expression(&format!("$1 {symbol} $2"))?;
-        if !self.bind_aggregate_support_call(&call, &[ty, ty])?.0.expr.may_suspend() {
-            return Ok(());
+        let (step, result) = self.bind_aggregate_support_call(&call, &[ty, ty])?;
+        if result.oid != SqlType::BOOL.oid {
+            let message = format!(
+                "operator {symbol} cannot be used in an exclusion constraint because it does not return boolean"
+            );
+            return Err(SqlError::new(sqlstate::WRONG_OBJECT_TYPE, message));
         }
+        Ok(step.expr)
+    }
+
+    /// Fails with 42809 if an exclusion constraint cannot use an operator. Writes evaluate it without a session, so it cannot run
+    /// statements, and its functions are called without a privilege check. Only a superuser may therefore choose a user-defined one,
+    /// as only a superuser may create its operator class in PostgreSQL.
+    pub fn check_exclusion_operator(&mut self, symbol: &str, ty: SqlType) -> SqlResult<()> {
+        let call = sextant_parser::parse_expression(&format!("$1 {symbol} $2"))
+            .map_err(|error| SqlError::syntax(error.message))?;
+        let written = self.bind_aggregate_support_call(&call, &[ty, ty])?.0.expr;
+        // The constraint stores only the symbol, which is bound with the default search path.
+        let mut stored = Binder::detached(&DETACHED_SESSION, self.catalog_snapshot.clone());
+        let test = Expr::And(vec![written, stored.bind_exclusion_operator(symbol, ty)?]);
+        let is_user_defined = test.any_subexpr(&mut |part| matches!(part, Expr::Routine(_)));
+        let hint = if is_user_defined && !self.catalog_snapshot.is_superuser(self.ctx.role()) {
+            "Use a built-in operator. Only a superuser may use a user-defined one."
+        } else if test.may_suspend() {
+            "Its function must be a single IMMUTABLE expression."
+        } else {
+            return Ok(());
+        };
         let message = format!("operator {symbol} cannot be used in an exclusion constraint");
-        Err(SqlError::new(sqlstate::WRONG_OBJECT_TYPE, message)
-            .hint("Its function must be a single IMMUTABLE expression."))
+        Err(SqlError::new(sqlstate::WRONG_OBJECT_TYPE, message).hint(hint))
     }
 
     /// Binds the condition of a CHECK constraint.

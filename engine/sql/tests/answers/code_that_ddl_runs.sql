@@ -32,3 +32,51 @@ do $$ begin create table e (i int, exclude (i with ===)); exception when wrong_o
 
 drop operator public.=== (int, int);
 --> DROP OPERATOR
+
+-- An ordinary role cannot call a function through an exclusion constraint, because writes do not check EXECUTE there.
+create function hidden(a int, b int) returns bool immutable return a = b;
+--> CREATE FUNCTION
+
+create operator public.=== (leftarg = int, rightarg = int, function = hidden, commutator = ===);
+--> CREATE OPERATOR
+
+revoke execute on function hidden from public;
+--> REVOKE
+
+create role excluding_role;
+--> CREATE ROLE
+
+grant all on schema answers to excluding_role;
+--> GRANT
+
+set role excluding_role;
+--> SET
+
+do $$ begin create table e (i int, exclude (i with ===)); exception when wrong_object_type then raise notice 'refused'; end $$;
+--> DO
+--. NOTICE: refused
+
+create table e (i int, exclude (i with =));
+--> CREATE TABLE
+
+reset role;
+--> RESET
+
+drop operator public.=== (int, int);
+--> DROP OPERATOR
+
+drop owned by excluding_role;
+--> DROP OWNED
+
+drop role excluding_role;
+--> DROP ROLE
+
+-- An action that changes nothing still needs its table.
+alter table missing set tablespace pg_default;
+--! 42P01 relation "missing" does not exist
+
+alter table missing set without oids;
+--! 42P01 relation "missing" does not exist
+
+alter table missing set access method heap;
+--! 42P01 relation "missing" does not exist

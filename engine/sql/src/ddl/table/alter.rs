@@ -161,7 +161,7 @@ impl Ddl<'_> {
             Action::SetTrigger { which, state } => self.set_triggers(name, which, *state).await,
             Action::SetOwner(role) => match self.find(name)? {
                 Some(found) => self.set_relation_owner(&found, name, role).await,
-                None => Ok(()),
+                None => Err(sextant_query::bind::undefined_table(name)),
             },
             Action::RowSecurity(on) => self.set_row_security(name, |security| security.enabled = *on).await,
             Action::ForceRowSecurity(on) => {
@@ -175,11 +175,11 @@ impl Ddl<'_> {
             Action::NoInherit(parent) => self.disinherit(name, parent).await,
             Action::ClusterOn(index) => self.mark_clustered(name, Some(index)).await,
             Action::SetWithoutCluster => self.mark_clustered(name, None).await,
-            Action::SetWithoutOids => Ok(()),
+            Action::SetWithoutOids => self.keep_storage(name, None, None).await,
             Action::SetLogged => self.set_unlogged(name, false).await,
             Action::SetUnlogged => self.set_unlogged(name, true).await,
-            Action::SetTablespace(space) => refuse_storage(None, Some(space)),
-            Action::SetAccessMethod(method) => refuse_storage(Some(method), None),
+            Action::SetTablespace(space) => self.keep_storage(name, None, Some(space)).await,
+            Action::SetAccessMethod(method) => self.keep_storage(name, Some(method), None).await,
             Action::SetCompression { column, method } => {
                 let (table, n) = self.lock_column(name, column).await?;
                 self.set_compression(&table, n, method).await
@@ -196,6 +196,17 @@ impl Ddl<'_> {
             }
             other => Err(SqlError::unsupported(format!("ALTER TABLE ... {}", words(other)))),
         }
+    }
+
+    /// Runs an action that can only name the storage that every table has already. The table must still exist.
+    async fn keep_storage(
+        &mut self,
+        name: &ObjectName,
+        method: Option<&str>,
+        tablespace: Option<&String>,
+    ) -> SqlResult<()> {
+        self.lock(name, TableLock::AccessShare).await?;
+        refuse_storage(method, tablespace)
     }
 
     async fn add_constraint(&mut self, name: &ObjectName, constraint: &TableConstraint) -> SqlResult<()> {
