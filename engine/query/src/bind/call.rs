@@ -96,6 +96,7 @@ impl Binder<'_> {
             Some(args) => self.complete_arguments(call, args)?,
             None => self.arguments(call, scope)?,
         };
+        let args = self.arguments_of_extension_overload(&call.name, args)?;
         if functions::is_set_returning(name) {
             return self.set_returning_call(call, args);
         }

@@ -5,10 +5,11 @@ use std::sync::Arc;
 use sextant_catalog::stored_expr::is_from_stored_text;
 use sextant_catalog::{Extension, PG_CATALOG, TypeInfo, ViewReference, operators};
 use sextant_parser::ast::{ObjectName, Operator, SourcePosition};
-use sextant_values::{SqlResult, SqlType};
+use sextant_values::{SqlError, SqlResult, SqlType};
 
-use super::Binder;
 use super::operator::symbol_of;
+use super::{Binder, TypedExpr};
+use crate::expr::cast::Context;
 
 impl Binder<'_> {
     /// Whether `schema`, written at position `at`, is a valid qualifier for an extension's members. Any
@@ -87,6 +88,33 @@ impl Binder<'_> {
             self.note_shadowed_function(name, "pg_catalog");
         }
         is_member
+    }
+
+    /// Selects the `citext` overload of a built-in function that is called by the extension's schema with untyped literals, as in
+    /// `public.strpos('A', 'a')`. A definition would be stored without that schema, so it must cast the argument itself.
+    pub(super) fn arguments_of_extension_overload(
+        &mut self,
+        name: &ObjectName,
+        mut args: Vec<TypedExpr>,
+    ) -> SqlResult<Vec<TypedExpr>> {
+        let is_overload = name.schema().is_some_and(|schema| schema != "pg_catalog")
+            && !is_from_stored_text(name.at)
+            && self.within.is_empty()
+            && Extension::providing_function(name.name(), &[]).is_none()
+            && Extension::providing_function(name.name(), &[SqlType::CITEXT]).is_some()
+            && args.first().is_some_and(|first| first.ty == SqlType::UNKNOWN)
+            && args.iter().all(|arg| arg.ty.oid != SqlType::CITEXT.oid);
+        if !is_overload {
+            return Ok(args);
+        }
+        if self.resolutions.is_some() || self.recorder.is_some() {
+            let call =
+                format!("a call of {} without a citext argument in a definition", name.parts.join("."));
+            return Err(SqlError::unsupported(call).hint("Cast the first argument to citext."));
+        }
+        let first = self.coerce(args.remove(0), SqlType::CITEXT, Context::Implicit)?;
+        args.insert(0, first);
+        Ok(args)
     }
 
     /// Returns the symbol of a built-in operator, which may be qualified by the schema of its extension. If the operands are not

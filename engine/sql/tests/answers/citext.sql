@@ -1,6 +1,10 @@
 create extension citext with schema public;
 --> CREATE EXTENSION
 
+-- The extension's schema selects its overload, even without a citext argument.
+select public.strpos('A', 'a'), strpos('A', 'a'), public.replace('AbA', 'a', 'x'), public.split_part('1A2', 'a', 2), public.regexp_match('A', 'a');
+--> 1|0|xbx|2|{A}
+
 create table users (id int primary key, email citext not null unique, nick public.citext);
 --> CREATE TABLE
 
