@@ -19,6 +19,8 @@ const SMALL_BYTES: usize = 1 << 20;
 const CHECKS_OVER_LIMIT_MAX: u32 = 64;
 /// After a session has held its thread for this long, the thread's other sessions move to a new thread.
 const HAND_OVER_AFTER: Duration = Duration::from_millis(5);
+/// After a session has held its thread for this long, even its shortest calls may be stopped.
+const STOP_SHORT_CALLS_AFTER: Duration = Duration::from_millis(50);
 
 static ENGINE_LIMIT: AtomicUsize = AtomicUsize::new(usize::MAX);
 /// The bytes that running calls have announced, but may not have allocated yet.
@@ -203,16 +205,31 @@ impl Frame {
         if let Some(abandoned) = &self.abandoned {
             return if abandoned.load(Relaxed) { Err(Stop::Interrupted) } else { Ok(()) };
         }
-        let host = &self.account().host;
-        if host.is_interrupted() {
+        if self.account().host.is_interrupted() {
             return Err(Stop::Interrupted);
         }
-        let since = self.busy_since.get().unwrap_or_else(Instant::now);
-        self.busy_since.set(Some(since));
-        if since.elapsed() >= HAND_OVER_AFTER && !self.has_handed_over.replace(true) {
-            host.hand_over_thread();
-        }
+        self.hand_over_if_due();
         Ok(())
+    }
+
+    /// Checks for an interrupt and the memory limits, but only if the session has held the thread for long. So the short calls with
+    /// which an interrupted statement cleans up still succeed.
+    pub(crate) fn check_if_held(&self) -> Result<(), Stop> {
+        if self.abandoned.is_none() && self.hand_over_if_due() < STOP_SHORT_CALLS_AFTER {
+            return Ok(());
+        }
+        self.check_interrupt().and_then(|()| self.check_memory(0))
+    }
+
+    /// Frees the thread's other sessions if this one has held the thread for long. Returns the time since the first check.
+    fn hand_over_if_due(&self) -> Duration {
+        let now = Instant::now();
+        let since = self.busy_since.get().unwrap_or(now);
+        self.busy_since.set(Some(since));
+        if now - since >= HAND_OVER_AFTER && !self.has_handed_over.replace(true) {
+            self.account().host.hand_over_thread();
+        }
+        now - since
     }
 }
 

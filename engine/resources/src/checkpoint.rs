@@ -6,10 +6,12 @@
 use std::cell::Cell;
 use std::panic::{AssertUnwindSafe, catch_unwind, resume_unwind};
 
-use crate::account::{Stop, with_frame};
+use crate::account::{Frame, Stop, with_frame};
 
-/// The number of steps between two checks. A scope with fewer steps is never stopped.
+/// The number of steps between two checks. A scope with fewer steps is stopped only if its session has held the thread for long.
 const STEPS_PER_CHECK: isize = 4096;
+/// A scope counts as at least this many steps, because it may run code without checkpoints.
+const STEPS_PER_SCOPE: isize = 256;
 /// Allocating or processing this many bytes counts as one step.
 const BYTES_PER_STEP: usize = 64;
 /// A call that announces at least this many bytes runs on its own thread.
@@ -33,6 +35,8 @@ pub(crate) enum Unwind {
 
 thread_local! {
     static STEPS_LEFT: Cell<isize> = const { Cell::new(STEPS_PER_CHECK) };
+    /// The steps of earlier scopes that no check has followed.
+    static EARLIER_STEPS: Cell<isize> = const { Cell::new(0) };
     static SCOPE: Cell<Scope> = const { Cell::new(Scope::Outside) };
 }
 
@@ -72,6 +76,23 @@ fn check() {
     {
         unwind(Unwind::Stop(stop));
     }
+}
+
+/// Checks between short scopes, because one expression can make any number of short calls without yielding.
+#[cold]
+fn check_after_short_scopes() {
+    EARLIER_STEPS.set(0);
+    if let Some(Err(stop)) = with_frame(Frame::check_if_held) {
+        unwind(Unwind::Stop(stop));
+    }
+}
+
+/// Counts a call that needs no scope of its own, so that a long series of such calls can be stopped.
+///
+/// # Errors
+/// The reason why the statement must stop.
+pub fn count_call() -> Result<(), Stop> {
+    interruptible(|| ())
 }
 
 /// Announces an allocation whose size does not follow from the size of a call's arguments. It may unwind like [`checkpoint`].
@@ -124,7 +145,8 @@ pub(crate) fn in_scope<T>(scope: Scope, work: impl FnOnce() -> T) -> Result<T, U
 fn enter_scope(scope: Scope) -> Scope {
     let outer = SCOPE.replace(scope);
     if outer == Scope::Outside {
-        STEPS_LEFT.set(STEPS_PER_CHECK);
+        let steps = (STEPS_PER_CHECK + STEPS_PER_SCOPE).saturating_sub(STEPS_LEFT.replace(STEPS_PER_CHECK));
+        EARLIER_STEPS.set(EARLIER_STEPS.get().saturating_add(steps));
     }
     outer
 }
@@ -133,6 +155,9 @@ fn enter_scope(scope: Scope) -> Scope {
 fn leave_scope(outer: Scope) {
     // Code without checkpoints may have allocated much.
     checkpoint();
+    if EARLIER_STEPS.get() > STEPS_PER_CHECK {
+        check_after_short_scopes();
+    }
     SCOPE.set(outer);
 }
 

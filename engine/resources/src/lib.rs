@@ -22,6 +22,6 @@ pub use account::{
     set_engine_limit, unattributed,
 };
 pub use call::{abandoned_calls, call, expect_long_call, is_large};
-pub use checkpoint::{checkpoint, checkpoint_after, interruptible, reserve};
+pub use checkpoint::{checkpoint, checkpoint_after, count_call, interruptible, reserve};
 pub use heap::{CountingAllocator, flush_thread, heap_bytes};
 pub use lazy::Lazy;

@@ -665,6 +665,13 @@ impl Quantified {
 /// An operator or cast cannot take long for smaller operands.
 const SHORT_OPERAND_BYTES: usize = 256;
 
+/// Returns the length to which a cast to `ty` pads a value or each of its elements, or 0 if it does not pad.
+fn padded_length(ty: SqlType) -> usize {
+    let Ok(length) = usize::try_from(ty.typmod) else { return 0 };
+    let oid = ty.element().unwrap_or(ty).oid;
+    if matches!(oid, sextant_values::oids::BIT | sextant_values::oids::BPCHAR) { length } else { 0 }
+}
+
 impl Cast {
     fn eval<'a>(&'a self, row: &'a [Datum], cx: &'a EvalCx<'_>) -> SqlResult<Cow<'a, Datum>> {
         let value = self.expr.eval(row, cx)?;
@@ -675,11 +682,18 @@ impl Cast {
             return of.parse_value(value.as_str().unwrap_or_default()).map(Cow::Owned);
         }
         let (from, to, explicit) = (self.source_type, self.target_type, self.explicit);
-        let result = if value.estimated_bytes() < SHORT_OPERAND_BYTES {
-            cast::cast(value.as_ref(), from, to, explicit, &cx.format_context())
+        let result = if value.estimated_bytes().max(padded_length(to)) < SHORT_OPERAND_BYTES {
+            let result = cast::cast(value.as_ref(), from, to, explicit, &cx.format_context());
+            if result.as_ref().is_ok_and(|result| result.estimated_bytes() >= SHORT_OPERAND_BYTES) {
+                sextant_resources::count_call()?;
+            }
+            result
         } else {
-            let run =
-                move |cx: &CallContext<'_>, args: &[Datum]| cast::cast(&args[0], from, to, explicit, cx);
+            let run = move |cx: &CallContext<'_>, args: &[Datum]| {
+                let count = args[0].as_array().map_or(1, |array| array.items.len());
+                sextant_resources::reserve(padded_length(to).saturating_mul(count));
+                cast::cast(&args[0], from, to, explicit, cx)
+            };
             let id = (from.oid as usize) << 32 | to.oid as usize;
             let signature = pure_call::Signature { types: &[], result: to, declared: None };
             pure_call::call((id, run), cx, signature, std::slice::from_ref(&value))

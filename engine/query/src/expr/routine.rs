@@ -106,6 +106,8 @@ impl RoutineCall {
             return Ok(Datum::Null);
         }
         if let Some(direct) = &callee.inlined_body {
+            // Functions that call each other twice need exponential time.
+            sextant_resources::count_call()?;
             return direct.eval(&args, cx).map(Cow::into_owned);
         }
         let call = (callee.routine.oid, encode_values(&args));

@@ -80,3 +80,37 @@ alter table missing set without oids;
 
 alter table missing set access method heap;
 --! 42P01 relation "missing" does not exist
+
+-- Only a superuser may store an application's own setting in a routine.
+create role setting_role;
+--> CREATE ROLE
+
+grant all on schema answers to setting_role;
+--> GRANT
+
+set role setting_role;
+--> SET
+
+create function tenant() returns text set app.tenant = '2' return current_setting('app.tenant');
+--! 42501 permission denied to set parameter "app.tenant"
+
+create function tenant() returns text set work_mem = '2MB' return current_setting('app.tenant');
+--> CREATE FUNCTION
+
+alter function tenant set app.tenant = '2';
+--! 42501 permission denied to set parameter "app.tenant"
+
+alter function tenant reset app.tenant;
+--! 42501 permission denied to set parameter "app.tenant"
+
+alter function tenant reset all;
+--> ALTER FUNCTION
+
+reset role;
+--> RESET
+
+drop owned by setting_role;
+--> DROP OWNED
+
+drop role setting_role;
+--> DROP ROLE

@@ -373,6 +373,10 @@ impl Numeric {
         if n > 32_177 {
             return Err(overflow());
         }
-        Ok(Numeric::finite((2..=n).fold(BigInt::from(1), |product, n| product * n), 0))
+        let times = |product: BigInt, n: i64| {
+            sextant_resources::checkpoint_after(product.bits() as usize / 8);
+            product * n
+        };
+        Ok(Numeric::finite((2..=n).fold(BigInt::from(1), times), 0))
     }
 }

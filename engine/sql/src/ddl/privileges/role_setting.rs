@@ -10,6 +10,10 @@ use sextant_values::SqlResult;
 use super::role::{denied, refuse_system_role};
 use crate::ddl::Ddl;
 
+fn setting_denied(name: &str) -> sextant_values::SqlError {
+    denied(format!("permission denied to set parameter \"{name}\""))
+}
+
 impl Ddl<'_> {
     /// Returns the OID of the database with this name.
     pub(crate) fn database_named(&mut self, name: &str) -> SqlResult<u32> {
@@ -60,6 +64,14 @@ impl Ddl<'_> {
         name.contains('.') && !self.ctx.settings().is_some_and(is_listed)
     }
 
+    /// Fails with 42501 if a role that is not a superuser stores an application's own setting for a role, database or routine.
+    pub(crate) fn check_custom_setting(&mut self, name: &str) -> SqlResult<()> {
+        match self.is_custom_setting(name) && !self.is_superuser() {
+            true => Err(setting_denied(name)),
+            false => Ok(()),
+        }
+    }
+
     /// Sets or resets one setting for a combination of database and role. Resets all of its settings if `to` is `None`.
     pub(crate) async fn change_settings(
         &mut self,
@@ -76,11 +88,12 @@ impl Ddl<'_> {
             }),
             Some(SetVariable { name, value, .. }) => {
                 self.ctx.check_set_privilege(&self.db.catalog.view(Some(self.txn)), name)?;
+                self.check_custom_setting(name)?;
                 let settings = self.ctx.settings();
                 // A stored point in time would silently show past data to other roles, and to their dumps.
                 let is_for_others = name.eq_ignore_ascii_case("sextant.as_of") && place.1 != self.ctx.role();
-                if (is_for_others || self.is_custom_setting(name)) && !self.is_superuser() {
-                    return Err(denied(format!("permission denied to set parameter \"{name}\"")));
+                if is_for_others && !self.is_superuser() {
+                    return Err(setting_denied(name));
                 }
                 let value = match (value, settings) {
                     (SetValue::Current, Some(settings)) => Some(settings.show(name)?),
