@@ -141,6 +141,9 @@ impl Calls<'_> {
                 let object = find_metadata(self.view, &newest, oid).await?;
                 object.check_privilege(self.view, self.ctx, PrivilegeSet::SELECT)?;
                 object.check_privilege(self.view, self.ctx, PrivilegeSet::UPDATE)?;
+                if at < 0 {
+                    return Err(invalid(format!("invalid large object seek target: {at}")));
+                }
                 refuse_beyond(at.saturating_add(bytes.len() as i64), "size")?;
                 pages.write(txn, oid, (at, &bytes)).await?;
                 Datum::text("")

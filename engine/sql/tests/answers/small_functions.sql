@@ -93,3 +93,18 @@ select udt_name, column_name from information_schema.column_udt_usage where tabl
 
 select character_set_name from information_schema.character_sets;
 --> UTF8
+
+-- Extreme arguments are errors, not overflows.
+do $$ begin perform make_time(1, 1, 1e19); exception when datetime_field_overflow then raise notice 'out of range'; end $$;
+--> DO
+--. NOTICE: out of range
+
+do $$ begin perform make_timestamp(2000, 1, 1, 2147483647, 2147483647, 1e19); exception when datetime_field_overflow then raise notice 'out of range'; end $$;
+--> DO
+--. NOTICE: out of range
+
+select lo_put(lo_create(0), -1, '\xff00');
+--! 22023 invalid large object seek target: -1
+
+select trim_array('[-2147483648:-2147483647]={1,2}'::int[], 2) is not null;
+--> t

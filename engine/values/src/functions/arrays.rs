@@ -275,7 +275,10 @@ fn trim(a: &[Datum]) -> SqlResult<Datum> {
         return Err(SqlError::new(sqlstate::ARRAY_SUBSCRIPT_ERROR, message));
     }
     let upper = array.dims.first().map_or(0, |dim| dim.upper());
-    Ok(Datum::array(array.slice(&[(None, Some(upper - n))])))
+    Ok(Datum::array(match upper.checked_sub(n) {
+        Some(upper) => array.slice(&[(None, Some(upper))]),
+        None => Array::from_items(array.element, Vec::new()),
+    }))
 }
 
 pub(super) static ALL: &[Function<ScalarBody>] = &[

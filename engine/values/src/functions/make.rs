@@ -29,8 +29,8 @@ fn time(a: &[Datum]) -> SqlResult<i64> {
     let (hour, minute, seconds) = (int(&a[0]), int(&a[1]), float(&a[2]));
     let micros = (seconds * 1e6).round_ties_even();
     let exists = (0..=24).contains(&hour) && (0..=59).contains(&minute) && (0.0..=6e7).contains(&micros);
-    let time = (hour * 60 + minute) * 60_000_000 + micros as i64;
-    if exists && time <= USECS_PER_DAY {
+    let time = exists.then(|| (hour * 60 + minute) * 60_000_000 + micros as i64);
+    if let Some(time) = time.filter(|time| *time <= USECS_PER_DAY) {
         return Ok(time);
     }
     Err(overflow(format!("time field value out of range: {hour}:{minute:02}:{}", shown_seconds(seconds))))
