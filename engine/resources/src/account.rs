@@ -222,11 +222,11 @@ impl Frame {
     }
 
     /// Frees the thread's other sessions if this one has held the thread for long. Returns the time since the first check.
-    fn hand_over_if_due(&self) -> Duration {
+    pub(crate) fn hand_over_if_due(&self) -> Duration {
         let now = Instant::now();
         let since = self.busy_since.get().unwrap_or(now);
         self.busy_since.set(Some(since));
-        if now - since >= HAND_OVER_AFTER && !self.has_handed_over.replace(true) {
+        if now - since >= HAND_OVER_AFTER && self.abandoned.is_none() && !self.has_handed_over.replace(true) {
             self.account().host.hand_over_thread();
         }
         now - since

@@ -70,9 +70,11 @@ pub fn checkpoint_after(bytes: usize) {
 #[cold]
 fn check() {
     STEPS_LEFT.set(STEPS_PER_CHECK);
-    if SCOPE.get() != Scope::Outside
-        && let Some(Err(stop)) =
-            with_frame(|frame| frame.check_interrupt().and_then(|()| frame.check_memory(0)))
+    if SCOPE.get() == Scope::Outside {
+        // Such code cannot be stopped, but it need not delay other sessions.
+        with_frame(Frame::hand_over_if_due);
+    } else if let Some(Err(stop)) =
+        with_frame(|frame| frame.check_interrupt().and_then(|()| frame.check_memory(0)))
     {
         unwind(Unwind::Stop(stop));
     }

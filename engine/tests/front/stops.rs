@@ -132,6 +132,34 @@ async fn a_timeout_ends_one_expression_of_many_calls_with_small_arguments() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
+async fn a_timeout_ends_a_definition_that_doubles_at_each_level() {
+    let front = filled().await;
+    let client = front.connect().await;
+    client.batch_execute("set statement_timeout = '100ms'").await.unwrap();
+    let nested = format!("{}id{}", "(".repeat(22), " between 0 and 1)::int".repeat(22));
+    for ddl in [
+        "create index on t ((@))",
+        "alter table t add check (@ = 1)",
+        "alter table t add g int generated always as (@) stored",
+    ] {
+        ends_soon(ddl, async || {
+            let started = Instant::now();
+            (code(&client, &ddl.replace('@', &nested)).await, started)
+        })
+        .await;
+    }
+    // Nothing binds this body before the index does.
+    let function = format!(
+        "create function f(id int) returns int immutable language sql set work_mem = 64 as 'select {nested}'"
+    );
+    client
+        .batch_execute(&format!("set statement_timeout = 0; set check_function_bodies = off; {function}"))
+        .await
+        .unwrap();
+    assert_eq!(code(&client, "create index on t (f(id))").await, "0A000");
+}
+
+#[tokio::test(flavor = "multi_thread")]
 async fn a_cancellation_ends_a_statement_wherever_it_is() {
     let front = filled().await;
     let client = front.connect().await;

@@ -222,12 +222,7 @@ impl Binder<'_> {
         }
         let cx = self.eval_cx();
         let decode = || decode_text(text, ty, &cx.format_context());
-        // The literals of DDL can be stopped too, but not those of a stored definition, which would then count as broken.
-        let value = if self.db.is_some() && self.source.is_some() {
-            sextant_resources::interruptible(decode)?
-        } else {
-            decode()
-        };
+        let value = if self.may_be_stopped() { sextant_resources::interruptible(decode)? } else { decode() };
         value.or_else(|error| self.renamed_literal(text, ty).ok_or(error))
     }
 

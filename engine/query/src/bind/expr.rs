@@ -11,6 +11,9 @@ use super::{Binder, Scope, Subquery, SubqueryKind, TypedExpr, ValueDomain};
 use crate::expr::cast::Context;
 use crate::expr::{Arm, Comparison, Expr, SimpleCase};
 
+/// The maximum size of an inlined function body, which index expressions bind where nothing can stop them.
+const INLINED_NODES_MAX: usize = 100_000;
+
 impl Binder<'_> {
     /// Binds an expression over the columns of `scope`.
     pub(super) fn expr(&mut self, expr: &ast::Expr, scope: &Scope) -> SqlResult<TypedExpr> {
@@ -21,6 +24,15 @@ impl Binder<'_> {
         self.is_stored_node = outer;
         match bound {
             Ok(mut typed) => {
+                // Nested BETWEEN and the like double their operand at each level, and DDL binds outside an interruptible scope.
+                if self.may_be_stopped() {
+                    sextant_resources::count_call()?;
+                } else if self.direct > 0 && typed.expr.has_more_nodes_than(INLINED_NODES_MAX) {
+                    return Err(SqlError::new(
+                        sextant_values::sqlstate::PROGRAM_LIMIT,
+                        "the function is too large to be inlined",
+                    ));
+                }
                 typed.domain = self.derive_domain(expr, &typed, first_operand);
                 if !matches!(expr.kind, ExprKind::Column(_) | ExprKind::Star(_)) {
                     typed.column_aliases = None;
@@ -35,6 +47,11 @@ impl Binder<'_> {
             }
             Err(error) => Err(self.with_position(error, expr.at)),
         }
+    }
+
+    /// Whether a timeout or a memory limit may stop the binding. A stored definition would then count as broken.
+    pub(super) fn may_be_stopped(&self) -> bool {
+        self.db.is_some() && self.source.is_some()
     }
 
     /// Records the annotations of an expression that has just been bound.

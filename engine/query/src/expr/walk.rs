@@ -45,6 +45,14 @@ impl Expr {
         deepest + 1
     }
 
+    pub(crate) fn has_more_nodes_than(&self, limit: usize) -> bool {
+        let mut count = 0;
+        self.any_subexpr(&mut |_| {
+            count += 1;
+            count > limit
+        })
+    }
+
     /// Calls `f` on each direct child expression.
     pub(crate) fn for_each_child<'a>(&'a self, f: &mut dyn FnMut(&'a Expr)) {
         sextant_resources::checkpoint();
