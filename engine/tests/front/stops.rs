@@ -111,7 +111,7 @@ async fn a_timeout_ends_one_expression_of_many_calls_with_small_arguments() {
     let front = filled().await;
     let client = front.connect().await;
     client.batch_execute("create function f0(n int) returns int immutable return n").await.unwrap();
-    for n in 1..=7 {
+    for n in 1..=5 {
         let calls = vec![format!("f{}(n)", n - 1); 5].join(" + ");
         client
             .batch_execute(&format!("create function f{n}(n int) returns int immutable return {calls}"))
@@ -119,9 +119,13 @@ async fn a_timeout_ends_one_expression_of_many_calls_with_small_arguments() {
             .unwrap();
     }
     client.batch_execute("set statement_timeout = '300ms'").await.unwrap();
-    for term in
-        ["factorial(32000 - id) > 0", "id::bit(83886080) is not null", "id::char(100000) <> ''", "f7(id) > 0"]
-    {
+    for term in [
+        "factorial(32000 - id) > 0",
+        r"repeat('a', 19) || id !~ '(a*)*\1b'",
+        "id::bit(83886080) is not null",
+        "id::char(100000) <> ''",
+        "f5(id) > 0",
+    ] {
         let sql = format!("select {} from t", vec![term; 500].join(" and "));
         ends_soon(term, async || {
             let started = Instant::now();

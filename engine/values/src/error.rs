@@ -115,6 +115,15 @@ impl SqlError {
         self
     }
 
+    /// Records that the withheld values of `table` were taken from a row of `source`, whose privileges then decide.
+    #[must_use]
+    pub fn with_row_source(mut self, table: u32, source: u32) -> SqlError {
+        if let Some((of, _)) = self.0.withheld.as_mut().filter(|(of, _)| *of == table) {
+            *of = source;
+        }
+        self
+    }
+
     /// Returns the text of [`SqlError::row_detail`], if it is still withheld.
     #[must_use]
     pub fn withheld_detail(&self) -> Option<&str> {

@@ -129,6 +129,7 @@ impl Calls<'_> {
                     self.ctx,
                     PrivilegeSet::SELECT,
                 )?;
+                check_offset(from)?;
                 let count = if count < 0 { pages.size(&snapshot, oid).await? - from } else { count };
                 if count > READ_MAX {
                     let message = "large object read request is too large";
@@ -141,9 +142,7 @@ impl Calls<'_> {
                 let object = find_metadata(self.view, &newest, oid).await?;
                 object.check_privilege(self.view, self.ctx, PrivilegeSet::SELECT)?;
                 object.check_privilege(self.view, self.ctx, PrivilegeSet::UPDATE)?;
-                if at < 0 {
-                    return Err(invalid(format!("invalid large object seek target: {at}")));
-                }
+                check_offset(at)?;
                 refuse_beyond(at.saturating_add(bytes.len() as i64), "size")?;
                 pages.write(txn, oid, (at, &bytes)).await?;
                 Datum::text("")
@@ -196,5 +195,12 @@ fn refuse_beyond(end: i64, what: &str) -> SqlResult<()> {
     match end > BYTES_MAX {
         true => Err(invalid(format!("invalid large object write request {what}: {end}"))),
         false => Ok(()),
+    }
+}
+
+fn check_offset(at: i64) -> SqlResult<()> {
+    match (0..=BYTES_MAX).contains(&at) {
+        true => Ok(()),
+        false => Err(invalid(format!("invalid large object seek target: {at}"))),
     }
 }

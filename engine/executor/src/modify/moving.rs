@@ -24,6 +24,8 @@ pub(crate) async fn move_row(
     cx: &mut ExecCx<'_>,
     made: &mut AfterEventQueue,
 ) -> SqlResult<Option<(RowId, Vec<Datum>)>> {
+    // A role that may read the destination need not be allowed to read the row.
+    let of_source = |error: SqlError| error.with_row_source(to.oid, from.oid);
     let before = |table: &TableInfo, event| {
         foreign_key_graph
             .triggers
@@ -49,14 +51,14 @@ pub(crate) async fn move_row(
         new = seen;
         rules.compute_generated_columns(&mut new, cx).await?;
         if !stays(&new)? {
-            return Err(trigger_moved_row_error(triggers, to, &new));
+            return Err(of_source(trigger_moved_row_error(triggers, to, &new)));
         }
     }
     if let Some((leaves, at, checks)) = policies.filter(|(.., checks)| !checks.is_empty()) {
         leaves.check_policies_in_leaf(at, &new, checks, cx).await?;
     }
-    rules.validate_row(to, &new, cx).await?;
-    let id = relation::insert(cx.txn, to, &new).await?;
+    rules.validate_row(to, &new, cx).await.map_err(of_source)?;
+    let id = relation::insert(cx.txn, to, &new).await.map_err(of_source)?;
     made.record_row_move(foreign_key_graph, (from.oid, old), (to.oid, &new), cx).await?;
     Ok(Some((id, new)))
 }

@@ -89,3 +89,48 @@ DROP OWNED BY blind_writer;
 
 DROP ROLE blind_writer;
 --> DROP ROLE
+
+-- A row that moves is not shown to a role that may read only its destination.
+create role mover;
+--> CREATE ROLE
+
+grant usage on schema answers to mover;
+--> GRANT
+
+create table moving (i int, s text, k int) partition by list (i);
+--> CREATE TABLE
+
+create table moving_from partition of moving for values in (1);
+--> CREATE TABLE
+
+create table moving_to partition of moving (k not null) for values in (2);
+--> CREATE TABLE
+
+insert into moving values (1, 'secret', null);
+--> INSERT 0 1
+
+grant update (i) on moving to mover;
+--> GRANT
+
+grant select on moving_to to mover;
+--> GRANT
+
+set role mover;
+--> SET
+
+do $$ declare detail text; begin update moving set i = 2; exception when not_null_violation then get stacked diagnostics detail = pg_exception_detail; raise notice 'shown: %', detail like '%secret%'; end $$;
+--> DO
+--. NOTICE: shown: f
+
+reset role;
+--> RESET
+
+update moving set i = 2;
+--! 23502 null value in column "k" of relation "moving_to" violates not-null constraint
+--. DETAIL: Failing row contains (2, secret, null).
+
+drop owned by mover;
+--> DROP OWNED
+
+drop role mover;
+--> DROP ROLE

@@ -108,3 +108,15 @@ select lo_put(lo_create(0), -1, '\xff00');
 
 select trim_array('[-2147483648:-2147483647]={1,2}'::int[], 2) is not null;
 --> t
+
+select lo_from_bytea(4242, 'abc');
+--> 4242
+
+select lo_get(4242, -1, 1);
+--! 22023 invalid large object seek target: -1
+
+select lo_get(4242, 9223372036854775807, 1);
+--! 22023 invalid large object seek target: 9223372036854775807
+
+select lo_unlink(4242);
+--> 1

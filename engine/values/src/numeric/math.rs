@@ -347,6 +347,7 @@ impl Numeric {
         self.aligned(other, |a, b| {
             let (mut a, mut b) = (a.magnitude().clone(), b.magnitude().clone());
             while b.bits() != 0 {
+                sextant_resources::checkpoint();
                 (a, b) = (b.clone(), a % b);
             }
             BigInt::from(a)

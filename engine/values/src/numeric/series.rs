@@ -7,6 +7,7 @@ fn twice_artanh(z: &BigInt, bits: u64) -> BigInt {
     let square: BigInt = (z * z) >> bits;
     let (mut power, mut sum, mut n) = (z.clone(), z.clone(), 1u64);
     while power.sign() != Sign::NoSign {
+        sextant_resources::checkpoint();
         power = (&power * &square) >> bits;
         n += 2;
         sum += &power / n;
@@ -58,6 +59,7 @@ pub(super) fn exp(x: &BigInt, bits: u64) -> (BigInt, i64) {
     let one = BigInt::from(1) << bits;
     let (mut term, mut sum, mut n) = (one.clone(), one, 0u64);
     loop {
+        sextant_resources::checkpoint();
         n += 1;
         term = ((&term * &rest) >> bits) / n;
         if term.magnitude().bits() <= 1 {

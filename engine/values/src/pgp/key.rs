@@ -44,6 +44,7 @@ fn stretched<H: Digest>(input: &[u8], count: usize, key_bytes: usize) -> Vec<u8>
         let (mut hash, mut left) = (H::new_with_prefix(vec![0; zeros]), count);
         while left > 0 {
             let part = &many[..left.min(many.len())];
+            sextant_resources::checkpoint_after(part.len());
             hash.update(part);
             left -= part.len();
         }

@@ -2,6 +2,7 @@
 //! backtracking, which is bounded.
 
 use std::ops::Range;
+use std::sync::OnceLock;
 
 use parking_lot::Mutex;
 use regex_automata::nfa::thompson::pikevm::{Cache, PikeVM};
@@ -13,6 +14,8 @@ use crate::{SqlError, SqlResult, sqlstate};
 
 /// The maximum number of backtracking steps in the search for one match. Each failed start position also counts as a step.
 const BACKTRACK_STEPS_MAX: usize = 10_000_000;
+/// A search that needs more backtracking steps than this starts again on its own thread.
+const QUICK_STEPS_MAX: usize = 10_000;
 
 /// A compiled regular expression.
 #[derive(Debug)]
@@ -23,7 +26,29 @@ enum Machine {
     /// A linear-time engine. It picks the first alternative that matches, so where the longest or shortest match is required, a
     /// second engine finds the end of that match.
     Linear(regex::Regex, Option<Box<MatchEndFinder>>),
-    Backtracking(fancy_regex::Regex),
+    Backtracking(Box<Backtracker>),
+}
+
+/// A backtracking engine. The library cannot be interrupted, so a search is first tried with few steps.
+#[derive(Debug)]
+struct Backtracker {
+    quick: fancy_regex::Regex,
+    builder: fancy_regex::RegexBuilder,
+    /// The engine with the full number of steps, built when a search first needs it.
+    full: OnceLock<Option<fancy_regex::Regex>>,
+}
+
+impl Backtracker {
+    fn search<T>(&self, run: impl Fn(&fancy_regex::Regex) -> fancy_regex::Result<T>) -> SqlResult<T> {
+        sextant_resources::checkpoint_after(QUICK_STEPS_MAX);
+        let quick = run(&self.quick);
+        if quick.is_ok() {
+            return quick.map_err(gave_up);
+        }
+        sextant_resources::expect_long_call();
+        let full = self.full.get_or_init(|| self.builder.build().ok());
+        run(full.as_ref().ok_or_else(too_complex)?).map_err(gave_up)
+    }
 }
 
 /// An engine that explores all matches from one start position, to find the longest or shortest.
@@ -86,9 +111,15 @@ impl Regex {
         if *goes_back {
             let mut builder = fancy_regex::RegexBuilder::new(text);
             builder.case_insensitive(any_case).dot_matches_new_line(any_dot).multi_line(lines);
-            builder.backtrack_limit(BACKTRACK_STEPS_MAX).leftmost_longest(pattern.wants_longest_alternative);
+            builder.backtrack_limit(QUICK_STEPS_MAX).leftmost_longest(pattern.wants_longest_alternative);
             let refused = |error: fancy_regex::Error| too_complex().detail(format!("{error}."));
-            return Ok(Regex(Machine::Backtracking(builder.build().map_err(refused)?)));
+            let quick = builder.build().map_err(refused)?;
+            builder.backtrack_limit(BACKTRACK_STEPS_MAX);
+            return Ok(Regex(Machine::Backtracking(Box::new(Backtracker {
+                quick,
+                builder,
+                full: OnceLock::new(),
+            }))));
         }
         let mut builder = regex::RegexBuilder::new(text);
         builder.case_insensitive(any_case).dot_matches_new_line(any_dot).multi_line(lines);
@@ -134,7 +165,7 @@ impl Regex {
         self.announce_search(text);
         match &self.0 {
             Machine::Linear(regex, _) => Ok(regex.is_match(text)),
-            Machine::Backtracking(regex) => regex.is_match(text).map_err(gave_up),
+            Machine::Backtracking(regex) => regex.search(|regex| regex.is_match(text)),
         }
     }
 
@@ -149,7 +180,7 @@ impl Regex {
                 regex.find_at(text, from).map(|first| ends.parts(text, first.start()))
             }
             Machine::Backtracking(regex) => {
-                let found = regex.captures_from_pos(text, from).map_err(gave_up)?;
+                let found = regex.search(|regex| regex.captures_from_pos(text, from))?;
                 found.map(|all| all.iter().map(|part| part.map(|part| part.range())).collect())
             }
         };
