@@ -121,6 +121,7 @@ async fn a_timeout_ends_one_expression_of_many_calls_with_small_arguments() {
     client.batch_execute("set statement_timeout = '300ms'").await.unwrap();
     for term in [
         "factorial(32000 - id) > 0",
+        "ts_headline('simple', repeat('a b ', 400) || id, (repeat('(a|b)<->', 40) || 'c')::tsquery) <> ''",
         r"repeat('a', 19) || id !~ '(a*)*\1b'",
         "id::bit(83886080) is not null",
         "id::char(100000) <> ''",

@@ -351,6 +351,7 @@ impl Numeric {
 
     /// Divides, choosing the result scale as PostgreSQL does. A zero divisor raises 22012.
     pub fn div(&self, other: &Numeric) -> SqlResult<Numeric> {
+        sextant_resources::checkpoint();
         match (&self.0, &other.0) {
             (Repr::Nan, _) | (_, Repr::Nan) | (Repr::Infinite(_), Repr::Infinite(_)) => {
                 return Ok(Numeric::NAN);

@@ -392,7 +392,7 @@ impl SqlType {
     #[must_use]
     pub fn max_characters(self) -> Option<usize> {
         match self.oid {
-            oids::VARCHAR | oids::BPCHAR => usize::try_from(self.typmod - 4).ok(),
+            oids::VARCHAR | oids::BPCHAR => usize::try_from(self.typmod.checked_sub(4)?).ok(),
             _ => None,
         }
     }

@@ -86,25 +86,12 @@ impl TransitionState for Exact {
     }
 }
 
-/// Returns the square root of a positive number, at the same scale, using Newton's method.
+/// Returns the square root of a positive number, at the same scale.
 fn square_root(of: &Numeric) -> SqlResult<Numeric> {
     /// Guard digits, so that the last digit of the result is correct.
-    const MORE: u32 = 8;
-    /// The maximum scale of a numeric quotient.
-    const DIGITS_MAX: u32 = 1000;
-    let digits = (of.scale() + MORE).min(DIGITS_MAX);
-    let close = of.to_f64().sqrt();
-    let start = if close.is_finite() && close > 0.0 { Numeric::from_f64(close)? } else { of.clone() };
-    let (two, least) = (Numeric::from(2i64), Numeric::from_parts(1, digits));
-    let mut root = start.round(digits as i32);
-    loop {
-        let next = root.add(&of.div(&root)?).div(&two)?.round(digits as i32);
-        let step = next.sub(&root).abs();
-        root = next;
-        if step.compare(&least).is_le() {
-            return Ok(root.round(of.scale() as i32));
-        }
-    }
+    const MORE: i32 = 8;
+    let scale = of.scale() as i32;
+    Ok(of.round(scale + MORE).sqrt()?.round(scale))
 }
 
 /// The variance state for floats: the count, the sum, and the sum of squared deviations from the mean.

@@ -10,6 +10,7 @@ use sextant_parser::plpgsql::{Block, Statement, StatementKind as K};
 use sextant_values::SqlType;
 use sextant_values::functions::Volatility;
 
+use super::routine::INLINED_CALLS_MAX;
 use super::{Binder, Variables, is_polymorphic};
 use crate::expr::Callee;
 use crate::routine_body::{BodyKind, parsed_body};
@@ -28,16 +29,21 @@ impl Binder<'_> {
             && routine.volatility != Volatility::Volatile
             && !(routine.gives_rows && routine.strict || routine.definer)
             && routine.settings.is_empty();
-        if !is_inlined || self.describe_only || self.direct >= LOCKED_BODIES_DEPTH_MAX {
+        if !is_inlined
+            || self.describe_only
+            || self.direct >= LOCKED_BODIES_DEPTH_MAX
+            || self.inlined_calls > 2 * INLINED_CALLS_MAX
+        {
             return;
         }
         let (Some(db), Some(query)) = (self.db, body_as_query(routine)) else { return };
         let Ok(mut inner) = Binder::new(db, self.ctx, self.catalog_snapshot.clone(), &[]) else { return };
         let names = NameResolver::new(Some(&self.catalog_snapshot), &[]);
         inner.variables = Some(Arc::new(Variables::from_arguments(routine, &callee.arg_types, &names)));
-        inner.direct = self.direct + 1;
+        (inner.direct, inner.inlined_calls) = (self.direct + 1, self.inlined_calls);
         // An error in the body is raised when the function runs.
         let _ = inner.bind_query(&query);
+        self.inlined_calls = inner.inlined_calls;
         self.function_table_locks.extend(inner.table_locks.into_iter().chain(inner.function_table_locks));
     }
 }

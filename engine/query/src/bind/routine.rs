@@ -23,7 +23,7 @@ use crate::{aggregates, functions};
 /// The maximum nesting depth of SQL functions that are bound as plain expressions.
 const INLINE_DEPTH_MAX: usize = 12;
 /// The maximum number of calls that are inlined below one call. Each level of nesting can multiply it.
-const INLINED_CALLS_MAX: usize = 1000;
+pub(super) const INLINED_CALLS_MAX: usize = 1000;
 
 /// The result of resolving a call against user-defined routines.
 pub(super) enum RoutineResolution {

@@ -120,3 +120,18 @@ select lo_get(4242, 9223372036854775807, 1);
 
 select lo_unlink(4242);
 --> 1
+
+select format_type(1043, -2147483648), format_type(1015, -2147483648);
+--> character varying|character varying[]
+
+do $$ declare call text; begin foreach call in array array[$c$'-9223372036854775808--9223372036854775808'::interval$c$, $c$'2000-01-01 00:00+1:-2147483648'::timestamptz$c$, $c$to_date('-2147483648 BC', 'DDD BC')$c$] loop begin execute 'select ' || call; exception when data_exception then raise notice 'refused'; end; end loop; end $$;
+--> DO
+--. NOTICE: refused
+--. NOTICE: refused
+--. NOTICE: refused
+
+select 'J2147483647.9'::timetz is not null;
+--> t
+
+select md5(stddev(x)::text) from (values (1e2000 + 1e-250), (3e2000)) v(x);
+--> 911f32cd9768031fdbeffe660498985d

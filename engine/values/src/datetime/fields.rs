@@ -388,7 +388,7 @@ pub(super) fn displacement(text: &str) -> Read<i32> {
         parts = [parts[0] / 100, parts[0] % 100, 0];
     }
     let [hours, minutes, seconds]: [i32; 3] = parts;
-    if hours > 15 || minutes > 59 || seconds > 59 {
+    if !(0..=15).contains(&hours) || !(0..=59).contains(&minutes) || !(0..=59).contains(&seconds) {
         return Err(DateTimeParseError::Displacement);
     }
     let offset = (hours * 60 + minutes) * 60 + seconds;

@@ -127,6 +127,8 @@ fn time_of_day(text: &str, type_name: &str, f: &FormatContext<'_>) -> SqlResult<
             None if fields.has_complete_date() => fields.days()?,
             distance => today(f) + distance.unwrap_or(0),
         };
+        // The date only selects the offset, so one beyond the range of timestamps may be moved into it.
+        let day = day.clamp(-100_000_000, 100_000_000);
         let offset_in = |zone: &TimeZone| zone.offset_at(zone.to_utc(day * USECS_PER_DAY + time));
         let offset = match &fields.zone {
             Some(Zone::Offset(offset)) => *offset,

@@ -396,7 +396,7 @@ impl Values {
             }
             let start = if self.iso == Some(true) { first_monday() } else { make_date(known, 1, 1) };
             let next = if self.iso == Some(true) { None } else { make_date(known + 1, 1, 1) };
-            let date = start.and_then(|start| start.checked_add(i32::try_from(day_of_year).ok()? - 1));
+            let date = start.and_then(|start| start.checked_add(i32::try_from(day_of_year - 1).ok()?));
             return Ok(date.filter(|date| day_of_year > 0 && next.is_none_or(|next| *date < next)));
         }
         let part = |n: i64| u32::try_from(if n == 0 { 1 } else { n }).ok();

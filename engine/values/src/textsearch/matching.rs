@@ -77,6 +77,7 @@ impl TsVector {
 
 /// Evaluates a query, using `look_up` to find its words.
 pub(super) fn holds(node: &Node, look_up: &LookUp<'_>) -> bool {
+    sextant_resources::checkpoint();
     match node {
         Node::Word(word) => !matches!(look_up(word, false), WordLookup::No),
         Node::Not(node) => !holds(node, look_up),
@@ -88,6 +89,7 @@ pub(super) fn holds(node: &Node, look_up: &LookUp<'_>) -> bool {
 }
 
 fn places(node: &Node, look_up: &LookUp<'_>) -> PhraseMatch {
+    sextant_resources::checkpoint();
     let fold = |parts: &[Node], pair: fn(PhraseMatch, PhraseMatch) -> PhraseMatch| {
         let mut parts = parts.iter().map(|part| places(part, look_up));
         let first = parts.next().unwrap_or(PhraseMatch::No);

@@ -156,7 +156,7 @@ impl Sum {
         if let Some(months) = rest.strip_prefix('-') {
             // The SQL standard `years-months` form.
             let months: i64 = months.parse().map_err(|_| Fault::Syntax)?;
-            if months >= i64::from(MONTHS_PER_YEAR) {
+            if !(0..i64::from(MONTHS_PER_YEAR)).contains(&months) {
                 return Err(Fault::Range);
             }
             let months = if text.starts_with('-') { -months } else { months };
