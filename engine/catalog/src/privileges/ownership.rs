@@ -188,15 +188,9 @@ impl CatalogSnapshot {
         kept.unwrap_or_else(|| Cow::Owned(Acl::default_for(kind, self.owner_of(on))))
     }
 
-    /// Whether `role` has the privileges of the role `of`. The database's owner has those of pg_database_owner.
+    /// Whether `role` has the privileges of the role `of`.
     pub fn inherits_privileges(&self, role: u32, of: u32) -> bool {
-        role == of
-            || self.has_privs_of(role, of)
-            || of == ROLE_PG_DATABASE_OWNER
-                && self.has_privs_of(
-                    role,
-                    self.authority().owner_of(self.authority().current_database_address()),
-                )
+        role == of || self.has_privs_of(role, of)
     }
 
     /// Whether a sequence belongs to an identity column. Any role that may insert into the table may use it.

@@ -300,19 +300,30 @@ impl CatalogSnapshot {
     /// Whether `role` may SET ROLE to `of`: it is that role, a member of it, or a superuser.
     #[must_use]
     pub fn is_member(&self, role: u32, of: u32) -> bool {
-        self.is_superuser(role) || self.authority().roles.reaches(role, of, |_| true)
+        self.is_superuser(role) || self.is_member_ignoring_superuser(role, of)
     }
 
     /// Whether `role` is `of` or a direct or indirect member of it. Superusers get no special treatment.
     #[must_use]
     pub fn is_member_ignoring_superuser(&self, role: u32, of: u32) -> bool {
-        self.authority().roles.reaches(role, of, |_| true)
+        self.reaches_role(role, of, |_| true)
     }
 
     /// Whether `role` has the privileges of `of` without SET ROLE.
     #[must_use]
     pub fn has_privs_of(&self, role: u32, of: u32) -> bool {
-        self.is_superuser(role) || self.authority().roles.reaches(role, of, |role| role.inherit)
+        self.is_superuser(role) || self.reaches_role(role, of, |role| role.inherit)
+    }
+
+    /// Follows the memberships of the roles that `passes` accepts. The database's owner is the only member of pg_database_owner.
+    fn reaches_role(&self, role: u32, of: u32, passes: fn(&RoleInfo) -> bool) -> bool {
+        let view = self.authority();
+        if of != ROLE_PG_DATABASE_OWNER || role == of {
+            return view.roles.reaches(role, of, passes);
+        }
+        let owner = view.owner_of(view.current_database_address());
+        view.roles.by_oid.get(&owner).is_some_and(|owner| passes(owner))
+            && view.roles.reaches(role, owner, passes)
     }
 
     /// Whether `role` has the ADMIN OPTION on `of`, directly or through other roles.

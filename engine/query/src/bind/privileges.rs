@@ -13,7 +13,7 @@ use sextant_parser::ast::ObjectName;
 use sextant_values::{SqlResult, SqlType, oids};
 
 use super::{Binder, Scope, ScopeColumn};
-use crate::expr::Expr;
+use crate::expr::{Call, Expr};
 use crate::system::procedures;
 
 /// The role whose privileges are checked. `None` skips the checks, for superusers and for internal definitions.
@@ -304,6 +304,17 @@ impl Binder<'_> {
             && let Some(oid) = extension_function_oid(name, parameters)
         {
             self.uses.borrow_mut().call(Called::Routine(oid));
+        }
+    }
+
+    /// Fails with 42501 if a call is one of an extension's function that `role` may not execute.
+    pub fn check_extension_function(&self, role: u32, call: &Call) -> SqlResult<()> {
+        let view = &self.catalog_snapshot;
+        match extension_function_oid(call.function.name, call.function.args).map(ObjectAddress::Routine) {
+            Some(on) if !view.privileges_on(role, on).contains(PrivilegeSet::EXECUTE) => {
+                Err(view.permission_denied(on))
+            }
+            _ => Ok(()),
         }
     }
 

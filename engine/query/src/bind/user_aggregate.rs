@@ -164,10 +164,14 @@ impl Binder<'_> {
     /// Fails with 42501 if the owner of an aggregate may no longer execute a support function. The caller's privileges do not
     /// matter, except that only a superuser may run a past version of the function.
     fn check_support_function(&self, aggregate: &RoutineInfo, call: &Expr) -> SqlResult<()> {
-        let (view, Expr::Routine(call)) = (&self.catalog_snapshot, call) else { return Ok(()) };
+        let view = &self.catalog_snapshot;
         let owner = view.effective_owner(ObjectAddress::Routine(aggregate.oid));
-        let function = ObjectAddress::Routine(call.callee.routine.oid);
         let will_run = self.db.is_some() && !self.describe_only && self.recorder.is_none();
+        let function = match call {
+            Expr::Routine(call) => ObjectAddress::Routine(call.callee.routine.oid),
+            Expr::Call(call) if will_run => return self.check_extension_function(owner, call),
+            _ => return Ok(()),
+        };
         let is_superseded = self.session.is_some() && view.is_superseded(function);
         if will_run && (is_superseded || !view.privileges_on(owner, function).contains(PrivilegeSet::EXECUTE))
         {

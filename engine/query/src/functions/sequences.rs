@@ -54,13 +54,14 @@ fn set(cx: &EvalCx<'_>, of: &Datum, value: &Datum, is_called: bool) -> SqlResult
 fn last_value(cx: &EvalCx<'_>, sequence: Option<u32>) -> SqlResult<Datum> {
     let view = cx.catalog_snapshot()?;
     let name = |oid| view.relation(oid).map_or_else(|| oid.to_string(), |r| r.name().1.to_owned());
-    cx.ctx.last_sequence_value(sequence).map(Datum::Int8).ok_or_else(|| {
-        let message = match sequence {
-            Some(oid) => format!("currval of sequence \"{}\" is not yet defined in this session", name(oid)),
-            None => "lastval is not yet defined in this session".to_owned(),
-        };
-        SqlError::new(sqlstate::OBJECT_NOT_IN_STATE, message)
+    cx.ctx.last_sequence_value(sequence).map(Datum::Int8).ok_or_else(|| match sequence {
+        Some(oid) => undefined_value(&format!("currval of sequence \"{}\"", name(oid))),
+        None => undefined_value("lastval"),
     })
+}
+
+fn undefined_value(what: &str) -> SqlError {
+    SqlError::new(sqlstate::OBJECT_NOT_IN_STATE, format!("{what} is not yet defined in this session"))
 }
 
 /// Returns the OID of an identity column's sequence, ignoring any other sequences that the column owns.
@@ -112,11 +113,9 @@ pub(super) static ALL: &[SessionFunction] = &[
         last_value(cx, Some(allowed(cx, oid(&a[0]), PrivilegeSet::USAGE | PrivilegeSet::SELECT)?.oid))
     }),
     function!(volatile "lastval", [] -> INT8, |cx, _| {
-        if let Some(sequence) = cx.ctx.last_used_sequence()
-            && cx.catalog_snapshot()?.relation(sequence).is_some()
-        {
-            allowed(cx, sequence, PrivilegeSet::USAGE | PrivilegeSet::SELECT)?;
-        }
+        let view = cx.catalog_snapshot()?;
+        let sequence = cx.ctx.last_used_sequence().filter(|sequence| view.relation(*sequence).is_some());
+        allowed(cx, sequence.ok_or_else(|| undefined_value("lastval"))?, PrivilegeSet::USAGE | PrivilegeSet::SELECT)?;
         last_value(cx, None)
     }),
     function!(volatile "pg_sequence_last_value", [REGCLASS] -> INT8, |cx, a| {

@@ -68,3 +68,83 @@ drop owned by team;
 
 drop role team;
 --> DROP ROLE
+
+-- Neither an aggregate, nor FROM CURRENT, nor lastval reaches what the role may not use directly.
+create role indirect_user;
+--> CREATE ROLE
+
+grant all on schema answers to indirect_user;
+--> GRANT
+
+create extension "uuid-ossp";
+--> CREATE EXTENSION
+
+create aggregate before_revoke(text) (sfunc = uuid_generate_v5, stype = uuid, initcond = '00000000-0000-0000-0000-000000000000');
+--> CREATE AGGREGATE
+
+alter aggregate before_revoke(text) owner to indirect_user;
+--> ALTER AGGREGATE
+
+revoke execute on function uuid_generate_v5 from public;
+--> REVOKE
+
+create sequence short_lived;
+--> CREATE SEQUENCE
+
+select nextval('short_lived');
+--> 1
+
+drop sequence short_lived;
+--> DROP SEQUENCE
+
+set role indirect_user;
+--> SET
+
+create aggregate after_revoke(text) (sfunc = uuid_generate_v5, stype = uuid);
+--! 42501 permission denied for function uuid_generate_v5
+
+select before_revoke('a');
+--! 42501 permission denied for function uuid_generate_v5
+
+create function copies() returns int set data_directory from current return 1;
+--! 42501 must be superuser or have privileges of pg_read_all_settings to examine "data_directory"
+
+select lastval();
+--! 55000 lastval is not yet defined in this session
+
+reset role;
+--> RESET
+
+drop owned by indirect_user;
+--> DROP OWNED
+
+drop role indirect_user;
+--> DROP ROLE
+
+drop extension "uuid-ossp";
+--> DROP EXTENSION
+
+-- A database's owner is a member of pg_database_owner like any other, so NOINHERIT applies.
+begin;
+--> BEGIN
+
+create role database_keeper noinherit;
+--> CREATE ROLE
+
+do $$ begin execute format('alter database %I owner to database_keeper', current_database()); end $$;
+--> DO
+
+select pg_has_role('database_keeper', 'pg_database_owner', 'usage'), pg_has_role('database_keeper', 'pg_database_owner', 'member'), has_schema_privilege('database_keeper', 'public', 'create');
+--> f|t|f
+
+set local session authorization database_keeper;
+--> SET
+
+set local role pg_database_owner;
+--> SET
+
+select has_schema_privilege('public', 'create');
+--> t
+
+rollback;
+--> ROLLBACK

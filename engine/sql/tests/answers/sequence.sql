@@ -274,3 +274,40 @@ alter sequence no_sequence set logged;
 
 select nextval('kept_anyway');
 --> 1
+
+-- A cached lastval sees a sequence that was created after it was planned.
+prepare latest as select lastval();
+--> PREPARE
+
+create function latest() returns bigint language plpgsql as 'begin return lastval(); end';
+--> CREATE FUNCTION
+
+create sequence made_before start 40;
+--> CREATE SEQUENCE
+
+select nextval('made_before'), latest();
+--> 40|40
+
+execute latest;
+--> 40
+
+begin;
+--> BEGIN
+
+create temp sequence made_later start 70;
+--> CREATE SEQUENCE
+
+select nextval('made_later'), latest();
+--> 70|70
+
+execute latest;
+--> 70
+
+rollback;
+--> ROLLBACK
+
+execute latest;
+--! 55000 lastval is not yet defined in this session
+
+deallocate latest;
+--> DEALLOCATE

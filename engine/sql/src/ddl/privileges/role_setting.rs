@@ -96,7 +96,10 @@ impl Ddl<'_> {
                     return Err(setting_denied(name));
                 }
                 let value = match (value, settings) {
-                    (SetValue::Current, Some(settings)) => Some(settings.show(name)?),
+                    (SetValue::Current, Some(settings)) => {
+                        self.ctx.check_show_privilege(&self.db.catalog.view(Some(self.txn)), name)?;
+                        Some(settings.show(name)?)
+                    }
                     (value, _) => setting_value(name, value)?,
                 };
                 let name = match settings {

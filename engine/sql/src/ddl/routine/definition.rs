@@ -121,7 +121,11 @@ impl Ddl<'_> {
                 self.check_execute_privilege(&routine, name)?;
                 (stored_expr::stored_routine_name(routine.oid), routine.result, routine.volatility)
             }
-            Expr::Call(call) => (systems(), plain(call.function.result), call.function.volatility),
+            Expr::Call(call) => {
+                let role = self.ctx.role();
+                self.binder()?.check_extension_function(role, call)?;
+                (systems(), plain(call.function.result), call.function.volatility)
+            }
             _ => (systems(), plain(given), Volatility::Immutable),
         };
         let text = call_of(ObjectName { parts, at: SourcePosition(0) }, types.len(), variadic).to_string();

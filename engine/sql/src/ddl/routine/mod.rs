@@ -125,7 +125,10 @@ impl FunctionOptions {
                 }
                 FunctionOption::Set(set) => {
                     let value = match &set.value {
-                        SetValue::Current => ctx.setting(&set.name),
+                        SetValue::Current => {
+                            ctx.check_show_privilege(view, &set.name)?;
+                            ctx.setting(&set.name)
+                        }
                         value => setting_value(&set.name, value)?,
                     };
                     ctx.check_routine_setting(view, &set.name, value.as_deref())?;
