@@ -17,6 +17,9 @@ pub const SET_OPERATIONS_MAX: usize = 2000;
 /// The maximum nesting depth of subqueries, including expanded views.
 pub const QUERY_DEPTH_MAX: usize = 200;
 
+/// The maximum depth of a CTE's query tree, together with those of the CTEs that it reads. A simple CTE adds about three levels.
+pub const CTE_DEPTH_MAX: usize = 3000;
+
 /// The maximum number of relations in one FROM clause, which bounds the depth of the join tree.
 pub const RELATIONS_MAX: usize = 64;
 

@@ -25,6 +25,8 @@ pub struct Cte {
     pub(super) changes_rows: bool,
     /// See [`Cte::order_after_main_statement`].
     pub(super) order_after_main_statement: OnceLock<usize>,
+    /// The depth of the query tree, including those of the CTEs that it reads.
+    pub(super) depth: usize,
     readers: AtomicUsize,
     /// Whether the CTE is recursive and read below a LIMIT. Without that LIMIT, the recursion might never
     /// end.
@@ -47,6 +49,7 @@ impl Cte {
             name: name.to_owned(),
             column_count: rel.width(),
             outer_working_tables: rel.working_tables(),
+            depth: rel.depth(),
             rel,
             materialized,
             runs_once,

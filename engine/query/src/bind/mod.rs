@@ -332,6 +332,8 @@ pub struct Binder<'a> {
     windows: Option<window::Windows>,
     no_window: &'static str,
     depth: usize,
+    /// The greatest depth among the CTEs that have been read since the binding of the current CTE began.
+    cte_depth: usize,
     /// For a cursor, the tables whose row IDs follow the output columns.
     pub cursor_table_oids: Vec<u32>,
     /// The views that are being expanded, innermost last.
@@ -452,6 +454,7 @@ impl<'a> Binder<'a> {
             windows: None,
             no_window: "",
             depth: 0,
+            cte_depth: 0,
             cursor_table_oids: Vec::new(),
             within: Vec::new(),
             outer_views: 0,

@@ -4,6 +4,7 @@
 use std::ops::Range;
 use std::sync::Arc;
 
+use sextant_catalog::limits;
 use sextant_parser::ast::{CommonTableExpr, Statement, With};
 use sextant_parser::{Node, walk_query};
 use sextant_values::{SqlError, SqlResult, sqlstate};
@@ -124,7 +125,7 @@ impl Binder<'_> {
             return Err(SqlError::syntax("WITH query is not recursive"));
         }
         let (first, level) = (self.subqueries.len(), self.around.len());
-        let outer = self.aggregates.take();
+        let (outer, outer_depth) = (self.aggregates.take(), std::mem::take(&mut self.cte_depth));
         // Collect the CTE's outer references separately, because it may be read from a deeper query level.
         let bound = self.with_outer_scope(&Scope::default(), |binder| match &*table.statement {
             Statement::Query(query) if is_recursive => {
@@ -136,6 +137,7 @@ impl Binder<'_> {
             change => binder.common_change(change).map(|(bound, change)| (bound, true, Some(change))),
         });
         self.aggregates = outer;
+        let depth_of_inputs = std::mem::replace(&mut self.cte_depth, outer_depth);
         let ((BoundQuery { rel, columns, domains }, runs_once, change), args) = bound?;
         let scope = scope_from_columns(&columns, &domains, &table.name);
         let (rel, scope) = renamed((rel, scope), &table.name, &table.columns)?;
@@ -143,6 +145,8 @@ impl Binder<'_> {
         let mut query =
             Cte::new(&table.name, rel, table.materialized, runs_once, self.ctx.execution_paths().rewrites);
         query.changes_rows = change.is_some();
+        query.depth += depth_of_inputs;
+        limits::check_limit(query.depth, limits::CTE_DEPTH_MAX, "too many WITH queries read one another")?;
         let query = Arc::new(query);
         let is_silent = change.is_some() && columns.is_empty();
         if let Some(change) = change {
@@ -267,6 +271,7 @@ impl Binder<'_> {
             }
         };
         query.add_reader();
+        self.cte_depth = self.cte_depth.max(query.depth);
         let args = args.into_iter().map(|arg| self.outer_reference(level, arg)).collect();
         Ok(Some((Rel::CteScan(query, args), scope)))
     }

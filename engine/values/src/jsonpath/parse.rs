@@ -10,11 +10,13 @@ use crate::{Comparison, Numeric, SqlError, SqlResult, sqlstate};
 const NESTED_MAX: usize = 200;
 /// The maximum number of unary and binary arithmetic operators in a path. Chains of `&&` and `||` have no limit.
 const OPERATORS_MAX: usize = 1000;
+/// The maximum number of accessors in a path. Evaluation recurses once for each.
+const ACCESSORS_MAX: usize = 10_000;
 
 impl JsonPath {
     /// Parses a jsonpath literal.
     pub(crate) fn parse(text: &str) -> SqlResult<JsonPath> {
-        let mut parser = Parser { tokens: tokens(text)?, at: 0, nested: 0, operators: 0 };
+        let mut parser = Parser { tokens: tokens(text)?, at: 0, nested: 0, operators: 0, accessors: 0 };
         if parser.tokens.len() == 1 {
             return Err(SqlError::invalid_text("jsonpath", text));
         }
@@ -36,6 +38,7 @@ struct Parser<'t> {
     at: usize,
     nested: usize,
     operators: usize,
+    accessors: usize,
 }
 
 fn too_complex(what: &str, max: usize) -> SqlError {
@@ -263,6 +266,10 @@ impl Parser<'_> {
         };
         let mut steps = Vec::new();
         while let Some(step) = self.accessor()? {
+            self.accessors += 1;
+            if self.accessors > ACCESSORS_MAX {
+                return Err(too_complex("accessors", ACCESSORS_MAX));
+            }
             steps.push(step);
         }
         Ok(match start {
