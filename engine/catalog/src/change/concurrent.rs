@@ -33,6 +33,7 @@ impl Catalog {
         table: &TableInfo,
         index: &IndexInfo,
     ) -> SqlResult<()> {
+        self.require_owner_may_build(txn, table, index).await?;
         self.check_index_expressions(txn, table, index).await?;
         index.store.build_concurrently(txn, &table.store).await?;
         if index.unique {

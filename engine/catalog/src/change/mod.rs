@@ -273,6 +273,7 @@ impl Catalog {
         memory: usize,
     ) -> SqlResult<Arc<TableInfo>> {
         let index = self.new_index(txn, table, new, true).await?;
+        self.require_owner_may_build(txn, table, &index).await?;
         self.build_index(txn, table, &index, memory).await?;
         if index.exclusion.is_some() {
             exclusion::validate_exclusion(txn, table, &index).await?;
@@ -345,6 +346,24 @@ impl Catalog {
         self.put(txn, Relation::Index(index));
         self.put(txn, Relation::Table(changed.clone()));
         Ok(changed)
+    }
+
+    /// Fails with 42501 if a new index would call functions for existing rows that the table's owner may not call.
+    async fn require_owner_may_build(
+        &self,
+        txn: &mut Transaction,
+        table: &TableInfo,
+        index: &IndexInfo,
+    ) -> SqlResult<()> {
+        if index.plain_columns().is_some() && index.predicate.is_none()
+            || table.store.row_count_upper_bound().await? == 0
+        {
+            return Ok(());
+        }
+        let view = self.view(Some(txn));
+        let owner = view.owner_of(crate::ObjectAddress::Relation(table.oid, 0));
+        let keys = index.columns.iter().filter_map(crate::IndexColumn::expression);
+        keys.chain(&index.predicate).try_for_each(|expr| expr.require_privileges(&view, owner))
     }
 
     /// Fills an empty index. Fails with 23505 on duplicates.

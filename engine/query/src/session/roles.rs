@@ -211,6 +211,17 @@ impl SessionContext {
         Err(SqlError::new(sqlstate::INSUFFICIENT_PRIVILEGE, message))
     }
 
+    /// Fails with 42501 if code that runs as its owner sets or stores `role` or `session_authorization`. Their values are checked
+    /// against the session's user, who may have more privileges than the owner.
+    pub fn refuse_identity_change_as_owner(&self, setting: &str) -> SqlResult<()> {
+        if !self.session().lends_rights || !is_identity_setting(setting) {
+            return Ok(());
+        }
+        self.refuse_if_restricted(&format!("set parameter \"{setting}\""))?;
+        let message = format!("cannot set parameter \"{setting}\" within security-definer function");
+        Err(SqlError::new(sqlstate::INSUFFICIENT_PRIVILEGE, message))
+    }
+
     /// Fails with 42501 if the current role may not store a value in a routine's SET clause. `None` stands for RESET.
     pub fn check_routine_setting(
         &self,
@@ -218,6 +229,7 @@ impl SessionContext {
         setting: &str,
         value: Option<&str>,
     ) -> SqlResult<()> {
+        self.refuse_identity_change_as_owner(setting)?;
         // As in PostgreSQL, a role that does not exist yet is accepted, and is checked at each call.
         match value.filter(|role| view.role_named(role).is_some()) {
             Some(value) => self.identity(view, setting, value).map(drop),
@@ -330,11 +342,7 @@ impl SessionContext {
         value: Option<&str>,
         local: bool,
     ) -> SqlResult<(String, Option<Identity>)> {
-        if self.session().lends_rights && is_identity_setting(name) {
-            self.refuse_if_restricted(&format!("set parameter \"{name}\""))?;
-            let message = format!("cannot set parameter \"{name}\" within security-definer function");
-            return Err(SqlError::new(sqlstate::INSUFFICIENT_PRIVILEGE, message));
-        }
+        self.refuse_identity_change_as_owner(name)?;
         self.check_set_privilege(view, name)?;
         let identity = value.map(|value| self.identity(view, name, value)).transpose()?.flatten();
         if let (Some(settings), Some(value), Some(identity)) = (self.settings(), value, identity) {

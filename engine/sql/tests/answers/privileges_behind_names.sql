@@ -148,3 +148,62 @@ select has_schema_privilege('public', 'create');
 
 rollback;
 --> ROLLBACK
+
+-- A SECURITY DEFINER function cannot store a role that only its caller may take.
+create role definer_owner;
+--> CREATE ROLE
+
+create function as_owner(statement text) returns void security definer language plpgsql as 'begin execute statement; end';
+--> CREATE FUNCTION
+
+alter function as_owner owner to definer_owner;
+--> ALTER FUNCTION
+
+grant all on schema answers to definer_owner;
+--> GRANT
+
+select as_owner('alter role definer_owner set role definer_owner');
+--! 42501 cannot set parameter "role" within security-definer function
+
+select as_owner('create function takes_role() returns int set role definer_owner return 1');
+--! 42501 cannot set parameter "role" within security-definer function
+
+drop owned by definer_owner;
+--> DROP OWNED
+
+drop role definer_owner;
+--> DROP ROLE
+
+-- An index is built with the privileges of the table's owner.
+create role index_owner;
+--> CREATE ROLE
+
+create function not_for_owner(i int) returns int immutable language plpgsql as 'begin return i; end';
+--> CREATE FUNCTION
+
+create table owned_rows as select 1 as i;
+--> SELECT 1
+
+create index on owned_rows (not_for_owner(i));
+--> CREATE INDEX
+
+alter table owned_rows owner to index_owner;
+--> ALTER TABLE
+
+revoke execute on function not_for_owner from public;
+--> REVOKE
+
+reindex table owned_rows;
+--! 42501 permission denied for function not_for_owner
+
+create index on owned_rows (not_for_owner(i + 1));
+--! 42501 permission denied for function not_for_owner
+
+create index concurrently on owned_rows (not_for_owner(i + 2));
+--! 42501 permission denied for function not_for_owner
+
+drop owned by index_owner;
+--> DROP OWNED
+
+drop role index_owner;
+--> DROP ROLE

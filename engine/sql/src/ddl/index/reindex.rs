@@ -190,7 +190,7 @@ impl Ddl<'_> {
                 Some(partitions) => partitions.leaf_partitions().into_iter().map(|(leaf, _)| leaf).collect(),
                 None => vec![table.clone()],
             };
-            leaves.iter().try_for_each(|leaf| leaf.require_key_privileges(&view, Some(self.ctx.role())))?;
+            leaves.iter().try_for_each(|leaf| leaf.require_key_privileges(&view, None))?;
             let is_meant = |own: &u32| match &again {
                 Some(Relation::Index(index)) => {
                     *own == index.oid || view.partition_ancestors(*own).contains(&index.oid)

@@ -89,6 +89,7 @@ impl Ddl<'_> {
             Some(SetVariable { name, value, .. }) => {
                 self.ctx.check_set_privilege(&self.db.catalog.view(Some(self.txn)), name)?;
                 self.check_custom_setting(name)?;
+                self.ctx.refuse_identity_change_as_owner(name)?;
                 let settings = self.ctx.settings();
                 // A stored point in time would silently show past data to other roles, and to their dumps.
                 let is_for_others = name.eq_ignore_ascii_case("sextant.as_of") && place.1 != self.ctx.role();
