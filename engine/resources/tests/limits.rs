@@ -76,12 +76,15 @@ fn a_statement_counts_from_its_start_and_a_session_counts_all() {
 fn only_the_outermost_scope_of_an_account_reports_a_stop() {
     let grow = || (0..64).map(|_| (checkpoint(), megabytes(1))).collect::<Vec<_>>().len();
     assert_eq!(interruptible(grow), Ok(64));
-    account(Limits { statement: Some(3 << 20), ..Limits::default() }).enter(|| {
-        assert_eq!(grow(), 64);
+    let limited = || account(Limits { statement: Some(3 << 20), ..Limits::default() });
+    // This may hand the thread over, which the test's server takes as an interrupt, so it has an account of its own.
+    assert_eq!(limited().enter(grow), 64);
+    let account = limited();
+    account.enter(|| {
         assert_eq!(scope_of(interruptible(|| interruptible(grow).is_ok())), Some(LimitScope::Statement));
         assert_eq!(scope_of(interruptible(|| reserve(1 << 30))), Some(LimitScope::Statement));
-        assert_eq!(interruptible(|| 1), Ok(1));
     });
+    assert_eq!(account.enter(|| interruptible(|| 1)), Ok(1));
 }
 
 #[test]
