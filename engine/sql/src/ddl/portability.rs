@@ -14,8 +14,10 @@ use super::Ddl;
 use super::table::create::is_pseudo_type;
 
 impl Ddl<'_> {
-    /// Warns of the SET clauses of a routine that will make every call fail, and rejects a value that is too long.
+    /// Warns of the SET clauses of a routine that will make every call fail. Rejects a value that is too long, and a custom setting
+    /// that the role may not store.
     pub(super) fn check_set_clauses(&mut self, clauses: &[(String, Option<String>)]) -> SqlResult<()> {
+        clauses.iter().try_for_each(|(name, _)| self.check_custom_setting(name))?;
         let Some(settings) = self.ctx.settings() else { return Ok(()) };
         for (name, value) in clauses.iter().filter(|(_, value)| value.is_some()) {
             if let Err(error) = settings.check(name, value.as_deref()) {

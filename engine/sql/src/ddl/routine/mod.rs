@@ -356,7 +356,6 @@ impl Ddl<'_> {
         let (namespace, name) = self.object_namespace(&create.name).await?;
         refuse_for_procedure(create.procedure, &create.options)?;
         let said = FunctionOptions::of(&create.options, self.ctx, &self.view())?;
-        said.settings.iter().try_for_each(|(name, _)| self.check_custom_setting(name))?;
         self.check_set_clauses(&said.settings)?;
         let mut parameters = self.routine_parameters(&create.parameters)?;
         let (result, gives_rows) = self.routine_result(create, &mut parameters)?;
@@ -619,7 +618,6 @@ impl Ddl<'_> {
         let old = self.require_owned_routine(alter.kind, &alter.function)?;
         refuse_aggregate(&old)?;
         let said = FunctionOptions::of(&alter.options, self.ctx, &self.view())?;
-        said.settings.iter().try_for_each(|(name, _)| self.check_custom_setting(name))?;
         self.check_set_clauses(&said.settings)?;
         if said.rows.is_some() && !old.gives_rows {
             let message = "ROWS is not applicable when function does not return a set";
