@@ -40,6 +40,7 @@ use std::process::ExitCode;
 use clap::{CommandFactory, FromArgMatches, Parser, Subcommand};
 use dev::DevError;
 use sextant_node::{exit, shutdown, usage};
+use sextant_resources::STACK_BYTES;
 use tokio::runtime::{Builder, Runtime};
 
 mod address;
@@ -309,7 +310,7 @@ fn main() -> ExitCode {
         Verb::Bench(arguments) => report(bench(&arguments)),
         Verb::Engine(options) => {
             allocator::purge_promptly();
-            on(Builder::new_multi_thread(), |runtime| {
+            on_large_stacks(|runtime| {
                 roles::prepare("engine");
                 usage::set_memory_release_hook(allocator::collect);
                 roles::exit(runtime.block_on(roles::engine::run(options)))
@@ -335,6 +336,17 @@ fn on(mut builder: Builder, work: impl FnOnce(&Runtime) -> ExitCode) -> ExitCode
             runtime.shutdown_background();
             code
         }
+        Err(error) => report(Err(error)),
+    }
+}
+
+/// Like [`on`], with the stack of a session for every thread. Startup and vacuum bind and evaluate users' definitions too.
+fn on_large_stacks(work: impl FnOnce(&Runtime) -> ExitCode + Send + 'static) -> ExitCode {
+    let mut builder = Builder::new_multi_thread();
+    builder.thread_stack_size(STACK_BYTES);
+    let thread = std::thread::Builder::new().name("engine".to_owned()).stack_size(STACK_BYTES);
+    match thread.spawn(move || on(builder, work)) {
+        Ok(thread) => thread.join().unwrap_or_else(|panic| std::panic::resume_unwind(panic)),
         Err(error) => report(Err(error)),
     }
 }

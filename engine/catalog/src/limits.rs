@@ -3,10 +3,8 @@
 //! The parser limits the nesting depth of the text ([`sextant_parser`], 1000 levels). The limits here cover the other causes of
 //! deep trees. Trees are bound, planned, evaluated and dropped recursively, on a stack of [`STACK_BYTES`].
 
+pub use sextant_resources::STACK_BYTES;
 use sextant_values::{SqlError, SqlResult, sqlstate};
-
-/// The stack size of a thread that runs statements. Only the part in use takes memory. Unoptimised builds need more.
-pub const STACK_BYTES: usize = if cfg!(debug_assertions) { 256 << 20 } else { 64 << 20 };
 
 /// The maximum number of operators in one chain, where `a + b + c` has two. AND, OR and IN lists have no limit of their own.
 pub const OPERATOR_CHAIN_MAX: usize = 10_000;
@@ -17,13 +15,14 @@ pub const SET_OPERATIONS_MAX: usize = 2000;
 /// The maximum nesting depth of subqueries, including expanded views.
 pub const QUERY_DEPTH_MAX: usize = 200;
 
-/// The maximum depth of a CTE's query tree, together with those of the CTEs that it reads. A simple CTE adds about three levels.
-pub const CTE_DEPTH_MAX: usize = 3000;
+/// The maximum depth of a bound statement, with the views, CTEs, inlined functions and domain constraints that it uses. An operator
+/// is one level. It keeps the recursion that cannot fail within the stack's reserve.
+pub const TREE_DEPTH_MAX: usize = 25_000;
 
 /// The maximum number of relations in one FROM clause, which bounds the depth of the join tree.
 pub const RELATIONS_MAX: usize = 64;
 
-/// The maximum depth of an index expression. Vacuum and engine startup also evaluate these, on threads with smaller stacks.
+/// The maximum depth of an index expression. Vacuum and engine startup also evaluate these, where nothing can stop them.
 pub const INDEX_EXPRESSION_DEPTH_MAX: usize = 100;
 
 /// The maximum depth of nested routine calls. Each level uses stack for all the frames between one call and the next.

@@ -109,12 +109,9 @@ impl CteScanNode {
                 let args = &self.args;
                 let values = cx.eval_with_retry(&mut |eval| values_of(args, &[], eval)).await?;
                 let remembered = cx.subplan_cache()?;
-                let new = || {
-                    CteRows::new(
-                        Node::instrumented(self.query.plan(), remembered.watch.as_ref()),
-                        values.clone(),
-                    )
-                };
+                let plan = sextant_resources::interruptible(|| self.query.plan())?;
+                let new =
+                    || CteRows::new(Node::instrumented(plan, remembered.watch.as_ref()), values.clone());
                 let rows = remembered.cte_rows(&self.query, &values, new);
                 self.rows.insert(rows).clone()
             }

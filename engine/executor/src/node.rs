@@ -303,6 +303,7 @@ impl Node {
         cx: &'a mut ExecCx<'_>,
     ) -> BoxFuture<'a, SqlResult<Option<RowBatch>>> {
         Box::pin(async move {
+            sextant_resources::check_stack()?;
             yielding::yield_if_due().await;
             match self {
                 Node::One(done) => {

@@ -50,6 +50,8 @@ pub enum Stop {
     OutOfMemory { scope: LimitScope, needed: usize, limit: usize },
     /// The session's temporary files would exceed `limit` bytes.
     TempFiles { limit: usize },
+    /// It has used too much of the thread's stack.
+    StackDepth,
 }
 
 /// What a memory limit applies to.
@@ -75,9 +77,6 @@ pub trait Host: Send + Sync {
 
     /// Moves the other sessions of the current thread to a new thread.
     fn hand_over_thread(&self);
-
-    /// Returns the stack size of a thread that evaluates expressions.
-    fn stack_bytes(&self) -> usize;
 }
 
 /// The resources that one session uses.

@@ -128,8 +128,7 @@ fn on_own_thread<T: Send + 'static>(
     let (running, abandoned) = (Running(account.clone()), Arc::<AtomicBool>::default());
     let (sender, receiver) = mpsc::sync_channel(0);
     let is_abandoned = abandoned.clone();
-    let thread =
-        std::thread::Builder::new().name("large-call".to_owned()).stack_size(account.host.stack_bytes());
+    let thread = std::thread::Builder::new().name("large-call".to_owned()).stack_size(crate::STACK_BYTES);
     let thread = thread.spawn(move || {
         let account = running.0.clone();
         let started = Instant::now();
@@ -147,7 +146,7 @@ fn on_own_thread<T: Send + 'static>(
     });
     // A thread fails to start if there is no memory for its stack.
     let no_thread = |_| {
-        let needed = account.host.stack_bytes();
+        let needed = crate::STACK_BYTES;
         Stop::OutOfMemory { scope: crate::LimitScope::Engine, needed, limit: crate::engine_limit() }
     };
     let thread = thread.map_err(no_thread)?;

@@ -1,4 +1,4 @@
-//! Stops synchronous code, such as a function call or the planner, whose statement was interrupted or is over a memory limit.
+//! Stops synchronous code, such as a function call or the planner, whose statement was interrupted or is over a limit on memory or stack.
 //!
 //! Loops and recursive functions call [`checkpoint`], which usually only counts. It stops the code by unwinding to the enclosing
 //! [`interruptible`], so that infallible code needs no error paths for it.
@@ -7,6 +7,7 @@ use std::cell::Cell;
 use std::panic::{AssertUnwindSafe, catch_unwind, resume_unwind};
 
 use crate::account::{Frame, Stop, with_frame};
+use crate::stack::check_stack;
 
 /// The number of steps between two checks. A scope with fewer steps is stopped only if its session has held the thread for long.
 const STEPS_PER_CHECK: isize = 4096;
@@ -73,9 +74,9 @@ fn check() {
     if SCOPE.get() == Scope::Outside {
         // Such code cannot be stopped, but it need not delay other sessions.
         with_frame(Frame::hand_over_if_due);
-    } else if let Some(Err(stop)) =
-        with_frame(|frame| frame.check_interrupt().and_then(|()| frame.check_memory(0)))
-    {
+    } else if let Some(Err(stop)) = with_frame(|frame| {
+        frame.check_interrupt().and_then(|()| frame.check_memory(0)).and_then(|()| check_stack())
+    }) {
         unwind(Unwind::Stop(stop));
     }
 }

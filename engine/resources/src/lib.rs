@@ -1,4 +1,4 @@
-//! Keeps one statement from exhausting the engine's memory or occupying a thread.
+//! Keeps one statement from exhausting the engine's memory, overflowing a stack or occupying a thread.
 //!
 //! | module | purpose |
 //! | --- | --- |
@@ -6,6 +6,7 @@
 //! | `account` | attributes memory and temporary files to a session, and applies the limits |
 //! | `checkpoint` | stops synchronous code that is over a limit or was cancelled |
 //! | `call` | runs a call with large arguments on its own thread, so that the statement can abandon it |
+//! | `stack` | stops recursion before it overflows the stack |
 //! | `lazy` | a static whose initialization may be stopped |
 //!
 //! Invariants: code is stopped only inside [`interruptible`] or [`call`], which must not change shared state. Code that runs
@@ -16,6 +17,7 @@ mod call;
 mod checkpoint;
 mod heap;
 mod lazy;
+mod stack;
 
 pub use account::{
     Account, Host, LimitScope, Limits, Stop, TempFileUsage, check_memory, engine_limit, operator_limit,
@@ -25,3 +27,4 @@ pub use call::{abandoned_calls, call, expect_long_call, is_large};
 pub use checkpoint::{checkpoint, checkpoint_after, count_call, interruptible, reserve};
 pub use heap::{CountingAllocator, flush_thread, heap_bytes};
 pub use lazy::Lazy;
+pub use stack::{STACK_BYTES, check_stack, check_stack_for_call};

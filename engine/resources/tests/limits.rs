@@ -30,10 +30,6 @@ impl Host for Server {
         self.hand_overs.fetch_add(1, Relaxed);
         self.is_interrupted.store(true, Relaxed);
     }
-
-    fn stack_bytes(&self) -> usize {
-        1 << 20
-    }
 }
 
 fn account(limits: Limits) -> Arc<Account> {

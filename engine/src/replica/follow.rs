@@ -87,7 +87,8 @@ impl Replica {
             rests: Arc::clone(&rests),
         };
         let runtime = tokio::runtime::Builder::new_current_thread().enable_all().build()?;
-        std::thread::Builder::new().name("replica".to_owned()).spawn(move || {
+        let thread = std::thread::Builder::new().name("replica".to_owned());
+        thread.stack_size(sextant_sql::STACK_BYTES).spawn(move || {
             let mut replay = None;
             runtime.block_on(async {
                 tokio::select! {

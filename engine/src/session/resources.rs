@@ -45,10 +45,6 @@ impl Host for SessionHost {
             });
         }
     }
-
-    fn stack_bytes(&self) -> usize {
-        sextant_sql::STACK_BYTES
-    }
 }
 
 /// Returns the limits that a session's settings give.

@@ -11,6 +11,7 @@ mod harness;
 mod large_objects;
 mod life;
 mod migrations;
+mod nesting;
 mod protocol;
 mod raw;
 mod routed;

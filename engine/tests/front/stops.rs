@@ -165,23 +165,6 @@ async fn a_timeout_ends_a_definition_that_doubles_at_each_level() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn long_flat_chains_are_refused_before_they_overflow_the_stack() {
-    let front = filled().await;
-    let client = front.connect().await;
-    let path = |steps: usize| format!("select jsonb_path_exists('[1]', '${}')", "[0]".repeat(steps));
-    let chain = |ctes: usize, link: &str| {
-        let links = (0..ctes).map(|n| format!(", a{} as {}", n + 1, link.replace('@', &format!("a{n}"))));
-        format!("with a0 as (select 1 as x){} table a{ctes}", links.collect::<String>())
-    };
-    client.batch_execute(&path(10_000)).await.unwrap();
-    assert_eq!(code(&client, &path(700_000)).await, "54001");
-    for link in ["materialized (table @)", "(table @)", "materialized (select (table @) as x)"] {
-        client.batch_execute(&chain(900, link)).await.unwrap();
-        assert_eq!(code(&client, &chain(5000, link)).await, "54001");
-    }
-}
-
-#[tokio::test(flavor = "multi_thread")]
 async fn a_cancellation_ends_a_statement_wherever_it_is() {
     let front = filled().await;
     let client = front.connect().await;

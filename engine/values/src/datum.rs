@@ -207,10 +207,10 @@ impl Datum {
     }
 
     /// Checks that the session has the memory to write out a new array or row. Its elements may share their memory, and so may be
-    /// far larger as text or on disk.
+    /// far larger as text or on disk. Also checks its depth, because a loop can nest anonymous rows without end.
     ///
     /// # Errors
-    /// 53200.
+    /// 53200 or 54001.
     #[inline]
     pub fn checked_size(self) -> crate::SqlResult<Datum> {
         if matches!(self, Datum::Array(_) | Datum::Record(_)) {
@@ -218,13 +218,30 @@ impl Datum {
             if bytes > CHECKED_BYTES_MIN {
                 sextant_resources::check_memory(bytes)?;
             }
+            if bytes > ROW_DEPTH_MAX * size_of::<Datum>() && self.has_more_row_levels_than(ROW_DEPTH_MAX) {
+                let message = "stack depth limit exceeded: rows are nested too deeply";
+                let error = crate::SqlError::new(crate::sqlstate::STATEMENT_TOO_COMPLEX, message);
+                return Err(error.hint(format!("The limit is {ROW_DEPTH_MAX}.")));
+            }
         }
         Ok(self)
+    }
+
+    fn has_more_row_levels_than(&self, levels: usize) -> bool {
+        let any =
+            |values: &[Datum], levels| values.iter().any(|value| value.has_more_row_levels_than(levels));
+        match self {
+            Datum::Record(record) => levels == 0 || any(&record.values, levels - 1),
+            Datum::Array(array) => any(&array.items, levels),
+            _ => false,
+        }
     }
 }
 
 /// The size from which [`Datum::checked_size`] consults the limits.
 const CHECKED_BYTES_MIN: usize = 1 << 20;
+/// The maximum nesting depth of rows in a value, which is compared, printed and dropped recursively.
+const ROW_DEPTH_MAX: usize = 2000;
 
 fn in_range(range: &Range) -> usize {
     let bounds = range.bounds.iter().flat_map(|(lower, upper)| [&lower.value, &upper.value]).flatten();

@@ -23,6 +23,8 @@ impl From<Stop> for SqlError {
                 let message = format!("temporary file size exceeds temp_file_limit ({}kB)", limit >> 10);
                 SqlError::new(sqlstate::CONFIGURATION_LIMIT_EXCEEDED, message)
             }
+            Stop::StackDepth => SqlError::new(sqlstate::STATEMENT_TOO_COMPLEX, "stack depth limit exceeded")
+                .hint("Nest fewer function calls, queries and expressions, or split the statement."),
             Stop::OutOfMemory { scope, needed, limit } => out_of_memory(scope, needed >> 10, limit >> 10),
         }
     }

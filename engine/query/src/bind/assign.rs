@@ -235,6 +235,8 @@ impl Binder<'_> {
         name: &str,
         seen: SubscriptScope<'_>,
     ) -> SqlResult<Expr> {
+        // Each assignment to a part of a column wraps the previous one.
+        self.tree_depth.include_expression(base.expr.depth())?;
         let subscripts: Vec<&Subscript> = path
             .iter()
             .map_while(|step| match step {

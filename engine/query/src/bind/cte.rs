@@ -49,7 +49,7 @@ impl Cte {
             name: name.to_owned(),
             column_count: rel.width(),
             outer_working_tables: rel.working_tables(),
-            depth: rel.depth(),
+            depth: 0,
             rel,
             materialized,
             runs_once,

@@ -18,12 +18,15 @@ impl Binder<'_> {
     /// Binds an expression over the columns of `scope`.
     pub(super) fn expr(&mut self, expr: &ast::Expr, scope: &Scope) -> SqlResult<TypedExpr> {
         sextant_resources::checkpoint();
+        let depth_of_siblings = self.enter_expression()?;
         let outer = std::mem::replace(&mut self.is_stored_node, is_stored_node(expr));
         let first_operand = self.operand_domains.len();
         let bound = self.expr_of_kind(expr, scope);
         self.is_stored_node = outer;
+        let depth = self.leave_expression(depth_of_siblings);
         match bound {
             Ok(mut typed) => {
+                depth?;
                 // Nested BETWEEN and the like double their operand at each level, and DDL binds outside an interruptible scope.
                 if self.may_be_stopped() {
                     sextant_resources::count_call()?;

@@ -53,6 +53,7 @@ impl Binder<'_> {
             });
         }
         self.from_base = base;
+        self.tree_depth.add_relation_levels(count)?;
         Ok(result.unwrap_or((Rel::SingleRow, Scope::default())))
     }
 
@@ -64,7 +65,17 @@ impl Binder<'_> {
         locks: &Locks<'_>,
     ) -> SqlResult<((Rel, Scope), Vec<Expr>)> {
         match is_lateral(item) {
-            true => self.with_outer_scope(left, |binder| binder.table_reference(item, locks)),
+            true => {
+                let depth_of_left = self.tree_depth.total();
+                let (bound, depth) = self.with_depth(|binder| {
+                    binder.with_outer_scope(left, |binder| binder.table_reference(item, locks))
+                })?;
+                // The planner may replace the lateral references by the expressions that they read.
+                if !bound.1.is_empty() {
+                    self.tree_depth.include_relation(depth_of_left + depth)?;
+                }
+                Ok(bound)
+            }
             false => {
                 let bound = self.table_reference(item, locks);
                 Ok((bound.map_err(|error| add_lateral_hint(error, left))?, Vec::new()))

@@ -59,6 +59,7 @@ mod constraints;
 mod cte;
 mod declarations;
 mod deparse_notes;
+mod depth;
 mod dml;
 mod domain;
 pub mod expr;
@@ -332,8 +333,7 @@ pub struct Binder<'a> {
     windows: Option<window::Windows>,
     no_window: &'static str,
     depth: usize,
-    /// The greatest depth among the CTEs that have been read since the binding of the current CTE began.
-    cte_depth: usize,
+    tree_depth: depth::TreeDepth,
     /// For a cursor, the tables whose row IDs follow the output columns.
     pub cursor_table_oids: Vec<u32>,
     /// The views that are being expanded, innermost last.
@@ -454,7 +454,7 @@ impl<'a> Binder<'a> {
             windows: None,
             no_window: "",
             depth: 0,
-            cte_depth: 0,
+            tree_depth: depth::TreeDepth::default(),
             cursor_table_oids: Vec::new(),
             within: Vec::new(),
             outer_views: 0,
@@ -624,10 +624,10 @@ impl<'a> Binder<'a> {
         limits::check_limit(self.depth, limits::QUERY_DEPTH_MAX, "subqueries are nested too deeply")?;
         self.depth += 1;
         let sets = self.sets.take();
-        let result = self.without_windows("", f);
+        let result = self.with_depth(|binder| binder.without_windows("", f));
         self.sets = sets;
         self.depth -= 1;
-        result
+        result.map(|(bound, _)| bound)
     }
 }
 

@@ -38,6 +38,7 @@ impl Binder<'_> {
         for InfixOperation { op, at: op_at, right } in rest {
             let right = self.expr(right, scope)?;
             let result = self.infix_of_two(op, *op_at, left, right);
+            self.tree_depth.add_expression_levels(1)?;
             left = TypedExpr { at, ..result.map_err(|error| self.with_position(error, *op_at))? };
             left.node = Some((NodeKey::at(*op_at), left.ty.oid));
             self.note_in(|notes| {

@@ -220,13 +220,6 @@ impl Rel {
         }
     }
 
-    /// Returns the height of the tree.
-    pub(super) fn depth(&self) -> usize {
-        let mut deepest = 0;
-        self.each_input(&mut |input| deepest = deepest.max(input.depth()));
-        deepest + 1
-    }
-
     /// Calls `f` on each direct input.
     pub(crate) fn each_input(&self, f: &mut dyn FnMut(&Rel)) {
         match self {

@@ -420,6 +420,7 @@ impl Binder<'_> {
         if !inner.subqueries.is_empty() || !inner.table_locks.is_empty() || typed.expr.has_subquery() {
             return None;
         }
+        self.tree_depth.include_expression(inner.tree_depth.total()).ok()?;
         self.use_all_of(&inner);
         self.function_table_locks.append(&mut inner.function_table_locks);
         let mut expr = typed.expr;

@@ -134,6 +134,7 @@ impl Binder<'_> {
             }
         }
         if !windows.is_empty() {
+            self.tree_depth.add_relation_levels(windows.levels())?;
             // Set-returning functions are evaluated after window functions, except for those that the windows reference.
             rel = sets.project_calls_in(rel, windows.exprs());
             exprs_of(&mut outputs)

@@ -35,6 +35,9 @@ impl Binder<'_> {
                 let mut bound = self.set_operation_branch(first)?;
                 for operation in rest {
                     let right = self.set_operation_branch(&operation.right)?;
+                    if !(operation.all && operation.op == SetOperator::Union) {
+                        self.tree_depth.add_relation_levels(1)?;
+                    }
                     bound = self.set_operation(
                         operation.op,
                         operation.all,

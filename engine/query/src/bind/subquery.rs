@@ -286,6 +286,7 @@ impl Binder<'_> {
             Comparison::Ge => Comparison::Gt,
             strict => strict,
         };
+        self.tree_depth.add_expression_levels(2 * pairs.len())?;
         let mut result: Option<Expr> = None;
         for (a, b) in pairs.into_iter().rev() {
             result = Some(match result {

@@ -320,6 +320,11 @@ impl Windows {
         of_windows.chain(self.calls.iter().flat_map(|(call, _)| call.exprs()))
     }
 
+    /// Returns the most nodes that [`Windows::apply`] adds: a sort and a window node for each window.
+    pub(super) fn levels(&self) -> usize {
+        2 * self.used.len()
+    }
+
     /// Adds the window nodes to `rel`, with one new column per call, and rewrites `exprs` to refer to these columns.
     pub(super) fn apply<'e>(self, mut rel: Rel, exprs: impl Iterator<Item = &'e mut Expr>) -> Rel {
         let width = rel.width();

@@ -1,10 +1,10 @@
 //! Binds WITH clauses. Each CTE is bound once, where it is defined, and can reference the CTEs before it. With RECURSIVE, it can
 //! also reference itself and later ones.
 
+use std::collections::HashMap;
 use std::ops::Range;
 use std::sync::Arc;
 
-use sextant_catalog::limits;
 use sextant_parser::ast::{CommonTableExpr, Statement, With};
 use sextant_parser::{Node, walk_query};
 use sextant_values::{SqlError, SqlResult, sqlstate};
@@ -73,8 +73,9 @@ impl Binder<'_> {
     }
 
     fn common_tables(&mut self, with: &With) -> SqlResult<()> {
+        let mut positions = HashMap::with_capacity(with.queries.len());
         for (n, table) in with.queries.iter().enumerate() {
-            if with.queries[..n].iter().any(|other| other.name == table.name) {
+            if positions.insert(table.name.as_str(), n).is_some() {
                 let message = format!("WITH query name \"{}\" specified more than once", table.name);
                 return Err(self.with_position(SqlError::new(sqlstate::DUPLICATE_ALIAS, message), table.at));
             }
@@ -86,18 +87,17 @@ impl Binder<'_> {
             }
             return Ok(());
         }
-        let named: Vec<Vec<usize>> = with.queries.iter().map(|table| names_of(table, with)).collect();
-        let mut done = Vec::with_capacity(with.queries.len());
-        while done.len() < with.queries.len() {
-            let is_ready = |n: &usize| {
-                !done.contains(n) && named[*n].iter().all(|other| other == n || done.contains(other))
-            };
+        let named: Vec<Vec<usize>> = with.queries.iter().map(|table| names_of(table, &positions)).collect();
+        let mut is_done = vec![false; with.queries.len()];
+        for _ in &with.queries {
+            let is_ready =
+                |n: &usize| !is_done[*n] && named[*n].iter().all(|other| other == n || is_done[*other]);
             let Some(n) = (0..with.queries.len()).find(is_ready) else {
                 let message = "mutual recursion between WITH items is not implemented";
                 return Err(SqlError::new(sqlstate::FEATURE_NOT_SUPPORTED, message));
             };
             self.add_cte(&with.queries[n], named[n].contains(&n), first)?;
-            done.push(n);
+            is_done[n] = true;
         }
         Ok(())
     }
@@ -125,9 +125,9 @@ impl Binder<'_> {
             return Err(SqlError::syntax("WITH query is not recursive"));
         }
         let (first, level) = (self.subqueries.len(), self.around.len());
-        let (outer, outer_depth) = (self.aggregates.take(), std::mem::take(&mut self.cte_depth));
+        let outer = self.aggregates.take();
         // Collect the CTE's outer references separately, because it may be read from a deeper query level.
-        let bound = self.with_outer_scope(&Scope::default(), |binder| match &*table.statement {
+        let bind = |binder: &mut Self| match &*table.statement {
             Statement::Query(query) if is_recursive => {
                 binder.nested(|binder| binder.recursive(table, query)).map(|bound| (bound, true, None))
             }
@@ -135,18 +135,17 @@ impl Binder<'_> {
                 binder.nested(|binder| binder.bind_query(query)).map(|bound| (bound, false, None))
             }
             change => binder.common_change(change).map(|(bound, change)| (bound, true, Some(change))),
-        });
+        };
+        let bound = self.with_depth(|binder| binder.with_outer_scope(&Scope::default(), bind));
         self.aggregates = outer;
-        let depth_of_inputs = std::mem::replace(&mut self.cte_depth, outer_depth);
-        let ((BoundQuery { rel, columns, domains }, runs_once, change), args) = bound?;
+        let (((BoundQuery { rel, columns, domains }, runs_once, change), args), depth) = bound?;
         let scope = scope_from_columns(&columns, &domains, &table.name);
         let (rel, scope) = renamed((rel, scope), &table.name, &table.columns)?;
         let subqueries = first..self.subqueries.len();
         let mut query =
             Cte::new(&table.name, rel, table.materialized, runs_once, self.ctx.execution_paths().rewrites);
         query.changes_rows = change.is_some();
-        query.depth += depth_of_inputs;
-        limits::check_limit(query.depth, limits::CTE_DEPTH_MAX, "too many WITH queries read one another")?;
+        query.depth = depth;
         let query = Arc::new(query);
         let is_silent = change.is_some() && columns.is_empty();
         if let Some(change) = change {
@@ -271,7 +270,7 @@ impl Binder<'_> {
             }
         };
         query.add_reader();
-        self.cte_depth = self.cte_depth.max(query.depth);
+        self.tree_depth.include_relation(query.depth)?;
         let args = args.into_iter().map(|arg| self.outer_reference(level, arg)).collect();
         Ok(Some((Rel::CteScan(query, args), scope)))
     }
@@ -280,15 +279,15 @@ impl Binder<'_> {
 /// `42P19`: a recursive query does not have the required form.
 pub(super) const INVALID_RECURSION: &str = "42P19";
 
-/// Returns the indexes of the CTEs in `with` that `table` references.
-fn names_of(table: &CommonTableExpr, with: &With) -> Vec<usize> {
+/// Returns the indexes of the CTEs that `table` references, given the index of each name.
+fn names_of(table: &CommonTableExpr, positions: &HashMap<&str, usize>) -> Vec<usize> {
     let mut named = Vec::new();
     if let Statement::Query(query) = &*table.statement {
         walk_query(&mut query.clone(), &mut |node| {
             if let Node::Relation(name) = node
                 && name.schema().is_none()
             {
-                named.extend(with.queries.iter().position(|other| other.name == name.name()));
+                named.extend(positions.get(name.name()));
             }
         });
     }

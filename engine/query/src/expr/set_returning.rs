@@ -159,7 +159,7 @@ impl FunctionScanItem {
     pub fn append_output_columns(&self, values: Vec<Datum>, out: &mut Vec<Datum>) -> SqlResult<()> {
         match &self.form {
             ColumnMapping::Values(_) => out.extend(values),
-            ColumnMapping::Record(shape) => out.push(Datum::record(shape.clone(), values)),
+            ColumnMapping::Record(shape) => out.push(Datum::record(shape.clone(), values).checked_size()?),
             ColumnMapping::Fields(_) | ColumnMapping::Declared(_) => {
                 let record = values.first().and_then(Datum::as_record);
                 if let (ColumnMapping::Declared(declared), Some(record)) = (&self.form, record) {

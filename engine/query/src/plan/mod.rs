@@ -60,6 +60,9 @@ use super::expr::{Expr, FunctionScanItem};
 use crate::expr::immutable;
 use crate::session::debug_switches::RewriteMode;
 
+/// The most subqueries of one condition that become joins. Each makes the plan one level deeper.
+const SUBQUERY_JOINS_MAX: usize = 100;
+
 /// A table scan.
 #[derive(Debug)]
 pub struct Scan {
@@ -430,7 +433,11 @@ fn filter(input: Rel, condition: Expr, mut request: Request) -> RemappedPlan {
     let mut rel = guards::move_left_of_lateral(input, &mut conditions);
     // The filter's own conditions come first, because they may guard the outer ones against errors.
     let (outer, mut plain) = (std::mem::take(&mut request.filters), Vec::new());
-    for condition in conditions {
+    for (n, condition) in conditions.into_iter().enumerate() {
+        if n - plain.len() == SUBQUERY_JOINS_MAX {
+            plain.push(condition);
+            continue;
+        }
         match subplan::as_join(&condition, width) {
             None if !condition.may_suspend() => plain.push(condition),
             Some(AsJoin { kind, right, on }) => {

@@ -622,6 +622,7 @@ impl SessionContext {
     pub fn for_nested_call(&self) -> SqlResult<SessionContext> {
         let calls = self.calls + 1;
         limits::check_limit(calls as usize, CALL_DEPTH_MAX as usize, "function calls are nested too deeply")?;
+        sextant_resources::check_stack_for_call()?;
         Ok(SessionContext {
             calls,
             applied_setting_changes: self.own.changed_settings.change_count(),

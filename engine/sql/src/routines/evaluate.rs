@@ -341,7 +341,7 @@ impl Runner<'_> {
                     _ => vec![Datum::Null; shape.fields.len()],
                 };
                 values[n] = value;
-                slot.value = Datum::record(shape, values);
+                slot.value = Datum::record(shape, values).checked_size()?;
                 Ok(())
             }
             [IndirectionStep::Field(_)] if matches!(self.frame.slots[place].holds, SlotType::Record) => {
@@ -392,7 +392,7 @@ impl Runner<'_> {
         to: Option<&Arc<RowShape>>,
     ) -> SqlResult<()> {
         let Some(to) = to else {
-            return self.set(place, Datum::record(from.clone(), values)).await;
+            return self.set(place, Datum::record(from.clone(), values).checked_size()?).await;
         };
         let to = &self.row_catalogs.columns_for_assignment(to);
         if let Some(row) = self.row_catalogs.convert_former_columns(from, &values, to)? {
@@ -410,7 +410,7 @@ impl Runner<'_> {
             let rules = self.field_rules(to.ty)?;
             self.check_fields(&rules, &row).await?;
         }
-        self.set(place, Datum::record(to.clone(), row)).await
+        self.set(place, Datum::record(to.clone(), row).checked_size()?).await
     }
 
     /// Assigns a value that already has the variable's type, checking CONSTANT, NOT NULL and domain constraints.

@@ -321,7 +321,9 @@ impl<'a> Runner<'a> {
         if !self.result_spec.outputs.is_empty() && !self.result_spec.gives_rows {
             let row = self.output_row();
             self.value = match &self.result_spec.columns {
-                Some(shape) if self.result_spec.ty.oid == oids::RECORD => Datum::record(shape.clone(), row),
+                Some(shape) if self.result_spec.ty.oid == oids::RECORD => {
+                    Datum::record(shape.clone(), row).checked_size()?
+                }
                 _ => row.into_iter().next().unwrap_or_default(),
             };
         }

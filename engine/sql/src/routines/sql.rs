@@ -165,12 +165,12 @@ impl Runner<'_> {
 
     async fn one_result(&mut self, row: Vec<Datum>, from: &Arc<RowShape>) -> SqlResult<Datum> {
         if let (Some(shape), true) = (self.result_spec.columns.clone(), self.result_spec.ty.is_row()) {
-            return Ok(Datum::record(shape, self.coerce_result_row(row, from).await?));
+            return Datum::record(shape, self.coerce_result_row(row, from).await?).checked_size();
         }
         if self.result_spec.ty.oid == oids::RECORD {
             return Ok(match &row[..] {
                 [one @ Datum::Record(_)] => one.clone(),
-                _ => Datum::record(from.clone(), row),
+                _ => Datum::record(from.clone(), row).checked_size()?,
             });
         }
         Ok(self.coerce_result_row(row, from).await?.into_iter().next().unwrap_or_default())
