@@ -15,10 +15,13 @@ use crate::transaction_modes::READ_ONLY;
 
 pub(super) const PATH: &str = "search_path";
 const ROLE: &str = "role";
+/// The settings that the binder and executor read from [`crate::SessionInfo::settings`].
+const OF_STATEMENTS: [&str; 5] =
+    ["hash_mem_multiplier", "maintenance_work_mem", "row_security", "transform_null_equals", "work_mem"];
 
 /// Returns the names of the settings whose changes running routines must apply.
 pub fn tracked_settings() -> impl Iterator<Item = &'static str> {
-    FormatSettings::SETTINGS.into_iter().chain([PATH, ROLE, READ_ONLY])
+    FormatSettings::SETTINGS.into_iter().chain([PATH, ROLE, READ_ONLY]).chain(OF_STATEMENTS)
 }
 
 /// The log of a session's changes to the settings that running routines must apply.
@@ -61,33 +64,43 @@ pub fn apply_setting_changes(ctx: &mut SessionContext, view: &CatalogSnapshot) -
             PATH => set_path(ctx, &value),
             ROLE => ctx.apply_role_change(view, &value)?,
             READ_ONLY => ctx.update_session_info(|session| session.read_only = value == "on"),
+            name if OF_STATEMENTS.contains(&name) => {
+                ctx.update_session_info(|session| _ = session.settings.insert(name.to_owned(), value));
+            }
             style => ctx.update_session_info(|session| session.styles.set(style, &value)),
         }
     }
     Ok(())
 }
 
-/// The setting changes that a block with EXCEPTION must undo on failure: for each setting, its value before the block and whether
-/// all changes were local.
-#[derive(Debug, Default)]
-pub struct SettingsUndoLog(Mutex<BTreeMap<String, (SavedValue, bool)>>);
+/// The state of the settings at the start of a block with EXCEPTION or of a restricted operation.
+#[derive(Debug)]
+pub struct SettingsSavepoint {
+    mark: usize,
+    change_count: u64,
+    /// The search path of the running routine, if it has its own.
+    routine_path: Option<String>,
+}
 
-impl SettingsUndoLog {
-    /// Saves a setting's current value before it is changed.
-    pub fn save_old_value(&self, ctx: &SessionContext, name: &str, local: bool) {
-        let mut all = self.0.lock();
-        all.entry(name.to_ascii_lowercase()).or_insert_with(|| (SavedValue::of(ctx, name), true)).1 &= local;
+impl SettingsSavepoint {
+    pub fn new(ctx: &SessionContext) -> SettingsSavepoint {
+        SettingsSavepoint {
+            mark: ctx.settings().map_or(0, |settings| settings.mark()),
+            change_count: ctx.changed_settings().change_count(),
+            routine_path: routine_search_path(ctx, PATH).map(str::to_owned),
+        }
     }
 
-    /// Ends a block with EXCEPTION. If the block failed, its setting changes are undone. Otherwise they are added to the undo log
-    /// of the enclosing block in `ctx`.
-    pub fn end_block(&self, ctx: &SessionContext, has_failed: bool) {
-        for (name, (old, local)) in std::mem::take(&mut *self.0.lock()) {
-            match &ctx.settings_undo_log {
-                _ if has_failed => old.restore(ctx, &name, local),
-                Some(around) => around.0.lock().entry(name).or_insert((old, true)).1 &= local,
-                None => {}
-            }
+    /// Undoes all changes since the savepoint, including their effect on the values that outlast the transaction.
+    pub fn rollback(&self, ctx: &SessionContext) {
+        if let Some(settings) = ctx.settings() {
+            settings.rollback_to(self.mark);
+        }
+        // Running routines apply the logged changes before their next statement, so the old values must be logged last.
+        let log = ctx.changed_settings();
+        for name in tracked_settings().filter(|name| log.has_changed(name, self.change_count)) {
+            let own = self.routine_path.clone().filter(|_| name == PATH);
+            log.record_change(name, &own.or_else(|| ctx.setting(name)).unwrap_or_default());
         }
     }
 }
@@ -102,10 +115,10 @@ impl SavedValue {
         SavedValue(ctx.setting(name).unwrap_or_default(), routine_search_path(ctx, name).map(str::to_owned))
     }
 
-    fn restore(self, ctx: &SessionContext, name: &str, local: bool) {
+    fn restore(self, ctx: &SessionContext, name: &str) {
         if let Some(settings) = ctx.settings() {
             // Restoring cannot fail, because the setting had this value before.
-            let _ = settings.set(name, Some(&self.0), local);
+            let _ = settings.set(name, Some(&self.0), true);
         }
         ctx.changed_settings().record_change(name, self.1.as_ref().unwrap_or(&self.0));
     }
@@ -133,10 +146,15 @@ pub(crate) fn routine_search_path<'c>(ctx: &'c SessionContext, setting: &str) ->
     (!ctx.changed_settings().has_changed(PATH, *since)).then_some(path)
 }
 
-/// The values that a routine's SET clauses replaced, and the change count at that time.
+/// The values that a routine's SET clauses replaced.
 #[derive(Default)]
 #[must_use]
-pub struct SavedSettings(Vec<(String, SavedValue)>, u64);
+pub struct SavedSettings {
+    values: Vec<(String, SavedValue)>,
+    /// The positions in the session's logs of changes when the routine began.
+    mark: usize,
+    change_count: u64,
+}
 
 /// Applies a routine's SET clauses. They act like SET LOCAL, so that values set earlier with SET LOCAL still expire when the
 /// transaction ends.
@@ -145,7 +163,11 @@ pub fn apply_routine_settings(
     routine: &RoutineInfo,
     view: &CatalogSnapshot,
 ) -> SqlResult<SavedSettings> {
-    let mut before = SavedSettings(Vec::new(), ctx.changed_settings().change_count());
+    let mut before = SavedSettings {
+        values: Vec::new(),
+        mark: ctx.settings().map_or(0, |settings| settings.mark()),
+        change_count: ctx.changed_settings().change_count(),
+    };
     for (name, value) in routine.set_clauses() {
         let old = SavedValue::of(ctx, name);
         if name == PATH {
@@ -155,17 +177,18 @@ pub fn apply_routine_settings(
             before.restore(ctx);
             return Err(error);
         }
-        before.0.push((name.to_owned(), old));
+        before.values.push((name.to_owned(), old));
     }
     apply_setting_changes(ctx, view).map(|()| before)
 }
 
 impl SavedSettings {
-    /// Restores the saved settings when the routine ends.
+    /// Restores the saved settings when the routine ends. As in PostgreSQL, a SET without LOCAL overrides the SET clause and persists.
     pub fn restore(self, ctx: &SessionContext) {
-        for (name, old) in self.0 {
-            if name != PATH || ctx.changed_settings().has_changed(PATH, self.1) {
-                old.restore(ctx, &name, true);
+        for (name, old) in self.values {
+            let has_changed = name != PATH || ctx.changed_settings().has_changed(PATH, self.change_count);
+            if has_changed && !ctx.settings().is_some_and(|all| all.has_session_change(&name, self.mark)) {
+                old.restore(ctx, &name);
             }
         }
     }

@@ -34,7 +34,7 @@ use sextant_volume::BoxFuture;
 
 use crate::Identity;
 use crate::session::audit::AuditTrail;
-use crate::session::changed_settings::{ChangedSettings, SettingsUndoLog};
+use crate::session::changed_settings::ChangedSettings;
 use crate::session::debug_switches::ExecutionPaths;
 use crate::session::host_rules::HostRule;
 use crate::session::random::Random;
@@ -87,6 +87,11 @@ pub trait SessionSettings: std::fmt::Debug + Send + Sync {
 
     /// Undoes the changes since [`SessionSettings::mark`] returned `mark`.
     fn rollback_to(&self, _mark: usize) {}
+
+    /// Whether a setting was changed without LOCAL since [`SessionSettings::mark`] returned `mark`.
+    fn has_session_change(&self, _name: &str, _mark: usize) -> bool {
+        false
+    }
 }
 
 /// A setting, with the columns of `pg_settings`.
@@ -311,8 +316,6 @@ pub struct SessionContext {
     pub(crate) routine_path: Option<(u64, Arc<str>)>,
     /// The name of the current role, if it changed during the running statement.
     switched_role_name: Option<Arc<str>>,
-    /// The settings undo log of the innermost block with EXCEPTION.
-    pub settings_undo_log: Option<Arc<SettingsUndoLog>>,
     /// The transaction's start time for `now()`, in microseconds since 2000-01-01 UTC.
     pub transaction_start: i64,
     /// The time at which the statement arrived, for `statement_timestamp()`.
@@ -454,7 +457,6 @@ impl SessionContext {
             applied_setting_changes: 0,
             routine_path: None,
             switched_role_name: None,
-            settings_undo_log: None,
             transaction_start: now,
             statement_start: now,
         }

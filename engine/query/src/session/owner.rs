@@ -9,7 +9,7 @@ use std::ops::Deref;
 use sextant_catalog::{CatalogSnapshot, ObjectAddress};
 use sextant_values::{SqlError, SqlResult, sqlstate};
 
-use super::changed_settings::{routine_search_path, tracked_settings};
+use super::changed_settings::SettingsSavepoint;
 use crate::SessionContext;
 
 impl SessionContext {
@@ -54,15 +54,9 @@ impl SessionContext {
         relation: u32,
     ) -> SqlResult<RestrictedOperation<'_>> {
         let mut owner = self.with_catalog(view.clone());
-        (owner.is_restricted, owner.may_end_transaction, owner.settings_undo_log) = (true, false, None);
+        (owner.is_restricted, owner.may_end_transaction) = (true, false);
         owner.become_owner_of(view, ObjectAddress::Relation(relation, 0))?;
-        Ok(RestrictedOperation {
-            caller: self,
-            owner,
-            settings_mark: self.settings().map_or(0, |settings| settings.mark()),
-            change_count: self.changed_settings().change_count(),
-            routine_path: routine_search_path(self, super::changed_settings::PATH).map(str::to_owned),
-        })
+        Ok(RestrictedOperation { caller: self, owner, savepoint: SettingsSavepoint::new(self) })
     }
 
     /// Fails with 42501 in a restricted operation. `action` completes the message "cannot ...".
@@ -79,10 +73,7 @@ impl SessionContext {
 pub struct RestrictedOperation<'a> {
     caller: &'a SessionContext,
     owner: SessionContext,
-    settings_mark: usize,
-    change_count: u64,
-    /// The search path of the calling routine, if it has its own.
-    routine_path: Option<String>,
+    savepoint: SettingsSavepoint,
 }
 
 impl Deref for RestrictedOperation<'_> {
@@ -95,13 +86,6 @@ impl Deref for RestrictedOperation<'_> {
 
 impl Drop for RestrictedOperation<'_> {
     fn drop(&mut self) {
-        let Some(settings) = self.caller.settings() else { return };
-        settings.rollback_to(self.settings_mark);
-        // The calling routines apply the logged changes before their next statement, so the old values must be logged last.
-        let log = self.caller.changed_settings();
-        for name in tracked_settings().filter(|name| log.has_changed(name, self.change_count)) {
-            let own = self.routine_path.clone().filter(|_| name == super::changed_settings::PATH);
-            log.record_change(name, &own.unwrap_or_else(|| settings.show(name).unwrap_or_default()));
-        }
+        self.savepoint.rollback(self.caller);
     }
 }

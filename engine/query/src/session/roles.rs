@@ -348,9 +348,6 @@ impl SessionContext {
         if let (Some(settings), Some(value), Some(identity)) = (self.settings(), value, identity) {
             settings.know_role(value, identity);
         }
-        if let Some(undone) = &self.settings_undo_log {
-            undone.save_old_value(self, name, local);
-        }
         let new = match self.settings() {
             Some(settings) => {
                 let before = settings.show(name).unwrap_or_default();

@@ -21,7 +21,8 @@ impl Ddl<'_> {
         let Some(settings) = self.ctx.settings() else { return Ok(()) };
         for (name, value) in clauses.iter().filter(|(_, value)| value.is_some()) {
             if let Err(error) = settings.check(name, value.as_deref()) {
-                if error.sqlstate == sqlstate::PROGRAM_LIMIT {
+                // A clause is stored as `name=value`.
+                if error.sqlstate == sqlstate::PROGRAM_LIMIT || name.contains('=') {
                     return Err(error);
                 }
                 let message =

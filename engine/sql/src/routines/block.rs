@@ -4,6 +4,7 @@
 
 use sextant_parser::plpgsql::{Block, Declaration, DeclarationKind, Handler, Statement};
 use sextant_query::NotifyChannels;
+use sextant_query::session::changed_settings::SettingsSavepoint;
 use sextant_values::{Datum, SqlError, SqlResult, SqlType, sqlstate};
 use sextant_volume::BoxFuture;
 
@@ -40,10 +41,12 @@ impl Runner<'_> {
         }
         let here = (self.frame.scopes.len(), self.frame.slots.len());
         let savepoint = self.txn.set_savepoint();
-        let around = self.mark_settings();
+        let settings = SettingsSavepoint::new(&self.ctx);
         let wishes = self.ctx.channels().map_or(0, NotifyChannels::mark);
         let result = self.statements(&block.body).await;
-        self.release_settings(around, result.is_err());
+        if result.is_err() {
+            settings.rollback(&self.ctx);
+        }
         let error = match result {
             Ok(flow) => {
                 self.txn.release_savepoint(savepoint);

@@ -1,8 +1,6 @@
-//! Tracks changes of settings while a routine runs, and undoes them on errors.
+//! Tracks changes of settings while a routine runs.
 
-use std::sync::Arc;
-
-use sextant_query::session::changed_settings::{SettingsUndoLog, apply_setting_changes, tracked_settings};
+use sextant_query::session::changed_settings::{apply_setting_changes, tracked_settings};
 use sextant_values::SqlResult;
 
 use super::runner::Runner;
@@ -28,17 +26,5 @@ impl Runner<'_> {
                 self.ctx.changed_settings().record_change(name, &now);
             }
         }
-    }
-
-    /// Starts recording changed settings for a block with EXCEPTION. Returns the undo record of the enclosing block.
-    pub(super) fn mark_settings(&mut self) -> Option<Arc<SettingsUndoLog>> {
-        self.ctx.settings_undo_log.replace(Arc::default())
-    }
-
-    /// Stops recording changed settings for a block with EXCEPTION. If the block failed, its changes are undone now. Otherwise
-    /// they are undone only if the enclosing block fails.
-    pub(super) fn release_settings(&mut self, around: Option<Arc<SettingsUndoLog>>, has_failed: bool) {
-        let Some(own) = std::mem::replace(&mut self.ctx.settings_undo_log, around) else { return };
-        own.end_block(&self.ctx, has_failed);
     }
 }

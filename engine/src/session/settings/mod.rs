@@ -69,6 +69,15 @@ struct Saved {
     committed: Option<Value>,
 }
 
+/// A change in the current transaction, with the setting's previous state.
+#[derive(Debug, Clone)]
+struct Change {
+    key: Key,
+    is_local: bool,
+    value: Value,
+    saved: Option<Saved>,
+}
+
 /// A session's settings, with the undo state for transactions and savepoints.
 #[derive(Debug, Clone, Default)]
 pub struct Settings {
@@ -77,8 +86,8 @@ pub struct Settings {
     /// The values that RESET restores instead of the defaults, such as those from the startup packet.
     at_start: BTreeMap<Key, Value>,
     saved: BTreeMap<Key, Saved>,
-    /// The undo log for savepoints: each change in the transaction, with the setting's previous state.
-    log: Vec<(Key, Value, Option<Saved>)>,
+    /// The undo log for savepoints.
+    log: Vec<Change>,
     reported: BTreeMap<usize, Value>,
     /// Whether a value has changed since the last report. `None` before the first report.
     changed: Option<bool>,
@@ -269,7 +278,8 @@ impl Settings {
 
     fn change(&mut self, key: &Key, value: Value, local: bool) {
         let now: Value = Cow::Owned(self.value(key).to_owned());
-        self.log.push((key.clone(), now.clone(), self.saved.get(key).cloned()));
+        let saved = self.saved.get(key).cloned();
+        self.log.push(Change { key: key.clone(), is_local: local, value: now.clone(), saved });
         let saved = self.saved.entry(key.clone()).or_insert(Saved { before: now, committed: None });
         if !local {
             saved.committed = Some(value.clone());
@@ -307,10 +317,16 @@ impl Settings {
         self.log.len()
     }
 
+    /// Whether a setting was changed without LOCAL since [`Settings::savepoint_mark`] returned `mark`.
+    fn has_session_change(&self, name: &str, mark: usize) -> bool {
+        key(name)
+            .is_ok_and(|key| self.log.iter().skip(mark).any(|change| change.key == key && !change.is_local))
+    }
+
     /// Undoes the changes made since [`Settings::savepoint_mark`] returned `mark`.
     pub fn rollback_to(&mut self, mark: usize) {
         while self.log.len() > mark
-            && let Some((key, value, saved)) = self.log.pop()
+            && let Some(Change { key, value, saved, .. }) = self.log.pop()
         {
             match saved {
                 Some(saved) => self.saved.insert(key.clone(), saved),

@@ -61,4 +61,8 @@ impl SessionSettings for SharedSettings {
     fn rollback_to(&self, mark: usize) {
         self.lock().rollback_to(mark);
     }
+
+    fn has_session_change(&self, name: &str, mark: usize) -> bool {
+        self.lock().has_session_change(name, mark)
+    }
 }
