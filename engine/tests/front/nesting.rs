@@ -118,3 +118,34 @@ async fn a_loop_cannot_nest_rows_without_end() {
         is_refused(&client, &block(1_000_000)).await;
     }
 }
+
+#[tokio::test(flavor = "multi_thread")]
+async fn definitions_are_printed_without_expanding_every_use_of_a_view() {
+    let front = Front::start().await;
+    let client = front.connect().await;
+    let doubling = "do $$ begin
+        for n in 0..40 loop execute format('create view v%s as select 1 as x', n); end loop;
+        create table t (x int);
+        create rule r as on delete to t do also table v0;
+        for n in 0..39 loop
+            execute format('create or replace view v%s as select a.x from v%s a, v%2$s b', n, n + 1);
+        end loop;
+    end $$";
+    runs(&client, doubling).await;
+    runs(&client, "select definition from pg_views union all select definition from pg_rules").await;
+    runs(&client, "alter table t add y int; select count(*) from pg_depend").await;
+    runs(&client, "set statement_timeout = 200").await;
+    let error = client.batch_execute("create policy p on t using (x in (table v0))").await.err();
+    assert!(error.is_none_or(|error| error.code() == Some(&SqlState::QUERY_CANCELED)));
+    runs(&client, "reset statement_timeout").await;
+    // A view that is too deep to run must not make a dump fail.
+    for n in 37..40 {
+        runs(&client, &format!("create or replace view v{n} as select 1 as x")).await;
+    }
+    for n in 37..40 {
+        let query = format!("select {} as x from v{}", sum("x", 9000), n + 1);
+        runs(&client, &format!("create or replace view v{n} as {query}")).await;
+    }
+    is_refused(&client, "table v37").await;
+    runs(&client, "select definition from pg_views where viewname in ('v36', 'v37')").await;
+}

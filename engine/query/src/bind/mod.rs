@@ -334,6 +334,8 @@ pub struct Binder<'a> {
     no_window: &'static str,
     depth: usize,
     tree_depth: depth::TreeDepth,
+    /// The domains of the columns of each view that has been expanded for a definition that will not run.
+    described_views: HashMap<u32, Vec<ValueDomain>>,
     /// For a cursor, the tables whose row IDs follow the output columns.
     pub cursor_table_oids: Vec<u32>,
     /// The views that are being expanded, innermost last.
@@ -455,6 +457,7 @@ impl<'a> Binder<'a> {
             no_window: "",
             depth: 0,
             tree_depth: depth::TreeDepth::default(),
+            described_views: HashMap::new(),
             cursor_table_oids: Vec::new(),
             within: Vec::new(),
             outer_views: 0,

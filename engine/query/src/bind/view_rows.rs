@@ -31,17 +31,41 @@ impl Binder<'_> {
         let lock = if is_locked { TableLock::RowShare } else { TableLock::AccessShare };
         self.table_locks.push((view.oid, lock));
         self.use_relation(view.oid, read_privileges(is_locked));
+        let mut scope = Scope::of_columns(&view.columns, &alias, view.oid);
+        let no_rows = Rel::Values { rows: Vec::new(), width: scope.columns.len() };
+        let depth_before = self.tree_depth;
+        // Views that each read the next one twice take exponential time to expand.
+        let will_run = self.db.is_some() && !self.describe_only;
+        if let Some(domains) = self.described_views.get(&view.oid).filter(|_| !will_run) {
+            scope.columns.iter_mut().zip(domains).for_each(|(own, domain)| own.domain = *domain);
+            return Ok((no_rows, scope));
+        }
+        if self.db.is_some() {
+            sextant_resources::count_call()?;
+        }
         let bound = self
             .inside_view(view, |binder| binder.subquery_with_locks(view.definition.query()?, &alias, locks));
-        let mut scope = Scope::of_columns(&view.columns, &alias, view.oid);
+        if self.notes.is_some() {
+            // The planner will not combine this view with the definition that is being printed.
+            self.tree_depth = depth_before;
+        }
         let (rel, found) = match bound {
-            // A definition can be printed even if a view that it reads is part of a cycle.
-            Err(error) if self.notes.is_some() && error.sqlstate == sqlstate::INVALID_OBJECT_DEFINITION => {
-                return Ok((Rel::Values { rows: Vec::new(), width: scope.columns.len() }, scope));
+            // A definition can be printed even if a view that it reads is part of a cycle or nested too deeply.
+            Err(error)
+                if self.notes.is_some()
+                    && matches!(
+                        error.sqlstate,
+                        sqlstate::INVALID_OBJECT_DEFINITION | sqlstate::STATEMENT_TOO_COMPLEX
+                    ) =>
+            {
+                return Ok((no_rows, scope));
             }
             bound => bound?,
         };
         scope.columns.iter_mut().zip(&found.columns).for_each(|(own, found)| own.domain = found.domain);
+        if !will_run {
+            self.described_views.insert(view.oid, scope.columns.iter().map(|own| own.domain).collect());
+        }
         let ids = found.columns.iter().skip_while(|column| !is_hidden(column)).cloned();
         scope.columns.extend(ids);
         if rel.width() != scope.columns.len() {

@@ -128,6 +128,7 @@ impl Binder<'_> {
     ) -> SqlResult<Windows> {
         let mut named: Vec<(String, Window)> = Vec::with_capacity(windows.len());
         for (name, window) in windows {
+            sextant_resources::checkpoint_after(size_of_val(&named[..]));
             if named.iter().any(|(other, _)| other == name) {
                 let error = SqlError::new(WINDOWING_ERROR, format!("window \"{name}\" is already defined"));
                 return Err(self.with_position(error, window.at));

@@ -29,6 +29,10 @@ use super::drop::DropTarget;
 use crate::prepare::{check_language_usage, undefined_language};
 use crate::routines::check_body;
 
+/// The maximum number of a routine's input and output parameters together.
+const ROUTINE_PARAMETERS_MAX: usize = 2500;
+const TOO_MANY_ARGUMENTS: &str = "54023";
+
 /// Returns an invalid-function-definition error (42P13).
 pub(super) fn invalid(message: impl Into<String>) -> SqlError {
     SqlError::new(sqlstate::INVALID_FUNCTION_DEFINITION, message)
@@ -230,6 +234,10 @@ impl Ddl<'_> {
     }
 
     pub(super) fn routine_parameters(&mut self, given: &[FunctionParameter]) -> SqlResult<Vec<Parameter>> {
+        if given.len() > ROUTINE_PARAMETERS_MAX {
+            let message = format!("functions cannot have more than {ROUTINE_PARAMETERS_MAX} parameters");
+            return Err(SqlError::new(TOO_MANY_ARGUMENTS, message));
+        }
         let (mut all, mut has_default) = (Vec::<Parameter>::with_capacity(given.len()), false);
         for one in given {
             let of = self.routine_type(&one.ty)?;
