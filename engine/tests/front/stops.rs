@@ -272,3 +272,31 @@ async fn point_selects_go_on_beside_long_statements() {
     // The limit is far above the latency on an idle machine, and far below the latency without time slicing.
     assert!(beside < Duration::from_millis(50).max(10 * alone), "{alone:?} alone, {beside:?} beside");
 }
+
+#[tokio::test(flavor = "multi_thread")]
+async fn statements_with_long_lists_obey_the_timeout() {
+    let front = filled().await;
+    let client = front.connect().await;
+    let columns: Vec<String> = (0..1000).map(|n| format!("c{n} int")).collect();
+    client
+        .batch_execute(&format!("create table wide ({}); create role reader", columns.join(",")))
+        .await
+        .unwrap();
+    assert_eq!(code(&client, &format!("select {}1 from wide", "*,".repeat(5000))).await, "54011");
+    client.batch_execute("set statement_timeout = 300").await.unwrap();
+    for sql in [
+        "do $$ begin execute 'select 1 ' || repeat('+-', 500000) || ' 1'; end $$".to_owned(),
+        format!("grant select on {}t to {}reader", "t,".repeat(10_000), "reader,".repeat(10_000)),
+        format!("truncate {}t", "t,".repeat(100_000)),
+        format!(
+            "merge into t using wide on id = c1 {}",
+            "when matched and id = 1 then delete ".repeat(50_000)
+        ),
+    ] {
+        ends_soon(&sql[..20], async || {
+            let due = Instant::now() + Duration::from_millis(300);
+            (code(&client, &sql).await, due)
+        })
+        .await;
+    }
+}

@@ -96,6 +96,8 @@ impl Lexer<'_> {
             }
             length += 1;
         }
+        // A run of signs is scanned again for each of its operators.
+        sextant_resources::checkpoint_after(length);
         // An operator can end in + or - only if it contains a character that standard SQL operators do not use. So `1*-2` has no
         // operator `*-`.
         let signs =

@@ -198,8 +198,9 @@ fn hidden(scope: &Scope, target: &DmlTarget) -> Scope {
 }
 
 fn refuse_unreachable(whens: &[ast::MergeWhen]) -> SqlResult<()> {
-    for (n, when) in whens.iter().enumerate() {
-        if whens[..n].iter().any(|other| other.matched == when.matched && other.condition.is_none()) {
+    let mut is_complete = [false; 2];
+    for when in whens {
+        if std::mem::replace(&mut is_complete[usize::from(when.matched)], when.condition.is_none()) {
             let message = "unreachable WHEN clause specified after unconditional WHEN clause";
             return Err(SqlError::syntax(message));
         }

@@ -17,6 +17,9 @@ use crate::Column;
 use crate::expr::Expr;
 use crate::plan::can_lock_in_scan;
 
+/// The maximum length of a select list, in which each `*` can stand for thousands of columns.
+const OUTPUT_COLUMNS_MAX: usize = 100_000;
+
 /// A column of a select list.
 pub(super) struct Output {
     pub(super) typed: TypedExpr,
@@ -215,6 +218,10 @@ impl Binder<'_> {
     fn open_outputs(&mut self, items: &[Target], scope: &Scope) -> SqlResult<Vec<Output>> {
         let mut outputs = Vec::with_capacity(items.len());
         for Target { value, alias } in items {
+            if outputs.len() >= OUTPUT_COLUMNS_MAX {
+                let message = format!("target lists can have at most {OUTPUT_COLUMNS_MAX} entries");
+                return Err(SqlError::new(sqlstate::TOO_MANY_COLUMNS, message));
+            }
             if let ExprKind::AllFields(row) = &value.kind {
                 let row = self.expr(row, scope)?;
                 let fields = self.all_fields(&row).map_err(|error| self.with_position(error, value.at))?;

@@ -72,6 +72,8 @@ impl Ddl<'_> {
 
     /// Locks a relation, or another object of the database, until the transaction ends.
     pub(super) async fn lock_oid(&mut self, oid: u32, lock: TableLock) -> SqlResult<()> {
+        // A statement can name any number of tables.
+        sextant_tables::yielding::yield_if_due().await;
         let held = self.txn.lock_mark();
         let has_waited = match self.txn.lock_table(oid, lock, LockWait::NoWait).await {
             Err(TxnError::LockNotAvailable) => {

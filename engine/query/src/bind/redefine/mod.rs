@@ -260,7 +260,7 @@ impl<'a> DefinitionEditor<'a> {
     fn binder<'s>(&'s self, text: &'s str) -> Option<Binder<'s>> {
         let mut binder =
             Binder::new(self.db, &self.ctx, self.catalog_before_edit.clone(), &[]).ok()?.with_source(text);
-        binder.resolutions = Some(BinderResolutions::default());
+        (binder.resolutions, binder.describe_only) = (Some(BinderResolutions::default()), true);
         Some(binder)
     }
 

@@ -132,6 +132,7 @@ impl Ddl<'_> {
             self.warn("01006", message.to_owned());
         }
         for on in targets {
+            sextant_tables::yielding::yield_if_due().await;
             self.grant_on(grant, kind, on, &to).await?;
         }
         Ok(if grant.grant { "GRANT" } else { "REVOKE" })
