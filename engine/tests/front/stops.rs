@@ -288,6 +288,7 @@ async fn statements_with_long_lists_obey_the_timeout() {
         "do $$ begin execute 'select 1 ' || repeat('+-', 500000) || ' 1'; end $$".to_owned(),
         format!("grant select on {}t to {}reader", "t,".repeat(10_000), "reader,".repeat(10_000)),
         format!("truncate {}t", "t,".repeat(100_000)),
+        format!("do 'begin lock {}t; end'", "t,".repeat(100_000)),
         format!(
             "merge into t using wide on id = c1 {}",
             "when matched and id = 1 then delete ".repeat(50_000)

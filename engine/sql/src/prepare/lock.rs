@@ -55,8 +55,12 @@ pub(super) fn lock_targets(binder: &Binder<'_>, lock: &ast::LockTable) -> SqlRes
         }
         None => Err(undefined_table(&target.name)),
     };
-    let found: Vec<Vec<u32>> = lock.tables.iter().map(one).collect::<SqlResult<_>>()?;
-    Ok(found.into_iter().flatten().map(|oid| (oid, mode)).collect())
+    let mut found = Vec::new();
+    for target in &lock.tables {
+        sextant_resources::count_call()?;
+        found.extend(one(target)?.into_iter().map(|oid| (oid, mode)));
+    }
+    Ok(found)
 }
 
 /// Collects the tables and views that a view reads, recursively. `may` checks the privilege of a role on each: that of the view's
@@ -67,6 +71,7 @@ fn read_by(
     (session, may): (u32, &dyn Fn(u32, u32) -> SqlResult<()>),
     found: &mut Vec<u32>,
 ) -> SqlResult<()> {
+    sextant_resources::check_stack()?;
     let role = catalog.view_privilege_role(view).unwrap_or(session);
     for meant in view.definition.references() {
         let is_new = !found.contains(&meant.oid);

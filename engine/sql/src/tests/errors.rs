@@ -172,13 +172,16 @@ async fn what_is_not_implemented_is_refused_by_its_name() {
     assert_eq!((e.sqlstate, e.message.as_str()), ("0A000", "CREATE TYPE of a range type is not supported"));
 }
 
-#[test]
-fn long_and_deep_statements_run_or_are_refused() {
-    // Use the same stack size as session threads.
+/// Runs a test with the stack size of the engine's threads.
+fn on_large_stack(test: impl Future<Output = ()> + Send + 'static) {
     let thread = std::thread::Builder::new().stack_size(STACK_BYTES);
     let runtime = tokio::runtime::Builder::new_current_thread().enable_all().build().unwrap();
-    let test = thread.spawn(move || runtime.block_on(long_and_deep_statements())).unwrap();
-    test.join().unwrap();
+    thread.spawn(move || runtime.block_on(test)).unwrap().join().unwrap();
+}
+
+#[test]
+fn long_and_deep_statements_run_or_are_refused() {
+    on_large_stack(long_and_deep_statements());
 }
 
 async fn long_and_deep_statements() {
@@ -232,6 +235,24 @@ async fn an_index_takes_no_expression_that_needs_more_stack_than_all_threads_hav
     c.run(&[&format!("create index on t (({}))", sum(100))]).await;
     let mut again = open(&store.crash()).await;
     again.check(&[("insert into t values (2)", "INSERT 0 1"), ("select count(*) from t", "2")]).await;
+}
+
+#[test]
+fn a_rule_over_views_that_double_at_each_level_does_not_delay_a_restart() {
+    on_large_stack(restart_with_doubling_views());
+}
+
+async fn restart_with_doubling_views() {
+    let store = MemoryStore::new();
+    let mut c = open(&store).await;
+    for n in 0..=30 {
+        c.run(&[&format!("create view v{n} as select 1 as x")]).await;
+    }
+    c.run(&["create table t (x int)", "create rule r as on delete to t do also select * from v0"]).await;
+    for n in 1..=30 {
+        c.run(&[&format!("create or replace view v{} as select a.x from v{n} a, v{n} b", n - 1)]).await;
+    }
+    open(&store.crash()).await.check(&[("select count(*) from t", "0")]).await;
 }
 
 #[tokio::test]
