@@ -149,6 +149,7 @@ async fn every_function_obeys_the_statement_timeout() {
     let wanted = setting("SEXTANT_CALLS").unwrap_or_default();
     let (mut read_times, mut faults) = (BTreeMap::new(), Vec::new());
     let (mut count, mut timeouts, mut latest) = (0, 0, Duration::ZERO);
+    let mut longest = (Duration::ZERO, String::new());
     for (columns, call) in
         calls(&client).await.into_iter().filter(|(_, call)| wanted.split(';').any(|text| call.contains(text)))
     {
@@ -178,13 +179,16 @@ async fn every_function_obeys_the_statement_timeout() {
         } else if error == Some(SqlState::QUERY_CANCELED) {
             timeouts += 1;
             // A session's next large call waits for its abandoned one.
-            if timed(&client, "SELECT length(repeat('a', 2100000))", LINGER_MAX).await.1.is_some() {
-                report(format!("still runs after {LINGER_MAX:?}"));
+            let (lingered, error) = timed(&client, "SELECT length(repeat('a', 2100000))", LINGER_MAX).await;
+            longest = longest.max((lingered, call.clone()));
+            if let Some(error) = error {
+                report(format!("the next large call failed with {} after {lingered:?}", error.code()));
                 client = connect_to(port).await;
             }
         }
     }
     eprintln!("{count} calls, {timeouts} timed out; the latest ended {latest:?} after its timeout");
+    eprintln!("the longest abandoned call was {}, which went on for {:?}", longest.1, longest.0);
     assert!(faults.is_empty(), "{}", faults.join("\n"));
     assert!(!wanted.is_empty() || count > 1000 && timeouts > 10, "{count} calls, {timeouts} timeouts");
     cluster.into_iter().for_each(|mut cluster| cluster.stop());

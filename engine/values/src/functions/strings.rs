@@ -72,7 +72,9 @@ fn pad(s: &str, len: i64, fill: &str, at_left: bool) -> SqlResult<Datum> {
     if count >= len || fill.is_empty() {
         return Ok(Datum::text(s.chars().take(len).collect::<String>()));
     }
-    let padding: String = fill.chars().cycle().take(len - count).collect();
+    let (missing, fill_count) = (len - count, fill.chars().count());
+    let mut padding = fill.repeat(missing / fill_count);
+    padding.extend(fill.chars().take(missing % fill_count));
     Ok(Datum::text(if at_left { padding + s } else { s.to_owned() + &padding }))
 }
 
