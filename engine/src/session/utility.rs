@@ -8,7 +8,7 @@ use sextant_parser::ast::TypeName;
 use sextant_sql::catalog::{CatalogSnapshot, NameResolver};
 use sextant_sql::{
     Column, IsolationLevel, NestedExecute, NotifyChannels, ParsedStatement, PreparedPlan, ReindexObjectKind,
-    StatementKind, TransactionModes,
+    STATEMENT_SETTINGS, StatementKind, TransactionModes,
 };
 use sextant_values::{
     Datum, FormatContext, SqlError, SqlResult, SqlType, TypeCatalog, cast, decode_text, sqlstate, to_text,
@@ -589,25 +589,10 @@ impl Session {
             }
             session.styles = styles.clone();
             let of = |name: &&str| ((*name).to_owned(), settings.get(name).to_owned());
-            session.settings = OF_STATEMENTS.iter().map(of).collect();
+            session.settings = STATEMENT_SETTINGS.iter().map(of).collect();
         });
     }
 }
-
-/// The settings that the planner and executor read.
-const OF_STATEMENTS: [&str; 11] = [
-    "hash_mem_multiplier",
-    "maintenance_work_mem",
-    "row_security",
-    "sextant.debug_parallel",
-    "sextant.debug_rewrites",
-    "sextant.debug_spill",
-    "sextant.debug_storage_filters",
-    "sextant.debug_vectorized",
-    "sextant.storage_filters",
-    "transform_null_equals",
-    "work_mem",
-];
 
 fn show_columns(name: &str) -> Vec<Column> {
     if name == "all" {

@@ -15,13 +15,24 @@ use crate::transaction_modes::READ_ONLY;
 
 pub(super) const PATH: &str = "search_path";
 const ROLE: &str = "role";
-/// The settings that the binder and executor read from [`crate::SessionInfo::settings`].
-const OF_STATEMENTS: [&str; 5] =
-    ["hash_mem_multiplier", "maintenance_work_mem", "row_security", "transform_null_equals", "work_mem"];
+/// The settings that the binder, planner and executor read from [`crate::SessionInfo::settings`].
+pub const STATEMENT_SETTINGS: [&str; 11] = [
+    "hash_mem_multiplier",
+    "maintenance_work_mem",
+    "row_security",
+    "sextant.debug_parallel",
+    "sextant.debug_rewrites",
+    "sextant.debug_spill",
+    "sextant.debug_storage_filters",
+    "sextant.debug_vectorized",
+    "sextant.storage_filters",
+    "transform_null_equals",
+    "work_mem",
+];
 
 /// Returns the names of the settings whose changes running routines must apply.
 pub fn tracked_settings() -> impl Iterator<Item = &'static str> {
-    FormatSettings::SETTINGS.into_iter().chain([PATH, ROLE, READ_ONLY]).chain(OF_STATEMENTS)
+    FormatSettings::SETTINGS.into_iter().chain([PATH, ROLE, READ_ONLY]).chain(STATEMENT_SETTINGS)
 }
 
 /// The log of a session's changes to the settings that running routines must apply.
@@ -64,7 +75,7 @@ pub fn apply_setting_changes(ctx: &mut SessionContext, view: &CatalogSnapshot) -
             PATH => set_path(ctx, &value),
             ROLE => ctx.apply_role_change(view, &value)?,
             READ_ONLY => ctx.update_session_info(|session| session.read_only = value == "on"),
-            name if OF_STATEMENTS.contains(&name) => {
+            name if STATEMENT_SETTINGS.contains(&name) => {
                 ctx.update_session_info(|session| _ = session.settings.insert(name.to_owned(), value));
             }
             style => ctx.update_session_info(|session| session.styles.set(style, &value)),
