@@ -1,4 +1,4 @@
-//! Limits on the complexity of a statement. A statement that exceeds one fails with 54001 before it consumes resources.
+//! Limits on the complexity of a statement. A statement that exceeds one fails with an error of class 54 before it consumes resources.
 //!
 //! The parser limits the nesting depth of the text ([`sextant_parser`], 1000 levels). The limits here cover the other causes of
 //! deep trees. Trees are bound, planned, evaluated and dropped recursively, on a stack of [`STACK_BYTES`].
@@ -36,6 +36,12 @@ pub const NESTED_FIELDS_MAX: usize = 100_000;
 
 /// The maximum number of defaults and domain constraints that one of them may use, directly or through others.
 pub const NESTED_DEFINITIONS_MAX: usize = 2000;
+
+/// The maximum length of a select list, in which each `*` can stand for thousands of columns.
+pub const OUTPUT_COLUMNS_MAX: usize = 100_000;
+
+/// The maximum number of a routine's input and output parameters together.
+pub const ROUTINE_PARAMETERS_MAX: usize = 2500;
 
 /// The maximum number of statements that rules may produce from one statement.
 pub const RULE_STEPS_MAX: usize = 10_000;

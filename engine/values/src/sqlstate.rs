@@ -83,6 +83,7 @@ codes! {
     PROGRAM_LIMIT = "54000", "an implementation limit was exceeded";
     STATEMENT_TOO_COMPLEX = "54001", "a statement nested too deep";
     TOO_MANY_COLUMNS = "54011", "more columns than a table or select list can have";
+    TOO_MANY_ARGUMENTS = "54023", "more parameters than a routine can have";
     TRIGGERED_DATA_CHANGE = "27000", "a trigger changed the row that it was called for";
     NO_DATA_FOUND = "P0002", "a query that must return a row returned none";
     TOO_MANY_ROWS = "P0003", "a query that must return one row returned several";

@@ -2,6 +2,7 @@
 
 use std::borrow::Cow;
 
+use sextant_catalog::limits::OUTPUT_COLUMNS_MAX;
 use sextant_parser::ast;
 use sextant_parser::ast::{Distinct, ExprKind, Literal, SortBy, Target};
 use sextant_values::key::KeyOrder;
@@ -16,9 +17,6 @@ use super::{Binder, BoundQuery, Scope, ScopeColumn, TypedExpr};
 use crate::Column;
 use crate::expr::Expr;
 use crate::plan::can_lock_in_scan;
-
-/// The maximum length of a select list, in which each `*` can stand for thousands of columns.
-const OUTPUT_COLUMNS_MAX: usize = 100_000;
 
 /// A column of a select list.
 pub(super) struct Output {

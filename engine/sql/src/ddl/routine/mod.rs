@@ -9,6 +9,7 @@ pub(crate) mod operator;
 use std::sync::Arc;
 
 use body::check_sql_body;
+use sextant_catalog::limits::ROUTINE_PARAMETERS_MAX;
 use sextant_catalog::{
     CacheSlot, CatalogSnapshot, DeclaredType, Language, ObjectAddress, ObjectId, Parameter, ParameterMode,
     Property, RoutineBody, RoutineInfo, TypeInfo,
@@ -28,10 +29,6 @@ use super::Ddl;
 use super::drop::DropTarget;
 use crate::prepare::{check_language_usage, undefined_language};
 use crate::routines::check_body;
-
-/// The maximum number of a routine's input and output parameters together.
-const ROUTINE_PARAMETERS_MAX: usize = 2500;
-const TOO_MANY_ARGUMENTS: &str = "54023";
 
 /// Returns an invalid-function-definition error (42P13).
 pub(super) fn invalid(message: impl Into<String>) -> SqlError {
@@ -236,7 +233,7 @@ impl Ddl<'_> {
     pub(super) fn routine_parameters(&mut self, given: &[FunctionParameter]) -> SqlResult<Vec<Parameter>> {
         if given.len() > ROUTINE_PARAMETERS_MAX {
             let message = format!("functions cannot have more than {ROUTINE_PARAMETERS_MAX} parameters");
-            return Err(SqlError::new(TOO_MANY_ARGUMENTS, message));
+            return Err(SqlError::new(sqlstate::TOO_MANY_ARGUMENTS, message));
         }
         let (mut all, mut has_default) = (Vec::<Parameter>::with_capacity(given.len()), false);
         for one in given {
