@@ -7,6 +7,7 @@ use sextant_parser::ast::{
     AlterTable, AlterTableAction as Action, ObjectKind, ObjectName, TableConstraint, TableConstraintKind,
 };
 use sextant_query::Notice;
+use sextant_query::expr::Expr;
 use sextant_tables::table::{RowBatch, TableScan};
 use sextant_tables::txn::TableLock;
 use sextant_values::{SqlError, SqlResult, sqlstate};
@@ -269,13 +270,14 @@ impl Ddl<'_> {
         if columns.is_empty() {
             return Ok(table);
         }
+        let unproven = self.without_null_check(&table, &columns)?;
         let snapshot = self.txn.unbounded_snapshot();
         let mut scan = TableScan::new(snapshot);
         let mut batch = RowBatch::new();
-        while scan.next_batch(&table.store, &mut batch).await? {
+        while !unproven.is_empty() && scan.next_batch(&table.store, &mut batch).await? {
             for (_, bytes) in batch.iter() {
                 let row = table.layout.read(bytes)?;
-                for n in &columns {
+                for n in &unproven {
                     if row.get(*n)?.is_null() {
                         return Err(contains_nulls_error(&table, *n));
                     }
@@ -283,6 +285,18 @@ impl Ddl<'_> {
             }
         }
         self.db.catalog.set_not_null(self.txn, &table, &columns, true).await
+    }
+
+    /// Returns those of `columns` for which no valid CHECK constraint requires IS NOT NULL.
+    fn without_null_check(&mut self, table: &TableInfo, columns: &[usize]) -> SqlResult<Vec<usize>> {
+        let (mut binder, mut conditions) = (self.binder()?, Vec::new());
+        // A constraint that cannot be bound proves nothing.
+        let valid = table.checks.iter().filter(|check| check.valid);
+        for condition in valid.filter_map(|check| binder.bind_stored_check(table, check).ok()) {
+            condition.collect_conjuncts(&mut conditions);
+        }
+        let is_checked = |n: usize| conditions.contains(&Expr::IsNull(true, Box::new(Expr::Column(n))));
+        Ok(columns.iter().copied().filter(|n| !is_checked(*n)).collect())
     }
 
     async fn validate_constraint(&mut self, table: &ObjectName, name: &str) -> SqlResult<()> {
