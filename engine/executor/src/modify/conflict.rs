@@ -13,7 +13,7 @@ use sextant_values::{Datum, SqlError, SqlResult, sqlstate};
 
 use super::dml::{ModifyProgress, ModifyTable, OnConflictPlan, SetClause};
 use super::policies::{PolicyRowKind, check_policies};
-use super::target::decode_newest;
+use super::target::decode_newest_columns;
 use crate::ExecCx;
 use crate::node::Node;
 
@@ -81,7 +81,7 @@ impl ModifyTable {
             match &conflict.do_update {
                 None => return check_conflict_visible(table, other, cx).await,
                 Some((sets, filter)) => {
-                    let there = self.lock_other((leaf, other), &row, arbiters, sets, cx).await?;
+                    let there = self.lock_other((leaf, other), &row, arbiters, (sets, conflict), cx).await?;
                     if let Some(there) = there {
                         let update = (sets, filter.as_ref());
                         return self.update_other((leaf, other), there, update, cx, changed).await;
@@ -98,7 +98,7 @@ impl ModifyTable {
         (leaf, other): (usize, RowId),
         row: &[Datum],
         arbiters: &[u32],
-        sets: &SetClause,
+        (sets, conflict): (&SetClause, &OnConflictPlan),
         cx: &mut ExecCx<'_>,
     ) -> SqlResult<Option<Vec<Datum>>> {
         let (mut bytes, leaf) = (Vec::new(), self.leaf_tables.get(leaf));
@@ -121,7 +121,9 @@ impl ModifyTable {
                 ));
             }
         }
-        let there = decode_newest(&leaf.table, other, &bytes, cx).await?;
+        let is_fetched =
+            |n: usize| conflict.fetched_columns.as_ref().is_none_or(|columns| columns.contains(&n));
+        let there = decode_newest_columns(&leaf.table, (other, &bytes), is_fetched, cx).await?;
         if !relation::have_same_key(&leaf.table, arbiters, &there, row)? {
             return Ok(None);
         }

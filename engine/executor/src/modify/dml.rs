@@ -80,6 +80,8 @@ pub struct OnConflictPlan {
     pub(crate) arbiters: Vec<SqlResult<Vec<u32>>>,
     /// The SET clause and WHERE condition of DO UPDATE, over the existing row followed by the proposed row.
     pub do_update: Option<(SetClause, Option<Expr>)>,
+    /// The columns of the existing row whose out-of-line values DO UPDATE needs, or `None` for all.
+    pub(crate) fetched_columns: Option<Vec<usize>>,
 }
 
 /// The index of the leaf table that receives a new row, and the row in that table's column order.
@@ -113,10 +115,27 @@ impl SetClause {
         self.assignments.iter().map(|(column, _)| *column)
     }
 
-    /// Appends the columns that the assigned expressions read.
+    /// Appends the columns that the assigned expressions read. A column that is assigned to itself keeps its stored value unread.
     pub fn collect_input_columns(&self, columns: &mut Vec<usize>) {
-        self.assignments.iter().for_each(|(_, value)| value.collect_columns(columns));
+        let changes = self.assignments.iter().filter(|(column, value)| *value != Expr::Column(*column));
+        changes.for_each(|(_, value)| value.collect_columns(columns));
     }
+}
+
+/// Returns the columns that the assignments, indexes, constraints and checks of an update read.
+fn columns_read_by_update(
+    table: &TableInfo,
+    foreign_keys: &ForeignKeyGraph,
+    leaves: &TargetLeafTables,
+    sets: &SetClause,
+    (view_checks, policy_checks): (&[BoundCheck], &RowSecurityChecks),
+) -> Vec<usize> {
+    let mut columns = constraint_columns(table, foreign_keys);
+    leaves.as_slice().iter().for_each(|leaf| columns.extend(leaf.constraints.referenced_columns()));
+    sets.collect_input_columns(&mut columns);
+    view_checks.iter().for_each(|check| check.condition.collect_columns(&mut columns));
+    policy_checks.collect_columns(&mut columns);
+    columns
 }
 
 impl ModifyTable {
@@ -143,9 +162,10 @@ impl ModifyTable {
                     .map(|leaf| arbiters_of(&leaf.table, &bound.table, has_target.then_some(&arbiters)))
                     .collect(),
                 do_update: update.map(|(sets, filter)| (SetClause::new(&bound.table, sets), filter)),
+                fetched_columns: None,
             },
         );
-        ModifyTable {
+        let mut insert = ModifyTable {
             table: bound.table,
             kind: ModifyKind::Insert(source, conflict),
             leaf_tables: leaves,
@@ -154,19 +174,38 @@ impl ModifyTable {
             returning: bound.returning.exprs,
             view_checks: bound.view_checks,
             policy_checks: bound.policy_checks,
+        };
+        let fetched = insert.columns_read_by_conflict_update();
+        if let ModifyKind::Insert(_, Some(conflict)) = &mut insert.kind {
+            conflict.fetched_columns = fetched;
         }
+        insert
+    }
+
+    /// Returns the columns of the existing row that ON CONFLICT DO UPDATE reads, or `None` if it may read all.
+    fn columns_read_by_conflict_update(&self) -> Option<Vec<usize>> {
+        let ModifyKind::Insert(_, Some(OnConflictPlan { do_update: Some((sets, filter)), .. })) = &self.kind
+        else {
+            return None;
+        };
+        if self.table.partitioning.is_some() || sees_all(&self.table, &self.foreign_key_graph) {
+            return None;
+        }
+        let checks = (&self.view_checks[..], &self.policy_checks);
+        let mut columns =
+            columns_read_by_update(&self.table, &self.foreign_key_graph, &self.leaf_tables, sets, checks);
+        self.returning.iter().chain(filter).for_each(|expr| expr.collect_columns(&mut columns));
+        Some(columns)
     }
 
     pub fn plan_update(bound: BoundUpdate, rewrites: RewriteMode) -> ModifyTable {
         let sees_all = sees_all(&bound.table, &bound.foreign_key_graph);
         let sets = SetClause::new(&bound.table, bound.assignments);
         let leaves = TargetLeafTables::new(bound.leaf_tables);
-        let mut looked_at = constraint_columns(&bound.table, &bound.foreign_key_graph);
-        leaves.as_slice().iter().for_each(|leaf| looked_at.extend(leaf.constraints.referenced_columns()));
-        sets.collect_input_columns(&mut looked_at);
+        let checks = (&bound.view_checks[..], &bound.policy_checks);
+        let mut looked_at =
+            columns_read_by_update(&bound.table, &bound.foreign_key_graph, &leaves, &sets, checks);
         bound.returning.exprs.iter().for_each(|expr| expr.collect_columns(&mut looked_at));
-        bound.view_checks.iter().for_each(|check| check.condition.collect_columns(&mut looked_at));
-        bound.policy_checks.collect_columns(&mut looked_at);
         ModifyTable {
             kind: ModifyKind::Update(
                 TargetRows::new(&bound.table, bound.row_source, (!sees_all).then_some(&looked_at), rewrites),

@@ -267,8 +267,18 @@ pub(crate) async fn decode_newest(
     bytes: &[u8],
     cx: &ExecCx<'_>,
 ) -> SqlResult<Vec<Datum>> {
+    decode_newest_columns(table, (id, bytes), |_| true, cx).await
+}
+
+/// Like [`decode_newest`], but fetches out-of-line values only for the columns that `is_fetched` selects.
+pub(crate) async fn decode_newest_columns(
+    table: &TableInfo,
+    (id, bytes): (RowId, &[u8]),
+    is_fetched: impl Fn(usize) -> bool,
+    cx: &ExecCx<'_>,
+) -> SqlResult<Vec<Datum>> {
     let newer = cx.db.catalog.table_with_latest_types(cx.txn, table);
-    stored::decode(newer.as_deref().unwrap_or(table), id, bytes, |_| true).await
+    stored::decode(newer.as_deref().unwrap_or(table), id, bytes, is_fetched).await
 }
 
 /// Returns the row lock mode for an update, which is the stronger mode if a key column changes.
