@@ -19,6 +19,7 @@
 //! | `capacity` | autoscaling and auto-pause of engines |
 //! | `drops` | dropping a large table during commits |
 //! | `catalog` | DDL, catalog queries and `pg_dump` with many tables |
+//! | `queries` | the queries of a web application |
 //! | `scan` | analytical queries over whole tables |
 //! | `loads` | bulk loading |
 //! | `tpch` | the 22 queries of TPC-H |
@@ -51,6 +52,7 @@ mod name;
 mod options;
 pub mod peer;
 mod process;
+mod queries;
 mod region;
 pub mod report;
 mod restart;

@@ -71,6 +71,8 @@ pub enum BenchName {
     Tpch,
     /// DDL, catalog queries and pg_dump as the number of tables grows.
     Catalog,
+    /// The queries of a web application, with parameters, over a million rows.
+    Queries,
 }
 
 impl BenchName {
@@ -85,7 +87,7 @@ impl BenchName {
     pub fn is_standard_workload(self) -> bool {
         use BenchName::{
             All, Backup, Capacity, Catalog, Clone, Drop, Encryption, Failover, Groups, Growth, Lag, Load,
-            Region, Restart, Scan, Tls, Tpch,
+            Queries, Region, Restart, Scan, Tls, Tpch,
         };
         let is_other = matches!(
             self,
@@ -105,6 +107,7 @@ impl BenchName {
                 | Clone
                 | Scan
                 | Tpch
+                | Queries
         );
         !is_other && !self.is_storage_benchmark()
     }
@@ -168,6 +171,7 @@ impl BenchName {
             None if self == BenchName::Clone => "clone",
             None if self == BenchName::Scan => "scan",
             None if self == BenchName::Tpch => "tpch",
+            None if self == BenchName::Queries => "queries",
             None => "all",
         }
     }
@@ -186,7 +190,7 @@ mod tests {
         names.dedup();
         assert_eq!(
             names.len(),
-            31 + usize::from(cfg!(feature = "tpch")),
+            32 + usize::from(cfg!(feature = "tpch")),
             "figures of two benchmarks would have one name"
         );
     }

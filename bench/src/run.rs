@@ -9,7 +9,7 @@ use crate::report::Report;
 use crate::table::ResultTable;
 use crate::{
     BenchArgs, BenchError, BenchName, branches, capacity, catalog, command, compare, device, drops,
-    encryption, failover, groups, growth, html, lag, loads, options, region, restart, scan, tpch,
+    encryption, failover, groups, growth, html, lag, loads, options, queries, region, restart, scan, tpch,
 };
 
 /// The results of one benchmark.
@@ -75,6 +75,7 @@ fn other(
         BenchName::Encryption => BenchResult::Table(encryption::run(args)?),
         BenchName::Restart => BenchResult::Table(restart::run(args, sextant)?),
         BenchName::Scan => BenchResult::Table(scan::run(args, sextant)?),
+        BenchName::Queries => BenchResult::Table(queries::run(args, sextant)?),
         BenchName::Tpch => BenchResult::Table(tpch::run(args, sextant)?),
         _ => BenchResult::Table(device::run(name, args, sextant)?),
     };
