@@ -9,6 +9,7 @@ use sextant_values::{Datum, SqlResult};
 
 use super::ExecCx;
 use super::node::{BATCH, Node, values_of};
+use super::scan::FIRST_ROWS;
 
 /// The executor node for a LATERAL join.
 pub struct ApplyNode {
@@ -21,6 +22,8 @@ pub struct ApplyNode {
     /// The index in `batch` of the row for which the right side is running.
     row: usize,
     running: Option<Running>,
+    /// The number of rows at which the next batch ends.
+    batch_rows: usize,
 }
 
 /// The execution of the right side for one left row.
@@ -38,19 +41,26 @@ impl ApplyNode {
         watch: Option<&Instrumentation>,
     ) -> ApplyNode {
         let (batch, watch) = (RowBatch::new(0), watch.cloned());
-        ApplyNode { apply, left, right, watch, batch, row: 0, running: None }
+        ApplyNode { apply, left, right, watch, batch, row: 0, running: None, batch_rows: BATCH }
     }
 
     /// Hints that the consumer will stop early; see [`Node::hint_early_stop`].
     pub(super) fn hint_early_stop(&mut self) {
         self.left.hint_early_stop(false);
+        self.batch_rows = FIRST_ROWS;
+    }
+
+    pub(super) fn hint_row_count(&mut self, count: usize) {
+        self.left.hint_row_count(count);
+        self.batch_rows = count;
     }
 
     pub(super) async fn next(&mut self, cx: &mut ExecCx<'_>) -> SqlResult<Option<RowBatch>> {
         let gives_left = self.apply.kind.outputs_left_only();
         let right_width = if gives_left { 0 } else { self.apply.right_width };
         let mut out = RowBatch::new(self.apply.left_width + right_width);
-        let wanted = if self.apply.locks_rows { 1 } else { BATCH };
+        let wanted = if self.apply.locks_rows { 1 } else { self.batch_rows };
+        self.batch_rows = (self.batch_rows * 2).min(BATCH);
         while out.len() < wanted {
             if self.row == self.batch.len() {
                 if !out.is_empty() {

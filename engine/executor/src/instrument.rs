@@ -26,6 +26,10 @@ impl InstrumentedNode {
         self.node.hint_early_stop(is_one);
     }
 
+    pub(super) fn hint_row_count(&mut self, count: usize) {
+        self.node.hint_row_count(count);
+    }
+
     /// Returns the next batch. For a sort, `keep` is the total number of rows that the consumer needs.
     pub(super) async fn next(
         &mut self,
@@ -33,13 +37,7 @@ impl InstrumentedNode {
         keep: Option<usize>,
     ) -> SqlResult<Option<RowBatch>> {
         let mut cx = ExecCx { spill: self.seen.spill(), ..cx.reborrow() };
-        let next = async {
-            match &mut self.node {
-                Node::Sort(sort) => sort.next(&mut cx, keep).await,
-                other => other.next_boxed(&mut cx).await,
-            }
-        };
-        measured(&self.seen, next).await
+        measured(&self.seen, self.node.next_of_at_most(&mut cx, keep)).await
     }
 }
 

@@ -13,6 +13,7 @@
 //! | `aggregate`, `window` | aggregation; window functions |
 //! | `distinct`, `set` | duplicate elimination; set operations |
 //! | `sort`, `small_sort`, `ties` | sorting; sorting of small inputs; `FETCH ... WITH TIES` |
+//! | `incremental`, `merge_append` | sorting and grouping of presorted rows; merging of sorted inputs |
 //! | `cte`, `recursive` | shared CTEs; recursive CTEs |
 //! | `subquery`, `subplan_cache` | uncorrelated subqueries; cached results of correlated subqueries |
 //! | `lock`, `row_mark_copy` | row locking above joins and sorts, with EvalPlanQual rechecks |
@@ -33,10 +34,12 @@ mod deprecated;
 mod distinct;
 pub mod explain;
 mod functions;
+mod incremental;
 mod instrument;
 mod join;
 pub mod large_objects;
 mod lock;
+mod merge_append;
 pub mod modify;
 mod node;
 mod recursive;

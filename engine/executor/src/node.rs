@@ -28,7 +28,9 @@ use super::sort::SortNode;
 use super::ties::LimitWithTiesNode;
 use super::window::WindowNode;
 use crate::cte::CteScanNode;
+use crate::incremental::{GroupReader, IncrementalNode};
 use crate::instrument::InstrumentedNode;
+use crate::merge_append::MergeAppendNode;
 use crate::modify::returned::ReturnedRows;
 use crate::row_mark_copy::RowMarkCopyNode;
 use crate::vectorized::tree::LoadedBuildRows;
@@ -81,6 +83,9 @@ pub enum Node {
     DistinctOn(Box<Node>, Arc<Vec<(Expr, SqlType)>>, Option<Vec<u8>>),
     /// The remaining inputs in reverse order, and the run-time partition pruning to apply before the first one.
     Append(Vec<Node>, Option<Arc<PartitionPruning>>),
+    MergeAppend(Box<MergeAppendNode>),
+    Incremental(Box<IncrementalNode>),
+    Group(Box<GroupReader>),
     Set(Box<SetOpNode>),
     Instrumented(Box<InstrumentedNode>),
 }
@@ -181,6 +186,14 @@ impl Node {
             Plan::Append(inputs, pruning) => {
                 Node::Append(inputs.iter().rev().map(new).collect(), pruning.clone())
             }
+            Plan::MergeAppend(inputs, pruning, keys) => {
+                let inputs = inputs.iter().map(new).collect();
+                Node::MergeAppend(Box::new(MergeAppendNode::new(inputs, pruning.clone(), keys.clone())))
+            }
+            Plan::Incremental(operator, keys) => match IncrementalNode::new(operator, keys.clone(), watch) {
+                Some(node) => Node::Incremental(Box::new(node)),
+                None => new(operator),
+            },
             Plan::SetOp(left, right, operation, all, types) => {
                 Node::Set(Box::new(SetOpNode::new(new(left), new(right), (*operation, *all), types.clone())))
             }
@@ -224,7 +237,7 @@ impl Node {
     /// beyond the last row consumed, also inside CTEs, so that `WHERE pg_try_advisory_lock(id) LIMIT 1` takes only one lock.
     pub fn hint_early_stop(&mut self, is_one: bool) {
         match self {
-            Node::Scan(scanner) if is_one => scanner.hint_one_row(),
+            Node::Scan(scanner) if is_one => scanner.hint_row_count(1),
             Node::Project(projection) => {
                 projection.is_on_demand = true;
                 projection.input.hint_early_stop(is_one);
@@ -246,6 +259,19 @@ impl Node {
             Node::RowAtATime(input, _) | Node::OneTimeFilter(input, _) => input.hint_early_stop(is_one),
             Node::Instrumented(watched) => watched.hint_early_stop(is_one),
             Node::Append(inputs, _) => inputs.iter_mut().for_each(|input| input.hint_early_stop(is_one)),
+            _ => {}
+        }
+    }
+
+    /// Hints that the consumer needs only `count` rows, so that index scans and lookups do not work ahead.
+    pub(super) fn hint_row_count(&mut self, count: usize) {
+        match self {
+            Node::Scan(scanner) => scanner.hint_row_count(count),
+            Node::Project(projection) => projection.input.hint_row_count(count),
+            Node::Filter(input, _) | Node::OneTimeFilter(input, _) => input.hint_row_count(count),
+            Node::Join(join) => join.hint_row_count(count),
+            Node::Apply(apply) => apply.hint_row_count(count),
+            Node::Instrumented(watched) => watched.hint_row_count(count),
             _ => {}
         }
     }
@@ -294,6 +320,20 @@ impl Node {
             Node::Scan(scanner) => scanner.next_batch(cx).await,
             Node::Project(projection) => projection.next(cx).await,
             other => other.next_boxed(cx).await,
+        }
+    }
+
+    /// Like [`Node::next_boxed`], for a consumer that needs at most `keep` more rows. A sort then discards the others.
+    pub(super) fn next_of_at_most<'a>(
+        &'a mut self,
+        cx: &'a mut ExecCx<'_>,
+        keep: Option<usize>,
+    ) -> BoxFuture<'a, SqlResult<Option<RowBatch>>> {
+        match self {
+            Node::Sort(sort) => Box::pin(sort.next(cx, keep)),
+            Node::Incremental(incremental) => Box::pin(incremental.next(cx, keep)),
+            Node::Instrumented(node) => Box::pin(node.next(cx, keep)),
+            other => other.next_boxed(cx),
         }
     }
 
@@ -370,6 +410,9 @@ impl Node {
                     }
                     Ok(None)
                 }
+                Node::MergeAppend(merge) => merge.next(cx).await,
+                Node::Incremental(incremental) => incremental.next(cx, None).await,
+                Node::Group(group) => group.next(cx).await,
                 Node::Set(set) => set.next(cx).await,
                 Node::Instrumented(node) => node.next(cx, None).await,
                 Node::Scan(_) | Node::Project(..) => self.next_batch(cx).await,
@@ -598,22 +641,22 @@ impl Limit {
             None => {
                 self.input.hint_early_stop(false);
                 let (offset, limit) = (self.offset.as_deref(), self.limit.as_deref());
-                cx.eval_with_retry(&mut |eval| {
-                    let skip = count(offset, eval, sqlstate::INVALID_ROW_COUNT_IN_OFFSET, "OFFSET")?;
-                    let give = count(limit, eval, sqlstate::INVALID_ROW_COUNT_IN_LIMIT, "LIMIT")?;
-                    Ok((skip.unwrap_or(0), give.unwrap_or(u64::MAX)))
-                })
-                .await?
+                let (skip, give) = cx
+                    .eval_with_retry(&mut |eval| {
+                        let skip = count(offset, eval, sqlstate::INVALID_ROW_COUNT_IN_OFFSET, "OFFSET")?;
+                        let give = count(limit, eval, sqlstate::INVALID_ROW_COUNT_IN_LIMIT, "LIMIT")?;
+                        Ok((skip.unwrap_or(0), give.unwrap_or(u64::MAX)))
+                    })
+                    .await?;
+                if let Ok(count @ 1..=BATCH) = usize::try_from(skip.saturating_add(give)) {
+                    self.input.hint_row_count(count);
+                }
+                (skip, give)
             }
         };
         while give > 0 {
             let keep = usize::try_from(skip.saturating_add(give)).ok();
-            let next = match &mut self.input {
-                Node::Sort(sort) => sort.next(cx, keep).await?,
-                Node::Instrumented(node) => node.next(cx, keep).await?,
-                other => other.next_boxed(cx).await?,
-            };
-            let Some(mut batch) = next else { break };
+            let Some(mut batch) = self.input.next_of_at_most(cx, keep).await? else { break };
             let skipped = skip.min(batch.len() as u64);
             batch.skip(skipped as usize);
             skip -= skipped;

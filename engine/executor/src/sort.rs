@@ -4,6 +4,7 @@ use std::sync::Arc;
 
 use sextant_catalog::RowBatch;
 use sextant_query::bind::SortKey;
+use sextant_query::expr::EvalCx;
 use sextant_query::session::debug_switches::ExecutionPathSwitch;
 use sextant_tables::spill::{SortedReader, Sorter};
 use sextant_tables::yielding;
@@ -142,9 +143,7 @@ fn push_some(
         }
         let Some(row) = rows.next() else { return Ok(Pushed::All) };
         let mut bytes = Vec::with_capacity(usual);
-        for sort_key in keys {
-            key::encode(&*sort_key.expr.eval(&row, &eval)?, sort_key.ty, sort_key.order, &mut bytes);
-        }
+        put_sort_key(keys, &row, &eval, &mut bytes)?;
         usual = bytes.len();
         let is_full = match taking {
             ActiveSorter::Few(few) => !few.push(bytes, row),
@@ -154,4 +153,17 @@ fn push_some(
             return Ok(Pushed::Full);
         }
     }
+}
+
+/// Appends the encoded sort keys of a row to `out`.
+pub(super) fn put_sort_key(
+    keys: &[SortKey],
+    row: &[Datum],
+    eval: &EvalCx<'_>,
+    out: &mut Vec<u8>,
+) -> SqlResult<()> {
+    for key in keys {
+        key::encode(&*key.expr.eval(row, eval)?, key.ty, key.order, out);
+    }
+    Ok(())
 }

@@ -4,7 +4,7 @@ use std::sync::Arc;
 
 use sextant_query::bind::{BoundModifyingCte, Cte, Subquery, SubqueryKind};
 use sextant_query::expr::{SubqueryResult, SubqueryValueSetBuilder};
-use sextant_query::plan::Instrumentation;
+use sextant_query::plan::{Instrumentation, PlanShape};
 use sextant_query::session::debug_switches::RewriteMode;
 use sextant_query::subquery::PlannedSubquery;
 use sextant_values::{Array, Datum, SqlError, SqlResult, sqlstate};
@@ -102,6 +102,11 @@ pub struct ModifyingCte {
 }
 
 impl InitPlans {
+    pub fn add_to_shape(&self, shape: &mut PlanShape) {
+        self.subqueries.iter().for_each(|subquery| shape.add(&subquery.plan));
+        self.modifying_ctes.iter().for_each(|cte| cte.change.add_to_shape(shape));
+    }
+
     /// Plans the subqueries and data-modifying CTEs that the binder collected. Each CTE comes with its reader and the number of
     /// subqueries that precede it.
     pub fn new(

@@ -4,7 +4,7 @@
 //! prefix of another's of the same type, so columns can be concatenated. For DESC, the value's bytes are inverted. Equal values
 //! have equal bytes (1.0 and 1.00, 0 and -0, char(n) with different padding), which hash aggregation also relies on.
 
-use super::{Bound, Datum, Numeric, Range, SqlType, json, oids, trim_blanks};
+use super::{Bound, Datum, Numeric, Range, SqlType, TextOrder, json, oids, trim_blanks};
 
 /// The sort direction and NULL placement of one key column.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Hash, Default)]
@@ -47,6 +47,48 @@ pub fn encode_for_equality(datum: &Datum, ty: SqlType, out: &mut Vec<u8>) {
         Some(n) => encode(&Datum::Int8(n), SqlType::INT8, KeyOrder::default(), out),
         None => encode(datum, ty.for_equality_comparison(), KeyOrder::default(), out),
     }
+}
+
+/// How the end of an encoded value is found.
+enum Extent {
+    Fixed(usize),
+    /// The value ends with the terminator of [`encode_bytes`].
+    Terminated,
+}
+
+fn extent(ty: SqlType) -> Option<Extent> {
+    Some(match ty.oid {
+        oids::BOOL => Extent::Fixed(1),
+        oids::INT2 => Extent::Fixed(2),
+        oids::INT4 | oids::DATE => Extent::Fixed(4),
+        oids::INT8 | oids::TIMESTAMP | oids::TIMESTAMPTZ => Extent::Fixed(8),
+        oids::UUID => Extent::Fixed(16),
+        oids::TEXT | oids::VARCHAR | oids::BPCHAR if ty.text_order() == TextOrder::BYTES => {
+            Extent::Terminated
+        }
+        _ if ty.is_enum() => Extent::Terminated,
+        _ => return None,
+    })
+}
+
+/// Whether [`first_column`] supports a type.
+#[must_use]
+pub fn can_split(ty: SqlType) -> bool {
+    extent(ty).is_some()
+}
+
+/// Returns the first column of an encoded key, or `None` if its type is not supported or the key is too short.
+#[must_use]
+pub fn first_column(key: &[u8], ty: SqlType, order: KeyOrder) -> Option<&[u8]> {
+    let length = match (extent(ty)?, key.split_first()?) {
+        (Extent::Fixed(length), (&VALUE, _)) => length,
+        (Extent::Terminated, (&VALUE, value)) => {
+            let end = if order.descending { [0xff; 2] } else { [0; 2] };
+            value.windows(2).position(|pair| pair == end)? + end.len()
+        }
+        _ => 0,
+    };
+    key.get(..=length)
 }
 
 fn encode_value(datum: &Datum, ty: SqlType, out: &mut Vec<u8>) {
@@ -226,6 +268,29 @@ mod tests {
             Datum::array(array)
         };
         (0i32..2, prop::collection::vec(item, 0..3)).prop_map(array)
+    }
+
+    #[test]
+    fn the_first_column_of_a_key_is_found() {
+        let values = [
+            (Datum::Bool(true), SqlType::BOOL),
+            (Datum::Int2(-1), SqlType::INT2),
+            (Datum::Int4(0), SqlType::INT4),
+            (Datum::Int8(7), SqlType::INT8),
+            (Datum::text(""), SqlType::TEXT),
+            (Datum::text("a\0\0b\0"), SqlType::TEXT),
+            (Datum::Null, SqlType::TEXT),
+        ];
+        for (value, ty) in values {
+            for descending in [false, true] {
+                let (order, mut key) = (KeyOrder { descending, nulls_first: descending }, Vec::new());
+                encode(&value, ty, order, &mut key);
+                let first = key.clone();
+                encode(&Datum::Int4(0), SqlType::INT4, order, &mut key);
+                assert_eq!(first_column(&key, ty, order), Some(&first[..]), "{value:?}");
+            }
+        }
+        assert!(!can_split(SqlType::NUMERIC));
     }
 
     fn ranges() -> impl Strategy<Value = Datum> {

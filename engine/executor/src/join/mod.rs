@@ -16,6 +16,7 @@
 //! | `blocks` | the block nested loop join |
 //!
 //! If the right side has a suitable index and the left side has few rows, each left row does an index lookup instead ([`IndexLookupJoin`]).
+//! If the consumer may stop early, the first left rows do so in any case, and the hash table is built only for the rest.
 //!
 //! A full join marks the matched right rows and returns the others after the last left row. Semi and anti joins return only left
 //! columns.
@@ -43,7 +44,7 @@ use self::probe::Probe;
 use super::ExecCx;
 use super::apply::ApplyNode;
 use super::node::Node;
-use super::scan::ROWS_PER_LOOKUP;
+use super::scan::{FIRST_ROWS, ROWS_PER_LOOKUP};
 use super::spill::{LEVELS, Source, SpilledRun, budget, hash_budget_at};
 
 /// The maximum number of left rows that an adaptive join buffers while it chooses between index lookups and a hash join.
@@ -60,6 +61,10 @@ pub struct JoinNode {
     is_decided: bool,
     /// The node that performs the index lookups, if they were chosen.
     lookups: Option<Box<ApplyNode>>,
+    /// The number of further left rows that do lookups before the hash join takes over.
+    first_lookups: usize,
+    /// The number of rows that a consumer that stops early probably needs.
+    first_rows: usize,
     /// Whether the consumer may stop early.
     is_on_demand: bool,
 }
@@ -96,6 +101,8 @@ impl JoinNode {
             watch: watch.cloned(),
             is_decided,
             lookups: None,
+            first_lookups: 0,
+            first_rows: FIRST_ROWS,
             is_on_demand: false,
         }
     }
@@ -106,6 +113,25 @@ impl JoinNode {
         if let Some((left, _)) = self.sides_mut() {
             left.hint_early_stop(false);
         }
+    }
+
+    pub(super) fn hint_row_count(&mut self, count: usize) {
+        self.first_rows = count;
+        if self.join.index_lookup.is_some()
+            && let Some((left, _)) = self.sides_mut()
+        {
+            left.hint_row_count(count);
+        }
+    }
+
+    /// Returns the node that looks up the matches of the rows of `left`.
+    fn lookups_for(&self, left: Node, lookup: &IndexLookupJoin) -> Box<ApplyNode> {
+        let mut lookups =
+            ApplyNode::new(left, lookup.right_plan.clone(), lookup.apply.clone(), self.watch.as_ref());
+        if self.is_on_demand {
+            lookups.hint_row_count(self.first_rows);
+        }
+        Box::new(lookups)
     }
 
     /// Returns the join and its two inputs, or `None` if execution has started.
@@ -132,20 +158,21 @@ impl JoinNode {
     async fn decide(&mut self, lookup: &IndexLookupJoin, cx: &mut ExecCx<'_>) -> SqlResult<()> {
         self.is_decided = true;
         let Some(Pair { left: Side::Node(left), .. }) = self.later.first_mut() else { return Ok(()) };
-        let look_up = |left: Node| {
-            let (right, apply) = (lookup.right_plan.clone(), lookup.apply.clone());
-            Some(Box::new(ApplyNode::new(left, right, apply, self.watch.as_ref())))
-        };
         if lookup.always_uses_lookup {
-            self.lookups = look_up(std::mem::replace(&mut **left, Node::One(true)));
+            let left = std::mem::replace(&mut **left, Node::One(true));
+            self.lookups = Some(self.lookups_for(left, lookup));
             self.later.clear();
             return Ok(());
         }
         let few = lookup_threshold(lookup).await?;
+        if self.is_on_demand && !matches!(lookup.target, LookupTarget::Catalog { .. }) {
+            self.first_lookups = few.min(lookup.break_even_rows) + 1;
+            return Ok(());
+        }
         let (mut first, mut count) = (VecDeque::new(), 0);
         while count <= few {
             let Some(batch) = left.next_boxed(cx).await? else {
-                self.lookups = look_up(Node::ReadAhead(first, None));
+                self.lookups = Some(self.lookups_for(Node::ReadAhead(first, None), lookup));
                 self.later.clear();
                 return Ok(());
             };
@@ -157,6 +184,28 @@ impl JoinNode {
         Ok(())
     }
 
+    /// Starts the lookups for the next batch of left rows, unless it is too large.
+    async fn look_up_next_batch(&mut self, cx: &mut ExecCx<'_>) -> SqlResult<()> {
+        let allowed = std::mem::take(&mut self.first_lookups);
+        let (Some(lookup), Some(Pair { left: Side::Node(left), .. })) =
+            (&self.join.index_lookup, self.later.first_mut())
+        else {
+            return Ok(());
+        };
+        let Some(batch) = left.next_boxed(cx).await? else {
+            self.later.clear();
+            return Ok(());
+        };
+        if batch.len() >= allowed {
+            let rest = std::mem::replace(&mut **left, Node::One(true));
+            **left = Node::ReadAhead([batch].into(), Some(Box::new(rest)));
+            return Ok(());
+        }
+        self.first_lookups = allowed - batch.len();
+        self.lookups = Some(self.lookups_for(Node::ReadAhead([batch].into(), None), lookup));
+        Ok(())
+    }
+
     pub(super) async fn next(&mut self, cx: &mut ExecCx<'_>) -> SqlResult<Option<RowBatch>> {
         if !self.is_decided {
             let join = self.join.clone();
@@ -164,8 +213,16 @@ impl JoinNode {
                 Box::pin(self.decide(lookup, cx)).await?;
             }
         }
-        if let Some(lookups) = &mut self.lookups {
-            return lookups.next(cx).await;
+        while self.lookups.is_some() || self.first_lookups > 0 {
+            if let Some(lookups) = &mut self.lookups
+                && let Some(batch) = lookups.next(cx).await?
+            {
+                return Ok(Some(batch));
+            }
+            self.lookups = None;
+            if self.first_lookups > 0 {
+                self.look_up_next_batch(cx).await?;
+            }
         }
         loop {
             if let Some(pass) = &mut self.pass {
@@ -190,6 +247,7 @@ impl JoinNode {
 pub(super) async fn lookup_threshold(lookup: &IndexLookupJoin) -> SqlResult<usize> {
     let rows = match &lookup.target {
         LookupTarget::Table(table) => table.store.row_count_upper_bound().await?,
+        LookupTarget::Query => return Ok(LOOKUP_ROWS_MAX.min(lookup.break_even_rows)),
         LookupTarget::Catalog { max_rows, .. } => return Ok(LOOKUP_ROWS_MAX.min(*max_rows)),
     };
     Ok(usize::try_from(rows / ROWS_PER_LOOKUP).map_or(LOOKUP_ROWS_MAX, |few| few.min(LOOKUP_ROWS_MAX)))

@@ -12,7 +12,7 @@ use sextant_query::bind::{
     InsertSource, OnConflict, RowSecurityChecks, Triggers,
 };
 use sextant_query::expr::Expr;
-use sextant_query::plan::{ExplainOutput, Instrumentation, Plan};
+use sextant_query::plan::{ExplainOutput, Instrumentation, Plan, PlanShape};
 use sextant_query::session::debug_switches::RewriteMode;
 use sextant_query::{functions, plan};
 use sextant_tables::table::RowId;
@@ -273,6 +273,20 @@ impl ModifyTable {
             TargetRows::Joined(plan, ..) => {
                 shown.add_modify_table(verb, &self.table.name, self.place(), plan)
             }
+        }
+    }
+
+    /// Adds the plan that supplies the statement's rows to `shape`.
+    pub fn add_to_shape(&self, shape: &mut PlanShape) {
+        let rows = match &self.kind {
+            ModifyKind::Insert(source, _) => return shape.add(source),
+            ModifyKind::Update(rows, _) | ModifyKind::Delete(rows) => rows,
+            ModifyKind::Merge(merge) => &merge.joined_rows,
+        };
+        match rows {
+            TargetRows::Scan(scan, _) => shape.add_scan(scan),
+            TargetRows::Joined(plan, ..) => shape.add(plan),
+            TargetRows::Current(..) => {}
         }
     }
 

@@ -12,9 +12,8 @@ use sextant_tables::table::{PostingCursor, RowId, SeekResult};
 use sextant_values::SqlResult;
 use sextant_values::inverted::GinStrategy;
 use sextant_values::inverted::KeyCondition;
-use sextant_values::row::has_large_values;
 
-use super::{DecodeRows, FETCH_MAX, FIRST_ROWS, ROWS_MAX};
+use super::{FETCH_MAX, FIRST_ROWS, ROWS_MAX, fetch_row};
 use crate::ExecCx;
 
 /// A search key is dropped from an AND if it matches over this many times as many rows as the most selective
@@ -219,19 +218,9 @@ impl InvertedScan {
                 }
             };
             self.from = RowId(id.0 + 1);
-            if !scan.table.store.get_with_hint(cx.snapshot, id, &mut self.near, bytes).await? {
-                continue;
-            }
-            let passes = match has_large_values(bytes) {
-                true => {
-                    let len = scan.decode_large(id, bytes, cx, out).await?;
-                    fetched += len.unwrap_or(0);
-                    len.is_some()
-                }
-                false => scan.decode_whole(id, bytes, cx, out)?,
-            };
-            if passes {
+            if let Some(len) = fetch_row(scan, cx, (id, &mut self.near), bytes, out).await? {
                 ids.push(id);
+                fetched += len;
             }
             if out.len() >= self.batch || fetched >= FETCH_MAX {
                 self.batch = (self.batch * 2).min(ROWS_MAX);

@@ -2,11 +2,14 @@
 
 pub(crate) mod inverted;
 pub(crate) mod range;
+mod row_ids;
+mod skip;
 
 use std::sync::Arc;
 
 use inverted::InvertedScan;
 use range::{KeyRange, ranges};
+use row_ids::RowIdScan;
 use sextant_catalog::{RowBatch, stored};
 use sextant_pages::btree::{Direction, PositionHint};
 use sextant_query::bind::RowLocking;
@@ -18,6 +21,7 @@ use sextant_tables::yielding::YieldCheck;
 use sextant_tables::{table, yielding};
 use sextant_values::row::has_large_values;
 use sextant_values::{Datum, SqlError, SqlResult, sqlstate};
+use skip::SkipScan;
 
 use super::lock::lock_row;
 use super::{EpqTuple, ExecCx};
@@ -61,6 +65,7 @@ enum State {
     Table(Reading),
     Index(Box<IndexState>),
     Inverted(Box<InvertedScan>),
+    RowIds(Box<RowIdScan>),
     Done,
 }
 
@@ -89,6 +94,8 @@ struct IndexState {
     /// scanned.
     few: bool,
     ranges: std::vec::IntoIter<KeyRange>,
+    /// For a skip scan, the source of further ranges.
+    skip: Option<Box<SkipScan>>,
     current: Option<IndexScan>,
     entries: table::RowBatch,
     /// The positions of the entries in row id order. Empty if entries are visited in index order.
@@ -124,9 +131,9 @@ impl Scanner {
         }
     }
 
-    /// Hints that the consumer probably needs only one row.
-    pub(super) fn hint_one_row(&mut self) {
-        self.first_rows = 1;
+    /// Hints that the consumer probably needs only `count` rows.
+    pub(super) fn hint_row_count(&mut self, count: usize) {
+        self.first_rows = count;
     }
 
     pub(super) fn is_exhausted(&self) -> bool {
@@ -244,6 +251,17 @@ impl Scanner {
                         return Ok(Some(out));
                     }
                 }
+                State::RowIds(listed) => {
+                    let mut out = RowBatch::new(self.scan.width());
+                    self.batch_row_ids.clear();
+                    let found = (&mut self.batch_row_ids, &mut out);
+                    if !Box::pin(listed.fill(&self.scan, cx, &mut self.bytes, found)).await? {
+                        self.state = State::Done;
+                    }
+                    if !out.is_empty() {
+                        return Ok(Some(out));
+                    }
+                }
                 State::Done => return Ok(None),
             }
         }
@@ -280,16 +298,22 @@ async fn start(scan: &Scan, first_rows: usize, cx: &ExecCx<'_>) -> SqlResult<Sta
     {
         return Ok(State::Inverted(Box::new(finder)));
     }
+    if matches!(scan.access, AccessPath::Union { .. } | AccessPath::RowIds(_))
+        && let Some(listed) = Box::pin(RowIdScan::start(scan, cx)).await?
+    {
+        return Ok(State::RowIds(Box::new(listed)));
+    }
     let few = prefers_lookups(scan, cx).await?;
     let Some(access) = index(scan, few) else {
         return Ok(State::Table(Reading::new(TableScan::new(cx.snapshot.clone()))));
     };
-    let ranges = match ranges(access, &cx.eval_context()) {
+    let mut ranges = match ranges(access, &cx.eval_context()) {
         Err(_) if is_ruled_out(scan, cx) => return Ok(State::Done),
         ranges => ranges?,
     };
     Ok(State::Index(Box::new(IndexState {
         few,
+        skip: access.is_skip_scan().then(|| Box::new(SkipScan::new(std::mem::take(&mut ranges)))),
         ranges: ranges.into_iter(),
         current: None,
         entries: table::RowBatch::new(),
@@ -314,7 +338,7 @@ fn is_ruled_out(scan: &Scan, cx: &ExecCx<'_>) -> bool {
 /// Whether a list of lookup values is short enough for index lookups to beat the alternative access path.
 async fn prefers_lookups(scan: &Scan, cx: &ExecCx<'_>) -> SqlResult<bool> {
     let AccessPath::Adaptive(access, _) = &scan.access else { return Ok(false) };
-    let few = match access.equality_prefix.last() {
+    let few = match access.many_values() {
         Some(KeyValues::Subquery(n)) => {
             cx.eval_context().subquery_values(*n)?.retained_values().map(<[Datum]>::len)
         }
@@ -326,7 +350,7 @@ async fn prefers_lookups(scan: &Scan, cx: &ExecCx<'_>) -> SqlResult<bool> {
             }
             Some(count)
         }
-        None => None,
+        Some(KeyValues::Null | KeyValues::Each) | None => None,
     };
     let Some(few) = few else { return Ok(false) };
     let rows = scan.table.store.row_count_upper_bound().await?;
@@ -425,9 +449,30 @@ fn index(scan: &Scan, few: bool) -> Option<&IndexAccess> {
         AccessPath::Adaptive(access, _) if few => Some(access),
         AccessPath::Adaptive(_, otherwise) => match &**otherwise {
             AccessPath::Index(access) => Some(access),
-            AccessPath::Table | AccessPath::Adaptive(..) | AccessPath::Inverted(_) => None,
+            _ => None,
         },
-        AccessPath::Table | AccessPath::Inverted(_) => None,
+        _ => None,
+    }
+}
+
+fn direction(access: &IndexAccess) -> Direction {
+    if access.is_backward { Direction::Backward } else { Direction::Forward }
+}
+
+/// Appends a row to `out` if it is visible and passes the filter. Returns the number of bytes fetched for its out-of-line values.
+async fn fetch_row(
+    scan: &Scan,
+    cx: &ExecCx<'_>,
+    (id, near): (RowId, &mut PositionHint),
+    bytes: &mut Vec<u8>,
+    out: &mut RowBatch,
+) -> SqlResult<Option<usize>> {
+    if !scan.table.store.get_with_hint(cx.snapshot, id, near, bytes).await? {
+        return Ok(None);
+    }
+    match has_large_values(bytes) {
+        true => scan.decode_large(id, bytes, cx, out).await,
+        false => Ok(scan.decode_whole(id, bytes, cx, out)?.then_some(0)),
     }
 }
 
@@ -676,10 +721,15 @@ impl IndexState {
             }
             let Some((lower, upper)) = self.ranges.next() else {
                 self.entries.clear();
-                return Ok(false);
+                let Some(skip) = &mut self.skip else { return Ok(false) };
+                let Some(ranges) = Box::pin(skip.next_ranges(access, table, cx)).await? else {
+                    return Ok(false);
+                };
+                self.ranges = ranges.into_iter();
+                continue;
             };
-            let direction = if access.is_backward { Direction::Backward } else { Direction::Forward };
-            self.current = Some(IndexScan::new(cx.snapshot, &access.index.store, lower, upper, direction));
+            self.current =
+                Some(IndexScan::new(cx.snapshot, &access.index.store, lower, upper, direction(access)));
         }
     }
 }

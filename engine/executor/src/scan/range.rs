@@ -46,10 +46,36 @@ fn to_key(datum: &Datum, ty: SqlType) -> Key {
     }
 }
 
-/// Returns the key ranges to read, in scan order. The list is empty if no row can match.
+/// Returns the key ranges to read, in scan order. The list is empty if no row can match. The ranges of a skip scan start at the
+/// index's second column.
 pub(crate) fn ranges(access: &IndexAccess, cx: &EvalCx<'_>) -> SqlResult<Vec<KeyRange>> {
+    let mut own = forward_ranges(access, cx)?;
+    if !access.alternatives.is_empty() {
+        // A branch may fail for a value that another of its conditions excludes. The scan's filter then decides alone.
+        let branches: SqlResult<Vec<_>> =
+            access.alternatives.iter().map(|one| forward_ranges(one, cx)).collect();
+        if let Ok(branches) = branches {
+            own = intersection(spans(own), spans(branches.concat()));
+        }
+    }
+    if access.is_backward {
+        own.reverse();
+    }
+    Ok(own)
+}
+
+/// Returns the ranges of a scan in index order, without regard to its alternatives.
+fn forward_ranges(access: &IndexAccess, cx: &EvalCx<'_>) -> SqlResult<Vec<KeyRange>> {
     let mut prefixes: Vec<Vec<u8>> = vec![Vec::with_capacity(16)];
     for (alternatives, part) in access.equality_prefix.iter().zip(&access.index.columns) {
+        match alternatives {
+            KeyValues::Each => continue,
+            KeyValues::Null => {
+                prefixes.iter_mut().for_each(|prefix| key::encode(&Datum::Null, part.ty, part.order, prefix));
+                continue;
+            }
+            _ => {}
+        }
         let values = values(alternatives, cx)?;
         let mut longer = Vec::with_capacity(values.len());
         for value in &values {
@@ -65,9 +91,6 @@ pub(crate) fn ranges(access: &IndexAccess, cx: &EvalCx<'_>) -> SqlResult<Vec<Key
     if prefixes.len() > 1 {
         prefixes.sort_unstable();
         prefixes.dedup();
-        if access.is_backward {
-            prefixes.reverse();
-        }
     }
     let next = access.index.columns.get(access.equality_prefix.len());
     let mut ranges = Vec::with_capacity(prefixes.len());
@@ -81,9 +104,6 @@ pub(crate) fn ranges(access: &IndexAccess, cx: &EvalCx<'_>) -> SqlResult<Vec<Key
                 if of_prefix.len() > 1 {
                     of_prefix = union(of_prefix);
                 }
-                if access.is_backward {
-                    of_prefix.reverse();
-                }
                 ranges.append(&mut of_prefix);
             }
             _ if prefix.is_empty() => ranges.push((Bound::Unbounded, Bound::Unbounded)),
@@ -93,7 +113,8 @@ pub(crate) fn ranges(access: &IndexAccess, cx: &EvalCx<'_>) -> SqlResult<Vec<Key
     Ok(ranges)
 }
 
-fn values<'c>(alternatives: &'c KeyValues, cx: &'c EvalCx<'_>) -> SqlResult<Vec<Cow<'c, Datum>>> {
+/// Evaluates the listed values of a key column.
+pub(super) fn values<'c>(alternatives: &'c KeyValues, cx: &'c EvalCx<'_>) -> SqlResult<Vec<Cow<'c, Datum>>> {
     match alternatives {
         KeyValues::Values(values) => values.iter().map(|value| value.eval(&[], cx)).collect(),
         KeyValues::Elements(array) => Ok(match array.eval(&[], cx)?.into_owned() {
@@ -104,11 +125,41 @@ fn values<'c>(alternatives: &'c KeyValues, cx: &'c EvalCx<'_>) -> SqlResult<Vec<
             let few = cx.subquery_values(*n)?.retained_values().unwrap_or_default();
             Ok(few.iter().map(Cow::Borrowed).collect())
         }
+        KeyValues::Null | KeyValues::Each => Ok(Vec::new()),
     }
 }
 
 /// Merges overlapping ranges and sorts them in index order, so that no entry is read twice.
 fn union(ranges: Vec<KeyRange>) -> Vec<KeyRange> {
+    spans(ranges).into_iter().map(key_range).collect()
+}
+
+/// Returns the keys that lie in both lists of sorted, disjoint spans.
+fn intersection(a: Vec<Span>, b: Vec<Span>) -> Vec<KeyRange> {
+    let (mut a, mut b) = (a.into_iter().peekable(), b.into_iter().peekable());
+    let mut both = Vec::new();
+    while let (Some(first), Some(second)) = (a.peek(), b.peek()) {
+        let first_ends_sooner =
+            first.1.as_ref().is_some_and(|end| second.1.as_ref().is_none_or(|other| end < other));
+        let (start, end) = ((&first.0).max(&second.0), if first_ends_sooner { &first.1 } else { &second.1 });
+        if end.as_ref().is_none_or(|end| start < end) {
+            both.push(key_range((start.clone(), end.clone())));
+        }
+        if first_ends_sooner {
+            a.next()
+        } else {
+            b.next()
+        };
+    }
+    both
+}
+
+fn key_range((start, end): Span) -> KeyRange {
+    (Bound::Included(start), end.map_or(Bound::Unbounded, Bound::Excluded))
+}
+
+/// Converts ranges to sorted, disjoint spans.
+fn spans(ranges: Vec<KeyRange>) -> Vec<Span> {
     let mut spans: Vec<Span> = ranges.into_iter().filter_map(span).collect();
     spans.sort_unstable();
     let mut apart: Vec<Span> = Vec::with_capacity(spans.len());
@@ -120,8 +171,7 @@ fn union(ranges: Vec<KeyRange>) -> Vec<KeyRange> {
             _ => apart.push((start, end)),
         }
     }
-    let bounds = |(start, end): Span| (Bound::Included(start), end.map_or(Bound::Unbounded, Bound::Excluded));
-    apart.into_iter().map(bounds).collect()
+    apart
 }
 
 /// A half-open key range. The end is `None` if it is unbounded.

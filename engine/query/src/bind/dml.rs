@@ -251,7 +251,8 @@ impl Binder<'_> {
     pub(super) fn filter(&mut self, condition: Option<&ast::Expr>, scope: &Scope) -> SqlResult<Option<Expr>> {
         let Some(condition) = condition else { return Ok(None) };
         let typed = self.expr(condition, scope)?;
-        self.condition(typed, "WHERE").map(Some)
+        let condition = self.condition(typed, "WHERE")?;
+        Ok(Some(self.with_parameter_values(condition)))
     }
 
     pub(super) fn returning(

@@ -300,7 +300,8 @@ impl Binder<'_> {
                 let why = "set-returning functions are not allowed in JOIN conditions";
                 let bind = |binder: &mut Self| binder.without_lateral(|binder| binder.expr(condition, scope));
                 let typed = self.without_sets(why, bind)?;
-                return Ok((Some(self.condition(typed, "JOIN/ON")?), Vec::new()));
+                let condition = self.condition(typed, "JOIN/ON")?;
+                return Ok((Some(self.with_parameter_values(condition)), Vec::new()));
             }
             JoinCondition::Using(columns, alias) => (columns.clone(), alias.as_deref()),
             JoinCondition::Natural => return Err(SqlError::internal("a NATURAL join has no column list")),

@@ -81,6 +81,7 @@ mod operands;
 mod operator;
 mod outer_refs;
 mod overload;
+mod parameter_values;
 mod partition;
 mod past_policy;
 mod policy;
@@ -283,6 +284,8 @@ pub struct Binder<'a> {
     sees_inserted: bool,
     /// The parameter types that are known so far.
     pub param_types: Vec<Option<SqlType>>,
+    /// The values of the parameters if the statement is bound for a custom plan, and otherwise empty.
+    pub parameter_values: &'a [sextant_values::Datum],
     /// For each parameter, its declared type if that is user-defined.
     declared: Vec<Option<Arc<TypeInfo>>>,
     /// The subqueries collected during binding.
@@ -431,6 +434,7 @@ impl<'a> Binder<'a> {
             uses_system_columns: false,
             sees_inserted: false,
             param_types: Vec::new(),
+            parameter_values: &[],
             declared: Vec::new(),
             subqueries: Vec::new(),
             table_locks: Vec::new(),

@@ -72,7 +72,8 @@ impl Binder<'_> {
             let no_sets = "set-returning functions are not allowed in WHERE";
             let typed = self.without_sets(no_sets, |binder| binder.expr(condition, &scope))?;
             self.no_aggregate = why;
-            rel = Rel::Filter(Box::new(rel), self.condition(typed, "WHERE")?);
+            let condition = self.condition(typed, "WHERE")?;
+            rel = Rel::Filter(Box::new(rel), self.with_parameter_values(condition));
         }
         self.aggregates = Some(Vec::new());
         self.sets = Some(Vec::new());
@@ -400,7 +401,8 @@ impl Binder<'_> {
                 _ => e,
             })?;
             let typed = self.coerce(typed, SqlType::INT8, crate::expr::cast::Context::Assignment)?;
-            SqlResult::Ok(self.fold(typed).expr)
+            let count = self.fold(typed).expr;
+            SqlResult::Ok(self.with_parameter_values(count))
         };
         let limit = tail.limit.map(|e| bind(e, "LIMIT")).transpose()?;
         let offset = tail.offset.map(|e| bind(e, "OFFSET")).transpose()?;

@@ -6,6 +6,7 @@ use std::sync::Arc;
 use sextant_values::Datum;
 
 use super::fallibility::call_may_fail;
+use super::ordering::{WantedOrder, incremental_grouping};
 use super::pushdown::keeps_groups_whole;
 use super::{Aggregation, Plan, Request, build_remapped, filtered, min_max, precompute_in_projection};
 use crate::bind::{AggregateCall, Rel};
@@ -27,23 +28,29 @@ pub(super) fn build(input: Rel, mut of: Aggregation, mut request: Request) -> Pl
         let keys: Vec<Expr> = of.group_keys.iter().map(|(key, _)| key.clone()).collect();
         below.iter_mut().for_each(|filter| filter.substitute_columns(&keys));
     }
-    let plan = min_max::plan_min_max(&input, &of).unwrap_or_else(|| over_rows(input, of, below));
+    let plan =
+        min_max::plan_min_max(&input, &of).unwrap_or_else(|| over_rows(input, of, below, &request.order));
     match columns {
         Some(columns) => filtered(Plan::Project(Box::new(plan), Arc::new(columns)), above),
         None => filtered(plan, above),
     }
 }
 
-fn over_rows(input: Rel, mut of: Aggregation, filters: Vec<Expr>) -> Plan {
+fn over_rows(input: Rel, mut of: Aggregation, filters: Vec<Expr>, order: &WantedOrder) -> Plan {
     let width = input.width();
-    let mut below = Request { filters, needed: Some(vec![false; width]), order: Vec::new() };
+    let mut below = Request::new(filters, &vec![false; width]);
+    if of.empty_input_groups.is_empty() {
+        below.order = order.below_grouping(&of.group_keys);
+    }
+    let mut sort_keys = below.order.keys.clone();
     for expr in of.group_keys.iter().map(|(e, _)| e).chain(of.calls.iter().flat_map(AggregateCall::exprs)) {
         below.mark(width, expr);
     }
     let input = build_remapped(input, below);
     let of_calls = of.calls.iter_mut().flat_map(AggregateCall::exprs_mut);
     of.group_keys.iter_mut().map(|(key, _)| key).chain(of_calls).for_each(|expr| input.remap(expr));
-    Plan::Aggregate(Box::new(input.plan), Arc::new(of))
+    sort_keys.iter_mut().for_each(|key| input.remap(&mut key.expr));
+    incremental_grouping(Plan::Aggregate(Box::new(input.plan), Arc::new(of)), sort_keys)
 }
 
 /// Removes unused aggregate calls that could fail. If any were removed, returns the projection that restores the original column

@@ -47,10 +47,10 @@ pub(super) fn build(lateral: Lateral, request: Request) -> Plan {
         needed.mark(width, expr);
     }
     let needed = needed.needed.unwrap_or_default();
-    let of = |filters, needed: &[bool]| Request { filters, needed: Some(needed.to_vec()), order: Vec::new() };
-    let left = super::build(left, of(to_left, &needed[..left_width]));
+    let order = request.order.if_required().of_first_columns(left_width);
+    let left = super::build(left, Request { order, ..Request::new(to_left, &needed[..left_width]) });
     let locks_rows = right.locks_rows();
-    let right = super::build(right, of(to_right, &needed[left_width..]));
+    let right = super::build(right, Request::new(to_right, &needed[left_width..]));
     let apply = Apply { kind, outer_refs: args, locks_rows, left_width, right_width };
     filtered(Plan::Apply(Box::new(left), Arc::new(right), Arc::new(apply)), above)
 }

@@ -4,8 +4,9 @@
 use sextant_catalog::TableInfo;
 
 use super::selectivity::TableColumn;
-use super::{AccessPath, Aggregation, IndexAccess, Join, KeyValues, LookupTarget, Plan, Scan, selectivity};
+use super::{AccessPath, Aggregation, IndexAccess, Join, LookupTarget, Plan, Scan, selectivity};
 use crate::bind::{JoinKind, SetOperation};
+use crate::expr::immutable::index_expr_tree;
 use crate::expr::{Expr, immutable};
 
 /// The cost of reading one row sequentially and evaluating its filter.
@@ -22,6 +23,12 @@ pub(super) const PROBE: f64 = 0.015;
 pub(super) const EMIT: f64 = 0.01;
 /// The cost of comparing two rows.
 pub(super) const COMPARE: f64 = 0.0025;
+/// The cost of finding the next value of the first column in a skip scan.
+const SKIP: f64 = 8.0 * LOOKUP;
+/// The cost of starting an incremental operator for one group.
+const GROUP_START: f64 = 2.0 * LOOKUP;
+/// The assumed number of rows in an iteration of a recursive CTE. A join adapts if there are many more.
+const WORKING_ROWS: f64 = 10.0;
 /// The cost of starting the scan of a system relation.
 const SYSTEM_SCAN: f64 = 10.0 * ROW;
 /// The cost of computing one row of a system relation.
@@ -77,7 +84,7 @@ pub(crate) fn estimate(plan: &Plan) -> Estimate {
             Estimate { rows: input.rows * 10.0, ..input.plus_per_row(10.0 * EMIT) }
         }
         Plan::System(scan) => Estimate::new(scan.rows, SYSTEM_SCAN, SYSTEM_SCAN + scan.rows * SYSTEM_ROW),
-        Plan::WorkTableScan(_) => Estimate::new(UNKNOWN, 0.0, UNKNOWN * ROW),
+        Plan::WorkTableScan(_) => Estimate::new(WORKING_ROWS, 0.0, WORKING_ROWS * ROW),
         Plan::Filter(input, filter) => {
             let share = match &**input {
                 Plan::System(scan) => scan.share,
@@ -151,6 +158,20 @@ pub(crate) fn estimate(plan: &Plan) -> Estimate {
                 sum(|one| one.total),
             )
         }
+        Plan::MergeAppend(inputs, ..) => {
+            let all: Vec<Estimate> = inputs.iter().map(estimate).collect();
+            let sum = |of: fn(&Estimate) -> f64| all.iter().map(of).sum::<f64>();
+            let startup = sum(|one| one.startup + (one.total - one.startup) / one.rows);
+            Estimate::new(sum(|one| one.rows), startup, sum(|one| one.total)).plus_per_row(BUILD)
+        }
+        Plan::Incremental(operator, keys) => {
+            let whole = estimate(operator);
+            let Some(input) = operator.grouped_input() else { return whole };
+            let below = estimate(input);
+            let groups = distinct(input, keys.iter().map(|key| &key.expr), below.rows);
+            let total = whole.total + groups * GROUP_START;
+            Estimate::new(whole.rows, below.startup + (total - below.startup) / groups, total)
+        }
         Plan::SetOp(left, right, operation, ..) => {
             let (left, right) = (estimate(left), estimate(right));
             let rows = match operation {
@@ -201,7 +222,7 @@ pub(super) fn origin(plan: &Plan, column: usize) -> Option<TableColumn<'_>> {
         | Plan::ProjectSet(input, _)
         | Plan::Copied(input, _)
         | Plan::Window(input, _) => origin(input, column),
-        Plan::Lock(input, _) => origin(input, column),
+        Plan::Lock(input, _) | Plan::Incremental(input, _) => origin(input, column),
         Plan::Project(input, exprs) => match exprs.get(column)? {
             Expr::Column(n) => origin(input, *n),
             _ => None,
@@ -213,63 +234,80 @@ pub(super) fn origin(plan: &Plan, column: usize) -> Option<TableColumn<'_>> {
             Expr::Column(n) => origin(input, *n),
             _ => None,
         },
-        Plan::Append(inputs, _) => origin(inputs.first()?, column),
+        Plan::Append(inputs, _) | Plan::MergeAppend(inputs, ..) => origin(inputs.first()?, column),
         _ => None,
     }
 }
 
 fn of_scan(scan: &Scan) -> Estimate {
     let table = &*scan.table;
-    let all = rows_of(table);
     let mut filters = Vec::new();
     scan.filter.iter().for_each(|filter| filter.clone().collect_conjuncts(&mut filters));
-    let rows =
-        all * selectivity::combined_selectivity(&filters, &|column| Some(TableColumn { table, column }));
+    let total = access_cost(table, &filters, &scan.access);
+    let rows = matching_rows(table, &filters);
     match &scan.access {
-        AccessPath::Table => Estimate::new(rows, 0.0, all * ROW),
-        AccessPath::Inverted(_) => Estimate::new(rows, LOOKUP, LOOKUP + rows * LOOKUP),
-        AccessPath::Index(access) => Estimate::new(rows, LOOKUP, index_scan_cost(table, &filters, access)),
-        AccessPath::Adaptive(access, _) => {
-            Estimate::new(rows, LOOKUP, index_scan_cost(table, &filters, access).min(all * ROW))
+        AccessPath::Table => Estimate::new(rows, 0.0, total),
+        AccessPath::RowIds(_) => Estimate::new(rows.min(total / LOOKUP), LOOKUP, total),
+        _ => Estimate::new(rows, LOOKUP, total),
+    }
+}
+
+fn matching_rows(table: &TableInfo, filters: &[Expr]) -> f64 {
+    rows_of(table) * selectivity::combined_selectivity(filters, &|column| Some(TableColumn { table, column }))
+}
+
+/// Returns the cost of reading all rows of an access path.
+pub(super) fn access_cost(table: &TableInfo, filters: &[Expr], path: &AccessPath) -> f64 {
+    let sequential = rows_of(table) * ROW;
+    match path {
+        AccessPath::Table => sequential,
+        AccessPath::Inverted(_) => LOOKUP + matching_rows(table, filters) * LOOKUP,
+        AccessPath::Index(access) => index_scan_cost(table, filters, access),
+        AccessPath::Adaptive(access, _) => index_scan_cost(table, filters, access).min(sequential),
+        AccessPath::Union { cost, .. } => *cost,
+        AccessPath::RowIds(ids) => {
+            LOOKUP * ids.count().map_or(selectivity::LISTED_VALUES, |count| count as f64)
         }
     }
 }
 
 /// Returns the cost of an index scan.
 pub(super) fn index_scan_cost(table: &TableInfo, filters: &[Expr], access: &IndexAccess) -> f64 {
-    let entered = match access.equality_prefix.last() {
-        Some(KeyValues::Values(values)) => values.len().max(1) as f64,
-        _ => access.next_column_ranges.len().max(1) as f64,
-    };
+    let first = access.index.columns.first().and_then(|part| part.column());
+    let keys: f64 = access.equality_prefix.iter().map(|values| values.count().unwrap_or(1) as f64).product();
+    let mut descents =
+        LOOKUP * keys * access.next_column_ranges.len().max(access.alternatives.len()).max(1) as f64;
+    if let Some(column) = first.filter(|_| access.is_skip_scan()) {
+        descents = (descents + SKIP) * TableColumn { table, column }.distinct();
+    }
     let found = (rows_of(table) * index_selectivity(table, filters, access)).max(1.0);
     // The more the table's order correlates with the index, the more of the fetched rows are adjacent.
-    let first = access.index.columns.first().and_then(|part| part.column());
     let known = first.and_then(|column| table.column_statistics(column));
     let order = known.map_or(0.0, |known| known.correlation * known.correlation);
-    LOOKUP * entered + found * (NEIGHBOUR * order + LOOKUP * (1.0 - order))
+    descents + found * (NEIGHBOUR * order + LOOKUP * (1.0 - order))
 }
 
 /// Returns the fraction of the table's rows that an index scan finds.
-pub(super) fn index_selectivity(table: &TableInfo, filters: &[Expr], access: &IndexAccess) -> f64 {
+fn index_selectivity(table: &TableInfo, filters: &[Expr], access: &IndexAccess) -> f64 {
     if access.is_point() && access.key_subquery_index().is_none() {
         return 0.0;
     }
-    let led: Vec<Expr> =
+    let mut led: Vec<Expr> =
         filters.iter().filter(|filter| access.constrains_key_columns(filter)).cloned().collect();
+    let predicate = access.index.predicate.as_deref().map(index_expr_tree);
+    led.extend(predicate.filter(|predicate| !access.constrains_key_columns(predicate)).cloned());
     selectivity::combined_selectivity(&led, &|column| Some(TableColumn { table, column }))
 }
 
 fn of_join(left: &Plan, right: &Plan, join: &Join) -> Estimate {
     let (first, second) = (estimate(left), estimate_beside(left, right));
-    let table = match join.index_lookup.as_ref().map(|lookup| &lookup.target) {
-        Some(LookupTarget::Table(table)) => Some(table),
-        Some(LookupTarget::Catalog { rows, cost, .. }) => {
-            let rows = first.rows * if join.kind.outputs_left_only() { 0.5 } else { *rows };
-            let cost = (first.rows * cost).min(second.total + second.rows * BUILD + first.rows * PROBE);
-            return Estimate::new(rows, first.startup, first.total + cost + rows * EMIT);
-        }
-        None => None,
-    };
+    if let Some(LookupTarget::Catalog { rows, cost, .. }) =
+        join.index_lookup.as_ref().map(|lookup| &lookup.target)
+    {
+        let rows = first.rows * if join.kind.outputs_left_only() { 0.5 } else { *rows };
+        let cost = (first.rows * cost).min(second.total + second.rows * BUILD + first.rows * PROBE);
+        return Estimate::new(rows, first.startup, first.total + cost + rows * EMIT);
+    }
     let distinct = |plan: &Plan, expr: &Expr, rows: f64| {
         let known = selectivity::column_of(expr).and_then(|n| origin(plan, n));
         known.map_or(rows / 10.0, TableColumn::distinct).clamp(1.0, rows.max(1.0))
@@ -298,15 +336,18 @@ fn of_join(left: &Plan, right: &Plan, join: &Join) -> Estimate {
         JoinKind::Semi => first.rows * found,
         JoinKind::Anti => first.rows * (1.0 - found).max(0.01),
     };
-    let looked_up = join.index_lookup.as_ref().zip(table).map(|(lookup, table)| {
-        let each = LOOKUP + second.rows * share * LOOKUP;
-        let is_way = lookup.always_uses_lookup || first.rows <= max_lookup_rows(rows_of(table));
-        if is_way { first.total + first.rows * each } else { f64::INFINITY }
+    let looked_up = join.index_lookup.as_ref().and_then(|lookup| {
+        let most = match &lookup.target {
+            LookupTarget::Table(table) => max_lookup_rows(rows_of(table)),
+            LookupTarget::Query | LookupTarget::Catalog { .. } => lookup.break_even_rows as f64,
+        };
+        let is_used = lookup.always_uses_lookup || first.rows <= most;
+        is_used.then(|| first.total + first.rows * estimate(&lookup.right_plan).total)
     });
     let met = if join.hash_keys.is_empty() { first.rows * second.rows * COMPARE } else { first.rows * PROBE };
     let startup = first.startup + second.total + second.rows * BUILD;
     let hashed = startup + first.total - first.startup + met + rows * EMIT;
-    match looked_up.filter(|cost| cost.is_finite()) {
+    match looked_up {
         Some(cost) => Estimate::new(rows, first.startup + LOOKUP, cost + rows * EMIT),
         None => Estimate::new(rows, startup, hashed),
     }
@@ -374,10 +415,10 @@ pub(crate) fn width(plan: &Plan) -> f64 {
         | Plan::DistinctOn(input, _)
         | Plan::Copied(input, _)
         | Plan::SetOp(input, ..) => width(input),
-        Plan::Lock(input, _) => width(input),
+        Plan::Lock(input, _) | Plan::Incremental(input, _) => width(input),
         Plan::Window(input, of) => width(input) + of.calls.len() as f64 * COMPUTED,
         Plan::ProjectSet(input, sets) => width(input) + sets.len() as f64 * COMPUTED,
-        Plan::Append(inputs, _) => inputs.first().map_or(0.0, width),
+        Plan::Append(inputs, _) | Plan::MergeAppend(inputs, ..) => inputs.first().map_or(0.0, width),
         Plan::Values(_, columns) => *columns as f64 * COMPUTED,
         Plan::CteScan(query, _) => query.column_count as f64 * COMPUTED,
         Plan::Recursive(base, ..) => width(base),

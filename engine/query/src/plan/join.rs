@@ -78,6 +78,11 @@ pub(super) fn build(
         let plan = apply::build(Lateral { kind, left, right, args, on }, request);
         return RemappedPlan::whole(plan, if kind.outputs_left_only() { left_width } else { width });
     }
+    let order = match kind {
+        JoinKind::Full => Default::default(),
+        _ => request.order.if_required().of_first_columns(left_width),
+    };
+    let keeps_order = order.is_required;
     let given = if kind.outputs_left_only() { left_width } else { width };
     let needed = Some(resized(request.needed, given, width));
     let mut needed = Request { needed, ..Request::default() };
@@ -123,9 +128,8 @@ pub(super) fn build(
         needed.mark(width, condition);
     }
     let needed = needed.needed.unwrap_or_default();
-    let of = |filters, needed: &[bool]| Request { filters, needed: Some(needed.to_vec()), order: Vec::new() };
-    let left =
-        super::build_remapped(left, of(to_left, &needed[..left_width])).narrowed(&needed[..left_width]);
+    let of_left = Request { order, ..Request::new(to_left, &needed[..left_width]) };
+    let left = super::build_remapped(left, of_left).narrowed(&needed[..left_width]);
     let left = if kind == JoinKind::Full { left.materialized() } else { left };
     // A lookup's conditions refer to the planned left row followed by the full right row.
     let mut columns = left.columns(0);
@@ -136,20 +140,24 @@ pub(super) fn build(
         condition.shift_columns(&|n| n - left_width);
     }
     let needed = &needed[left_width..];
+    let of_right = Request::new(to_right, needed);
     let (right, lookup) = match kind {
-        JoinKind::Full => (super::build_remapped(right, of(to_right, needed)).narrowed(needed), None),
-        _ if system_join::can_look_up(&right) => {
-            let whole = super::build_remapped(right.clone(), of(to_right, needed)).only(needed);
-            let lookup = system_join::lookup(kind, (&right, &whole.plan), conditions, (left.width, needed));
+        JoinKind::Full => (super::build_remapped(right, of_right).narrowed(needed), None),
+        _ if lookup::is_query(&right) => {
+            let whole = super::build_remapped(right.clone(), of_right).only(needed);
+            let lookup = lookup::of_query(kind, (&right, &whole.plan), conditions, (left.width, needed));
             (whole, lookup)
         }
         _ => {
-            let has_keys =
-                here.iter().any(|condition| matches!(condition, Expr::Compare(Comparison::Eq, ..)));
-            let lookup = lookup::build(kind, &right, &conditions, (left.width, needed), has_keys);
-            (super::build_remapped(right, of(to_right, needed)).narrowed(needed), lookup)
+            let table = order::table_of(&right).map(|_| right.clone());
+            let whole = super::build_remapped(right, of_right).narrowed(needed);
+            let lookup = table.and_then(|table| {
+                lookup::of_table(kind, (&table, &whole.plan), &conditions, (left.width, needed))
+            });
+            (whole, lookup)
         }
     };
+    let lookup = lookup.and_then(|lookup| lookup.adapted(keeps_order));
     let right = if kind.outputs_left_only() { right } else { right.materialized() };
     let mut columns = left.columns(0);
     columns.extend(right.columns(left.width));

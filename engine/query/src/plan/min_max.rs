@@ -5,10 +5,11 @@ use std::sync::Arc;
 use sextant_values::key::KeyOrder;
 use sextant_values::{Datum, SqlType};
 
-use super::{Aggregation, Join, Plan, Request, build, ordering};
+use super::ordering::{WantedOrder, sorted_prefix};
+use super::{Aggregation, Join, Plan, Request, build};
 use crate::aggregates::is_greatest;
 use crate::bind::{AggregateCall, JoinKind, Rel};
-use crate::expr::Expr;
+use crate::expr::{Expr, SortKey};
 
 /// The maximum number of aggregate calls that each get their own index scan.
 const CALLS_MAX: usize = 8;
@@ -36,21 +37,34 @@ pub(super) fn plan_min_max(input: &Rel, of: &Aggregation) -> Option<Plan> {
     Some(all)
 }
 
-/// Whether `rel` is a single table, possibly filtered.
+/// Whether `rel` is a single table, which may be partitioned and filtered.
 fn is_of_table(rel: &Rel) -> bool {
     match rel {
         Rel::Table { locking, .. } => locking.is_none(),
         Rel::Filter(input, condition) | Rel::SecurityBarrier(input, condition) => {
             super::has_only_columns(condition) && is_of_table(input)
         }
+        Rel::Project(input, exprs) => exprs.iter().all(super::has_only_columns) && is_of_table(input),
+        Rel::Partitions { inputs, .. } => inputs.iter().all(is_of_table),
         _ => false,
     }
+}
+
+fn is_partitioned(rel: &Rel) -> bool {
+    let mut found = matches!(rel, Rel::Partitions { .. });
+    rel.each_input(&mut |input| found = found || is_partitioned(input));
+    found
 }
 
 /// Whether the scan's filter uses only indexed columns. Otherwise the scan might read most of the table in index order, which is
 /// slower than a sequential scan.
 fn is_decided_by_index(plan: &Plan) -> bool {
-    let Plan::Scan(scan) = plan else { return false };
+    let scan = match plan {
+        Plan::Scan(scan) => scan,
+        Plan::Project(input, _) => return is_decided_by_index(input),
+        Plan::MergeAppend(inputs, ..) => return inputs.iter().all(is_decided_by_index),
+        _ => return false,
+    };
     let Some(access) = scan.access.index() else { return false };
     let mut columns = Vec::new();
     scan.filter.iter().for_each(|filter| filter.collect_columns(&mut columns));
@@ -62,15 +76,15 @@ fn first_entry(input: &Rel, call: &AggregateCall) -> Option<Plan> {
     let (None, [Expr::Column(n)]) = (&call.filter, &call.args[..]) else { return None };
     // NULLs are filtered out, so an index with either NULL ordering will do.
     [greatest, !greatest].into_iter().find_map(|nulls_first| {
-        let text = call.arg_types.first().map(|ty| ty.text_order()).unwrap_or_default();
-        let order = vec![(*n, KeyOrder { descending: greatest, nulls_first }, text)];
-        let mut request =
-            Request { needed: Some(vec![false; input.width()]), order: order.clone(), filters: Vec::new() };
+        let order = KeyOrder { descending: greatest, nulls_first };
+        let keys = vec![SortKey { expr: Expr::Column(*n), ty: *call.arg_types.first()?, order }];
+        let mut request = Request::new(Vec::new(), &vec![false; input.width()]);
+        request.order = WantedOrder { keys: keys.clone(), is_required: is_partitioned(input) };
         let is_there = Expr::IsNull(true, Box::new(Expr::Column(*n)));
         request.mark(input.width(), &is_there);
         request.filters.push(is_there);
         let plan = build(input.clone(), request);
-        if !ordering(&plan).starts_with(&order) || !is_decided_by_index(&plan) {
+        if sorted_prefix(&plan, &keys) == 0 || !is_decided_by_index(&plan) {
             return None;
         }
         let one = Arc::new(Expr::Const(Datum::Int8(1)));

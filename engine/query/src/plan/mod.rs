@@ -1,8 +1,8 @@
 //! The planner, which turns the logical tree into a physical plan. Plans are immutable and shared by all executions.
 //!
 //! Conditions are pushed down to the relations they refer to. A table's conditions determine its access path (`access`), and a
-//! sort is omitted if an index provides the order. Join order is chosen from the statistics of ANALYZE (`order`, `estimate`,
-//! `selectivity`).
+//! sort is omitted if the plan below it provides the order (`ordering`). Joins are simplified (`rewrites`), and their order is chosen
+//! from the statistics of ANALYZE (`order`, `estimate`, `selectivity`).
 
 mod access;
 mod aggregate;
@@ -19,14 +19,18 @@ mod lookup;
 mod min_max;
 mod nullable_side;
 mod order;
+mod ordering;
 mod postpone_volatile;
 mod prune;
 mod pushdown;
 mod remapped;
+mod rewrites;
 mod row_marks;
 mod selectivity;
 mod semi_join_recheck;
+mod shape;
 mod subplan;
+mod switches;
 mod system_join;
 mod system_scan;
 mod term;
@@ -46,13 +50,17 @@ pub use row_marks::RowMarks;
 pub(crate) use row_marks::can_lock_in_scan;
 pub use semi_join_recheck::SemiJoinRecheck;
 use sextant_catalog::{Partitions, TableInfo};
-use sextant_values::key::KeyOrder;
-use sextant_values::{Datum, SqlType, TextOrder};
+use sextant_values::{Datum, SqlType};
+pub use shape::PlanShape;
+pub use switches::PlannerSwitches;
 pub use system_scan::SystemScan;
 
 use self::apply::Lateral;
+use self::ordering::WantedOrder;
 use self::remapped::RemappedPlan;
+use self::rewrites::Rewritten;
 use self::subplan::AsJoin;
+use self::switches::Method;
 use super::bind::{
     AggregateCall, Cte, JoinKind, Rel, RowLocking, SetOperation, SortKey, WindowGroup, WorkingTable,
 };
@@ -99,6 +107,13 @@ pub struct Join {
     pub right_width: usize,
     /// The index lookup strategy, used when there are few left rows.
     pub index_lookup: Option<IndexLookupJoin>,
+}
+
+impl Join {
+    /// Whether the join looks up the matches of every left row, which keeps the left rows in order.
+    fn is_nested_loop_of_lookups(&self) -> bool {
+        self.index_lookup.as_ref().is_some_and(|lookup| lookup.always_uses_lookup)
+    }
 }
 
 /// A nested-loop join whose right side is run once for each left row.
@@ -176,12 +191,52 @@ pub enum Plan {
     DistinctOn(Box<Plan>, Arc<Vec<(Expr, SqlType)>>),
     /// The concatenation of several inputs, with optional run-time partition pruning.
     Append(Vec<Plan>, Option<Arc<PartitionPruning>>),
+    /// Like `Append`, but merges inputs that are sorted by the keys.
+    MergeAppend(Vec<Plan>, Option<Arc<PartitionPruning>>, Arc<Vec<SortKey>>),
+    /// A `Sort`, `Aggregate` or `Distinct` whose input is sorted by the keys. It runs once for each group of rows with equal keys.
+    Incremental(Box<Plan>, Arc<Vec<SortKey>>),
 }
 
 impl Plan {
     /// Returns a plan with `width` columns and no rows.
     fn nothing(width: usize) -> Plan {
         Plan::Values(Arc::new(Vec::new()), width)
+    }
+
+    /// Returns the input of an operator that [`Plan::Incremental`] can run.
+    fn grouped_input(&self) -> Option<&Plan> {
+        match self {
+            Plan::Sort(input, _) | Plan::Aggregate(input, _) | Plan::Distinct(input, _) => Some(input),
+            _ => None,
+        }
+    }
+
+    /// Calls `f` on each direct input.
+    fn for_each_input(&self, f: &mut dyn FnMut(&Plan)) {
+        match self {
+            Plan::One | Plan::Scan(_) | Plan::Values(..) | Plan::Functions(..) | Plan::System(_) => {}
+            Plan::CteScan(..) | Plan::WorkTableScan(_) => {}
+            Plan::Filter(input, _)
+            | Plan::Project(input, _)
+            | Plan::ProjectSet(input, _)
+            | Plan::Sort(input, _)
+            | Plan::Limit(input, ..)
+            | Plan::Ties(input, _)
+            | Plan::Distinct(input, _)
+            | Plan::DistinctOn(input, _)
+            | Plan::Aggregate(input, _)
+            | Plan::Window(input, _)
+            | Plan::Lock(input, _)
+            | Plan::Copied(input, _)
+            | Plan::Incremental(input, _) => f(input),
+            Plan::Join(left, right, _) | Plan::SetOp(left, right, ..) => {
+                [&**left, right].into_iter().for_each(f)
+            }
+            Plan::Apply(left, right, _) | Plan::Recursive(left, right, _) => {
+                [&**left, right].into_iter().for_each(f);
+            }
+            Plan::Append(inputs, _) | Plan::MergeAppend(inputs, ..) => inputs.iter().for_each(f),
+        }
     }
 
     /// Returns the node's identity for instrumentation. This is its address, which is stable because plans do not move.
@@ -193,21 +248,6 @@ impl Plan {
     }
 }
 
-/// A sort order, as a list of columns with their direction and collation order.
-pub(crate) type Ordering = Vec<OrderedBy>;
-
-/// One column of a sort order.
-type OrderedBy = (usize, KeyOrder, TextOrder);
-
-/// Returns the longest prefix of the sort keys that consists of plain columns.
-fn columns_of(keys: &[SortKey]) -> Ordering {
-    let column = |key: &SortKey| match key.expr {
-        Expr::Column(n) => Some((n, key.order, key.ty.text_order())),
-        _ => None,
-    };
-    keys.iter().map_while(column).collect()
-}
-
 /// What a parent node requires of the plan below it.
 #[derive(Debug, Clone, Default)]
 struct Request {
@@ -216,11 +256,16 @@ struct Request {
     filters: Vec<Expr>,
     /// The columns that the parent uses, or `None` for all.
     needed: Option<Vec<bool>>,
-    /// The preferred row order.
-    order: Ordering,
+    order: WantedOrder,
+    /// The number of rows after which the parent stops reading, if it has a LIMIT. Only a sort uses it.
+    row_goal: Option<f64>,
 }
 
 impl Request {
+    fn new(filters: Vec<Expr>, needed: &[bool]) -> Request {
+        Request { filters, needed: Some(needed.to_vec()), ..Request::default() }
+    }
+
     fn needs(&self, column: usize) -> bool {
         self.needed.as_ref().is_none_or(|needed| needed.get(column).copied().unwrap_or(false))
     }
@@ -246,7 +291,7 @@ impl Request {
 /// Plans a query.
 pub fn plan(rel: Rel, rewrites: RewriteMode) -> Plan {
     match rewrites {
-        RewriteMode::On => whole(rel),
+        RewriteMode::On(switches) => switches.apply(|| whole(rel)),
         RewriteMode::Off => unoptimized::build(rel),
     }
 }
@@ -259,7 +304,7 @@ fn whole(rel: Rel) -> Plan {
 /// Plans a query of which only the `needed` columns are used.
 pub fn plan_for_needed_columns(rel: Rel, needed: Vec<bool>, rewrites: RewriteMode) -> Plan {
     match rewrites {
-        RewriteMode::On => build(rel, Request { needed: Some(needed), ..Request::default() }),
+        RewriteMode::On(switches) => switches.apply(|| build(rel, Request::new(Vec::new(), &needed))),
         RewriteMode::Off => unoptimized::build(rel),
     }
 }
@@ -278,7 +323,9 @@ pub fn plan_target_scan(
         filter.collect_conjuncts(&mut filters);
     }
     let access = match rewrites {
-        RewriteMode::On => access::choose(&table, &filters, &[]),
+        RewriteMode::On(switches) => {
+            switches.apply(|| access::choose(&table, &filters, &WantedOrder::default()))
+        }
         RewriteMode::Off => AccessPath::Table,
     };
     Arc::new(Scan {
@@ -316,7 +363,8 @@ fn build(rel: Rel, mut request: Request) -> Plan {
                 Some(condition) => Rel::Filter(input, condition),
                 None => *input,
             };
-            let plan = |rel, order| build(rel, Request { order, ..Request::default() });
+            let row_goal = request.row_goal;
+            let plan = |rel, order| build(rel, Request { order, row_goal, ..Request::default() });
             filtered(row_marks::build(input, request.order, plan), above)
         }
         Rel::RowCopy(input, alias) => Plan::Copied(Box::new(build(*input, request)), alias),
@@ -346,7 +394,7 @@ fn build(rel: Rel, mut request: Request) -> Plan {
         }
         Rel::WorkTableScan(table) => filtered(Plan::WorkTableScan(table), request.filters),
         Rel::Sort(input, keys) => match postpone_volatile::above_sort(*input, keys) {
-            Rel::Sort(input, keys) => sort(*input, keys, request),
+            Rel::Sort(input, keys) => ordering::sort(*input, keys, request),
             rel => build(rel, request),
         },
         Rel::Limit { input, limit, offset } => match postpone_volatile::above_limit(*input, limit, offset) {
@@ -355,6 +403,8 @@ fn build(rel: Rel, mut request: Request) -> Plan {
                     Cte::mark_limited(&input);
                 }
                 let filters = request.keep_filters(input.width());
+                request.order.is_required = false;
+                request.row_goal = ordering::row_goal(limit.as_ref(), offset.as_ref());
                 let plan = build(*input, request);
                 let plan = Plan::Limit(Box::new(plan), limit.map(Arc::new), offset.map(Arc::new));
                 filtered(plan, filters)
@@ -368,6 +418,7 @@ fn build(rel: Rel, mut request: Request) -> Plan {
         Rel::LimitWithTies { input, keys, limit, offset } => {
             let filters = request.keep_filters(input.width());
             keys.iter().for_each(|key| request.mark(input.width(), &key.expr));
+            request.row_goal = ordering::row_goal(Some(&limit), offset.as_ref());
             let plan = Plan::Ties(
                 Box::new(build(*input, request)),
                 Arc::new(WithTiesParams { keys, limit, offset }),
@@ -378,8 +429,12 @@ fn build(rel: Rel, mut request: Request) -> Plan {
             // Keep volatile conditions above DISTINCT, because below it they would be evaluated once for each
             // duplicate.
             let (above, filters) = request.filters.into_iter().partition(Expr::is_volatile);
-            let inner = Request { filters, ..Request::default() };
-            filtered(Plan::Distinct(Box::new(build(*input, inner)), Arc::new(types)), above)
+            let columns: Vec<_> = (0..).map(Expr::Column).zip(types.iter().copied()).collect();
+            let order = request.order.below_grouping(&columns);
+            let keys = order.keys.clone();
+            let input = build(*input, Request { filters, order, ..Request::default() });
+            let distinct = Plan::Distinct(Box::new(input), Arc::new(types));
+            filtered(ordering::incremental_grouping(distinct, keys), above)
         }
         Rel::DistinctOn(input, keys) => {
             let key_type = |n| keys.iter().find(|(key, _)| *key == Expr::Column(n)).map(|(_, ty)| *ty);
@@ -391,10 +446,11 @@ fn build(rel: Rel, mut request: Request) -> Plan {
             filtered(Plan::DistinctOn(Box::new(build(*input, inner)), Arc::new(keys)), above)
         }
         Rel::Append(inputs) => {
-            let each = |input| build(input, Request { order: Vec::new(), ..request.clone() });
-            Plan::Append(inputs.into_iter().map(each).collect(), None)
+            request.order = ordering::below_append(&request.order);
+            let plans = inputs.into_iter().map(|input| build(input, request.clone())).collect();
+            ordering::append(plans, None, &request.order)
         }
-        Rel::Partitions { of, inputs, width } => partitions(&of, inputs, width, &request),
+        Rel::Partitions { of, inputs, width } => partitions(&of, inputs, width, request),
         Rel::SetOp { operation, all, left, right, types } => {
             let is_for_inputs = |filter: &Expr| {
                 !filter.may_suspend() && pushdown::keeps_groups_whole(filter, &|n| types.get(n).copied())
@@ -411,13 +467,33 @@ fn build(rel: Rel, mut request: Request) -> Plan {
 /// Like `build`, but the plan may reorder or drop columns.
 fn build_remapped(rel: Rel, request: Request) -> RemappedPlan {
     match rel {
-        Rel::Join { kind, left, right, on } => join::build(kind, *left, *right, on, request),
+        Rel::Join { .. } => match rewrites::rewrite_join(rel, &request) {
+            Rewritten::Join(Rel::Join { kind, left, right, on }) => {
+                join::build(kind, *left, *right, on, request)
+            }
+            Rewritten::Join(other) => build_remapped(other, request),
+            Rewritten::Replaced(other, columns) => build_replacement(other, columns, request),
+        },
         Rel::Filter(input, condition) => filter(*input, condition, request),
         other => {
             let width = other.width();
             RemappedPlan::whole(build(other, request), width)
         }
     }
+}
+
+/// Plans `rel` in place of a relation whose columns are `columns`, each a column of `rel` or NULL.
+fn build_replacement(rel: Rel, mut columns: Vec<Expr>, mut request: Request) -> RemappedPlan {
+    let width = rel.width();
+    let mut below = Request::new(std::mem::take(&mut request.filters), &vec![false; width]);
+    below.filters.iter_mut().for_each(|filter| filter.substitute_columns(&columns));
+    below.order = request.order.below_projection(&columns);
+    for (_, column) in columns.iter().enumerate().filter(|(n, _)| request.needs(*n)) {
+        below.mark(width, column);
+    }
+    let planned = build_remapped(rel, below);
+    columns.iter_mut().for_each(|column| planned.remap(column));
+    RemappedPlan { columns: Some(columns), ..planned }
 }
 
 /// Plans a filter by pushing its conditions down. Conditions with subqueries are converted to joins where that is better.
@@ -484,6 +560,13 @@ fn secured(input: Rel, condition: Expr, mut request: Request) -> Plan {
     let is_plain = |part: &Expr| matches!(part, Expr::Column(_)) || part.is_runtime_constant();
     let is_silent = |filter: &Expr| match filter {
         Expr::Compare(_, _, pair) => is_plain(&pair.0) && is_plain(&pair.1),
+        Expr::In(needle, list, ..) => is_plain(needle) && list.iter().all(Expr::is_runtime_constant),
+        Expr::Quantified(of) => {
+            of.membership_test_type().is_some()
+                && is_plain(&of.left_operand)
+                && of.array.is_runtime_constant()
+        }
+        Expr::IsNull(_, of) => is_plain(of),
         _ => false,
     };
     let (below, above): (Vec<Expr>, Vec<Expr>) =
@@ -505,18 +588,20 @@ fn common(query: Arc<Cte>, args: Vec<Expr>, request: Request) -> Plan {
 }
 
 /// Plans the partitions of a table that may contain matching rows.
-fn partitions(of: &Arc<Partitions>, inputs: Vec<Rel>, width: usize, request: &Request) -> Plan {
-    let pruning = PartitionPruning::new(of, &request.filters);
+fn partitions(of: &Arc<Partitions>, inputs: Vec<Rel>, width: usize, mut request: Request) -> Plan {
+    request.order = ordering::below_append(&request.order);
+    let filters = if Method::PartitionPruning.is_enabled() { &request.filters[..] } else { &[] };
+    let pruning = PartitionPruning::new(of, filters);
     let planned = pruning.planned();
     let inputs = inputs.into_iter().enumerate().filter(|(n, _)| planned.contains(n));
-    let each = |(_, input)| build(input, Request { order: Vec::new(), ..request.clone() });
+    let each = |(_, input)| build(input, request.clone());
     let mut plans: Vec<Plan> = inputs.map(each).collect();
     match plans.len() {
         0 => Plan::nothing(width),
         1 if !pruning.needs_run_time_pruning() => plans.remove(0),
         _ => {
             let pruning = pruning.needs_run_time_pruning().then(|| Arc::new(pruning));
-            Plan::Append(plans, pruning)
+            ordering::append(plans, pruning, &request.order)
         }
     }
 }
@@ -544,7 +629,11 @@ fn scan(
         filter.may_suspend() || names_id(filter) || locking.is_none() && filter.has_side_effects()
     };
     let (above, filters): (Vec<Expr>, Vec<Expr>) = request.filters.into_iter().partition(is_above);
-    let access = access::choose(&table, &filters, &request.order);
+    let of_id: Vec<Expr> = above.iter().filter(|filter| names_id(filter)).cloned().collect();
+    let access = match of_id.is_empty() {
+        true => access::choose(&table, &filters, &request.order),
+        false => access::choose(&table, &[of_id, filters.clone()].concat(), &request.order),
+    };
     // The key columns are needed to check each index entry against its row.
     for n in access.indexes().iter().flat_map(|of| &of.index.inputs) {
         wanted[*n] = true;
@@ -552,7 +641,7 @@ fn scan(
     let answered = access.enforces_all(&filters);
     let filter = Expr::from_conjuncts(filters);
     let fetched = wanted.clone();
-    let may_fetch_in_table_order = request.order.is_empty() || !access.ordering().starts_with(&request.order);
+    let may_fetch_in_table_order = !request.order.is_served_by(access.sorted_prefix(&request.order.keys));
     let scan = Scan {
         table,
         alias,
@@ -577,9 +666,8 @@ fn project(input: Rel, mut exprs: Vec<Expr>, mut request: Request) -> Plan {
         true => (std::mem::take(&mut request.filters), Vec::new()),
         false => (take_stable_filters(&exprs, &mut request), request.keep_filters(exprs.len())),
     };
-    let mut below =
-        Request { filters: Vec::new(), needed: Some(vec![false; input.width()]), order: Vec::new() };
     let width = input.width();
+    let mut below = Request { row_goal: request.row_goal, ..Request::new(Vec::new(), &vec![false; width]) };
     for mut filter in pushed {
         filter.substitute_columns(&exprs);
         below.filters.push(filter);
@@ -592,12 +680,7 @@ fn project(input: Rel, mut exprs: Vec<Expr>, mut request: Request) -> Plan {
             *expr = Expr::Const(Datum::Null);
         }
     }
-    for (n, order, text) in &request.order {
-        match exprs.get(*n) {
-            Some(Expr::Column(column)) => below.order.push((*column, *order, *text)),
-            _ => break,
-        }
-    }
+    below.order = request.order.below_projection(&exprs);
     let input = build_remapped(input, below);
     exprs.iter_mut().for_each(|expr| input.remap(expr));
     filtered(Plan::Project(Box::new(input.plan), Arc::new(exprs)), kept)
@@ -625,7 +708,7 @@ fn project_set(input: Rel, sets: Vec<FunctionScanItem>, request: Request) -> Pla
         !filter.is_volatile() && columns.iter().all(|n| *n < width)
     };
     let (filters, above): (Vec<Expr>, Vec<Expr>) = request.filters.into_iter().partition(is_below);
-    let mut below = Request { filters, needed: request.needed, order: Vec::new() };
+    let mut below = Request { filters, needed: request.needed, ..Request::default() };
     let of_sets = sets.iter().flat_map(|set| set.source.exprs());
     for expr in of_sets.chain(&above) {
         below.mark(width + sets.len(), expr);
@@ -650,44 +733,6 @@ fn precompute_in_projection<'e>(input: Rel, exprs: impl Iterator<Item = &'e mut 
         columns.push(std::mem::replace(expr, Expr::Column(n)));
     }
     if columns.len() == width { input } else { Rel::Project(Box::new(input), columns) }
-}
-
-fn sort(input: Rel, keys: Vec<SortKey>, mut request: Request) -> Plan {
-    let width = input.width();
-    for key in &keys {
-        request.mark(width, &key.expr);
-    }
-    request.order = columns_of(&keys);
-    if request.order.len() < keys.len() {
-        request.order.clear();
-    }
-    let wanted = request.order.clone();
-    let plan = build(input, request);
-    if !wanted.is_empty() && ordering(&plan).starts_with(&wanted) {
-        return plan;
-    }
-    Plan::Sort(Box::new(plan), Arc::new(keys))
-}
-
-/// Returns the known order of a plan's output.
-fn ordering(plan: &Plan) -> Ordering {
-    match plan {
-        Plan::Scan(scan) if scan.locking.is_none() && !scan.may_fetch_in_table_order => {
-            scan.access.ordering()
-        }
-        Plan::Filter(input, _) | Plan::Limit(input, _, _) => ordering(input),
-        // A window node keeps its input's order and appends its own columns.
-        Plan::Window(input, _) => ordering(input),
-        Plan::Sort(_, keys) => columns_of(keys),
-        Plan::Project(input, exprs) => {
-            let place = |column: usize| exprs.iter().position(|e| *e == Expr::Column(column));
-            ordering(input)
-                .into_iter()
-                .map_while(|(column, order, text)| place(column).map(|n| (n, order, text)))
-                .collect()
-        }
-        _ => Vec::new(),
-    }
 }
 
 impl Scan {

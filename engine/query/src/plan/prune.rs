@@ -48,7 +48,7 @@ impl PartitionPruning {
                 }
                 TermKind::In(values) => Some(Restriction::OneOf(values.to_vec())),
                 TermKind::Ranges(ranges) => Some(Restriction::Within(ranges.clone())),
-                TermKind::AnyOf(_) | TermKind::NotNull | TermKind::InSubquery(_) => None,
+                TermKind::AnyOf(_) | TermKind::Null | TermKind::NotNull | TermKind::InSubquery(_) => None,
             })
             .collect()
         });

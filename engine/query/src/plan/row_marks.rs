@@ -9,8 +9,9 @@ use std::sync::{Arc, OnceLock};
 
 use sextant_values::Datum;
 
+use super::ordering::WantedOrder;
 use super::semi_join_recheck::has_semi_join;
-use super::{Ordering, Plan, SemiJoinRecheck, unoptimized};
+use super::{Plan, SemiJoinRecheck, unoptimized};
 use crate::bind::{JoinKind, LockMark, LockMarkKind, Rel};
 use crate::expr::Expr;
 
@@ -59,10 +60,10 @@ pub(crate) fn can_lock_in_scan(rel: &Rel, tested: &[usize]) -> bool {
 }
 
 /// Plans a lock node over `input`. `plan` plans the marked input, preferably in the given order.
-pub(super) fn build(input: Rel, mut order: Ordering, plan: impl FnOnce(Rel, Ordering) -> Plan) -> Plan {
+pub(super) fn build(input: Rel, mut order: WantedOrder, plan: impl FnOnce(Rel, WantedOrder) -> Plan) -> Plan {
     let mut marker = Marker::default();
     let Marked { rel, recheck, columns, carried } = marker.mark(input, true);
-    order.iter_mut().for_each(|key| key.0 = columns[key.0]);
+    order.keys.iter_mut().for_each(|key| key.expr.shift_columns(&|n| columns[n]));
     let Marker { marks, semi_joins, .. } = marker;
     let marks = RowMarks { columns: carried, marks, semi_joins, recheck, recheck_plan: OnceLock::new() };
     let locked = Plan::Lock(Box::new(plan(rel, order)), Arc::new(marks));

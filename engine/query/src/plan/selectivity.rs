@@ -16,8 +16,10 @@ const BEYOND: f64 = 0.05;
 const BETWEEN: f64 = 0.005;
 /// The default selectivity of an unrecognized condition.
 const OTHER: f64 = 1.0 / 3.0;
-/// The selectivity of `IN (subquery)`, whose values are known only at run time.
+/// The highest selectivity of `IN (subquery)`, whose values are known only at run time.
 const LISTED: f64 = 0.02;
+/// The assumed number of values in an array or subquery that is known only at run time.
+pub(super) const LISTED_VALUES: f64 = 10.0;
 /// The default number of distinct values in a column.
 const VALUES: f64 = 200.0;
 
@@ -172,14 +174,21 @@ fn of(filter: &Expr, columns: Columns<'_, '_>) -> f64 {
             let share = list.iter().map(each).sum::<f64>().min(1.0);
             if *not { 1.0 - share } else { share }
         }
-        Expr::InSubquery(.., not) => {
-            if *not {
-                1.0 - LISTED
-            } else {
-                LISTED
-            }
+        Expr::InSubquery(needle, _, _, not) => {
+            let share = LISTED.min(LISTED_VALUES * equal(column_of(needle).and_then(columns), None));
+            if *not { 1.0 - share } else { share }
         }
-        Expr::Quantified(_) => 10.0 * EQUAL,
+        Expr::Column(n) => equal_to_boolean(columns(*n), true),
+        Expr::IsBool(value, is_negated, part) => {
+            let share = equal_to_boolean(column_of(part).and_then(columns), *value);
+            if *is_negated { 1.0 - share } else { share }
+        }
+        Expr::Quantified(of) if !of.requires_all && of.membership_test_type().is_some() => {
+            let count = immutable::constant(&of.array).and_then(|array| Some(array.as_array()?.items.len()));
+            count.map_or(LISTED_VALUES, |count| count as f64)
+                * equal(column_of(&of.left_operand).and_then(columns), None)
+        }
+        Expr::Quantified(_) => LISTED_VALUES * EQUAL,
         Expr::SubPlan(_) => 0.5,
         _ => sampled_selectivity(filter, columns).unwrap_or(OTHER),
     };
@@ -205,6 +214,13 @@ fn compared(op: Comparison, filter: &Expr, pair: &(Expr, Expr), columns: Columns
         Comparison::Eq => equal,
         Comparison::Ne => 1.0 - equal,
         _ => sampled_selectivity(filter, columns).unwrap_or(BEYOND),
+    }
+}
+
+fn equal_to_boolean(known: Option<TableColumn<'_>>, value: bool) -> f64 {
+    match known.filter(|known| known.statistics().is_some()) {
+        None => 0.5,
+        known => equal(known, Some(&Value { value: Datum::Bool(value), ty: SqlType::BOOL, cast: None })),
     }
 }
 

@@ -3,8 +3,9 @@
 
 use sextant_values::Datum;
 
-use super::fallibility::may_fail;
-use super::system_join::column_share;
+use super::fallibility::{may_fail, rel_may_fail};
+use super::lookup;
+use super::system_join::{column_share, is_catalog};
 use crate::bind::{JoinKind, Rel, SubqueryKind};
 use crate::expr::{Comparison, Expr};
 use crate::subquery::SubPlan;
@@ -42,7 +43,7 @@ pub(super) fn as_join(condition: &Expr, width: usize) -> Option<AsJoin> {
     }
     let (rel, first) = stripped(bound.rel.clone(), equal.is_some())?;
     let (right, mut conditions) = without_outer(rel)?;
-    if is_join_with_indexed_correlation(&right, &conditions) {
+    if is_better_as_subplan(&right, &conditions) {
         return None;
     }
     for condition in &mut conditions {
@@ -97,10 +98,13 @@ fn without_outer(mut rel: Rel) -> Option<(Rel, Vec<Expr>)> {
     Some((rel, conditions))
 }
 
-/// Whether `rel` is a join in which an indexed column is equated with an outer reference. A single table does
-/// not count, because the adaptive join does its own lookups.
-fn is_join_with_indexed_correlation(rel: &Rel, conditions: &[Expr]) -> bool {
-    matches!(rel, Rel::Join { .. }) && has_indexed_correlation(rel, conditions)
+/// Whether `rel` is a join in which an indexed column is equated with an outer reference, and for which an adaptive join either has
+/// no lookups or could fail on unrelated rows.
+fn is_better_as_subplan(rel: &Rel, conditions: &[Expr]) -> bool {
+    let is_adaptive = || {
+        !is_catalog(rel) && lookup::is_query(rel) && !rel_may_fail(rel) && !conditions.iter().any(may_fail)
+    };
+    matches!(rel, Rel::Join { .. }) && has_indexed_correlation(rel, conditions) && !is_adaptive()
 }
 
 /// Whether `expr` has outer references and no references to the subquery's own columns.

@@ -1,16 +1,9 @@
-//! Key lookups for joins with system relations. The right side may be a whole query over them, such as a view of
-//! `information_schema`: it is planned a second time with the left row's values as parameters, which its scans use as keys.
+//! Decides where a join can look up system relations by key. The right side may be a whole query over them, such as a view of
+//! `information_schema`: `lookup` plans it a second time with the left row's values as parameters, which its scans use as keys.
 
-use std::sync::Arc;
-
-use super::apply::parameterize_condition;
-use super::estimate::{COMPARE, estimate};
-use super::join::{Side, side};
-use super::lookup::LookupTarget;
 use super::system_scan::{conjuncts, key_column, tested_column};
-use super::{Apply, IndexLookupJoin, Plan, Request, build_remapped, filtered};
 use crate::bind::{JoinKind, Rel};
-use crate::expr::{Comparison, Expr};
+use crate::expr::Expr;
 
 /// The maximum number of nested joins in a relation that is looked up. Each level may double the planning time.
 const JOIN_DEPTH_MAX: usize = 12;
@@ -85,52 +78,4 @@ pub(super) fn condition_share(rel: &Rel, condition: &Expr) -> Option<f64> {
         Expr::Or(ways) => ways.iter().map(of_way).sum(),
         _ => column_share(rel, tested_column(condition)?),
     }
-}
-
-/// Plans the key lookup for a join's right side, if it is cheaper than `whole`, the plan that computes that side once.
-/// `conditions` refer to the columns of both sides. The plan returns exactly the `needed` columns.
-pub(super) fn lookup(
-    kind: JoinKind,
-    (right, whole): (&Rel, &Plan),
-    conditions: Vec<Expr>,
-    (left_width, needed): (usize, &[bool]),
-) -> Option<IndexLookupJoin> {
-    if conditions.iter().any(Expr::is_volatile) {
-        return None;
-    }
-    let mut args = right.outer_arguments();
-    let (mut filters, mut tests, mut above) = (Vec::new(), Vec::new(), Vec::new());
-    let (mut is_keyed, mut is_hashed) = (false, false);
-    for mut condition in conditions {
-        let side = side(&condition, left_width);
-        is_hashed |= side == Side::Both && matches!(condition, Expr::Compare(Comparison::Eq, ..));
-        parameterize_condition(&mut condition, left_width, &mut args);
-        match condition_share(right, &condition) {
-            _ if side == Side::Right => filters.push(condition),
-            Some(share) => {
-                is_keyed |= share < 1.0;
-                tests.push(condition);
-            }
-            // A condition that does not reach the scan of a system relation stays above `right`. If it were pushed down, it could
-            // fail for rows that the joins inside `right` remove.
-            None => above.push(condition),
-        }
-    }
-    if !is_keyed {
-        return None;
-    }
-    filters.extend(tests);
-    let request = Request { filters, needed: Some(needed.to_vec()), order: Vec::new() };
-    let rows = build_remapped(right.clone(), request).only(needed);
-    above.iter_mut().for_each(|condition| rows.remap(condition));
-    let apply = Apply { kind, outer_refs: args, locks_rows: false, left_width, right_width: rows.width };
-    let (each, whole) = (estimate(&rows.plan), estimate(whole));
-    let always = !is_hashed && each.total < whole.rows * COMPARE;
-    let max_rows = (whole.total / each.total) as usize;
-    (max_rows > 0).then(|| IndexLookupJoin {
-        right_plan: Arc::new(filtered(rows.plan, above)),
-        apply: Arc::new(apply),
-        target: LookupTarget::Catalog { rows: each.rows, cost: each.total, max_rows },
-        always_uses_lookup: always,
-    })
 }

@@ -233,6 +233,7 @@ fn evaluate(values: &KeyValues, cx: &EvalCx<'_>) -> Option<Vec<Datum>> {
             Some(array.eval(&[], cx).ok()?.as_array().map_or_else(Vec::new, |array| array.items.to_vec()))
         }
         KeyValues::Subquery(n) => Some(cx.subquery_values(*n).ok()?.retained_values()?.to_vec()),
+        KeyValues::Null | KeyValues::Each => None,
     }
 }
 

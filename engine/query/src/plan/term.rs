@@ -3,12 +3,19 @@
 use sextant_catalog::{IndexColumn, IndexInfo, KeySource};
 use sextant_values::{Datum, SqlType};
 
-use super::access::Bounds;
-use crate::expr::immutable::index_expr_tree;
+use super::access::{Bounds, KeyValues};
+use crate::expr::immutable::{self, index_expr_tree};
 use crate::expr::{Comparison, Expr, implies, means_the_same};
 use crate::functions::LIKE;
 
+/// The most branches of an OR that get their own key ranges.
+const BRANCHES_MAX: usize = 10_000;
+
+static TRUE: Expr = Expr::Const(Datum::Bool(true));
+static FALSE: Expr = Expr::Const(Datum::Bool(false));
+
 /// An indexable condition on one column or expression.
+#[derive(Clone)]
 pub(super) struct Term<'a> {
     /// The column or expression being tested.
     of: &'a Expr,
@@ -17,11 +24,13 @@ pub(super) struct Term<'a> {
     compared: Option<SqlType>,
 }
 
+#[derive(Clone)]
 pub(super) enum TermKind<'a> {
     Compare(Comparison, &'a Expr),
     In(&'a [Expr]),
     /// The value equals an element of this array.
     AnyOf(&'a Expr),
+    Null,
     NotNull,
     /// The value is among the results of the subquery with this index.
     InSubquery(usize),
@@ -37,8 +46,40 @@ pub(super) fn terms(filter: &Expr) -> Vec<Term<'_>> {
     }
 }
 
-fn term(filter: &Expr) -> Option<Term<'_>> {
+/// Expands an OR into its branches, each a list of conditions. In an AND, the first nested OR is expanded too. Returns `None` for
+/// any other expression, and if there are too many branches.
+pub(super) fn branches(filter: &Expr) -> Option<Vec<Vec<&Expr>>> {
+    fn expand<'e>(expr: &'e Expr, common: &[&'e Expr], out: &mut Vec<Vec<&'e Expr>>) -> Option<()> {
+        sextant_resources::checkpoint_after(size_of_val(common));
+        let parts = match expr {
+            Expr::Or(ways) => return ways.iter().try_for_each(|way| expand(way, common, out)),
+            Expr::And(parts) => parts.as_slice(),
+            one => std::slice::from_ref(one),
+        };
+        let is_or = |part: &&Expr| matches!(part, Expr::Or(_));
+        let all: Vec<&Expr> =
+            common.iter().copied().chain(parts.iter().filter(|part| !is_or(part))).collect();
+        match parts.iter().find(is_or) {
+            Some(nested) => return expand(nested, &all, out),
+            None => out.push(all),
+        }
+        (out.len() <= BRANCHES_MAX).then_some(())
+    }
+    let mut all = Vec::new();
+    matches!(filter, Expr::Or(_)).then(|| expand(filter, &[], &mut all))??;
+    Some(all)
+}
+
+/// Returns the indexable condition that `filter` implies, unless it is an OR.
+pub(super) fn term(filter: &Expr) -> Option<Term<'_>> {
+    let boolean = |of, value| {
+        let kind = TermKind::Compare(Comparison::Eq, if value { &TRUE } else { &FALSE });
+        matches!(of, &Expr::Column(_)).then_some(Term { of, kind, compared: Some(SqlType::BOOL) })
+    };
     match filter {
+        Expr::Column(_) => boolean(filter, true),
+        Expr::Not(of) => boolean(of, false),
+        Expr::IsBool(value, false, of) => boolean(of, *value),
         Expr::Compare(..) => {
             let Compared { of, op, value, ty } = comparison(filter)?;
             Some(Term { of, kind: TermKind::Compare(op, value), compared: Some(ty) })
@@ -61,18 +102,24 @@ fn term(filter: &Expr) -> Option<Term<'_>> {
                 compared: Some(ty),
             })
         }
-        Expr::IsNull(true, of) => {
-            (!of.is_runtime_constant()).then_some(Term { of, kind: TermKind::NotNull, compared: None })
+        Expr::IsNull(is_negated, of) => {
+            let kind = if *is_negated { TermKind::NotNull } else { TermKind::Null };
+            (!of.is_runtime_constant()).then_some(Term { of, kind, compared: None })
         }
-        Expr::Call(call) if call.function.name == LIKE.name => like(&call.args),
+        Expr::Call(call) if call.function.name == LIKE.name => prefix_range(&call.args, literal_start),
+        Expr::Call(call) if matches!(call.function.name, "starts_with" | "^@") => {
+            prefix_range(&call.args, |prefix| (prefix.to_owned(), false))
+        }
         _ => None,
     }
 }
 
-/// Converts a LIKE prefix to a range: `a LIKE 'abc%'` implies that `a` lies between `abc` and `abd`.
-fn like(args: &[Expr]) -> Option<Term<'_>> {
-    let [of, Expr::Const(Datum::Text(pattern))] = args else { return None };
-    let (start, is_whole) = literal_start(pattern);
+/// Converts a prefix test to a range: `a LIKE 'abc%'` implies that `a` lies between `abc` and `abd`. `prefix_of` returns the prefix of
+/// the second argument, and whether it is the whole value.
+fn prefix_range(args: &[Expr], prefix_of: fn(&str) -> (String, bool)) -> Option<Term<'_>> {
+    let [of, pattern] = args else { return None };
+    let Datum::Text(pattern) = immutable::constant(pattern)? else { return None };
+    let (start, is_whole) = prefix_of(&pattern);
     if of.is_runtime_constant() || start.is_empty() {
         return None;
     }
@@ -158,7 +205,9 @@ impl Term<'_> {
             TermKind::In(_) | TermKind::AnyOf(_) | TermKind::InSubquery(_) => true,
             // Single-value ranges, as from `a = 1 OR a = 2`, count as equalities.
             TermKind::Ranges(ranges) => ranges.iter().all(|of| of.lower.is_some() && of.lower == of.upper),
-            TermKind::NotNull => false,
+            // A composite value whose fields are all NULL is NULL too, and one with any NULL field is not "NOT NULL".
+            TermKind::Null | TermKind::NotNull if part.ty.is_row() => return false,
+            TermKind::Null | TermKind::NotNull => false,
         };
         let is_ordered_as = |compared: SqlType| {
             let by_order = part.ty.text_order() == compared.text_order();
@@ -166,6 +215,22 @@ impl Term<'_> {
         };
         let fits = |compared| comparable_as(part.ty, compared) && is_ordered_as(compared);
         is_value_of(part, self.of) && self.compared.is_none_or(fits)
+    }
+
+    pub(super) fn is_of_column(&self, column: usize) -> bool {
+        *self.of == Expr::Column(column)
+    }
+
+    /// Returns the values that the condition allows, if it lists them.
+    pub(super) fn key_values(&self) -> Option<KeyValues> {
+        Some(match self.kind {
+            TermKind::Compare(Comparison::Eq, value) => KeyValues::Values(vec![value.clone()]),
+            TermKind::In(list) => KeyValues::Values(list.to_vec()),
+            TermKind::AnyOf(array) => KeyValues::Elements(array.clone()),
+            TermKind::InSubquery(n) => KeyValues::Subquery(n),
+            TermKind::Null => KeyValues::Null,
+            TermKind::Compare(..) | TermKind::NotNull | TermKind::Ranges(_) => return None,
+        })
     }
 
     /// Whether both the index column and the comparison have integer types.

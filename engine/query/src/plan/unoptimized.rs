@@ -27,7 +27,7 @@ pub(super) fn build(rel: Rel) -> Plan {
         Rel::Filter(input, condition) | Rel::SecurityBarrier(input, condition) => {
             Plan::Filter(boxed(input), Arc::new(condition))
         }
-        Rel::Lock(input) => super::row_marks::build(*input, Vec::new(), |rel, _| build(rel)),
+        Rel::Lock(input) => super::row_marks::build(*input, Default::default(), |rel, _| build(rel)),
         Rel::RowCopy(input, alias) => Plan::Copied(boxed(input), alias),
         Rel::ProjectSet(input, sets) => Plan::ProjectSet(boxed(input), Arc::new(sets)),
         Rel::Project(input, exprs) => Plan::Project(boxed(input), Arc::new(exprs)),

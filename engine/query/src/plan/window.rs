@@ -30,9 +30,7 @@ pub(super) fn build(input: Rel, mut windowing: WindowGroup, request: Request) ->
     let (below, above): (Vec<Expr>, Vec<Expr>) = request.filters.into_iter().partition(is_of_partitions);
     let mut needed = request.needed.unwrap_or_else(|| vec![true; width]);
     needed.resize(width, false);
-    let mut order = request.order;
-    order.truncate(order.iter().take_while(|(n, ..)| *n < width).count());
-    let mut inner = Request { filters: below, needed: Some(needed), order };
+    let mut inner = Request { order: request.order.of_first_columns(width), ..Request::new(below, &needed) };
     let keys =
         windowing.partition_by.iter().map(|(n, _)| *n).chain(windowing.order_by.iter().map(|(n, _)| *n));
     keys.for_each(|n| inner.mark(width, &Expr::Column(n)));

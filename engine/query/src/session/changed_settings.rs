@@ -16,9 +16,19 @@ use crate::transaction_modes::READ_ONLY;
 pub(super) const PATH: &str = "search_path";
 const ROLE: &str = "role";
 /// The settings that the binder, planner and executor read from [`crate::SessionInfo::settings`].
-pub const STATEMENT_SETTINGS: [&str; 11] = [
+pub const STATEMENT_SETTINGS: [&str; 21] = [
+    "enable_bitmapscan",
+    "enable_hashjoin",
+    "enable_incremental_sort",
+    "enable_indexscan",
+    "enable_nestloop",
+    "enable_partition_pruning",
+    "enable_seqscan",
+    "enable_sort",
+    "enable_tidscan",
     "hash_mem_multiplier",
     "maintenance_work_mem",
+    "plan_cache_mode",
     "row_security",
     "sextant.debug_parallel",
     "sextant.debug_rewrites",

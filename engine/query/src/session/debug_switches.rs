@@ -3,8 +3,7 @@
 
 use std::collections::BTreeMap;
 
-/// The name of the setting that disables planner rewrites. Prepared plans depend on it.
-pub const REWRITES_SETTING: &str = "sextant.debug_rewrites";
+use crate::plan::PlannerSwitches;
 
 /// Whether the executor uses an optional execution path.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
@@ -19,12 +18,26 @@ pub enum ExecutionPathSwitch {
 }
 
 /// Whether the planner may rewrite a query.
-#[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum RewriteMode {
-    #[default]
-    On,
+    On(PlannerSwitches),
     /// The plan follows the query as it is written.
     Off,
+}
+
+impl Default for RewriteMode {
+    fn default() -> RewriteMode {
+        RewriteMode::On(PlannerSwitches::default())
+    }
+}
+
+/// The value of `plan_cache_mode`.
+#[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
+pub enum PlanCacheMode {
+    #[default]
+    Auto,
+    Generic,
+    Custom,
 }
 
 /// The execution paths that a session's settings select. They are parsed when a setting changes, so a statement only reads a
@@ -36,6 +49,7 @@ pub struct ExecutionPaths {
     pub spill: ExecutionPathSwitch,
     pub storage_filters: ExecutionPathSwitch,
     pub rewrites: RewriteMode,
+    pub plan_cache: PlanCacheMode,
 }
 
 impl ExecutionPaths {
@@ -61,10 +75,15 @@ impl ExecutionPaths {
                 ExecutionPathSwitch::Off => ExecutionPathSwitch::Off,
                 _ => switch("sextant.debug_storage_filters"),
             },
-            rewrites: if switch(REWRITES_SETTING) == ExecutionPathSwitch::Off {
+            rewrites: if switch("sextant.debug_rewrites") == ExecutionPathSwitch::Off {
                 RewriteMode::Off
             } else {
-                RewriteMode::On
+                RewriteMode::On(PlannerSwitches::from_settings(settings))
+            },
+            plan_cache: match settings.get("plan_cache_mode").map(String::as_str) {
+                Some("force_generic_plan") => PlanCacheMode::Generic,
+                Some("force_custom_plan") => PlanCacheMode::Custom,
+                _ => PlanCacheMode::Auto,
             },
         }
     }

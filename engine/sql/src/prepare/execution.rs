@@ -201,6 +201,12 @@ impl Execution {
             true => Box::pin(self.begin_on_replica(txn)).await?,
             false => self.begin_on_writer(txn).await?,
         }
+        if self.prepared.wants_custom_plan(&self.ctx)?
+            && let Some(custom) =
+                Box::pin(self.prepared.custom_plan(&self.db, &self.ctx, txn, &self.params)).await?
+        {
+            self.prepared = custom;
+        }
         let prepared = self.prepared.clone();
         if let Some(denied) = &prepared.denied {
             return Err(denied.clone());

@@ -3,6 +3,7 @@
 //! | module | job |
 //! | --- | --- |
 //! | `task` | the plan for each kind of statement |
+//! | `custom_plan` | plans for particular parameter values |
 //! | `copy_to` | the query of COPY TO |
 //! | `lock` | the locks taken before anything is read |
 //! | `execution` | one execution of a prepared statement |
@@ -10,6 +11,7 @@
 //! | `own_transaction` | statements that manage their own transactions |
 
 mod copy_to;
+mod custom_plan;
 mod execution;
 mod lock;
 mod own_transaction;
@@ -31,7 +33,7 @@ use sextant_executor::subquery::InitPlans;
 use sextant_parser::ast;
 use sextant_query::bind::{Binder, VariableUse};
 use sextant_query::database::statement_stats::StatementStatsEntry;
-use sextant_query::session::debug_switches::REWRITES_SETTING;
+use sextant_query::session::debug_switches::RewriteMode;
 use sextant_query::{
     Column, OpenDatabase, ParsedStatement, RowLocation, SessionContext, SessionInfo, StatementKind, plan,
 };
@@ -42,6 +44,7 @@ use sextant_values::{Datum, SqlError, SqlResult, SqlType, sqlstate};
 use task::Task;
 pub(crate) use task::{check_language_usage, undefined_language};
 
+use self::custom_plan::CustomPlanHistory;
 use self::rule_steps::{RuleParameters, RuleSteps};
 
 /// A planned statement that can be executed any number of times.
@@ -73,6 +76,7 @@ pub struct PreparedPlan {
     pub(crate) validity: Arc<PlanValidity>,
     /// The session's state at planning time.
     session: Arc<SessionInfo>,
+    rewrites: RewriteMode,
     statement: ParsedStatement,
     /// The routine variables that the parameters refer to, if the statement is in a routine.
     pub(crate) used: Vec<VariableUse>,
@@ -83,6 +87,7 @@ pub struct PreparedPlan {
     /// Whether `session_replication_role` was `replica`, or `None` if the plan does not depend on it.
     is_replica: Option<bool>,
     denied: Option<SqlError>,
+    custom_plans: CustomPlanHistory,
 }
 
 impl PreparedPlan {
@@ -250,7 +255,7 @@ impl PreparedPlan {
             && (then.search_path != now.search_path
                 || then.styles != now.styles
                 || then.settings.get("transform_null_equals") != now.settings.get("transform_null_equals")
-                || then.settings.get(REWRITES_SETTING) != now.settings.get(REWRITES_SETTING))
+                || self.rewrites != ctx.execution_paths().rewrites)
     }
 
     /// Returns the parameter types with which to plan the statement again: each declared domain, and otherwise the resolved type.
@@ -300,12 +305,14 @@ impl PreparedPlan {
             validity: Arc::new(PlanValidity::until_any_change(view.clone())),
             view,
             session: ctx.session_info_arc().clone(),
+            rewrites: ctx.execution_paths().rewrites,
             statement: statement.clone(),
             used: parameters.used,
             role: ctx.role(),
             secured: ctx.row_security_enabled(),
             is_replica: Some(ctx.has_replica_replication_role()),
             denied: None,
+            custom_plans: CustomPlanHistory::default(),
         }
     }
 }
@@ -343,7 +350,7 @@ pub async fn prepare_again(
             db,
             ctx,
             (txn.as_deref_mut(), view.clone()),
-            (statement, declared),
+            BindInput { statement, declared, parameter_values: &[] },
             first_catalog.clone(),
             &mut named,
         )
@@ -362,12 +369,20 @@ pub async fn prepare_again(
     }
 }
 
+/// A statement with what is known about its parameters.
+struct BindInput<'a> {
+    statement: &'a ParsedStatement,
+    declared: &'a [u32],
+    /// The values for a custom plan, or an empty list for a generic plan.
+    parameter_values: &'a [Datum],
+}
+
 /// Binds and plans a statement against one catalog snapshot. On failure, `named` holds the tables resolved up to that point.
 async fn bind(
     db: &Arc<OpenDatabase>,
     ctx: &SessionContext,
     (txn, view): (Option<&mut Transaction>, Arc<CatalogSnapshot>),
-    (statement, declared): (&ParsedStatement, &[u32]),
+    BindInput { statement, declared, parameter_values }: BindInput<'_>,
     first_catalog: Option<Arc<CatalogSnapshot>>,
     named: &mut Vec<(u32, TableLock)>,
 ) -> SqlResult<Arc<PreparedPlan>> {
@@ -383,6 +398,7 @@ async fn bind(
     let recorder = LookupRecorder::start();
     let mut binder = Binder::new(db, ctx, view.clone(), declared)?.with_source(&statement.source);
     binder.variables = statement.variables.clone();
+    binder.parameter_values = parameter_values;
     binder.first_catalog.clone_from(&first_catalog);
     let tree = statement.tree.as_deref();
     let tree =
@@ -442,12 +458,14 @@ async fn bind(
         validity: Arc::new(recorder.finish(view.clone())),
         view,
         session: ctx.session_info_arc().clone(),
+        rewrites: ctx.execution_paths().rewrites,
         statement: statement.clone(),
         used,
         role: ctx.role(),
         secured: ctx.row_security_enabled(),
         is_replica,
         denied,
+        custom_plans: CustomPlanHistory::default(),
     }))
 }
 

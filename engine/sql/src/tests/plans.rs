@@ -28,10 +28,10 @@ async fn access_paths() {
             "Index Scan using t_k on t\n  Index Cond: (k = 1 AND id > 2)",
         ),
         (
-            "select count(*) from t where k between 1 and 2 or k >= 5 and id < 3",
-            "Aggregate\n  ->  Index Scan using t_k on t\n        Index Cond: ((k >= 1 AND k <= 2) OR (k >= 5))\n        Filter: (((k >= 1) AND (k <= 2)) OR ((k >= 5) AND (id < 3)))",
+            "select count(*) from t where k between 1 and 2 or k >= 5 and c < 'x'",
+            "Aggregate\n  ->  Index Scan using t_k on t\n        Index Cond: ((k >= 1 AND k <= 2) OR (k >= 5))\n        Filter: (((k >= 1) AND (k <= 2)) OR ((k >= 5) AND (c < 'x')))",
         ),
-        ("select * from t where k = 1 or id = 2", "Seq Scan on t\n  Filter: ((k = 1) OR (id = 2))"),
+        ("select * from t where k = 1 or c = 'x'", "Seq Scan on t\n  Filter: ((k = 1) OR (c = 'x'))"),
         ("select * from t where k + 1 = 2", "Seq Scan on t\n  Filter: ((k + 1) = 2)"),
         ("select * from t where id <> 1", "Seq Scan on t\n  Filter: (id <> 1)"),
         ("select id from t order by id limit 1", "Limit\n  ->  Index Scan using t_pkey on t"),
@@ -73,6 +73,7 @@ async fn access_paths() {
 }
 
 async fn explain(c: &mut Client, sql: &str) -> String {
+    c.sql("set plan_cache_mode = force_generic_plan").await;
     let prepared = c.prepare(&format!("explain (costs off) {sql}"), &[]).await.unwrap();
     let params = vec![Datum::Int4(1); prepared.parameters.len()];
     let (rows, tag) = c.execute(&prepared, params).await.unwrap();

@@ -51,7 +51,8 @@ impl<'p> Columns<'p> {
             | Plan::ProjectSet(input, _)
             | Plan::Copied(input, _)
             | Plan::Window(input, _) => self.find(input, column, computed),
-            Plan::Lock(input, _) => self.find(input, column, computed),
+            Plan::Lock(input, _) | Plan::Incremental(input, _) => self.find(input, column, computed),
+            Plan::MergeAppend(inputs, ..) => self.find(inputs.first()?, column, computed),
             Plan::Project(input, exprs) => written(input, exprs.get(column)?),
             Plan::Join(left, right, join) => match column.checked_sub(join.left_width) {
                 None => self.find(left, column, computed),
@@ -81,25 +82,9 @@ impl<'p> Columns<'p> {
 /// Whether the plan reads more than one relation.
 pub(super) fn reads_several_relations(plan: &Plan) -> bool {
     fn count(plan: &Plan) -> usize {
-        match plan {
-            Plan::One => 0,
-            Plan::Filter(input, _)
-            | Plan::Project(input, _)
-            | Plan::Sort(input, _)
-            | Plan::Limit(input, ..)
-            | Plan::Ties(input, _)
-            | Plan::Distinct(input, _)
-            | Plan::DistinctOn(input, _)
-            | Plan::ProjectSet(input, _)
-            | Plan::Aggregate(input, _)
-            | Plan::Copied(input, _)
-            | Plan::Window(input, _) => count(input),
-            Plan::Lock(input, _) => count(input),
-            Plan::Join(left, right, _) | Plan::SetOp(left, right, ..) => count(left) + count(right),
-            Plan::Apply(left, right, _) | Plan::Recursive(left, right, _) => count(left) + count(right),
-            Plan::Append(inputs, _) => inputs.iter().map(count).sum(),
-            _ => 1,
-        }
+        let (mut inputs, mut relations) = (0, 0);
+        plan.for_each_input(&mut |input| (inputs, relations) = (inputs + 1, relations + count(input)));
+        if inputs == 0 { usize::from(!matches!(plan, Plan::One)) } else { relations }
     }
     count(plan) > 1
 }

@@ -1,22 +1,20 @@
 //! Formats plans for EXPLAIN.
 
 mod columns;
+mod scans;
 mod structured;
 
 use std::sync::Arc;
 
-use sextant_catalog::KeySource;
+use sextant_values::SqlType;
 pub use structured::{Field, Format, Value};
 
 use self::columns::{Columns, reads_several_relations};
+use self::scans::explain_scan;
 use super::estimate::{Estimate, estimate, width};
-use super::{
-    AccessPath, Bounds, GinIndexAccess, IndexAccess, Instrumentation, Join, KeyValues, NodeStatistics, Plan,
-    Scan,
-};
+use super::{Instrumentation, Join, NodeStatistics, Plan};
 use crate::bind::{JoinKind, SetOperation, SortKey};
 use crate::expr::Expr;
-use crate::expr::immutable::index_expr_tree;
 
 /// A plan node's name, both as a line of the text format and as fields of the structured formats.
 struct Name {
@@ -243,7 +241,7 @@ fn tree(operators: &[Operator], relationship: Option<&str>) -> Vec<Vec<Field>> {
             _ => related,
         });
         let mut fields = first.fields(related);
-        let is_append = first.name.text == "Append";
+        let is_append = matches!(first.name.text.as_str(), "Append" | "Merge Append" | "BitmapOr");
         add_plans(&mut fields, tree(below, Some(if is_append { "Member" } else { "Outer" })));
         plans.push(fields);
         rest = behind;
@@ -259,121 +257,6 @@ fn add_plans(fields: &mut Vec<Field>, plans: Vec<Vec<Field>>) {
         Some(("Plans", Value::Groups(_, there))) => there.extend(plans),
         _ => fields.push(("Plans", Value::Groups("Plan", plans))),
     }
-}
-
-/// Adds the nodes of an inverted (GIN) index scan.
-fn explain_inverted(
-    scan: &Scan,
-    access: &GinIndexAccess,
-    place: usize,
-    depth: usize,
-    shown: &mut ExplainOutput<'_>,
-) {
-    let names = |n: usize| scan.table.columns[n].name.clone();
-    let alias = if scan.alias == scan.table.name { String::new() } else { format!(" {}", scan.alias) };
-    let name = Name::new("Bitmap Heap Scan").with("Relation Name", &scan.table.name);
-    let text = format!("Bitmap Heap Scan on {}{alias}", scan.table.name);
-    shown.operator(depth, name.with("Alias", &scan.alias).spelled(text), place);
-    let asked =
-        Expr::from_conjuncts(access.conditions.iter().map(|(condition, _)| condition.clone()).collect());
-    let asked = asked.map_or_else(String::new, |asked| asked.to_text(&names));
-    shown.detail("Recheck Cond", Value::Text(asked.clone()));
-    let mut others = Vec::new();
-    scan.filter.iter().for_each(|filter| filter.clone().collect_conjuncts(&mut others));
-    others.retain(|filter| access.conditions.iter().all(|(condition, _)| condition != filter));
-    if let Some(others) = Expr::from_conjuncts(others) {
-        shown.detail("Filter", Value::Text(others.to_text(&names)));
-    }
-    let index = &access.index.name;
-    let name = Name::new("Bitmap Index Scan").with("Index Name", index);
-    shown.part(depth + 1, name.spelled(format!("Bitmap Index Scan on {index}")));
-    shown.detail("Index Cond", Value::Text(asked));
-}
-
-/// Adds the node of a table scan.
-fn explain_scan(scan: &Scan, place: usize, depth: usize, shown: &mut ExplainOutput<'_>) {
-    if let AccessPath::Inverted(access) = &scan.access {
-        return explain_inverted(scan, access, place, depth, shown);
-    }
-    let table = &scan.table;
-    let names = |n: usize| table.columns[n].name.clone();
-    let alias = if scan.alias == table.name { String::new() } else { format!(" {}", scan.alias) };
-    let way = way(&scan.access);
-    let name = match scan.access.index() {
-        None => Name::new("Seq Scan"),
-        Some(access) => {
-            let direction = if access.is_backward { "Backward" } else { "Forward" };
-            Name::new("Index Scan").with("Scan Direction", direction).with("Index Name", &access.index.name)
-        }
-    };
-    let name = name.with("Relation Name", &table.name).with("Alias", &scan.alias);
-    shown.operator(depth, name.spelled(format!("{way} on {}{alias}", table.name)), place);
-    if let Some(access) = scan.access.index() {
-        let condition = condition(access, &names);
-        if !condition.is_empty() {
-            shown.detail("Index Cond", Value::Text(format!("({condition})")));
-        }
-    }
-    if let AccessPath::Adaptive(_, otherwise) = &scan.access {
-        shown.detail("Fallback", Value::Text(self::way(otherwise)));
-    }
-    // A filter that the index enforces is not shown, because it is rechecked only for concurrently updated rows.
-    if let Some(filter) = scan.filter.as_ref().filter(|_| !scan.index_enforces_filter) {
-        shown.detail("Filter", Value::Text(filter.to_text(&names)));
-    }
-}
-
-fn way(access: &AccessPath) -> String {
-    match access {
-        AccessPath::Table | AccessPath::Inverted(_) => "Seq Scan".to_owned(),
-        AccessPath::Index(access) | AccessPath::Adaptive(access, _) => {
-            let direction = if access.is_backward { " Backward" } else { "" };
-            format!("Index Scan{direction} using {}", access.index.name)
-        }
-    }
-}
-
-fn condition(access: &IndexAccess, names: &dyn Fn(usize) -> String) -> String {
-    let column = |n: usize| match &access.index.columns[n].source {
-        KeySource::Column(column) => names(*column),
-        KeySource::Expr(formula) => index_expr_tree(formula).to_text(names),
-    };
-    let mut parts: Vec<String> = Vec::new();
-    for (n, alternatives) in access.equality_prefix.iter().enumerate() {
-        parts.push(match alternatives {
-            KeyValues::Values(values) => {
-                let values: Vec<String> = values.iter().map(|v| v.to_text(names)).collect();
-                match &values[..] {
-                    [one] => format!("{} = {one}", column(n)),
-                    many => format!("{} IN ({})", column(n), many.join(", ")),
-                }
-            }
-            KeyValues::Elements(array) => format!("{} = ANY ({})", column(n), array.to_text(names)),
-            KeyValues::Subquery(subquery) => format!("{} IN (SubPlan {subquery})", column(n)),
-        });
-    }
-    let behind = |bounds: &Bounds| {
-        if bounds.ends() == 0 {
-            return format!("{} IS NOT NULL", column(access.equality_prefix.len()));
-        }
-        let ends = [(&bounds.lower, ">"), (&bounds.upper, "<")].into_iter();
-        let shown = ends.filter_map(|(end, symbol)| {
-            let (value, included) = end.as_ref()?;
-            let equal = if *included { "=" } else { "" };
-            Some(format!("{} {symbol}{equal} {}", column(access.equality_prefix.len()), value.to_text(names)))
-        });
-        shown.collect::<Vec<_>>().join(" AND ")
-    };
-    match &access.next_column_ranges[..] {
-        [] => {}
-        [one] => parts.push(behind(one)),
-        several => {
-            let ways: Vec<String> = several.iter().map(|way| format!("({})", behind(way))).collect();
-            let any = ways.join(" OR ");
-            parts.push(if parts.is_empty() { any } else { format!("({any})") });
-        }
-    }
-    parts.join(" AND ")
 }
 
 fn show(plan: &Plan, depth: usize, shown: &mut ExplainOutput<'_>) {
@@ -423,15 +306,12 @@ fn show(plan: &Plan, depth: usize, shown: &mut ExplainOutput<'_>) {
             if let Some(lookup) = &join.index_lookup {
                 show(&lookup.right_plan, depth + 1, shown);
             }
-            show(right, depth + 1, shown);
+            if !join.is_nested_loop_of_lookups() {
+                show(right, depth + 1, shown);
+            }
         }
         Plan::Apply(left, right, apply) => {
-            let (of, text) = match apply.kind {
-                JoinKind::Left => ("Left", "Nested Loop Left Join"),
-                _ => ("Inner", "Nested Loop"),
-            };
-            let name = Name::new("Nested Loop").spelled(text.to_owned()).with("Join Type", of);
-            shown.operator(depth, name, place);
+            shown.operator(depth, join_name(apply.kind, false), place);
             show(left, depth + 1, shown);
             show(right, depth + 1, shown);
         }
@@ -450,13 +330,7 @@ fn show(plan: &Plan, depth: usize, shown: &mut ExplainOutput<'_>) {
             let keys = &aggregation.group_keys;
             let name = Name::new("Aggregate");
             shown.operator(depth, if keys.is_empty() { plain(name) } else { hashed(name) }, place);
-            if !keys.is_empty() {
-                let columns = shown.columns(input);
-                shown.detail(
-                    "Group Key",
-                    Value::Texts(keys.iter().map(|(key, _)| columns.show(key)).collect()),
-                );
-            }
+            show_group_keys(input, keys, shown);
             show(input, depth + 1, shown);
         }
         Plan::Window(input, _) => {
@@ -470,13 +344,34 @@ fn show(plan: &Plan, depth: usize, shown: &mut ExplainOutput<'_>) {
         }
         Plan::Sort(input, keys) => {
             shown.operator(depth, Name::new("Sort"), place);
-            let columns = shown.columns(input);
-            let key = |key: &SortKey| {
-                let direction = if key.order.descending { " DESC" } else { "" };
-                format!("{}{direction}", columns.show(&key.expr))
-            };
-            shown.detail("Sort Key", Value::Texts(keys.iter().map(key).collect()));
+            show_sort_keys("Sort Key", input, keys, shown);
             show(input, depth + 1, shown);
+        }
+        Plan::Incremental(operator, presorted) => {
+            let Some(input) = operator.grouped_input() else { return show(operator, depth, shown) };
+            match &**operator {
+                Plan::Sort(_, keys) => {
+                    shown.operator(depth, Name::new("Incremental Sort"), place);
+                    show_sort_keys("Sort Key", input, keys, shown);
+                }
+                Plan::Aggregate(_, of) => {
+                    let name = Name::new("Aggregate").spelled("GroupAggregate".to_owned());
+                    shown.operator(
+                        depth,
+                        name.with("Strategy", "Sorted").with("Partial Mode", "Simple"),
+                        place,
+                    );
+                    show_group_keys(input, &of.group_keys, shown);
+                }
+                _ => shown.operator(depth, Name::new("Unique"), place),
+            }
+            show_sort_keys("Presorted Key", input, presorted, shown);
+            show(input, depth + 1, shown);
+        }
+        Plan::MergeAppend(inputs, _, keys) => {
+            shown.operator(depth, Name::new("Merge Append"), place);
+            show_sort_keys("Sort Key", plan, keys, shown);
+            inputs.iter().for_each(|input| show(input, depth + 1, shown));
         }
         Plan::Limit(input, ..) | Plan::Ties(input, _) => {
             shown.operator(depth, Name::new("Limit"), place);
@@ -508,6 +403,22 @@ fn show(plan: &Plan, depth: usize, shown: &mut ExplainOutput<'_>) {
     }
 }
 
+fn show_sort_keys(label: &'static str, input: &Plan, keys: &[SortKey], shown: &mut ExplainOutput<'_>) {
+    let columns = shown.columns(input);
+    let key = |key: &SortKey| {
+        let direction = if key.order.descending { " DESC" } else { "" };
+        format!("{}{direction}", columns.show(&key.expr))
+    };
+    shown.detail(label, Value::Texts(keys.iter().map(key).collect()));
+}
+
+fn show_group_keys(input: &Plan, keys: &[(Expr, SqlType)], shown: &mut ExplainOutput<'_>) {
+    if !keys.is_empty() {
+        let columns = shown.columns(input);
+        shown.detail("Group Key", Value::Texts(keys.iter().map(|(key, _)| columns.show(key)).collect()));
+    }
+}
+
 /// Adds the plans of the correlated subqueries in `exprs`.
 fn show_subplans(exprs: &[Expr], depth: usize, shown: &mut ExplainOutput<'_>) {
     let mut found = Vec::new();
@@ -534,6 +445,18 @@ fn hashed(name: Name) -> Name {
     name.spelled(text).with("Strategy", "Hashed").with("Partial Mode", "Simple")
 }
 
+fn join_name(join_kind: JoinKind, is_hashed: bool) -> Name {
+    let (kind, how) = if is_hashed { ("Hash Join", "Hash") } else { ("Nested Loop", "Nested Loop") };
+    let (of, text) = match join_kind {
+        JoinKind::Inner => ("Inner", kind.to_owned()),
+        JoinKind::Left => ("Left", format!("{how} Left Join")),
+        JoinKind::Full => ("Full", format!("{how} Full Join")),
+        JoinKind::Semi => ("Semi", format!("{how} Semi Join")),
+        JoinKind::Anti => ("Anti", format!("{how} Anti Join")),
+    };
+    Name::new(kind).spelled(text).with("Join Type", of)
+}
+
 fn show_join(
     (left, right): (&Plan, &Plan),
     join: &Join,
@@ -541,16 +464,11 @@ fn show_join(
     depth: usize,
     shown: &mut ExplainOutput<'_>,
 ) {
+    if join.is_nested_loop_of_lookups() {
+        return shown.operator(depth, join_name(join.kind, false), place);
+    }
     let is_hashed = !join.hash_keys.is_empty();
-    let (kind, how) = if is_hashed { ("Hash Join", "Hash") } else { ("Nested Loop", "Nested Loop") };
-    let (of, text) = match join.kind {
-        JoinKind::Inner => ("Inner", kind.to_owned()),
-        JoinKind::Left => ("Left", format!("{how} Left Join")),
-        JoinKind::Full => ("Full", format!("{how} Full Join")),
-        JoinKind::Semi => ("Semi", format!("{how} Semi Join")),
-        JoinKind::Anti => ("Anti", format!("{how} Anti Join")),
-    };
-    shown.operator(depth, Name::new(kind).spelled(text).with("Join Type", of), place);
+    shown.operator(depth, join_name(join.kind, is_hashed), place);
     if is_hashed {
         let (left, right) = (shown.columns(left), shown.columns(right));
         let pairs = join.hash_keys.iter().map(|(a, b, _)| format!("({} = {})", left.show(a), right.show(b)));

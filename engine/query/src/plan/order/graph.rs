@@ -10,7 +10,7 @@ pub(super) struct Leaf {
     pub(super) rows: f64,
     /// The cost of producing those rows.
     pub(super) cost: f64,
-    /// The total row count, if the relation is a table.
+    /// The total row count, if the relation is a table or a query over tables.
     pub(super) table_rows: Option<f64>,
     /// The relation's unique keys, each as the equivalence classes of its columns.
     pub(super) unique: Vec<Vec<usize>>,

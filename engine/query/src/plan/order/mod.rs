@@ -44,8 +44,8 @@ struct Planned {
     width: usize,
     /// The mapping from the relation's columns to the plan's output.
     columns: Option<Vec<Expr>>,
-    /// Whether the relation is a query over system relations that a join can look up by key.
-    is_keyed_catalog: bool,
+    /// Whether the relation is a query that a join may look up ([`lookup::is_query`]).
+    is_query: bool,
 }
 
 /// A partial join, with the group columns that its rows contain.
@@ -68,6 +68,7 @@ pub(super) fn build(left: Rel, right: Rel, on: Option<Expr>, mut request: Reques
     conditions.extend(shared);
     // Conditions that may suspend evaluation to run a subquery or routine are evaluated last, above the joins.
     let (above, conditions): (Vec<Expr>, Vec<Expr>) = conditions.into_iter().partition(Expr::may_suspend);
+    let order = request.order.if_required().below_projection(&outputs);
     let outputs: Vec<Option<Expr>> =
         outputs.into_iter().enumerate().map(|(n, expr)| request.needs(n).then_some(expr)).collect();
 
@@ -78,6 +79,10 @@ pub(super) fn build(left: Rel, right: Rel, on: Option<Expr>, mut request: Reques
         expr.collect_columns(&mut columns);
         columns.into_iter().fold(0, |set: Set, column| set | 1 << leaf_of(column))
     };
+    // The relation that the first sort key reads is joined first, and its rows stay in order.
+    let sorted_set = order.keys.first().map(|key| set_of(&key.expr)).filter(|set| set.count_ones() == 1);
+    let sorted_leaf = sorted_set.map(|set| set.trailing_zeros() as usize);
+    let order = order.translated(|key| (Some(set_of(&key.expr)) == sorted_set).then(|| key.expr.clone()));
     let alternatives: Vec<Expr> = conditions.iter().flat_map(|of| alternatives(of, &set_of)).collect();
     let mut alone = vec![Vec::new(); group.leaves.len()];
     let mut several = Vec::new();
@@ -103,31 +108,37 @@ pub(super) fn build(left: Rel, right: Rel, on: Option<Expr>, mut request: Reques
         outputs.iter().flatten().chain(&above).chain(several.iter().map(|(_, on)| on)).for_each(&mut mark);
         classes.columns().for_each(|n| mark(&Expr::Column(n)));
     }
-    let leaves = group.leaves.into_iter().zip(alone).map(|((first, rel), mut filters)| {
-        let width = rel.width();
-        filters.iter_mut().for_each(|filter| filter.shift_columns(&|n| n - first));
-        let needed = needed[first..first + width].to_vec();
-        let request = Request { filters: filters.clone(), needed: Some(needed.clone()), order: Vec::new() };
-        let RemappedPlan { plan, width, columns } = super::build_remapped(rel.clone(), request);
-        // A key lookup returns exactly the needed columns. Give such a relation a column mapping, so that
-        // its full scan returns the same columns.
-        let is_keyed_catalog = system_join::can_look_up(&rel);
-        let columns = columns.or_else(|| is_keyed_catalog.then(|| (0..width).map(Expr::Column).collect()));
-        Planned { rel, first, filters, needed, plan, width, columns, is_keyed_catalog }
-    });
+    let leaves =
+        group.leaves.into_iter().zip(alone).enumerate().map(|(leaf, ((first, rel), mut filters))| {
+            let width = rel.width();
+            filters.iter_mut().for_each(|filter| filter.shift_columns(&|n| n - first));
+            let needed = needed[first..first + width].to_vec();
+            let mut request = Request::new(filters.clone(), &needed);
+            if sorted_leaf == Some(leaf) {
+                request.order = order.clone();
+                request.order.keys.iter_mut().for_each(|key| key.expr.shift_columns(&|n| n - first));
+            }
+            let RemappedPlan { plan, width, columns } = super::build_remapped(rel.clone(), request);
+            // A key lookup returns exactly the needed columns. Give such a relation a column mapping, so that
+            // its full scan returns the same columns.
+            let is_query = lookup::is_query(&rel);
+            let columns = columns.or_else(|| is_query.then(|| (0..width).map(Expr::Column).collect()));
+            Planned { rel, first, filters, needed, plan, width, columns, is_query }
+        });
     let leaves: Vec<Planned> = leaves.collect();
     let graph = graph(&leaves, &classes, &several);
     let is_of_catalog = leaves.iter().any(|leaf| system_join::is_catalog(&leaf.rel));
     let endless =
         leaves.iter().position(|leaf| matches!(&leaf.rel, Rel::CteScan(cte, _) if cte.may_be_endless()));
-    let tree = match endless {
+    let tree = match endless.or(sorted_leaf) {
         Some(first) => starting_with(&graph, first),
         None if is_of_catalog => catalog::order(&graph),
         None => search(&graph),
     };
     let width = needed.len();
-    let mut assembly =
-        Assembly { leaves: leaves.into_iter().map(Some).collect(), classes, several, places: vec![0; width] };
+    let leaves = leaves.into_iter().map(Some).collect();
+    let keeps_order = sorted_leaf.is_some();
+    let mut assembly = Assembly { leaves, classes, several, places: vec![0; width], keeps_order };
     let part = assembly.part(&tree);
     assembly.place(&part.columns, 0);
     let places = assembly.places;
@@ -217,12 +228,15 @@ fn graph(leaves: &[Planned], classes: &EquivalenceClasses, several: &[(Set, Expr
     };
     let leaf = |(n, planned): (usize, &Planned)| {
         let known = estimate(&planned.plan);
-        let of = table_of(&planned.rel).map(estimate::rows_of);
-        let (unique, lookups) = match planned.is_keyed_catalog {
-            true => (Vec::new(), catalog_lookups(n, planned, classes, several)),
-            false => keys_and_lookups(n, planned, classes, &distinct),
-        };
-        Leaf { rows: known.rows, cost: known.total, table_rows: of, unique, lookups }
+        let mut table_rows = table_of(&planned.rel).map(|table| estimate::rows_of(table));
+        let (unique, mut lookups) = keys_and_lookups(n, planned, classes, &distinct);
+        if planned.is_query && system_join::is_catalog(&planned.rel) {
+            lookups = catalog_lookups(n, planned, classes, several);
+        } else if planned.is_query || table_rows.is_some() {
+            lookups.extend(traced_lookups(n, planned, classes, several));
+            table_rows.get_or_insert(known.rows);
+        }
+        Leaf { rows: known.rows, cost: known.total, table_rows, unique, lookups }
     };
     Graph {
         leaves: leaves.iter().enumerate().map(leaf).collect(),
@@ -231,7 +245,7 @@ fn graph(leaves: &[Planned], classes: &EquivalenceClasses, several: &[(Set, Expr
     }
 }
 
-pub(super) fn table_of(rel: &Rel) -> Option<&sextant_catalog::TableInfo> {
+pub(super) fn table_of(rel: &Rel) -> Option<&Arc<sextant_catalog::TableInfo>> {
     match rel {
         Rel::SecurityBarrier(rows, _) => table_of(rows),
         Rel::Table { table, locking: None, .. } => Some(table),
@@ -291,6 +305,49 @@ fn keys_and_lookups(
     (unique, lookups)
 }
 
+/// Returns the index lookups that [`keys_and_lookups`] does not find: those into a query, and those by other conditions than equal
+/// columns.
+fn traced_lookups(
+    leaf: usize,
+    planned: &Planned,
+    classes: &EquivalenceClasses,
+    several: &[(Set, Expr)],
+) -> Vec<Lookup> {
+    let own: Set = 1 << leaf;
+    let edges = || several.iter().filter(|(on, _)| on & own != 0 && *on != own);
+    let mut sources: Vec<Set> = edges().map(|(on, _)| on & !own).collect();
+    for class in classes.all().iter().filter(|class| class.iter().any(|column| column.leaf == leaf)) {
+        let is_traced =
+            |column: &&Column| column.leaf != leaf && (planned.is_query || has_row_id(class, planned));
+        sources.extend(class.iter().filter(is_traced).map(|column| -> Set { 1 << column.leaf }));
+    }
+    sources.sort_unstable();
+    sources.dedup();
+    let columns = planned.first..planned.first + planned.needed.len();
+    let lookup = |from: Set| {
+        let mut conditions = classes.between(from, own);
+        conditions.extend(edges().filter(|(on, _)| on & !(from | own) == 0).map(|(_, on)| on.clone()));
+        conditions.iter_mut().for_each(|condition| parameterize_others(condition, &columns));
+        conditions.extend(planned.filters.iter().cloned());
+        Some(Lookup { from, share: lookup::indexed_share(&planned.rel, &conditions)? })
+    };
+    sources.into_iter().filter_map(lookup).collect()
+}
+
+/// Whether an equivalence class contains the `ctid` of a table.
+fn has_row_id(class: &[Column], planned: &Planned) -> bool {
+    let place = table_of(&planned.rel).map(|table| planned.first + table.columns.len());
+    let own = planned.first..planned.first + planned.needed.len();
+    class.iter().any(|column| own.contains(&column.place) && Some(column.place) == place)
+}
+
+/// Rewrites a condition over the group's columns into one over the relation with the columns `own`, for estimates. All other columns
+/// become one outer reference.
+fn parameterize_others(condition: &mut Expr, own: &std::ops::Range<usize>) {
+    condition.shift_columns(&|n| if own.contains(&n) { n - own.start + 1 } else { 0 });
+    parameterize_condition(condition, 1, &mut Vec::new());
+}
+
 /// Returns the key lookups into a query over system relations that the join conditions allow.
 fn catalog_lookups(
     leaf: usize,
@@ -308,10 +365,8 @@ fn catalog_lookups(
         lookups.extend(others.map(|other| Lookup { from: 1 << other.leaf, share }));
     }
     for (on, condition) in several.iter().filter(|(on, _)| on & 1 << leaf != 0) {
-        // Number the other relations' columns first, so that they become the parameters.
-        let (mut condition, own) = (condition.clone(), *first..first + needed.len());
-        condition.shift_columns(&|n| if own.contains(&n) { n - first + 1 } else { 0 });
-        parameterize_condition(&mut condition, 1, &mut Vec::new());
+        let mut condition = condition.clone();
+        parameterize_others(&mut condition, &(*first..first + needed.len()));
         lookups.extend(
             system_join::condition_share(rel, &condition)
                 .map(|share| Lookup { from: on & !(1 << leaf), share }),
@@ -328,6 +383,8 @@ struct Assembly {
     several: Vec<(Set, Expr)>,
     /// The position of each group column in the rows of the parts being joined.
     places: Vec<usize>,
+    /// Whether the rows of the first relation must stay in order.
+    keeps_order: bool,
 }
 
 impl Assembly {
@@ -352,6 +409,7 @@ impl Assembly {
         let left_width = left.columns.len();
         self.place(&left.columns, 0);
         let lookup = right.leaf.and_then(|leaf| self.lookup((leaf, &right.plan), &here, left_width));
+        let lookup = lookup.and_then(|lookup| lookup.adapted(self.keeps_order));
         self.place(&right.columns, left_width);
         here.iter_mut().for_each(|condition| condition.shift_columns(&|n| self.places[n]));
         let (keys, rest) = join::keys(here, left_width);
@@ -375,19 +433,18 @@ impl Assembly {
         here: &[Expr],
         left_width: usize,
     ) -> Option<super::IndexLookupJoin> {
-        let Planned { rel, first, filters, needed, is_keyed_catalog, .. } = self.leaves[leaf].take()?;
+        let Planned { rel, first, filters, needed, is_query, .. } = self.leaves[leaf].take()?;
         (first..first + rel.width()).for_each(|n| self.places[n] = left_width + n - first);
         let mut conditions = here.to_vec();
         conditions.iter_mut().for_each(|condition| condition.shift_columns(&|n| self.places[n]));
-        let has_keys = conditions.iter().any(|on| matches!(on, Expr::Compare(Comparison::Eq, ..)));
         conditions.extend(filters.into_iter().map(|mut filter| {
             filter.shift_columns(&|n| n + left_width);
             filter
         }));
-        if is_keyed_catalog {
-            return system_join::lookup(JoinKind::Inner, (&rel, whole), conditions, (left_width, &needed));
+        if is_query {
+            return lookup::of_query(JoinKind::Inner, (&rel, whole), conditions, (left_width, &needed));
         }
-        lookup::build(JoinKind::Inner, &rel, &conditions, (left_width, &needed), has_keys)
+        lookup::of_table(JoinKind::Inner, (&rel, whole), &conditions, (left_width, &needed))
     }
 
     /// Returns the plan of one relation, reduced to its needed columns.

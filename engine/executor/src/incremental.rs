@@ -1,0 +1,146 @@
+//! Runs a sort, an aggregation or DISTINCT once for each group of input rows with equal presorted keys. The first rows of the result
+//! then need only the first groups of the input.
+
+use std::sync::{Arc, Mutex, PoisonError};
+
+use sextant_catalog::RowBatch;
+use sextant_query::bind::SortKey;
+use sextant_query::plan::{Aggregation, Instrumentation, Plan};
+use sextant_values::{SqlError, SqlResult, SqlType};
+
+use super::ExecCx;
+use super::aggregate::AggregateNode;
+use super::distinct::DistinctNode;
+use super::node::Node;
+use super::sort::{SortNode, put_sort_key};
+
+/// The executor node for [`Plan::Incremental`].
+pub struct IncrementalNode {
+    operator: Operator,
+    input: InputSlot,
+    /// The operator's node for the current group.
+    running: Option<Node>,
+}
+
+enum Operator {
+    Sort(Arc<Vec<SortKey>>),
+    Aggregate(Arc<Aggregation>),
+    Distinct(Arc<Vec<SqlType>>),
+}
+
+/// Holds the input between groups. The reader of a group owns it until the group ends.
+#[derive(Clone)]
+struct InputSlot(Arc<Mutex<Option<Input>>>);
+
+impl InputSlot {
+    fn replace(&self, input: Option<Input>) -> Option<Input> {
+        std::mem::replace(&mut self.0.lock().unwrap_or_else(PoisonError::into_inner), input)
+    }
+}
+
+struct Input {
+    /// The node that produces the rows, or `None` after its last row.
+    node: Option<Node>,
+    keys: Arc<Vec<SortKey>>,
+    batch: RowBatch,
+    /// The number of rows of `batch` that have been read.
+    taken: usize,
+}
+
+/// The input node of the operator, which ends after one group.
+pub struct GroupReader {
+    input: Option<Input>,
+    slot: InputSlot,
+    /// The encoded keys of the group, once its first row has been read.
+    group: Option<Vec<u8>>,
+}
+
+impl IncrementalNode {
+    /// Returns `None` if `operator` cannot run incrementally.
+    pub(super) fn new(
+        operator: &Plan,
+        keys: Arc<Vec<SortKey>>,
+        watch: Option<&Instrumentation>,
+    ) -> Option<IncrementalNode> {
+        let (input, operator) = match operator {
+            Plan::Sort(input, keys) => (input, Operator::Sort(keys.clone())),
+            Plan::Aggregate(input, of) => (input, Operator::Aggregate(of.clone())),
+            Plan::Distinct(input, types) => (input, Operator::Distinct(types.clone())),
+            _ => return None,
+        };
+        let mut node = Node::instrumented(input, watch);
+        node.hint_early_stop(false);
+        let input = Input { node: Some(node), keys, batch: RowBatch::new(0), taken: 0 };
+        Some(IncrementalNode { operator, input: InputSlot(Arc::new(Mutex::new(Some(input)))), running: None })
+    }
+
+    /// Returns the next batch. `keep` is the number of rows that the consumer still needs.
+    pub(super) async fn next(
+        &mut self,
+        cx: &mut ExecCx<'_>,
+        keep: Option<usize>,
+    ) -> SqlResult<Option<RowBatch>> {
+        loop {
+            if let Some(running) = &mut self.running
+                && let Some(batch) = running.next_of_at_most(cx, keep).await?
+            {
+                return Ok(Some(batch));
+            }
+            self.running = None;
+            let unread = || SqlError::internal("an incremental operator did not read its whole group");
+            let mut input = self.input.replace(None).ok_or_else(unread)?;
+            if !input.fill(cx).await? {
+                self.input.replace(Some(input));
+                return Ok(None);
+            }
+            let rows = Node::Group(Box::new(GroupReader {
+                input: Some(input),
+                slot: self.input.clone(),
+                group: None,
+            }));
+            self.running = Some(match &self.operator {
+                Operator::Sort(keys) => Node::Sort(Box::new(SortNode::new(rows, keys.clone()))),
+                Operator::Aggregate(of) => Node::Aggregate(Box::new(AggregateNode::new(rows, of.clone()))),
+                Operator::Distinct(types) => Node::Distinct(Box::new(DistinctNode::new(rows, types.clone()))),
+            });
+        }
+    }
+}
+
+impl Input {
+    /// Ensures that the batch has an unread row. Returns false at the end of the input.
+    async fn fill(&mut self, cx: &mut ExecCx<'_>) -> SqlResult<bool> {
+        while self.taken == self.batch.len() {
+            let Some(node) = &mut self.node else { return Ok(false) };
+            match node.next_boxed(cx).await? {
+                Some(batch) => (self.batch, self.taken) = (batch, 0),
+                None => self.node = None,
+            }
+        }
+        Ok(true)
+    }
+}
+
+impl GroupReader {
+    pub(super) async fn next(&mut self, cx: &mut ExecCx<'_>) -> SqlResult<Option<RowBatch>> {
+        let Some(input) = &mut self.input else { return Ok(None) };
+        input.fill(cx).await?;
+        let (eval, mut key) = (cx.eval_context(), Vec::new());
+        let mut out = RowBatch::new(input.batch.width());
+        while input.taken < input.batch.len() {
+            let row = input.batch.row(input.taken);
+            key.clear();
+            put_sort_key(&input.keys, row, &eval, &mut key)?;
+            if *self.group.get_or_insert_with(|| key.clone()) != key {
+                break;
+            }
+            out.push(row.iter().cloned());
+            input.taken += 1;
+        }
+        if out.is_empty() {
+            self.slot.replace(self.input.take());
+            return Ok(None);
+        }
+        Ok(Some(out))
+    }
+}

@@ -1,0 +1,96 @@
+//! Fetches rows from a list of row ids, which are the values of `ctid` or the union of several index scans. Every row is checked
+//! against all conditions, so the list may include rows that do not match.
+
+use sextant_catalog::RowBatch;
+use sextant_pages::btree::{Direction, PositionHint};
+use sextant_query::plan::{AccessPath, IndexAccess, KeyValues, Scan};
+use sextant_tables::table;
+use sextant_tables::table::{IndexScan, RowId};
+use sextant_values::SqlResult;
+
+use super::range::{ranges, values};
+use super::{FETCH_MAX, FIRST_ROWS, ROWS_MAX, fetch_row};
+use crate::ExecCx;
+
+/// A union may always have this many rows.
+const ALWAYS_FEW: u64 = 1000;
+/// The most row ids that a union holds in memory.
+const UNION_ROWS_MAX: u64 = 1 << 20;
+
+/// A running scan of a list of rows.
+pub(super) struct RowIdScan {
+    ids: std::vec::IntoIter<RowId>,
+    /// The position of the last row found, which speeds up the next lookup.
+    near: PositionHint,
+    /// The maximum number of rows in the next batch.
+    batch: usize,
+}
+
+impl RowIdScan {
+    /// Collects the row ids. Returns `None` if the table must be scanned instead, because there are too many of them or a key
+    /// cannot be computed. The scan then raises the error only if it evaluates that key.
+    pub(super) async fn start(scan: &Scan, cx: &ExecCx<'_>) -> SqlResult<Option<RowIdScan>> {
+        let ids = match &scan.access {
+            AccessPath::RowIds(listed) => listed_ids(listed, cx),
+            AccessPath::Union { scans, .. } => union(scan, scans, cx).await?,
+            _ => None,
+        };
+        Ok(ids.map(|mut ids| {
+            ids.sort_unstable();
+            ids.dedup();
+            RowIdScan { ids: ids.into_iter(), near: PositionHint::default(), batch: FIRST_ROWS }
+        }))
+    }
+
+    /// Appends rows that pass the filter to `out`. Returns false when the scan has ended.
+    pub(super) async fn fill(
+        &mut self,
+        scan: &Scan,
+        cx: &ExecCx<'_>,
+        bytes: &mut Vec<u8>,
+        (ids, out): (&mut Vec<RowId>, &mut RowBatch),
+    ) -> SqlResult<bool> {
+        let mut fetched = 0;
+        for id in &mut self.ids {
+            if let Some(len) = fetch_row(scan, cx, (id, &mut self.near), bytes, out).await? {
+                ids.push(id);
+                fetched += len;
+            }
+            if out.len() >= self.batch || fetched >= FETCH_MAX {
+                self.batch = (self.batch * 2).min(ROWS_MAX);
+                return Ok(true);
+            }
+        }
+        Ok(false)
+    }
+}
+
+fn listed_ids(listed: &KeyValues, cx: &ExecCx<'_>) -> Option<Vec<RowId>> {
+    let eval = cx.eval_context();
+    if let KeyValues::Subquery(n) = listed {
+        eval.subquery_values(*n).ok()?.retained_values()?;
+    }
+    let values = values(listed, &eval).ok()?;
+    let ids = values.iter().filter(|value| !value.is_null());
+    ids.map(|value| u64::try_from(value.as_i64()?).ok().map(RowId)).collect()
+}
+
+async fn union(scan: &Scan, scans: &[IndexAccess], cx: &ExecCx<'_>) -> SqlResult<Option<Vec<RowId>>> {
+    let table = &scan.table.store;
+    let most = (table.row_count_upper_bound().await? / 3).clamp(ALWAYS_FEW, UNION_ROWS_MAX);
+    let (mut ids, mut entries) = (Vec::new(), table::RowBatch::new());
+    for access in scans {
+        let Ok(ranges) = ranges(access, &cx.eval_context()) else { return Ok(None) };
+        for (lower, upper) in ranges {
+            let mut index =
+                IndexScan::new(cx.snapshot, &access.index.store, lower, upper, Direction::Forward);
+            while index.next_batch(table, &mut entries).await? {
+                ids.extend((0..entries.len()).map(|n| entries.get(n).0));
+                if ids.len() as u64 > most {
+                    return Ok(None);
+                }
+            }
+        }
+    }
+    Ok(Some(ids))
+}

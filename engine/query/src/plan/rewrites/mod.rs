@@ -1,0 +1,41 @@
+//! Rewrites of joins, each from a relation to an equivalent relation. They run when a join is planned, because they depend on the
+//! conditions and the columns that its parent asks for.
+//!
+//! | module | rewrite |
+//! | --- | --- |
+//! | `reduce_outer_joins` | an outer join becomes an inner join if a condition rejects its unmatched rows |
+//! | `remove_left_join` | a left join is removed if it adds neither rows nor used columns |
+//! | `hoist_inner_joins` | inner joins move before the left joins that they do not depend on |
+//! | `drive_semi_join` | a semi join becomes an inner join if its subquery has few rows |
+
+mod drive_semi_join;
+mod hoist_inner_joins;
+mod reduce_outer_joins;
+mod remove_left_join;
+
+use super::{Request, system_join};
+use crate::bind::{JoinKind, Rel};
+use crate::expr::Expr;
+
+/// The result of [`rewrite_join`].
+pub(super) enum Rewritten {
+    /// A join with the original columns.
+    Join(Rel),
+    /// Another relation, with the column or NULL that replaces each original column.
+    Replaced(Rel, Vec<Expr>),
+}
+
+/// Applies the rewrites to the top of a join tree.
+pub(super) fn rewrite_join(mut join: Rel, request: &Request) -> Rewritten {
+    // Clients rely on the row order of catalog queries, which have their own join order.
+    if system_join::is_catalog(&join) {
+        return Rewritten::Join(join);
+    }
+    reduce_outer_joins::rewrite(&mut join, &request.filters);
+    match join {
+        Rel::Join { kind: JoinKind::Left, .. } => remove_left_join::rewrite(join, request),
+        Rel::Join { kind: JoinKind::Inner, .. } => hoist_inner_joins::rewrite(join),
+        Rel::Join { kind: JoinKind::Semi, .. } => drive_semi_join::rewrite(join, request),
+        _ => Rewritten::Join(join),
+    }
+}

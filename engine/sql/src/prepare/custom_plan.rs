@@ -1,0 +1,106 @@
+//! Chooses between the generic plan of a prepared statement and a custom plan for its parameter values.
+//!
+//! A statement whose parameters only supply unique keys and new values always uses its generic plan. Any other gets custom plans
+//! until several in a row have had the shape of the generic plan, and after that an occasional one to notice other values.
+
+use std::sync::atomic::{AtomicU32, Ordering};
+use std::sync::{Arc, OnceLock};
+
+use sextant_query::plan::PlanShape;
+use sextant_query::session::debug_switches::PlanCacheMode;
+use sextant_query::{OpenDatabase, SessionContext};
+use sextant_resources::interruptible;
+use sextant_tables::txn::Transaction;
+use sextant_values::{Datum, SqlResult};
+
+use super::task::Task;
+use super::{BindInput, PreparedPlan, bind};
+
+/// The number of consecutive custom plans with the generic shape after which the generic plan is used.
+const TRIALS: u32 = 5;
+/// While the generic plan is used, one in this many executions gets a custom plan.
+const SAMPLE_INTERVAL: u32 = 32;
+/// The input values of dates and times whose meaning is fixed when a statement is bound.
+const RELATIVE_TIMES: [&str; 4] = ["now", "today", "tomorrow", "yesterday"];
+
+/// What the executions of a prepared statement have shown about its custom plans.
+#[derive(Default)]
+pub(super) struct CustomPlanHistory {
+    /// The signature of the generic plan, or `None` if parameter values cannot improve it.
+    generic: OnceLock<Option<u64>>,
+    /// The number of executions since a custom plan last differed from the generic plan.
+    executions: AtomicU32,
+}
+
+impl PreparedPlan {
+    /// Whether this execution should get a custom plan.
+    pub(crate) fn wants_custom_plan(&self, ctx: &SessionContext) -> SqlResult<bool> {
+        let mode = ctx.execution_paths().plan_cache;
+        if self.parameters.is_empty() || self.statement.variables.is_some() || mode == PlanCacheMode::Generic
+        {
+            return Ok(false);
+        }
+        let is_wanted = match self.task {
+            Task::Explain(_) => true,
+            Task::Query(_) | Task::Change(_) if mode == PlanCacheMode::Custom => true,
+            Task::Query(_) | Task::Change(_) if self.generic_signature()?.is_some() => {
+                let count = self.custom_plans.executions.fetch_add(1, Ordering::Relaxed);
+                count < TRIALS || count.is_multiple_of(SAMPLE_INTERVAL)
+            }
+            _ => false,
+        };
+        Ok(is_wanted && !self.has_stale_settings(ctx) && !may_have_relative_time(&self.statement.text))
+    }
+
+    /// Plans the statement for these parameter values. Returns `None` if that fails, because the generic plan raises any error
+    /// that the statement really has.
+    pub(crate) async fn custom_plan(
+        &self,
+        db: &Arc<OpenDatabase>,
+        ctx: &SessionContext,
+        txn: &mut Transaction,
+        parameter_values: &[Datum],
+    ) -> SqlResult<Option<Arc<PreparedPlan>>> {
+        let declared = self.parameter_types_for_replanning();
+        let input = BindInput { statement: &self.statement, declared: &declared, parameter_values };
+        let (view, first) = (self.catalog_snapshot(), Some(self.first_catalog()));
+        let bound = bind(db, ctx, (Some(txn), view), input, first, &mut Vec::new()).await;
+        let Some(custom) = bound.ok().filter(|custom| self.check_same_result_columns(custom).is_ok()) else {
+            return Ok(None);
+        };
+        if self.generic_signature()? != Some(custom.shape()?.signature()) {
+            self.custom_plans.executions.store(0, Ordering::Relaxed);
+        }
+        Ok(Some(custom))
+    }
+
+    fn generic_signature(&self) -> SqlResult<Option<u64>> {
+        if let Some(known) = self.custom_plans.generic.get() {
+            return Ok(*known);
+        }
+        let shape = self.shape()?;
+        Ok(*self
+            .custom_plans
+            .generic
+            .get_or_init(|| shape.may_depend_on_parameters().then(|| shape.signature())))
+    }
+
+    fn shape(&self) -> SqlResult<PlanShape> {
+        let mut shape = PlanShape::default();
+        interruptible(|| {
+            match &self.task {
+                Task::Query(plan) => shape.add(plan),
+                Task::Change(change) => change.add_to_shape(&mut shape),
+                _ => {}
+            }
+            self.before.add_to_shape(&mut shape);
+        })?;
+        Ok(shape)
+    }
+}
+
+/// Whether a string literal may hold a time such as `'now'`, to which a custom plan would give a later value than the generic plan.
+fn may_have_relative_time(text: &str) -> bool {
+    let mut words = text.split('\'').skip(1).step_by(2).flat_map(str::split_whitespace);
+    words.any(|word| RELATIVE_TIMES.iter().any(|time| word.eq_ignore_ascii_case(time)))
+}

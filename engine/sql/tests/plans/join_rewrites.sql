@@ -1,0 +1,123 @@
+-- A condition that rejects NULL makes a left join an inner join, which moves before the other left join.
+explain (costs off) select o.id, p.weight from orders o left join parcels p on p.of_order = o.id left join customers c on c.id = o.customer where c.mail = 'c7@example.org';
+--> Hash Left Join
+-->   Hash Cond: (o.id = p.of_order)
+-->   Adaptive: Nested Loop
+-->   ->  Hash Join
+-->         Hash Cond: (c.id = o.customer)
+-->         Adaptive: Nested Loop
+-->         ->  Index Scan using customers_mail_key on customers c
+-->               Index Cond: (mail = 'c7@example.org')
+-->               Filter: (mail = 'c7@example.org')
+-->         ->  Index Scan using orders_customer_placed_id_idx on orders o
+-->               Index Cond: (customer = $outer1)
+-->         ->  Seq Scan on orders o
+-->   ->  Index Scan using parcels_pkey on parcels p
+-->         Index Cond: (of_order = $outer1)
+-->   ->  Seq Scan on parcels p
+
+explain (costs off) select o.id from orders o left join parcels p on p.of_order = o.id where p.weight is null and o.courier = 7;
+--> Filter
+-->   Filter: (p.weight IS NULL)
+-->   ->  Hash Left Join
+-->         Hash Cond: (o.id = p.of_order)
+-->         Adaptive: Nested Loop
+-->         ->  Index Scan using orders_courier_idx on orders o
+-->               Index Cond: (courier = 7)
+-->         ->  Index Scan using parcels_pkey on parcels p
+-->               Index Cond: (of_order = $outer1)
+-->         ->  Seq Scan on parcels p
+
+explain (costs off) select o.id from orders o full join parcels p on p.of_order = o.id where o.courier = 14 and p.weight >= 0;
+--> Hash Join
+-->   Hash Cond: (o.id = p.of_order)
+-->   Adaptive: Nested Loop
+-->   ->  Index Scan using orders_courier_idx on orders o
+-->         Index Cond: (courier = 14)
+-->   ->  Index Scan using parcels_pkey on parcels p
+-->         Index Cond: (of_order = $outer1)
+-->         Filter: (($outer1 = of_order) AND (weight >= 0))
+-->   ->  Seq Scan on parcels p
+-->         Filter: (weight >= 0)
+
+-- An unused left join is removed only if it matches at most one row.
+explain (costs off) select o.id from orders o left join parcels p on p.of_order = o.id left join customers c on c.id = o.customer where o.id = 7;
+--> Index Scan using orders_pkey on orders o
+-->   Index Cond: (id = 7)
+
+explain (costs off) select c.id from customers c left join orders o on o.customer = c.id where c.id = 7;
+--> Hash Left Join
+-->   Hash Cond: (c.id = o.customer)
+-->   Adaptive: Nested Loop
+-->   ->  Index Scan using customers_pkey on customers c
+-->         Index Cond: (id = 7)
+-->   ->  Index Scan using orders_customer_placed_id_idx on orders o
+-->         Index Cond: (customer = $outer1)
+-->   ->  Seq Scan on orders o
+
+-- A selective subquery drives the join.
+explain (costs off) select id from orders o where exists (select from customers c where c.id = o.customer and c.mail = 'c7@example.org');
+--> Hash Join
+-->   Hash Cond: (c.id = o.customer)
+-->   Adaptive: Nested Loop
+-->   ->  HashAggregate
+-->         ->  Index Scan using customers_mail_key on customers c
+-->               Index Cond: (mail = 'c7@example.org')
+-->               Filter: (mail = 'c7@example.org')
+-->   ->  Index Scan using orders_customer_placed_id_idx on orders o
+-->         Index Cond: (customer = $outer1)
+-->   ->  Seq Scan on orders o
+
+explain (costs off) select id from orders where (customer, placed) in (select id, 1 from customers where mail = 'c7@example.org');
+--> Hash Join
+-->   Hash Cond: (customers.id = orders.customer)
+-->   Adaptive: Nested Loop
+-->   ->  HashAggregate
+-->         ->  Index Scan using customers_mail_key on customers
+-->               Index Cond: (mail = 'c7@example.org')
+-->               Filter: (mail = 'c7@example.org')
+-->   ->  Index Scan using orders_customer_placed_id_idx on orders
+-->         Index Cond: (customer = $outer1 AND placed = 1)
+-->   ->  Seq Scan on orders
+-->         Filter: (placed = 1)
+
+explain (costs off) select id from orders o where o.id = 8 and exists (select from parcels p where p.of_order = o.id);
+--> Hash Semi Join
+-->   Hash Cond: (o.id = p.of_order)
+-->   Adaptive: Nested Loop
+-->   ->  Index Scan using orders_pkey on orders o
+-->         Index Cond: (id = 8)
+-->   ->  Index Scan using parcels_pkey on parcels p
+-->         Index Cond: (of_order = $outer1)
+-->   ->  Seq Scan on parcels p
+
+explain (costs off) select id from orders o where exists (select from customers c join parcels p on p.of_order = c.id where c.id = o.customer and c.mail = 'c8@example.org');
+--> Hash Join
+-->   Hash Cond: (c.id = o.customer)
+-->   Adaptive: Nested Loop
+-->   ->  HashAggregate
+-->         ->  Hash Join
+-->               Hash Cond: (c.id = p.of_order)
+-->               Adaptive: Nested Loop
+-->               ->  Index Scan using customers_mail_key on customers c
+-->                     Index Cond: (mail = 'c8@example.org')
+-->                     Filter: (mail = 'c8@example.org')
+-->               ->  Index Scan using parcels_pkey on parcels p
+-->                     Index Cond: (of_order = $outer1)
+-->               ->  Seq Scan on parcels p
+-->   ->  Index Scan using orders_customer_placed_id_idx on orders o
+-->         Index Cond: (customer = $outer1)
+-->   ->  Seq Scan on orders o
+
+-- A condition that can fail is not evaluated for rows without a match.
+explain (costs off) select o.id from orders o left join parcels p on p.of_order = o.id where o.id = 2 and 1 / p.weight = 1;
+--> Filter
+-->   Filter: ((1 / p.weight) = 1)
+-->   ->  Hash Left Join
+-->         Hash Cond: (o.id = p.of_order)
+-->         Adaptive: Nested Loop
+-->         ->  Index Scan using orders_pkey on orders o
+-->               Index Cond: (id = 2)
+-->         ->  Index Scan using parcels_pkey on parcels p
+-->               Index Cond: (of_order = $outer1)
+-->         ->  Seq Scan on parcels p

@@ -1,0 +1,22 @@
+create table customers (id int primary key, mail text unique, country text);
+insert into customers select n, 'c' || n || '@example.org', 'k' || n % 7 from generate_series(1, 400) n;
+create table orders (id int primary key, customer int, courier int, state text, placed int, shipped int, is_gift bool);
+insert into orders select n, 1 + n % 400, n * 7 % 1000, (array['new', 'paid', 'sent'])[1 + n % 3], n / 4, case when n > 10 then n end, n % 500 = 0
+from generate_series(1, 4000) n;
+create index on orders (customer, placed, id);
+create index on orders (courier);
+create index on orders (state, shipped);
+create index on orders (is_gift);
+create index on customers (upper(mail));
+create table parcels (of_order int primary key, weight int);
+insert into parcels select n * 2, n % 9 from generate_series(1, 2000) n;
+create table events (at int primary key, of_order int) partition by range (at);
+create table events_1 partition of events for values from (0) to (2000);
+create table events_2 partition of events for values from (2000) to (4001);
+create index on events (of_order);
+insert into events select n, 1 + n * 13 % 4000 from generate_series(1, 4000) n;
+analyze customers;
+analyze orders;
+analyze parcels;
+analyze events_1;
+analyze events_2;
