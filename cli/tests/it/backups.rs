@@ -231,26 +231,35 @@ async fn an_undo_while_the_archive_is_away_is_recorded_with_its_time() {
     let client = rewind(&cluster, client, &["--to", &first]).await;
     sextant(&cluster, &["history", "keep", "main", "--name", "rewound"]).expect("archived");
     let (archive, away) = (cluster.data().join("archive"), cluster.data().join("away"));
-    std::fs::rename(&archive, &away).expect("moved");
+    let take_away = || {
+        std::fs::rename(&archive, &away).expect("moved");
+        // An upload that is in flight would create the folder again.
+        std::fs::write(&archive, "").expect("a file in its place");
+    };
+    let bring_back = || {
+        std::fs::remove_file(&archive).expect("removed");
+        std::fs::rename(&away, &archive).expect("moved back");
+    };
+    take_away();
     let client = rewind(&cluster, client, &["--undo"]).await;
     tokio::time::sleep(Duration::from_secs(1)).await;
     run(&client, "insert into t values (3)").await;
     let time = now(&client).await;
     tokio::time::sleep(Duration::from_secs(2)).await;
-    std::fs::rename(&away, &archive).expect("moved back");
+    bring_back();
     sextant(&cluster, &["history", "keep", "main", "--name", "undone"]).expect("archived");
     sextant(&cluster, &["restore", "main", "--to", "back", "--at", &time]).expect("restored");
     assert_eq!(rows_of(&cluster, "back").await, "1,2,3");
 
     // Swap the volume names twice while the archive is unavailable, so that they end up as the archive last
     // recorded them.
-    std::fs::rename(&archive, &away).expect("moved");
+    take_away();
     let client = rewind(&cluster, client, &["--undo"]).await;
     tokio::time::sleep(Duration::from_secs(1)).await;
     run(&client, "insert into t values (4)").await;
     let time = now(&client).await;
     let client = rewind(&cluster, client, &["--undo"]).await;
-    std::fs::rename(&away, &archive).expect("moved back");
+    bring_back();
     assert_eq!(rows_as_of(&client, &time).await, "1,4");
     cluster.stop();
 }
