@@ -79,12 +79,14 @@ type StoredColumnStatistics = (usize, u32, f32, f32, f64, f32, Vec<String>, Vec<
 #[derive(Debug)]
 pub struct StoredStatistics {
     text: Arc<str>,
-    read: OnceLock<Option<TableStatistics>>,
+    read: Arc<OnceLock<Option<TableStatistics>>>,
+    /// See [`TableInfo::with_hidden_rows`].
+    has_hidden_rows: bool,
 }
 
 impl StoredStatistics {
     pub fn new(text: Arc<str>) -> Arc<StoredStatistics> {
-        Arc::new(StoredStatistics { text, read: OnceLock::new() })
+        Arc::new(StoredStatistics { text, read: Arc::default(), has_hidden_rows: false })
     }
 
     pub(crate) fn text(&self) -> &str {
@@ -157,6 +159,23 @@ impl TableInfo {
     pub fn column_statistics(&self, column: usize) -> Option<&ColumnStatistics> {
         let ty = self.columns.get(column)?.ty;
         self.table_statistics()?.columns.iter().find(|of| of.column == column && of.ty.oid == ty.oid)
+    }
+
+    /// Returns the table for a scan that may not show all rows. Its estimates must not reveal their values.
+    #[must_use]
+    pub fn with_hidden_rows(self: &Arc<Self>) -> Arc<TableInfo> {
+        let Some(stored) = self.statistics.as_ref().filter(|stored| !stored.has_hidden_rows) else {
+            return self.clone();
+        };
+        let hidden =
+            StoredStatistics { text: stored.text.clone(), read: stored.read.clone(), has_hidden_rows: true };
+        Arc::new(TableInfo { statistics: Some(Arc::new(hidden)), ..TableInfo::clone(self) })
+    }
+
+    /// Whether the statistics may hold values of rows that the statement's role cannot see.
+    #[must_use]
+    pub fn has_hidden_rows(&self) -> bool {
+        self.statistics.as_ref().is_some_and(|stored| stored.has_hidden_rows)
     }
 
     /// Estimates the table's current number of rows.

@@ -35,6 +35,7 @@ use std::collections::VecDeque;
 use std::sync::Arc;
 
 use sextant_catalog::RowBatch;
+use sextant_query::bind::JoinKind;
 use sextant_query::plan::{IndexLookupJoin, Instrumentation, Join, LookupTarget};
 use sextant_values::SqlResult;
 
@@ -265,9 +266,13 @@ async fn begin(join: &Arc<Join>, mut pair: Pair, cx: &mut ExecCx<'_>) -> SqlResu
     {
         fit = build.take(batch, cx).await?;
     }
-    let left = pair.left.source(join.left_width, block);
+    let mut left = pair.left.source(join.left_width, block);
     if fit == Fit::Yes {
         let (table, divided) = build.finish().await?;
+        // No left row can match, so their keys are not evaluated.
+        if table.len() == 0 && divided.is_none() && matches!(join.kind, JoinKind::Inner | JoinKind::Semi) {
+            left = Source::Node(Box::new(Node::One(true)));
+        }
         return Ok(Pass::Probe(Box::new(Probe::new(join.clone(), left, table, divided))));
     }
     let (stored, budget) = match pair.right {

@@ -57,17 +57,18 @@ impl TargetRows {
         looked_at: Option<&[usize]>,
         rewrites: RewriteMode,
     ) -> TargetRows {
-        let scan = |alias, filter, mut fetched: Vec<usize>| {
+        let scan = |table: Arc<TableInfo>, alias, filter, mut fetched: Vec<usize>| {
             let all: Vec<usize> = (0..table.columns.len()).collect();
             fetched.extend(looked_at.unwrap_or(&all));
-            plan::plan_target_scan(table.clone(), alias, filter, &fetched, rewrites)
+            plan::plan_target_scan(table, alias, filter, &fetched, rewrites)
         };
         match found {
-            TargetRowSource::SingleTable { alias, filter, semi_joins } => {
-                TargetRows::Scan(scan(alias, filter, semi_joins.columns().collect()), semi_joins)
+            TargetRowSource::SingleTable { alias, filter, semi_joins, has_hidden_rows } => {
+                let table = if has_hidden_rows { table.with_hidden_rows() } else { table.clone() };
+                TargetRows::Scan(scan(table, alias, filter, semi_joins.columns().collect()), semi_joins)
             }
             TargetRowSource::CurrentOf { cursor, alias, filter } => {
-                TargetRows::Current(scan(alias, filter, Vec::new()), cursor)
+                TargetRows::Current(scan(table.clone(), alias, filter, Vec::new()), cursor)
             }
             TargetRowSource::Joined { rel, mut condition, semi_joins, divided } => {
                 let mut columns: Vec<usize> = looked_at.map(<[usize]>::to_vec).unwrap_or_default();

@@ -32,7 +32,13 @@ pub struct Returning {
 #[derive(Debug)]
 pub enum TargetRowSource {
     /// By scanning only the target table.
-    SingleTable { alias: String, filter: Option<Expr>, semi_joins: SemiJoinRecheck },
+    SingleTable {
+        alias: String,
+        filter: Option<Expr>,
+        semi_joins: SemiJoinRecheck,
+        /// Whether a policy or a security barrier view hides rows.
+        has_hidden_rows: bool,
+    },
     /// WHERE CURRENT OF: the cursor's current row, if it passes `filter`.
     CurrentOf { cursor: String, alias: String, filter: Option<Expr> },
     /// By a query that returns the target's columns, the row ID, and then the columns of other relations. `condition` is over all
@@ -213,7 +219,8 @@ impl Binder<'_> {
                 && !self.uses_system_columns
                 && !filter.as_ref().is_some_and(Expr::may_suspend) =>
             {
-                return Ok(TargetRowSource::SingleTable { alias: target.alias.clone(), filter, semi_joins });
+                let (alias, has_hidden_rows) = (target.alias.clone(), target.barrier_condition().is_some());
+                return Ok(TargetRowSource::SingleTable { alias, filter, semi_joins, has_hidden_rows });
             }
             None => match wanted {
                 Some(filter) => Rel::Filter(Box::new(self.rows_to_change(target)), filter),
@@ -231,11 +238,10 @@ impl Binder<'_> {
 
     /// Returns the target rows that the statement may modify, after row-level security and security barriers.
     pub(super) fn rows_to_change(&mut self, target: &DmlTarget) -> Rel {
-        let rows = self.with_ids(target);
-        match target.barrier_condition() {
-            Some(seen) => Rel::SecurityBarrier(Box::new(rows), seen),
-            None => rows,
-        }
+        let mut rows = self.with_ids(target);
+        let Some(seen) = target.barrier_condition() else { return rows };
+        rows.mark_hidden_rows();
+        Rel::SecurityBarrier(Box::new(rows), seen)
     }
 
     /// Returns a scan of the target that includes each row's ID and, for a partitioned table, its partition.

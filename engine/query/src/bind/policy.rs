@@ -191,11 +191,15 @@ impl Binder<'_> {
     /// Filters a scan to the rows that the effective role may see. Locked rows must also pass the UPDATE policies.
     pub(super) fn apply_row_security(
         &mut self,
-        rel: Rel,
+        mut rel: Rel,
         table: &Arc<TableInfo>,
         is_locked: bool,
     ) -> SqlResult<Rel> {
-        let Some(mut policies) = self.policies(table)? else { return Ok(rel) };
+        let policies = self.policies(table)?;
+        if policies.is_some() || self.within.iter().any(|view| view.is_security_barrier()) {
+            rel.mark_hidden_rows();
+        }
+        let Some(mut policies) = policies else { return Ok(rel) };
         let mut conditions = Vec::new();
         if is_locked {
             policies.add_row_filters(self, Command::Update, &mut conditions)?;

@@ -259,7 +259,7 @@ impl Rel {
     /// Calls `f` with the table, alias and lock mode of each scan that is below only filters, projections and joins.
     pub(crate) fn each_table_mut(
         &mut self,
-        f: &mut impl FnMut(&Arc<TableInfo>, &mut String, &mut Option<RowLocking>),
+        f: &mut impl FnMut(&mut Arc<TableInfo>, &mut String, &mut Option<RowLocking>),
     ) {
         match self {
             Rel::Table { table, alias, locking, .. } => f(table, alias, locking),
@@ -273,6 +273,11 @@ impl Rel {
             Rel::Partitions { inputs, .. } => inputs.iter_mut().for_each(|input| input.each_table_mut(f)),
             _ => {}
         }
+    }
+
+    /// Marks the tables of a scan as having rows that the role may not see.
+    pub(super) fn mark_hidden_rows(&mut self) {
+        self.each_table_mut(&mut |table, _, _| *table = table.with_hidden_rows());
     }
 
     /// Calls `f` on each expression of this node, excluding those of its inputs.

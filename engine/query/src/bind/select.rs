@@ -72,7 +72,10 @@ impl Binder<'_> {
             let no_sets = "set-returning functions are not allowed in WHERE";
             let typed = self.without_sets(no_sets, |binder| binder.expr(condition, &scope))?;
             self.no_aggregate = why;
-            let condition = self.condition(typed, "WHERE")?;
+            let mut condition = self.condition(typed, "WHERE")?;
+            if locks.is_empty() {
+                self.prefer_semi_joins(&mut condition);
+            }
             rel = Rel::Filter(Box::new(rel), self.with_parameter_values(condition));
         }
         self.aggregates = Some(Vec::new());

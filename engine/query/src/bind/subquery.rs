@@ -10,6 +10,8 @@ use super::rel::Rel;
 use super::{Binder, BoundQuery, Scope, Subquery, SubqueryKind, TypedExpr};
 use crate::expr::cast::Context;
 use crate::expr::{Arm, Comparison, Expr, InListId, Quantified, SimpleCase};
+use crate::plan::is_worth_looking_up;
+use crate::session::debug_switches::RewriteMode;
 use crate::subquery::{CorrelatedSubquery, SubPlan};
 
 impl Binder<'_> {
@@ -138,16 +140,49 @@ impl Binder<'_> {
         }
         let elements = Subquery { rel, kind: SubqueryKind::Elements, ty: column };
         let array = self.subquery_expr(elements, args);
-        let test = Expr::Compare(Comparison::Eq, ty, Box::new((Expr::Column(0), Expr::Column(1))));
-        let any = Expr::Quantified(Box::new(Quantified {
-            in_list_id: InListId::generate(),
-            requires_all: false,
-            is_subquery: true,
-            left_operand: needle,
-            array,
-            comparison: test,
-        }));
+        let any = equals_any(needle, array, ty);
         Ok(condition(if not { Expr::Not(Box::new(any)) } else { any }))
+    }
+
+    /// Turns the uncorrelated IN subqueries among the conjuncts of a WHERE clause into subplans if they are large and indexed. The
+    /// planner then joins them instead of reading all their rows.
+    pub(super) fn prefer_semi_joins(&mut self, condition: &mut Expr) {
+        let rewrites = self.ctx.execution_paths().rewrites;
+        // A subplan inside another subquery would keep that one from becoming a join.
+        if self.db.is_none()
+            || self.describe_only
+            || self.within_expressions > 0
+            || rewrites == RewriteMode::Off
+        {
+            return;
+        }
+        let conjuncts = match condition {
+            Expr::And(parts) => &mut parts[..],
+            one => std::slice::from_mut(one),
+        };
+        for conjunct in conjuncts.iter_mut().rev() {
+            let Expr::InSubquery(needle, n, ty, false) = conjunct else { continue };
+            let (n, list) = (*n, &mut self.subqueries[*n]);
+            if needle.is_runtime_constant() || needle.may_suspend() || needle.is_volatile() {
+                continue;
+            }
+            let mut rel = list.rel.clone();
+            if let Rel::Distinct(input, types) = &rel
+                && types.iter().all(|distinct| distinct.oid == ty.oid && distinct.has_same_equality(*ty))
+            {
+                rel = (**input).clone();
+            }
+            if !is_worth_looking_up(&rel, *ty) {
+                continue;
+            }
+            // Later subqueries keep their numbers, so an empty one takes this one's place.
+            list.rel = Rel::Values { rows: Vec::new(), width: 1 };
+            let elements = Subquery { rel, kind: SubqueryKind::Elements, ty: list.ty };
+            self.subqueries.truncate(if n + 1 == self.subqueries.len() { n } else { usize::MAX });
+            let query = Arc::new(CorrelatedSubquery::new(elements, rewrites));
+            let array = Expr::SubPlan(Box::new(SubPlan { query, outer_refs: Vec::new() }));
+            *conjunct = equals_any((**needle).clone(), array, *ty);
+        }
     }
 
     /// Binds `left op ANY (SELECT ...)` and `left op ALL (SELECT ...)`.
@@ -344,4 +379,16 @@ fn as_rows(bound: BoundQuery) -> Rel {
 fn fields_of(row: &Expr, types: &[SqlType]) -> Vec<TypedExpr> {
     let field = |(n, ty): (usize, &SqlType)| TypedExpr::new(Expr::Field(Box::new(row.clone()), n), *ty);
     types.iter().enumerate().map(field).collect()
+}
+
+/// Returns the condition that `needle` equals one of the `elements` of a subquery, compared as type `ty`.
+fn equals_any(needle: Expr, elements: Expr, ty: SqlType) -> Expr {
+    Expr::Quantified(Box::new(Quantified {
+        in_list_id: InListId::generate(),
+        requires_all: false,
+        is_subquery: true,
+        left_operand: needle,
+        array: elements,
+        comparison: Expr::Compare(Comparison::Eq, ty, Box::new((Expr::Column(0), Expr::Column(1)))),
+    }))
 }

@@ -78,7 +78,11 @@ pub(crate) fn estimate(plan: &Plan) -> Estimate {
         Plan::One => Estimate::new(1.0, 0.0, 0.01),
         Plan::Scan(scan) => of_scan(scan),
         Plan::Values(rows, _) => Estimate::new(rows.len() as f64, 0.0, rows.len() as f64 * EMIT),
-        Plan::Functions(..) => Estimate::new(UNKNOWN, 0.0, UNKNOWN * EMIT),
+        Plan::Functions(items, _) => {
+            let is_array = items.iter().all(|item| item.source.name() == "unnest");
+            let rows = if is_array { selectivity::LISTED_VALUES } else { UNKNOWN };
+            Estimate::new(rows, 0.0, rows * EMIT)
+        }
         Plan::ProjectSet(input, _) => {
             let input = estimate(input);
             Estimate { rows: input.rows * 10.0, ..input.plus_per_row(10.0 * EMIT) }

@@ -16,14 +16,13 @@ use super::fallibility::may_fail;
 use super::join::{Side, side};
 use super::order::table_of;
 use super::ordering::WantedOrder;
+use super::replanning::can_plan_join_input_again;
 use super::selectivity::{TableColumn, combined_selectivity};
 use super::switches::Method;
 use super::{Apply, Plan, Request, access, build_remapped, filtered, remapped, system_join};
 use crate::bind::{JoinKind, Rel};
 use crate::expr::{Comparison, Expr};
 
-/// The most joins in a relation that is planned more than once. Each can multiply the planning time.
-const JOINS_MAX: usize = 5;
 /// The most nodes in a condition that is traced through a projection.
 const TRACED_NODES_MAX: usize = 100;
 
@@ -108,7 +107,7 @@ pub(super) fn of_table(
 pub(super) fn is_query(rel: &Rel) -> bool {
     match system_join::is_catalog(rel) {
         true => system_join::can_look_up(rel),
-        false => table_of(rel).is_none() && can_plan_again(rel) && reads_only_tables(rel),
+        false => table_of(rel).is_none() && can_plan_join_input_again(rel) && reads_only_tables(rel),
     }
 }
 
@@ -175,23 +174,6 @@ fn has_hash_key(conditions: &[Expr], left_width: usize) -> bool {
         ),
         _ => false,
     })
-}
-
-/// Whether a relation is small enough to be planned several times, and may run for only some of its rows.
-pub(super) fn can_plan_again(rel: &Rel) -> bool {
-    fn count_joins(rel: &Rel, count: &mut usize) {
-        *count += usize::from(matches!(rel, Rel::Join { .. } | Rel::Apply { .. } | Rel::CteScan(..)));
-        rel.each_expr(&mut |expr| *count += usize::from(expr.has_subquery()));
-        if *count <= JOINS_MAX {
-            if let Rel::CteScan(query, _) = rel {
-                query.inlined().into_iter().for_each(|inlined| count_joins(inlined, count));
-            }
-            rel.each_input(&mut |input| count_joins(input, count));
-        }
-    }
-    let mut count = 0;
-    count_joins(rel, &mut count);
-    count <= JOINS_MAX && !rel.is_volatile() && !rel.locks_rows()
 }
 
 fn reads_only_tables(rel: &Rel) -> bool {

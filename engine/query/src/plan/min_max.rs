@@ -5,7 +5,8 @@ use std::sync::Arc;
 use sextant_values::key::KeyOrder;
 use sextant_values::{Datum, SqlType};
 
-use super::ordering::{WantedOrder, sorted_prefix};
+use super::estimate::estimate;
+use super::ordering::{WantedOrder, cost_of_first_rows, sorted_prefix};
 use super::{Aggregation, Join, Plan, Request, build};
 use crate::aggregates::is_greatest;
 use crate::bind::{AggregateCall, JoinKind, Rel};
@@ -50,21 +51,9 @@ fn is_of_table(rel: &Rel) -> bool {
     }
 }
 
-fn is_partitioned(rel: &Rel) -> bool {
-    let mut found = matches!(rel, Rel::Partitions { .. });
-    rel.each_input(&mut |input| found = found || is_partitioned(input));
-    found
-}
-
-/// Whether the scan's filter uses only indexed columns. Otherwise the scan might read most of the table in index order, which is
-/// slower than a sequential scan.
+/// Whether the scan's filter uses only indexed columns, so that the scan is unlikely to read many rows before its first result.
 fn is_decided_by_index(plan: &Plan) -> bool {
-    let scan = match plan {
-        Plan::Scan(scan) => scan,
-        Plan::Project(input, _) => return is_decided_by_index(input),
-        Plan::MergeAppend(inputs, ..) => return inputs.iter().all(is_decided_by_index),
-        _ => return false,
-    };
+    let Plan::Scan(scan) = plan else { return false };
     let Some(access) = scan.access.index() else { return false };
     let mut columns = Vec::new();
     scan.filter.iter().for_each(|filter| filter.collect_columns(&mut columns));
@@ -75,16 +64,22 @@ fn first_entry(input: &Rel, call: &AggregateCall) -> Option<Plan> {
     let greatest = is_greatest(call.aggregate)?;
     let (None, [Expr::Column(n)]) = (&call.filter, &call.args[..]) else { return None };
     // NULLs are filtered out, so an index with either NULL ordering will do.
-    [greatest, !greatest].into_iter().find_map(|nulls_first| {
+    let mut attempts =
+        [false, true].into_iter().flat_map(|is_required| [(is_required, greatest), (is_required, !greatest)]);
+    attempts.find_map(|(is_required, nulls_first)| {
         let order = KeyOrder { descending: greatest, nulls_first };
         let keys = vec![SortKey { expr: Expr::Column(*n), ty: *call.arg_types.first()?, order }];
         let mut request = Request::new(Vec::new(), &vec![false; input.width()]);
-        request.order = WantedOrder { keys: keys.clone(), is_required: is_partitioned(input) };
+        request.order = WantedOrder { keys: keys.clone(), is_required };
         let is_there = Expr::IsNull(true, Box::new(Expr::Column(*n)));
         request.mark(input.width(), &is_there);
         request.filters.push(is_there);
         let plan = build(input.clone(), request);
-        if sorted_prefix(&plan, &keys) == 0 || !is_decided_by_index(&plan) {
+        let is_cheap = || {
+            let whole = estimate(&build(input.clone(), Request::new(Vec::new(), &[])));
+            cost_of_first_rows(&plan, 1.0, whole.rows) < whole.total
+        };
+        if sorted_prefix(&plan, &keys) == 0 || (is_required || !is_decided_by_index(&plan)) && !is_cheap() {
             return None;
         }
         let one = Arc::new(Expr::Const(Datum::Int8(1)));

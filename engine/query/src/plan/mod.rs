@@ -24,6 +24,7 @@ mod postpone_volatile;
 mod prune;
 mod pushdown;
 mod remapped;
+mod replanning;
 mod rewrites;
 mod row_marks;
 mod selectivity;
@@ -52,6 +53,7 @@ pub use semi_join_recheck::SemiJoinRecheck;
 use sextant_catalog::{Partitions, TableInfo};
 use sextant_values::{Datum, SqlType};
 pub use shape::PlanShape;
+pub(crate) use subplan::is_worth_looking_up;
 pub use switches::PlannerSwitches;
 pub use system_scan::SystemScan;
 
@@ -70,6 +72,8 @@ use crate::session::debug_switches::RewriteMode;
 
 /// The most subqueries of one condition that become joins. Each makes the plan one level deeper.
 const SUBQUERY_JOINS_MAX: usize = 100;
+/// The assumed number of rows in each group of DISTINCT ON.
+const DISTINCT_ON_GROUP_ROWS: f64 = 10.0;
 
 /// A table scan.
 #[derive(Debug)]
@@ -442,7 +446,8 @@ fn build(rel: Rel, mut request: Request) -> Plan {
                 .filters
                 .into_iter()
                 .partition(|filter| pushdown::keeps_groups_whole(filter, &key_type));
-            let inner = Request { filters, ..Request::default() };
+            let row_goal = request.row_goal.map(|groups| groups * DISTINCT_ON_GROUP_ROWS);
+            let inner = Request { filters, row_goal, ..Request::default() };
             filtered(Plan::DistinctOn(Box::new(build(*input, inner)), Arc::new(keys)), above)
         }
         Rel::Append(inputs) => {

@@ -6,6 +6,7 @@ use std::sync::Arc;
 use sextant_values::SqlType;
 
 use super::estimate::estimate;
+use super::replanning::can_plan_sort_input_again;
 use super::switches::Method;
 use super::{PartitionPruning, Plan, Request, build, system_join};
 use crate::bind::{Rel, SortKey};
@@ -18,8 +19,6 @@ const EXTRA_ROWS: f64 = 10.0;
 /// A plan that is expected to read a fraction of its rows is charged for that fraction to this power. It must win clearly, because a
 /// wrong estimate can make it read the whole table.
 const CAUTION: f64 = 0.75;
-/// The deepest nesting of limits below a sort that is planned twice. Each level doubles the planning time.
-const NESTED_LIMITS_MAX: usize = 2;
 
 /// The row order that a parent node wants.
 #[derive(Debug, Clone, Default)]
@@ -122,7 +121,11 @@ pub(super) fn sort(input: Rel, keys: Vec<SortKey>, mut request: Request) -> Plan
         all.translated(|key| is_indexable(&key.expr).then(|| key.expr.clone()))
     };
     let avoids_sort = !Method::Sort.is_enabled();
-    let goal = request.row_goal.take().or(avoids_sort.then_some(0.0)).filter(|_| may_plan_twice(&input));
+    let goal = request
+        .row_goal
+        .take()
+        .or(avoids_sort.then_some(0.0))
+        .filter(|_| can_plan_sort_input_again(&input) && !system_join::is_catalog(&input));
     let second = goal.map(|goal| (goal, input.clone(), Request { order: order(true), ..request.clone() }));
     let plan = build(input, Request { order: order(false), ..request });
     let keys = Arc::new(keys);
@@ -132,8 +135,7 @@ pub(super) fn sort(input: Rel, keys: Vec<SortKey>, mut request: Request) -> Plan
     let sorted = Plan::Sort(Box::new(plan), keys.clone());
     let Some((goal, input, request)) = second else { return sorted };
     let whole = estimate(&sorted);
-    let share = (goal + EXTRA_ROWS) / whole.rows;
-    if share >= 1.0 && !avoids_sort {
+    if goal + EXTRA_ROWS >= whole.rows && !avoids_sort {
         return sorted;
     }
     let plan = build(input, request);
@@ -146,27 +148,17 @@ pub(super) fn sort(input: Rel, keys: Vec<SortKey>, mut request: Request) -> Plan
             Plan::Incremental(Box::new(Plan::Sort(Box::new(plan), keys)), presorted)
         }
     };
-    let early = estimate(&streaming);
-    let cost = early.startup + (early.total - early.startup) * share.powf(CAUTION);
-    if avoids_sort || cost < whole.total { streaming } else { sorted }
+    if avoids_sort || cost_of_first_rows(&streaming, goal, whole.rows) < whole.total {
+        streaming
+    } else {
+        sorted
+    }
 }
 
-fn may_plan_twice(rel: &Rel) -> bool {
-    fn has_nested_limits(rel: &Rel, allowed: usize) -> bool {
-        let is_planned_twice = matches!(rel, Rel::Limit { .. } | Rel::LimitWithTies { .. })
-            || matches!(rel, Rel::Sort(..)) && !Method::Sort.is_enabled();
-        let Some(allowed) = allowed.checked_sub(usize::from(is_planned_twice)) else {
-            return true;
-        };
-        sextant_resources::checkpoint();
-        let mut found = match rel {
-            Rel::CteScan(query, _) => query.inlined().is_some_and(|rel| has_nested_limits(rel, allowed)),
-            _ => false,
-        };
-        rel.each_input(&mut |input| found = found || has_nested_limits(input, allowed));
-        found
-    }
-    !has_nested_limits(rel, NESTED_LIMITS_MAX) && !rel.is_volatile() && !system_join::is_catalog(rel)
+/// Estimates the cost of the first `goal` rows of a plan that has `rows` in all.
+pub(super) fn cost_of_first_rows(plan: &Plan, goal: f64, rows: f64) -> f64 {
+    let whole = estimate(plan);
+    whole.startup + (whole.total - whole.startup) * ((goal + EXTRA_ROWS) / rows).min(1.0).powf(CAUTION)
 }
 
 /// Makes a grouping incremental if its input is sorted by the first of `keys`.

@@ -38,6 +38,13 @@ impl<'a> TableColumn<'a> {
         self.table.column_statistics(self.column)
     }
 
+    /// Returns the statistics if `value` may be compared with their values. As in PostgreSQL, only leakproof comparisons may see
+    /// values from hidden rows.
+    fn statistics_for(self, value: &Value) -> Option<&'a ColumnStatistics> {
+        let is_leakproof = || value.cast.is_none() && has_leakproof_comparisons(value.ty);
+        self.statistics().filter(|_| !self.table.has_hidden_rows() || is_leakproof())
+    }
+
     /// Estimates the number of distinct values in the column.
     pub(super) fn distinct(self) -> f64 {
         let rows = super::estimate::rows_of(self.table);
@@ -53,6 +60,16 @@ impl<'a> TableColumn<'a> {
     }
 }
 
+fn has_leakproof_comparisons(ty: SqlType) -> bool {
+    use sextant_values::oids::{
+        BOOL, DATE, FLOAT4, FLOAT8, INT2, INT4, INT8, TEXT, TIMESTAMP, TIMESTAMPTZ, UUID, VARCHAR,
+    };
+    matches!(
+        ty.oid,
+        BOOL | DATE | FLOAT4 | FLOAT8 | INT2 | INT4 | INT8 | TEXT | TIMESTAMP | TIMESTAMPTZ | UUID | VARCHAR
+    )
+}
+
 /// Estimates the combined selectivity of `filters`.
 pub(super) fn combined_selectivity(filters: &[Expr], columns: Columns<'_, '_>) -> f64 {
     // The lower and upper bounds on a column are estimated together as one range.
@@ -64,7 +81,8 @@ pub(super) fn combined_selectivity(filters: &[Expr], columns: Columns<'_, '_>) -
             continue;
         };
         let known = columns(n).and_then(TableColumn::statistics);
-        let below = known.zip(value).and_then(|(known, value)| below(known, &value));
+        let below =
+            columns(n).zip(value).and_then(|(column, value)| below(column.statistics_for(&value)?, &value));
         let at = match ranges.iter().position(|(column, ..)| *column == n) {
             Some(at) => at,
             None => {
@@ -228,7 +246,9 @@ fn equal_to_boolean(known: Option<TableColumn<'_>>, value: bool) -> f64 {
 fn equal(known: Option<TableColumn<'_>>, value: Option<&Value>) -> f64 {
     let Some(known) = known else { return EQUAL };
     let any = 1.0 / known.distinct();
-    let (Some(statistics), Some(value)) = (known.statistics(), value) else { return any };
+    let Some((statistics, value)) = value.and_then(|value| known.statistics_for(value)).zip(value) else {
+        return any;
+    };
     let is = |other: &Datum| value.order(other) == Some(Ordering::Equal);
     if let Some((_, share)) = statistics.common.iter().find(|(other, _)| is(other)) {
         return *share;
@@ -300,7 +320,7 @@ fn sampled_selectivity(filter: &Expr, columns: Columns<'_, '_>) -> Option<f64> {
     asked.sort_unstable();
     asked.dedup();
     let [n] = asked[..] else { return None };
-    let known = columns(n)?.statistics()?;
+    let known = columns(n).filter(|column| !column.table.has_hidden_rows())?.statistics()?;
     if !filter.is_immutable() || known.common.len() + known.histogram.len() < 10 {
         return None;
     }

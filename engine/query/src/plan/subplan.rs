@@ -1,14 +1,18 @@
 //! Converts correlated subqueries to joins. EXISTS and ANY become semi or anti joins if the subquery has outer references only in
 //! its own conditions. Any other subquery is run once for each distinct set of outer values.
 
-use sextant_values::Datum;
+use sextant_values::{Datum, SqlType};
 
+use super::estimate::{ROW, estimate};
 use super::fallibility::{may_fail, rel_may_fail};
-use super::lookup;
 use super::system_join::{column_share, is_catalog};
+use super::{lookup, whole};
 use crate::bind::{JoinKind, Rel, SubqueryKind};
 use crate::expr::{Comparison, Expr};
 use crate::subquery::SubPlan;
+
+/// An uncorrelated IN subquery is simply run if it costs less than this.
+const LOOKED_UP_COST_MIN: f64 = 2000.0 * ROW;
 
 /// A semi or anti join that replaces a subquery condition.
 pub(super) struct AsJoin {
@@ -59,6 +63,18 @@ pub(super) fn as_join(condition: &Expr, width: usize) -> Option<AsJoin> {
         test.collect_conjuncts(&mut conditions);
     }
     Some(AsJoin { kind, right, on: Expr::from_conjuncts(conditions)? })
+}
+
+/// Whether `value IN (rel)` should be a semi join although `rel` is uncorrelated: it has many rows, and indexes find those with a
+/// given value.
+pub(crate) fn is_worth_looking_up(rel: &Rel, ty: SqlType) -> bool {
+    let key = Expr::Compare(Comparison::Eq, ty, Box::new((Expr::Column(0), Expr::Outer(0))));
+    matches!(rel, Rel::Project(..))
+        && !is_catalog(rel)
+        && lookup::is_query(rel)
+        && !rel_may_fail(rel)
+        && lookup::indexed_share(rel, &[key]).is_some()
+        && estimate(&whole(rel.clone())).total > LOOKED_UP_COST_MIN
 }
 
 /// Strips the nodes that do not affect whether the query returns rows. Also returns the expression of its first output column,

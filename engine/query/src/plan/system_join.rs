@@ -11,6 +11,7 @@ const JOIN_DEPTH_MAX: usize = 12;
 /// Whether `rel` reads system relations and no ordinary tables.
 pub(super) fn is_catalog(rel: &Rel) -> bool {
     fn reads_nothing_else(rel: &Rel, has_system: &mut bool) -> bool {
+        sextant_resources::checkpoint();
         match rel {
             Rel::System(..) => {
                 *has_system = true;

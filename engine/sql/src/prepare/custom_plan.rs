@@ -61,8 +61,7 @@ impl PreparedPlan {
         txn: &mut Transaction,
         parameter_values: &[Datum],
     ) -> SqlResult<Option<Arc<PreparedPlan>>> {
-        let declared = self.parameter_types_for_replanning();
-        let input = BindInput { statement: &self.statement, declared: &declared, parameter_values };
+        let input = BindInput { statement: &self.statement, declared: &self.declared, parameter_values };
         let (view, first) = (self.catalog_snapshot(), Some(self.first_catalog()));
         let bound = bind(db, ctx, (Some(txn), view), input, first, &mut Vec::new()).await;
         let Some(custom) = bound.ok().filter(|custom| self.check_same_result_columns(custom).is_ok()) else {

@@ -85,3 +85,15 @@ async fn only_statements_that_gain_from_custom_plans_keep_getting_them() {
         assert_eq!(custom, wanted, "{condition}");
     }
 }
+
+#[tokio::test]
+async fn a_custom_plan_infers_the_types_of_parameters_like_the_generic_plan() {
+    let mut c = tasks().await;
+    c.sql("create domain short as varchar(3)").await;
+    for mode in ["force_generic_plan", "force_custom_plan"] {
+        c.sql(&format!("set plan_cache_mode = {mode}")).await;
+        let prepared = c.prepare("select id from tasks where code = $1::short", &[]).await.unwrap();
+        let error = c.execute(&prepared, vec![Datum::text("c123")]).await.unwrap_err();
+        assert_eq!(error.sqlstate, "22001", "{mode}");
+    }
+}

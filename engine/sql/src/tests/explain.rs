@@ -38,7 +38,7 @@ async fn it_says_what_each_part_gave() {
         (
             "select a.id from t a join t b on a.id = b.k where a.id < 0 limit 2",
             "Limit (actual rows=0 loops=1)\n  ->  Hash Join (actual rows=0 loops=1)\n        Hash Cond: (b.k = a.id)\n        \
-             Adaptive: Nested Loop\n        ->  Seq Scan on t b (actual rows=3000 loops=1)\n        \
+             Adaptive: Nested Loop\n        ->  Seq Scan on t b (actual rows=101 loops=1)\n        \
              ->  Index Scan using t_pkey on t a (actual rows=0 loops=1)\n              Index Cond: (id = $outer1)\n              \
              Filter: (($outer1 = id) AND (id < 0))\n        ->  Index Scan using t_pkey on t a (actual rows=0 loops=1)\n              \
              Index Cond: (id < 0)",

@@ -32,6 +32,7 @@ async fn database() -> Client {
         "create table parts_0 partition of parts for values with (modulus 2, remainder 0)".to_owned(),
         "create table parts_1 partition of parts for values with (modulus 2, remainder 1)".to_owned(),
         "create view both_tables as select * from t union all select * from u".to_owned(),
+        "create view twice as select * from both_tables union all select * from both_tables".to_owned(),
     ] {
         client.sql(&statement).await;
     }
@@ -116,6 +117,11 @@ impl Generator {
             let (negation, relation) = (self.0.of(&["", "", "not "]), self.0.of(&RELATIONS));
             let (on, own) = (self.join_condition("x", "s"), self.condition("s", 0));
             conditions.push(format!("{negation}exists (select from {relation} s where {on} and {own})"));
+        }
+        if self.0.chance(8) {
+            let (needle, column) = (self.numeric_column("x"), self.numeric_column("s"));
+            let (distinct, own) = (self.0.of(&["", "distinct "]), self.condition("s", 0));
+            conditions.push(format!("{needle} in (select {distinct}{column} from twice s where {own})"));
         }
         (format!("{from} where {}", conditions.join(" and ")), aliases)
     }

@@ -61,7 +61,7 @@ async fn access_paths() {
             "Aggregate\n  ->  Limit\n        ->  Index Scan using t_k on t\n              Index Cond: (k = 7 AND id IS NOT NULL)",
         ),
         ("select min(c) from t", "Aggregate\n  ->  Seq Scan on t"),
-        // An index scan in `id` order might read most of the table, so it is not used.
+        // So few rows match that an index scan in `id` order would read most of the table.
         ("select min(id) from t where c = 'x'", "Aggregate\n  ->  Seq Scan on t\n        Filter: (c = 'x')"),
         (
             "select * from t where id = any ($1)",
@@ -410,5 +410,75 @@ async fn extremes_are_those_of_all_rows() {
     for condition in ["a = 4", "a = 3", "b > 100", "b < 4", "a = 2 and b > 3", "a is null"] {
         let of = |table: &str| format!("select min(b), max(b), max(a) from {table} where {condition}");
         assert_eq!(c.sql(&of("i")).await, c.sql(&of("s")).await, "{condition}");
+    }
+}
+
+#[test]
+fn nested_alternatives_are_not_all_planned() {
+    let runtime = tokio::runtime::Builder::new_current_thread().enable_all().build().unwrap();
+    let thread = std::thread::Builder::new().stack_size(sextant_catalog::STACK_BYTES);
+    thread.spawn(move || runtime.block_on(run_nested_alternatives())).unwrap().join().unwrap();
+}
+
+async fn run_nested_alternatives() {
+    let mut c = fresh().await;
+    c.run(&[
+        "create table t (id int primary key, k int)",
+        "create index on t (k)",
+        "insert into t values (1, 1)",
+    ])
+    .await;
+    for shape in [
+        "select * from t a where exists (select from ({}) b where b.k = a.id)",
+        "select * from t a where exists (select from ({}) b where b.k = a.id) order by k, id limit 1",
+        "select * from t where (id, k) in ({} order by k, id limit 9)",
+        "select a.id, b.k from t a left join ({}) b on b.id = a.k",
+    ] {
+        let query = (0..30).fold("table t".to_owned(), |inner, _| shape.replace("{}", &inner));
+        assert_eq!(c.sql(&query).await, "1|1");
+    }
+}
+
+#[tokio::test]
+async fn estimates_do_not_reveal_values_of_hidden_rows() {
+    let mut c = fresh().await;
+    c.run(&[
+        "create role clerk",
+        "create table pay (owner text, amount numeric, note text)",
+        "insert into pay select 'bob', case when n % 2 = 0 then 7777 else n end, 'n' || n % 20 from generate_series(1, 400) n",
+        "create table parts (like pay) partition by list (owner)",
+        "create table part partition of parts default",
+        "insert into parts table pay",
+        "create table open as table pay",
+        "create view own with (security_barrier) as select * from open where owner <> current_user",
+        "alter table pay enable row level security",
+        "alter table parts enable row level security",
+        "create policy own on pay using (owner <> current_user)",
+        "create policy own on parts using (owner <> current_user)",
+        "grant all on pay, parts, own, open to clerk",
+        "analyze pay, part, open",
+    ])
+    .await;
+    let clerk = c.sql("select oid from pg_roles where rolname = 'clerk'").await.parse().unwrap();
+    c.ctx.update_session_info(|session| session.role = clerk);
+    for relation in ["pay", "parts", "own", "open"] {
+        for statement in ["select * from", "delete from"] {
+            for conditions in [
+                ["amount = 7777", "amount = 7778"],
+                ["amount < 9000", "amount < 1"],
+                ["note ~ 'n'", "note ~ 'x'"],
+            ] {
+                let mut estimates = Vec::new();
+                for condition in conditions {
+                    let plan = c.sql(&format!("explain {statement} {relation} where {condition}")).await;
+                    estimates.push(plan.lines().next().unwrap().to_owned());
+                }
+                assert_eq!(
+                    estimates[0] == estimates[1],
+                    relation != "open",
+                    "{relation}: {conditions:?}: {estimates:?}"
+                );
+            }
+        }
     }
 }

@@ -118,3 +118,18 @@ explain (costs off) select id from orders where courier in (select id from custo
 -->   SubPlan 0
 -->     ->  Seq Scan on customers
 -->           Filter: (country = 'k1')
+
+explain (costs off) select min(id) from orders where state = 'paid';
+--> Aggregate
+-->   ->  Limit
+-->         ->  Index Scan using orders_pkey on orders
+-->               Index Cond: (id IS NOT NULL)
+-->               Filter: ((state = 'paid') AND (id IS NOT NULL))
+
+explain (costs off) select distinct on (customer) id from orders order by customer, placed desc, id limit 2;
+--> Limit
+-->   ->  Unique
+-->         ->  Incremental Sort
+-->               Sort Key: customer, placed DESC, id
+-->               Presorted Key: customer
+-->               ->  Index Scan using orders_customer_placed_id_idx on orders

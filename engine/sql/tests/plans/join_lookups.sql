@@ -96,3 +96,30 @@ explain (costs off) select o.id from customers c join orders o on o.customer = c
 -->                     Index Cond: (customer = $outer1)
 -->               ->  Bitmap Index Scan on orders_courier_idx
 -->                     Index Cond: (courier = $outer1)
+
+-- A large IN subquery is not read whole.
+explain (costs off) select id from customers where mail = 'c8@example.org' and id in (select distinct customer from orders);
+--> Hash Semi Join
+-->   Hash Cond: (customers.id = orders.customer)
+-->   Adaptive: Nested Loop
+-->   ->  Index Scan using customers_mail_key on customers
+-->         Index Cond: (mail = 'c8@example.org')
+-->         Filter: (mail = 'c8@example.org')
+-->   ->  Index Scan using orders_customer_placed_id_idx on orders
+-->         Index Cond: (customer = $outer1)
+-->   ->  Seq Scan on orders
+
+explain (costs off) select c.id from unnest(array['C8@example.org']) m join customers c on upper(c.mail) = upper(m);
+--> Hash Join
+-->   Hash Cond: (upper(#1) = upper(c.mail))
+-->   Adaptive: Nested Loop
+-->   ->  Function Scan on unnest
+-->   ->  Index Scan using customers_upper_idx on customers c
+-->         Index Cond: (upper(mail) = upper($outer1))
+-->         Filter: (upper(mail) = upper($outer1))
+-->   ->  Seq Scan on customers c
+
+-- The key of a join is not evaluated if the other side has no rows.
+create table nobody (id int);
+
+select count(*) from customers c where exists (select from nobody where id = c.mail::int);

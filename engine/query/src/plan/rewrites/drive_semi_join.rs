@@ -6,6 +6,7 @@ use crate::bind::{JoinKind, Rel};
 use crate::expr::{Comparison, Expr};
 use crate::plan::estimate::estimate;
 use crate::plan::join::{Side, keys, side};
+use crate::plan::replanning::can_plan_join_input_again;
 use crate::plan::{Request, build, lookup, whole};
 
 /// The subquery drives the join only if that costs less than this fraction of reading the outer rows.
@@ -25,7 +26,10 @@ pub(super) fn rewrite(join: Rel, request: &Request) -> Rewritten {
 }
 
 fn as_inner_join(left: &Rel, right: &Rel, on: &Expr, filters: &[Expr]) -> Option<Rel> {
-    if on.is_volatile() || on.may_suspend() || !lookup::can_plan_again(left) || !lookup::can_plan_again(right)
+    if on.is_volatile()
+        || on.may_suspend()
+        || !can_plan_join_input_again(left)
+        || !can_plan_join_input_again(right)
     {
         return None;
     }
