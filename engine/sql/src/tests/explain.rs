@@ -50,10 +50,10 @@ async fn it_says_what_each_part_gave() {
              ->  Index Scan using t_pkey on t (never executed)\n              Index Cond: (id = 3)",
         ),
         (
-            "select count(*) from t where k in (select id from t where id < 3) and id > (select 2500)",
+            "select count(*) from t where k in (select id from t where id between 1 and 2) and id > (select 2500)",
             "Aggregate (actual rows=1 loops=1)\n  ->  Index Scan using t_pkey on t (actual rows=100 loops=1)\n        \
              Index Cond: (id > $1sub)\n        Filter: ((k IN (SubPlan 0)) AND (id > $1sub))\n  SubPlan 0\n    \
-             Memory: 1kB\n    ->  Index Scan using t_pkey on t (actual rows=2 loops=1)\n          Index Cond: (id < 3)\n  SubPlan 1\n    ->  Result (actual rows=1 loops=1)",
+             Memory: 1kB\n    ->  Index Scan using t_pkey on t (actual rows=2 loops=1)\n          Index Cond: (id >= 1 AND id <= 2)\n  SubPlan 1\n    ->  Result (actual rows=1 loops=1)",
         ),
         (
             "update t set k = 5 where id in (1, 2) returning id",
