@@ -47,8 +47,17 @@ pub type Function = functions::Function<FunctionImpl>;
 pub(crate) const SESSION_ARGUMENT_BYTES: usize = 1 << 20;
 
 /// The prefixes of the functions whose arguments are all names or passwords.
-const WITH_SHORT_ARGUMENTS: [&str; 7] =
-    ["crypt", "current_setting", "has_", "makeaclitem", "pg_get_serial_sequence", "pg_has_role", "to_reg"];
+const WITH_SHORT_ARGUMENTS: [&str; 9] = [
+    "crypt",
+    "current_setting",
+    "has_",
+    "makeaclitem",
+    "pg_get_serial_sequence",
+    "pg_get_viewdef",
+    "pg_has_role",
+    "row_security_active",
+    "to_reg",
+];
 
 /// Calls a session-dependent function that has a large argument. It cannot run on another thread, but can be interrupted if it has
 /// no side effects.
