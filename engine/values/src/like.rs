@@ -1,5 +1,7 @@
 //! Pattern matching for LIKE and ILIKE.
 
+use std::str::Chars;
+
 use crate::{SqlError, SqlResult, sqlstate};
 
 /// One element of a LIKE pattern.
@@ -15,57 +17,62 @@ enum Part {
 /// Whether `text` matches `pattern`, where `%` matches any string, `_` matches any character, and `escape` makes the next
 /// character literal. The matcher backtracks only to the last `%`, so its time is bounded by the product of the two lengths.
 pub fn like(text: &str, pattern: &str, escape: Option<char>, ignore_case: bool) -> SqlResult<bool> {
-    sextant_resources::reserve(
-        text.len() * (1 + size_of::<char>()) + pattern.len() * (1 + size_of::<Part>()),
-    );
-    let fold = |s: &str| if ignore_case { s.to_lowercase() } else { s.to_owned() };
-    let text: Vec<char> = fold(text).chars().collect();
-    let parts = parts(&fold(pattern), escape);
-    let (mut t, mut p) = (0, 0);
-    let mut retry: Option<(usize, usize)> = None;
-    while t < text.len() {
-        sextant_resources::checkpoint();
-        match parts.get(p) {
+    if !ignore_case {
+        return matches(text, pattern, escape, |a, b| a == b);
+    }
+    if text.is_ascii() && pattern.is_ascii() && !escape.is_some_and(char::is_alphabetic) {
+        return matches(text, pattern, escape, |a, b| a.eq_ignore_ascii_case(&b));
+    }
+    sextant_resources::reserve(2 * (text.len() + pattern.len()));
+    matches(&text.to_lowercase(), &pattern.to_lowercase(), escape, |a, b| a == b)
+}
+
+fn matches(
+    text: &str,
+    pattern: &str,
+    escape: Option<char>,
+    is_same: impl Fn(char, char) -> bool,
+) -> SqlResult<bool> {
+    let (mut text, mut pattern) = (text.chars(), pattern.chars());
+    // The rest of the text and of the pattern at the last `%`.
+    let mut retry: Option<(Chars<'_>, Chars<'_>)> = None;
+    let mut steps = 0u8;
+    while !text.as_str().is_empty() {
+        steps = steps.wrapping_add(1);
+        if steps == 0 {
+            sextant_resources::checkpoint_after(256 * size_of::<char>());
+        }
+        let is_match = match next_part(&mut pattern, escape) {
+            Some(Part::Any) if pattern.as_str().is_empty() => return Ok(true),
             Some(Part::Any) => {
-                retry = Some((t, p + 1));
-                p += 1;
+                retry = Some((text.clone(), pattern.clone()));
+                true
             }
             Some(Part::Dangling) => {
                 let message = "LIKE pattern must not end with escape character";
                 return Err(SqlError::new(sqlstate::INVALID_ESCAPE, message));
             }
-            Some(part) if *part == Part::One || *part == Part::Char(text[t]) => {
-                t += 1;
-                p += 1;
-            }
-            _ => match retry {
-                Some((from, after)) => {
-                    t = from + 1;
-                    p = after;
-                    retry = Some((t, after));
-                }
-                None => return Ok(false),
-            },
+            Some(Part::One) => text.next().is_some(),
+            Some(Part::Char(wanted)) => text.next().is_some_and(|found| is_same(found, wanted)),
+            None => false,
+        };
+        if !is_match {
+            let Some((from, after)) = &mut retry else { return Ok(false) };
+            from.next();
+            (text, pattern) = (from.clone(), after.clone());
         }
     }
-    Ok(parts[p..].iter().all(|part| *part == Part::Any))
+    Ok(std::iter::from_fn(|| next_part(&mut pattern, escape)).all(|part| part == Part::Any))
 }
 
-fn parts(pattern: &str, escape: Option<char>) -> Vec<Part> {
-    let mut parts = Vec::with_capacity(pattern.len());
-    let mut chars = pattern.chars();
-    while let Some(c) = chars.next() {
-        parts.push(if Some(c) == escape {
-            chars.next().map_or(Part::Dangling, Part::Char)
-        } else {
-            match c {
-                '%' => Part::Any,
-                '_' => Part::One,
-                c => Part::Char(c),
-            }
-        });
-    }
-    parts
+#[inline]
+fn next_part(pattern: &mut Chars<'_>, escape: Option<char>) -> Option<Part> {
+    Some(match pattern.next()? {
+        c if Some(c) == escape => pattern.next().map_or(Part::Dangling, Part::Char),
+        '%' => Part::Any,
+        '_' => Part::One,
+        c => Part::Char(c),
+    })
 }
 
 #[cfg(test)]

@@ -1,5 +1,8 @@
 //! Time zone abbreviations, matching PostgreSQL's `timezone_abbreviations = 'Default'`.
 
+use std::collections::BTreeMap;
+use std::sync::LazyLock;
+
 /// Offsets in seconds east of UTC, with their abbreviations.
 const ABBREVIATIONS: &[(i32, &str)] = &[
     (-36_000, "hst taht"),
@@ -86,6 +89,7 @@ const DST_ABBREVIATIONS: &str = "acdt acsst adt aedt aesst akdt almst awsst azos
                          uyst uzst wadt wdt wetdst wgst yekst";
 
 /// The definition of a time zone abbreviation.
+#[derive(Clone, Copy)]
 pub(super) enum AbbreviationDefinition {
     /// A fixed offset, in seconds east of UTC.
     Offset(i32),
@@ -93,23 +97,21 @@ pub(super) enum AbbreviationDefinition {
     Of(&'static str),
 }
 
+/// Every abbreviation with its definition. A fixed offset takes precedence.
+static DEFINITIONS: LazyLock<BTreeMap<&str, AbbreviationDefinition>> = LazyLock::new(|| {
+    let of_zones = ZONE_ABBREVIATIONS.iter().map(|(zone, names)| (*names, AbbreviationDefinition::Of(zone)));
+    let fixed = ABBREVIATIONS.iter().map(|(offset, names)| (*names, AbbreviationDefinition::Offset(*offset)));
+    of_zones.chain(fixed).flat_map(|(names, of)| names.split(' ').map(move |name| (name, of))).collect()
+});
+
 /// Looks up a lowercase abbreviation.
 pub(super) fn lookup_abbreviation(abbreviation: &str) -> Option<AbbreviationDefinition> {
-    let has = |names: &str| names.split(' ').any(|name| name == abbreviation);
-    let fixed = ABBREVIATIONS.iter().find(|(_, names)| has(names));
-    let of_zone = || ZONE_ABBREVIATIONS.iter().find(|(_, names)| has(names));
-    fixed
-        .map(|(offset, _)| AbbreviationDefinition::Offset(*offset))
-        .or_else(|| of_zone().map(|(zone, _)| AbbreviationDefinition::Of(zone)))
+    DEFINITIONS.get(abbreviation).copied()
 }
 
 /// Iterates over all abbreviations, in lowercase.
 pub(super) fn all() -> impl Iterator<Item = &'static str> {
-    let lists = ABBREVIATIONS
-        .iter()
-        .map(|(_, names)| *names)
-        .chain(ZONE_ABBREVIATIONS.iter().map(|(_, names)| *names));
-    lists.flat_map(|names| names.split(' '))
+    DEFINITIONS.keys().copied()
 }
 
 /// Whether a fixed-offset abbreviation denotes daylight saving time. The match is case-insensitive.

@@ -1,5 +1,8 @@
 //! The units of dates, times and intervals, with all the spellings that PostgreSQL accepts.
 
+use std::collections::BTreeMap;
+use std::sync::LazyLock;
+
 use crate::{SqlError, SqlResult, sqlstate};
 
 /// A date/time unit or field name.
@@ -72,8 +75,15 @@ impl Unit {
 
     /// Parses the field argument of EXTRACT or date_trunc().
     pub(crate) fn from_name(word: &str, type_name: &str) -> SqlResult<Unit> {
+        static UNITS: LazyLock<BTreeMap<&str, Unit>> = LazyLock::new(|| {
+            let all = LENGTHS.iter().chain(PARTS);
+            all.flat_map(|(unit, names)| names.split(' ').map(|name| (name, *unit))).collect()
+        });
+        if let Some(unit) = UNITS.get(word) {
+            return Ok(*unit);
+        }
         let word = word.to_ascii_lowercase();
-        find(LENGTHS, &word).or_else(|| find(PARTS, &word)).ok_or_else(|| {
+        UNITS.get(&*word).copied().ok_or_else(|| {
             let message = format!("unit \"{word}\" not recognized for type {type_name}");
             SqlError::new(sqlstate::INVALID_PARAMETER_VALUE, message)
         })
