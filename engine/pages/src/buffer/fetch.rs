@@ -98,6 +98,7 @@ impl BufferPool {
                     }
                 }
                 Turn::Lead(loading) => {
+                    super::usage::count_read();
                     let loaded = self.load(page, max_wait).await;
                     if let Err(error) = &loaded {
                         loading.fail(error);

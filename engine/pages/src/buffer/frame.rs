@@ -290,6 +290,7 @@ impl Arena {
 impl Frame {
     fn used(&self) {
         self.hits.fetch_add(1, Ordering::Relaxed);
+        super::usage::count_hit();
         if !self.referenced.load(Ordering::Relaxed) {
             self.referenced.store(true, Ordering::Relaxed);
         }

@@ -34,6 +34,7 @@ mod step;
 mod table;
 #[cfg(test)]
 mod tests;
+mod usage;
 
 pub use error::StorageError;
 pub use excerpts::PendingFilteredPages;
@@ -43,6 +44,7 @@ pub(crate) use pool::Wait;
 pub use pool::{BufferPool, FrameLocation, Pin, ReadGuard};
 pub(crate) use run::LogSpace;
 pub use step::{Step, StepInterruption};
+pub use usage::PageUsage;
 
 // Aliases for the names that release 0.2.0 exported, kept for compatibility.
 #[deprecated(since = "0.3.0", note = "renamed to `FrameLocation`")]

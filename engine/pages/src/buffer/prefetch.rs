@@ -34,6 +34,7 @@ impl PendingPrefetch {
         }
         let loading = BufferPool::begin_load(Arc::clone(pool), page)?;
         pool.prefetches_in_flight.fetch_add(1, Ordering::Relaxed);
+        super::usage::count_read();
         Some(PendingPrefetch(loading))
     }
 

@@ -8,6 +8,7 @@ use std::ops::Range;
 use std::sync::Arc;
 
 use sextant_pages::btree::UpcomingLeaves;
+use sextant_pages::buffer::PageUsage;
 use sextant_pages::buffer::PendingFilteredPages;
 use sextant_redo::PAGE_SIZE;
 use sextant_redo::excerpt::{FilteredPage, ROWS_END, Selection, row_id_lower_bound};
@@ -108,6 +109,7 @@ impl PushdownScan {
     ) -> Result<(), TxnError> {
         let (pool, mut whole) = (&table.system.shared_pool(), Vec::new());
         for (page, excerpt) in stretch.excerpts.wait(pool).await {
+            PageUsage { filtered: 1, ..PageUsage::default() }.charge();
             // Check that the page is still the expected leaf: it may have been freed and reused since its
             // parent was read.
             let is_ours = |excerpt: &FilteredPage| {
