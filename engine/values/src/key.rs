@@ -54,6 +54,8 @@ enum Extent {
     Fixed(usize),
     /// The value ends with the terminator of [`encode_bytes`].
     Terminated,
+    /// A collation's sort key and then the text itself, each with that terminator.
+    SortKeyAndText,
 }
 
 fn extent(ty: SqlType) -> Option<Extent> {
@@ -65,6 +67,9 @@ fn extent(ty: SqlType) -> Option<Extent> {
         oids::UUID => Extent::Fixed(16),
         oids::TEXT | oids::VARCHAR | oids::BPCHAR if ty.text_order() == TextOrder::BYTES => {
             Extent::Terminated
+        }
+        oids::TEXT | oids::VARCHAR | oids::BPCHAR if ty.text_order().has_text_after_sort_key() => {
+            Extent::SortKeyAndText
         }
         _ if ty.is_enum() => Extent::Terminated,
         _ => return None,
@@ -82,13 +87,58 @@ pub fn can_split(ty: SqlType) -> bool {
 pub fn first_column(key: &[u8], ty: SqlType, order: KeyOrder) -> Option<&[u8]> {
     let length = match (extent(ty)?, key.split_first()?) {
         (Extent::Fixed(length), (&VALUE, _)) => length,
-        (Extent::Terminated, (&VALUE, value)) => {
-            let end = if order.descending { [0xff; 2] } else { [0; 2] };
-            value.windows(2).position(|pair| pair == end)? + end.len()
+        (Extent::Terminated, (&VALUE, value)) => terminated_length(value, order)?,
+        (Extent::SortKeyAndText, (&VALUE, value)) => {
+            let sort_key = terminated_length(value, order)?;
+            sort_key + terminated_length(&value[sort_key..], order)?
         }
         _ => 0,
     };
     key.get(..=length)
+}
+
+/// Returns the length of a byte string from [`encode_bytes`], including its terminator.
+fn terminated_length(bytes: &[u8], order: KeyOrder) -> Option<usize> {
+    let end = if order.descending { [0xff; 2] } else { [0; 2] };
+    Some(bytes.windows(2).position(|pair| pair == end)? + end.len())
+}
+
+/// Whether [`decode`] supports a type. The keys of most other types omit something, such as the scale of a `numeric`.
+#[must_use]
+pub fn can_decode(ty: SqlType) -> bool {
+    can_split(ty) && ty.oid != oids::BPCHAR && !ty.is_enum()
+}
+
+/// Decodes a column that [`first_column`] returned. Returns `None` if its type is not supported or its bytes are invalid.
+#[must_use]
+pub fn decode(column: &[u8], ty: SqlType, order: KeyOrder) -> Option<Datum> {
+    let (&VALUE, value) = column.split_first()? else { return Some(Datum::Null) };
+    let mask = if order.descending { u64::MAX } else { 0 };
+    let int4 = || Some((u32::from_be_bytes(value.try_into().ok()?) ^ mask as u32 ^ 1 << 31).cast_signed());
+    let int8 = || Some((u64::from_be_bytes(value.try_into().ok()?) ^ mask ^ 1 << 63).cast_signed());
+    Some(match ty.oid {
+        oids::BOOL => Datum::Bool(value.first()? ^ mask as u8 != 0),
+        oids::INT2 => {
+            Datum::Int2((u16::from_be_bytes(value.try_into().ok()?) ^ mask as u16 ^ 1 << 15).cast_signed())
+        }
+        oids::INT4 => Datum::Int4(int4()?),
+        oids::DATE => Datum::Date(int4()?),
+        oids::INT8 => Datum::Int8(int8()?),
+        oids::TIMESTAMP => Datum::Timestamp(int8()?),
+        oids::TIMESTAMPTZ => Datum::TimestampTz(int8()?),
+        oids::UUID => Datum::Uuid(<[u8; 16]>::try_from(value).ok()?.map(|byte| byte ^ mask as u8)),
+        oids::TEXT | oids::VARCHAR => {
+            let start =
+                if ty.text_order() == TextOrder::BYTES { 0 } else { terminated_length(value, order)? };
+            // Text contains no zero byte, so nothing in it is escaped.
+            let text = value.get(start..value.len().checked_sub(2)?)?;
+            match order.descending {
+                false => Datum::text(str::from_utf8(text).ok()?),
+                true => Datum::text(String::from_utf8(text.iter().map(|byte| !byte).collect()).ok()?),
+            }
+        }
+        _ => return None,
+    })
 }
 
 fn encode_value(datum: &Datum, ty: SqlType, out: &mut Vec<u8>) {

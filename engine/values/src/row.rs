@@ -197,6 +197,13 @@ impl RowLayout {
         Ok(())
     }
 
+    /// Returns the layout of rows that consist of these columns only.
+    #[must_use]
+    pub fn of_columns(&self, columns: &[usize]) -> RowLayout {
+        let narrow = RowLayout::new(columns.iter().map(|n| (self.types[*n], Datum::Null)));
+        RowLayout { user_types: self.user_types.clone(), ..narrow }
+    }
+
     /// Opens a row for reading its columns.
     pub fn read<'a>(&'a self, bytes: &'a [u8]) -> SqlResult<RowReader<'a>> {
         let flags = header(bytes).ok_or_else(|| SqlError::corrupt("row is shorter than its header"))?;
@@ -216,8 +223,13 @@ impl RowLayout {
     /// Decodes the columns in `wanted` into `out`, NULL for the others.
     pub fn decode_into(&self, bytes: &[u8], wanted: &[bool], out: &mut Vec<Datum>) -> SqlResult<()> {
         let row = self.read(bytes)?;
+        out.reserve(self.types.len());
         for n in 0..self.types.len() {
-            out.push(if wanted.get(n).copied().unwrap_or(false) { row.get(n)? } else { Datum::Null });
+            if wanted.get(n).copied().unwrap_or(false) {
+                out.push(row.get(n)?);
+            } else {
+                out.push(Datum::Null);
+            }
         }
         Ok(())
     }

@@ -8,6 +8,7 @@ use std::sync::atomic::{AtomicU64, Ordering};
 
 use parking_lot::Mutex;
 
+use super::visibility_map::VisibilityMaps;
 use super::{RowId, RowIds};
 use crate::txn::{METRICS, TxId};
 
@@ -69,6 +70,7 @@ pub(crate) struct Garbage {
 pub(crate) struct Shared {
     pub(crate) row_ids: RowIds,
     pub(super) garbage: Garbage,
+    pub(super) visibility: VisibilityMaps,
 }
 
 impl Garbage {

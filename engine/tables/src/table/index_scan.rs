@@ -7,10 +7,13 @@ use sextant_pages::btree::{Direction, Resume, Tree};
 use sextant_pages::buffer::BufferPool;
 use sextant_values::key::prefix_successor;
 
-use super::index::split_entry;
+use super::index::{entry_key, split_entry};
 use super::{Index, RowBatch, Table};
 use crate::txn::{KeyRange, Snapshot, SsiHandle, TxnError};
 use crate::yielding;
+
+/// The factor by which a limited batch exceeds the one before.
+const BATCH_GROWTH: usize = 4;
 
 /// A forward or backward scan of the index entries in a key range. Entries may be stale: the caller must fetch each row with a
 /// snapshot taken *before* the scan began, and recheck its key.
@@ -23,6 +26,25 @@ pub struct IndexScan {
     until: Bound<Vec<u8>>,
     /// The serializable transaction whose reads are tracked, if any.
     tracked: Option<Arc<SsiHandle>>,
+    /// The most entries in the next batch.
+    batch_entries: usize,
+}
+
+/// What an index-only scan knows about the entries of a batch, besides their keys.
+#[derive(Debug, Default)]
+pub struct EntryValues {
+    values: RowBatch,
+    is_all_visible: Vec<bool>,
+}
+
+impl EntryValues {
+    /// Returns the value of the `n`-th entry, which holds its INCLUDE columns, or `None` if the entry's row must be fetched.
+    #[must_use]
+    #[inline]
+    pub fn get(&self, n: usize) -> Option<&[u8]> {
+        (*self.is_all_visible.get(n)?)
+            .then(|| if self.values.is_empty() { &[] } else { self.values.get(n).1 })
+    }
 }
 
 /// Returns the bound just above all keys that start with `prefix`, or `Unbounded` if no key is greater.
@@ -65,38 +87,76 @@ impl IndexScan {
             from: (!empty).then_some(from),
             until,
             tracked: snapshot.tracked.clone(),
+            batch_entries: usize::MAX,
         }
+    }
+
+    /// Limits the first batch to `count` entries, for a caller that may need no more. Later batches grow to whole leaves.
+    #[must_use]
+    pub fn starting_with_at_most(self, count: usize) -> IndexScan {
+        IndexScan { batch_entries: if self.tracked.is_some() { usize::MAX } else { count.max(1) }, ..self }
     }
 
     /// Reads the entries of the next leaf into `out`, as row ids with their keys. Returns false at the end; earlier batches may be
     /// empty.
     pub async fn next_batch(&mut self, table: &Table, out: &mut RowBatch) -> Result<bool, TxnError> {
+        self.read_batch(table, out, None).await
+    }
+
+    /// Like [`IndexScan::next_batch`], and finds the entries that `snapshot` can trust. `has_values` tells whether the index has
+    /// INCLUDE columns. A serializable transaction trusts none, because its reads of rows must be tracked.
+    pub async fn next_batch_with_values(
+        &mut self,
+        (table, snapshot): (&Table, &Snapshot),
+        out: &mut RowBatch,
+        (found, has_values): (&mut EntryValues, bool),
+    ) -> Result<bool, TxnError> {
+        let maps = &table.shared.visibility;
+        let map = maps.current((self.oid, self.tree.root), snapshot.lsn).filter(|_| self.tracked.is_none());
+        let has_more = self.read_batch(table, out, has_values.then_some(&mut found.values)).await?;
+        maps.look_up(map, out, &mut found.is_all_visible);
+        Ok(has_more)
+    }
+
+    async fn read_batch(
+        &mut self,
+        table: &Table,
+        out: &mut RowBatch,
+        mut values: Option<&mut RowBatch>,
+    ) -> Result<bool, TxnError> {
         let Some(from) = self.from.take() else {
             out.clear();
             return Ok(false);
         };
-        let mut resume = self.read_leaf(table.system.pool(), &from, out).await?;
+        let mut resume = self.read_leaf(table.system.pool(), &from, out, values.as_deref_mut()).await?;
         if let Some(tracked) = &self.tracked {
             // SSI requires a key range to be registered before it is read, but a leaf's range is known only
             // afterward. So register the range and reread the leaf, until the range stops changing.
             loop {
                 tracked.reads(self.oid, &self.covered(&from, &resume))?;
                 let before = resume;
-                resume = self.read_leaf(table.system.pool(), &from, out).await?;
+                resume = self.read_leaf(table.system.pool(), &from, out, values.as_deref_mut()).await?;
                 if resume == before {
                     break;
                 }
             }
         }
         yielding::yield_if_due().await;
-        if let Resume::Continue(next) = resume {
-            self.from = Some(next);
-        }
+        self.from = match resume {
+            Resume::Continue(next) => Some(next),
+            Resume::Stopped if out.len() == self.batch_entries => {
+                let (row, key) = out.get(out.len() - 1);
+                Some(Bound::Excluded(entry_key(key, row)))
+            }
+            Resume::Stopped | Resume::Done => None,
+        };
+        self.batch_entries = self.batch_entries.saturating_mul(BATCH_GROWTH);
         Ok(true)
     }
 
     /// Whether the whole range has been read.
-    pub(super) fn is_done(&self) -> bool {
+    #[must_use]
+    pub fn is_done(&self) -> bool {
         self.from.is_none()
     }
 
@@ -105,6 +165,7 @@ impl IndexScan {
         pool: &BufferPool,
         from: &Bound<Vec<u8>>,
         out: &mut RowBatch,
+        mut values: Option<&mut RowBatch>,
     ) -> Result<Resume, TxnError> {
         let (tree, direction, until) = (self.tree, self.direction, &self.until);
         let within = |entry: &[u8]| match (until, direction) {
@@ -117,13 +178,17 @@ impl IndexScan {
         let resume = pool
             .run(|| {
                 out.clear();
+                values.iter_mut().for_each(|values| values.clear());
                 let from = from.as_ref().map(Vec::as_slice);
-                tree.scan_leaf(pool, from, direction, &mut |entry, _| {
-                    if !within(entry) {
+                tree.scan_leaf(pool, from, direction, &mut |entry, value| {
+                    if out.len() == self.batch_entries || !within(entry) {
                         return ControlFlow::Break(());
                     }
                     if let Some((key, row)) = split_entry(entry) {
                         out.push(row, key);
+                        if let Some(values) = &mut values {
+                            values.push(row, value);
+                        }
                     }
                     ControlFlow::Continue(())
                 })

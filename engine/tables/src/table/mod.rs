@@ -2,19 +2,21 @@
 //!
 //! A table is a tree that maps a row id (u64 BE) to a version header and the row's bytes. The bytes are opaque to this layer,
 //! except for the list of out-of-line large values, which are stored after all rows (`values`). Every index, including the primary
-//! key, is a tree whose keys are the memcmp-encoded columns followed by the row id (u64 BE), with empty values. A row id is not
-//! reused while anything still refers to it. An index may have several entries for one row (`multi_key`).
+//! key, is a tree whose keys are the memcmp-encoded columns followed by the row id (u64 BE). An entry's value is empty
+//! unless vacuum has stored INCLUDE columns in it (`covering`). A row id is not reused while anything still refers to it.
+//! An index may have several entries for one row (`multi_key`).
 //!
 //! Invariants:
 //! - A row is written before its index entries, because vacuum removes any entry whose row has no version with that key.
 //! - An index entry may be stale. It stays while any possibly visible version of the row has its key, so a reader must fetch the
-//!   row and check both its visibility and its key.
+//!   row and check both its visibility and its key, unless the row is in the index's visibility map (`visibility_map`).
 //! - A transaction that changes a row holds the row lock ([`crate::txn::RowLock`]) from before the change until it ends.
 
 mod batch;
 mod build;
 mod cleaner;
 mod copy;
+mod covering;
 mod garbage;
 mod index;
 mod index_scan;
@@ -33,6 +35,7 @@ mod sweep;
 mod unique;
 mod vacuum;
 mod values;
+mod visibility_map;
 
 #[cfg(test)]
 mod tests;
@@ -44,9 +47,10 @@ pub use batch::RowBatch;
 pub use build::BuildError;
 pub use cleaner::{CleanupTarget, ListTablesFn};
 pub use copy::{RowVersionScan, RowVersions};
+pub use covering::{CoveringIndex, IncludedValuesFn};
 pub(crate) use garbage::Shared;
 pub use index::{Index, IndexKey, KeyExtractor};
-pub use index_scan::IndexScan;
+pub use index_scan::{EntryValues, IndexScan};
 pub use modify::LockOutcome;
 pub use postings::{PostingCursor, SeekResult};
 pub use row_id::RowId;

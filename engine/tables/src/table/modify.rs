@@ -278,6 +278,7 @@ impl Table {
                     |_| slot.appended(),
                 )
                 .await?;
+            self.shared.visibility.on_row_change(row);
             match changed {
                 Changed::Done { was_large } => {
                     let what = match new {

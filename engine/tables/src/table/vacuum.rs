@@ -10,7 +10,7 @@ use super::prefetch::TreePrefetch;
 use super::scan::row_of;
 use super::sweep::{Sweep, SweepOutcome};
 use super::values::{end_of_rows, last_of_row};
-use super::{Index, KeyExtractor, Table};
+use super::{CoveringIndex, Index, KeyExtractor, Table};
 use crate::txn::version::Header;
 use crate::txn::{Isolation, METRICS, Outcome, TxnError};
 
@@ -49,15 +49,26 @@ impl Table {
     /// Vacuums a table and all of its indexes without blocking readers or writers. The caller must exclude DDL and other vacuums
     /// of the table ([`crate::txn::TableLock::ShareUpdateExclusive`]).
     pub async fn vacuum(&self, indexes: &[Index]) -> Result<VacuumReport, TxnError> {
+        self.vacuum_with_visibility_maps(indexes, &[]).await
+    }
+
+    /// Like [`Table::vacuum`], and builds the visibility maps of those indexes that are also in `covering`.
+    pub async fn vacuum_with_visibility_maps(
+        &self,
+        indexes: &[Index],
+        covering: &[CoveringIndex],
+    ) -> Result<VacuumReport, TxnError> {
+        self.shared.visibility.retain(indexes);
         let mut txn = self.system.begin(Isolation::RepeatableRead);
         txn.begin_statement();
         let lost = self.shared.garbage.overflow_count();
         let sweep = Sweep { table: self, owner: txn.owner(), horizon: self.system.horizon() };
         let mut report = VacuumReport::default();
         for index in indexes {
-            match &index.key_of {
-                KeyExtractor::One(_) => sweep.index(index, &mut report).await?,
-                KeyExtractor::Several(_) => sweep.index_of_several(index, &mut report).await?,
+            match (&index.key_of, covering.iter().find(|one| one.index.oid == index.oid)) {
+                (KeyExtractor::One(_), Some(covering)) => sweep.covering_index(covering, &mut report).await?,
+                (KeyExtractor::One(_), None) => sweep.index(index, &mut report).await?,
+                (KeyExtractor::Several(_), _) => sweep.index_of_several(index, &mut report).await?,
             }
         }
         sweep.table(indexes, &mut report).await?;

@@ -116,6 +116,11 @@ impl TextOrder {
         }
     }
 
+    /// Whether [`TextOrder::encode`] appends a collator's sort key and then the text.
+    pub(crate) fn has_text_after_sort_key(self) -> bool {
+        self != TextOrder::SINGLE_BYTE && self.rules().is_some_and(|rules| rules.deterministic)
+    }
+
     /// Appends the sort key of `text`. Keys compare bytewise like their strings, equal strings have equal keys, and no key is a
     /// prefix of another.
     pub(crate) fn encode(self, text: &str, out: &mut Vec<u8>) {

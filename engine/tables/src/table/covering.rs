@@ -1,0 +1,111 @@
+//! Prepares an index for index-only scans: removes its stale entries, stores its INCLUDE columns and builds its visibility map.
+//!
+//! Writers insert entries with empty values and never update them. The value of an entry is therefore valid only while its row is
+//! in the visibility map.
+
+use std::ops::Bound;
+use std::sync::Arc;
+
+use sextant_pages::btree::Edit;
+use sextant_pages::mtr::MiniTxn;
+
+use super::index::split_entry;
+use super::leaves::copy_leaf;
+use super::prefetch::TreePrefetch;
+use super::sweep::{Sweep, SweepOutcome};
+use super::{Index, RowId, Table, VacuumReport};
+use crate::txn::visibility::split;
+use crate::txn::{Isolation, Outcome, TxnError};
+
+/// Encodes the INCLUDE columns of a row. Returns `None` if they are too long for an index entry.
+pub type IncludedValuesFn = Arc<dyn Fn(&[u8]) -> Option<Vec<u8>> + Send + Sync>;
+
+/// An index with at most one key for each row that index-only scans may read.
+#[derive(Clone)]
+pub struct CoveringIndex {
+    pub index: Index,
+    /// The function that computes the values of its entries, if it has INCLUDE columns.
+    pub included_values: Option<IncludedValuesFn>,
+}
+
+impl Table {
+    /// Vacuums one index and builds its visibility map. The caller must hold the same lock as for [`Table::vacuum`].
+    pub async fn build_visibility_map(&self, covering: &CoveringIndex) -> Result<(), TxnError> {
+        let mut txn = self.system.begin(Isolation::RepeatableRead);
+        txn.begin_statement();
+        let sweep = Sweep { table: self, owner: txn.owner(), horizon: self.system.horizon() };
+        let mut report = VacuumReport::default();
+        sweep.covering_index(covering, &mut report).await?;
+        report.count();
+        Ok(())
+    }
+}
+
+impl Sweep<'_> {
+    pub(super) async fn covering_index(
+        &self,
+        covering: &CoveringIndex,
+        report: &mut VacuumReport,
+    ) -> Result<(), TxnError> {
+        let index = &covering.index;
+        let mut map = self.table.shared.visibility.begin_build(index);
+        let (mut from, mut prefetch) = (Some(Bound::Unbounded), TreePrefetch::default());
+        while let Some(start) = from {
+            prefetch.next(&self.table.system, &index.tree, &start);
+            let (entries, next) = copy_leaf(self.pool(), &index.tree, start).await?;
+            for (entry, stored) in entries {
+                report.entries_seen += 1;
+                let Some((key, row)) = split_entry(&entry) else { continue };
+                if let Some(value) = self.value_if_all_visible(covering, key, row).await? {
+                    if value != stored {
+                        self.replace_value(index, &entry, &value).await?;
+                    }
+                    map.passed.insert(row);
+                    continue;
+                }
+                let swept = self.entry(index, key, row).await?;
+                report.take(&swept);
+                if !matches!(swept, SweepOutcome::Removed(_)) {
+                    map.failed.insert(row);
+                }
+            }
+            from = next;
+            tokio::task::yield_now().await;
+        }
+        map.finish(self.horizon);
+        Ok(())
+    }
+
+    /// Returns the value that an entry must have, if its row's last written version has this key and every snapshot sees it. All
+    /// writers of such a row ended before the build began, so none can insert an entry that the build misses.
+    async fn value_if_all_visible(
+        &self,
+        CoveringIndex { index, included_values }: &CoveringIndex,
+        key: &[u8],
+        row: RowId,
+    ) -> Result<Option<Vec<u8>>, TxnError> {
+        let Some(stored) = self.table.stored(row).await? else { return Ok(None) };
+        let step = || {
+            let (header, bytes) = split(&self.table.tree, &stored)?;
+            let outcome = self.table.system.outcome(header.txid)?;
+            if header.deleted
+                || !matches!(outcome, Outcome::Committed(lsn) if lsn <= self.horizon)
+                || index.key(self.table, row, &header, bytes)?.is_none_or(|own| own.bytes != key)
+            {
+                return Ok(None);
+            }
+            Ok(included_values.as_ref().map_or(Some(Vec::new()), |encode| encode(bytes)))
+        };
+        Ok(self.pool().run(step).await?)
+    }
+
+    async fn replace_value(&self, index: &Index, entry: &[u8], value: &[u8]) -> Result<(), TxnError> {
+        let step = |mtr: &mut MiniTxn<'_>| {
+            index.tree.edit(mtr, entry, |found, _| {
+                Ok((if found.is_some() { Edit::Put(value.to_vec()) } else { Edit::Keep }, ()))
+            })
+        };
+        self.pool().write(step).await?;
+        Ok(())
+    }
+}
