@@ -73,6 +73,7 @@ pub use objects::collation::{
     undefined_collation,
 };
 pub use objects::comment::{ObjectAddress, ObjectKey, is_shared_class};
+pub use objects::covering::EntryDecoder;
 pub use objects::database::DatabaseInfo;
 pub use objects::domain::{DomainCheck, DomainInfo};
 pub use objects::event_trigger::EventTrigger;
@@ -84,6 +85,7 @@ pub use objects::index::{IndexColumn, IndexInfo, KeySource};
 pub use objects::index_clauses::{IndexClauses, KeyClauses};
 pub use objects::index_expr::IndexExpr;
 pub use objects::inverted::{OVERSIZED_VALUE_KEY, gin_key};
+pub use objects::joint_statistics::{CommonCombination, FunctionalDependency, JointStatistics};
 pub use objects::large_objects::large_object_tables;
 pub use objects::operator::OperatorInfo;
 pub use objects::operator_class::OperatorClass;

@@ -21,36 +21,49 @@ pub struct RetainProgress {
 impl RowBatch {
     /// Creates an empty batch for rows with `width` columns.
     #[must_use]
+    #[inline]
     pub fn new(width: usize) -> RowBatch {
         RowBatch { width, count: 0, data: Vec::new() }
     }
 
+    /// Allocates memory for `rows` more rows.
+    #[inline]
+    pub fn reserve(&mut self, rows: usize) {
+        self.data.reserve(rows * self.width);
+    }
+
     /// Returns the number of columns.
     #[must_use]
+    #[inline]
     pub fn width(&self) -> usize {
         self.width
     }
 
     /// Returns the number of rows.
     #[must_use]
+    #[inline]
     pub fn len(&self) -> usize {
         self.count
     }
 
     #[must_use]
+    #[inline]
     pub fn is_empty(&self) -> bool {
         self.count == 0
     }
 
     #[must_use]
+    #[inline]
     pub fn row(&self, n: usize) -> &[Datum] {
         &self.data[n * self.width..(n + 1) * self.width]
     }
 
+    #[inline]
     pub fn rows(&self) -> impl Iterator<Item = &[Datum]> {
         (0..self.count).map(|n| self.row(n))
     }
 
+    #[inline]
     pub fn push(&mut self, row: impl IntoIterator<Item = Datum>) {
         self.data.extend(row);
         self.count += 1;
@@ -62,6 +75,7 @@ impl RowBatch {
     }
 
     /// Appends the row that `fill` writes. The row is discarded if `fill` fails or returns false.
+    #[inline]
     pub fn push_with<E>(&mut self, fill: impl FnOnce(&mut Vec<Datum>) -> Result<bool, E>) -> Result<bool, E> {
         let start = self.data.len();
         match fill(&mut self.data) {
@@ -82,6 +96,7 @@ impl RowBatch {
     }
 
     /// Removes the last row, so that a caller can reject a row after inspecting it.
+    #[inline]
     pub fn pop(&mut self) {
         if self.count > 0 {
             self.count -= 1;
@@ -128,6 +143,7 @@ impl RowBatch {
     }
 
     /// Projects the batch onto the given columns, each of which may be listed only once.
+    #[inline]
     pub fn into_columns(mut self, columns: &[usize]) -> RowBatch {
         if self.width == columns.len() && columns.iter().copied().eq(0..self.width) {
             return self;
@@ -141,6 +157,7 @@ impl RowBatch {
         out
     }
 
+    #[inline]
     pub fn truncate(&mut self, rows: usize) {
         if rows < self.count {
             self.count = rows;
@@ -148,10 +165,20 @@ impl RowBatch {
         }
     }
 
+    #[inline]
     pub fn skip(&mut self, rows: usize) {
         let rows = rows.min(self.count);
         self.data.drain(..rows * self.width);
         self.count -= rows;
+    }
+
+    /// Appends each row to `out`, preceded by the values of `prefix`.
+    #[inline]
+    pub fn append_to(self, out: &mut RowBatch, prefix: &[Datum]) {
+        let mut data = self.data.into_iter();
+        for _ in 0..self.count {
+            out.push(prefix.iter().cloned().chain(data.by_ref().take(self.width)));
+        }
     }
 
     pub fn into_rows(self) -> impl Iterator<Item = Vec<Datum>> {

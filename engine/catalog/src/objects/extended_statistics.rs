@@ -1,4 +1,4 @@
-//! Extended statistics objects (CREATE STATISTICS). They are stored and displayed, but the planner does not use them.
+//! Extended statistics objects (CREATE STATISTICS). `joint_statistics` describes what ANALYZE collects for them.
 
 use std::sync::Arc;
 
@@ -104,6 +104,15 @@ impl CatalogSnapshot {
 impl Catalog {
     /// Drops the extended statistics object `oid` of a table.
     pub async fn drop_statistics_object(&self, txn: &mut Transaction, table: u32, oid: u32) -> SqlResult<()> {
+        let analyzed = self.view(Some(txn)).table(table).cloned();
+        if let Some(table) =
+            analyzed.filter(|table| table.joint_statistics().iter().any(|of| of.object == oid))
+            && let Some(statistics) = table.table_statistics()
+        {
+            let others: Vec<_> =
+                table.joint_statistics().iter().filter(|of| of.object != oid).cloned().collect();
+            self.put_object(txn, statistics.to_catalog_row_with(table.oid, &others)).await?;
+        }
         self.remove_object_rows(txn, &STATISTICS_OBJECTS, &[table, oid]).await
     }
 }

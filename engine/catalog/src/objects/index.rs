@@ -74,7 +74,7 @@ pub struct IndexInfo {
     pub ready: bool,
     /// The key columns.
     pub columns: Vec<IndexColumn>,
-    /// The zero-based INCLUDE columns. They have no effect, because index scans always fetch the row.
+    /// The zero-based INCLUDE columns.
     pub include: Vec<usize>,
     /// The predicate of a partial index. Only rows that satisfy it are indexed.
     pub predicate: Option<Arc<IndexExpr>>,

@@ -7,6 +7,7 @@ use std::sync::{Arc, OnceLock};
 use bytes::BytesMut;
 use sextant_values::{Datum, FormatContext, SqlType, decode_text, encode_text};
 
+use super::joint_statistics::JointStatistics;
 use crate::model::{CatalogSnapshot, Relation, TableInfo};
 use crate::object_tables::TABLE_STATISTICS;
 use crate::rows::CatalogRow;
@@ -75,11 +76,17 @@ type StoredTableStatistics = (f64, u64, i64, bool, Vec<StoredColumnStatistics>);
 
 type StoredColumnStatistics = (usize, u32, f32, f32, f64, f32, Vec<String>, Vec<f32>, Vec<String>);
 
+type ParsedStatistics = (TableStatistics, Vec<JointStatistics>);
+
+/// The column position under which joint statistics are stored, as that column's only common value. Builds without joint
+/// statistics skip it, because no table has such a column.
+const JOINT_POSITION: usize = 1 << 20;
+
 /// The stored text of a table's statistics, which is parsed on first use.
 #[derive(Debug)]
 pub struct StoredStatistics {
     text: Arc<str>,
-    read: Arc<OnceLock<Option<TableStatistics>>>,
+    read: Arc<OnceLock<Option<ParsedStatistics>>>,
     /// See [`TableInfo::with_hidden_rows`].
     has_hidden_rows: bool,
 }
@@ -97,12 +104,21 @@ impl StoredStatistics {
 impl TableStatistics {
     /// Returns the row that stores these statistics for a table, to pass to [`crate::Catalog::put_object`].
     pub fn to_catalog_row(&self, table: u32) -> CatalogRow {
-        let set = [("starelid", Datum::Oid(table)), ("stadata", Datum::text(self.to_json()))];
+        self.to_catalog_row_with(table, &[])
+    }
+
+    /// Like [`TableStatistics::to_catalog_row`], with the statistics of the table's statistics objects.
+    pub fn to_catalog_row_with(&self, table: u32, joint: &[JointStatistics]) -> CatalogRow {
+        let set = [("starelid", Datum::Oid(table)), ("stadata", Datum::text(self.to_json_with(joint)))];
         (&TABLE_STATISTICS, TABLE_STATISTICS.build_row(&set))
     }
 
     /// Serializes the statistics as JSON for storage.
     pub fn to_json(&self) -> String {
+        self.to_json_with(&[])
+    }
+
+    fn to_json_with(&self, joint: &[JointStatistics]) -> String {
         let spelled = |value: &Datum, ty: SqlType| {
             let mut out = BytesMut::new();
             encode_text(value, ty, &FormatContext::default(), &mut out);
@@ -115,14 +131,17 @@ impl TableStatistics {
             let (nulls, width, correlation) = (of.nulls as f32, of.width as f32, of.correlation as f32);
             (of.column, of.ty.oid, nulls, width, of.distinct, correlation, values, shares, histogram)
         };
-        let columns = self.columns.iter().map(column).collect();
+        let joint = joint
+            .iter()
+            .map(|of| (JOINT_POSITION, 0, 0.0, 0.0, 0.0, 0.0, vec![of.to_json()], Vec::new(), Vec::new()));
+        let columns = self.columns.iter().map(column).chain(joint).collect();
         let kept: StoredTableStatistics = (self.rows, self.ids, self.at, self.by_itself, columns);
         // Serializing numbers and strings cannot fail.
         serde_json::to_string(&kept).unwrap_or_default()
     }
 
     /// Parses stored statistics, skipping columns whose type has changed since.
-    fn read(text: &str, table: &TableInfo) -> Option<TableStatistics> {
+    fn read(text: &str, table: &TableInfo) -> Option<ParsedStatistics> {
         let (rows, ids, at, by_itself, columns): StoredTableStatistics = serde_json::from_str(text).ok()?;
         let column = |of: StoredColumnStatistics| {
             let (column, ty, nulls, width, distinct, correlation, values, shares, histogram) = of;
@@ -141,8 +160,10 @@ impl TableStatistics {
                 histogram: histogram.iter().map(value).collect::<Option<_>>()?,
             })
         };
+        let joint = columns.iter().filter(|of| of.0 == JOINT_POSITION);
+        let joint = joint.filter_map(|of| JointStatistics::from_json(of.6.first()?, table)).collect();
         let columns = columns.into_iter().filter_map(column).collect();
-        Some(TableStatistics { rows, ids, at, by_itself, columns })
+        Some((TableStatistics { rows, ids, at, by_itself, columns }, joint))
     }
 }
 
@@ -150,6 +171,16 @@ impl TableInfo {
     /// Returns the table's statistics, if it has been analyzed.
     #[must_use]
     pub fn table_statistics(&self) -> Option<&TableStatistics> {
+        self.parsed_statistics().map(|(statistics, _)| statistics)
+    }
+
+    /// Returns what the last ANALYZE collected for the table's statistics objects.
+    #[must_use]
+    pub fn joint_statistics(&self) -> &[JointStatistics] {
+        self.parsed_statistics().map_or(&[], |(_, joint)| joint)
+    }
+
+    fn parsed_statistics(&self) -> Option<&ParsedStatistics> {
         let kept = self.statistics.as_ref()?;
         kept.read.get_or_init(|| TableStatistics::read(&kept.text, self)).as_ref()
     }
