@@ -87,10 +87,10 @@ impl ApplyNode {
             running.matched |= found.is_some();
             // Semi and anti joins return no right columns, so they stop after the first match.
             if let Some(found) = found.filter(|_| !gives_left) {
-                for right in found.into_rows() {
-                    out.push(left.iter().cloned().chain(right));
+                found.append_to(&mut out, left);
+                if !running.node.is_exhausted() {
+                    continue;
                 }
-                continue;
             }
             let is_alone = match self.apply.kind {
                 JoinKind::Inner | JoinKind::Full => false,

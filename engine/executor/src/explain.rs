@@ -3,6 +3,7 @@
 use std::time::{Duration, Instant};
 
 use sextant_catalog::RowBatch;
+use sextant_query::OpenDatabase;
 use sextant_query::parse::explain::ExplainOptions;
 use sextant_query::plan::{ExplainOutput, Instrumentation, Plan, Value, format_millis};
 use sextant_values::{Datum, SqlResult};
@@ -24,10 +25,41 @@ pub struct Explain {
     pub planning_time: Duration,
 }
 
+/// Creates the collector of run-time statistics that the options ask for.
+pub fn instrumentation(options: &ExplainOptions, db: &OpenDatabase) -> Instrumentation {
+    Instrumentation::new(options.timing, &db.spill).with_buffers(options.buffers)
+}
+
+/// Adds a statement's uncorrelated subqueries to its main plan, and returns the lines of the output. `summary` has labelled times.
+pub fn render(
+    mut shown: ExplainOutput<'_>,
+    before: &InitPlans,
+    options: &ExplainOptions,
+    summary: Vec<(&'static str, String)>,
+) -> Vec<String> {
+    before.subqueries.iter().enumerate().for_each(|(n, subquery)| subquery.explain(n, &mut shown));
+    let summary = summary.into_iter();
+    match options.format {
+        Some(format) => {
+            vec![
+                shown.render_structured(
+                    format,
+                    summary.map(|(name, ms)| (name, Value::Unquoted(ms))).collect(),
+                ),
+            ]
+        }
+        None => shown
+            .render_text()
+            .into_iter()
+            .chain(summary.map(|(name, ms)| format!("{name}: {ms} ms")))
+            .collect(),
+    }
+}
+
 impl Explain {
     /// Returns the output rows of EXPLAIN. With ANALYZE, the statement is run first.
     pub async fn output_rows(&self, before: &InitPlans, cx: &mut ExecCx<'_>) -> SqlResult<RowBatch> {
-        let watch = self.options.analyze.then(|| Instrumentation::new(self.options.timing, &cx.db.spill));
+        let watch = self.options.analyze.then(|| instrumentation(&self.options, cx.db));
         let began = Instant::now();
         if let Some(watch) = &watch {
             let remembered = SubplanCache::instrumented(watch);
@@ -40,19 +72,9 @@ impl Explain {
             ExplainTarget::Query(plan) => shown.add_plan(plan),
             ExplainTarget::Change(change) => change.explain(&mut shown),
         }
-        before.subqueries.iter().enumerate().for_each(|(n, subquery)| subquery.explain(n, &mut shown));
-        let summary = self.summary(took);
         let mut batch = RowBatch::new(1);
-        match self.options.format {
-            Some(format) => {
-                let summary = summary.into_iter().map(|(name, ms)| (name, Value::Unquoted(ms))).collect();
-                batch.push([Datum::text(shown.render_structured(format, summary).as_str())]);
-            }
-            None => {
-                let summary = summary.into_iter().map(|(name, ms)| format!("{name}: {ms} ms"));
-                let lines = shown.render_text().into_iter().chain(summary);
-                lines.for_each(|line| batch.push([Datum::text(line.as_str())]));
-            }
+        for line in render(shown, before, &self.options, self.summary(took)) {
+            batch.push([Datum::text(line)]);
         }
         Ok(batch)
     }
@@ -74,7 +96,7 @@ impl Explain {
                 while node.next_batch(&mut cx).await?.is_some() {}
                 made.run_queued(&mut cx).await
             }
-            ExplainTarget::Change(change) => change.run_instrumented(&mut cx, watch, made).await,
+            ExplainTarget::Change(change) => change.run_instrumented(&mut cx, watch, made).await.map(drop),
         }
     }
 }

@@ -4,7 +4,7 @@
 use std::sync::Arc;
 
 use sextant_catalog::RowBatch;
-use sextant_query::plan::NodeStatistics;
+use sextant_query::plan::{NodeStatistics, Work};
 use sextant_values::SqlResult;
 
 use super::ExecCx;
@@ -12,22 +12,22 @@ use super::node::Node;
 
 /// An executor node wrapped with instrumentation for EXPLAIN ANALYZE.
 pub struct InstrumentedNode {
-    node: Node,
+    pub(super) node: Node,
     seen: Arc<NodeStatistics>,
+    has_begun: bool,
 }
 
 impl InstrumentedNode {
     pub(super) fn new(node: Node, seen: Arc<NodeStatistics>) -> InstrumentedNode {
-        InstrumentedNode { node, seen }
+        InstrumentedNode { node, seen, has_begun: false }
     }
 
-    /// Forwards the hint of [`Node::hint_early_stop`] to the wrapped node.
-    pub(super) fn hint_early_stop(&mut self, is_one: bool) {
-        self.node.hint_early_stop(is_one);
-    }
-
-    pub(super) fn hint_row_count(&mut self, count: usize) {
-        self.node.hint_row_count(count);
+    /// Counts this run of the node, unless it is counted already, and returns the node's statistics.
+    pub(super) fn begin(&mut self) -> &Arc<NodeStatistics> {
+        if !std::mem::replace(&mut self.has_begun, true) {
+            self.seen.begin_loop();
+        }
+        &self.seen
     }
 
     /// Returns the next batch. For a sort, `keep` is the total number of rows that the consumer needs.
@@ -36,18 +36,23 @@ impl InstrumentedNode {
         cx: &mut ExecCx<'_>,
         keep: Option<usize>,
     ) -> SqlResult<Option<RowBatch>> {
+        self.begin();
         let mut cx = ExecCx { spill: self.seen.spill(), ..cx.reborrow() };
-        measured(&self.seen, self.node.next_of_at_most(&mut cx, keep)).await
+        let batch = measured(&self.seen, self.node.next_of_at_most(&mut cx, keep)).await;
+        if let Node::Scan(scanner) = &mut self.node {
+            self.seen.record_fetched_rows(std::mem::take(&mut scanner.fetched_rows));
+        }
+        batch
     }
 }
 
-/// Awaits a batch, and records its row count and the elapsed time.
+/// Awaits a batch, and records its row count, time and pages.
 pub(super) async fn measured(
     seen: &NodeStatistics,
     next: impl Future<Output = SqlResult<Option<RowBatch>>>,
 ) -> SqlResult<Option<RowBatch>> {
-    let began = seen.begin_call();
-    let batch = next.await?;
-    seen.end_call(began, batch.as_ref().map_or(0, RowBatch::len));
+    let (batch, work) = Work::of(next).await;
+    let batch = batch?;
+    seen.record_call(work, batch.as_ref().map_or(0, RowBatch::len));
     Ok(batch)
 }

@@ -28,6 +28,7 @@
 mod aggregate;
 pub mod analyze;
 mod apply;
+mod choice;
 mod cte;
 mod cursor_rows;
 mod deprecated;

@@ -27,6 +27,7 @@ use super::set::SetOpNode;
 use super::sort::SortNode;
 use super::ties::LimitWithTiesNode;
 use super::window::WindowNode;
+use crate::choice::ChoiceNode;
 use crate::cte::CteScanNode;
 use crate::incremental::{GroupReader, IncrementalNode};
 use crate::instrument::InstrumentedNode;
@@ -85,6 +86,7 @@ pub enum Node {
     Append(Vec<Node>, Option<Arc<PartitionPruning>>),
     MergeAppend(Box<MergeAppendNode>),
     Incremental(Box<IncrementalNode>),
+    Choice(Box<ChoiceNode>),
     Group(Box<GroupReader>),
     Set(Box<SetOpNode>),
     Instrumented(Box<InstrumentedNode>),
@@ -120,7 +122,7 @@ impl Node {
     }
 
     /// Builds the executor nodes for a plan, instrumented for EXPLAIN ANALYZE if `watch` is set.
-    pub(crate) fn instrumented(plan: &Plan, watch: Option<&Instrumentation>) -> Node {
+    pub fn instrumented(plan: &Plan, watch: Option<&Instrumentation>) -> Node {
         let new = |plan: &Plan| Node::instrumented(plan, watch);
         let boxed = |plan: &Plan| Box::new(new(plan));
         let node = match plan {
@@ -194,6 +196,9 @@ impl Node {
                 Some(node) => Node::Incremental(Box::new(node)),
                 None => new(operator),
             },
+            Plan::Choice(frequent, other, test) => {
+                Node::Choice(Box::new(ChoiceNode::new(new(frequent), new(other), test.clone())))
+            }
             Plan::SetOp(left, right, operation, all, types) => {
                 Node::Set(Box::new(SetOpNode::new(new(left), new(right), (*operation, *all), types.clone())))
             }
@@ -218,9 +223,24 @@ impl Node {
         }
     }
 
+    /// Returns the node without its instrumentation.
+    pub(super) fn bare(&self) -> &Node {
+        match self {
+            Node::Instrumented(watched) => &watched.node,
+            other => other,
+        }
+    }
+
+    pub(super) fn bare_mut(&mut self) -> &mut Node {
+        match self {
+            Node::Instrumented(watched) => &mut watched.node,
+            other => other,
+        }
+    }
+
     /// Returns the leftmost scan below this node, which feeds a vectorized pipeline.
     pub(super) fn scanner(&mut self) -> Option<&mut Scanner> {
-        match self {
+        match self.bare_mut() {
             Node::Scan(scanner) => Some(scanner),
             Node::Project(projection) => projection.input.scanner(),
             Node::Join(join) => join.sides_mut().and_then(|(left, _)| left.scanner()),
@@ -257,7 +277,8 @@ impl Node {
                 }
             }
             Node::RowAtATime(input, _) | Node::OneTimeFilter(input, _) => input.hint_early_stop(is_one),
-            Node::Instrumented(watched) => watched.hint_early_stop(is_one),
+            Node::Instrumented(watched) => watched.node.hint_early_stop(is_one),
+            Node::Choice(choice) => choice.inputs.iter_mut().for_each(|input| input.hint_early_stop(is_one)),
             Node::Append(inputs, _) => inputs.iter_mut().for_each(|input| input.hint_early_stop(is_one)),
             _ => {}
         }
@@ -271,7 +292,8 @@ impl Node {
             Node::Filter(input, _) | Node::OneTimeFilter(input, _) => input.hint_row_count(count),
             Node::Join(join) => join.hint_row_count(count),
             Node::Apply(apply) => apply.hint_row_count(count),
-            Node::Instrumented(watched) => watched.hint_row_count(count),
+            Node::Choice(choice) => choice.inputs.iter_mut().for_each(|input| input.hint_row_count(count)),
+            Node::Instrumented(watched) => watched.node.hint_row_count(count),
             _ => {}
         }
     }
@@ -282,9 +304,9 @@ impl Node {
         let column = |key: &SortKey| if let Expr::Column(n) = key.expr { Some(n) } else { None };
         let Some(columns) = keys.iter().map(column).collect::<Option<Vec<usize>>>() else { return };
         let (Some(key), Some(first)) = (keys.first(), columns.first()) else { return };
-        let (scanner, column) = match self {
+        let (scanner, column) = match self.bare_mut() {
             Node::Scan(scanner) => (scanner, *first),
-            Node::Project(projection) => match (&mut projection.input, &projection.columns) {
+            Node::Project(projection) => match (projection.input.bare_mut(), &projection.columns) {
                 (Node::Scan(scanner), Some(columns)) => (scanner, columns[*first]),
                 _ => return,
             },
@@ -305,7 +327,7 @@ impl Node {
 
     /// Whether every row that the underlying scan has buffered has been returned.
     pub(super) fn is_at_batch_boundary(&self) -> bool {
-        match self {
+        match self.bare() {
             Node::Scan(scanner) => scanner.is_at_batch_boundary(),
             Node::Project(projection) => {
                 projection.done == projection.batch.len() && projection.input.is_at_batch_boundary()
@@ -332,6 +354,7 @@ impl Node {
         match self {
             Node::Sort(sort) => Box::pin(sort.next(cx, keep)),
             Node::Incremental(incremental) => Box::pin(incremental.next(cx, keep)),
+            Node::Choice(choice) => Box::pin(choice.next(cx, keep)),
             Node::Instrumented(node) => Box::pin(node.next(cx, keep)),
             other => other.next_boxed(cx),
         }
@@ -342,83 +365,102 @@ impl Node {
         &'a mut self,
         cx: &'a mut ExecCx<'_>,
     ) -> BoxFuture<'a, SqlResult<Option<RowBatch>>> {
-        Box::pin(async move {
-            sextant_resources::check_stack()?;
-            yielding::yield_if_due().await;
-            match self {
-                Node::One(done) => {
-                    if std::mem::replace(done, true) {
-                        return Ok(None);
-                    }
-                    let mut batch = RowBatch::new(0);
-                    batch.push([]);
-                    Ok(Some(batch))
-                }
-                Node::Values { rows, width, at } => values(rows, *width, at, cx).await,
-                Node::Functions(functions) => functions.next(cx).await,
-                Node::ProjectSet(sets) => sets.next(cx).await,
-                Node::System { scan, rows } => system_rows(scan, rows, cx),
-                Node::Filter(input, filter) => {
-                    while let Some(mut batch) = input.next_boxed(cx).await? {
-                        sift(&mut batch, cx, &mut |row, eval| filter.is_true(row, eval)).await?;
-                        if !batch.is_empty() {
-                            return Ok(Some(batch));
-                        }
-                    }
-                    Ok(None)
-                }
-                Node::OneTimeFilter(input, filter) => {
-                    if let Some(filter) = filter.take()
-                        && !cx.eval_with_retry(&mut |eval| filter.is_true(&[], eval)).await?
-                    {
-                        **input = Node::One(true);
-                    }
-                    input.next_boxed(cx).await
-                }
-                Node::Join(join) => join.next(cx).await,
-                Node::Apply(apply) => apply.next(cx).await,
-                Node::CteScan(common) => common.next(cx).await,
-                Node::Recursive(recursive) => recursive.next(cx).await,
-                Node::WorkTableScan(working) => working.next(cx).await,
-                Node::LoadedBuildRows(rows) => rows.next_batch(cx).await,
-                Node::Returned(rows) => rows.next_batch().await,
-                Node::ReadAhead(batches, rest) => match (batches.pop_front(), rest) {
-                    (Some(batch), _) => Ok(Some(batch)),
-                    (None, Some(rest)) => rest.next_boxed(cx).await,
-                    (None, None) => Ok(None),
-                },
-                Node::RowAtATime(input, rows) => singly(input, rows, cx).await,
-                Node::Aggregate(aggregate) => aggregate.next(cx).await,
-                Node::Window(window) => window.next(cx).await,
-                Node::Sort(sort) => sort.next(cx, None).await,
-                Node::Lock(lock) => lock.next(cx).await,
-                Node::RowMarkCopy(copied) => copied.next(cx).await,
-                Node::Limit(limit) => limit.next(cx).await,
-                Node::Ties(ties) => ties.next(cx).await,
-                Node::Distinct(distinct) => distinct.next(cx).await,
-                Node::DistinctOn(input, keys, last) => distinct_on(input, keys, last, cx).await,
-                Node::Append(inputs, pruning) => {
-                    if let Some(pruning) = pruning.take() {
-                        let mut kept = pruning.prune_at_run_time(&cx.eval_context())?.into_iter().rev();
-                        inputs.retain(|_| kept.next().unwrap_or(true));
-                    }
-                    while let Some(input) = inputs.last_mut() {
-                        if let Some(batch) = input.next_boxed(cx).await? {
-                            return Ok(Some(batch));
-                        }
-                        inputs.pop();
-                    }
-                    Ok(None)
-                }
-                Node::MergeAppend(merge) => merge.next(cx).await,
-                Node::Incremental(incremental) => incremental.next(cx, None).await,
-                Node::Group(group) => group.next(cx).await,
-                Node::Set(set) => set.next(cx).await,
-                Node::Instrumented(node) => node.next(cx, None).await,
-                Node::Scan(_) | Node::Project(..) => self.next_batch(cx).await,
-            }
-        })
+        // Each kind of node has a future of its own, because one for all kinds would be as large as the largest.
+        macro_rules! step {
+            ($next:expr) => {
+                Box::pin(async move {
+                    sextant_resources::check_stack()?;
+                    yielding::yield_if_due().await;
+                    $next
+                })
+            };
+        }
+        match self {
+            Node::One(done) => step!(Ok((!std::mem::replace(done, true)).then(|| {
+                let mut batch = RowBatch::new(0);
+                batch.push([]);
+                batch
+            }))),
+            Node::Scan(scanner) => step!(scanner.next_batch(cx).await),
+            Node::Project(projection) => step!(projection.next(cx).await),
+            Node::Values { rows, width, at } => step!(values(rows, *width, at, cx).await),
+            Node::Functions(functions) => step!(functions.next(cx).await),
+            Node::ProjectSet(sets) => step!(sets.next(cx).await),
+            Node::System { scan, rows } => step!(system_rows(scan, rows, cx)),
+            Node::Filter(input, filter) => step!(filtered(input, filter, cx).await),
+            Node::OneTimeFilter(input, filter) => step!(filtered_once(input, filter.take(), cx).await),
+            Node::Join(join) => step!(join.next(cx).await),
+            Node::Apply(apply) => step!(apply.next(cx).await),
+            Node::CteScan(common) => step!(common.next(cx).await),
+            Node::Recursive(recursive) => step!(recursive.next(cx).await),
+            Node::WorkTableScan(working) => step!(working.next(cx).await),
+            Node::LoadedBuildRows(rows) => step!(rows.next_batch(cx).await),
+            Node::Returned(rows) => step!(rows.next_batch().await),
+            Node::ReadAhead(batches, rest) => step!(match (batches.pop_front(), rest) {
+                (Some(batch), _) => Ok(Some(batch)),
+                (None, Some(rest)) => rest.next_boxed(cx).await,
+                (None, None) => Ok(None),
+            }),
+            Node::RowAtATime(input, rows) => step!(singly(input, rows, cx).await),
+            Node::Aggregate(aggregate) => step!(aggregate.next(cx).await),
+            Node::Window(window) => step!(window.next(cx).await),
+            Node::Sort(sort) => step!(sort.next(cx, None).await),
+            Node::Lock(lock) => step!(lock.next(cx).await),
+            Node::RowMarkCopy(copied) => step!(copied.next(cx).await),
+            Node::Limit(limit) => step!(limit.next(cx).await),
+            Node::Ties(ties) => step!(ties.next(cx).await),
+            Node::Distinct(distinct) => step!(distinct.next(cx).await),
+            Node::DistinctOn(input, keys, last) => step!(distinct_on(input, keys, last, cx).await),
+            Node::Append(inputs, pruning) => step!(appended(inputs, pruning.take(), cx).await),
+            Node::MergeAppend(merge) => step!(merge.next(cx).await),
+            Node::Incremental(incremental) => step!(incremental.next(cx, None).await),
+            Node::Choice(choice) => step!(choice.next(cx, None).await),
+            Node::Group(group) => step!(group.next(cx).await),
+            Node::Set(set) => step!(set.next(cx).await),
+            Node::Instrumented(node) => step!(node.next(cx, None).await),
+        }
     }
+}
+
+async fn filtered(input: &mut Node, filter: &Expr, cx: &mut ExecCx<'_>) -> SqlResult<Option<RowBatch>> {
+    while let Some(mut batch) = input.next_boxed(cx).await? {
+        sift(&mut batch, cx, &mut |row, eval| filter.is_true(row, eval)).await?;
+        if !batch.is_empty() {
+            return Ok(Some(batch));
+        }
+    }
+    Ok(None)
+}
+
+async fn filtered_once(
+    input: &mut Node,
+    filter: Option<Arc<Expr>>,
+    cx: &mut ExecCx<'_>,
+) -> SqlResult<Option<RowBatch>> {
+    if let Some(filter) = filter
+        && !cx.eval_with_retry(&mut |eval| filter.is_true(&[], eval)).await?
+    {
+        *input = Node::One(true);
+    }
+    input.next_boxed(cx).await
+}
+
+async fn appended(
+    inputs: &mut Vec<Node>,
+    pruning: Option<Arc<PartitionPruning>>,
+    cx: &mut ExecCx<'_>,
+) -> SqlResult<Option<RowBatch>> {
+    if let Some(pruning) = pruning {
+        let mut kept = pruning.prune_at_run_time(&cx.eval_context())?.into_iter().rev();
+        inputs.retain(|_| kept.next().unwrap_or(true));
+    }
+    while let Some(input) = inputs.last_mut() {
+        if let Some(batch) = input.next_boxed(cx).await? {
+            return Ok(Some(batch));
+        }
+        inputs.pop();
+    }
+    Ok(None)
 }
 
 /// Encodes a row as a key for finding duplicates.

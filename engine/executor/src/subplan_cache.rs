@@ -69,7 +69,7 @@ fn place(query: &Arc<CorrelatedSubquery>) -> usize {
 
 impl SubplanCache {
     /// Creates a cache whose subqueries are instrumented for EXPLAIN ANALYZE.
-    pub(crate) fn instrumented(watch: &Instrumentation) -> SubplanCache {
+    pub fn instrumented(watch: &Instrumentation) -> SubplanCache {
         SubplanCache { watch: Some(watch.clone()), ..SubplanCache::default() }
     }
 

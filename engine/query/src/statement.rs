@@ -165,6 +165,8 @@ pub enum StatementKind {
     Unlisten(String),
     /// CHECKPOINT (session).
     Checkpoint,
+    /// LOAD of a module that is built in.
+    Load,
     /// NOTIFY channel (session).
     Notify {
         channel: String,

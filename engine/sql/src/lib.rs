@@ -59,6 +59,7 @@ pub use sextant_catalog::{
     FollowerState, IndexExpr, ReceiverState, Replication, RowBatch, STACK_BYTES, search_path,
 };
 pub use sextant_executor::{CursorRetention, CursorRows, set_max_processors};
+pub use sextant_query::plan::Rewrite;
 pub use sextant_query::session::changed_settings::STATEMENT_SETTINGS;
 pub use sextant_query::{
     AuditTrail, AuditedChange, ChangeClass, Column, ConstraintSettings, CopyEncoding, CopyFormat, CopySpec,

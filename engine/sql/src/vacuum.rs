@@ -110,7 +110,8 @@ async fn vacuum_table(db: &Arc<OpenDatabase>, table: &TableInfo, skip_locked: bo
     // Look the table up again: it may have been dropped or truncated during the lock wait.
     let view = db.catalog.view(None);
     if let Some(table) = view.table(table.oid) {
-        table.store.vacuum(&table.indexes_to_vacuum()).await?;
+        let covering: Vec<_> = table.indexes.iter().filter_map(|index| table.covering_index(index)).collect();
+        table.store.vacuum_with_visibility_maps(&table.indexes_to_vacuum(), &covering).await?;
     }
     txn.rollback();
     Ok(())

@@ -131,6 +131,7 @@ impl Session {
                 self.mailbox.unlisten((channel != "*").then_some(channel));
                 Ok("UNLISTEN".into())
             }
+            K::Load => Ok("LOAD".into()),
             K::Checkpoint => {
                 sextant_sql::checkpoint(&self.db, &self.context)?;
                 Ok("CHECKPOINT".into())

@@ -3,6 +3,7 @@
 
 use sextant_query::aggregates::PartialAggregate;
 use sextant_query::expr::EvalCx;
+use sextant_query::plan::Work;
 use sextant_query::session::debug_switches::ExecutionPathSwitch;
 use sextant_tables::spill::Budget;
 use sextant_tables::yielding;
@@ -47,7 +48,25 @@ impl Pass {
         if !is_wanted {
             return Ok(None);
         }
-        let Some(mut program) = self.program(input, cx) else { return Ok(None) };
+        let Some(program) = self.program(input, cx) else { return Ok(None) };
+        let (nodes, mut workers) = (tree::statistics(input), Vec::new());
+        let (width, work) = Work::of(self.fold_program(program, input, &mut workers, cx)).await;
+        // The stages run interleaved, so each is charged with the work of the whole pipeline.
+        for (stage, (seen, before)) in nodes.into_iter().enumerate().filter(|_| !workers.is_empty()) {
+            let rows = workers.iter().filter_map(|stage_rows: &Vec<u64>| stage_rows.get(stage)).sum();
+            seen.record_pipeline((before, work), rows, workers.len() - 1);
+        }
+        width
+    }
+
+    /// Appends to `workers`, for each worker that ran, the rows of each stage of the pipeline.
+    async fn fold_program(
+        &mut self,
+        mut program: VectorAggregation,
+        input: &mut Node,
+        workers: &mut Vec<Vec<u64>>,
+        cx: &mut ExecCx<'_>,
+    ) -> SqlResult<Option<usize>> {
         if !tree::build_hash_tables(program.pipeline(), input, cx).await? {
             tree::restore(program.into_pipeline(), input);
             return Ok(None);
@@ -59,12 +78,13 @@ impl Pass {
                 let is_done = left.is_empty();
                 scanner.read_parts(left, cx);
                 for folding in foldings {
+                    workers.push(folding.stage_rows.clone());
                     self.join_all(program.partial_groups(folding), cx).await?;
                 }
                 end(program, is_done, input);
                 Ok(None)
             }
-            Err(program) => self.fold_alone(program, budget, input, cx).await,
+            Err(program) => self.fold_alone(program, budget, input, workers, cx).await,
         }
     }
 
@@ -73,6 +93,7 @@ impl Pass {
         program: VectorAggregation,
         budget: Budget,
         input: &mut Node,
+        workers: &mut Vec<Vec<u64>>,
         cx: &mut ExecCx<'_>,
     ) -> SqlResult<Option<usize>> {
         let (mut folding, mut width, mut is_done) = (PartialAggregation::new(&program, budget), None, false);
@@ -101,6 +122,7 @@ impl Pass {
                 Some(BatchOutcome::FallBackForAll) | None => break,
             }
         }
+        workers.push(folding.stage_rows.clone());
         self.join_all(program.partial_groups(folding), cx).await?;
         end(program, is_done, input);
         Ok(width)

@@ -7,7 +7,7 @@ use sextant_catalog::{TEMP_SCHEMA_PREFIX, TableInfo};
 use sextant_query::OpenDatabase;
 use sextant_values::SqlResult;
 
-use super::{compute_statistics, is_analyzable, store_statistics};
+use super::{build_due_visibility_maps, compute_statistics, is_analyzable, store_statistics};
 
 /// The interval between checks for tables that need ANALYZE.
 const INTERVAL: Duration = Duration::from_secs(10);
@@ -30,6 +30,9 @@ async fn passes(db: Weak<OpenDatabase>) {
         match analyze_due_tables(&db).await {
             Ok(()) => {}
             Err(error) => tracing::warn!(%error, "automatic ANALYZE could not store statistics; will retry"),
+        }
+        if let Err(error) = build_due_visibility_maps(&db).await {
+            tracing::warn!(%error, "could not build a visibility map; index-only scans read the table meanwhile");
         }
     }
 }
@@ -55,12 +58,16 @@ pub async fn analyze_due_tables(db: &Arc<OpenDatabase>) -> SqlResult<()> {
     Ok(())
 }
 
-fn is_due(table: &TableInfo) -> bool {
-    let (ids, changes) = (table.store.allocated_row_id_count(), table.activity.change_count());
+/// Whether a table is permanent and does not have `autovacuum_enabled = false`.
+pub(super) fn allows_maintenance(table: &TableInfo) -> bool {
     let is_off =
         |option: &String| matches!(option.split_once('='), Some(("autovacuum_enabled", "false" | "off")));
-    let is_temporary = table.schema.starts_with(TEMP_SCHEMA_PREFIX);
-    if ids + changes == 0 || is_temporary || !is_analyzable(table) || table.options.iter().any(is_off) {
+    !table.schema.starts_with(TEMP_SCHEMA_PREFIX) && !table.options.iter().any(is_off)
+}
+
+fn is_due(table: &TableInfo) -> bool {
+    let (ids, changes) = (table.store.allocated_row_id_count(), table.activity.change_count());
+    if ids + changes == 0 || !is_analyzable(table) || !allows_maintenance(table) {
         return false;
     }
     let (rows, inserted) = match table.table_statistics() {

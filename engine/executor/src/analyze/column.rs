@@ -7,7 +7,7 @@ use sextant_values::{Datum, SqlType, key};
 /// The maximum number of most common values, and of histogram buckets.
 const TARGET: usize = 64;
 /// Values longer than this many bytes are counted but not stored in the statistics.
-const LONG: usize = 128;
+pub(super) const LONG: usize = 128;
 
 /// Only values of up to this many bytes are compared with each other.
 const COMPARED: usize = 1024;
@@ -71,7 +71,9 @@ pub(super) fn summarize(sample: &Sample<'_>) -> ColumnStatistics {
         }
     }
     let long = long.len() as f64 / all * rows;
-    found.distinct = distinct(&groups, there.len(), rows * (1.0 - found.nulls) - long) + long;
+    let once = groups.iter().filter(|group| group.count == 1).count();
+    found.distinct =
+        estimate_distinct((groups.len(), once), there.len(), rows * (1.0 - found.nulls) - long) + long;
     // A distinct count that is likely to grow with the table is stored as a negative fraction of the row count.
     if found.distinct > 0.1 * rows {
         found.distinct = -(found.distinct / rows.max(1.0)).min(1.0);
@@ -85,10 +87,10 @@ pub(super) fn summarize(sample: &Sample<'_>) -> ColumnStatistics {
     found
 }
 
-/// Estimates the number of distinct values in the column from a sample (Haas and Stokes, 1998).
-fn distinct(groups: &[Group<'_>], sampled: usize, rows: f64) -> f64 {
-    let (d, n) = (groups.len() as f64, sampled as f64);
-    let once = groups.iter().filter(|group| group.count == 1).count() as f64;
+/// Estimates the number of distinct values in `rows` rows (Haas and Stokes, 1998). A sample of `sampled` rows has `distinct` values,
+/// of which `once` occur once.
+pub(super) fn estimate_distinct((distinct, once): (usize, usize), sampled: usize, rows: f64) -> f64 {
+    let (d, once, n) = (distinct as f64, once as f64, sampled as f64);
     if n >= rows || once == 0.0 {
         return d;
     }

@@ -5,16 +5,20 @@
 //! | --- | --- |
 //! | `sample` | random sampling of rows |
 //! | `column` | column statistics from a sample |
+//! | `joint` | statistics about several columns, for CREATE STATISTICS |
+//! | `visibility_maps` | automatic builds of the visibility maps that index-only scans need |
 //! | `background` | automatic ANALYZE of tables that have changed substantially |
 
 mod background;
 mod column;
+mod joint;
 mod sample;
+mod visibility_maps;
 
 use std::sync::Arc;
 use std::time::Duration;
 
-use sextant_catalog::{TableInfo, TableStatistics};
+use sextant_catalog::{ExtendedStatistics, JointStatistics, TableInfo, TableStatistics};
 use sextant_pages::btree::Tree;
 use sextant_query::OpenDatabase;
 use sextant_tables::txn::{Isolation, LockWait, Snapshot, TableLock, Transaction, TxnError};
@@ -23,6 +27,7 @@ use sextant_values::{SqlError, SqlResult, now_micros};
 pub use self::background::analyze_due_tables;
 pub use self::background::start_auto_analyze;
 use self::column::{Sample, summarize};
+pub use self::visibility_maps::build_due_visibility_maps;
 
 /// Statistics that were computed for a table and are not yet stored in the catalog.
 pub struct ComputedStatistics {
@@ -32,6 +37,7 @@ pub struct ComputedStatistics {
     /// The table's count of updates and deletes when it was sampled.
     changes: u64,
     statistics: TableStatistics,
+    joint: Vec<JointStatistics>,
 }
 
 /// Whether ANALYZE applies to a table. System tables and partitioned tables have no statistics.
@@ -59,7 +65,7 @@ pub async fn compute_statistics(
     let Some(table) = view.table(oid).filter(|table| is_analyzable(table)).cloned() else { return Ok(None) };
     let seen = TableSample::of(table, txn.snapshot()).await?;
     txn.rollback();
-    seen.learned(max_wait.is_none()).await.map(Some)
+    seen.learned(view.extended_statistics_on(oid), max_wait.is_none()).await.map(Some)
 }
 
 /// A sample of a table under one snapshot, with the table's counters at that time.
@@ -80,14 +86,25 @@ impl TableSample {
         Ok(TableSample { table, changes, ids, drawn })
     }
 
-    async fn learned(self, by_itself: bool) -> SqlResult<ComputedStatistics> {
+    async fn learned(
+        self,
+        objects: Vec<ExtendedStatistics>,
+        by_itself: bool,
+    ) -> SqlResult<ComputedStatistics> {
         let TableSample { table, changes, ids, drawn } = self;
         let (oid, tree) = (table.oid, table.store.tree);
         // Sorting a column's values takes too long to run on a session's thread.
-        let summary = tokio::task::spawn_blocking(move || summary(&table, drawn));
-        let (rows, columns) = summary.await.map_err(|_| SqlError::internal("ANALYZE was interrupted"))?;
+        let summary = tokio::task::spawn_blocking(move || {
+            let joint = objects
+                .iter()
+                .take(joint::OBJECTS_MAX)
+                .filter_map(|of| joint::summarize(of, &drawn.rows, drawn.estimated_rows));
+            (joint.collect(), summary(&table, drawn))
+        });
+        let (joint, (rows, columns)) =
+            summary.await.map_err(|_| SqlError::internal("ANALYZE was interrupted"))?;
         let statistics = TableStatistics { rows, ids, at: now_micros(), by_itself, columns };
-        Ok(ComputedStatistics { table: oid, tree, changes, statistics })
+        Ok(ComputedStatistics { table: oid, tree, changes, statistics, joint })
     }
 }
 
@@ -99,8 +116,11 @@ pub async fn analyze_in_transaction(db: &OpenDatabase, txn: &mut Transaction, oi
     let view = db.catalog.view(Some(txn));
     let Some(table) = view.table(oid).filter(|table| is_analyzable(table)).cloned() else { return Ok(()) };
     let activity = table.activity.clone();
-    let learned = TableSample::of(table, txn.snapshot()).await?.learned(false).await?;
-    db.catalog.put_object(txn, learned.statistics.to_catalog_row(oid)).await?;
+    let learned = TableSample::of(table, txn.snapshot())
+        .await?
+        .learned(view.extended_statistics_on(oid), false)
+        .await?;
+    db.catalog.put_object(txn, learned.statistics.to_catalog_row_with(oid, &learned.joint)).await?;
     activity.subtract_changes(learned.changes);
     Ok(())
 }
@@ -133,7 +153,7 @@ pub async fn store_statistics(db: &OpenDatabase, learned: &[ComputedStatistics])
         let Some(table) = view.table(one.table).filter(|table| table.store.tree == one.tree) else {
             continue;
         };
-        db.catalog.put_object(&mut txn, one.statistics.to_catalog_row(table.oid)).await?;
+        db.catalog.put_object(&mut txn, one.statistics.to_catalog_row_with(table.oid, &one.joint)).await?;
         kept.push((table.activity.clone(), one.changes));
     }
     txn.commit().await?;

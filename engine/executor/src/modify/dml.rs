@@ -7,21 +7,15 @@
 use std::sync::Arc;
 
 use sextant_catalog::{RowBatch, TableInfo, TriggerEventSet, relation};
-use sextant_query::bind::{
-    BoundCheck, BoundDelete, BoundInsert, BoundMerge, BoundModifyingCte, BoundUpdate, ForeignKeyGraph,
-    InsertSource, OnConflict, RowSecurityChecks, Triggers,
-};
+use sextant_query::bind::{BoundCheck, ForeignKeyGraph, RowSecurityChecks, Triggers};
 use sextant_query::expr::Expr;
-use sextant_query::plan::{ExplainOutput, Instrumentation, Plan, PlanShape};
-use sextant_query::session::debug_switches::RewriteMode;
-use sextant_query::{functions, plan};
+use sextant_query::plan::{Instrumentation, Plan, Work};
 use sextant_tables::table::RowId;
 use sextant_tables::txn::RowLock;
 use sextant_tables::yielding;
 use sextant_values::{Datum, SqlResult};
 
 use super::bulk_insert;
-use super::conflict::arbiters_of;
 use super::constraints::check_views;
 use super::foreign_keys::{AfterEventQueue, TriggeringStatement};
 use super::leaves::{LeafTable, TargetLeafTables};
@@ -29,7 +23,7 @@ use super::merge::Merge;
 use super::moving::move_row;
 use super::returned::{ReturnedRows, ReturnedRowsBuilder};
 use super::self_modified::check_unchanged;
-use super::target::{Target, TargetRows, TargetVersion, constraint_columns, lock_for, sees_all};
+use super::target::{Target, TargetRows, TargetVersion, lock_for};
 use super::triggers::FireTriggers;
 use crate::node::{Node, project};
 use crate::{ExecCx, PendingCteEvents};
@@ -47,9 +41,9 @@ pub struct ModifyTable {
     pub returning: Vec<Expr>,
     /// The RETURNING expressions for rows updated by ON CONFLICT. Empty unless they use `xmax`, which distinguishes updated from
     /// inserted rows.
-    replaced: Vec<Expr>,
+    pub(super) replaced: Vec<Expr>,
     /// The WITH CHECK OPTION conditions that new rows must satisfy.
-    view_checks: Vec<BoundCheck>,
+    pub(super) view_checks: Vec<BoundCheck>,
     /// The row-level security conditions that rows must satisfy.
     pub(crate) policy_checks: RowSecurityChecks,
 }
@@ -122,180 +116,7 @@ impl SetClause {
     }
 }
 
-/// Returns the columns that the assignments, indexes, constraints and checks of an update read.
-fn columns_read_by_update(
-    table: &TableInfo,
-    foreign_keys: &ForeignKeyGraph,
-    leaves: &TargetLeafTables,
-    sets: &SetClause,
-    (view_checks, policy_checks): (&[BoundCheck], &RowSecurityChecks),
-) -> Vec<usize> {
-    let mut columns = constraint_columns(table, foreign_keys);
-    leaves.as_slice().iter().for_each(|leaf| columns.extend(leaf.constraints.referenced_columns()));
-    sets.collect_input_columns(&mut columns);
-    view_checks.iter().for_each(|check| check.condition.collect_columns(&mut columns));
-    policy_checks.collect_columns(&mut columns);
-    columns
-}
-
 impl ModifyTable {
-    pub fn from_modifying_cte(bound: BoundModifyingCte, rewrites: RewriteMode) -> ModifyTable {
-        match bound {
-            BoundModifyingCte::Insert(bound) => ModifyTable::plan_insert(bound, rewrites),
-            BoundModifyingCte::Update(bound) => ModifyTable::plan_update(bound, rewrites),
-            BoundModifyingCte::Delete(bound) => ModifyTable::plan_delete(bound, rewrites),
-        }
-    }
-
-    pub fn plan_insert(bound: BoundInsert, rewrites: RewriteMode) -> ModifyTable {
-        let width = bound.table.columns.len();
-        let source = match bound.source {
-            InsertSource::Values(rows) => Plan::Values(Arc::new(rows), width),
-            InsertSource::Query(rel) => plan::plan(rel, rewrites),
-        };
-        let leaves = TargetLeafTables::new(bound.leaf_tables);
-        let conflict = bound.on_conflict.map(
-            |OnConflict { arbiter_index_oids: arbiters, has_target, do_update: update }| OnConflictPlan {
-                arbiters: leaves
-                    .as_slice()
-                    .iter()
-                    .map(|leaf| arbiters_of(&leaf.table, &bound.table, has_target.then_some(&arbiters)))
-                    .collect(),
-                do_update: update.map(|(sets, filter)| (SetClause::new(&bound.table, sets), filter)),
-                fetched_columns: None,
-            },
-        );
-        let mut insert = ModifyTable {
-            table: bound.table,
-            kind: ModifyKind::Insert(source, conflict),
-            leaf_tables: leaves,
-            foreign_key_graph: bound.foreign_key_graph,
-            replaced: replaced(&bound.returning.exprs),
-            returning: bound.returning.exprs,
-            view_checks: bound.view_checks,
-            policy_checks: bound.policy_checks,
-        };
-        let fetched = insert.columns_read_by_conflict_update();
-        if let ModifyKind::Insert(_, Some(conflict)) = &mut insert.kind {
-            conflict.fetched_columns = fetched;
-        }
-        insert
-    }
-
-    /// Returns the columns of the existing row that ON CONFLICT DO UPDATE reads, or `None` if it may read all.
-    fn columns_read_by_conflict_update(&self) -> Option<Vec<usize>> {
-        let ModifyKind::Insert(_, Some(OnConflictPlan { do_update: Some((sets, filter)), .. })) = &self.kind
-        else {
-            return None;
-        };
-        if self.table.partitioning.is_some() || sees_all(&self.table, &self.foreign_key_graph) {
-            return None;
-        }
-        let checks = (&self.view_checks[..], &self.policy_checks);
-        let mut columns =
-            columns_read_by_update(&self.table, &self.foreign_key_graph, &self.leaf_tables, sets, checks);
-        self.returning.iter().chain(filter).for_each(|expr| expr.collect_columns(&mut columns));
-        Some(columns)
-    }
-
-    pub fn plan_update(bound: BoundUpdate, rewrites: RewriteMode) -> ModifyTable {
-        let sees_all = sees_all(&bound.table, &bound.foreign_key_graph);
-        let sets = SetClause::new(&bound.table, bound.assignments);
-        let leaves = TargetLeafTables::new(bound.leaf_tables);
-        let checks = (&bound.view_checks[..], &bound.policy_checks);
-        let mut looked_at =
-            columns_read_by_update(&bound.table, &bound.foreign_key_graph, &leaves, &sets, checks);
-        bound.returning.exprs.iter().for_each(|expr| expr.collect_columns(&mut looked_at));
-        ModifyTable {
-            kind: ModifyKind::Update(
-                TargetRows::new(&bound.table, bound.row_source, (!sees_all).then_some(&looked_at), rewrites),
-                sets,
-            ),
-            table: bound.table,
-            leaf_tables: leaves,
-            foreign_key_graph: bound.foreign_key_graph,
-            returning: bound.returning.exprs,
-            replaced: Vec::new(),
-            view_checks: bound.view_checks,
-            policy_checks: bound.policy_checks,
-        }
-    }
-
-    pub fn plan_delete(bound: BoundDelete, rewrites: RewriteMode) -> ModifyTable {
-        let sees_all = sees_all(&bound.table, &bound.foreign_key_graph);
-        let mut looked_at = constraint_columns(&bound.table, &bound.foreign_key_graph);
-        bound.returning.exprs.iter().for_each(|expr| expr.collect_columns(&mut looked_at));
-        ModifyTable {
-            kind: ModifyKind::Delete(TargetRows::new(
-                &bound.table,
-                bound.row_source,
-                (!sees_all).then_some(&looked_at),
-                rewrites,
-            )),
-            table: bound.table,
-            leaf_tables: TargetLeafTables::new(bound.leaf_tables),
-            foreign_key_graph: bound.foreign_key_graph,
-            returning: bound.returning.exprs,
-            replaced: Vec::new(),
-            view_checks: Vec::new(),
-            policy_checks: RowSecurityChecks::default(),
-        }
-    }
-
-    pub fn plan_merge(bound: BoundMerge, rewrites: RewriteMode) -> ModifyTable {
-        let merge = Merge::new(&bound.table, bound.row_source, bound.when_clauses, rewrites);
-        ModifyTable {
-            table: bound.table,
-            kind: ModifyKind::Merge(Box::new(merge)),
-            leaf_tables: TargetLeafTables::new(bound.leaf_tables),
-            foreign_key_graph: bound.foreign_key_graph,
-            returning: Vec::new(),
-            replaced: Vec::new(),
-            view_checks: Vec::new(),
-            policy_checks: bound.policy_checks,
-        }
-    }
-
-    /// Adds this statement's plan to the EXPLAIN output.
-    pub fn explain(&self, shown: &mut ExplainOutput<'_>) {
-        let (verb, rows) = match &self.kind {
-            ModifyKind::Insert(source, _) => {
-                return shown.add_modify_table("Insert", &self.table.name, self.place(), source);
-            }
-            ModifyKind::Update(rows, _) => ("Update", rows),
-            ModifyKind::Delete(rows) => ("Delete", rows),
-            ModifyKind::Merge(merge) => ("Merge", &merge.joined_rows),
-        };
-        match rows {
-            TargetRows::Scan(scan, _) | TargetRows::Current(scan, _) => {
-                shown.add_modify_table(verb, &self.table.name, self.place(), &Plan::Scan(scan.clone()));
-            }
-            TargetRows::Joined(plan, ..) => {
-                shown.add_modify_table(verb, &self.table.name, self.place(), plan)
-            }
-        }
-    }
-
-    /// Adds the plan that supplies the statement's rows to `shape`.
-    pub fn add_to_shape(&self, shape: &mut PlanShape) {
-        let rows = match &self.kind {
-            ModifyKind::Insert(source, _) => return shape.add(source),
-            ModifyKind::Update(rows, _) | ModifyKind::Delete(rows) => rows,
-            ModifyKind::Merge(merge) => &merge.joined_rows,
-        };
-        match rows {
-            TargetRows::Scan(scan, _) => shape.add_scan(scan),
-            TargetRows::Joined(plan, ..) => shape.add(plan),
-            TargetRows::Current(..) => {}
-        }
-    }
-
-    /// Returns an address that identifies this node in EXPLAIN ANALYZE. It is a field's address, because the struct's own address
-    /// may equal that of its child plan.
-    fn place(&self) -> usize {
-        std::ptr::from_ref(&self.table).addr()
-    }
-
     /// Modifies the rows. Also returns the foreign key work and AFTER triggers, which the caller must still run.
     pub(crate) async fn modify_rows(
         &self,
@@ -396,19 +217,20 @@ impl ModifyTable {
     }
 
     /// Runs the statement with instrumentation for EXPLAIN ANALYZE.
-    pub(crate) async fn run_instrumented(
+    pub async fn run_instrumented(
         &self,
         cx: &mut ExecCx<'_>,
         watch: &Instrumentation,
         before: PendingCteEvents<'_>,
-    ) -> SqlResult<()> {
+    ) -> SqlResult<ModifyResult> {
         let seen = watch.node_statistics(self.place());
         let mut cx = ExecCx { spill: seen.spill(), ..cx.reborrow() };
-        let began = seen.begin_call();
-        let changed = self.run(&mut cx, Some(watch), before).await?;
+        seen.begin_loop();
+        let (changed, work) = Work::of(self.run(&mut cx, Some(watch), before)).await;
+        let changed = changed?;
         let given = if self.returning.is_empty() { 0 } else { changed.row_count };
-        seen.end_call(began, usize::try_from(given).unwrap_or(usize::MAX));
-        Ok(())
+        seen.record_call(work, usize::try_from(given).unwrap_or(usize::MAX));
+        Ok(changed)
     }
 
     async fn change_rows(
@@ -795,25 +617,4 @@ async fn returned(
         changed.returned.push_batch(returned, cx).await?;
     }
     Ok(())
-}
-
-/// Rewrites the RETURNING list of an INSERT for rows updated by ON CONFLICT, whose `xmax` is the locking transaction. Returns an
-/// empty list if `xmax` is not used.
-fn replaced(returning: &[Expr]) -> Vec<Expr> {
-    let is_asked = |part: &Expr| matches!(part, Expr::Call(call) if call.function.name == "_xmax_of_new_row");
-    fn replace(expr: &mut Expr) {
-        if let Expr::Call(call) = expr
-            && call.function.name == "_xmax_of_new_row"
-            && let Ok(locker) = functions::find("_xmin_of_new_row", &[])
-        {
-            call.function = locker.function;
-        }
-        expr.for_each_child_mut(&mut replace);
-    }
-    if !returning.iter().any(|expr| expr.any_subexpr(&mut |part| is_asked(part))) {
-        return Vec::new();
-    }
-    let mut replaced = returning.to_vec();
-    replaced.iter_mut().for_each(replace);
-    replaced
 }

@@ -11,6 +11,7 @@ pub(crate) mod instead;
 pub mod leaves;
 pub(crate) mod merge;
 pub mod moving;
+mod planning;
 pub(crate) mod policies;
 pub(crate) mod refresh;
 pub(crate) mod returned;

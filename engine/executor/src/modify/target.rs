@@ -99,6 +99,7 @@ impl TargetRows {
         match self {
             TargetRows::Scan(scan, _) => {
                 let seen = watch.map(|watch| watch.node_statistics(Arc::as_ptr(scan).addr()));
+                seen.iter().for_each(|seen| seen.begin_loop());
                 TargetRowReader::Scan(Box::new(Scanner::new(scan.clone())), seen)
             }
             TargetRows::Current(scan, cursor) => TargetRowReader::Current(scan.clone(), Some(cursor.clone())),

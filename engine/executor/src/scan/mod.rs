@@ -1,5 +1,6 @@
 //! Sequential scans and index scans of a table, optionally with row locking.
 
+mod btree;
 pub(crate) mod inverted;
 pub(crate) mod range;
 mod row_ids;
@@ -7,8 +8,9 @@ mod skip;
 
 use std::sync::Arc;
 
+use btree::IndexState;
 use inverted::InvertedScan;
-use range::{KeyRange, ranges};
+use range::ranges;
 use row_ids::RowIdScan;
 use sextant_catalog::{RowBatch, stored};
 use sextant_pages::btree::{Direction, PositionHint};
@@ -16,12 +18,11 @@ use sextant_query::bind::RowLocking;
 use sextant_query::expr::{EvalCx, Expr};
 use sextant_query::plan::{AccessPath, IndexAccess, KeyValues, Scan};
 use sextant_query::session::debug_switches::ExecutionPathSwitch;
-use sextant_tables::table::{IndexScan, RowId, Table, TableScan};
+use sextant_tables::table::{RowId, TableScan};
 use sextant_tables::yielding::YieldCheck;
 use sextant_tables::{table, yielding};
 use sextant_values::row::has_large_values;
 use sextant_values::{Datum, SqlError, SqlResult, sqlstate};
-use skip::SkipScan;
 
 use super::lock::lock_row;
 use super::{EpqTuple, ExecCx};
@@ -33,11 +34,6 @@ pub(super) const FIRST_ROWS: usize = 16;
 pub(super) const ROWS_MAX: usize = 256;
 /// A batch ends once this many bytes of out-of-line values have been fetched.
 pub(super) const FETCH_MAX: usize = 1 << 20;
-
-/// In scattered row lookups, the first CPU prefetch for a row is issued this many rows ahead.
-const FAR: usize = 6;
-/// The second CPU prefetch for a row is issued this many rows ahead.
-const SOON: usize = 3;
 
 /// The cost of one index lookup, as the number of rows that a sequential scan reads and filters in the same time.
 pub(super) const ROWS_PER_LOOKUP: u64 = 16;
@@ -54,15 +50,16 @@ pub struct Scanner {
     unlocked: Vec<RowId>,
     /// The extra filter set by [`Scanner::hint_filter`].
     wanted: Option<Expr>,
-    /// The number of rows in the first batch of an index scan.
-    first_rows: usize,
+    /// The number of rows that the consumer probably needs, if it has said so.
+    first_rows: Option<usize>,
+    /// The rows that an index-only scan has fetched from the table.
+    pub(super) fetched_rows: u64,
     bytes: Vec<u8>,
 }
 
-#[expect(clippy::large_enum_variant, reason = "boxing would add an allocation to each scan")]
 enum State {
     Start,
-    Table(Reading),
+    Table(Box<Reading>),
     Index(Box<IndexState>),
     Inverted(Box<InvertedScan>),
     RowIds(Box<RowIdScan>),
@@ -89,23 +86,6 @@ enum VectorFilterState {
     Yes(Box<VectorFilter>),
 }
 
-struct IndexState {
-    /// Whether the list of lookup values is short enough for index lookups ([`prefers_lookups`]). This determines which index is
-    /// scanned.
-    few: bool,
-    ranges: std::vec::IntoIter<KeyRange>,
-    /// For a skip scan, the source of further ranges.
-    skip: Option<Box<SkipScan>>,
-    current: Option<IndexScan>,
-    entries: table::RowBatch,
-    /// The positions of the entries in row id order. Empty if entries are visited in index order.
-    by_row: Vec<u32>,
-    at: usize,
-    /// The position of the last row found, which speeds up the next lookup.
-    near: PositionHint,
-    rows: usize,
-}
-
 impl Scanner {
     pub fn new(scan: Arc<Scan>) -> Scanner {
         let (ids, unlocked, bytes) = (Vec::new(), Vec::new(), Vec::new());
@@ -115,7 +95,8 @@ impl Scanner {
             batch_row_ids: ids,
             unlocked,
             wanted: None,
-            first_rows: FIRST_ROWS,
+            first_rows: None,
+            fetched_rows: 0,
             bytes,
         }
     }
@@ -133,7 +114,7 @@ impl Scanner {
 
     /// Hints that the consumer probably needs only `count` rows.
     pub(super) fn hint_row_count(&mut self, count: usize) {
-        self.first_rows = count;
+        self.first_rows = Some(count);
     }
 
     pub(super) fn is_exhausted(&self) -> bool {
@@ -176,7 +157,7 @@ impl Scanner {
             None => State::Done,
             Some((from, end)) => {
                 let scan = TableScan::for_range(cx.snapshot.clone(), from, end);
-                State::Table(Reading { parts, ..Reading::new(scan) })
+                State::Table(Box::new(Reading { parts, ..Reading::new(scan) }))
             }
         };
     }
@@ -216,7 +197,7 @@ impl Scanner {
                 State::Table(reading) => {
                     yielding::yield_if_due().await;
                     if reading.taken == reading.batch.len()
-                        && !reading.next(&self.scan, self.wanted.as_ref(), cx).await?
+                        && !Box::pin(reading.next(&self.scan, self.wanted.as_ref(), cx)).await?
                     {
                         self.state = State::Done;
                         continue;
@@ -226,36 +207,23 @@ impl Scanner {
                         return Ok(Some(rows));
                     }
                 }
-                State::Index(index) => {
-                    let mut out = RowBatch::new(self.scan.width());
+                State::Index(_) | State::Inverted(_) | State::RowIds(_) => {
+                    let (scan, mut out) = (&*self.scan, RowBatch::new(self.scan.width()));
                     self.batch_row_ids.clear();
-                    let more = index
-                        .fill(&self.scan, cx, &mut self.bytes, &mut self.batch_row_ids, &mut out)
-                        .await?;
-                    if !more {
-                        self.state = State::Done;
-                    }
-                    if !out.is_empty() {
-                        return Ok(Some(out));
-                    }
-                }
-                State::Inverted(finder) => {
-                    let AccessPath::Inverted(access) = &self.scan.access else { return Ok(None) };
-                    let mut out = RowBatch::new(self.scan.width());
-                    self.batch_row_ids.clear();
-                    let found = (&mut self.batch_row_ids, &mut out);
-                    if !Box::pin(finder.fill(&self.scan, access, cx, &mut self.bytes, found)).await? {
-                        self.state = State::Done;
-                    }
-                    if !out.is_empty() {
-                        return Ok(Some(out));
-                    }
-                }
-                State::RowIds(listed) => {
-                    let mut out = RowBatch::new(self.scan.width());
-                    self.batch_row_ids.clear();
-                    let found = (&mut self.batch_row_ids, &mut out);
-                    if !Box::pin(listed.fill(&self.scan, cx, &mut self.bytes, found)).await? {
+                    let (bytes, found) = (&mut self.bytes, (&mut self.batch_row_ids, &mut out));
+                    let has_more = match (&mut self.state, &scan.access) {
+                        (State::Index(index), _) => {
+                            let has_more = index.fill(scan, cx, bytes, found).await?;
+                            self.fetched_rows += index.take_fetched_rows();
+                            has_more
+                        }
+                        (State::Inverted(finder), AccessPath::Inverted(access)) => {
+                            Box::pin(finder.fill(scan, access, cx, bytes, found)).await?
+                        }
+                        (State::RowIds(listed), _) => Box::pin(listed.fill(scan, cx, bytes, found)).await?,
+                        _ => false,
+                    };
+                    if !has_more {
                         self.state = State::Done;
                     }
                     if !out.is_empty() {
@@ -287,7 +255,7 @@ impl Scanner {
     }
 }
 
-async fn start(scan: &Scan, first_rows: usize, cx: &ExecCx<'_>) -> SqlResult<State> {
+async fn start(scan: &Scan, first_rows: Option<usize>, cx: &ExecCx<'_>) -> SqlResult<State> {
     if scan.table.materialized.as_ref().is_some_and(|of| !of.populated) {
         let message = format!("materialized view \"{}\" has not been populated", scan.table.name);
         return Err(SqlError::new(sqlstate::OBJECT_NOT_IN_STATE, message)
@@ -303,25 +271,15 @@ async fn start(scan: &Scan, first_rows: usize, cx: &ExecCx<'_>) -> SqlResult<Sta
     {
         return Ok(State::RowIds(Box::new(listed)));
     }
-    let few = prefers_lookups(scan, cx).await?;
+    let few = matches!(scan.access, AccessPath::Adaptive(..)) && Box::pin(prefers_lookups(scan, cx)).await?;
     let Some(access) = index(scan, few) else {
-        return Ok(State::Table(Reading::new(TableScan::new(cx.snapshot.clone()))));
+        return Ok(State::Table(Box::new(Reading::new(TableScan::new(cx.snapshot.clone())))));
     };
-    let mut ranges = match ranges(access, &cx.eval_context()) {
+    let ranges = match ranges(access, &cx.eval_context()) {
         Err(_) if is_ruled_out(scan, cx) => return Ok(State::Done),
         ranges => ranges?,
     };
-    Ok(State::Index(Box::new(IndexState {
-        few,
-        skip: access.is_skip_scan().then(|| Box::new(SkipScan::new(std::mem::take(&mut ranges)))),
-        ranges: ranges.into_iter(),
-        current: None,
-        entries: table::RowBatch::new(),
-        by_row: Vec::new(),
-        at: 0,
-        near: PositionHint::default(),
-        rows: first_rows,
-    })))
+    Ok(State::Index(Box::new(IndexState::new(access, few, ranges, first_rows))))
 }
 
 /// Whether a row-independent condition is false, so that no row can match. Such a condition may guard the lookup value, as in `$1
@@ -641,103 +599,4 @@ impl Reading {
         }
         Ok(true)
     }
-}
-
-impl IndexState {
-    /// Fetches the rows that the next index entries point to. Returns false when the scan has ended.
-    async fn fill(
-        &mut self,
-        scan: &Scan,
-        cx: &ExecCx<'_>,
-        bytes: &mut Vec<u8>,
-        ids: &mut Vec<RowId>,
-        out: &mut RowBatch,
-    ) -> SqlResult<bool> {
-        let Some(access) = index(scan, self.few) else { return Ok(false) };
-        let (mut row_key, mut fetched) = (Vec::new(), 0);
-        loop {
-            while self.at < self.entries.len() {
-                let place = |at: usize| self.by_row.get(at).map_or(at, |n| *n as usize);
-                let (id, entry_key) = self.entries.get(place(self.at));
-                self.at += 1;
-                if self.near.is_random_access() {
-                    let ahead = |rows: usize| self.entries.id(place(self.at + rows));
-                    scan.table.store.prefetch(ahead(FAR), ahead(SOON));
-                }
-                if !scan.table.store.get_with_hint(cx.snapshot, id, &mut self.near, bytes).await? {
-                    continue;
-                }
-                let start = out.len();
-                let passes = match has_large_values(bytes) {
-                    true => {
-                        let len = Box::pin(scan.decode_large(id, bytes, cx, out)).await?;
-                        fetched += len.unwrap_or(0);
-                        len.is_some()
-                    }
-                    // Skip the filter: the index conditions cover all of it, and the row's key is verified
-                    // below.
-                    false if scan.index_enforces_filter => {
-                        out.push_with(|data| decode_any(scan, id, bytes, data))?
-                    }
-                    false => scan.decode_whole(id, bytes, cx, out)?,
-                };
-                if !passes {
-                    continue;
-                }
-                if !has_key(access, out.row(start), entry_key, &mut row_key)? {
-                    out.pop();
-                    continue;
-                }
-                ids.push(id);
-                if out.len() >= self.rows || fetched >= FETCH_MAX {
-                    self.rows = (self.rows * 2).min(ROWS_MAX);
-                    return Ok(true);
-                }
-            }
-            if !self.next_entries(access, &scan.table.store, cx).await? {
-                return Ok(false);
-            }
-            self.by_row.clear();
-            if scan.may_fetch_in_table_order {
-                self.by_row.extend(0..self.entries.len() as u32);
-                self.by_row.sort_by_key(|n| self.entries.id(*n as usize));
-            }
-        }
-    }
-
-    async fn next_entries(
-        &mut self,
-        access: &IndexAccess,
-        table: &Table,
-        cx: &ExecCx<'_>,
-    ) -> SqlResult<bool> {
-        loop {
-            self.at = 0;
-            if let Some(scan) = &mut self.current {
-                if scan.next_batch(table, &mut self.entries).await? {
-                    return Ok(true);
-                }
-                self.current = None;
-            }
-            let Some((lower, upper)) = self.ranges.next() else {
-                self.entries.clear();
-                let Some(skip) = &mut self.skip else { return Ok(false) };
-                let Some(ranges) = Box::pin(skip.next_ranges(access, table, cx)).await? else {
-                    return Ok(false);
-                };
-                self.ranges = ranges.into_iter();
-                continue;
-            };
-            self.current =
-                Some(IndexScan::new(cx.snapshot, &access.index.store, lower, upper, direction(access)));
-        }
-    }
-}
-
-/// Whether an index entry matches this version of its row. Entries of other versions also point to the row until they are
-/// vacuumed.
-fn has_key(access: &IndexAccess, row: &[Datum], entry_key: &[u8], row_key: &mut Vec<u8>) -> SqlResult<bool> {
-    row_key.clear();
-    let is_in = access.index.encode_key(row, row_key)?.is_some();
-    Ok(is_in && row_key == entry_key)
 }

@@ -33,7 +33,8 @@ impl SkipScan {
         let after = self.current.clone().map_or(Bound::Unbounded, Bound::Excluded);
         let (lower, upper) =
             if access.is_backward { (Bound::Unbounded, after) } else { (after, Bound::Unbounded) };
-        let mut scan = IndexScan::new(cx.snapshot, &access.index.store, lower, upper, direction(access));
+        let mut scan = IndexScan::new(cx.snapshot, &access.index.store, lower, upper, direction(access))
+            .starting_with_at_most(1);
         let mut entries = RowBatch::new();
         while entries.is_empty() {
             if !scan.next_batch(table, &mut entries).await? {

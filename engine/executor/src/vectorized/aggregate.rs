@@ -38,6 +38,8 @@ pub(crate) struct PartialAggregation {
     budget: Budget,
     batches: u32,
     odd: u32,
+    /// The rows that each stage of the pipeline has produced for the aggregated chunks.
+    pub(crate) stage_rows: Vec<u64>,
 }
 
 /// How aggregation continues after a batch.
@@ -106,7 +108,14 @@ impl VectorAggregation {
 impl PartialAggregation {
     pub(crate) fn new(program: &VectorAggregation, budget: Budget) -> PartialAggregation {
         let groups = Groups::new(!program.keys.is_empty());
-        PartialAggregation { groups, totals: program.totals.clone(), budget, batches: 0, odd: 0 }
+        PartialAggregation {
+            groups,
+            totals: program.totals.clone(),
+            budget,
+            batches: 0,
+            odd: 0,
+            stage_rows: Vec::new(),
+        }
     }
 
     /// Aggregates the rows of a batch from position `taken` on, and advances `taken`.
@@ -119,7 +128,8 @@ impl PartialAggregation {
         while *taken < batch.len() {
             self.batches += 1;
             let end = batch.len().min(*taken + ROWS);
-            if self.take_some(program, batch, *taken).is_err() {
+            let mut counts = Vec::new();
+            if self.take_some(program, batch, *taken, &mut counts).is_err() {
                 self.odd += 1;
                 // Stop vectorizing in any of these cases:
                 // - Most batches would be processed twice, first here and then by the row executor.
@@ -130,6 +140,8 @@ impl PartialAggregation {
                 return if is_whole { BatchOutcome::FallBackForAll } else { BatchOutcome::FallBackForBatch };
             }
             *taken = end;
+            self.stage_rows.resize(counts.len(), 0);
+            self.stage_rows.iter_mut().zip(counts).for_each(|(total, count)| *total += count as u64);
             if self.is_full() {
                 return BatchOutcome::FallBackForAll;
             }
@@ -145,10 +157,16 @@ impl PartialAggregation {
     }
 
     /// Aggregates one chunk of rows. On fallback, none of its rows has been added.
-    fn take_some(&mut self, program: &VectorAggregation, batch: &RowBatch, from: usize) -> VectorResult<()> {
+    fn take_some(
+        &mut self,
+        program: &VectorAggregation,
+        batch: &RowBatch,
+        from: usize,
+        counts: &mut Vec<usize>,
+    ) -> VectorResult<()> {
         #[cfg(feature = "testing")]
         super::counters::VECTORIZED_BATCHES.set(super::counters::VECTORIZED_BATCHES.get() + 1);
-        let mut chunk = program.pipeline.chunk(batch, from)?;
+        let mut chunk = program.pipeline.chunk(batch, from, counts)?;
         if chunk.len() == 0 {
             return Ok(());
         }

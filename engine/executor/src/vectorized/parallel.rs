@@ -6,6 +6,7 @@ use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, AtomicU64, AtomicUsize, Ordering};
 use std::thread::available_parallelism;
 
+use sextant_pages::buffer::PageUsage;
 use sextant_query::plan::Scan;
 use sextant_query::session::debug_switches::ExecutionPathSwitch;
 use sextant_tables::spill::Budget;
@@ -123,11 +124,11 @@ pub(crate) async fn aggregate_in_parallel(
     let others: Vec<_> = permits.into_iter().enumerate().map(other).collect();
     let mut done = vec![work(&shared, first_of(0), budget.divided_by(workers)).await];
     for other in others {
-        done.push(
-            other
-                .await
-                .map_err(|_| SqlError::internal("a parallel aggregation worker exited unexpectedly"))?,
-        );
+        let (result, pages) = other
+            .await
+            .map_err(|_| SqlError::internal("a parallel aggregation worker exited unexpectedly"))?;
+        pages.charge();
+        done.push(result);
     }
     drop(stop);
     let (mut foldings, mut left) = (Vec::new(), Vec::new());
@@ -163,11 +164,12 @@ fn begin(
     permit: Option<SemaphorePermit<'static>>,
     first: u64,
     budget: Budget,
-) -> tokio::task::JoinHandle<Result<Done, TxnError>> {
+) -> tokio::task::JoinHandle<(Result<Done, TxnError>, PageUsage)> {
     let (shared, runtime) = (shared.clone(), Handle::current());
     let statement = statement::current_id();
     tokio::task::spawn_blocking(move || {
-        let done = runtime.block_on(statement::with_statement_id(statement, work(&shared, first, budget)));
+        let work = PageUsage::of(work(&shared, first, budget));
+        let done = runtime.block_on(statement::with_statement_id(statement, work));
         drop(permit);
         done
     })

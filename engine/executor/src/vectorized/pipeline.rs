@@ -115,15 +115,23 @@ impl Pipeline {
         (joins, self.joins.into_iter().take(self.filled).map(|joining| joining.right).collect())
     }
 
-    /// Runs the next chunk of a batch through the filter and through the joins whose hash tables are built.
-    pub(super) fn chunk<'a>(&'a self, batch: &'a RowBatch, from: usize) -> VectorResult<Chunk<'a>> {
+    /// Runs the next chunk of a batch through the filter and through the joins whose hash tables are built. Appends the
+    /// number of rows after each of these stages to `counts`.
+    pub(super) fn chunk<'a>(
+        &'a self,
+        batch: &'a RowBatch,
+        from: usize,
+        counts: &mut Vec<usize>,
+    ) -> VectorResult<Chunk<'a>> {
         let rows = Rows { batch, layout: &self.scan.table.layout };
         let mut chunk = Chunk::new(rows, from, ROWS);
         if let Some(filter) = &self.filter {
             chunk.sift(filter)?;
         }
+        counts.push(chunk.len());
         for joining in &self.joins[..self.filled] {
             joining.apply(&mut chunk)?;
+            counts.push(chunk.len());
         }
         Ok(chunk)
     }
@@ -132,7 +140,7 @@ impl Pipeline {
     pub(crate) fn count(&self, batch: &RowBatch) -> Option<usize> {
         let mut count = 0;
         for from in (0..batch.len()).step_by(ROWS) {
-            count += self.chunk(batch, from).ok()?.len();
+            count += self.chunk(batch, from, &mut Vec::new()).ok()?.len();
         }
         Some(count)
     }

@@ -7,7 +7,7 @@ use std::sync::Arc;
 
 use sextant_catalog::{RowBatch, TableInfo};
 use sextant_query::expr::Expr;
-use sextant_query::plan::Scan;
+use sextant_query::plan::{NodeStatistics, Scan, Work};
 use sextant_query::session::debug_switches::ExecutionPathSwitch;
 use sextant_tables::table;
 use sextant_tables::table::TableScan;
@@ -51,7 +51,7 @@ impl LoadedBuildRows {
 /// Builds a pipeline for an unstarted node tree. Also returns the tree's output as expressions over the pipeline's columns. No
 /// right rows are read yet.
 pub(crate) fn pipeline(node: &Node, cx: &ExecCx<'_>) -> Option<(Pipeline, Vec<Expr>)> {
-    match node {
+    match node.bare() {
         Node::Scan(scanner) => {
             let scan = scanner.vectorizable_scan(cx)?;
             let pipeline = Pipeline::new(&scan, &cx.eval_context())?;
@@ -82,7 +82,7 @@ pub(crate) fn pipeline(node: &Node, cx: &ExecCx<'_>) -> Option<(Pipeline, Vec<Ex
 
 /// Returns the output column types of a node, or `None` if they are unknown.
 fn types(node: &Node) -> Option<Vec<PipelineColumn>> {
-    match node {
+    match node.bare() {
         Node::Scan(scanner) => Some(scan_types(scanner.scan())),
         Node::Project(projection) => {
             let (input, exprs) = projection.fresh()?;
@@ -140,7 +140,7 @@ pub(crate) async fn is_large(node: &mut Node) -> SqlResult<bool> {
 
 /// Iterates over a node and its leftmost descendants.
 fn spine(node: &Node) -> impl Iterator<Item = &Node> {
-    std::iter::successors(Some(node), |node| below(node))
+    std::iter::successors(Some(node.bare()), |node| below(node).map(Node::bare))
 }
 
 fn below(node: &Node) -> Option<&Node> {
@@ -186,7 +186,7 @@ pub(crate) async fn build_hash_tables(
 
 /// Returns the right input of the join that has `above` joins above it on the left spine.
 fn right_of(node: &mut Node, above: usize) -> Option<&mut Node> {
-    match node {
+    match node.bare_mut() {
         Node::Project(projection) => right_of(projection.input_mut(), above),
         Node::Join(join) => {
             let (left, right) = join.sides_mut()?;
@@ -265,4 +265,19 @@ pub(crate) fn restore(pipeline: Pipeline, node: &mut Node) {
             *right = Node::LoadedBuildRows(Box::new(rows));
         }
     }
+}
+
+/// Returns the statistics of an instrumented tree's scan and joins in pipeline order, each with its work so far.
+pub(crate) fn statistics(node: &mut Node) -> Vec<(Arc<NodeStatistics>, Work)> {
+    let own = match node {
+        Node::Instrumented(watched) => Some(watched.begin().clone()),
+        _ => None,
+    };
+    let mut all = match node.bare_mut() {
+        Node::Project(projection) => statistics(projection.input_mut()),
+        Node::Join(join) => join.sides_mut().map(|(left, _)| statistics(left)).unwrap_or_default(),
+        _ => Vec::new(),
+    };
+    all.extend(own.map(|seen| (seen.clone(), seen.work())));
+    all
 }

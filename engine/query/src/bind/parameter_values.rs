@@ -9,8 +9,8 @@ use crate::expr::{Expr, immutable};
 impl Binder<'_> {
     /// Replaces the parameters in a condition or row count with their values, if these are known.
     pub(super) fn with_parameter_values(&self, mut expr: Expr) -> Expr {
-        // In stored text and in routines, parameters are not those of the statement.
-        if !self.parameter_values.is_empty() && self.source.is_some() && self.variables.is_none() {
+        // In stored text, parameters are not those of the statement.
+        if !self.parameter_values.is_empty() && self.source.is_some() {
             substitute(&mut expr, self.parameter_values);
         }
         expr

@@ -21,6 +21,7 @@ pub struct ExplainOptions {
     pub timing: bool,
     pub summary: bool,
     pub costs: bool,
+    pub buffers: bool,
     /// The output format, or `None` for text.
     pub format: Option<Format>,
 }
@@ -29,7 +30,7 @@ impl ExplainOptions {
     /// Parses and validates the option list of EXPLAIN.
     pub fn parse(options: &[DefinitionOption]) -> SqlResult<ExplainOptions> {
         let (mut analyze, mut timing, mut summary, mut format) = (false, None, None, None);
-        let mut costs = true;
+        let (mut costs, mut buffers) = (true, false);
         for DefinitionOption { name, value, .. } in options {
             let truth = || {
                 boolean_option(value.as_ref())
@@ -40,9 +41,9 @@ impl ExplainOptions {
                 "timing" => timing = Some(truth()?),
                 "summary" => summary = Some(truth()?),
                 "costs" => costs = truth()?,
-                // These options are accepted and ignored, because client tools send them. Buffer and WAL usage are not tracked per
-                // statement.
-                "verbose" | "buffers" | "wal" | "settings" => _ = truth()?,
+                "buffers" => buffers = truth()?,
+                // These options are accepted and ignored, because client tools send them.
+                "verbose" | "wal" | "settings" => _ = truth()?,
                 "format" => format = format_of(value.as_ref())?,
                 _ => return Err(SqlError::syntax(format!("unrecognized EXPLAIN option \"{name}\""))),
             }
@@ -52,7 +53,7 @@ impl ExplainOptions {
             return Err(SqlError::new(sqlstate::INVALID_PARAMETER_VALUE, message));
         }
         let (timing, summary) = (timing.unwrap_or(true), summary.unwrap_or(analyze));
-        Ok(ExplainOptions { analyze, timing, summary, costs, format })
+        Ok(ExplainOptions { analyze, timing, summary, costs, buffers, format })
     }
 
     /// Returns the description of the result column.

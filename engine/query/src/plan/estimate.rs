@@ -4,7 +4,7 @@
 use sextant_catalog::TableInfo;
 
 use super::selectivity::TableColumn;
-use super::{AccessPath, Aggregation, IndexAccess, Join, LookupTarget, Plan, Scan, selectivity};
+use super::{AccessPath, Aggregation, IndexAccess, Join, LookupTarget, Plan, Scan, correlated, selectivity};
 use crate::bind::{JoinKind, SetOperation};
 use crate::expr::immutable::index_expr_tree;
 use crate::expr::{Expr, immutable};
@@ -15,6 +15,8 @@ pub(super) const ROW: f64 = 0.02;
 pub(super) const LOOKUP: f64 = 16.0 * ROW;
 /// The cost of fetching one row when the table is in index order, so that the rows are adjacent.
 const NEIGHBOUR: f64 = 2.0 * ROW;
+/// The cost of producing one row from an index entry.
+const ENTRY: f64 = 3.0 * ROW;
 /// The cost of inserting one row into a hash table.
 pub(super) const BUILD: f64 = 0.03;
 /// The cost of one hash table lookup.
@@ -123,7 +125,7 @@ pub(crate) fn estimate(plan: &Plan) -> Estimate {
             let input = estimate(input);
             input.blocking(input.rows, COMPARE * input.rows.max(2.0).log2())
         }
-        Plan::Copied(input, _) => estimate(input),
+        Plan::Copied(input, _) | Plan::Choice(_, input, _) => estimate(input),
         Plan::Lock(input, _) => estimate(input).plus_per_row(LOOKUP),
         Plan::Limit(input, limit, offset) => {
             let count = |expr: &Option<std::sync::Arc<Expr>>| {
@@ -225,6 +227,7 @@ pub(super) fn origin(plan: &Plan, column: usize) -> Option<TableColumn<'_>> {
         | Plan::DistinctOn(input, _)
         | Plan::ProjectSet(input, _)
         | Plan::Copied(input, _)
+        | Plan::Choice(_, input, _)
         | Plan::Window(input, _) => origin(input, column),
         Plan::Lock(input, _) | Plan::Incremental(input, _) => origin(input, column),
         Plan::Project(input, exprs) => match exprs.get(column)? {
@@ -288,7 +291,10 @@ pub(super) fn index_scan_cost(table: &TableInfo, filters: &[Expr], access: &Inde
     // The more the table's order correlates with the index, the more of the fetched rows are adjacent.
     let known = first.and_then(|column| table.column_statistics(column));
     let order = known.map_or(0.0, |known| known.correlation * known.correlation);
-    descents + found * (NEIGHBOUR * order + LOOKUP * (1.0 - order))
+    let fetched = NEIGHBOUR * order + LOOKUP * (1.0 - order);
+    // A writer builds the visibility map of an index soon after scans begin to need it.
+    let is_index_only = access.is_index_only && table.store.supports_visibility_maps();
+    descents + found * if is_index_only { ENTRY.min(0.75 * fetched) } else { fetched }
 }
 
 /// Returns the fraction of the table's rows that an index scan finds.
@@ -373,11 +379,11 @@ fn groups(input: &Plan, of: &Aggregation, rows: f64) -> f64 {
 
 /// Estimates the number of distinct values of `keys` among `rows` rows.
 fn distinct<'e>(input: &Plan, keys: impl Iterator<Item = &'e Expr>, rows: f64) -> f64 {
-    let each = |key: &Expr| {
-        let known = selectivity::column_of(key).and_then(|n| origin(input, n));
-        known.map_or(200.0, TableColumn::distinct)
-    };
-    keys.map(each).product::<f64>().clamp(1.0, rows)
+    let mut columns: Vec<_> =
+        keys.map(|key| selectivity::column_of(key).and_then(|n| origin(input, n))).collect();
+    let joint = correlated::take_distinct_count(&mut columns);
+    let others: f64 = columns.into_iter().map(|known| known.map_or(200.0, TableColumn::distinct)).product();
+    (joint * others).clamp(1.0, rows)
 }
 
 /// Estimates the width of a plan's output row in bytes.
@@ -418,6 +424,7 @@ pub(crate) fn width(plan: &Plan) -> f64 {
         | Plan::Distinct(input, _)
         | Plan::DistinctOn(input, _)
         | Plan::Copied(input, _)
+        | Plan::Choice(_, input, _)
         | Plan::SetOp(input, ..) => width(input),
         Plan::Lock(input, _) | Plan::Incremental(input, _) => width(input),
         Plan::Window(input, of) => width(input) + of.calls.len() as f64 * COMPUTED,

@@ -1,12 +1,12 @@
 //! Run-time statistics for EXPLAIN ANALYZE, keyed by the identity of each plan node.
 
 use std::collections::HashMap;
-use std::fmt::Write;
 use std::sync::Arc;
-use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
 use std::time::{Duration, Instant};
 
 use parking_lot::Mutex;
+use sextant_pages::buffer::PageUsage;
+use sextant_pages::waits::session_wait_times;
 use sextant_tables::spill::Spill;
 
 use super::explain::{Field, Value};
@@ -15,6 +15,7 @@ use super::explain::{Field, Value};
 #[derive(Clone)]
 pub struct Instrumentation {
     timing: bool,
+    buffers: bool,
     spill: Arc<Spill>,
     seen: Arc<Mutex<HashMap<usize, Arc<NodeStatistics>>>>,
 }
@@ -22,19 +23,63 @@ pub struct Instrumentation {
 /// The run-time statistics of one plan node.
 pub struct NodeStatistics {
     timing: bool,
+    buffers: bool,
     /// The accounting of the node's memory use and temporary files.
     spill: Arc<Spill>,
-    began: AtomicBool,
-    rows: AtomicU64,
-    /// The time until the first row, in nanoseconds.
-    first: AtomicU64,
-    /// The total time, in nanoseconds.
-    all: AtomicU64,
+    counts: Mutex<Counts>,
+}
+
+/// The totals of all runs of a node.
+#[derive(Clone, Copy, Default)]
+struct Counts {
+    loops: u64,
+    rows: u64,
+    /// The time until the first row of each run.
+    startup: Duration,
+    work: Work,
+    /// Whether the current run has returned no row yet.
+    is_starting: bool,
+    /// The rows that an index-only scan fetched from the table.
+    fetched_rows: u64,
+    /// The most additional workers with which the node ran in a vectorized pipeline, if it did.
+    vectorized: Option<usize>,
+}
+
+/// The time and the pages that a node used, including its inputs.
+#[derive(Clone, Copy, Default)]
+pub struct Work {
+    time: Duration,
+    pages: PageUsage,
+    /// The time spent waiting for storage.
+    read_time: Duration,
+}
+
+impl Work {
+    /// Runs a future and measures it.
+    pub async fn of<T>(work: impl Future<Output = T>) -> (T, Work) {
+        let (began, waited) = (Instant::now(), session_wait_times());
+        let (result, pages) = PageUsage::of(work).await;
+        (result, Work { time: began.elapsed(), pages, read_time: session_wait_times().since(waited).pages })
+    }
+
+    fn plus(self, more: Work) -> Work {
+        Work {
+            time: self.time + more.time,
+            pages: self.pages + more.pages,
+            read_time: self.read_time + more.read_time,
+        }
+    }
 }
 
 impl Instrumentation {
     pub fn new(timing: bool, spill: &Arc<Spill>) -> Instrumentation {
-        Instrumentation { timing, spill: spill.clone(), seen: Arc::default() }
+        Instrumentation { timing, buffers: false, spill: spill.clone(), seen: Arc::default() }
+    }
+
+    /// Sets whether page accesses are reported.
+    #[must_use]
+    pub fn with_buffers(self, buffers: bool) -> Instrumentation {
+        Instrumentation { buffers, ..self }
     }
 
     /// Returns the statistics of the plan node whose ID is `place`, creating them on first use.
@@ -42,11 +87,9 @@ impl Instrumentation {
         let new = || {
             Arc::new(NodeStatistics {
                 timing: self.timing,
+                buffers: self.buffers,
                 spill: self.spill.child_with_own_counters(),
-                began: AtomicBool::new(false),
-                rows: AtomicU64::new(0),
-                first: AtomicU64::new(0),
-                all: AtomicU64::new(0),
+                counts: Mutex::default(),
             })
         };
         self.seen.lock().entry(place).or_insert_with(new).clone()
@@ -58,35 +101,84 @@ impl NodeStatistics {
         &self.spill
     }
 
-    /// Records the start of a call that fetches rows from the node.
-    pub fn begin_call(&self) -> Option<Instant> {
-        self.began.store(true, Ordering::Relaxed);
-        self.timing.then(Instant::now)
+    /// Records the start of a run of the node.
+    pub fn begin_loop(&self) {
+        let mut counts = self.counts.lock();
+        counts.loops += 1;
+        counts.is_starting = true;
     }
 
-    /// Records the end of a call that returned `rows` rows.
-    pub fn end_call(&self, began: Option<Instant>, rows: usize) {
-        let before = self.rows.fetch_add(rows as u64, Ordering::Relaxed);
-        let Some(took) = began.map(|began| began.elapsed().as_nanos() as u64) else { return };
-        let all = self.all.fetch_add(took, Ordering::Relaxed) + took;
-        if before == 0 {
-            self.first.store(all, Ordering::Relaxed);
+    /// Records a call that returned `rows` rows.
+    pub fn record_call(&self, work: Work, rows: usize) {
+        let mut counts = self.counts.lock();
+        counts.rows += rows as u64;
+        counts.work = counts.work.plus(work);
+        if counts.is_starting {
+            counts.startup += work.time;
+            counts.is_starting = rows == 0;
         }
+    }
+
+    /// Returns the work recorded so far.
+    pub fn work(&self) -> Work {
+        self.counts.lock().work
+    }
+
+    /// Records that the node was part of a vectorized pipeline, in which it produced `rows` rows. The pipeline's `work` replaces
+    /// what was recorded since the node's work was `before`, because it includes that.
+    pub fn record_pipeline(&self, (before, work): (Work, Work), rows: u64, workers: usize) {
+        let mut counts = self.counts.lock();
+        counts.rows += rows;
+        counts.work = before.plus(work);
+        counts.is_starting = false;
+        counts.vectorized = counts.vectorized.max(Some(workers));
+    }
+
+    /// Records rows that an index-only scan fetched from the table.
+    pub fn record_fetched_rows(&self, rows: u64) {
+        self.counts.lock().fetched_rows += rows;
+    }
+
+    pub(super) fn fetched_rows(&self) -> u64 {
+        self.counts.lock().fetched_rows
+    }
+
+    /// Returns the startup time, the total time and the rows of an average run, and the number of runs.
+    fn averages(&self) -> (String, String, u64, u64) {
+        let Counts { loops, rows, startup, work, .. } = *self.counts.lock();
+        let runs = loops.max(1);
+        let time = |total: Duration| format_millis(total.div_f64(runs as f64));
+        (time(startup), time(work.time), (rows + runs / 2) / runs, loops)
     }
 
     /// Formats the `(actual ...)` suffix that follows the node's name.
     pub(super) fn actual(&self) -> String {
-        if !self.began.load(Ordering::Relaxed) {
-            return " (never executed)".to_owned();
+        match self.averages() {
+            (.., 0) => " (never executed)".to_owned(),
+            (first, all, rows, loops) if self.timing => {
+                format!(" (actual time={first}..{all} rows={rows} loops={loops})")
+            }
+            (_, _, rows, loops) => format!(" (actual rows={rows} loops={loops})"),
         }
-        let mut text = String::from(" (actual ");
-        if self.timing {
-            let of = |nanos: &AtomicU64| format_millis(Duration::from_nanos(nanos.load(Ordering::Relaxed)));
-            // Writing to a String cannot fail.
-            let _ = write!(text, "time={}..{} ", of(&self.first), of(&self.all));
+    }
+
+    /// Formats the lines that follow the node's details.
+    pub(super) fn closing_lines(&self) -> Vec<String> {
+        let Counts { work: Work { pages, read_time, .. }, vectorized, .. } = *self.counts.lock();
+        let mut lines: Vec<String> = vectorized.map(|_| "Vectorized: true".to_owned()).into_iter().collect();
+        lines.extend(
+            vectorized.filter(|workers| *workers > 0).map(|workers| format!("Workers Launched: {workers}")),
+        );
+        if self.buffers && pages != PageUsage::default() {
+            let counts = [("hit", pages.hits), ("read", pages.reads), ("filtered", pages.filtered)];
+            let counts =
+                counts.iter().filter(|(_, count)| *count > 0).map(|(name, count)| format!(" {name}={count}"));
+            lines.push(format!("Buffers: shared{}", counts.collect::<String>()));
         }
-        let _ = write!(text, "rows={} loops=1)", self.rows.load(Ordering::Relaxed));
-        text
+        if self.buffers && self.timing && !read_time.is_zero() {
+            lines.push(format!("I/O Timings: shared read={}", format_millis(read_time)));
+        }
+        lines
     }
 
     /// Formats the node's peak memory and disk usage, if it used any.
@@ -117,17 +209,24 @@ impl NodeStatistics {
 
     /// Returns all statistics as fields for the structured formats.
     pub(super) fn fields(&self) -> Vec<Field> {
-        let mut fields = Vec::new();
-        if self.timing {
-            let of = |nanos: &AtomicU64| format_millis(Duration::from_nanos(nanos.load(Ordering::Relaxed)));
-            fields.push(("Actual Startup Time", Value::Unquoted(of(&self.first))));
-            fields.push(("Actual Total Time", Value::Unquoted(of(&self.all))));
-        }
-        fields.push(("Actual Rows", Value::Unquoted(self.rows.load(Ordering::Relaxed).to_string())));
-        let loops = u64::from(self.began.load(Ordering::Relaxed));
-        fields.push(("Actual Loops", Value::Unquoted(loops.to_string())));
-        fields.extend(self.memory_fields());
-        fields
+        let (first, all, rows, loops) = self.averages();
+        let Counts { work: Work { pages, read_time, .. }, vectorized, .. } = *self.counts.lock();
+        let (has_workers, has_read_time) =
+            (vectorized.is_some_and(|count| count > 0), self.buffers && self.timing);
+        let fields = [
+            (self.timing, "Actual Startup Time", first),
+            (self.timing, "Actual Total Time", all),
+            (true, "Actual Rows", rows.to_string()),
+            (true, "Actual Loops", loops.to_string()),
+            (vectorized.is_some(), "Vectorized", "true".to_owned()),
+            (has_workers, "Workers Launched", vectorized.unwrap_or(0).to_string()),
+            (self.buffers, "Shared Hit Blocks", pages.hits.to_string()),
+            (self.buffers, "Shared Read Blocks", pages.reads.to_string()),
+            (self.buffers, "Shared Filtered Blocks", pages.filtered.to_string()),
+            (has_read_time, "I/O Read Time", format_millis(read_time)),
+        ];
+        let shown = fields.into_iter().filter(|(is_shown, ..)| *is_shown);
+        shown.map(|(_, name, value)| (name, Value::Unquoted(value))).chain(self.memory_fields()).collect()
     }
 }
 

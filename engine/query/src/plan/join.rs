@@ -195,21 +195,23 @@ pub(super) fn keys(conditions: Vec<Expr>, left_width: usize) -> (Vec<(Expr, Expr
     let mut keys = Vec::new();
     let mut rest = Vec::new();
     for condition in conditions {
-        let Expr::Compare(Comparison::Eq, ty, pair) = &condition else {
+        let Some((left, right, ty)) = hash_key(&condition, left_width) else {
             rest.push(condition);
             continue;
         };
-        let (a, b) = (pair.0.clone(), pair.1.clone());
-        let (left, mut right) = match (side(&a, left_width), side(&b, left_width)) {
-            (Side::Left, Side::Right) => (a, b),
-            (Side::Right, Side::Left) => (b, a),
-            _ => {
-                rest.push(condition);
-                continue;
-            }
-        };
+        let mut right = right.clone();
         right.shift_columns(&|n| n - left_width);
-        keys.push((left, right, *ty));
+        keys.push((left.clone(), right, ty));
     }
     (keys, rest)
+}
+
+/// Returns the operands of an equality between the two sides of a join, left side first, and the comparison type.
+pub(super) fn hash_key(condition: &Expr, left_width: usize) -> Option<(&Expr, &Expr, SqlType)> {
+    let Expr::Compare(Comparison::Eq, ty, pair) = condition else { return None };
+    match (side(&pair.0, left_width), side(&pair.1, left_width)) {
+        (Side::Left, Side::Right) => Some((&pair.0, &pair.1, *ty)),
+        (Side::Right, Side::Left) => Some((&pair.1, &pair.0, *ty)),
+        _ => None,
+    }
 }

@@ -11,17 +11,16 @@ use sextant_catalog::TableInfo;
 
 use super::access::{AccessPath, IndexAccess, KeyValues};
 use super::apply::parameterize_condition;
-use super::estimate::{BUILD, COMPARE, estimate};
+use super::estimate::{BUILD, COMPARE, Estimate, estimate};
 use super::fallibility::may_fail;
-use super::join::{Side, side};
+use super::join::{Side, hash_key, side};
 use super::order::table_of;
-use super::ordering::WantedOrder;
 use super::replanning::can_plan_join_input_again;
 use super::selectivity::{TableColumn, combined_selectivity};
 use super::switches::Method;
 use super::{Apply, Plan, Request, access, build_remapped, filtered, remapped, system_join};
 use crate::bind::{JoinKind, Rel};
-use crate::expr::{Comparison, Expr};
+use crate::expr::Expr;
 
 /// The most nodes in a condition that is traced through a projection.
 const TRACED_NODES_MAX: usize = 100;
@@ -50,9 +49,8 @@ impl IndexLookupJoin {
 }
 
 /// Returns the number of runs of `each` that cost as much as hashing the rows of `whole`.
-fn break_even_rows(each: &Plan, whole: &Plan) -> usize {
-    let whole = estimate(whole);
-    ((whole.total + whole.rows * BUILD) / estimate(each).total) as usize
+fn break_even_rows(each: Estimate, whole: Estimate) -> usize {
+    ((whole.total + whole.rows * BUILD) / each.total) as usize
 }
 
 /// The relation that a join looks up, which determines for how many left rows lookups are cheaper than a hash join.
@@ -95,7 +93,7 @@ pub(super) fn of_table(
         None => (plan, right.width()),
     };
     Some(IndexLookupJoin {
-        break_even_rows: break_even_rows(&plan, whole),
+        break_even_rows: break_even_rows(estimate(&plan), estimate(whole)),
         right_plan: Arc::new(plan),
         apply: Arc::new(Apply { kind, outer_refs: args, locks_rows: false, left_width, right_width }),
         target: LookupTarget::Table(table.clone()),
@@ -151,7 +149,6 @@ pub(super) fn of_query(
     let rows = build_remapped(right.clone(), Request::new(filters, needed)).only(needed);
     above.iter_mut().for_each(|condition| rows.remap(condition));
     let apply = Apply { kind, outer_refs: args, locks_rows: false, left_width, right_width: rows.width };
-    let break_even_rows = break_even_rows(&rows.plan, whole);
     let (each, whole) = (estimate(&rows.plan), estimate(whole));
     let max_rows = (whole.total / each.total) as usize;
     (max_rows > 0).then(|| IndexLookupJoin {
@@ -161,19 +158,13 @@ pub(super) fn of_query(
             true => LookupTarget::Catalog { rows: each.rows, cost: each.total, max_rows },
             false => LookupTarget::Query,
         },
-        break_even_rows,
+        break_even_rows: break_even_rows(each, whole),
         always_uses_lookup: !has_keys && each.total < whole.rows * COMPARE,
     })
 }
 
 fn has_hash_key(conditions: &[Expr], left_width: usize) -> bool {
-    conditions.iter().any(|condition| match condition {
-        Expr::Compare(Comparison::Eq, _, pair) => matches!(
-            (side(&pair.0, left_width), side(&pair.1, left_width)),
-            (Side::Left, Side::Right) | (Side::Right, Side::Left)
-        ),
-        _ => false,
-    })
+    conditions.iter().any(|condition| hash_key(condition, left_width).is_some())
 }
 
 fn reads_only_tables(rel: &Rel) -> bool {
@@ -202,7 +193,7 @@ pub(super) fn indexed_share(rel: &Rel, conditions: &[Expr]) -> Option<f64> {
     };
     match rel {
         Rel::Table { table, locking: None, .. } => {
-            let path = access::choose(table, conditions, &WantedOrder::default());
+            let path = access::choose(table, conditions, access::Output::default());
             let keyed: Vec<Expr> =
                 conditions.iter().filter(|condition| is_outer(condition)).cloned().collect();
             (key_use(&path, &is_outer) != KeyUse::None)

@@ -2,12 +2,12 @@
 
 use std::sync::Arc;
 
+use sextant_values::Datum;
 use sextant_values::key::KeyOrder;
-use sextant_values::{Datum, SqlType};
 
 use super::estimate::estimate;
 use super::ordering::{WantedOrder, cost_of_first_rows, sorted_prefix};
-use super::{Aggregation, Join, Plan, Request, build};
+use super::{Aggregation, Join, Plan, Request, Rewrite, build, skew};
 use crate::aggregates::is_greatest;
 use crate::bind::{AggregateCall, JoinKind, Rel};
 use crate::expr::{Expr, SortKey};
@@ -17,7 +17,12 @@ const CALLS_MAX: usize = 8;
 
 /// Plans the aggregation as index scans, if it consists only of `min` and `max` calls that indexes can answer.
 pub(super) fn plan_min_max(input: &Rel, of: &Aggregation) -> Option<Plan> {
-    if !of.group_keys.is_empty() || of.calls.is_empty() || of.calls.len() > CALLS_MAX || !is_of_table(input) {
+    if !Rewrite::MinMax.is_enabled()
+        || !of.group_keys.is_empty()
+        || of.calls.is_empty()
+        || of.calls.len() > CALLS_MAX
+        || !is_of_table(input)
+    {
         return None;
     }
     let mut plans = of.calls.iter().map(|call| first_entry(input, call));
@@ -74,19 +79,30 @@ fn first_entry(input: &Rel, call: &AggregateCall) -> Option<Plan> {
         let is_there = Expr::IsNull(true, Box::new(Expr::Column(*n)));
         request.mark(input.width(), &is_there);
         request.filters.push(is_there);
-        let plan = build(input.clone(), request);
-        let is_cheap = || {
-            let whole = estimate(&build(input.clone(), Request::new(Vec::new(), &[])));
-            cost_of_first_rows(&plan, 1.0, whole.rows) < whole.total
-        };
-        if sorted_prefix(&plan, &keys) == 0 || (is_required || !is_decided_by_index(&plan)) && !is_cheap() {
+        let plan = build(input.clone(), request.clone());
+        if sorted_prefix(&plan, &keys) == 0 {
             return None;
         }
-        let one = Arc::new(Expr::Const(Datum::Int8(1)));
-        let first = Plan::Limit(Box::new(plan), Some(one), None);
-        let keys: Vec<(Expr, SqlType)> = Vec::new();
-        let alone =
-            Aggregation { group_keys: keys, calls: vec![call.clone()], empty_input_groups: vec![Vec::new()] };
-        Some(Plan::Aggregate(Box::new(first), Arc::new(alone)))
+        let aggregate = |rows: Plan| {
+            let alone = Aggregation {
+                group_keys: Vec::new(),
+                calls: vec![call.clone()],
+                empty_input_groups: vec![Vec::new()],
+            };
+            Plan::Aggregate(Box::new(rows), Arc::new(alone))
+        };
+        let of_first =
+            |plan| aggregate(Plan::Limit(Box::new(plan), Some(Arc::new(Expr::Const(Datum::Int8(1)))), None));
+        if !is_required && is_decided_by_index(&plan) {
+            return Some(of_first(plan));
+        }
+        let all_rows =
+            build(input.clone(), Request { filters: Vec::new(), order: WantedOrder::default(), ..request });
+        let whole = estimate(&all_rows);
+        if cost_of_first_rows(&plan, 1.0, whole.rows) < whole.total {
+            return Some(of_first(plan));
+        }
+        let frequent = skew::values_for_streaming(&all_rows, &plan, 1.0)?;
+        Some(Plan::Choice(Box::new(of_first(plan)), Box::new(aggregate(all_rows)), Arc::new(frequent)))
     })
 }

@@ -7,6 +7,7 @@
 mod access;
 mod aggregate;
 mod apply;
+mod correlated;
 mod decorrelate_aggregate;
 mod estimate;
 pub mod explain;
@@ -30,10 +31,12 @@ mod row_marks;
 mod selectivity;
 mod semi_join_recheck;
 mod shape;
+mod skew;
 mod subplan;
 mod switches;
 mod system_join;
 mod system_scan;
+mod table_scan;
 mod term;
 mod unoptimized;
 mod window;
@@ -43,16 +46,17 @@ use std::sync::Arc;
 pub use access::{AccessPath, Bounds, IndexAccess, KeyValues};
 pub(crate) use estimate::{Estimate, estimate};
 pub use explain::{ExplainOutput, Format, Value};
-pub use instrumentation::{Instrumentation, NodeStatistics, format_millis};
+pub use instrumentation::{Instrumentation, NodeStatistics, Work, format_millis};
 pub use inverted::{GinIndexAccess, GinIndexQuery};
 pub use lookup::{IndexLookupJoin, LookupTarget};
 pub use prune::PartitionPruning;
 pub use row_marks::RowMarks;
 pub(crate) use row_marks::can_lock_in_scan;
 pub use semi_join_recheck::SemiJoinRecheck;
-use sextant_catalog::{Partitions, TableInfo};
+use sextant_catalog::{EntryDecoder, Partitions, TableInfo};
 use sextant_values::{Datum, SqlType};
 pub use shape::PlanShape;
+pub use skew::FrequentValues;
 pub(crate) use subplan::is_worth_looking_up;
 pub use switches::PlannerSwitches;
 pub use system_scan::SystemScan;
@@ -63,6 +67,7 @@ use self::remapped::RemappedPlan;
 use self::rewrites::Rewritten;
 use self::subplan::AsJoin;
 use self::switches::Method;
+pub use self::switches::Rewrite;
 use super::bind::{
     AggregateCall, Cte, JoinKind, Rel, RowLocking, SetOperation, SortKey, WindowGroup, WorkingTable,
 };
@@ -84,8 +89,10 @@ pub struct Scan {
     /// All conditions on the table, including those that the access path enforces, because a concurrently updated row is rechecked
     /// against them.
     pub filter: Option<Expr>,
-    /// Whether the access path enforces the whole filter, so that every row with a key in its ranges passes.
-    pub index_enforces_filter: bool,
+    /// For a B-tree scan, the part of `filter` that does not hold for every row with a key in its ranges.
+    pub remaining_filter: Option<Expr>,
+    /// For an index-only scan, the decoder of the columns that are needed.
+    pub entry_decoder: Option<EntryDecoder>,
     /// The columns that the query uses. The others are not decoded.
     pub needed_columns: Vec<bool>,
     /// The wanted columns whose out-of-line values are fetched.
@@ -199,6 +206,8 @@ pub enum Plan {
     MergeAppend(Vec<Plan>, Option<Arc<PartitionPruning>>, Arc<Vec<SortKey>>),
     /// A `Sort`, `Aggregate` or `Distinct` whose input is sorted by the keys. It runs once for each group of rows with equal keys.
     Incremental(Box<Plan>, Arc<Vec<SortKey>>),
+    /// Two plans with the same rows. The first runs if a value is frequent, and the second otherwise.
+    Choice(Box<Plan>, Box<Plan>, Arc<FrequentValues>),
 }
 
 impl Plan {
@@ -233,7 +242,7 @@ impl Plan {
             | Plan::Lock(input, _)
             | Plan::Copied(input, _)
             | Plan::Incremental(input, _) => f(input),
-            Plan::Join(left, right, _) | Plan::SetOp(left, right, ..) => {
+            Plan::Join(left, right, _) | Plan::SetOp(left, right, ..) | Plan::Choice(left, right, _) => {
                 [&**left, right].into_iter().for_each(f)
             }
             Plan::Apply(left, right, _) | Plan::Recursive(left, right, _) => {
@@ -328,7 +337,7 @@ pub fn plan_target_scan(
     }
     let access = match rewrites {
         RewriteMode::On(switches) => {
-            switches.apply(|| access::choose(&table, &filters, &WantedOrder::default()))
+            switches.apply(|| access::choose(&table, &filters, access::Output::default()))
         }
         RewriteMode::Off => AccessPath::Table,
     };
@@ -337,7 +346,8 @@ pub fn plan_target_scan(
         detoasted_columns: (0..table.columns.len()).map(|n| looked_at.contains(&n)).collect(),
         table,
         alias,
-        index_enforces_filter: access.enforces_all(&filters),
+        remaining_filter: access.remaining_filter(&filters),
+        entry_decoder: None,
         access,
         filter: Expr::from_conjuncts(filters),
         locking: None,
@@ -358,7 +368,9 @@ fn build(rel: Rel, mut request: Request) -> Plan {
     sextant_resources::checkpoint();
     match rel {
         Rel::SingleRow => filtered(Plan::One, request.filters),
-        Rel::Table { table, alias, locking, with_id } => scan(table, alias, (locking, with_id), request),
+        Rel::Table { table, alias, locking, with_id } => {
+            table_scan::build(table, alias, (locking, with_id), request)
+        }
         Rel::Lock(input) => {
             // As in PostgreSQL, the parent's plain conditions decide which rows are locked.
             let (above, below): (Vec<Expr>, _) =
@@ -386,7 +398,10 @@ fn build(rel: Rel, mut request: Request) -> Plan {
             Aggregation { group_keys: keys, calls, empty_input_groups: always },
             request,
         ),
-        Rel::Window { input, windowing } => window::build(*input, windowing, request),
+        Rel::Window { input, windowing } => {
+            let input = rewrites::limit_window_input(*input, &windowing, &request.filters);
+            window::build(input, windowing, request)
+        }
         Rel::Apply { kind, left, right, args, on } => {
             apply::build(Lateral { kind, left: *left, right: *right, args, on }, request)
         }
@@ -507,7 +522,10 @@ fn filter(input: Rel, condition: Expr, mut request: Request) -> RemappedPlan {
     if is_never_true(&condition) && !matches!(input, Rel::SingleRow) {
         return RemappedPlan::whole(Plan::nothing(width), width);
     }
-    request.mark(width, &condition);
+    // A scan marks the columns of its conditions itself, unless its index enforces them.
+    if !matches!(input, Rel::Table { .. }) || condition.may_suspend() {
+        request.mark(width, &condition);
+    }
     let mut conditions = Vec::new();
     condition.collect_conjuncts(&mut conditions);
     let guard = guards::take_one_time(&input, &mut conditions);
@@ -519,11 +537,12 @@ fn filter(input: Rel, condition: Expr, mut request: Request) -> RemappedPlan {
             plain.push(condition);
             continue;
         }
-        match subplan::as_join(&condition, width) {
+        match Rewrite::JoinSubquery.is_enabled().then(|| subplan::as_join(&condition, width)).flatten() {
             None if !condition.may_suspend() => plain.push(condition),
             Some(AsJoin { kind, right, on }) => {
                 rel = Rel::Join { kind, left: Box::new(rel), right: Box::new(right), on: Some(on) };
             }
+            None if !Rewrite::DecorrelateAggregate.is_enabled() => plain.push(condition),
             None => match decorrelate_aggregate::as_grouped_join(&condition, width) {
                 Some(grouped) => rel = grouped.join(rel, width),
                 None => plain.push(condition),
@@ -609,58 +628,6 @@ fn partitions(of: &Arc<Partitions>, inputs: Vec<Rel>, width: usize, mut request:
             ordering::append(plans, pruning, &request.order)
         }
     }
-}
-
-fn scan(
-    table: Arc<TableInfo>,
-    alias: String,
-    (locking, with_id): (Option<RowLocking>, bool),
-    mut request: Request,
-) -> Plan {
-    let width = table.columns.len();
-    for filter in request.filters.clone() {
-        request.mark(width + usize::from(with_id), &filter);
-    }
-    let mut wanted = match request.needed {
-        Some(mut needed) => {
-            needed.resize(width, false);
-            needed
-        }
-        None => vec![true; width],
-    };
-    // The scan's filter runs before the row ID is appended, so conditions on the ID stay above.
-    let names_id = |filter: &Expr| with_id && filter.any_subexpr(&mut |part| *part == Expr::Column(width));
-    let is_above = |filter: &Expr| {
-        filter.may_suspend() || names_id(filter) || locking.is_none() && filter.has_side_effects()
-    };
-    let (above, filters): (Vec<Expr>, Vec<Expr>) = request.filters.into_iter().partition(is_above);
-    let of_id: Vec<Expr> = above.iter().filter(|filter| names_id(filter)).cloned().collect();
-    let access = match of_id.is_empty() {
-        true => access::choose(&table, &filters, &request.order),
-        false => access::choose(&table, &[of_id, filters.clone()].concat(), &request.order),
-    };
-    // The key columns are needed to check each index entry against its row.
-    for n in access.indexes().iter().flat_map(|of| &of.index.inputs) {
-        wanted[*n] = true;
-    }
-    let answered = access.enforces_all(&filters);
-    let filter = Expr::from_conjuncts(filters);
-    let fetched = wanted.clone();
-    let may_fetch_in_table_order = !request.order.is_served_by(access.sorted_prefix(&request.order.keys));
-    let scan = Scan {
-        table,
-        alias,
-        access,
-        filter,
-        index_enforces_filter: answered,
-        needed_columns: wanted,
-        detoasted_columns: fetched,
-        locking,
-        outputs_row_id: with_id,
-        is_dml_target: false,
-        may_fetch_in_table_order,
-    };
-    filtered(Plan::Scan(Arc::new(scan)), above)
 }
 
 fn project(input: Rel, mut exprs: Vec<Expr>, mut request: Request) -> Plan {

@@ -8,7 +8,7 @@ use sextant_values::SqlType;
 use super::estimate::estimate;
 use super::replanning::can_plan_sort_input_again;
 use super::switches::Method;
-use super::{PartitionPruning, Plan, Request, build, system_join};
+use super::{PartitionPruning, Plan, Request, build, skew, system_join};
 use crate::bind::{Rel, SortKey};
 use crate::expr::{Expr, immutable};
 
@@ -135,7 +135,7 @@ pub(super) fn sort(input: Rel, keys: Vec<SortKey>, mut request: Request) -> Plan
     let sorted = Plan::Sort(Box::new(plan), keys.clone());
     let Some((goal, input, request)) = second else { return sorted };
     let whole = estimate(&sorted);
-    if goal + EXTRA_ROWS >= whole.rows && !avoids_sort {
+    if goal + EXTRA_ROWS >= whole.rows && !avoids_sort && !skew::may_have_many_more_rows(&sorted) {
         return sorted;
     }
     let plan = build(input, request);
@@ -149,9 +149,11 @@ pub(super) fn sort(input: Rel, keys: Vec<SortKey>, mut request: Request) -> Plan
         }
     };
     if avoids_sort || cost_of_first_rows(&streaming, goal, whole.rows) < whole.total {
-        streaming
-    } else {
-        sorted
+        return streaming;
+    }
+    match skew::values_for_streaming(&sorted, &streaming, goal) {
+        Some(frequent) => Plan::Choice(Box::new(streaming), Box::new(sorted), Arc::new(frequent)),
+        None => sorted,
     }
 }
 
@@ -202,6 +204,7 @@ pub(super) fn sorted_prefix(plan: &Plan, keys: &[SortKey]) -> usize {
             sorted_prefix(input, keys)
         }
         Plan::Sort(_, sorted) | Plan::MergeAppend(_, _, sorted) => common_prefix(keys, sorted),
+        Plan::Choice(first, second, _) => sorted_prefix(first, keys).min(sorted_prefix(second, keys)),
         Plan::Project(input, exprs) => {
             sorted_prefix(input, &translated(keys, |key| substituted(&key.expr, exprs)))
         }

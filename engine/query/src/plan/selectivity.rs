@@ -5,6 +5,8 @@ use std::cmp::Ordering;
 use sextant_catalog::{ColumnStatistics, TableInfo};
 use sextant_values::{Datum, SqlType, compare};
 
+use super::access::Bound;
+use super::term::{TermKind, term};
 use crate::expr::{Comparison, Expr, immutable};
 
 /// The default selectivity of an equality.
@@ -72,6 +74,12 @@ fn has_leakproof_comparisons(ty: SqlType) -> bool {
 
 /// Estimates the combined selectivity of `filters`.
 pub(super) fn combined_selectivity(filters: &[Expr], columns: Columns<'_, '_>) -> f64 {
+    super::correlated::selectivity(filters, columns)
+        .unwrap_or_else(|| independent_selectivity(filters, columns))
+}
+
+/// Estimates the combined selectivity of `filters` as if their columns were independent.
+pub(super) fn independent_selectivity(filters: &[Expr], columns: Columns<'_, '_>) -> f64 {
     // The lower and upper bounds on a column are estimated together as one range.
     let mut ranges: Vec<(usize, Option<f64>, Option<f64>, f64)> = Vec::new();
     let mut share = 1.0;
@@ -208,9 +216,28 @@ fn of(filter: &Expr, columns: Columns<'_, '_>) -> f64 {
         }
         Expr::Quantified(_) => LISTED_VALUES * EQUAL,
         Expr::SubPlan(_) => 0.5,
-        _ => sampled_selectivity(filter, columns).unwrap_or(OTHER),
+        _ => {
+            let sampled = sampled_selectivity(filter, columns).unwrap_or(OTHER);
+            prefix_selectivity(filter, columns).map_or(sampled, |of_prefix| of_prefix.min(sampled))
+        }
     };
     share.clamp(1e-9, 1.0)
+}
+
+/// Estimates a prefix test such as `LIKE 'abc%'` as a range. The histogram has too few values to try the pattern on them.
+fn prefix_selectivity(filter: &Expr, columns: Columns<'_, '_>) -> Option<f64> {
+    let Expr::Call(call) = filter else { return None };
+    let TermKind::Ranges(ranges) = term(filter)?.kind else { return None };
+    let (column, range) = (call.args.first()?, ranges.first()?);
+    let known = columns(column_of(column)?)?.statistics().filter(|known| known.ty.is_string())?;
+    let bound =
+        |op, end: &Bound| Some(Expr::Compare(op, known.ty, Box::new((column.clone(), end.clone()?.0))));
+    let ends = match range.lower == range.upper {
+        true => vec![bound(Comparison::Eq, &range.lower)?],
+        false => vec![bound(Comparison::Ge, &range.lower)?, bound(Comparison::Lt, &range.upper)?],
+    };
+    let of_prefix = independent_selectivity(&[bound(Comparison::Eq, &range.lower)?], columns);
+    Some(independent_selectivity(&ends, columns).max(of_prefix))
 }
 
 fn compared(op: Comparison, filter: &Expr, pair: &(Expr, Expr), columns: Columns<'_, '_>) -> f64 {
@@ -219,7 +246,7 @@ fn compared(op: Comparison, filter: &Expr, pair: &(Expr, Expr), columns: Columns
         return match op {
             Comparison::Eq => equal(known, value.as_ref()),
             Comparison::Ne => 1.0 - equal(known, value.as_ref()),
-            _ => combined_selectivity(std::slice::from_ref(filter), columns),
+            _ => independent_selectivity(std::slice::from_ref(filter), columns),
         };
     }
     let distinct = |expr: &Expr| column_of(expr).and_then(columns).map(TableColumn::distinct);
@@ -289,10 +316,33 @@ fn below(known: &ColumnStatistics, value: &Value) -> Option<f64> {
 
 /// Returns the relative position of `value` between `from` and `to`, from 0 to 1.
 fn between(from: &Datum, to: &Datum, value: &Datum) -> f64 {
-    match (scalar(from), scalar(to), scalar(value)) {
-        (Some(from), Some(to), Some(value)) if to > from => ((value - from) / (to - from)).clamp(0.0, 1.0),
+    let numbers = match (from, to, value) {
+        (Datum::Text(from), Datum::Text(to), Datum::Text(value)) => text_scalars([from, to, value]).map(Some),
+        _ => [from, to, value].map(scalar),
+    };
+    match numbers {
+        [Some(from), Some(to), Some(value)] if to > from => ((value - from) / (to - from)).clamp(0.0, 1.0),
         _ => 0.5,
     }
+}
+
+/// Converts strings to fractions for histogram interpolation. The digits are the first bytes after their common prefix.
+fn text_scalars(texts: [&str; 3]) -> [f64; 3] {
+    let [a, b, c] = texts.map(str::as_bytes);
+    let common = a.iter().zip(b).zip(c).take_while(|((a, b), c)| a == b && b == c).count();
+    let digits = [a, b, c].map(|text| &text[common..text.len().min(common + 6)]);
+    let all = digits.concat();
+    let classes = [b'0'..=b'9', b'A'..=b'Z', b'a'..=b'z'];
+    let class = |byte: &u8| {
+        classes
+            .iter()
+            .find(|class| class.contains(byte))
+            .map_or((*byte, *byte), |class| (*class.start(), *class.end()))
+    };
+    let (low, high) =
+        all.iter().map(class).fold((u8::MAX, 0), |all, one| (all.0.min(one.0), all.1.max(one.1)));
+    let base = f64::from(high.saturating_sub(low)) + 1.0;
+    digits.map(|text| text.iter().rev().fold(0.0, |rest, byte| (f64::from(byte - low) + rest) / base))
 }
 
 /// Converts a value to a number for histogram interpolation.

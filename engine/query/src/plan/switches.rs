@@ -1,5 +1,5 @@
 //! The `enable_*` settings, with which a session steers the planner. As in PostgreSQL, a disabled method is still used where there
-//! is no other.
+//! is no other. `sextant.debug_skip_rewrites` turns off single rewrites, for tests.
 
 use std::cell::Cell;
 use std::collections::BTreeMap;
@@ -10,6 +10,7 @@ pub(super) enum Method {
     BitmapScan,
     HashJoin,
     IncrementalSort,
+    IndexOnlyScan,
     IndexScan,
     NestedLoop,
     PartitionPruning,
@@ -18,10 +19,11 @@ pub(super) enum Method {
     TidScan,
 }
 
-const SETTINGS: [(Method, &str); 9] = [
+const SETTINGS: [(Method, &str); 10] = [
     (Method::BitmapScan, "enable_bitmapscan"),
     (Method::HashJoin, "enable_hashjoin"),
     (Method::IncrementalSort, "enable_incremental_sort"),
+    (Method::IndexOnlyScan, "enable_indexonlyscan"),
     (Method::IndexScan, "enable_indexscan"),
     (Method::NestedLoop, "enable_nestloop"),
     (Method::PartitionPruning, "enable_partition_pruning"),
@@ -30,9 +32,22 @@ const SETTINGS: [(Method, &str); 9] = [
     (Method::TidScan, "enable_tidscan"),
 ];
 
-/// The set of disabled methods.
+/// A rewrite that can be turned off.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub enum Rewrite {
+    DecorrelateAggregate,
+    DriveSemiJoin,
+    HoistInnerJoins,
+    JoinSubquery,
+    LimitWindow,
+    MinMax,
+    ReduceOuterJoins,
+    RemoveLeftJoin,
+}
+
+/// The disabled methods and rewrites, one bit each.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
-pub struct PlannerSwitches(u16);
+pub struct PlannerSwitches(u32);
 
 thread_local! {
     /// The switches of the plan that this thread is building. Planning never yields.
@@ -43,7 +58,11 @@ impl PlannerSwitches {
     pub(crate) fn from_settings(settings: &BTreeMap<String, String>) -> PlannerSwitches {
         let disabled =
             SETTINGS.iter().filter(|(_, name)| settings.get(*name).is_some_and(|value| value == "off"));
-        PlannerSwitches(disabled.map(|(method, _)| 1 << *method as u16).sum())
+        let skipped = settings.get("sextant.debug_skip_rewrites").and_then(|list| Rewrite::parse_list(list));
+        let skipped = skipped.into_iter().flatten().map(Rewrite::bit);
+        PlannerSwitches(
+            disabled.map(|(method, _)| 1 << *method as u32).chain(skipped).fold(0, |all, bit| all | bit),
+        )
     }
 
     /// Runs `plan` with these switches.
@@ -62,6 +81,36 @@ impl PlannerSwitches {
 
 impl Method {
     pub(super) fn is_enabled(self) -> bool {
-        CURRENT.get().0 & 1 << self as u16 == 0
+        CURRENT.get().0 & 1 << self as u32 == 0
+    }
+}
+
+impl Rewrite {
+    /// Every rewrite with its name.
+    pub const ALL: [(Rewrite, &str); 8] = [
+        (Rewrite::DecorrelateAggregate, "decorrelate_aggregate"),
+        (Rewrite::DriveSemiJoin, "drive_semi_join"),
+        (Rewrite::HoistInnerJoins, "hoist_inner_joins"),
+        (Rewrite::JoinSubquery, "join_subquery"),
+        (Rewrite::LimitWindow, "limit_window"),
+        (Rewrite::MinMax, "min_max"),
+        (Rewrite::ReduceOuterJoins, "reduce_outer_joins"),
+        (Rewrite::RemoveLeftJoin, "remove_left_join"),
+    ];
+
+    /// Parses names that are separated by commas. Returns `None` if one is unknown.
+    pub fn parse_list(list: &str) -> Option<Vec<Rewrite>> {
+        let names = list.split(',').map(str::trim).filter(|name| !name.is_empty());
+        names
+            .map(|name| Rewrite::ALL.iter().find(|(_, own)| *own == name).map(|(rewrite, _)| *rewrite))
+            .collect()
+    }
+
+    fn bit(self) -> u32 {
+        1 << (SETTINGS.len() as u32 + self as u32)
+    }
+
+    pub(super) fn is_enabled(self) -> bool {
+        CURRENT.get().0 & self.bit() == 0
     }
 }

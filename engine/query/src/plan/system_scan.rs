@@ -175,7 +175,7 @@ fn test_of(filter: &Expr) -> Option<(usize, Test)> {
 
 /// Returns the literal text with which every match of a regular expression starts, and whether that text is the whole match. It
 /// understands the forms that psql and pg_dump generate: `^(name)$` and `^(prefix.*)$`.
-fn regex_start(pattern: &str) -> Option<(&str, bool)> {
+pub(super) fn regex_start(pattern: &str) -> Option<(&str, bool)> {
     let body = pattern.strip_prefix('^')?;
     let group = body.strip_prefix('(').and_then(|group| group.strip_suffix(")$"));
     let (body, is_anchored) = group.or(body.strip_suffix('$')).map_or((body, false), |body| (body, true));

@@ -4,9 +4,10 @@ use sextant_catalog::{IndexColumn, IndexInfo, KeySource};
 use sextant_values::{Datum, SqlType};
 
 use super::access::{Bounds, KeyValues};
+use super::system_scan::regex_start;
 use crate::expr::immutable::{self, index_expr_tree};
 use crate::expr::{Comparison, Expr, implies, means_the_same};
-use crate::functions::LIKE;
+use crate::functions::{LIKE, MATCH};
 
 /// The most branches of an OR that get their own key ranges.
 const BRANCHES_MAX: usize = 10_000;
@@ -107,6 +108,9 @@ pub(super) fn term(filter: &Expr) -> Option<Term<'_>> {
             (!of.is_runtime_constant()).then_some(Term { of, kind, compared: None })
         }
         Expr::Call(call) if call.function.name == LIKE.name => prefix_range(&call.args, literal_start),
+        Expr::Call(call) if call.function.name == MATCH.name => prefix_range(&call.args, |pattern| {
+            (regex_start(pattern).map_or("", |(start, _)| start).to_owned(), false)
+        }),
         Expr::Call(call) if matches!(call.function.name, "starts_with" | "^@") => {
             prefix_range(&call.args, |prefix| (prefix.to_owned(), false))
         }
@@ -233,9 +237,16 @@ impl Term<'_> {
         })
     }
 
-    /// Whether both the index column and the comparison have integer types.
-    pub(super) fn is_of_integers(&self, part: &IndexColumn) -> bool {
-        is_integer(part.ty) && self.compared.is_some_and(is_integer)
+    /// Whether the keys of a matching index column compare exactly as the condition compares values.
+    pub(super) fn is_exact_for(&self, part: &IndexColumn) -> bool {
+        use sextant_values::oids::{BOOL, DATE, TEXT, TIMESTAMP, TIMESTAMPTZ, UUID, VARCHAR};
+        self.compared.is_some_and(|compared| match part.ty.oid {
+            BOOL | DATE | TIMESTAMP | TIMESTAMPTZ | UUID => compared.oid == part.ty.oid,
+            TEXT | VARCHAR => {
+                matches!(compared.oid, TEXT | VARCHAR) && compared.text_order() == part.ty.text_order()
+            }
+            _ => is_integer(part.ty) && is_integer(compared),
+        })
     }
 }
 

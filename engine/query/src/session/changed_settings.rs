@@ -16,10 +16,18 @@ use crate::transaction_modes::READ_ONLY;
 pub(super) const PATH: &str = "search_path";
 const ROLE: &str = "role";
 /// The settings that the binder, planner and executor read from [`crate::SessionInfo::settings`].
-pub const STATEMENT_SETTINGS: [&str; 21] = [
+pub const STATEMENT_SETTINGS: [&str; 30] = [
+    "auto_explain.log_analyze",
+    "auto_explain.log_buffers",
+    "auto_explain.log_format",
+    "auto_explain.log_level",
+    "auto_explain.log_min_duration",
+    "auto_explain.log_nested_statements",
+    "auto_explain.log_timing",
     "enable_bitmapscan",
     "enable_hashjoin",
     "enable_incremental_sort",
+    "enable_indexonlyscan",
     "enable_indexscan",
     "enable_nestloop",
     "enable_partition_pruning",
@@ -32,6 +40,7 @@ pub const STATEMENT_SETTINGS: [&str; 21] = [
     "row_security",
     "sextant.debug_parallel",
     "sextant.debug_rewrites",
+    "sextant.debug_skip_rewrites",
     "sextant.debug_spill",
     "sextant.debug_storage_filters",
     "sextant.debug_vectorized",

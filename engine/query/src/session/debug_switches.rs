@@ -3,6 +3,7 @@
 
 use std::collections::BTreeMap;
 
+use super::auto_explain::AutoExplain;
 use crate::plan::PlannerSwitches;
 
 /// Whether the executor uses an optional execution path.
@@ -50,6 +51,7 @@ pub struct ExecutionPaths {
     pub storage_filters: ExecutionPathSwitch,
     pub rewrites: RewriteMode,
     pub plan_cache: PlanCacheMode,
+    pub auto_explain: Option<AutoExplain>,
 }
 
 impl ExecutionPaths {
@@ -80,6 +82,7 @@ impl ExecutionPaths {
             } else {
                 RewriteMode::On(PlannerSwitches::from_settings(settings))
             },
+            auto_explain: AutoExplain::from_settings(settings),
             plan_cache: match settings.get("plan_cache_mode").map(String::as_str) {
                 Some("force_generic_plan") => PlanCacheMode::Generic,
                 Some("force_custom_plan") => PlanCacheMode::Custom,

@@ -1,6 +1,7 @@
 //! The session state that statements can read and change.
 
 pub mod audit;
+pub mod auto_explain;
 pub mod changed_settings;
 pub mod debug_switches;
 pub(crate) mod host_rules;
@@ -658,6 +659,11 @@ impl SessionContext {
 
     pub fn may_end_transaction(&self) -> bool {
         self.may_end_transaction
+    }
+
+    /// Whether the statement runs inside a routine.
+    pub fn is_in_routine(&self) -> bool {
+        self.calls > 0
     }
 
     /// Returns the nesting depth of trigger calls.

@@ -102,11 +102,12 @@ pub(super) const ALL: &[(u32, &str, &str)] = &[
     (6000, "pg_replication_origin", "roident oid, roname text"),
     (6102, "pg_subscription_rel", "srsubid oid, srrelid oid, srsubstate char, srsublsn pg_lsn"),
     (
-        12_058,
-        "pg_stats_ext",
-        "schemaname name, tablename name, statistics_schemaname name, statistics_name name, statistics_owner name, \
-         attnames _name, exprs _text, kinds _char, inherited bool, n_distinct text, dependencies text, \
-         most_common_vals _text, most_common_val_nulls _bool, most_common_freqs _float8, most_common_base_freqs _float8",
+        12_063,
+        "pg_stats_ext_exprs",
+        "schemaname name, tablename name, statistics_schemaname name, statistics_name name, statistics_owner name, expr text, \
+         inherited bool, null_frac float4, avg_width int4, n_distinct float4, most_common_vals _text, \
+         most_common_freqs _float4, histogram_bounds _text, correlation float4, most_common_elems _text, \
+         most_common_elem_freqs _float4, elem_count_histogram _float4",
     ),
     (
         12_110,

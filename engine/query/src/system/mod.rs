@@ -38,6 +38,7 @@ mod empty;
 mod events;
 mod extensions;
 mod host_rules;
+mod joint_statistics;
 pub(crate) mod keys;
 mod locks;
 mod ownership;

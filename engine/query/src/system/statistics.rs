@@ -43,6 +43,14 @@ pub(super) const ALL: &[Definition] = &[
          most_common_elems _text, most_common_elem_freqs _float4, elem_count_histogram _float4",
         columns,
     ),
+    (
+        12_058,
+        "pg_stats_ext",
+        "schemaname name, tablename name, statistics_schemaname name, statistics_name name, statistics_owner name, \
+         attnames _name, exprs _text, kinds _char, inherited bool, n_distinct text, dependencies text, \
+         most_common_vals _text, most_common_val_nulls _bool, most_common_freqs _float8, most_common_base_freqs _float8",
+        super::joint_statistics::rows,
+    ),
     (12_142, "pg_stat_all_tables", TABLES, tables),
     (12_161, "pg_stat_user_tables", TABLES, tables),
     (12_170, "pg_statio_all_tables", PAGES, tables),

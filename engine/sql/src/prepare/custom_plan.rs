@@ -1,11 +1,13 @@
 //! Chooses between the generic plan of a prepared statement and a custom plan for its parameter values.
 //!
 //! A statement whose parameters only supply unique keys and new values always uses its generic plan. Any other gets custom plans
-//! until several in a row have had the shape of the generic plan, and after that an occasional one to notice other values.
+//! until several in a row have had the shape of the generic plan, and after that an occasional one to notice other values. A custom
+//! plan is used again as long as the values stay the same, as they do for a page size or a status.
 
 use std::sync::atomic::{AtomicU32, Ordering};
 use std::sync::{Arc, OnceLock};
 
+use parking_lot::Mutex;
 use sextant_query::plan::PlanShape;
 use sextant_query::session::debug_switches::PlanCacheMode;
 use sextant_query::{OpenDatabase, SessionContext};
@@ -20,6 +22,8 @@ use super::{BindInput, PreparedPlan, bind};
 const TRIALS: u32 = 5;
 /// While the generic plan is used, one in this many executions gets a custom plan.
 const SAMPLE_INTERVAL: u32 = 32;
+/// A custom plan is not kept for a longer text parameter.
+const KEPT_TEXT_BYTES_MAX: usize = 256;
 /// The input values of dates and times whose meaning is fixed when a statement is bound.
 const RELATIVE_TIMES: [&str; 4] = ["now", "today", "tomorrow", "yesterday"];
 
@@ -30,14 +34,15 @@ pub(super) struct CustomPlanHistory {
     generic: OnceLock<Option<u64>>,
     /// The number of executions since a custom plan last differed from the generic plan.
     executions: AtomicU32,
+    /// The last custom plan that differed from the generic plan, with its parameter values.
+    last: Mutex<Option<(Vec<Datum>, Arc<PreparedPlan>)>>,
 }
 
 impl PreparedPlan {
     /// Whether this execution should get a custom plan.
     pub(crate) fn wants_custom_plan(&self, ctx: &SessionContext) -> SqlResult<bool> {
         let mode = ctx.execution_paths().plan_cache;
-        if self.parameters.is_empty() || self.statement.variables.is_some() || mode == PlanCacheMode::Generic
-        {
+        if self.parameters.is_empty() || mode == PlanCacheMode::Generic {
             return Ok(false);
         }
         let is_wanted = match self.task {
@@ -61,6 +66,17 @@ impl PreparedPlan {
         txn: &mut Transaction,
         parameter_values: &[Datum],
     ) -> SqlResult<Option<Arc<PreparedPlan>>> {
+        let last = self
+            .custom_plans
+            .last
+            .lock()
+            .as_ref()
+            .filter(|(values, _)| values == parameter_values)
+            .map(|(_, plan)| plan.clone());
+        if let Some(last) = last.filter(|last| !last.is_stale(db, Some(txn))) {
+            self.custom_plans.executions.store(0, Ordering::Relaxed);
+            return Ok(Some(last));
+        }
         let input = BindInput { statement: &self.statement, declared: &self.declared, parameter_values };
         let (view, first) = (self.catalog_snapshot(), Some(self.first_catalog()));
         let bound = bind(db, ctx, (Some(txn), view), input, first, &mut Vec::new()).await;
@@ -69,6 +85,8 @@ impl PreparedPlan {
         };
         if self.generic_signature()? != Some(custom.shape()?.signature()) {
             self.custom_plans.executions.store(0, Ordering::Relaxed);
+            let is_reusable = parameter_values.iter().all(is_exact_key);
+            *self.custom_plans.last.lock() = is_reusable.then(|| (parameter_values.to_vec(), custom.clone()));
         }
         Ok(Some(custom))
     }
@@ -95,6 +113,16 @@ impl PreparedPlan {
             self.before.add_to_shape(&mut shape);
         })?;
         Ok(shape)
+    }
+}
+
+/// Whether a value is short and can be told from every other by `==`, unlike 1.0 from 1.00.
+fn is_exact_key(value: &Datum) -> bool {
+    match value {
+        Datum::Null | Datum::Bool(_) | Datum::Int2(_) | Datum::Int4(_) | Datum::Int8(_) => true,
+        Datum::Date(_) | Datum::Timestamp(_) | Datum::TimestampTz(_) | Datum::Uuid(_) => true,
+        Datum::Text(text) => text.len() <= KEPT_TEXT_BYTES_MAX,
+        _ => false,
     }
 }
 

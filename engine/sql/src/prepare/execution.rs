@@ -12,6 +12,7 @@ use sextant_tables::txn::{LockWait, Snapshot, SuspendedStatement, TableLock, Tra
 use sextant_values::{Datum, FormatContext, SqlError, SqlResult, sqlstate};
 use sextant_volume::BoxFuture;
 
+use super::auto_explain::PlanLog;
 use super::lock::lock_tables;
 use super::task::Task;
 use super::{PreparedPlan, prepare_again};
@@ -41,6 +42,7 @@ pub struct Execution {
     /// For a query with a locking clause, the saved state of the statement that started it. A cursor's later fetches lock rows as
     /// of that statement.
     opened_in: Option<SuspendedStatement>,
+    plan_log: Option<Box<PlanLog>>,
 }
 
 enum State {
@@ -77,6 +79,7 @@ pub fn execute(
         worked: Some(Duration::ZERO),
         seen: None,
         opened_in: None,
+        plan_log: None,
     }
 }
 
@@ -110,10 +113,13 @@ impl Execution {
         }
         let worked = self.worked.map(|before| before + began.elapsed());
         self.worked = worked.filter(|_| batch.is_ok() && !self.is_exhausted());
-        if let (true, Some(time), Some(tally)) =
-            (batch.is_ok() && self.is_exhausted(), worked, &self.prepared.tally)
-        {
-            tally.record_execution(time, self.rows);
+        if let Some(time) = worked.filter(|_| batch.is_ok() && self.is_exhausted()) {
+            if let Some(tally) = &self.prepared.tally {
+                tally.record_execution(time, self.rows);
+            }
+            if let Some(log) = self.plan_log.take() {
+                log.finish(&self.ctx, &self.prepared, time);
+            }
         }
         batch
     }
@@ -222,8 +228,9 @@ impl Execution {
         self.ctx
             .set_catalog_at_snapshot(self.db.catalog.snapshot_for_system_relations(txn).filter(|_| !is_ddl));
         self.opened_in = prepared.locks_rows().then(|| txn.suspend());
+        self.plan_log = PlanLog::begin(&self.db, &self.ctx, &prepared);
         match &prepared.task {
-            Task::Query(plan) if prepared.before.is_empty() => {
+            Task::Query(plan) if prepared.before.is_empty() && self.plan_log.is_none() => {
                 self.snapshot = Some(self.seen.take().unwrap_or_else(|| txn.snapshot()));
                 self.state = State::Query(Node::new(plan));
                 Ok(None)
@@ -280,10 +287,14 @@ impl Execution {
         if let Task::Explain(explain) = &prepared.task {
             return Box::pin(explain.output_rows(&prepared.before, &mut cx)).await.map(Some);
         }
+        let watch = self.plan_log.as_ref().and_then(|log| log.watch.as_ref());
+        if let Some(watch) = watch {
+            self.remembered = SubplanCache::instrumented(watch);
+        }
         cx.subplan_cache = Some(&self.remembered);
         let mut made = PendingCteEvents::default();
         if !prepared.before.is_empty() {
-            (self.subqueries, made) = Box::pin(prepared.before.run_deferring_events(&mut cx, None)).await?;
+            (self.subqueries, made) = Box::pin(prepared.before.run_deferring_events(&mut cx, watch)).await?;
         }
         match &prepared.task {
             // Run the query to completion before the CTEs' queued triggers and checks. Functions in the query
@@ -291,7 +302,7 @@ impl Execution {
             Task::Query(plan) if made.has_queued_events() => {
                 let mut cx = ExecCx { subquery_results: &self.subqueries, ..cx.reborrow() };
                 let returned = Box::pin(async {
-                    let (mut node, mut returned) = (Node::new(plan), None);
+                    let (mut node, mut returned) = (Node::instrumented(plan, watch), None);
                     while let Some(batch) = node.next_batch(&mut cx).await? {
                         self.rows += batch.len() as u64;
                         returned
@@ -309,13 +320,16 @@ impl Execution {
             }
             Task::Query(plan) => {
                 made.run_queued(&mut cx).await?;
-                self.state = State::Query(Node::new(plan));
+                self.state = State::Query(Node::instrumented(plan, watch));
                 self.snapshot = Some(snapshot);
                 Ok(None)
             }
             Task::Change(change) => {
                 let mut cx = ExecCx { subquery_results: &self.subqueries, ..cx.reborrow() };
-                let changed = change.run(&mut cx, None, made).await?;
+                let changed = match watch {
+                    Some(watch) => Box::pin(change.run_instrumented(&mut cx, watch, made)).await?,
+                    None => change.run(&mut cx, None, made).await?,
+                };
                 self.rows = changed.row_count;
                 self.state = State::Returned(changed.returned_rows);
                 Ok(None)

@@ -4,12 +4,14 @@
 //! | --- | --- |
 //! | `task` | the plan for each kind of statement |
 //! | `custom_plan` | plans for particular parameter values |
+//! | `auto_explain` | logging the plans of slow statements |
 //! | `copy_to` | the query of COPY TO |
 //! | `lock` | the locks taken before anything is read |
 //! | `execution` | one execution of a prepared statement |
 //! | `rule_steps` | statements rewritten by rules |
 //! | `own_transaction` | statements that manage their own transactions |
 
+mod auto_explain;
 mod copy_to;
 mod custom_plan;
 mod execution;

@@ -340,6 +340,7 @@ impl Runner<'_> {
                 notices.into_iter().for_each(|notice| self.ctx.queue_notice(notice));
                 Ok(())
             }
+            StatementKind::Load => Ok(()),
             StatementKind::Checkpoint => checkpoint(self.db, &self.ctx),
             kind => Err(match kind.non_transactional_command_name() {
                 Some(what) => {

@@ -148,3 +148,19 @@ async fn it_counts_what_its_own_transaction_made() {
     c.commit().await;
     assert_eq!(c.sql(known).await, "t|4001");
 }
+
+#[tokio::test]
+async fn a_prefix_is_estimated_from_its_place_in_the_histogram() {
+    let mut c = fresh().await;
+    c.run(&[
+        "create table names as select 'name' || n as name from generate_series(10000, 29999) n",
+        "analyze names",
+    ])
+    .await;
+    for (prefix, actual) in [("name1", 10_000.0), ("name12", 1000.0), ("name123", 100.0), ("name1234", 10.0)]
+    {
+        let plan = c.sql(&format!("explain select * from names where name like '{prefix}%'")).await;
+        let rows: f64 = plan.split_once("rows=").unwrap().1.split(' ').next().unwrap().parse().unwrap();
+        assert!((0.5..2.0).contains(&(rows / actual)), "{plan}");
+    }
+}

@@ -97,3 +97,22 @@ async fn a_custom_plan_infers_the_types_of_parameters_like_the_generic_plan() {
         assert_eq!(error.sqlstate, "22001", "{mode}");
     }
 }
+
+#[tokio::test]
+async fn a_custom_plan_is_used_again_only_for_the_same_values() {
+    let mut c = tasks().await;
+    let prepared = c.prepare("select id from tasks where state = $1", &[]).await.unwrap();
+    for (state, count) in [("open", 5), ("open", 5), ("closed", 1995), ("open", 5)] {
+        assert_eq!(c.execute(&prepared, vec![Datum::text(state)]).await.unwrap().0.len(), count);
+    }
+    c.begin(Isolation::ReadCommitted);
+    let mut plans = Vec::new();
+    for _ in 0..2 {
+        let (txn, values) = (c.txn.as_mut().unwrap(), [Datum::text("open")]);
+        plans.extend(prepared.custom_plan(&c.db, &c.ctx, txn, &values).await.unwrap());
+    }
+    assert!(Arc::ptr_eq(&plans[0], &plans[1]));
+    c.commit().await;
+    c.run(&["drop index open_tasks", "insert into tasks values (0, 'open')"]).await;
+    assert_eq!(c.execute(&prepared, vec![Datum::text("open")]).await.unwrap().0.len(), 6);
+}

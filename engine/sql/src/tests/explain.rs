@@ -21,7 +21,7 @@ async fn it_says_what_each_part_gave() {
         (
             "select id, k + 1 from t where id <= 10 and k > 8",
             "Index Scan using t_pkey on t (actual rows=1 loops=1)\n  Index Cond: (id <= 10)\n  \
-             Filter: ((id <= 10) AND (k > 8))",
+             Filter: (k > 8)",
         ),
         (
             "select * from (select k, count(*) from t group by k) g where k > 0 and 1 = 0",
@@ -29,42 +29,44 @@ async fn it_says_what_each_part_gave() {
         ),
         (
             "select a.id from t a join t b on a.id = b.id where a.id < 0 limit 2",
-            "Limit (actual rows=0 loops=1)\n  ->  Hash Join (actual rows=0 loops=1)\n        \
-             Hash Cond: (a.id = b.id)\n        Adaptive: Nested Loop\n        \
-             ->  Index Scan using t_pkey on t a (actual rows=0 loops=1)\n              \
-             Index Cond: (id < 0)\n        ->  Index Scan using t_pkey on t b (never executed)\n              \
-             Index Cond: (id = $outer1)\n        ->  Seq Scan on t b (never executed)",
+            "Limit (actual rows=0 loops=1)\n  ->  Hash Join (actual rows=0 loops=1)\n        Hash Cond: (a.id = b.id)\n        \
+             Adaptive: Nested Loop\n        ->  Index Only Scan using t_pkey on t a (actual rows=0 loops=1)\n              \
+             Index Cond: (id < 0)\n              Heap Fetches: 0\n        \
+             ->  Index Only Scan using t_pkey on t b (never executed)\n              Index Cond: (id = $outer1)\n              \
+             Heap Fetches: 0\n        ->  Seq Scan on t b (never executed)",
         ),
         (
             "select a.id from t a join t b on a.id = b.k where a.id < 0 limit 2",
             "Limit (actual rows=0 loops=1)\n  ->  Hash Join (actual rows=0 loops=1)\n        Hash Cond: (b.k = a.id)\n        \
-             Adaptive: Nested Loop\n        ->  Seq Scan on t b (actual rows=101 loops=1)\n        \
-             ->  Index Scan using t_pkey on t a (actual rows=0 loops=1)\n              Index Cond: (id = $outer1)\n              \
-             Filter: (($outer1 = id) AND (id < 0))\n        ->  Index Scan using t_pkey on t a (actual rows=0 loops=1)\n              \
-             Index Cond: (id < 0)",
+             Adaptive: Nested Loop\n        ->  Seq Scan on t b (actual rows=53 loops=1)\n        \
+             ->  Index Only Scan using t_pkey on t a (never executed)\n              Index Cond: (id = $outer1)\n              \
+             Filter: (id < 0)\n              Heap Fetches: 0\n        \
+             ->  Index Only Scan using t_pkey on t a (actual rows=0 loops=1)\n              Index Cond: (id < 0)\n              \
+             Heap Fetches: 0",
         ),
         (
             "select 1 where false union all select id from t where id = 3 limit 0",
             "Limit (actual rows=0 loops=1)\n  ->  Append (never executed)\n        ->  Filter (never executed)\n              \
              Filter: false\n              ->  Result (never executed)\n        \
-             ->  Index Scan using t_pkey on t (never executed)\n              Index Cond: (id = 3)",
+             ->  Index Only Scan using t_pkey on t (never executed)\n              Index Cond: (id = 3)\n              \
+             Heap Fetches: 0",
         ),
         (
             "select count(*) from t where k in (select id from t where id between 1 and 2) and id > (select 2500)",
             "Aggregate (actual rows=1 loops=1)\n  ->  Index Scan using t_pkey on t (actual rows=100 loops=1)\n        \
-             Index Cond: (id > $1sub)\n        Filter: ((k IN (SubPlan 0)) AND (id > $1sub))\n  SubPlan 0\n    \
-             Memory: 1kB\n    ->  Index Scan using t_pkey on t (actual rows=2 loops=1)\n          Index Cond: (id >= 1 AND id <= 2)\n  SubPlan 1\n    ->  Result (actual rows=1 loops=1)",
+             Index Cond: (id > $1sub)\n        Filter: (k IN (SubPlan 0))\n  SubPlan 0\n    Memory: 1kB\n    \
+             ->  Index Only Scan using t_pkey on t (actual rows=2 loops=1)\n          \
+             Index Cond: (id >= 1 AND id <= 2)\n          Heap Fetches: 2\n  SubPlan 1\n    ->  Result (actual rows=1 loops=1)",
         ),
         (
             "update t set k = 5 where id in (1, 2) returning id",
             "Update on t (actual rows=2 loops=1)\n  Memory: 1kB\n  \
-             ->  Index Scan using t_pkey on t (actual rows=2 loops=1)\n        Index Cond: (id IN (1, 2))\n        \
-             Filter: (id IN (1, 2))",
+             ->  Index Scan using t_pkey on t (actual rows=2 loops=1)\n        Index Cond: (id IN (1, 2))",
         ),
         (
             "insert into t select id + 5000, 1, null from t where id = 7",
-            "Insert on t (actual rows=0 loops=1)\n  ->  Index Scan using t_pkey on t (actual rows=1 loops=1)\n        \
-             Index Cond: (id = 7)",
+            "Insert on t (actual rows=0 loops=1)\n  ->  Index Only Scan using t_pkey on t (actual rows=1 loops=1)\n        \
+             Index Cond: (id = 7)\n        Heap Fetches: 1",
         ),
         (
             "delete from t where id > 2990",
@@ -168,9 +170,8 @@ async fn long_values_make_short_batches() {
 async fn other_formats_say_the_same() {
     let mut c = tables().await;
     let sql = "select count(*) from t where id in (select k from t where s <> E'<\\\\\"\\n') and k < 3";
-    let json = c
-        .sql(&format!("explain (analyze, buffers, costs off, format json, timing off, summary off) {sql}"))
-        .await;
+    let json =
+        c.sql(&format!("explain (analyze, costs off, format json, timing off, summary off) {sql}")).await;
     assert_eq!(
         json,
         r##"[

@@ -8,7 +8,8 @@ use super::*;
 
 const QUERIES: usize = 250;
 /// Parts of plans that the generated queries must reach.
-const FEATURES: [&str; 9] = [
+const FEATURES: [&str; 10] = [
+    "Index Only Scan",
     "BitmapOr",
     "Skip Key",
     "IS NULL",
@@ -52,6 +53,8 @@ async fn database() -> Client {
         client.sql(&format!("delete from {table} where id % 31 = 0")).await;
     }
     client.run(&["analyze t", "analyze parts_0", "analyze parts_1"]).await;
+    // The visibility maps then have some of the rows.
+    client.run(&["vacuum t", "vacuum parts", "update t set c = 1, a = a + 1 where id % 13 = 0"]).await;
     client
 }
 
@@ -160,7 +163,12 @@ async fn indexed_plans_give_the_rows_of_literal_plans() {
         let plan = client.sql(&format!("explain (costs off) {query}")).await;
         unseen.retain(|feature| !plan.lines().any(|line| line.contains(feature) && !line.contains("Filter")));
         client.sql(&format!("set sextant.debug_spill = {}", if n % 8 == 0 { "force" } else { "auto" })).await;
-        assert_eq!(client.sql(&query).await, literal.sql(&query).await, "{query}\n{plan}");
+        let wanted = literal.sql(&query).await;
+        assert_eq!(client.sql(&query).await, wanted, "{query}\n{plan}");
+        let (_, skipped) = Rewrite::ALL[n % Rewrite::ALL.len()];
+        client.sql(&format!("set sextant.debug_skip_rewrites = {skipped}")).await;
+        assert_eq!(client.sql(&query).await, wanted, "{query} without {skipped}");
+        client.sql("set sextant.debug_skip_rewrites = ''").await;
     }
     assert!(unseen.is_empty(), "no plan had {unseen:?}");
 }

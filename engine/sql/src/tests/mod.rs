@@ -2,6 +2,7 @@
 
 mod alter;
 mod analyze;
+mod auto_explain;
 mod blocks;
 mod branches;
 mod catalog_changes;
@@ -20,9 +21,11 @@ mod errors;
 mod excerpts;
 mod explain;
 mod expressions;
+mod extended_statistics;
 mod foreign_keys;
 mod generator;
 mod growth;
+mod index_only;
 mod indexed_queries;
 mod inverted;
 mod join_order;

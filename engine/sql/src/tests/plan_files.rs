@@ -74,3 +74,13 @@ async fn join_lookups() {
 async fn join_rewrites() {
     check_file("join_rewrites").await;
 }
+
+#[tokio::test]
+async fn skewed_values() {
+    check_file("skewed_values").await;
+}
+
+#[tokio::test]
+async fn skipped_rewrites() {
+    check_file("skipped_rewrites").await;
+}

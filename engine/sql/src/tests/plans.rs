@@ -12,17 +12,14 @@ async fn access_paths() {
         ("select * from t where id = 5", "Index Scan using t_pkey on t\n  Index Cond: (id = 5)"),
         (
             "select * from t where id = $1 and c = 'x'",
-            "Index Scan using t_pkey on t\n  Index Cond: (id = $1)\n  Filter: ((id = $1) AND (c = 'x'))",
+            "Index Scan using t_pkey on t\n  Index Cond: (id = $1)\n  Filter: (c = 'x')",
         ),
         (
             "select * from t where 5 < id and id <= 9",
             "Index Scan using t_pkey on t\n  Index Cond: (id > 5 AND id <= 9)",
         ),
         ("select * from t where id = 5::bigint", "Index Scan using t_pkey on t\n  Index Cond: (id = 5)"),
-        (
-            "select * from t where id in (1, 2)",
-            "Index Scan using t_pkey on t\n  Index Cond: (id IN (1, 2))\n  Filter: (id IN (1, 2))",
-        ),
+        ("select * from t where id in (1, 2)", "Index Scan using t_pkey on t\n  Index Cond: (id IN (1, 2))"),
         (
             "select * from t where k = 1 and id > 2",
             "Index Scan using t_k on t\n  Index Cond: (k = 1 AND id > 2)",
@@ -34,18 +31,20 @@ async fn access_paths() {
         ("select * from t where k = 1 or c = 'x'", "Seq Scan on t\n  Filter: ((k = 1) OR (c = 'x'))"),
         ("select * from t where k + 1 = 2", "Seq Scan on t\n  Filter: ((k + 1) = 2)"),
         ("select * from t where id <> 1", "Seq Scan on t\n  Filter: (id <> 1)"),
-        ("select id from t order by id limit 1", "Limit\n  ->  Index Scan using t_pkey on t"),
-        ("select id from t order by id desc", "Index Scan Backward using t_pkey on t"),
+        ("select id from t order by id limit 1", "Limit\n  ->  Index Only Scan using t_pkey on t"),
+        ("select id from t order by id desc", "Index Only Scan Backward using t_pkey on t"),
         (
             "select id from t where k = 1 order by id",
-            "Index Scan Backward using t_k on t\n  Index Cond: (k = 1)",
+            "Index Only Scan Backward using t_k on t\n  Index Cond: (k = 1)",
         ),
-        ("select k from t order by k, id desc", "Index Scan using t_k on t"),
+        ("select k from t order by k, id desc", "Index Only Scan using t_k on t"),
         ("select k from t order by k, id", "Sort\n  Sort Key: k, id\n  ->  Seq Scan on t"),
         ("select count(*) from t group by k", "HashAggregate\n  Group Key: k\n  ->  Seq Scan on t"),
         (
             "select 1 from t a join t b on a.id = b.k where a.id = 3",
-            "Hash Join\n  Hash Cond: (a.id = b.k)\n  Adaptive: Nested Loop\n  ->  Index Scan using t_pkey on t a\n        Index Cond: (id = 3)\n  ->  Index Scan using t_k on t b\n        Index Cond: (k = $outer1)\n  ->  Seq Scan on t b",
+            "Hash Join\n  Hash Cond: (a.id = b.k)\n  Adaptive: Nested Loop\n  ->  Index Only Scan using t_pkey on t a\n        \
+             Index Cond: (id = 3)\n  ->  Index Only Scan using t_k on t b\n        Index Cond: (k = $outer1)\n  \
+             ->  Seq Scan on t b",
         ),
         (
             "update t set k = 1 where id = 2",
@@ -54,18 +53,19 @@ async fn access_paths() {
         ("insert into t values (1)", "Insert on t\n  ->  Values Scan"),
         (
             "select min(k) from t",
-            "Aggregate\n  ->  Limit\n        ->  Index Scan using t_k on t\n              Index Cond: (k IS NOT NULL)",
+            "Aggregate\n  ->  Limit\n        ->  Index Only Scan using t_k on t\n              Index Cond: (k IS NOT NULL)",
         ),
         (
             "select max(id) from t where k = 7",
-            "Aggregate\n  ->  Limit\n        ->  Index Scan using t_k on t\n              Index Cond: (k = 7 AND id IS NOT NULL)",
+            "Aggregate\n  ->  Limit\n        ->  Index Only Scan using t_k on t\n              \
+             Index Cond: (k = 7 AND id IS NOT NULL)",
         ),
         ("select min(c) from t", "Aggregate\n  ->  Seq Scan on t"),
         // So few rows match that an index scan in `id` order would read most of the table.
         ("select min(id) from t where c = 'x'", "Aggregate\n  ->  Seq Scan on t\n        Filter: (c = 'x')"),
         (
             "select * from t where id = any ($1)",
-            "Index Scan using t_pkey on t\n  Index Cond: (id = ANY ($1))\n  Fallback: Seq Scan\n  Filter: (id = ANY ($1))",
+            "Index Scan using t_pkey on t\n  Index Cond: (id = ANY ($1))\n  Fallback: Seq Scan",
         ),
     ] {
         assert_eq!(explain(&mut c, sql).await, wanted, "{sql}");
@@ -347,11 +347,11 @@ async fn few_values_of_a_sub_query_are_looked_up() {
         (
             "delete from t where k = 3 and id in (select b from f)",
             "Delete on t\n  ->  Index Scan using t_k on t\n        Index Cond: (k = 3 AND id IN (SubPlan 0))\n        \
-             Fallback: Index Scan using t_k\n        Filter: ((k = 3) AND (id IN (SubPlan 0)))\n  SubPlan 0\n    ->  Seq Scan on f",
+             Fallback: Index Scan using t_k\n        Filter: (id IN (SubPlan 0))\n  SubPlan 0\n    ->  Seq Scan on f",
         ),
         (
             "select id from t where id in (select b from f) order by id limit 3",
-            "Limit\n  ->  Index Scan using t_pkey on t\n        Index Cond: (id IN (SubPlan 0))\n        \
+            "Limit\n  ->  Index Only Scan using t_pkey on t\n        Index Cond: (id IN (SubPlan 0))\n        \
              Fallback: Index Scan using t_pkey\n        Filter: (id IN (SubPlan 0))\n  SubPlan 0\n    ->  Seq Scan on f",
         ),
         (

@@ -28,8 +28,8 @@ explain (costs off) select o.id, c.mail from orders o left join customers c on c
 explain (costs off) select id from orders o where not exists (select from parcels p where p.of_order = o.id) order by id limit 5;
 --> Limit
 -->   ->  Nested Loop Anti Join
--->         ->  Index Scan using orders_pkey on orders o
--->         ->  Index Scan using parcels_pkey on parcels p
+-->         ->  Index Only Scan using orders_pkey on orders o
+-->         ->  Index Only Scan using parcels_pkey on parcels p
 -->               Index Cond: (of_order = $outer1)
 
 -- A selective condition on the other table leads the join.
@@ -42,8 +42,7 @@ explain (costs off) select o.id from orders o join customers c on c.id = o.custo
 -->               Adaptive: Nested Loop
 -->               ->  Index Scan using customers_mail_key on customers c
 -->                     Index Cond: (mail = 'c7@example.org')
--->                     Filter: (mail = 'c7@example.org')
--->               ->  Index Scan using orders_customer_placed_id_idx on orders o
+-->               ->  Index Only Scan using orders_customer_placed_id_idx on orders o
 -->                     Index Cond: (customer = $outer1)
 -->               ->  Seq Scan on orders o
 
@@ -59,15 +58,15 @@ explain (costs off) select customer, count(*) from orders group by customer orde
 -->   ->  GroupAggregate
 -->         Group Key: customer
 -->         Presorted Key: customer
--->         ->  Index Scan using orders_customer_placed_id_idx on orders
+-->         ->  Index Only Scan using orders_customer_placed_id_idx on orders
 
 explain (costs off) select distinct c.id from customers c left join orders o on o.customer = c.id order by c.id limit 5;
 --> Limit
 -->   ->  Unique
 -->         Presorted Key: c.id
 -->         ->  Nested Loop Left Join
--->               ->  Index Scan using customers_pkey on customers c
--->               ->  Index Scan using orders_customer_placed_id_idx on orders o
+-->               ->  Index Only Scan using customers_pkey on customers c
+-->               ->  Index Only Scan using orders_customer_placed_id_idx on orders o
 -->                     Index Cond: (customer = $outer1)
 
 explain (costs off) select id from customers order by upper(mail) limit 5;
@@ -76,35 +75,35 @@ explain (costs off) select id from customers order by upper(mail) limit 5;
 
 -- A sort key that a condition fixes needs no sort.
 explain (costs off) select id from orders where customer = 7 order by customer, placed, id;
---> Index Scan using orders_customer_placed_id_idx on orders
+--> Index Only Scan using orders_customer_placed_id_idx on orders
 -->   Index Cond: (customer = 7)
 
 explain (costs off) select at from events order by at desc limit 5;
 --> Limit
 -->   ->  Merge Append
 -->         Sort Key: events.at DESC
--->         ->  Index Scan Backward using events_1_pkey on events_1 events
--->         ->  Index Scan Backward using events_2_pkey on events_2 events
+-->         ->  Index Only Scan Backward using events_1_pkey on events_1 events
+-->         ->  Index Only Scan Backward using events_2_pkey on events_2 events
 
 explain (costs off) select max(at) from events;
 --> Aggregate
 -->   ->  Limit
 -->         ->  Merge Append
 -->               Sort Key: events.at DESC
--->               ->  Index Scan Backward using events_1_pkey on events_1 events
+-->               ->  Index Only Scan Backward using events_1_pkey on events_1 events
 -->                     Index Cond: (at IS NOT NULL)
--->               ->  Index Scan Backward using events_2_pkey on events_2 events
+-->               ->  Index Only Scan Backward using events_2_pkey on events_2 events
 -->                     Index Cond: (at IS NOT NULL)
 
 explain (costs off) select id from (select id from orders union all select at from events) u order by id limit 5;
 --> Limit
 -->   ->  Merge Append
 -->         Sort Key: orders.id
--->         ->  Index Scan using orders_pkey on orders
+-->         ->  Index Only Scan using orders_pkey on orders
 -->         ->  Merge Append
 -->               Sort Key: events.at
--->               ->  Index Scan using events_1_pkey on events_1 events
--->               ->  Index Scan using events_2_pkey on events_2 events
+-->               ->  Index Only Scan using events_1_pkey on events_1 events
+-->               ->  Index Only Scan using events_2_pkey on events_2 events
 
 -- A subquery is assumed to have few values.
 explain (costs off) select id from orders where courier in (select id from customers where country = 'k1') order by id limit 5;
@@ -124,7 +123,7 @@ explain (costs off) select min(id) from orders where state = 'paid';
 -->   ->  Limit
 -->         ->  Index Scan using orders_pkey on orders
 -->               Index Cond: (id IS NOT NULL)
--->               Filter: ((state = 'paid') AND (id IS NOT NULL))
+-->               Filter: (state = 'paid')
 
 explain (costs off) select distinct on (customer) id from orders order by customer, placed desc, id limit 2;
 --> Limit
@@ -132,4 +131,4 @@ explain (costs off) select distinct on (customer) id from orders order by custom
 -->         ->  Incremental Sort
 -->               Sort Key: customer, placed DESC, id
 -->               Presorted Key: customer
--->               ->  Index Scan using orders_customer_placed_id_idx on orders
+-->               ->  Index Only Scan using orders_customer_placed_id_idx on orders

@@ -25,35 +25,32 @@ explain (costs off) select id from orders where customer = 7 or placed + 1 = 14;
 
 -- An OR within one index keeps its order.
 explain (costs off) select customer from orders where customer = 7 or customer in (9, 8) order by customer;
---> Index Scan using orders_customer_placed_id_idx on orders
+--> Index Only Scan using orders_customer_placed_id_idx on orders
 -->   Index Cond: ((customer = 7) OR (customer IN (9, 8)))
 -->   Filter: ((customer = 7) OR (customer IN (9, 8)))
 
 explain (costs off) select id from orders where (customer, placed) in ((7, 1), (8, 101));
---> Index Scan using orders_customer_placed_id_idx on orders
+--> Index Only Scan using orders_customer_placed_id_idx on orders
 -->   Index Cond: ((customer = 7 AND placed = 1) OR (customer = 8 AND placed = 101))
 -->   Filter: (((customer = 7) AND (placed = 1)) OR ((customer = 8) AND (placed = 101)))
 
 explain (costs off) select id from orders where customer = 7 and (placed, id) < (501, 2007) order by placed desc, id desc limit 3;
 --> Limit
--->   ->  Index Scan Backward using orders_customer_placed_id_idx on orders
+-->   ->  Index Only Scan Backward using orders_customer_placed_id_idx on orders
 -->         Index Cond: ((customer = 7 AND placed < 501) OR (customer = 7 AND placed = 501 AND id < 2007))
--->         Filter: ((customer = 7) AND ((placed < 501) OR ((placed = 501) AND (id < 2007))))
+-->         Filter: ((placed < 501) OR ((placed = 501) AND (id < 2007)))
 
 explain (costs off) select id from orders where customer in (7, 8) and placed in (1, 101);
---> Index Scan using orders_customer_placed_id_idx on orders
+--> Index Only Scan using orders_customer_placed_id_idx on orders
 -->   Index Cond: (customer IN (7, 8) AND placed IN (1, 101))
--->   Filter: ((customer IN (7, 8)) AND (placed IN (1, 101)))
 
 explain (costs off) select id from orders where state = 'paid' and shipped is null;
 --> Index Scan using orders_state_shipped_idx on orders
 -->   Index Cond: (state = 'paid' AND shipped IS NULL)
--->   Filter: ((state = 'paid') AND (shipped IS NULL))
 
 explain (costs off) select id from orders where is_gift;
 --> Index Scan using orders_is_gift_idx on orders
 -->   Index Cond: (is_gift = true)
--->   Filter: is_gift
 
 explain (costs off) select id from orders where not is_gift;
 --> Seq Scan on orders
@@ -85,7 +82,7 @@ explain (costs off) select id from orders where ctid in (select ctid from orders
 -->   ->  Tid Scan on orders
 -->         TID Cond: (ctid IN (SubPlan 0))
 -->   SubPlan 0
--->     ->  Index Scan using orders_courier_idx on orders
+-->     ->  Index Only Scan using orders_courier_idx on orders
 -->           Index Cond: (courier = 14)
 
 explain (costs off) delete from orders where ctid = any (array(select ctid from orders where courier = 14));
@@ -95,7 +92,7 @@ explain (costs off) delete from orders where ctid = any (array(select ctid from 
 -->         ->  Tid Scan on orders
 -->               TID Cond: (ctid = ANY ($0sub))
 -->   SubPlan 0
--->     ->  Index Scan using orders_courier_idx on orders
+-->     ->  Index Only Scan using orders_courier_idx on orders
 -->           Index Cond: (courier = 14)
 
 create view paid with (security_barrier) as select * from orders where state = 'paid';
@@ -104,4 +101,14 @@ create view paid with (security_barrier) as select * from orders where state = '
 explain (costs off) select id from paid where id in (1, 4);
 --> Index Scan using orders_pkey on orders
 -->   Index Cond: (id IN (1, 4))
--->   Filter: ((state = 'paid') AND (id IN (1, 4)))
+-->   Filter: (state = 'paid')
+
+-- A regular expression with a literal start is a range.
+explain (costs off) select id from customers where mail ~ '^c123?@';
+--> Index Scan using customers_mail_key on customers
+-->   Index Cond: (mail >= 'c12' AND mail < 'c13')
+-->   Filter: (mail ~ '^c123?@')
+
+explain (costs off) select id from customers where mail ~ '^c12@|^c7@';
+--> Seq Scan on customers
+-->   Filter: (mail ~ '^c12@|^c7@')

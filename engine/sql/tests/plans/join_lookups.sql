@@ -19,11 +19,10 @@ explain (costs off) select c.id, u.id from customers c join (select id from orde
 -->   Adaptive: Nested Loop
 -->   ->  Index Scan using customers_mail_key on customers c
 -->         Index Cond: (mail = 'c8@example.org')
--->         Filter: (mail = 'c8@example.org')
 -->   ->  Append
--->         ->  Index Scan using orders_pkey on orders
+-->         ->  Index Only Scan using orders_pkey on orders
 -->               Index Cond: (id = $outer1)
--->         ->  Index Scan using parcels_pkey on parcels
+-->         ->  Index Only Scan using parcels_pkey on parcels
 -->               Index Cond: (of_order = $outer1)
 -->   ->  Append
 -->         ->  Seq Scan on orders
@@ -35,10 +34,9 @@ explain (costs off) select c.id, n.count from customers c left join (select cust
 -->   Adaptive: Nested Loop
 -->   ->  Index Scan using customers_mail_key on customers c
 -->         Index Cond: (mail = 'c8@example.org')
--->         Filter: (mail = 'c8@example.org')
 -->   ->  HashAggregate
 -->         Group Key: orders.customer
--->         ->  Index Scan using orders_customer_placed_id_idx on orders
+-->         ->  Index Only Scan using orders_customer_placed_id_idx on orders
 -->               Index Cond: (customer = $outer1)
 -->   ->  HashAggregate
 -->         Group Key: orders.customer
@@ -50,11 +48,10 @@ explain (costs off) select c.id, o.id, p.weight from customers c left join (orde
 -->   Adaptive: Nested Loop
 -->   ->  Index Scan using customers_mail_key on customers c
 -->         Index Cond: (mail = 'c9@example.org')
--->         Filter: (mail = 'c9@example.org')
 -->   ->  Hash Left Join
 -->         Hash Cond: (o.id = p.of_order)
 -->         Adaptive: Nested Loop
--->         ->  Index Scan using orders_customer_placed_id_idx on orders o
+-->         ->  Index Only Scan using orders_customer_placed_id_idx on orders o
 -->               Index Cond: (customer = $outer1)
 -->         ->  Index Scan using parcels_pkey on parcels p
 -->               Index Cond: (of_order = $outer1)
@@ -71,23 +68,22 @@ explain (costs off) select c.id from orders o join customers c on upper(c.mail) 
 --> Hash Join
 -->   Hash Cond: ((('C' || (o.id)::text) || '@EXAMPLE.ORG') = upper(c.mail))
 -->   Adaptive: Nested Loop
--->   ->  Index Scan using orders_pkey on orders o
+-->   ->  Index Only Scan using orders_pkey on orders o
 -->         Index Cond: (id = 8)
 -->   ->  Index Scan using customers_upper_idx on customers c
 -->         Index Cond: (upper(mail) = (('C' || ($outer1)::text) || '@EXAMPLE.ORG'))
--->         Filter: (upper(mail) = (('C' || ($outer1)::text) || '@EXAMPLE.ORG'))
 -->   ->  Seq Scan on customers c
 
 explain (costs off) select o.id from parcels p join orders o on o.id between p.of_order and p.of_order + 1 where p.of_order = 8;
 --> Nested Loop
--->   ->  Index Scan using parcels_pkey on parcels p
+-->   ->  Index Only Scan using parcels_pkey on parcels p
 -->         Index Cond: (of_order = 8)
--->   ->  Index Scan using orders_pkey on orders o
+-->   ->  Index Only Scan using orders_pkey on orders o
 -->         Index Cond: (id >= $outer1 AND id <= ($outer1 + 1))
 
 explain (costs off) select o.id from customers c join orders o on o.customer = c.id or o.courier = c.id where c.id = 7;
 --> Nested Loop
--->   ->  Index Scan using customers_pkey on customers c
+-->   ->  Index Only Scan using customers_pkey on customers c
 -->         Index Cond: (id = 7)
 -->   ->  Bitmap Heap Scan on orders o
 -->         Filter: ((customer = $outer1) OR (courier = $outer1))
@@ -104,8 +100,7 @@ explain (costs off) select id from customers where mail = 'c8@example.org' and i
 -->   Adaptive: Nested Loop
 -->   ->  Index Scan using customers_mail_key on customers
 -->         Index Cond: (mail = 'c8@example.org')
--->         Filter: (mail = 'c8@example.org')
--->   ->  Index Scan using orders_customer_placed_id_idx on orders
+-->   ->  Index Only Scan using orders_customer_placed_id_idx on orders
 -->         Index Cond: (customer = $outer1)
 -->   ->  Seq Scan on orders
 
@@ -116,7 +111,6 @@ explain (costs off) select c.id from unnest(array['C8@example.org']) m join cust
 -->   ->  Function Scan on unnest
 -->   ->  Index Scan using customers_upper_idx on customers c
 -->         Index Cond: (upper(mail) = upper($outer1))
--->         Filter: (upper(mail) = upper($outer1))
 -->   ->  Seq Scan on customers c
 
 -- The key of a join is not evaluated if the other side has no rows.

@@ -8,8 +8,7 @@ explain (costs off) select o.id, p.weight from orders o left join parcels p on p
 -->         Adaptive: Nested Loop
 -->         ->  Index Scan using customers_mail_key on customers c
 -->               Index Cond: (mail = 'c7@example.org')
--->               Filter: (mail = 'c7@example.org')
--->         ->  Index Scan using orders_customer_placed_id_idx on orders o
+-->         ->  Index Only Scan using orders_customer_placed_id_idx on orders o
 -->               Index Cond: (customer = $outer1)
 -->         ->  Seq Scan on orders o
 -->   ->  Index Scan using parcels_pkey on parcels p
@@ -36,22 +35,22 @@ explain (costs off) select o.id from orders o full join parcels p on p.of_order 
 -->         Index Cond: (courier = 14)
 -->   ->  Index Scan using parcels_pkey on parcels p
 -->         Index Cond: (of_order = $outer1)
--->         Filter: (($outer1 = of_order) AND (weight >= 0))
+-->         Filter: (weight >= 0)
 -->   ->  Seq Scan on parcels p
 -->         Filter: (weight >= 0)
 
 -- An unused left join is removed only if it matches at most one row.
 explain (costs off) select o.id from orders o left join parcels p on p.of_order = o.id left join customers c on c.id = o.customer where o.id = 7;
---> Index Scan using orders_pkey on orders o
+--> Index Only Scan using orders_pkey on orders o
 -->   Index Cond: (id = 7)
 
 explain (costs off) select c.id from customers c left join orders o on o.customer = c.id where c.id = 7;
 --> Hash Left Join
 -->   Hash Cond: (c.id = o.customer)
 -->   Adaptive: Nested Loop
--->   ->  Index Scan using customers_pkey on customers c
+-->   ->  Index Only Scan using customers_pkey on customers c
 -->         Index Cond: (id = 7)
--->   ->  Index Scan using orders_customer_placed_id_idx on orders o
+-->   ->  Index Only Scan using orders_customer_placed_id_idx on orders o
 -->         Index Cond: (customer = $outer1)
 -->   ->  Seq Scan on orders o
 
@@ -63,8 +62,7 @@ explain (costs off) select id from orders o where exists (select from customers 
 -->   ->  HashAggregate
 -->         ->  Index Scan using customers_mail_key on customers c
 -->               Index Cond: (mail = 'c7@example.org')
--->               Filter: (mail = 'c7@example.org')
--->   ->  Index Scan using orders_customer_placed_id_idx on orders o
+-->   ->  Index Only Scan using orders_customer_placed_id_idx on orders o
 -->         Index Cond: (customer = $outer1)
 -->   ->  Seq Scan on orders o
 
@@ -75,8 +73,7 @@ explain (costs off) select id from orders where (customer, placed) in (select id
 -->   ->  HashAggregate
 -->         ->  Index Scan using customers_mail_key on customers
 -->               Index Cond: (mail = 'c7@example.org')
--->               Filter: (mail = 'c7@example.org')
--->   ->  Index Scan using orders_customer_placed_id_idx on orders
+-->   ->  Index Only Scan using orders_customer_placed_id_idx on orders
 -->         Index Cond: (customer = $outer1 AND placed = 1)
 -->   ->  Seq Scan on orders
 -->         Filter: (placed = 1)
@@ -85,9 +82,9 @@ explain (costs off) select id from orders o where o.id = 8 and exists (select fr
 --> Hash Semi Join
 -->   Hash Cond: (o.id = p.of_order)
 -->   Adaptive: Nested Loop
--->   ->  Index Scan using orders_pkey on orders o
+-->   ->  Index Only Scan using orders_pkey on orders o
 -->         Index Cond: (id = 8)
--->   ->  Index Scan using parcels_pkey on parcels p
+-->   ->  Index Only Scan using parcels_pkey on parcels p
 -->         Index Cond: (of_order = $outer1)
 -->   ->  Seq Scan on parcels p
 
@@ -101,11 +98,10 @@ explain (costs off) select id from orders o where exists (select from customers 
 -->               Adaptive: Nested Loop
 -->               ->  Index Scan using customers_mail_key on customers c
 -->                     Index Cond: (mail = 'c8@example.org')
--->                     Filter: (mail = 'c8@example.org')
--->               ->  Index Scan using parcels_pkey on parcels p
+-->               ->  Index Only Scan using parcels_pkey on parcels p
 -->                     Index Cond: (of_order = $outer1)
 -->               ->  Seq Scan on parcels p
--->   ->  Index Scan using orders_customer_placed_id_idx on orders o
+-->   ->  Index Only Scan using orders_customer_placed_id_idx on orders o
 -->         Index Cond: (customer = $outer1)
 -->   ->  Seq Scan on orders o
 
@@ -116,8 +112,19 @@ explain (costs off) select o.id from orders o left join parcels p on p.of_order 
 -->   ->  Hash Left Join
 -->         Hash Cond: (o.id = p.of_order)
 -->         Adaptive: Nested Loop
--->         ->  Index Scan using orders_pkey on orders o
+-->         ->  Index Only Scan using orders_pkey on orders o
 -->               Index Cond: (id = 2)
 -->         ->  Index Scan using parcels_pkey on parcels p
 -->               Index Cond: (of_order = $outer1)
 -->         ->  Seq Scan on parcels p
+
+-- A full join whose rows must have a right side becomes a left join with its sides exchanged.
+explain (costs off) select p.weight, o.id, o.state from parcels p full join orders o on p.of_order = o.id where o.id in (7, 8);
+--> Hash Left Join
+-->   Hash Cond: (o.id = p.of_order)
+-->   Adaptive: Nested Loop
+-->   ->  Index Scan using orders_pkey on orders o
+-->         Index Cond: (id IN (7, 8))
+-->   ->  Index Scan using parcels_pkey on parcels p
+-->         Index Cond: (of_order = $outer1)
+-->   ->  Seq Scan on parcels p

@@ -3,7 +3,6 @@ set enable_seqscan = off;
 explain (costs off) select id from orders where not is_gift;
 --> Index Scan using orders_is_gift_idx on orders
 -->   Index Cond: (is_gift = false)
--->   Filter: (NOT is_gift)
 
 set enable_seqscan = on;
 
@@ -32,7 +31,7 @@ explain (costs off) select id from orders where ctid = (select ctid from orders 
 -->   Filter: (#8 = $0sub)
 -->   ->  Seq Scan on orders
 -->   SubPlan 0
--->     ->  Index Scan using orders_pkey on orders
+-->     ->  Index Only Scan using orders_pkey on orders
 -->           Index Cond: (id = 7)
 
 set enable_tidscan = on;
@@ -63,7 +62,7 @@ explain (costs off) select o.id from orders o join customers c on c.id = o.custo
 --> Nested Loop
 -->   ->  Index Scan using orders_courier_idx on orders o
 -->         Index Cond: (courier = 14)
--->   ->  Index Scan using customers_pkey on customers c
+-->   ->  Index Only Scan using customers_pkey on customers c
 -->         Index Cond: (id = $outer1)
 
 set enable_hashjoin = on;
@@ -83,9 +82,15 @@ set enable_partition_pruning = off;
 
 explain (costs off) select at from events where at = 7;
 --> Append
--->   ->  Index Scan using events_1_pkey on events_1 events
+-->   ->  Index Only Scan using events_1_pkey on events_1 events
 -->         Index Cond: (at = 7)
--->   ->  Index Scan using events_2_pkey on events_2 events
+-->   ->  Index Only Scan using events_2_pkey on events_2 events
 -->         Index Cond: (at = 7)
 
 set enable_partition_pruning = on;
+
+set enable_indexonlyscan = off;
+
+explain (costs off) select id from orders where id = 14;
+--> Index Scan using orders_pkey on orders
+-->   Index Cond: (id = 14)

@@ -1,6 +1,6 @@
 //! Validates setting values and converts them to PostgreSQL's canonical form.
 
-use sextant_sql::CopyEncoding;
+use sextant_sql::{CopyEncoding, Rewrite};
 use sextant_values::{SqlError, SqlResult, TimeZone, sqlstate};
 
 use super::number::{self, NumberError};
@@ -141,6 +141,10 @@ fn text(setting: &Setting, value: &str, now: &str) -> SqlResult<String> {
             if !value.is_empty() && value.parse::<u64>().is_err() =>
         {
             Err(invalid(name, value).hint("Use a value returned by sextant_commit_lsn()."))
+        }
+        "sextant.debug_skip_rewrites" if Rewrite::parse_list(value).is_none() => {
+            let names = Rewrite::ALL.map(|(_, name)| name).join(", ");
+            Err(invalid(name, value).hint(format!("Available values: {names}.")))
         }
         "default_tablespace" if !matches!(value, "" | "pg_default") => {
             Err(invalid(name, value).detail(format!("Tablespace \"{value}\" does not exist.")))

@@ -99,6 +99,8 @@ pub struct IndexAccess {
     pub alternatives: Vec<IndexAccess>,
     /// Whether the index is scanned backward.
     pub is_backward: bool,
+    /// Whether the index covers all columns that the scan needs.
+    pub is_index_only: bool,
 }
 
 impl IndexAccess {
@@ -110,6 +112,7 @@ impl IndexAccess {
             next_column_ranges: Vec::new(),
             alternatives: Vec::new(),
             is_backward: false,
+            is_index_only: false,
         }
     }
 
@@ -158,7 +161,7 @@ impl IndexAccess {
         !asked.is_empty() && asked.iter().all(|n| parts.iter().any(|part| part.input_columns().contains(n)))
     }
 
-    /// Whether every row in the scanned ranges satisfies `filter`. Comparisons qualify only for integers of any width, whose keys
+    /// Whether every row in the scanned ranges satisfies `filter`. Comparisons qualify only for types whose keys
     /// compare exactly like their values.
     pub(super) fn enforces(&self, filter: &Expr) -> bool {
         if matches!(filter, Expr::Or(_)) {
@@ -175,7 +178,10 @@ impl IndexAccess {
             TermKind::Null => return matches!(fixed, Some(KeyValues::Null)),
             // A range of values never contains NULL.
             TermKind::NotNull => return fixed.is_some_and(KeyValues::excludes_null) || !ranges.is_empty(),
-            TermKind::Compare(op, value) if term.is_of_integers(&self.index.columns[at]) => (op, value),
+            _ if !term.is_exact_for(&self.index.columns[at]) => return false,
+            TermKind::In(list) => return matches!(fixed, Some(KeyValues::Values(values)) if values == list),
+            TermKind::AnyOf(array) => return matches!(fixed, Some(KeyValues::Elements(own)) if own == array),
+            TermKind::Compare(op, value) => (op, value),
             _ => return false,
         };
         let bound = |included| Some((value.clone(), included));

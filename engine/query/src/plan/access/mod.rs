@@ -4,10 +4,12 @@
 //! | --- | --- |
 //! | `index` | the description of a B-tree scan and its properties |
 //! | `fit` | derives the key conditions of one index from a table's conditions |
+//! | `index_only` | the conditions and columns that an index provides by itself |
 //! | `union` | scans of several indexes for the branches of an OR |
 
 mod fit;
 mod index;
+mod index_only;
 mod union;
 
 use sextant_catalog::TableInfo;
@@ -20,7 +22,7 @@ use super::inverted::GinIndexAccess;
 use super::ordering::WantedOrder;
 use super::switches::Method;
 use super::term::{Term, TermKind, has_all_rows, terms};
-use super::{estimate, inverted};
+use super::{estimate, inverted, skew};
 use crate::expr::{Comparison, Expr, SortKey};
 
 /// An access path.
@@ -59,9 +61,9 @@ impl AccessPath {
         }
     }
 
-    /// Whether the index keys alone enforce all of `filters`, so that no recheck is needed.
-    pub(super) fn enforces_all(&self, filters: &[Expr]) -> bool {
-        matches!(self, AccessPath::Index(access) if filters.iter().all(|filter| access.enforces(filter)))
+    /// Returns the conjunction of the `filters` that the scan of [`AccessPath::index`] does not enforce.
+    pub(super) fn remaining_filter(&self, filters: &[Expr]) -> Option<Expr> {
+        Expr::from_conjuncts(self.index()?.remaining_filters(filters).cloned().collect())
     }
 
     /// Returns the number of leading `keys` by which the path's rows are sorted.
@@ -81,14 +83,35 @@ impl AccessPath {
     }
 }
 
+/// What a scan's parent wants besides the matching rows.
+#[derive(Clone, Copy, Default)]
+pub(super) struct Output<'a> {
+    pub(super) order: Option<&'a WantedOrder>,
+    /// The columns that it uses, or `None` if it needs the table's rows themselves.
+    pub(super) columns: Option<&'a [bool]>,
+}
+
+impl Output<'_> {
+    fn order(&self) -> &WantedOrder {
+        static NONE: WantedOrder = WantedOrder { keys: Vec::new(), is_required: false };
+        self.order.unwrap_or(&NONE)
+    }
+
+    fn mark_if_index_only(&self, mut access: IndexAccess, filters: &[Expr]) -> IndexAccess {
+        access.is_index_only = self.columns.is_some_and(|needed| access.covers(filters, needed));
+        access
+    }
+}
+
 /// Chooses the access path for `filters`, in which the column after the table's last is `ctid`.
-pub(super) fn choose(table: &TableInfo, filters: &[Expr], order: &WantedOrder) -> AccessPath {
+pub(super) fn choose(table: &TableInfo, filters: &[Expr], output: Output<'_>) -> AccessPath {
+    let order = output.order();
     let all_terms: Vec<Term<'_>> = filters.iter().flat_map(terms).collect();
     if let Some(ids) = row_ids(table, &all_terms).filter(|_| Method::TidScan.is_enabled()) {
         return AccessPath::RowIds(ids);
     }
     let path = match Method::IndexScan.is_enabled() {
-        true => choose_btree(table, filters, order, &all_terms),
+        true => choose_btree(table, filters, output, &all_terms),
         false => union::of_one_scan(table, filters).unwrap_or(AccessPath::Table),
     };
     let is_ordered = order.is_served_by(path.sorted_prefix(&order.keys));
@@ -114,6 +137,7 @@ pub(super) fn choose(table: &TableInfo, filters: &[Expr], order: &WantedOrder) -
     // A scan of a single index reads the branches of an OR by itself, and can stop early.
     let current =
         path.index().filter(|access| access.constrained_columns() > 0).map(|access| access.index.oid);
+    let skip_scans = skip_scans.map(|access| output.mark_if_index_only(access, filters));
     let others = skip_scans.map(AccessPath::Index).chain(union::choose(table, filters, current));
     let cost = |path: &AccessPath| match path {
         AccessPath::Table if !Method::SeqScan.is_enabled() => f64::INFINITY,
@@ -161,8 +185,8 @@ fn is_unselective(table: &TableInfo, filters: &[Expr], access: &IndexAccess) -> 
 }
 
 /// Chooses the best scan of a single B-tree, with a fallback if it may have to look up many values.
-fn choose_btree(table: &TableInfo, filters: &[Expr], order: &WantedOrder, terms: &[Term<'_>]) -> AccessPath {
-    let Some(found) = best(table, filters, order, terms) else { return AccessPath::Table };
+fn choose_btree(table: &TableInfo, filters: &[Expr], output: Output<'_>, terms: &[Term<'_>]) -> AccessPath {
+    let Some(found) = best(table, filters, output, terms) else { return AccessPath::Table };
     if found.many_values().is_none() {
         return AccessPath::Index(found);
     }
@@ -172,7 +196,8 @@ fn choose_btree(table: &TableInfo, filters: &[Expr], order: &WantedOrder, terms:
         _ => true,
     };
     let few: Vec<Term<'_>> = terms.iter().filter(is_few).cloned().collect();
-    let otherwise = best(table, filters, order, &few).map_or(AccessPath::Table, AccessPath::Index);
+    let output = Output { columns: None, ..output };
+    let otherwise = best(table, filters, output, &few).map_or(AccessPath::Table, AccessPath::Index);
     AccessPath::Adaptive(found, Box::new(otherwise))
 }
 
@@ -184,16 +209,20 @@ struct Candidate {
     score: u32,
 }
 
-fn best(table: &TableInfo, filters: &[Expr], order: &WantedOrder, terms: &[Term<'_>]) -> Option<IndexAccess> {
+fn best(table: &TableInfo, filters: &[Expr], output: Output<'_>, terms: &[Term<'_>]) -> Option<IndexAccess> {
+    let order = output.order();
     let candidates = usable_indexes(table, filters).filter_map(|index| {
         let mut access = fit::with_alternatives(index, filters, terms);
         let sorted = access.orient_for(order);
         // A partial index gets a bonus, because it covers fewer rows than the table has.
         let score = score(&access) + 10 * u32::from(index.predicate.is_some()) + u32::from(sorted > 0);
-        (score > 0).then_some(Candidate { access, sorted, score })
+        (score > 0).then(|| {
+            let access = output.mark_if_index_only(access, filters);
+            Candidate { score: score + u32::from(access.is_index_only), access, sorted }
+        })
     });
     let cost = |one: &Candidate| {
-        let cost = estimate::index_scan_cost(table, filters, &one.access);
+        let cost = estimate::index_scan_cost(table, filters, &one.access) * skew::risk(table, &one.access);
         if one.sorted == 0 && !order.keys.is_empty() { cost * SORT_FACTOR } else { cost }
     };
     let is_better = |new: &Candidate, old: &Candidate| match new.score.max(old.score) {

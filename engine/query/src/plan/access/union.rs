@@ -2,10 +2,9 @@
 
 use sextant_catalog::TableInfo;
 
-use super::{AccessPath, IndexAccess, best};
+use super::{AccessPath, IndexAccess, Output, best};
 use crate::expr::Expr;
 use crate::plan::estimate::index_scan_cost;
-use crate::plan::ordering::WantedOrder;
 use crate::plan::switches::Method;
 use crate::plan::term::{Term, TermKind, branches, terms};
 
@@ -46,5 +45,5 @@ fn scan_for(table: &TableInfo, conditions: &[Expr]) -> Option<IndexAccess> {
     let mut usable: Vec<Term<'_>> = conditions.iter().flat_map(terms).collect();
     // A subquery keeps its values only while they are few.
     usable.retain(|term| !matches!(term.kind, TermKind::InSubquery(_)));
-    best(table, conditions, &WantedOrder::default(), &usable)
+    best(table, conditions, Output::default(), &usable)
 }

@@ -50,6 +50,7 @@ impl<'p> Columns<'p> {
             | Plan::DistinctOn(input, _)
             | Plan::ProjectSet(input, _)
             | Plan::Copied(input, _)
+            | Plan::Choice(input, ..)
             | Plan::Window(input, _) => self.find(input, column, computed),
             Plan::Lock(input, _) | Plan::Incremental(input, _) => self.find(input, column, computed),
             Plan::MergeAppend(inputs, ..) => self.find(inputs.first()?, column, computed),

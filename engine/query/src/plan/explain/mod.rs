@@ -182,6 +182,8 @@ impl Operator {
             };
             lines.push(format!("{lead}{indent}{name}: {value}"));
         }
+        let last = self.seen.iter().flat_map(|seen| seen.closing_lines());
+        lines.extend(last.map(|line| format!("{lead}{indent}{line}")));
     }
 
     fn fields(&self, relationship: Option<&str>) -> Vec<Field> {
@@ -241,7 +243,7 @@ fn tree(operators: &[Operator], relationship: Option<&str>) -> Vec<Vec<Field>> {
             _ => related,
         });
         let mut fields = first.fields(related);
-        let is_append = matches!(first.name.text.as_str(), "Append" | "Merge Append" | "BitmapOr");
+        let is_append = matches!(first.name.text.as_str(), "Append" | "Merge Append" | "BitmapOr" | "Choice");
         add_plans(&mut fields, tree(below, Some(if is_append { "Member" } else { "Outer" })));
         plans.push(fields);
         rest = behind;
@@ -385,6 +387,12 @@ fn show(plan: &Plan, depth: usize, shown: &mut ExplainOutput<'_>) {
             shown.operator(depth, Name::new("Unique"), place);
             show(input, depth + 1, shown);
         }
+        Plan::Choice(frequent, other, test) => {
+            shown.operator(depth, Name::new("Choice"), place);
+            // The frequent values are not shown, because the role may not be allowed to read them.
+            shown.detail("Frequent Key", Value::Text(test.value.to_text(&|_| String::new())));
+            [frequent, other].into_iter().for_each(|input| show(input, depth + 1, shown));
+        }
         Plan::Append(inputs, _) => {
             shown.operator(depth, Name::new("Append"), place);
             inputs.iter().for_each(|input| show(input, depth + 1, shown));
@@ -431,7 +439,7 @@ fn show_subplans(exprs: &[Expr], depth: usize, shown: &mut ExplainOutput<'_>) {
         });
     }
     for query in found {
-        shown.operator(depth, Name::new("SubPlan"), Arc::as_ptr(&query).addr());
+        shown.part(depth, Name::new("SubPlan"));
         show(query.planned().plan(), depth + 1, shown);
     }
 }

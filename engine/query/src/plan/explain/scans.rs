@@ -57,7 +57,9 @@ pub(super) fn explain_scan(scan: &Scan, place: usize, depth: usize, shown: &mut 
         None => Name::new(&way(&scan.access)),
         Some(access) => {
             let direction = if access.is_backward { "Backward" } else { "Forward" };
-            Name::new("Index Scan").with("Scan Direction", direction).with("Index Name", &access.index.name)
+            Name::new(index_scan_kind(access))
+                .with("Scan Direction", direction)
+                .with("Index Name", &access.index.name)
         }
     };
     shown.operator(depth, scan_name(scan, name.spelled(way(&scan.access))), place);
@@ -81,8 +83,12 @@ pub(super) fn explain_scan(scan: &Scan, place: usize, depth: usize, shown: &mut 
         shown.detail("Fallback", Value::Text(way(otherwise)));
     }
     // A filter that the index enforces is not shown, because it is rechecked only for concurrently updated rows.
-    if let Some(filter) = scan.filter.as_ref().filter(|_| !scan.index_enforces_filter) {
+    if let Some(filter) = if scan.access.index().is_some() { &scan.remaining_filter } else { &scan.filter } {
         shown.detail("Filter", Value::Text(filter.to_text(&names)));
+    }
+    if let Some(watch) = shown.watch.filter(|_| scan.entry_decoder.is_some()) {
+        shown
+            .detail("Heap Fetches", Value::Unquoted(watch.node_statistics(place).fetched_rows().to_string()));
     }
     if let AccessPath::Union { scans, .. } = &scan.access {
         let is_or = scans.len() > 1;
@@ -107,9 +113,13 @@ fn way(access: &AccessPath) -> String {
         AccessPath::RowIds(_) => "Tid Scan".to_owned(),
         AccessPath::Index(access) | AccessPath::Adaptive(access, _) => {
             let direction = if access.is_backward { " Backward" } else { "" };
-            format!("Index Scan{direction} using {}", access.index.name)
+            format!("{}{direction} using {}", index_scan_kind(access), access.index.name)
         }
     }
+}
+
+fn index_scan_kind(access: &IndexAccess) -> &'static str {
+    if access.is_index_only { "Index Only Scan" } else { "Index Scan" }
 }
 
 fn column_text(access: &IndexAccess, n: usize, names: &dyn Fn(usize) -> String) -> String {

@@ -129,7 +129,7 @@ fn escaped(text: &str) -> String {
 fn xml_group(fields: &[Field], depth: usize, out: &mut String) {
     let lead = indent(depth);
     for (name, value) in fields {
-        let tag = name.replace(' ', "-");
+        let tag = name.replace([' ', '/'], "-");
         match value {
             Value::Text(text) => _ = writeln!(out, "{lead}<{tag}>{}</{tag}>", escaped(text)),
             Value::Unquoted(text) => _ = writeln!(out, "{lead}<{tag}>{text}</{tag}>"),

@@ -1,5 +1,5 @@
-//! Rewrites of joins, each from a relation to an equivalent relation. They run when a join is planned, because they depend on the
-//! conditions and the columns that its parent asks for.
+//! Rewrites, each from a relation to an equivalent relation. They run when that relation is planned, because they depend on the
+//! conditions and the columns that its parent asks for. [`Rewrite`] has a switch for each.
 //!
 //! | module | rewrite |
 //! | --- | --- |
@@ -7,13 +7,16 @@
 //! | `remove_left_join` | a left join is removed if it adds neither rows nor used columns |
 //! | `hoist_inner_joins` | inner joins move before the left joins that they do not depend on |
 //! | `drive_semi_join` | a semi join becomes an inner join if its subquery has few rows |
+//! | `limit_window` | an upper bound on `row_number()` becomes a LIMIT |
 
 mod drive_semi_join;
 mod hoist_inner_joins;
+mod limit_window;
 mod reduce_outer_joins;
 mod remove_left_join;
 
-use super::{Request, system_join};
+pub(super) use self::limit_window::limit_window_input;
+use super::{Request, Rewrite, system_join};
 use crate::bind::{JoinKind, Rel};
 use crate::expr::Expr;
 
@@ -31,11 +34,22 @@ pub(super) fn rewrite_join(mut join: Rel, request: &Request) -> Rewritten {
     if system_join::is_catalog(&join) {
         return Rewritten::Join(join);
     }
-    reduce_outer_joins::rewrite(&mut join, &request.filters);
+    if Rewrite::ReduceOuterJoins.is_enabled() {
+        reduce_outer_joins::rewrite(&mut join, &request.filters);
+    }
     match join {
-        Rel::Join { kind: JoinKind::Left, .. } => remove_left_join::rewrite(join, request),
-        Rel::Join { kind: JoinKind::Inner, .. } => hoist_inner_joins::rewrite(join),
-        Rel::Join { kind: JoinKind::Semi, .. } => drive_semi_join::rewrite(join, request),
+        Rel::Join { kind: JoinKind::Left, .. } if Rewrite::RemoveLeftJoin.is_enabled() => {
+            remove_left_join::rewrite(join, request)
+        }
+        Rel::Join { kind: JoinKind::Inner, .. } if Rewrite::HoistInnerJoins.is_enabled() => {
+            hoist_inner_joins::rewrite(join)
+        }
+        Rel::Join { kind: JoinKind::Semi, .. } if Rewrite::DriveSemiJoin.is_enabled() => {
+            drive_semi_join::rewrite(join, request)
+        }
+        Rel::Join { kind: JoinKind::Full, .. } if Rewrite::ReduceOuterJoins.is_enabled() => {
+            reduce_outer_joins::rewrite_full_join(join, &request.filters)
+        }
         _ => Rewritten::Join(join),
     }
 }

@@ -2,6 +2,7 @@
 
 use std::ops::Range;
 
+use super::Rewritten;
 use crate::bind::{JoinKind, Rel};
 use crate::expr::Expr;
 use crate::plan::fallibility::may_fail;
@@ -44,6 +45,22 @@ impl Use {
 /// Reduces the outer joins in a join tree whose rows must satisfy `filters`.
 pub(super) fn rewrite(rel: &mut Rel, filters: &[Expr]) {
     reduce(rel, &|columns| Use::by(filters, &columns));
+}
+
+/// Turns a full join whose rows must have a right side into a left join with its sides exchanged.
+pub(super) fn rewrite_full_join(join: Rel, filters: &[Expr]) -> Rewritten {
+    let Rel::Join { kind: JoinKind::Full, left, right, mut on } = join else { return Rewritten::Join(join) };
+    let (left_width, right_width) = (left.width(), right.width());
+    let mut conditions = Vec::new();
+    on.iter().for_each(|on| on.clone().collect_conjuncts(&mut conditions));
+    let may_fail_on_left = conditions.iter().any(|one| side(one, left_width) == Side::Left && may_fail(one));
+    if may_fail_on_left || !Use::by(filters, &(left_width..left_width + right_width)).allows_reduction() {
+        return Rewritten::Join(Rel::Join { kind: JoinKind::Full, left, right, on });
+    }
+    let exchanged = |n: usize| n.checked_sub(left_width).unwrap_or(right_width + n);
+    on.iter_mut().for_each(|on| on.shift_columns(&exchanged));
+    let columns = (0..left_width + right_width).map(exchanged).map(Expr::Column).collect();
+    Rewritten::Replaced(Rel::Join { kind: JoinKind::Left, left: right, right: left, on }, columns)
 }
 
 fn reduce(rel: &mut Rel, above: &dyn Fn(Range<usize>) -> Use) {

@@ -6,6 +6,8 @@
 use std::sync::Arc;
 
 use sextant_catalog::TableInfo;
+use sextant_catalog::stored_expr::parse_stored_expression;
+use sextant_query::bind::Scope;
 use sextant_query::expr::Expr;
 use sextant_values::{Datum, SqlResult, SqlType, oids};
 
@@ -74,6 +76,11 @@ impl Ddl<'_> {
         changed: TableInfo,
         values: &[(usize, Expr)],
     ) -> SqlResult<Arc<TableInfo>> {
+        // The expressions of statistics objects must still be valid, or they could not be dumped.
+        for text in self.view().extended_statistics_on(table.oid).iter().flat_map(|of| &of.expressions) {
+            let (expr, scope) = (parse_stored_expression(text)?, Scope::for_table(&changed, &changed.name));
+            self.binder()?.bind_row_expression(&expr, &scope)?;
+        }
         // The cast from char(n) to bpchar changes no value, but the rows must be encoded again, because only
         // bpchar stores the padding.
         let is_padded = |of: &TableInfo, n: usize| {

@@ -10,12 +10,14 @@ use crate::tests::{Client, open};
 /// The settings that produce the reference result, which all others are compared with.
 const REFERENCE: &[&str] = &["rewrites = off", "vectorized = off"];
 /// The other combinations of settings under which the unpartitioned database runs each statement. Each selects an execution path.
-const PATHS: [&[&str]; 5] = [
+const PATHS: [&[&str]; 7] = [
     &["vectorized = off"],
     &["vectorized = force", "parallel = off"],
     &["parallel = force", "storage_filters = force"],
     &["spill = force"],
     &["spill = force", "vectorized = force"],
+    &["skip_rewrites = 'join_subquery, reduce_outer_joins, min_max, limit_window'"],
+    &["skip_rewrites = 'decorrelate_aggregate, drive_semi_join, hoist_inner_joins, remove_left_join'"],
 ];
 /// The maximum number of result rows shown in a failure report.
 const ROWS_SHOWN: usize = 12;

@@ -1,0 +1,204 @@
+//! Builds the plan of a data-modifying statement from its bound form, and describes it for EXPLAIN.
+
+use std::sync::Arc;
+
+use sextant_catalog::TableInfo;
+use sextant_query::bind::{
+    BoundCheck, BoundDelete, BoundInsert, BoundMerge, BoundModifyingCte, BoundUpdate, ForeignKeyGraph,
+    InsertSource, OnConflict, RowSecurityChecks,
+};
+use sextant_query::expr::Expr;
+use sextant_query::plan::{ExplainOutput, Plan, PlanShape};
+use sextant_query::session::debug_switches::RewriteMode;
+use sextant_query::{functions, plan};
+
+use super::conflict::arbiters_of;
+use super::dml::{ModifyKind, ModifyTable, OnConflictPlan, SetClause};
+use super::leaves::TargetLeafTables;
+use super::merge::Merge;
+use super::target::{TargetRows, constraint_columns, sees_all};
+
+/// Returns the columns that the assignments, indexes, constraints and checks of an update read.
+fn columns_read_by_update(
+    table: &TableInfo,
+    foreign_keys: &ForeignKeyGraph,
+    leaves: &TargetLeafTables,
+    sets: &SetClause,
+    (view_checks, policy_checks): (&[BoundCheck], &RowSecurityChecks),
+) -> Vec<usize> {
+    let mut columns = constraint_columns(table, foreign_keys);
+    leaves.as_slice().iter().for_each(|leaf| columns.extend(leaf.constraints.referenced_columns()));
+    sets.collect_input_columns(&mut columns);
+    view_checks.iter().for_each(|check| check.condition.collect_columns(&mut columns));
+    policy_checks.collect_columns(&mut columns);
+    columns
+}
+
+impl ModifyTable {
+    pub fn from_modifying_cte(bound: BoundModifyingCte, rewrites: RewriteMode) -> ModifyTable {
+        match bound {
+            BoundModifyingCte::Insert(bound) => ModifyTable::plan_insert(bound, rewrites),
+            BoundModifyingCte::Update(bound) => ModifyTable::plan_update(bound, rewrites),
+            BoundModifyingCte::Delete(bound) => ModifyTable::plan_delete(bound, rewrites),
+        }
+    }
+
+    pub fn plan_insert(bound: BoundInsert, rewrites: RewriteMode) -> ModifyTable {
+        let width = bound.table.columns.len();
+        let source = match bound.source {
+            InsertSource::Values(rows) => Plan::Values(Arc::new(rows), width),
+            InsertSource::Query(rel) => plan::plan(rel, rewrites),
+        };
+        let leaves = TargetLeafTables::new(bound.leaf_tables);
+        let conflict = bound.on_conflict.map(|OnConflict { arbiter_index_oids, has_target, do_update }| {
+            let wanted = has_target.then_some(&arbiter_index_oids);
+            let arbiters =
+                leaves.as_slice().iter().map(|leaf| arbiters_of(&leaf.table, &bound.table, wanted));
+            let do_update = do_update.map(|(sets, filter)| (SetClause::new(&bound.table, sets), filter));
+            let reads_all =
+                bound.table.partitioning.is_some() || sees_all(&bound.table, &bound.foreign_key_graph);
+            let fetched_columns = do_update.as_ref().filter(|_| !reads_all).map(|(sets, filter)| {
+                let checks = (&bound.view_checks[..], &bound.policy_checks);
+                let mut columns =
+                    columns_read_by_update(&bound.table, &bound.foreign_key_graph, &leaves, sets, checks);
+                bound
+                    .returning
+                    .exprs
+                    .iter()
+                    .chain(filter)
+                    .for_each(|expr| expr.collect_columns(&mut columns));
+                columns
+            });
+            OnConflictPlan { arbiters: arbiters.collect(), do_update, fetched_columns }
+        });
+        ModifyTable {
+            table: bound.table,
+            kind: ModifyKind::Insert(source, conflict),
+            leaf_tables: leaves,
+            foreign_key_graph: bound.foreign_key_graph,
+            replaced: replaced(&bound.returning.exprs),
+            returning: bound.returning.exprs,
+            view_checks: bound.view_checks,
+            policy_checks: bound.policy_checks,
+        }
+    }
+
+    pub fn plan_update(bound: BoundUpdate, rewrites: RewriteMode) -> ModifyTable {
+        let sees_all = sees_all(&bound.table, &bound.foreign_key_graph);
+        let sets = SetClause::new(&bound.table, bound.assignments);
+        let leaves = TargetLeafTables::new(bound.leaf_tables);
+        let checks = (&bound.view_checks[..], &bound.policy_checks);
+        let mut looked_at =
+            columns_read_by_update(&bound.table, &bound.foreign_key_graph, &leaves, &sets, checks);
+        bound.returning.exprs.iter().for_each(|expr| expr.collect_columns(&mut looked_at));
+        ModifyTable {
+            kind: ModifyKind::Update(
+                TargetRows::new(&bound.table, bound.row_source, (!sees_all).then_some(&looked_at), rewrites),
+                sets,
+            ),
+            table: bound.table,
+            leaf_tables: leaves,
+            foreign_key_graph: bound.foreign_key_graph,
+            returning: bound.returning.exprs,
+            replaced: Vec::new(),
+            view_checks: bound.view_checks,
+            policy_checks: bound.policy_checks,
+        }
+    }
+
+    pub fn plan_delete(bound: BoundDelete, rewrites: RewriteMode) -> ModifyTable {
+        let sees_all = sees_all(&bound.table, &bound.foreign_key_graph);
+        let mut looked_at = constraint_columns(&bound.table, &bound.foreign_key_graph);
+        bound.returning.exprs.iter().for_each(|expr| expr.collect_columns(&mut looked_at));
+        ModifyTable {
+            kind: ModifyKind::Delete(TargetRows::new(
+                &bound.table,
+                bound.row_source,
+                (!sees_all).then_some(&looked_at),
+                rewrites,
+            )),
+            table: bound.table,
+            leaf_tables: TargetLeafTables::new(bound.leaf_tables),
+            foreign_key_graph: bound.foreign_key_graph,
+            returning: bound.returning.exprs,
+            replaced: Vec::new(),
+            view_checks: Vec::new(),
+            policy_checks: RowSecurityChecks::default(),
+        }
+    }
+
+    pub fn plan_merge(bound: BoundMerge, rewrites: RewriteMode) -> ModifyTable {
+        let merge = Merge::new(&bound.table, bound.row_source, bound.when_clauses, rewrites);
+        ModifyTable {
+            table: bound.table,
+            kind: ModifyKind::Merge(Box::new(merge)),
+            leaf_tables: TargetLeafTables::new(bound.leaf_tables),
+            foreign_key_graph: bound.foreign_key_graph,
+            returning: Vec::new(),
+            replaced: Vec::new(),
+            view_checks: Vec::new(),
+            policy_checks: bound.policy_checks,
+        }
+    }
+
+    /// Adds this statement's plan to the EXPLAIN output.
+    pub fn explain(&self, shown: &mut ExplainOutput<'_>) {
+        let (verb, rows) = match &self.kind {
+            ModifyKind::Insert(source, _) => {
+                return shown.add_modify_table("Insert", &self.table.name, self.place(), source);
+            }
+            ModifyKind::Update(rows, _) => ("Update", rows),
+            ModifyKind::Delete(rows) => ("Delete", rows),
+            ModifyKind::Merge(merge) => ("Merge", &merge.joined_rows),
+        };
+        match rows {
+            TargetRows::Scan(scan, _) | TargetRows::Current(scan, _) => {
+                shown.add_modify_table(verb, &self.table.name, self.place(), &Plan::Scan(scan.clone()));
+            }
+            TargetRows::Joined(plan, ..) => {
+                shown.add_modify_table(verb, &self.table.name, self.place(), plan)
+            }
+        }
+    }
+
+    /// Adds the plan that supplies the statement's rows to `shape`.
+    pub fn add_to_shape(&self, shape: &mut PlanShape) {
+        let rows = match &self.kind {
+            ModifyKind::Insert(source, _) => return shape.add(source),
+            ModifyKind::Update(rows, _) | ModifyKind::Delete(rows) => rows,
+            ModifyKind::Merge(merge) => &merge.joined_rows,
+        };
+        match rows {
+            TargetRows::Scan(scan, _) => shape.add_scan(scan),
+            TargetRows::Joined(plan, ..) => shape.add(plan),
+            TargetRows::Current(..) => {}
+        }
+    }
+
+    /// Returns an address that identifies this node in EXPLAIN ANALYZE. It is a field's address, because the struct's own address
+    /// may equal that of its child plan.
+    pub(super) fn place(&self) -> usize {
+        std::ptr::from_ref(&self.table).addr()
+    }
+}
+
+/// Rewrites the RETURNING list of an INSERT for rows updated by ON CONFLICT, whose `xmax` is the locking transaction. Returns an
+/// empty list if `xmax` is not used.
+fn replaced(returning: &[Expr]) -> Vec<Expr> {
+    let is_asked = |part: &Expr| matches!(part, Expr::Call(call) if call.function.name == "_xmax_of_new_row");
+    fn replace(expr: &mut Expr) {
+        if let Expr::Call(call) = expr
+            && call.function.name == "_xmax_of_new_row"
+            && let Ok(locker) = functions::find("_xmin_of_new_row", &[])
+        {
+            call.function = locker.function;
+        }
+        expr.for_each_child_mut(&mut replace);
+    }
+    if !returning.iter().any(|expr| expr.any_subexpr(&mut |part| is_asked(part))) {
+        return Vec::new();
+    }
+    let mut replaced = returning.to_vec();
+    replaced.iter_mut().for_each(replace);
+    replaced
+}

@@ -1,0 +1,249 @@
+//! Scans the key ranges of a B-tree index. An index-only scan produces a row from its entry if the visibility map allows that.
+
+use sextant_catalog::{EntryDecoder, RowBatch};
+use sextant_pages::btree::PositionHint;
+use sextant_query::plan::{AccessPath, IndexAccess, Scan};
+use sextant_tables::table;
+use sextant_tables::table::{EntryValues, IndexScan, RowId};
+use sextant_values::row::has_large_values;
+use sextant_values::{Datum, SqlResult};
+
+use super::range::KeyRange;
+use super::skip::SkipScan;
+use super::{DecodeRows, FETCH_MAX, FIRST_ROWS, ROWS_MAX, decode_any, direction, index};
+use crate::ExecCx;
+
+/// In scattered row lookups, the first CPU prefetch for a row is issued this many rows ahead.
+const FAR: usize = 6;
+/// The second CPU prefetch for a row is issued this many rows ahead.
+const SOON: usize = 3;
+/// A batch of entries counts toward building a visibility map if at least this many of its rows are not in the map.
+const UNMAPPED_ROWS_MIN: usize = 8;
+
+pub(super) struct IndexState {
+    /// Whether the list of lookup values is short enough for index lookups. This determines which index is scanned.
+    few: bool,
+    ranges: std::vec::IntoIter<KeyRange>,
+    /// For a skip scan, the source of further ranges.
+    skip: Option<Box<SkipScan>>,
+    current: Option<IndexScan>,
+    entries: table::RowBatch,
+    values: EntryValues,
+    /// The positions of the entries in row id order. Empty if entries are visited in index order.
+    by_row: Vec<u32>,
+    at: usize,
+    /// The position of the last row found, which speeds up the next lookup.
+    near: PositionHint,
+    /// The number of rows in the next batch.
+    rows: usize,
+    /// Whether the consumer is expected to need few rows.
+    stops_early: bool,
+    fetched_rows: u64,
+    row_key: Vec<u8>,
+}
+
+impl IndexState {
+    pub(super) fn new(
+        access: &IndexAccess,
+        few: bool,
+        mut ranges: Vec<KeyRange>,
+        first_rows: Option<usize>,
+    ) -> IndexState {
+        IndexState {
+            few,
+            skip: access.is_skip_scan().then(|| Box::new(SkipScan::new(std::mem::take(&mut ranges)))),
+            ranges: ranges.into_iter(),
+            current: None,
+            entries: table::RowBatch::new(),
+            values: EntryValues::default(),
+            by_row: Vec::new(),
+            at: 0,
+            near: PositionHint::default(),
+            rows: first_rows.unwrap_or(FIRST_ROWS),
+            stops_early: first_rows.is_some(),
+            fetched_rows: 0,
+            row_key: Vec::new(),
+        }
+    }
+
+    /// Returns the number of rows that an index-only scan has fetched since the last call.
+    pub(super) fn take_fetched_rows(&mut self) -> u64 {
+        std::mem::take(&mut self.fetched_rows)
+    }
+
+    /// Appends the rows of the next index entries. Returns false when the scan has ended.
+    pub(super) async fn fill(
+        &mut self,
+        scan: &Scan,
+        cx: &ExecCx<'_>,
+        bytes: &mut Vec<u8>,
+        (ids, out): (&mut Vec<RowId>, &mut RowBatch),
+    ) -> SqlResult<bool> {
+        let Some(access) = index(scan, self.few) else { return Ok(false) };
+        let index_only = scan.entry_decoder.as_ref().filter(|_| access.is_index_only);
+        let mut large_bytes = 0;
+        loop {
+            out.reserve((self.entries.len() - self.at).min(self.rows.saturating_sub(out.len())));
+            while self.at < self.entries.len() {
+                let is_decoded = match index_only {
+                    Some(decoder) => self.decode_entries(scan, decoder, cx, (ids, out))?,
+                    None => false,
+                };
+                if !is_decoded {
+                    self.fetched_rows += u64::from(index_only.is_some());
+                    if let Some((id, len)) = self.fetch_row(scan, access, cx, bytes, out).await? {
+                        ids.push(id);
+                        large_bytes += len;
+                    }
+                }
+                if out.len() >= self.rows || large_bytes >= FETCH_MAX {
+                    self.rows = (self.rows * 2).min(ROWS_MAX);
+                    return Ok(true);
+                }
+            }
+            if self.is_at_end() || !Box::pin(self.next_entries(scan, access, index_only, cx)).await? {
+                return Ok(false);
+            }
+            self.by_row.clear();
+            let unmapped = (0..self.entries.len()).filter(|n| self.values.get(*n).is_none()).count();
+            if index_only.is_some() && unmapped >= UNMAPPED_ROWS_MIN {
+                scan.table.store.record_fetched_rows(&access.index.store, unmapped as u64);
+            }
+            if scan.may_fetch_in_table_order && unmapped > 1 {
+                self.by_row.extend(0..self.entries.len() as u32);
+                self.by_row.sort_by_key(|n| self.entries.id(*n as usize));
+            }
+        }
+    }
+
+    /// Whether the current entries are known to be the last.
+    fn is_at_end(&self) -> bool {
+        self.current.as_ref().is_some_and(IndexScan::is_done) && self.ranges.len() == 0 && self.skip.is_none()
+    }
+
+    /// Returns the position in `entries` of the entry that is visited as number `at`.
+    fn position(&self, at: usize) -> usize {
+        self.by_row.get(at).map_or(at, |n| *n as usize)
+    }
+
+    /// Produces rows from the next entries, up to one whose row must be fetched. Returns false if that is the first.
+    fn decode_entries(
+        &mut self,
+        scan: &Scan,
+        decoder: &EntryDecoder,
+        cx: &ExecCx<'_>,
+        (ids, out): (&mut Vec<RowId>, &mut RowBatch),
+    ) -> SqlResult<bool> {
+        let (first, eval, width) = (self.at, cx.eval_context(), scan.table.columns.len());
+        while self.at < self.entries.len() && out.len() < self.rows {
+            let n = self.position(self.at);
+            let value = self.values.get(n).filter(|value| !value.is_empty() || !decoder.needs_values());
+            let Some(value) = value else { break };
+            let (id, key) = self.entries.get(n);
+            self.at += 1;
+            let passes = out.push_with(|data| {
+                let start = data.len();
+                data.resize_with(start + width, Datum::default);
+                decoder.decode(key, value, &mut data[start..])?;
+                if scan.outputs_row_id {
+                    data.push(Datum::Int8(id.0.cast_signed()));
+                }
+                scan.remaining_filter
+                    .as_ref()
+                    .map_or(Ok(true), |filter| filter.is_true(&data[start..], &eval))
+            })?;
+            if passes {
+                ids.push(id);
+            }
+        }
+        Ok(self.at > first)
+    }
+
+    /// Appends the row of the next entry, if it is visible, has the entry's key and passes the filter. Returns its id and the
+    /// number of bytes fetched for its out-of-line values.
+    async fn fetch_row(
+        &mut self,
+        scan: &Scan,
+        access: &IndexAccess,
+        cx: &ExecCx<'_>,
+        bytes: &mut Vec<u8>,
+        out: &mut RowBatch,
+    ) -> SqlResult<Option<(RowId, usize)>> {
+        let (id, entry_key) = self.entries.get(self.position(self.at));
+        self.at += 1;
+        if self.near.is_random_access() {
+            let later = |rows: usize| self.entries.id(self.position(self.at + rows));
+            scan.table.store.prefetch(later(FAR), later(SOON));
+        }
+        if !scan.table.store.get_with_hint(cx.snapshot, id, &mut self.near, bytes).await? {
+            return Ok(None);
+        }
+        // Entries of other versions also point to the row until they are vacuumed.
+        let row_key = &mut self.row_key;
+        let mut has_key = |row: &[Datum]| {
+            row_key.clear();
+            SqlResult::Ok(access.index.encode_key(row, row_key)?.is_some() && row_key == entry_key)
+        };
+        if has_large_values(bytes) {
+            let Some(len) = Box::pin(scan.decode_large(id, bytes, cx, out)).await? else { return Ok(None) };
+            if has_key(out.row(out.len() - 1))? {
+                return Ok(Some((id, len)));
+            }
+            out.pop();
+            return Ok(None);
+        }
+        let is_fallback = matches!(scan.access, AccessPath::Adaptive(..)) && !self.few;
+        let filter = if is_fallback { &scan.filter } else { &scan.remaining_filter };
+        let passes = out.push_with(|data| {
+            let start = data.len();
+            decode_any(scan, id, bytes, data)?;
+            let row = &data[start..];
+            // The conditions that the key enforces may guard the others against errors, so the key is checked first.
+            SqlResult::Ok(
+                has_key(row)?
+                    && filter.as_ref().map_or(Ok(true), |filter| filter.is_true(row, &cx.eval_context()))?,
+            )
+        })?;
+        Ok(passes.then_some((id, 0)))
+    }
+
+    async fn next_entries(
+        &mut self,
+        scan: &Scan,
+        access: &IndexAccess,
+        index_only: Option<&EntryDecoder>,
+        cx: &ExecCx<'_>,
+    ) -> SqlResult<bool> {
+        let table = &scan.table.store;
+        loop {
+            self.at = 0;
+            if let Some(current) = &mut self.current {
+                let has_entries = match index_only {
+                    Some(decoder) => {
+                        let values = (&mut self.values, decoder.needs_values());
+                        current
+                            .next_batch_with_values((table, cx.snapshot), &mut self.entries, values)
+                            .await?
+                    }
+                    None => current.next_batch(table, &mut self.entries).await?,
+                };
+                if has_entries {
+                    return Ok(true);
+                }
+                self.current = None;
+            }
+            let Some((lower, upper)) = self.ranges.next() else {
+                self.entries.clear();
+                let Some(skip) = &mut self.skip else { return Ok(false) };
+                let Some(ranges) = Box::pin(skip.next_ranges(access, table, cx)).await? else {
+                    return Ok(false);
+                };
+                self.ranges = ranges.into_iter();
+                continue;
+            };
+            let range = IndexScan::new(cx.snapshot, &access.index.store, lower, upper, direction(access));
+            let may_stop = self.stops_early || !scan.may_fetch_in_table_order;
+            self.current = Some(if may_stop { range.starting_with_at_most(self.rows + 1) } else { range });
+        }
+    }
+}
