@@ -154,6 +154,7 @@ mod tests {
             |text, pattern| regex_matches(text, &similar_to_regex(pattern, "\\").unwrap(), false).unwrap();
         assert!(is("abc", "_b%") && !is("abc", "b%") && is("abc", "a(b|x)c") && is("a.c", "a.c"));
         assert!(!is("axc", "a.c") && is("a%", r"a\%") && is("]", "[]]") && is("ab", "[^x]b"));
+        assert!(is("123", r"\d+") && !is("d", r"\d") && is("a1", r"[\w]+") && is("é", r"\é"));
         let parts = similar_to_regex("a#\"%#\"g", "#").unwrap();
         let regex = compile(&parts, Flags::default()).unwrap();
         assert_eq!(regex.find("abcdefg", 0).unwrap().unwrap().group_text(1), Some("bcdef"));

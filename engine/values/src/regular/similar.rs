@@ -30,7 +30,7 @@ pub(crate) fn similar_to_regex(pattern: &str, escape: &str) -> SqlResult<String>
                         }
                     });
                 }
-                Some(c) => out.extend(['\\', c].into_iter().skip(usize::from(c.is_alphanumeric()))),
+                Some(c) => out.extend(['\\', c].into_iter().skip(usize::from(!c.is_ascii()))),
                 None => {}
             }
             continue;
