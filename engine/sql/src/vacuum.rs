@@ -38,7 +38,11 @@ async fn run(
     let mut tables: Vec<Arc<TableInfo>> = Vec::new();
     for (schema, name) in &spec.tables {
         match find_relation(&view, ctx, schema.as_deref(), name)? {
-            Some(Relation::Table(table)) => tables.push(table),
+            Some(Relation::Table(table)) => {
+                let partitions = view.partitions(&table).map(|of| of.leaf_partitions()).unwrap_or_default();
+                tables.push(table);
+                tables.extend(partitions.into_iter().map(|(partition, _)| partition));
+            }
             Some(_) => {
                 let message = format!("\"{name}\" is not a table");
                 return Err(SqlError::new(sqlstate::WRONG_OBJECT_TYPE, message));

@@ -187,3 +187,18 @@ async fn scans_are_right_beside_writers_and_vacuum() {
     vacuums.abort();
     assert!(vacuums.await.unwrap_err().is_cancelled());
 }
+
+#[tokio::test]
+async fn vacuum_analyze_of_a_partitioned_table_reaches_its_partitions() {
+    let mut c = fresh().await;
+    c.run(&[
+        "create table p (id int primary key) partition by range (id)",
+        "create table middle partition of p default partition by hash (id)",
+        "create table leaf partition of middle for values with (modulus 1, remainder 0)",
+        "insert into p select generate_series(1, 1000)",
+        "vacuum analyze p",
+    ])
+    .await;
+    assert_eq!(c.sql("select tablename from pg_stats where schemaname = 'public'").await, "leaf");
+    assert_eq!(fetches(&mut c, "select id from p where id < 10").await, 0);
+}
