@@ -375,6 +375,8 @@ impl Session {
                 let store = self.db.txns.pool().store();
                 self.stopwatch.ready(self.context.session().backend_pid, query.as_deref(), &**store);
             }
+        } else if is_last {
+            sextant_node::statement::reset_id();
         }
         Ok(flow)
     }
