@@ -38,11 +38,14 @@ fn may_fail_as(expr: &Expr, ty: Option<SqlType>) -> bool {
         }
         Expr::Call(call) => {
             let is_total = match (call.function.name, &call.args[..]) {
-                ("~~", [_, pattern]) => pattern.is_runtime_constant(),
+                ("~~" | "!~~" | "~~*" | "!~~*", [_, pattern]) => pattern.is_runtime_constant(),
                 (name, [_]) => TOTAL_FUNCTIONS.contains(&name),
                 _ => false,
             };
             !is_total || call.args.iter().any(may_fail)
+        }
+        Expr::Quantified(of) if of.membership_test_type().is_some() => {
+            may_fail(&of.left_operand) || may_fail(&of.array)
         }
         Expr::And(_)
         | Expr::Or(_)

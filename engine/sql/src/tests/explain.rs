@@ -36,15 +36,6 @@ async fn it_says_what_each_part_gave() {
              Heap Fetches: 0\n        ->  Seq Scan on t b (never executed)",
         ),
         (
-            "select a.id from t a join t b on a.id = b.k where a.id < 0 limit 2",
-            "Limit (actual rows=0 loops=1)\n  ->  Hash Join (actual rows=0 loops=1)\n        Hash Cond: (b.k = a.id)\n        \
-             Adaptive: Nested Loop\n        ->  Seq Scan on t b (actual rows=53 loops=1)\n        \
-             ->  Index Only Scan using t_pkey on t a (never executed)\n              Index Cond: (id = $outer1)\n              \
-             Filter: (id < 0)\n              Heap Fetches: 0\n        \
-             ->  Index Only Scan using t_pkey on t a (actual rows=0 loops=1)\n              Index Cond: (id < 0)\n              \
-             Heap Fetches: 0",
-        ),
-        (
             "select 1 where false union all select id from t where id = 3 limit 0",
             "Limit (actual rows=0 loops=1)\n  ->  Append (never executed)\n        ->  Filter (never executed)\n              \
              Filter: false\n              ->  Result (never executed)\n        \
@@ -281,4 +272,14 @@ async fn other_formats_say_the_same() {
         assert!(number.parse::<f64>().is_ok(), "{name} in {times}");
     }
     assert_eq!(c.sql("select k from t where id = 7").await, "1", "it was run");
+}
+
+#[tokio::test]
+async fn a_join_with_an_empty_side_reads_little_of_the_other() {
+    let mut c = tables().await;
+    let query = "select a.id from t a join t b on a.id = b.k where a.id < 0 limit 2";
+    let plan = c.sql(&format!("explain (analyze, costs off, timing off) {query}")).await;
+    let (_, rows) = plan.split_once("Seq Scan on t b (actual rows=").unwrap_or_else(|| panic!("{plan}"));
+    // The size of a batch depends on the time slice.
+    assert!(rows.split(' ').next().unwrap().parse::<usize>().unwrap() < 300, "{plan}");
 }

@@ -128,3 +128,14 @@ explain (costs off) select p.weight, o.id, o.state from parcels p full join orde
 -->   ->  Index Scan using parcels_pkey on parcels p
 -->         Index Cond: (of_order = $outer1)
 -->   ->  Seq Scan on parcels p
+
+explain (costs off) select o.id from orders o left join customers c on c.id = o.customer where c.mail = any ('{c7@example.org,c8@example.org}');
+--> Hash Join
+-->   Hash Cond: (c.id = o.customer)
+-->   Adaptive: Nested Loop
+-->   ->  Index Scan using customers_mail_key on customers c
+-->         Index Cond: (mail = ANY ('{c7@example.org,c8@example.org}'))
+-->         Fallback: Seq Scan
+-->   ->  Index Only Scan using orders_customer_placed_id_idx on orders o
+-->         Index Cond: (customer = $outer1)
+-->   ->  Seq Scan on orders o

@@ -99,7 +99,7 @@ impl<'w> ExplainOutput<'w> {
 
     /// Computes the estimate of `plan` for the next node to be added.
     fn expect(&mut self, plan: &Plan) {
-        self.expected = self.costs.then(|| (estimate(plan), width(plan)));
+        self.expected = self.costs.then(|| (estimate(plan), width(plan).abs()));
     }
 
     /// Returns the resolver for the names of a plan's output columns.
