@@ -6,7 +6,8 @@
 //!
 //! | module | purpose |
 //! | --- | --- |
-//! | `node` | the node tree, and simple nodes such as filter, projection and limit |
+//! | `node` | the node tree, and simple nodes such as filter and append |
+//! | `projection`, `limit`, `choice` | select lists; LIMIT and OFFSET; a choice between two plans at run time |
 //! | `scan` | table and index scans |
 //! | `functions` | set-returning functions in FROM and in select lists |
 //! | `join`, `apply` | joins; LATERAL joins |
@@ -39,10 +40,12 @@ mod incremental;
 mod instrument;
 mod join;
 pub mod large_objects;
+mod limit;
 mod lock;
 mod merge_append;
 pub mod modify;
 mod node;
+mod projection;
 mod recursive;
 pub mod routines;
 mod row_mark_copy;

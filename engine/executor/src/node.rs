@@ -1,4 +1,4 @@
-//! The tree of executor nodes, and simple nodes such as filter, projection and limit.
+//! The tree of executor nodes, and simple nodes such as filter and append.
 
 use std::borrow::Cow;
 use std::collections::VecDeque;
@@ -11,7 +11,7 @@ use sextant_query::plan::{Instrumentation, PartitionPruning, Plan, SystemScan};
 use sextant_tables::yielding;
 use sextant_tables::yielding::YieldCheck;
 use sextant_values::key::KeyOrder;
-use sextant_values::{Comparison, Datum, SqlError, SqlResult, SqlType, key, sqlstate};
+use sextant_values::{Comparison, Datum, SqlResult, SqlType, key};
 use sextant_volume::BoxFuture;
 
 use super::ExecCx;
@@ -31,8 +31,10 @@ use crate::choice::ChoiceNode;
 use crate::cte::CteScanNode;
 use crate::incremental::{GroupReader, IncrementalNode};
 use crate::instrument::InstrumentedNode;
+use crate::limit::Limit;
 use crate::merge_append::MergeAppendNode;
 use crate::modify::returned::ReturnedRows;
+use crate::projection::{Projection, eval_into, needs_row_at_a_time};
 use crate::row_mark_copy::RowMarkCopyNode;
 use crate::vectorized::tree::LoadedBuildRows;
 
@@ -90,29 +92,6 @@ pub enum Node {
     Group(Box<GroupReader>),
     Set(Box<SetOpNode>),
     Instrumented(Box<InstrumentedNode>),
-}
-
-/// The executor node that evaluates expressions for each input row.
-pub struct Projection {
-    input: Node,
-    exprs: Arc<Vec<Expr>>,
-    /// The input columns to return, if every expression is a distinct column reference and no evaluation is needed.
-    columns: Option<Vec<usize>>,
-    /// The current input batch.
-    batch: RowBatch,
-    /// The number of rows of `batch` that have been projected.
-    done: usize,
-    /// Whether the consumer may stop early, so that later rows must neither have side effects nor raise errors yet.
-    is_on_demand: bool,
-}
-
-/// The executor node for LIMIT and OFFSET.
-pub struct Limit {
-    input: Node,
-    limit: Option<Arc<Expr>>,
-    offset: Option<Arc<Expr>>,
-    /// The remaining numbers of rows to skip and to return, or `None` before the first call.
-    left: Option<(u64, u64)>,
 }
 
 impl Node {
@@ -173,12 +152,9 @@ impl Node {
             Plan::Copied(input, alias) => {
                 Node::RowMarkCopy(Box::new(RowMarkCopyNode::new(new(input), alias.clone())))
             }
-            Plan::Limit(input, limit, offset) => Node::Limit(Box::new(Limit {
-                input: new(input),
-                limit: limit.clone(),
-                offset: offset.clone(),
-                left: None,
-            })),
+            Plan::Limit(input, limit, offset) => {
+                Node::Limit(Box::new(Limit::new(new(input), limit.clone(), offset.clone())))
+            }
             Plan::Ties(input, ties) => Node::Ties(Box::new(LimitWithTiesNode::new(new(input), ties.clone()))),
             Plan::Distinct(input, types) => {
                 Node::Distinct(Box::new(DistinctNode::new(new(input), types.clone())))
@@ -478,109 +454,6 @@ pub(super) fn put_row_key(row: &[Datum], types: &[SqlType], key: &mut Vec<u8>) {
     }
 }
 
-impl Projection {
-    /// Returns the input and the expressions, or `None` if the projection has a buffered batch.
-    pub(super) fn fresh(&self) -> Option<(&Node, &Arc<Vec<Expr>>)> {
-        self.batch.is_empty().then_some((&self.input, &self.exprs))
-    }
-
-    pub(super) fn input_mut(&mut self) -> &mut Node {
-        &mut self.input
-    }
-
-    fn new(input: Node, exprs: Arc<Vec<Expr>>) -> Projection {
-        let column = |expr: &Expr| match expr {
-            Expr::Column(n) => Some(*n),
-            _ => None,
-        };
-        let columns: Option<Vec<usize>> = exprs.iter().map(column).collect();
-        let columns = columns.filter(|all| (1..all.len()).all(|n| !all[..n].contains(&all[n])));
-        Projection { input, exprs, columns, batch: RowBatch::new(0), done: 0, is_on_demand: false }
-    }
-
-    async fn next(&mut self, cx: &mut ExecCx<'_>) -> SqlResult<Option<RowBatch>> {
-        if self.done == self.batch.len() {
-            let next = match &mut self.input {
-                Node::Scan(scanner) => scanner.next_batch(cx).await?,
-                other => other.next_boxed(cx).await?,
-            };
-            let Some(batch) = next else { return Ok(None) };
-            if let Some(columns) = &self.columns {
-                return Ok(Some(batch.into_columns(columns)));
-            }
-            (self.batch, self.done) = (batch, 0);
-        }
-        if self.is_on_demand && self.batch.len() > 1 {
-            return Box::pin(self.project_on_demand(cx)).await.map(Some);
-        }
-        project(&self.batch, &mut self.done, &self.exprs, cx).await.map(Some)
-    }
-
-    /// Projects rows for a consumer that may stop early. Expressions with side effects or subqueries are
-    /// evaluated for one row at a time, and a data or constraint error is postponed until the consumer asks
-    /// for the failing row.
-    async fn project_on_demand(&mut self, cx: &mut ExecCx<'_>) -> SqlResult<RowBatch> {
-        let is_single = self.exprs.iter().any(|expr| expr.has_side_effects() || expr.may_suspend());
-        let end = if is_single { self.done + 1 } else { self.batch.len() };
-        let mut out = RowBatch::new(self.exprs.len());
-        match project_into(&mut out, (&self.batch, &mut self.done, end), &self.exprs, cx).await {
-            // The row that failed is evaluated again, and fails again, if the consumer asks for it.
-            Err(error)
-                if !out.is_empty() && ["22", "23"].iter().any(|class| error.sqlstate.starts_with(class)) =>
-            {
-                Ok(out)
-            }
-            result => result.map(|()| out),
-        }
-    }
-}
-
-/// Evaluates `exprs` for the rows from index `done` on, until the output batch reaches its byte limit or the time slice ends.
-pub(super) async fn project(
-    batch: &RowBatch,
-    done: &mut usize,
-    exprs: &[Expr],
-    cx: &mut ExecCx<'_>,
-) -> SqlResult<RowBatch> {
-    let mut out = RowBatch::new(exprs.len());
-    let end =
-        if batch.len() > 1 && needs_row_at_a_time(exprs) { batch.len().min(*done + 1) } else { batch.len() };
-    project_into(&mut out, (batch, done, end), exprs, cx).await?;
-    Ok(out)
-}
-
-/// Like [`project`], for the rows before index `end`. After an error, `out` holds the rows before the one that failed.
-async fn project_into(
-    out: &mut RowBatch,
-    (batch, done, end): (&RowBatch, &mut usize, usize),
-    exprs: &[Expr],
-    cx: &mut ExecCx<'_>,
-) -> SqlResult<()> {
-    let mut bytes = 0;
-    cx.eval_with_retry(&mut |eval| {
-        let mut pace = YieldCheck::default();
-        // A row whose evaluation is suspended, for example to refill a sequence, is evaluated again from the start.
-        while *done < end && bytes < BATCH_BYTES && !pace.should_yield() {
-            let row = batch.row(*done);
-            out.push_with(|data| eval_into(exprs, row, eval, data, &mut bytes))?;
-            *done += 1;
-            eval.finish_row();
-        }
-        Ok(())
-    })
-    .await?;
-    if *done < end {
-        yielding::yield_if_due().await;
-    }
-    Ok(())
-}
-
-/// Whether each row must be passed on before the next is computed, because a volatile routine must see the rows that the statement
-/// has inserted so far.
-fn needs_row_at_a_time(exprs: &[Expr]) -> bool {
-    exprs.iter().any(Expr::can_see_earlier_row_changes)
-}
-
 /// Retains the rows for which `keep` returns true.
 async fn sift(
     batch: &mut RowBatch,
@@ -600,24 +473,6 @@ async fn sift(
         yielding::yield_if_due().await;
     }
     Ok(())
-}
-
-/// Appends the values of `exprs` for a row, and adds the size of newly computed values to `bytes`.
-fn eval_into(
-    exprs: &[Expr],
-    row: &[Datum],
-    eval: &EvalCx<'_>,
-    data: &mut Vec<Datum>,
-    bytes: &mut usize,
-) -> SqlResult<bool> {
-    for expr in exprs {
-        let value = expr.eval(row, eval)?;
-        if let Cow::Owned(value) = &value {
-            *bytes += value.heap_bytes();
-        }
-        data.push(value.into_owned());
-    }
-    Ok(true)
 }
 
 async fn singly(
@@ -676,61 +531,9 @@ async fn values(
     Ok((!out.is_empty()).then_some(out))
 }
 
-impl Limit {
-    async fn next(&mut self, cx: &mut ExecCx<'_>) -> SqlResult<Option<RowBatch>> {
-        let (mut skip, mut give) = match self.left {
-            Some(left) => left,
-            None => {
-                self.input.hint_early_stop(false);
-                let (offset, limit) = (self.offset.as_deref(), self.limit.as_deref());
-                let (skip, give) = cx
-                    .eval_with_retry(&mut |eval| {
-                        let skip = count(offset, eval, sqlstate::INVALID_ROW_COUNT_IN_OFFSET, "OFFSET")?;
-                        let give = count(limit, eval, sqlstate::INVALID_ROW_COUNT_IN_LIMIT, "LIMIT")?;
-                        Ok((skip.unwrap_or(0), give.unwrap_or(u64::MAX)))
-                    })
-                    .await?;
-                if let Ok(count @ 1..=BATCH) = usize::try_from(skip.saturating_add(give)) {
-                    self.input.hint_row_count(count);
-                }
-                (skip, give)
-            }
-        };
-        while give > 0 {
-            let keep = usize::try_from(skip.saturating_add(give)).ok();
-            let Some(mut batch) = self.input.next_of_at_most(cx, keep).await? else { break };
-            let skipped = skip.min(batch.len() as u64);
-            batch.skip(skipped as usize);
-            skip -= skipped;
-            batch.truncate(usize::try_from(give).unwrap_or(usize::MAX));
-            give -= batch.len() as u64;
-            self.left = Some((skip, give));
-            if !batch.is_empty() {
-                return Ok(Some(batch));
-            }
-        }
-        self.left = Some((0, 0));
-        Ok(None)
-    }
-}
-
 /// Evaluates a list of expressions for a row.
 pub(super) fn values_of(exprs: &[Expr], row: &[Datum], eval: &EvalCx<'_>) -> SqlResult<Vec<Datum>> {
     exprs.iter().map(|expr| expr.eval(row, eval).map(Cow::into_owned)).collect()
-}
-
-/// Evaluates the row count of a LIMIT or OFFSET clause. Returns `None` if it is absent or NULL.
-pub(super) fn count(
-    expr: Option<&Expr>,
-    eval: &EvalCx<'_>,
-    code: &'static str,
-    clause: &str,
-) -> SqlResult<Option<u64>> {
-    let Some(expr) = expr else { return Ok(None) };
-    let value = expr.eval(&[], eval)?.as_i64();
-    value
-        .map(|n| u64::try_from(n).map_err(|_| SqlError::new(code, format!("{clause} must not be negative"))))
-        .transpose()
 }
 
 async fn distinct_on(

@@ -7,7 +7,8 @@ use sextant_query::plan::WithTiesParams;
 use sextant_values::{Datum, SqlResult, key, sqlstate};
 
 use super::ExecCx;
-use super::node::{Node, count};
+use super::limit::count;
+use super::node::Node;
 
 /// The executor node for FETCH FIRST ... WITH TIES.
 pub struct LimitWithTiesNode {

@@ -25,7 +25,8 @@ use super::returned::{ReturnedRows, ReturnedRowsBuilder};
 use super::self_modified::check_unchanged;
 use super::target::{Target, TargetRows, TargetVersion, lock_for};
 use super::triggers::FireTriggers;
-use crate::node::{Node, project};
+use crate::node::Node;
+use crate::projection::project;
 use crate::{ExecCx, PendingCteEvents};
 
 /// The plan of an INSERT, UPDATE, DELETE or MERGE statement.

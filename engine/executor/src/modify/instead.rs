@@ -15,7 +15,8 @@ use super::dml::ModifyResult;
 use super::returned::ReturnedRowsBuilder;
 use super::triggers::FireTriggers;
 use crate::ExecCx;
-use crate::node::{Node, project};
+use crate::node::Node;
+use crate::projection::project;
 
 /// The plan of a statement that modifies a view through INSTEAD OF triggers.
 #[derive(Debug)]

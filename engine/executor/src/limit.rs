@@ -1,0 +1,75 @@
+//! LIMIT and OFFSET.
+
+use std::sync::Arc;
+
+use sextant_catalog::RowBatch;
+use sextant_query::expr::{EvalCx, Expr};
+use sextant_values::{SqlError, SqlResult, sqlstate};
+
+use super::ExecCx;
+use super::node::{BATCH, Node};
+
+/// The executor node for LIMIT and OFFSET.
+pub struct Limit {
+    input: Node,
+    limit: Option<Arc<Expr>>,
+    offset: Option<Arc<Expr>>,
+    /// The remaining numbers of rows to skip and to return, or `None` before the first call.
+    left: Option<(u64, u64)>,
+}
+
+impl Limit {
+    pub(super) fn new(input: Node, limit: Option<Arc<Expr>>, offset: Option<Arc<Expr>>) -> Limit {
+        Limit { input, limit, offset, left: None }
+    }
+
+    pub(super) async fn next(&mut self, cx: &mut ExecCx<'_>) -> SqlResult<Option<RowBatch>> {
+        let (mut skip, mut give) = match self.left {
+            Some(left) => left,
+            None => {
+                self.input.hint_early_stop(false);
+                let (offset, limit) = (self.offset.as_deref(), self.limit.as_deref());
+                let (skip, give) = cx
+                    .eval_with_retry(&mut |eval| {
+                        let skip = count(offset, eval, sqlstate::INVALID_ROW_COUNT_IN_OFFSET, "OFFSET")?;
+                        let give = count(limit, eval, sqlstate::INVALID_ROW_COUNT_IN_LIMIT, "LIMIT")?;
+                        Ok((skip.unwrap_or(0), give.unwrap_or(u64::MAX)))
+                    })
+                    .await?;
+                if let Ok(count @ 1..=BATCH) = usize::try_from(skip.saturating_add(give)) {
+                    self.input.hint_row_count(count);
+                }
+                (skip, give)
+            }
+        };
+        while give > 0 {
+            let keep = usize::try_from(skip.saturating_add(give)).ok();
+            let Some(mut batch) = self.input.next_of_at_most(cx, keep).await? else { break };
+            let skipped = skip.min(batch.len() as u64);
+            batch.skip(skipped as usize);
+            skip -= skipped;
+            batch.truncate(usize::try_from(give).unwrap_or(usize::MAX));
+            give -= batch.len() as u64;
+            self.left = Some((skip, give));
+            if !batch.is_empty() {
+                return Ok(Some(batch));
+            }
+        }
+        self.left = Some((0, 0));
+        Ok(None)
+    }
+}
+
+/// Evaluates the row count of a LIMIT or OFFSET clause. Returns `None` if it is absent or NULL.
+pub(super) fn count(
+    expr: Option<&Expr>,
+    eval: &EvalCx<'_>,
+    code: &'static str,
+    clause: &str,
+) -> SqlResult<Option<u64>> {
+    let Some(expr) = expr else { return Ok(None) };
+    let value = expr.eval(&[], eval)?.as_i64();
+    value
+        .map(|n| u64::try_from(n).map_err(|_| SqlError::new(code, format!("{clause} must not be negative"))))
+        .transpose()
+}
