@@ -21,8 +21,7 @@ pub(super) fn build(lateral: Lateral, request: Request) -> Plan {
     let Lateral { kind, left, right, mut args, on } = lateral;
     let (left_width, right_width) = (left.width(), right.width());
     let width = left_width + right_width;
-    let mut needed =
-        Request { needed: Some(request.needed.unwrap_or_else(|| vec![true; width])), ..Request::default() };
+    let mut needed = Request::new(Vec::new(), &request.needed_flags(width));
     let (mut to_left, mut to_right, mut above) = (Vec::new(), Vec::new(), Vec::new());
     if let Some(on) = on {
         on.collect_conjuncts(&mut to_right);

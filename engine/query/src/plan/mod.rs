@@ -283,6 +283,11 @@ impl Request {
         self.needed.as_ref().is_none_or(|needed| needed.get(column).copied().unwrap_or(false))
     }
 
+    /// Returns for each of `width` columns whether the parent uses it.
+    fn needed_flags(&self, width: usize) -> Vec<bool> {
+        (0..width).map(|column| self.needs(column)).collect()
+    }
+
     /// Takes the filters for a node that applies them to its own rows of `width` columns, and marks their columns as needed.
     fn keep_filters(&mut self, width: usize) -> Vec<Expr> {
         let filters = std::mem::take(&mut self.filters);

@@ -24,8 +24,7 @@ pub(super) fn build(
     let (above, filters): (Vec<Expr>, Vec<Expr>) =
         std::mem::take(&mut request.filters).into_iter().partition(is_above);
     above.iter().for_each(|filter| request.mark(width + usize::from(with_id), filter));
-    let mut needed = request.needed.unwrap_or_else(|| vec![true; width]);
-    needed.resize(width, false);
+    let mut needed = request.needed_flags(width);
     let of_id: Vec<Expr> = above.iter().filter(|filter| names_id(filter)).cloned().collect();
     let order = Some(&request.order);
     let access = match of_id.is_empty() {

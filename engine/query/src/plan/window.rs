@@ -27,9 +27,8 @@ pub(super) fn build(input: Rel, mut windowing: WindowGroup, request: Request) ->
     let key_type =
         |n: usize| windowing.partition_by.iter().find(|(column, _)| *column == n).map(|(_, ty)| *ty);
     let is_of_partitions = |filter: &Expr| keeps_groups_whole(filter, &key_type);
+    let needed = request.needed_flags(width);
     let (below, above): (Vec<Expr>, Vec<Expr>) = request.filters.into_iter().partition(is_of_partitions);
-    let mut needed = request.needed.unwrap_or_else(|| vec![true; width]);
-    needed.resize(width, false);
     let mut inner = Request { order: request.order.of_first_columns(width), ..Request::new(below, &needed) };
     let keys =
         windowing.partition_by.iter().map(|(n, _)| *n).chain(windowing.order_by.iter().map(|(n, _)| *n));

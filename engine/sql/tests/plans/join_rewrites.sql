@@ -139,3 +139,24 @@ explain (costs off) select o.id from orders o left join customers c on c.id = o.
 -->   ->  Index Only Scan using orders_customer_placed_id_idx on orders o
 -->         Index Cond: (customer = $outer1)
 -->   ->  Seq Scan on orders o
+
+-- The cost of the driven side is estimated without any of its columns.
+explain (costs off) select c.id from customers c left join parcels p on p.of_order < 5 and p.weight = (select min(weight) from parcels q where q.of_order = p.of_order) where exists (select from orders o where o.customer = c.id and o.id = 7);
+--> Nested Loop Left Join
+-->   ->  Hash Join
+-->         Hash Cond: (o.customer = c.id)
+-->         Adaptive: Nested Loop
+-->         ->  HashAggregate
+-->               ->  Index Scan using orders_pkey on orders o
+-->                     Index Cond: (id = 7)
+-->         ->  Index Only Scan using customers_pkey on customers c
+-->               Index Cond: (id = $outer1)
+-->         ->  Seq Scan on customers c
+-->   ->  Filter
+-->         Filter: (p.weight = SubPlan(p.of_order))
+-->         ->  Index Scan using parcels_pkey on parcels p
+-->               Index Cond: (of_order < 5)
+-->         ->  SubPlan
+-->               ->  Aggregate
+-->                     ->  Index Scan using parcels_pkey on parcels q
+-->                           Index Cond: (of_order = $outer1)
