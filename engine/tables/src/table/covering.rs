@@ -3,16 +3,13 @@
 //! Writers insert entries with empty values and never update them. The value of an entry is therefore valid only while its row is
 //! in the visibility map.
 
-use std::ops::Bound;
 use std::sync::Arc;
 
 use sextant_pages::btree::Edit;
 use sextant_pages::mtr::MiniTxn;
 
 use super::index::split_entry;
-use super::leaves::copy_leaf;
-use super::prefetch::TreePrefetch;
-use super::sweep::{Sweep, SweepOutcome};
+use super::sweep::Sweep;
 use super::{Index, RowId, Table, VacuumReport};
 use crate::txn::visibility::split;
 use crate::txn::{Isolation, Outcome, TxnError};
@@ -35,45 +32,26 @@ impl Table {
         txn.begin_statement();
         let sweep = Sweep { table: self, owner: txn.owner(), horizon: self.system.horizon() };
         let mut report = VacuumReport::default();
-        sweep.covering_index(covering, &mut report).await?;
+        sweep.index(&covering.index, Some(covering), &mut report).await?;
         report.count();
         Ok(())
     }
 }
 
 impl Sweep<'_> {
-    pub(super) async fn covering_index(
+    /// Stores the INCLUDE columns in an entry if scans can trust it, and returns whether they can. `stored` is its current value.
+    pub(super) async fn prepare_entry(
         &self,
         covering: &CoveringIndex,
-        report: &mut VacuumReport,
-    ) -> Result<(), TxnError> {
-        let index = &covering.index;
-        let mut map = self.table.shared.visibility.begin_build(index);
-        let (mut from, mut prefetch) = (Some(Bound::Unbounded), TreePrefetch::default());
-        while let Some(start) = from {
-            prefetch.next(&self.table.system, &index.tree, &start);
-            let (entries, next) = copy_leaf(self.pool(), &index.tree, start).await?;
-            for (entry, stored) in entries {
-                report.entries_seen += 1;
-                let Some((key, row)) = split_entry(&entry) else { continue };
-                if let Some(value) = self.value_if_all_visible(covering, key, row).await? {
-                    if value != stored {
-                        self.replace_value(index, &entry, &value).await?;
-                    }
-                    map.passed.insert(row);
-                    continue;
-                }
-                let swept = self.entry(index, key, row).await?;
-                report.take(&swept);
-                if !matches!(swept, SweepOutcome::Removed(_)) {
-                    map.failed.insert(row);
-                }
-            }
-            from = next;
-            tokio::task::yield_now().await;
+        entry: &[u8],
+        stored: &[u8],
+    ) -> Result<bool, TxnError> {
+        let Some((key, row)) = split_entry(entry) else { return Ok(false) };
+        let Some(value) = self.value_if_all_visible(covering, key, row).await? else { return Ok(false) };
+        if value != stored {
+            self.replace_value(&covering.index, entry, &value).await?;
         }
-        map.finish(self.horizon);
-        Ok(())
+        Ok(true)
     }
 
     /// Returns the value that an entry must have, if its row's last written version has this key and every snapshot sees it. All

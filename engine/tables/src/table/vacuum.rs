@@ -65,10 +65,10 @@ impl Table {
         let sweep = Sweep { table: self, owner: txn.owner(), horizon: self.system.horizon() };
         let mut report = VacuumReport::default();
         for index in indexes {
-            match (&index.key_of, covering.iter().find(|one| one.index.oid == index.oid)) {
-                (KeyExtractor::One(_), Some(covering)) => sweep.covering_index(covering, &mut report).await?,
-                (KeyExtractor::One(_), None) => sweep.index(index, &mut report).await?,
-                (KeyExtractor::Several(_), _) => sweep.index_of_several(index, &mut report).await?,
+            let covering = covering.iter().find(|one| one.index.oid == index.oid);
+            match &index.key_of {
+                KeyExtractor::One(_) => sweep.index(index, covering, &mut report).await?,
+                KeyExtractor::Several(_) => sweep.index_of_several(index, &mut report).await?,
             }
         }
         sweep.table(indexes, &mut report).await?;
@@ -80,19 +80,40 @@ impl Table {
 }
 
 impl Sweep<'_> {
-    async fn index(&self, index: &Index, report: &mut VacuumReport) -> Result<(), TxnError> {
+    /// Removes the stale entries of an index. With `covering`, it also builds the index's visibility map.
+    pub(super) async fn index(
+        &self,
+        index: &Index,
+        covering: Option<&CoveringIndex>,
+        report: &mut VacuumReport,
+    ) -> Result<(), TxnError> {
+        let mut build = covering.map(|covering| (covering, self.table.shared.visibility.begin_build(index)));
         let (mut from, mut ahead) = (Some(Bound::Unbounded), TreePrefetch::default());
         while let Some(start) = from {
             ahead.next(&self.table.system, &index.tree, &start);
             let (entries, next) = copy_leaf(self.pool(), &index.tree, start).await?;
-            for (entry, _) in entries {
+            for (entry, value) in entries {
                 report.entries_seen += 1;
-                if let Some((key, row)) = split_entry(&entry) {
-                    report.take(&self.entry(index, key, row).await?);
+                let Some((key, row)) = split_entry(&entry) else { continue };
+                if let Some((covering, map)) = &mut build
+                    && self.prepare_entry(covering, &entry, &value).await?
+                {
+                    map.passed.insert(row);
+                    continue;
+                }
+                let swept = self.entry(index, key, row).await?;
+                report.take(&swept);
+                if let Some((_, map)) = &mut build
+                    && !matches!(swept, SweepOutcome::Removed(_))
+                {
+                    map.failed.insert(row);
                 }
             }
             from = next;
             tokio::task::yield_now().await;
+        }
+        if let Some((_, map)) = build {
+            map.finish(self.horizon);
         }
         Ok(())
     }

@@ -117,7 +117,7 @@ impl VisibilityMaps {
     }
 
     /// Returns the map that a scan with a snapshot at `lsn` can use for the entries that it copies next.
-    pub(super) fn current(&self, index: (u32, PageId), lsn: Lsn) -> Option<MapNumber> {
+    pub(super) fn current(&self, index: IndexId, lsn: Lsn) -> Option<MapNumber> {
         let maps = self.maps.read();
         maps.finished.iter().find(|map| map.index == index && map.horizon <= lsn).map(|map| map.number)
     }
