@@ -232,11 +232,11 @@ fn prefix_selectivity(filter: &Expr, columns: Columns<'_, '_>) -> Option<f64> {
     let known = columns(column_of(column)?)?.statistics().filter(|known| known.ty.is_string())?;
     let bound =
         |op, end: &Bound| Some(Expr::Compare(op, known.ty, Box::new((column.clone(), end.clone()?.0))));
-    let ends = match range.lower == range.upper {
-        true => vec![bound(Comparison::Eq, &range.lower)?],
-        false => vec![bound(Comparison::Ge, &range.lower)?, bound(Comparison::Lt, &range.upper)?],
-    };
     let of_prefix = independent_selectivity(&[bound(Comparison::Eq, &range.lower)?], columns);
+    if range.lower == range.upper {
+        return Some(of_prefix);
+    }
+    let ends = [bound(Comparison::Ge, &range.lower)?, bound(Comparison::Lt, &range.upper)?];
     Some(independent_selectivity(&ends, columns).max(of_prefix))
 }
 

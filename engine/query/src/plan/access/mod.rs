@@ -221,9 +221,9 @@ fn best(table: &TableInfo, filters: &[Expr], output: Output<'_>, terms: &[Term<'
             Candidate { score: score + u32::from(access.is_index_only), access, sorted }
         })
     });
+    // A test for existence needs no column, and ends all the sooner for a frequent value.
+    let is_test = output.columns.is_some_and(|needed| !needed.contains(&true));
     let cost = |one: &Candidate| {
-        // A test for existence needs no column, and ends all the sooner for a frequent value.
-        let is_test = output.columns.is_some_and(|needed| !needed.contains(&true));
         let risk = if is_test { 1.0 } else { skew::risk(table, &one.access) };
         let cost = estimate::index_scan_cost(table, filters, &one.access) * risk;
         if one.sorted == 0 && !order.keys.is_empty() { cost * SORT_FACTOR } else { cost }
