@@ -36,6 +36,7 @@ mod deprecated;
 mod distinct;
 pub mod explain;
 mod functions;
+mod hashed_exists;
 mod incremental;
 mod instrument;
 mod join;

@@ -9,7 +9,7 @@ use std::sync::Arc;
 use std::sync::atomic::{AtomicU64, Ordering};
 
 use parking_lot::Mutex;
-use sextant_query::bind::{Cte, WorkingTable};
+use sextant_query::bind::{Cte, SubqueryKind, WorkingTable};
 use sextant_query::expr::{HashedInListCache, SubplanResults, encode_values};
 use sextant_query::plan::Instrumentation;
 use sextant_query::subquery::CorrelatedSubquery;
@@ -20,6 +20,7 @@ use super::recursive::WorkingRows;
 use super::spill::budget;
 use super::{ExecCx, subquery};
 use crate::cte::CteRows;
+use crate::hashed_exists::ExistsSets;
 use crate::modify::self_modified::ModifiedRows;
 
 /// The memory overhead of a cached result, in bytes.
@@ -41,6 +42,7 @@ pub struct SubplanCache {
     working: Mutex<Vec<(Arc<WorkingTable>, Arc<WorkingRows>)>>,
     /// Cached lookup sets for lists of values.
     value_sets: HashedInListCache,
+    exists_sets: ExistsSets,
     /// The rows that the statement has changed, if it may encounter a row twice.
     pub(crate) modified_rows: ModifiedRows,
     /// The instrumentation, under EXPLAIN ANALYZE.
@@ -184,7 +186,15 @@ pub(crate) async fn run(
     let row = remembered.row.load(Ordering::Relaxed);
     remembered.answers.lock().suspended_rows.push(row);
     remembered.row_done();
-    let value = subquery::value(planned, &mut inner, remembered.watch.as_ref()).await;
+    let watch = remembered.watch.as_ref();
+    let hashed = match planned.kind {
+        SubqueryKind::Exists => remembered.exists_sets.answer(&query, &mut inner, watch).await.transpose(),
+        _ => None,
+    };
+    let value = match hashed {
+        Some(exists) => exists.map(Datum::Bool),
+        None => subquery::value(planned, &mut inner, watch).await,
+    };
     remembered.answers.lock().suspended_rows.pop();
     remembered.row.store(row, Ordering::Relaxed);
     remembered.remember(&query, &args, value?, cx);

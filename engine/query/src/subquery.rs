@@ -12,7 +12,7 @@ use sextant_values::SqlType;
 use super::bind::{Subquery, SubqueryKind, WorkingTable};
 use super::expr::Expr;
 use super::plan;
-use super::plan::{ExplainOutput, Plan};
+use super::plan::{ExplainOutput, HashedExists, Plan};
 use crate::session::debug_switches::RewriteMode;
 
 /// A subquery with its plan.
@@ -43,6 +43,7 @@ pub struct CorrelatedSubquery {
     pub outer_working_tables: Vec<Arc<WorkingTable>>,
     pub(crate) rewrites: RewriteMode,
     planned: OnceLock<PlannedSubquery>,
+    hashed: OnceLock<Option<HashedExists>>,
 }
 
 impl CorrelatedSubquery {
@@ -54,11 +55,29 @@ impl CorrelatedSubquery {
             bound_subquery: bound,
             rewrites,
             planned: OnceLock::new(),
+            hashed: OnceLock::new(),
         }
     }
 
     pub fn planned(&self) -> &PlannedSubquery {
         self.planned.get_or_init(|| PlannedSubquery::new(self.bound_subquery.clone(), self.rewrites))
+    }
+
+    /// Returns the hashed form of an EXISTS subquery, and plans it on first use.
+    pub fn hashed(&self) -> Option<&HashedExists> {
+        let Subquery { rel, kind, .. } = &self.bound_subquery;
+        let is_repeatable = !self.is_volatile && self.outer_working_tables.is_empty();
+        if *kind != SubqueryKind::Exists || !is_repeatable {
+            return None;
+        }
+        self.hashed
+            .get_or_init(|| plan::plan_hashed_exists(rel.clone(), &self.planned().plan, self.rewrites))
+            .as_ref()
+    }
+
+    /// Returns the hashed form if an execution has asked for it.
+    pub(crate) fn hashed_if_planned(&self) -> Option<&HashedExists> {
+        self.hashed.get()?.as_ref()
     }
 }
 

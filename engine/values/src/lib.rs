@@ -94,7 +94,7 @@ pub use network::Inet;
 pub use numeric::Numeric;
 pub use range::{Bound, Multirange, Range};
 pub use record::{Record, RowField, RowShape, dissimilar_fields};
-pub use regular::regex_matches;
+pub use regular::{regex_matches, regex_matches_in};
 pub use text::{coerce_length, decode_text, encode_text, to_text};
 pub use textsearch::{TsQuery, TsVector};
 pub use types::{SqlType, TypeCategory, oids};

@@ -44,6 +44,7 @@ pub enum ObjectAddress {
     Collation(u32),
     LargeObject(u32),
     EventTrigger(u32),
+    Statistics(u32),
 }
 
 impl ObjectAddress {
@@ -79,6 +80,7 @@ impl ObjectAddress {
             ObjectAddress::Collation(oid) => (PG_COLLATION, oid, 0),
             ObjectAddress::LargeObject(oid) => (system_tables::PG_LARGEOBJECT.oid, oid, 0),
             ObjectAddress::EventTrigger(oid) => (PG_EVENT_TRIGGER, oid, 0),
+            ObjectAddress::Statistics(oid) => (crate::PG_STATISTIC_EXT, oid, 0),
         }
     }
 }

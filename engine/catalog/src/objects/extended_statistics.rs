@@ -5,12 +5,12 @@ use std::sync::Arc;
 use sextant_tables::txn::Transaction;
 use sextant_values::{Datum, SqlResult};
 
-use crate::Catalog;
 use crate::model::{CatalogSnapshot, TableInfo};
 use crate::object_tables::STATISTICS_OBJECTS;
 use crate::rows::CatalogRow;
 use crate::snapshot::{LinkKind, Lookup};
 use crate::system_tables::json_text;
+use crate::{Catalog, ObjectAddress};
 
 /// The OID of pg_statistic_ext.
 pub const PG_STATISTIC_EXT: u32 = 3381;
@@ -84,6 +84,20 @@ impl CatalogSnapshot {
         rows.filter_map(|row| self.statistics_object(row.oid("oid"))).collect()
     }
 
+    /// Returns the statistics objects that ANALYZE computes for a table: its own, and those of the partitioned tables above it, with
+    /// this table's column numbers.
+    pub fn statistics_objects_to_analyze(&self, table: &Arc<TableInfo>) -> Vec<ExtendedStatistics> {
+        let above = self.partition_ancestors(table.oid).into_iter().skip(1);
+        let inherited = above.flat_map(|parent| self.extended_statistics_on(parent)).filter_map(|of| {
+            let own =
+                |n: &i16| Some(table.column_position(&of.table.columns[*n as usize - 1].name)? as i16 + 1);
+            let mut attnums: Vec<i16> = of.attnums.iter().map(own).collect::<Option<_>>()?;
+            attnums.sort_unstable();
+            Some(ExtendedStatistics { table: table.clone(), attnums, ..of })
+        });
+        self.extended_statistics_on(table.oid).into_iter().chain(inherited).collect()
+    }
+
     /// Looks up an extended statistics object by OID.
     pub fn statistics_object(&self, oid: u32) -> Option<ExtendedStatistics> {
         let table = self.table(self.linked(LinkKind::StatisticsTable, oid).next()?)?;
@@ -113,6 +127,7 @@ impl Catalog {
                 table.joint_statistics().iter().filter(|of| of.object != oid).cloned().collect();
             self.put_object(txn, statistics.to_catalog_row_with(table.oid, &others)).await?;
         }
+        self.drop_comments_and_privileges(txn, ObjectAddress::Statistics(oid)).await?;
         self.remove_object_rows(txn, &STATISTICS_OBJECTS, &[table, oid]).await
     }
 }

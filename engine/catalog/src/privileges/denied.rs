@@ -55,6 +55,10 @@ impl CatalogSnapshot {
                 let found = all.into_iter().find(|one| one.oid == oid);
                 ("event trigger", found.map_or_else(|| oid.to_string(), |one| one.name))
             }
+            ObjectAddress::Statistics(oid) => (
+                "statistics object",
+                self.statistics_object(oid).map_or_else(|| oid.to_string(), |one| one.name),
+            ),
             ObjectAddress::Constraint(oid) => ("constraint", oid.to_string()),
             ObjectAddress::Trigger(oid) => ("trigger", oid.to_string()),
             ObjectAddress::Policy(oid) => ("policy", oid.to_string()),

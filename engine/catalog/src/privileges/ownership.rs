@@ -25,8 +25,18 @@ const READ_ALL_DATA: u32 = 6181;
 const WRITE_ALL_DATA: u32 = 6182;
 
 /// The system relations with sensitive data, which only superusers and pg_read_all_data may read.
-const SECRET: [u32; 9] =
-    [1260, 1418, 2613, PG_SUBSCRIPTION, 12_005, 12_110, 12_118, 12_332, object_tables::TABLE_STATISTICS.oid];
+const SECRET: [u32; 10] = [
+    1260,
+    1418,
+    2613,
+    3429,
+    PG_SUBSCRIPTION,
+    12_005,
+    12_110,
+    12_118,
+    12_332,
+    object_tables::TABLE_STATISTICS.oid,
+];
 /// The OID of `pg_subscription`, of which every role may read all columns but `subconninfo`.
 const PG_SUBSCRIPTION: u32 = 6100;
 /// The number of the column `subconninfo`.
@@ -281,6 +291,7 @@ impl CatalogSnapshot {
             | ObjectAddress::Policy(_)
             | ObjectAddress::Extension(_)
             | ObjectAddress::EventTrigger(_)
+            | ObjectAddress::Statistics(_)
             | ObjectAddress::Collation(_)
             | ObjectAddress::Role(_) => AclObjectKind::Type,
         }

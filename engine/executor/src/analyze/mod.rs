@@ -63,9 +63,10 @@ pub async fn compute_statistics(
     txn.begin_statement();
     let view = db.catalog.view(None);
     let Some(table) = view.table(oid).filter(|table| is_analyzable(table)).cloned() else { return Ok(None) };
+    let objects = view.statistics_objects_to_analyze(&table);
     let seen = TableSample::of(table, txn.snapshot()).await?;
     txn.rollback();
-    seen.learned(view.extended_statistics_on(oid), max_wait.is_none()).await.map(Some)
+    seen.learned(objects, max_wait.is_none()).await.map(Some)
 }
 
 /// A sample of a table under one snapshot, with the table's counters at that time.
@@ -115,11 +116,8 @@ pub async fn analyze_in_transaction(db: &OpenDatabase, txn: &mut Transaction, oi
     txn.begin_statement();
     let view = db.catalog.view(Some(txn));
     let Some(table) = view.table(oid).filter(|table| is_analyzable(table)).cloned() else { return Ok(()) };
-    let activity = table.activity.clone();
-    let learned = TableSample::of(table, txn.snapshot())
-        .await?
-        .learned(view.extended_statistics_on(oid), false)
-        .await?;
+    let (activity, objects) = (table.activity.clone(), view.statistics_objects_to_analyze(&table));
+    let learned = TableSample::of(table, txn.snapshot()).await?.learned(objects, false).await?;
     db.catalog.put_object(txn, learned.statistics.to_catalog_row_with(oid, &learned.joint)).await?;
     activity.subtract_changes(learned.changes);
     Ok(())

@@ -31,6 +31,8 @@ mod probe;
 mod rows;
 mod table;
 
+pub(crate) use self::rows::join_key;
+
 use std::collections::VecDeque;
 use std::sync::Arc;
 

@@ -114,7 +114,7 @@ impl JoinRows for Join {
     }
 }
 
-fn join_key<'e>(
+pub(crate) fn join_key<'e>(
     keys: impl Iterator<Item = (&'e Expr, SqlType)>,
     row: &[Datum],
     eval: &EvalCx<'_>,

@@ -275,8 +275,9 @@ impl Binder<'_> {
         Ok(collated.collation)
     }
 
-    /// Rejects pattern matching with a nondeterministic collation and, except for LIKE, with an indeterminate one.
-    pub(super) fn check_pattern(&self, operator: &str, args: &[&TypedExpr]) -> SqlResult<()> {
+    /// Rejects pattern matching with a nondeterministic collation and, except for LIKE, with an indeterminate one. Returns the
+    /// collation if it affects the match.
+    pub(super) fn check_pattern(&self, operator: &str, args: &[&TypedExpr]) -> SqlResult<Collation> {
         let collation = self.common_collation(args.iter().copied())?.collation;
         let what = match operator {
             "~~" => "LIKE",
@@ -285,12 +286,14 @@ impl Binder<'_> {
         };
         if collation == Collation::INDETERMINATE {
             return match what {
-                "LIKE" => Ok(()),
+                "LIKE" => Ok(Collation::NONE),
                 "ILIKE" => Err(indeterminate("ILIKE")),
                 _ => Err(indeterminate("regular expression")),
             };
         }
-        reject_nondeterministic(collation, what)
+        reject_nondeterministic(collation, what)?;
+        let has_classes = !operator.starts_with("~~") && collation.has_ascii_classes();
+        Ok(if has_classes { collation } else { Collation::NONE })
     }
 
     /// Derives the collation of a set operation's column. Fails with 42P21 if the collations conflict and the operation compares

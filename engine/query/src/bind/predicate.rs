@@ -433,8 +433,8 @@ impl Binder<'_> {
             let symbol = format!("{}{}", if not { "!" } else { "" }, operator.name);
             return Err(self.no_operator(&symbol, text.ty, pattern.ty));
         }
+        let collation = self.check_pattern(operator.name, &[&text, &pattern])?;
         // char(n) keeps its padding here, as in PostgreSQL's `bpcharlike`.
-        self.check_pattern(operator.name, &[&text, &pattern])?;
         let text = if text.ty.oid == oids::BPCHAR {
             text
         } else {
@@ -444,7 +444,7 @@ impl Binder<'_> {
         for arg in [Some(pattern), escape].into_iter().flatten() {
             args.push(self.coerce(arg, SqlType::TEXT, Context::Implicit)?.expr);
         }
-        let types = vec![SqlType::TEXT; args.len()];
+        let types = vec![SqlType::TEXT.with_collation(collation); args.len()];
         let call = Call {
             function: operator,
             args,

@@ -299,12 +299,16 @@ impl Binder<'_> {
         }
         let found =
             functions::find_set_returning(name, &given).map_err(|why| self.unresolved(name, &given, why))?;
-        let ResolvedBuiltin { function, types, result }: ResolvedBuiltin<
+        let ResolvedBuiltin { function, mut types, result }: ResolvedBuiltin<
             'static,
             &'static SetReturningFunction,
         > = found;
         self.use_builtin(function.name, function.args);
-        let result = self.common_collation(&args)?.apply_to(result);
+        let collated = self.common_collation(&args)?;
+        let result = collated.apply_to(result);
+        if collated.collation.has_ascii_classes() {
+            types.iter_mut().for_each(|ty| *ty = ty.with_collation(collated.collation));
+        }
         let args = args.into_iter().zip(&types);
         let args = args.map(|(arg, ty)| self.coerce(arg, *ty, Context::Implicit).map(|typed| typed.expr));
         let args = args.collect::<SqlResult<_>>()?;

@@ -37,7 +37,7 @@ pub(crate) use sextant_values::cast::common_type;
 use sextant_values::functions::resolve::{OverloadError, ResolvedBuiltin, resolve};
 use sextant_values::functions::{ScalarBody, SetReturningFunction};
 use sextant_values::{
-    Datum, SqlError, SqlResult, SqlType, function, functions, like, oids, regex_matches, sqlstate,
+    Datum, SqlError, SqlResult, SqlType, function, functions, like, oids, regex_matches_in, sqlstate,
 };
 pub(crate) use transactions::{FIRST_MULTIXACT_ID, frozen_id};
 pub use trigrams::similarity_threshold;
@@ -153,9 +153,9 @@ pub(crate) static LIKE: Function =
 pub(crate) static ILIKE: Function =
     function!("~~*", [TEXT, TEXT] -> BOOL, FunctionImpl::Values(|_, a| run_like(a, true)));
 pub(crate) static MATCH: Function =
-    function!("~", [TEXT, TEXT] -> BOOL, FunctionImpl::Values(|_, a| run_matches(a, false)));
+    function!("~", [TEXT, TEXT] -> BOOL, FunctionImpl::Values(|cx, a| run_matches(cx, a, false)));
 pub(crate) static MATCH_ANY_CASE: Function =
-    function!("~*", [TEXT, TEXT] -> BOOL, FunctionImpl::Values(|_, a| run_matches(a, true)));
+    function!("~*", [TEXT, TEXT] -> BOOL, FunctionImpl::Values(|cx, a| run_matches(cx, a, true)));
 
 fn run_like(a: &[Datum], ignore_case: bool) -> SqlResult<Datum> {
     let text = |n: usize| a.get(n).and_then(Datum::as_str).unwrap_or_default();
@@ -175,7 +175,8 @@ fn run_like(a: &[Datum], ignore_case: bool) -> SqlResult<Datum> {
     like(text(0), text(1), escape, ignore_case).map(Datum::Bool)
 }
 
-fn run_matches(a: &[Datum], ignore_case: bool) -> SqlResult<Datum> {
+fn run_matches(cx: &functions::CallContext<'_>, a: &[Datum], ignore_case: bool) -> SqlResult<Datum> {
     let text = |n: usize| a.get(n).and_then(Datum::as_str).unwrap_or_default();
-    regex_matches(text(0), text(1), ignore_case).map(Datum::Bool)
+    let collation = cx.types.first().map(|ty| ty.collation).unwrap_or_default();
+    regex_matches_in(collation, text(0), text(1), ignore_case).map(Datum::Bool)
 }

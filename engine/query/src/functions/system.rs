@@ -112,6 +112,7 @@ fn described(cx: &EvalCx<'_>, a: &[Datum]) -> SqlResult<Datum> {
         "pg_policy" => ObjectAddress::Policy(oid),
         "pg_proc" | "pg_operator" | "pg_cast" => ObjectAddress::Routine(oid),
         "pg_trigger" => ObjectAddress::Trigger(oid),
+        "pg_statistic_ext" => ObjectAddress::Statistics(oid),
         "pg_largeobject" => ObjectAddress::LargeObject(oid),
         "pg_extension" => {
             let view = cx.visible_catalog()?;

@@ -13,6 +13,7 @@ mod estimate;
 pub mod explain;
 mod fallibility;
 mod guards;
+mod hashed_exists;
 mod instrumentation;
 mod inverted;
 mod join;
@@ -46,6 +47,7 @@ use std::sync::Arc;
 pub use access::{AccessPath, Bounds, IndexAccess, KeyValues};
 pub(crate) use estimate::{Estimate, estimate};
 pub use explain::{ExplainOutput, Format, Value};
+pub use hashed_exists::HashedExists;
 pub use instrumentation::{Instrumentation, NodeStatistics, Work, format_millis};
 pub use inverted::{GinIndexAccess, GinIndexQuery};
 pub use lookup::{IndexLookupJoin, LookupTarget};
@@ -327,6 +329,18 @@ pub fn plan_for_needed_columns(rel: Rel, needed: Vec<bool>, rewrites: RewriteMod
     }
 }
 
+/// Plans the hashed form of a correlated EXISTS subquery, if it has one.
+pub(crate) fn plan_hashed_exists(
+    subquery: Rel,
+    separate: &Plan,
+    rewrites: RewriteMode,
+) -> Option<HashedExists> {
+    match rewrites {
+        RewriteMode::On(switches) => switches.apply(|| hashed_exists::build(subquery, separate)),
+        RewriteMode::Off => None,
+    }
+}
+
 /// Plans the scan of a table whose rows will be modified. It reads all columns, but fetches out-of-line values only for those in
 /// `looked_at`.
 pub fn plan_target_scan(
@@ -429,9 +443,14 @@ fn build(rel: Rel, mut request: Request) -> Plan {
                 let filters = request.keep_filters(input.width());
                 request.order.is_required = false;
                 request.row_goal = ordering::row_goal(limit.as_ref(), offset.as_ref());
-                let plan = build(*input, request);
-                let plan = Plan::Limit(Box::new(plan), limit.map(Arc::new), offset.map(Arc::new));
-                filtered(plan, filters)
+                let (limit, offset) = (limit.map(Arc::new), offset.map(Arc::new));
+                let plan = |input| {
+                    Plan::Limit(Box::new(build(input, request.clone())), limit.clone(), offset.clone())
+                };
+                filtered(
+                    rewrites::with_limited_lookups(*input, (limit.as_deref(), offset.as_deref()), plan),
+                    filters,
+                )
             }
             // The projection that was moved above the limit still runs for every row that the limit returns.
             rel => {

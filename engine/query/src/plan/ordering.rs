@@ -78,7 +78,7 @@ fn is_indexable(expr: &Expr) -> bool {
 
 /// Rewrites a sort key over the output of a projection into one over its input. Expressions are not nested in each other, because
 /// each level could double their size.
-fn substituted(key: &Expr, exprs: &[Expr]) -> Option<Expr> {
+pub(super) fn substituted(key: &Expr, exprs: &[Expr]) -> Option<Expr> {
     if let Expr::Column(n) = key {
         return exprs.get(*n).filter(|expr| is_indexable(expr)).cloned();
     }

@@ -79,7 +79,7 @@ pub(crate) fn is_worth_looking_up(rel: &Rel, ty: SqlType) -> bool {
 
 /// Strips the nodes that do not affect whether the query returns rows. Also returns the expression of its first output column,
 /// which must be available if `wants_column` is set.
-fn stripped(rel: Rel, wants_column: bool) -> Option<(Rel, Option<Expr>)> {
+pub(super) fn stripped(rel: Rel, wants_column: bool) -> Option<(Rel, Option<Expr>)> {
     match rel {
         Rel::Project(input, exprs) => {
             let (mut rel, mut first) = (*input, exprs.into_iter().next());
@@ -101,7 +101,7 @@ fn stripped(rel: Rel, wants_column: bool) -> Option<(Rel, Option<Expr>)> {
 }
 
 /// Splits off the top-level filters of `rel`. Returns `None` if the remaining relation has outer references.
-fn without_outer(mut rel: Rel) -> Option<(Rel, Vec<Expr>)> {
+pub(super) fn without_outer(mut rel: Rel) -> Option<(Rel, Vec<Expr>)> {
     let mut conditions = Vec::new();
     while let Rel::Filter(input, condition) = rel {
         condition.collect_conjuncts(&mut conditions);

@@ -37,8 +37,10 @@ const SETTINGS: [(Method, &str); 10] = [
 pub enum Rewrite {
     DecorrelateAggregate,
     DriveSemiJoin,
+    HashExists,
     HoistInnerJoins,
     JoinSubquery,
+    LimitLookups,
     LimitWindow,
     MinMax,
     ReduceOuterJoins,
@@ -87,11 +89,13 @@ impl Method {
 
 impl Rewrite {
     /// Every rewrite with its name.
-    pub const ALL: [(Rewrite, &str); 8] = [
+    pub const ALL: [(Rewrite, &str); 10] = [
         (Rewrite::DecorrelateAggregate, "decorrelate_aggregate"),
         (Rewrite::DriveSemiJoin, "drive_semi_join"),
+        (Rewrite::HashExists, "hash_exists"),
         (Rewrite::HoistInnerJoins, "hoist_inner_joins"),
         (Rewrite::JoinSubquery, "join_subquery"),
+        (Rewrite::LimitLookups, "limit_lookups"),
         (Rewrite::LimitWindow, "limit_window"),
         (Rewrite::MinMax, "min_max"),
         (Rewrite::ReduceOuterJoins, "reduce_outer_joins"),

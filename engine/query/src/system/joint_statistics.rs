@@ -1,4 +1,4 @@
-//! The rows of `pg_stats_ext`.
+//! The rows of `pg_stats_ext` and `pg_statistic_ext_data`.
 
 use sextant_catalog::{ExtendedStatistics, JointStatistics, ObjectAddress};
 use sextant_values::{Array, Datum, SqlResult, SqlType};
@@ -16,11 +16,6 @@ pub(super) fn rows(relation: &SystemRelation, seen: &SystemScanContext<'_>) -> S
         }
         let names = of.attnums.iter().map(|n| Datum::text(table.columns[*n as usize - 1].name.as_str()));
         let kinds = of.kind_letters.chars().map(|kind| Datum::text(kind.to_string()));
-        let distinct =
-            joint.distinct.iter().map(|(set, count)| format!("\"{}\": {count:.0}", attnums(joint, *set)));
-        let dependencies = joint.dependencies.iter().map(|one| {
-            format!("\"{} => {}\": {:.6}", attnums(joint, one.from), attnums(joint, 1 << one.to), one.degree)
-        });
         let values = || joint.common.iter().flat_map(|one| joint.texts(one));
         let width = Some(joint.columns.len());
         Some(relation.row(&[
@@ -32,8 +27,8 @@ pub(super) fn rows(relation: &SystemRelation, seen: &SystemScanContext<'_>) -> S
             ("attnames", array(SqlType::NAME, names, None)),
             ("kinds", array(SqlType::CHAR, kinds, None)),
             ("inherited", Datum::Bool(false)),
-            ("n_distinct", in_braces(distinct)),
-            ("dependencies", in_braces(dependencies)),
+            ("n_distinct", distinct_counts(joint)),
+            ("dependencies", dependencies(joint)),
             (
                 "most_common_vals",
                 array(SqlType::TEXT, values().map(|text| text.map(Datum::text).unwrap_or_default()), width),
@@ -57,6 +52,33 @@ pub(super) fn rows(relation: &SystemRelation, seen: &SystemScanContext<'_>) -> S
         ]))
     };
     Ok(view.extended_statistics().into_iter().filter_map(row).collect())
+}
+
+/// Returns the collected data of each analyzed statistics object. `stxdmcv`, which is opaque in PostgreSQL, lists the frequencies.
+pub(super) fn data_rows(
+    relation: &SystemRelation,
+    seen: &SystemScanContext<'_>,
+) -> SqlResult<Vec<Vec<Datum>>> {
+    let row = |of: ExtendedStatistics| {
+        let joint = of.table.joint_statistics().iter().find(|joint| joint.object == of.oid)?;
+        Some(relation.row(&[
+            ("stxoid", Datum::Oid(of.oid)),
+            ("stxdndistinct", distinct_counts(joint)),
+            ("stxddependencies", dependencies(joint)),
+            ("stxdmcv", in_braces(joint.common.iter().map(|one| one.frequency.to_string()))),
+        ]))
+    };
+    Ok(seen.view.extended_statistics().into_iter().filter_map(row).collect())
+}
+
+fn distinct_counts(joint: &JointStatistics) -> Datum {
+    in_braces(joint.distinct.iter().map(|(set, count)| format!("\"{}\": {count:.0}", attnums(joint, *set))))
+}
+
+fn dependencies(joint: &JointStatistics) -> Datum {
+    in_braces(joint.dependencies.iter().map(|one| {
+        format!("\"{} => {}\": {:.6}", attnums(joint, one.from), attnums(joint, 1 << one.to), one.degree)
+    }))
 }
 
 fn attnums(joint: &JointStatistics, set: u8) -> String {

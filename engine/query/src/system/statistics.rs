@@ -36,6 +36,12 @@ pub(super) const ALL: &[Definition] = &[
         extended,
     ),
     (
+        3429,
+        "pg_statistic_ext_data",
+        "stxoid oid, stxdinherit bool, stxdndistinct text, stxddependencies text, stxdmcv text, stxdexpr _text",
+        super::joint_statistics::data_rows,
+    ),
+    (
         12_053,
         "pg_stats",
         "schemaname name, tablename name, attname name, inherited bool, null_frac float4, avg_width int4, n_distinct float4, \

@@ -63,8 +63,11 @@ impl Ddl<'_> {
             (ObjectReference::Name(name), kind) => self.named_commented(name, kind)?,
             (_, kind) => return Err(SqlError::unsupported(format!("COMMENT ON {}", kind.sql_keywords()))),
         };
-        // Roles have no owner, and the ownership of a large object was checked above.
-        if !matches!(on, ObjectAddress::Role(_) | ObjectAddress::LargeObject(_)) {
+        // Roles have no owner, and the ownership of a large object or statistics object was checked above.
+        if !matches!(
+            on,
+            ObjectAddress::Role(_) | ObjectAddress::LargeObject(_) | ObjectAddress::Statistics(_)
+        ) {
             self.must_own(on)?;
         }
         // An empty string removes the comment.
@@ -86,6 +89,7 @@ impl Ddl<'_> {
                 let found = find_collation(&self.view(), self.ctx, name)?;
                 Ok(ObjectAddress::Collation(found.oid))
             }
+            ObjectKind::Statistics => self.statistics_commented(name),
             ObjectKind::Role => self.role_commented(name.name()),
             ObjectKind::Column => self.column_commented(name),
             ObjectKind::Table

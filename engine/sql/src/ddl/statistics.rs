@@ -3,7 +3,7 @@
 use std::sync::Arc;
 
 use sextant_catalog::stored_expr::{Renaming, rename};
-use sextant_catalog::{ExtendedStatistics, Property, TableInfo, identifiers};
+use sextant_catalog::{ExtendedStatistics, ObjectAddress, Property, TableInfo, identifiers};
 use sextant_parser::ast::{AlterStatistics, CreateStatistics, ExprKind, FromItem, ObjectName};
 use sextant_query::Notice;
 use sextant_query::bind::{Scope, undefined_column};
@@ -136,13 +136,20 @@ impl Ddl<'_> {
         Ok(namespaces.iter().find_map(find))
     }
 
+    /// Resolves the target of COMMENT ON STATISTICS, which belongs to the owner of its table.
+    pub(super) fn statistics_commented(&mut self, name: &ObjectName) -> SqlResult<ObjectAddress> {
+        let found = self.statistics_named(name)?.ok_or_else(|| missing(name))?;
+        self.must_own(ObjectAddress::Relation(found.table.oid, 0))?;
+        Ok(ObjectAddress::Statistics(found.oid))
+    }
+
     /// Executes ALTER STATISTICS ... SET STATISTICS. The target is stored but has no effect.
     pub(super) async fn alter_statistics(&mut self, alter: &AlterStatistics) -> SqlResult<()> {
         let target = self.statistics_target(alter.target)?;
         let Some(found) = self.statistics_named(&alter.name)? else {
             return self.skip_or_fail(missing(&alter.name), alter.if_exists);
         };
-        self.must_own(sextant_catalog::ObjectAddress::Relation(found.table.oid, 0))?;
+        self.must_own(ObjectAddress::Relation(found.table.oid, 0))?;
         self.lock_oid(found.table.oid, TableLock::ShareUpdateExclusive).await?;
         self.store_statistics_target(&found, &target).await
     }

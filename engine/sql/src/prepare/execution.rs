@@ -118,7 +118,14 @@ impl Execution {
                 tally.record_execution(time, self.rows);
             }
             if let Some(log) = self.plan_log.take() {
-                log.finish(&self.ctx, &self.prepared, time);
+                let prepared = &self.prepared;
+                log.finish(&self.ctx, (prepared.text(), time), &prepared.before, |shown| {
+                    match &prepared.task {
+                        Task::Query(plan) => shown.add_plan(plan),
+                        Task::Change(change) => change.explain(shown),
+                        _ => {}
+                    }
+                });
             }
         }
         batch
@@ -228,7 +235,9 @@ impl Execution {
         self.ctx
             .set_catalog_at_snapshot(self.db.catalog.snapshot_for_system_relations(txn).filter(|_| !is_ddl));
         self.opened_in = prepared.locks_rows().then(|| txn.suspend());
-        self.plan_log = PlanLog::begin(&self.db, &self.ctx, &prepared);
+        if matches!(prepared.task, Task::Query(_) | Task::Change(_)) {
+            self.plan_log = PlanLog::begin(&self.db, &self.ctx);
+        }
         match &prepared.task {
             Task::Query(plan) if prepared.before.is_empty() && self.plan_log.is_none() => {
                 self.snapshot = Some(self.seen.take().unwrap_or_else(|| txn.snapshot()));

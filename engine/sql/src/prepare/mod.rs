@@ -11,7 +11,7 @@
 //! | `rule_steps` | statements rewritten by rules |
 //! | `own_transaction` | statements that manage their own transactions |
 
-mod auto_explain;
+pub(crate) mod auto_explain;
 mod copy_to;
 mod custom_plan;
 mod execution;

@@ -36,7 +36,13 @@ async fn plans_of_slow_statements_are_reported() {
         "{plans:?}"
     );
     c.run(&["set auto_explain.log_analyze = on", "set auto_explain.log_timing = off"]).await;
-    for sql in ["select * from t where id < 4", "update t set k = 0 where id < 4"] {
+    for sql in [
+        "select * from t where id < 4",
+        "update t set k = 0 where id < 4",
+        "create table copied as select * from t where id < 4",
+        "create materialized view kept as select * from t where id < 4",
+        "refresh materialized view kept",
+    ] {
         let plans = logged(&mut c, sql).await;
         assert!(plans.len() == 1 && plans[0].contains("(actual rows=3 loops=1)"), "{plans:?}");
     }
@@ -96,4 +102,27 @@ async fn a_repeated_node_reports_its_loops_and_average_rows() {
     assert!(plan.contains("t_pkey on t (actual rows=1 loops=2)"), "{plan}");
     let plan = c.sql("explain (analyze) select (select k from t where t.id = few.k) from few").await;
     assert!(plan.contains("loops=2") && !plan.contains("never executed"), "{plan}");
+}
+
+#[tokio::test]
+async fn a_correlated_exists_is_hashed_once_its_runs_have_cost_as_much() {
+    let mut c = table(&MemoryStore::new()).await;
+    let query = |count: u32| {
+        format!(
+            "select count(*) filter (where exists (select from t where t.k = n and state = 'done') or n < 0) \
+             from (select nullif(3000 - n, 2)::int8 from generate_series(1, {count}) n) as given (n)"
+        )
+    };
+    let explained = |count: u32| {
+        format!(
+            "explain analyze select exists (select from t where t.k = n and state = 'done') from generate_series(1, {count}) n"
+        )
+    };
+    assert!(!c.sql(&explained(2)).await.contains("Hashed SubPlan"));
+    let plan = c.sql(&explained(3000)).await;
+    let (separate, hashed) = plan.split_once("Hashed SubPlan").expect(&plan);
+    assert!(hashed.contains("rows=3995 loops=1") && !separate.contains("loops=3000"), "{plan}");
+    let answer = c.sql(&query(3000)).await;
+    c.sql("set sextant.debug_skip_rewrites = hash_exists").await;
+    assert_eq!(c.sql(&query(3000)).await, answer);
 }

@@ -85,3 +85,18 @@ async fn a_type_change_must_leave_their_expressions_valid() {
     .await;
     assert_eq!(c.err("alter table t alter b type text").await.sqlstate, "42883");
 }
+
+#[tokio::test]
+async fn those_of_a_partitioned_table_apply_to_its_partitions() {
+    let mut c = fresh().await;
+    c.run(&[
+        "create table addresses (city int, country text, floor int) partition by list (floor)",
+        "create table all_floors (floor int, country text, city int)",
+        "alter table addresses attach partition all_floors default",
+        "insert into addresses select n % 50, 'c' || n % 25, n % 7 from generate_series(1, 7000) n",
+        "create statistics places on city, country from addresses",
+        "analyze addresses",
+    ])
+    .await;
+    assert_eq!((rows(&mut c, BOTH).await, rows(&mut c, GROUPS).await), (140, 50));
+}

@@ -132,3 +132,27 @@ explain (costs off) select distinct on (customer) id from orders order by custom
 -->               Sort Key: customer, placed DESC, id
 -->               Presorted Key: customer
 -->               ->  Index Only Scan using orders_customer_placed_id_idx on orders
+
+-- Each of few states contributes only its first rows, however many it has.
+explain (costs off) select o.id, s.label from orders o join states s on s.name = o.state where s.label = 'Paid' order by o.shipped limit 1 offset 1;
+--> Limit
+-->   ->  Sort
+-->         Sort Key: o.shipped
+-->         ->  Nested Loop
+-->               ->  Seq Scan on states s
+-->                     Filter: (label = 'Paid')
+-->               ->  Limit
+-->                     ->  Index Scan using orders_state_shipped_idx on orders o
+-->                           Index Cond: (state = $outer1)
+
+explain (costs off) select o.id from states s, orders o where s.name = o.state and s.label in ('New', 'Sent') and o.courier <> length(s.label) order by o.shipped limit 2;
+--> Limit
+-->   ->  Sort
+-->         Sort Key: o.shipped
+-->         ->  Nested Loop
+-->               ->  Seq Scan on states s
+-->                     Filter: (label IN ('New', 'Sent'))
+-->               ->  Limit
+-->                     ->  Index Scan using orders_state_shipped_idx on orders o
+-->                           Index Cond: (state = $outer1)
+-->                           Filter: (courier <> length($outer2))

@@ -20,3 +20,6 @@ analyze orders;
 analyze parcels;
 analyze events_1;
 analyze events_2;
+create table states (name text primary key, label text);
+insert into states values ('new', 'New'), ('paid', 'Paid'), ('sent', 'Sent');
+analyze states;

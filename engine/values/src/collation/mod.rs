@@ -42,4 +42,10 @@ impl Collation {
     pub fn is_default(self) -> bool {
         matches!(self.oid, 0 | DEFAULT_COLLATION)
     }
+
+    /// Whether this is `C`, `POSIX` or `ucs_basic`, whose character classes contain only ASCII.
+    #[must_use]
+    pub fn has_ascii_classes(self) -> bool {
+        (C_COLLATION..=C_COLLATION + 2).contains(&self.oid)
+    }
 }

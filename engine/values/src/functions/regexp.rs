@@ -5,14 +5,19 @@ use super::{CallContext, Function, Rows, ScalarBody, SetReturningFunction, one_c
 use crate::regular::{Flags, Regex, RegexMatch, compile, similar_to_regex};
 use crate::{Array, Datum, SqlError, SqlResult, SqlType, function, sqlstate};
 
+/// Returns the flags of a call that has no flags argument.
+fn plain(cx: &CallContext<'_>) -> Flags {
+    cx.types.first().map_or_else(Flags::default, |ty| Flags::for_collation(ty.collation))
+}
+
 /// Parses the optional flags in argument `n`.
-fn flags(a: &[Datum], n: usize) -> SqlResult<Flags> {
-    Flags::default().with(a.get(n).map_or("", text))
+fn flags(cx: &CallContext<'_>, a: &[Datum], n: usize) -> SqlResult<Flags> {
+    plain(cx).with(a.get(n).map_or("", text))
 }
 
 /// Parses the flags of a function that does not support the `g` flag.
-fn flags_without_global(a: &[Datum], n: usize, name: &str) -> SqlResult<Flags> {
-    let flags = flags(a, n)?;
+fn flags_without_global(cx: &CallContext<'_>, a: &[Datum], n: usize, name: &str) -> SqlResult<Flags> {
+    let flags = flags(cx, a, n)?;
     if !flags.global {
         return Ok(flags);
     }
@@ -127,7 +132,7 @@ fn replace(a: &[Datum], flags: Flags, start: i64, nth: i64) -> SqlResult<Datum> 
     Ok(Datum::text(out))
 }
 
-pub(super) fn replace_with_flags(a: &[Datum]) -> SqlResult<Datum> {
+pub(super) fn replace_with_flags(cx: &CallContext<'_>, a: &[Datum]) -> SqlResult<Datum> {
     let letters = text(&a[3]);
     if let Some(digit) = letters.chars().next().filter(char::is_ascii_digit) {
         let message = format!("invalid regular expression option: \"{digit}\"");
@@ -135,21 +140,21 @@ pub(super) fn replace_with_flags(a: &[Datum]) -> SqlResult<Datum> {
             "If you meant to use regexp_replace() with a start parameter, cast the fourth argument to integer explicitly.",
         ));
     }
-    let flags = flags(a, 3)?;
+    let flags = flags(cx, a, 3)?;
     replace(a, flags, 1, if flags.global { 0 } else { 1 })
 }
 
-fn replace_nth(a: &[Datum]) -> SqlResult<Datum> {
+fn replace_nth(cx: &CallContext<'_>, a: &[Datum]) -> SqlResult<Datum> {
     let (start, nth) = (parameter(a, 3, "start", 1, 1)?, parameter(a, 4, "n", 0, 1)?);
-    let flags = flags(a, 5)?;
+    let flags = flags(cx, a, 5)?;
     // Without an explicit n, the `g` flag selects all matches.
     let nth = if a.len() < 5 && flags.global { 0 } else { nth };
     replace(a, flags, start, nth)
 }
 
 /// Splits the text at the matches. An empty match directly after another match or at the end of the text is ignored.
-pub(super) fn split(a: &[Datum], name: &str) -> SqlResult<Vec<Datum>> {
-    let (of, regex) = (text(&a[0]), compile(text(&a[1]), flags_without_global(a, 2, name)?)?);
+pub(super) fn split(cx: &CallContext<'_>, a: &[Datum], name: &str) -> SqlResult<Vec<Datum>> {
+    let (of, regex) = (text(&a[0]), compile(text(&a[1]), flags_without_global(cx, a, 2, name)?)?);
     let (mut parts, mut from) = (Vec::new(), 0);
     let mut previous = 0;
     for found in all(&regex, of, Some(0)) {
@@ -175,7 +180,7 @@ fn group_meant(found: &RegexMatch<'_>, subexpr: i64) -> usize {
     if subexpr == 1 && found.group_count() == 0 { 0 } else { subexpr as usize }
 }
 
-fn instr(a: &[Datum]) -> SqlResult<Datum> {
+fn instr(cx: &CallContext<'_>, a: &[Datum]) -> SqlResult<Datum> {
     let start = parameter(a, 2, "start", 1, 1)?;
     let nth = parameter(a, 3, "n", 1, 1)?;
     let at_end = parameter(a, 4, "endoption", 0, 0)?;
@@ -183,7 +188,7 @@ fn instr(a: &[Datum]) -> SqlResult<Datum> {
         let message = format!("invalid value for parameter \"endoption\": {at_end}");
         return Err(SqlError::new(sqlstate::INVALID_PARAMETER_VALUE, message));
     }
-    let flags = flags_without_global(a, 5, "regexp_instr")?;
+    let flags = flags_without_global(cx, a, 5, "regexp_instr")?;
     let group = parameter(a, 6, "subexpr", 0, 0)?;
     let (of, regex) = (text(&a[0]), compile(text(&a[1]), flags)?);
     let found = nth_match(&regex, of, start, nth)?;
@@ -194,9 +199,9 @@ fn instr(a: &[Datum]) -> SqlResult<Datum> {
     }))
 }
 
-fn substr(a: &[Datum]) -> SqlResult<Datum> {
+fn substr(cx: &CallContext<'_>, a: &[Datum]) -> SqlResult<Datum> {
     let (start, nth) = (parameter(a, 2, "start", 1, 1)?, parameter(a, 3, "n", 1, 1)?);
-    let flags = flags_without_global(a, 4, "regexp_substr")?;
+    let flags = flags_without_global(cx, a, 4, "regexp_substr")?;
     let group = parameter(a, 5, "subexpr", 0, 0)?;
     let (of, regex) = (text(&a[0]), compile(text(&a[1]), flags)?);
     let found = nth_match(&regex, of, start, nth)?;
@@ -204,27 +209,27 @@ fn substr(a: &[Datum]) -> SqlResult<Datum> {
     Ok(part.map_or(Datum::Null, Datum::text))
 }
 
-fn count(a: &[Datum]) -> SqlResult<Datum> {
+fn count(cx: &CallContext<'_>, a: &[Datum]) -> SqlResult<Datum> {
     let start = parameter(a, 2, "start", 1, 1)?;
-    let regex = compile(text(&a[1]), flags_without_global(a, 3, "regexp_count")?)?;
+    let regex = compile(text(&a[1]), flags_without_global(cx, a, 3, "regexp_count")?)?;
     int4_from_usize(
         all(&regex, text(&a[0]), byte_of(text(&a[0]), start)).try_fold(0, |n, found| found.map(|_| n + 1))?,
     )
 }
 
-pub(super) fn first_match(a: &[Datum]) -> SqlResult<Datum> {
-    let regex = compile(text(&a[1]), flags_without_global(a, 2, "regexp_match")?)?;
+pub(super) fn first_match(cx: &CallContext<'_>, a: &[Datum]) -> SqlResult<Datum> {
+    let regex = compile(text(&a[1]), flags_without_global(cx, a, 2, "regexp_match")?)?;
     Ok(regex.find(text(&a[0]), 0)?.map_or(Datum::Null, |found| groups(&found)))
 }
 
-fn is_like(a: &[Datum]) -> SqlResult<Datum> {
-    let regex = compile(text(&a[1]), flags_without_global(a, 2, "regexp_like")?)?;
+fn is_like(cx: &CallContext<'_>, a: &[Datum]) -> SqlResult<Datum> {
+    let regex = compile(text(&a[1]), flags_without_global(cx, a, 2, "regexp_like")?)?;
     regex.is_match(text(&a[0])).map(Datum::Bool)
 }
 
 /// Returns the text of the first capture group, or the whole match if the pattern has no groups.
-fn substring(of: &str, pattern: &str) -> SqlResult<Datum> {
-    let regex = compile(pattern, Flags::default())?;
+fn substring(cx: &CallContext<'_>, of: &str, pattern: &str) -> SqlResult<Datum> {
+    let regex = compile(pattern, plain(cx))?;
     let part = regex.find(of, 0)?.and_then(|found| found.group_text(group_meant(&found, 1)));
     Ok(part.map_or(Datum::Null, Datum::text))
 }
@@ -234,53 +239,53 @@ fn similar(a: &[Datum]) -> SqlResult<Datum> {
 }
 
 pub(super) static ALL: &[Function<ScalarBody>] = &[
-    function!("regexp_replace", [TEXT, TEXT, TEXT] -> TEXT, |_, a| replace(a, Flags::default(), 1, 1)),
-    function!("regexp_replace", [TEXT, TEXT, TEXT, TEXT] -> TEXT, |_, a| replace_with_flags(a)),
-    function!("regexp_replace", [TEXT, TEXT, TEXT, INT4] -> TEXT, |_, a| replace_nth(a)),
-    function!("regexp_replace", [TEXT, TEXT, TEXT, INT4, INT4] -> TEXT, |_, a| replace_nth(a)),
-    function!("regexp_replace", [TEXT, TEXT, TEXT, INT4, INT4, TEXT] -> TEXT, |_, a| replace_nth(a)),
-    function!("regexp_match", [TEXT, TEXT] -> TEXT_ARRAY, |_, a| first_match(a)),
-    function!("regexp_match", [TEXT, TEXT, TEXT] -> TEXT_ARRAY, |_, a| first_match(a)),
-    function!("regexp_like", [TEXT, TEXT] -> BOOL, |_, a| is_like(a)),
-    function!("regexp_like", [TEXT, TEXT, TEXT] -> BOOL, |_, a| is_like(a)),
-    function!("regexp_count", [TEXT, TEXT] -> INT4, |_, a| count(a)),
-    function!("regexp_count", [TEXT, TEXT, INT4] -> INT4, |_, a| count(a)),
-    function!("regexp_count", [TEXT, TEXT, INT4, TEXT] -> INT4, |_, a| count(a)),
-    function!("regexp_instr", [TEXT, TEXT] -> INT4, |_, a| instr(a)),
-    function!("regexp_instr", [TEXT, TEXT, INT4] -> INT4, |_, a| instr(a)),
-    function!("regexp_instr", [TEXT, TEXT, INT4, INT4] -> INT4, |_, a| instr(a)),
-    function!("regexp_instr", [TEXT, TEXT, INT4, INT4, INT4] -> INT4, |_, a| instr(a)),
-    function!("regexp_instr", [TEXT, TEXT, INT4, INT4, INT4, TEXT] -> INT4, |_, a| instr(a)),
-    function!("regexp_instr", [TEXT, TEXT, INT4, INT4, INT4, TEXT, INT4] -> INT4, |_, a| instr(a)),
-    function!("regexp_substr", [TEXT, TEXT] -> TEXT, |_, a| substr(a)),
-    function!("regexp_substr", [TEXT, TEXT, INT4] -> TEXT, |_, a| substr(a)),
-    function!("regexp_substr", [TEXT, TEXT, INT4, INT4] -> TEXT, |_, a| substr(a)),
-    function!("regexp_substr", [TEXT, TEXT, INT4, INT4, TEXT] -> TEXT, |_, a| substr(a)),
-    function!("regexp_substr", [TEXT, TEXT, INT4, INT4, TEXT, INT4] -> TEXT, |_, a| substr(a)),
-    function!("regexp_split_to_array", [TEXT, TEXT] -> TEXT_ARRAY, |_, a| {
-        split(a, "regexp_split_to_array").map(|parts| Datum::array(Array::from_items(SqlType::TEXT, parts)))
+    function!("regexp_replace", [TEXT, TEXT, TEXT] -> TEXT, |cx, a| replace(a, plain(cx), 1, 1)),
+    function!("regexp_replace", [TEXT, TEXT, TEXT, TEXT] -> TEXT, |cx, a| replace_with_flags(cx, a)),
+    function!("regexp_replace", [TEXT, TEXT, TEXT, INT4] -> TEXT, |cx, a| replace_nth(cx, a)),
+    function!("regexp_replace", [TEXT, TEXT, TEXT, INT4, INT4] -> TEXT, |cx, a| replace_nth(cx, a)),
+    function!("regexp_replace", [TEXT, TEXT, TEXT, INT4, INT4, TEXT] -> TEXT, |cx, a| replace_nth(cx, a)),
+    function!("regexp_match", [TEXT, TEXT] -> TEXT_ARRAY, |cx, a| first_match(cx, a)),
+    function!("regexp_match", [TEXT, TEXT, TEXT] -> TEXT_ARRAY, |cx, a| first_match(cx, a)),
+    function!("regexp_like", [TEXT, TEXT] -> BOOL, |cx, a| is_like(cx, a)),
+    function!("regexp_like", [TEXT, TEXT, TEXT] -> BOOL, |cx, a| is_like(cx, a)),
+    function!("regexp_count", [TEXT, TEXT] -> INT4, |cx, a| count(cx, a)),
+    function!("regexp_count", [TEXT, TEXT, INT4] -> INT4, |cx, a| count(cx, a)),
+    function!("regexp_count", [TEXT, TEXT, INT4, TEXT] -> INT4, |cx, a| count(cx, a)),
+    function!("regexp_instr", [TEXT, TEXT] -> INT4, |cx, a| instr(cx, a)),
+    function!("regexp_instr", [TEXT, TEXT, INT4] -> INT4, |cx, a| instr(cx, a)),
+    function!("regexp_instr", [TEXT, TEXT, INT4, INT4] -> INT4, |cx, a| instr(cx, a)),
+    function!("regexp_instr", [TEXT, TEXT, INT4, INT4, INT4] -> INT4, |cx, a| instr(cx, a)),
+    function!("regexp_instr", [TEXT, TEXT, INT4, INT4, INT4, TEXT] -> INT4, |cx, a| instr(cx, a)),
+    function!("regexp_instr", [TEXT, TEXT, INT4, INT4, INT4, TEXT, INT4] -> INT4, |cx, a| instr(cx, a)),
+    function!("regexp_substr", [TEXT, TEXT] -> TEXT, |cx, a| substr(cx, a)),
+    function!("regexp_substr", [TEXT, TEXT, INT4] -> TEXT, |cx, a| substr(cx, a)),
+    function!("regexp_substr", [TEXT, TEXT, INT4, INT4] -> TEXT, |cx, a| substr(cx, a)),
+    function!("regexp_substr", [TEXT, TEXT, INT4, INT4, TEXT] -> TEXT, |cx, a| substr(cx, a)),
+    function!("regexp_substr", [TEXT, TEXT, INT4, INT4, TEXT, INT4] -> TEXT, |cx, a| substr(cx, a)),
+    function!("regexp_split_to_array", [TEXT, TEXT] -> TEXT_ARRAY, |cx, a| {
+        split(cx, a, "regexp_split_to_array").map(|parts| Datum::array(Array::from_items(SqlType::TEXT, parts)))
     }),
-    function!("regexp_split_to_array", [TEXT, TEXT, TEXT] -> TEXT_ARRAY, |_, a| {
-        split(a, "regexp_split_to_array").map(|parts| Datum::array(Array::from_items(SqlType::TEXT, parts)))
+    function!("regexp_split_to_array", [TEXT, TEXT, TEXT] -> TEXT_ARRAY, |cx, a| {
+        split(cx, a, "regexp_split_to_array").map(|parts| Datum::array(Array::from_items(SqlType::TEXT, parts)))
     }),
-    function!("substring", [TEXT, TEXT] -> TEXT, |_, a| substring(text(&a[0]), text(&a[1]))),
-    function!("substring", [TEXT, TEXT, TEXT] -> TEXT, |_, a| {
-        substring(text(&a[0]), &similar_to_regex(text(&a[1]), text(&a[2]))?)
+    function!("substring", [TEXT, TEXT] -> TEXT, |cx, a| substring(cx, text(&a[0]), text(&a[1]))),
+    function!("substring", [TEXT, TEXT, TEXT] -> TEXT, |cx, a| {
+        substring(cx, text(&a[0]), &similar_to_regex(text(&a[1]), text(&a[2]))?)
     }),
     function!("similar_to_escape", [TEXT] -> TEXT, |_, a| similar(a)),
     function!("similar_to_escape", [TEXT, TEXT] -> TEXT, |_, a| similar(a)),
 ];
 
-pub(super) fn regexp_matches_rows(_: &CallContext<'_>, a: &[Datum]) -> SqlResult<Rows> {
-    let flags = flags(a, 2)?;
+pub(super) fn regexp_matches_rows(cx: &CallContext<'_>, a: &[Datum]) -> SqlResult<Rows> {
+    let flags = flags(cx, a, 2)?;
     let (regex, of) = (compile(text(&a[1]), flags)?, text(&a[0]));
     let found = all(&regex, of, Some(0)).take(if flags.global { usize::MAX } else { 1 });
     let rows: Vec<_> = found.map(|found| Ok(vec![groups(&found?)])).collect();
     Ok(Box::new(rows.into_iter()))
 }
 
-pub(super) fn regexp_split_rows(_: &CallContext<'_>, a: &[Datum]) -> SqlResult<Rows> {
-    let parts = split(a, "regexp_split_to_table")?;
+pub(super) fn regexp_split_rows(cx: &CallContext<'_>, a: &[Datum]) -> SqlResult<Rows> {
+    let parts = split(cx, a, "regexp_split_to_table")?;
     Ok(Box::new(parts.into_iter().map(|part| Ok(vec![part]))))
 }
 

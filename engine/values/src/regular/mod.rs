@@ -1,5 +1,6 @@
 //! Regular expressions: their flags, and a per-thread cache of compiled patterns.
 
+mod classes;
 mod machine;
 mod similar;
 mod translate;
@@ -10,7 +11,7 @@ use std::sync::Arc;
 pub(crate) use machine::{Regex, RegexMatch};
 pub(crate) use similar::similar_to_regex;
 
-use crate::{SqlError, SqlResult, sqlstate};
+use crate::{Collation, SqlError, SqlResult, sqlstate};
 
 /// The number of compiled patterns cached per thread, the same as in a PostgreSQL session.
 const CACHE_CAPACITY: usize = 32;
@@ -30,9 +31,16 @@ pub(crate) struct Flags {
     lines: bool,
     /// Flag `g`: find all matches.
     pub(crate) global: bool,
+    /// Whether character classes and word boundaries know only ASCII.
+    is_ascii: bool,
 }
 
 impl Flags {
+    /// Returns the default flags for text of a collation.
+    pub(crate) fn for_collation(collation: Collation) -> Flags {
+        Flags { is_ascii: collation.has_ascii_classes(), ..Flags::default() }
+    }
+
     /// Returns these flags with the given flag letters applied.
     pub(crate) fn with(mut self, letters: &str) -> SqlResult<Flags> {
         for letter in letters.chars() {
@@ -94,7 +102,17 @@ pub(crate) fn compile(pattern: &str, flags: Flags) -> SqlResult<Arc<Regex>> {
 
 /// Whether the regular expression matches anywhere in `text`.
 pub fn regex_matches(text: &str, pattern: &str, ignore_case: bool) -> SqlResult<bool> {
-    compile(pattern, Flags { ignore_case, ..Flags::default() })?.is_match(text)
+    regex_matches_in(Collation::NONE, text, pattern, ignore_case)
+}
+
+/// Like [`regex_matches`], with the character classes of a collation.
+pub fn regex_matches_in(
+    collation: Collation,
+    text: &str,
+    pattern: &str,
+    ignore_case: bool,
+) -> SqlResult<bool> {
+    compile(pattern, Flags { ignore_case, ..Flags::for_collation(collation) })?.is_match(text)
 }
 
 fn compiled(pattern: &str, flags: Flags) -> SqlResult<Compiled> {

@@ -4,10 +4,12 @@
 
 use crate::{SqlError, SqlResult, sqlstate};
 
-use super::Flags;
+use super::{Flags, classes};
 
 /// The maximum nesting depth of parentheses.
 const DEPTH_MAX: usize = 250;
+/// The most bytes that the character classes of one pattern may expand to. A class of letters takes about 6 KB.
+const CLASS_BYTES_MAX: usize = 4 << 20;
 
 pub(super) fn invalid(why: &str) -> SqlError {
     SqlError::new(sqlstate::INVALID_REGULAR_EXPRESSION, format!("invalid regular expression: {why}"))
@@ -58,6 +60,8 @@ struct Atom {
 struct Translator<'p> {
     rest: std::iter::Peekable<std::str::Chars<'p>>,
     out: String,
+    /// The limit for `out`.
+    bytes_max: usize,
     flags: Flags,
     /// The innermost open group.
     group: Group,
@@ -106,6 +110,7 @@ pub(super) fn translate(pattern: &str, mut flags: Flags) -> SqlResult<Translated
     let mut translator = Translator {
         rest: pattern.chars().peekable(),
         out: String::with_capacity(pattern.len() + 8),
+        bytes_max: pattern.len().saturating_mul(8).saturating_add(CLASS_BYTES_MAX),
         flags,
         group: Group::default(),
         around: Vec::new(),
@@ -120,18 +125,16 @@ pub(super) fn translate(pattern: &str, mut flags: Flags) -> SqlResult<Translated
         translator.group.extent.filter(|_| translator.has_alternatives || translator.quantifiers > 1);
     let wants_longest_alternative = translator.has_alternatives && extent == Some(Greediness::Longest);
     Ok(Translated {
-        text: translator.out,
+        text: match translator.needs_backtracking {
+            true => classes::with_lookaround_boundaries(translator.out),
+            false => translator.out,
+        },
         flags,
         needs_backtracking: translator.needs_backtracking,
         extent,
         wants_longest_alternative,
     })
 }
-
-const CLASSES: [&str; 14] = [
-    "alnum", "alpha", "ascii", "blank", "cntrl", "digit", "graph", "lower", "print", "punct", "space",
-    "upper", "word", "xdigit",
-];
 
 fn unbalanced_parentheses() -> SqlError {
     invalid("parentheses () not balanced")
@@ -161,6 +164,7 @@ fn control(letter: char) -> Option<char> {
 impl Translator<'_> {
     fn run(&mut self) -> SqlResult<()> {
         while let Some(c) = self.rest.next() {
+            self.check_size()?;
             match c {
                 c if self.flags.expanded && c.is_whitespace() => {}
                 '#' if self.flags.expanded => while self.rest.next_if(|c| *c != '\n').is_some() {},
@@ -177,6 +181,14 @@ impl Translator<'_> {
         }
         self.end_atom();
         if self.around.is_empty() { Ok(()) } else { Err(unbalanced_parentheses()) }
+    }
+
+    fn check_size(&self) -> SqlResult<()> {
+        if self.out.len() > self.bytes_max {
+            Err(invalid("regular expression is too complex"))
+        } else {
+            Ok(())
+        }
     }
 
     /// Finishes the pending atom, which has no quantifier.
@@ -287,20 +299,16 @@ impl Translator<'_> {
     fn escape(&mut self) -> SqlResult<Option<Atom>> {
         let Some(c) = self.rest.next() else { return Err(invalid("invalid escape \\ sequence")) };
         let anchor = match c {
-            'A' => r"\A",
-            'Z' => r"\z",
-            'm' => r"\b{start}",
-            'M' => r"\b{end}",
-            'y' => r"\b",
-            'Y' => r"\B",
-            _ => "",
+            'A' => Some(r"\A"),
+            'Z' => Some(r"\z"),
+            _ => classes::boundary(c, self.flags.is_ascii),
         };
-        if !anchor.is_empty() {
+        if let Some(anchor) = anchor {
             self.out.push_str(anchor);
             return Ok(None);
         }
         match c {
-            'd' | 'D' | 's' | 'S' | 'w' | 'W' => self.out.extend(['\\', c]),
+            'd' | 'D' | 's' | 'S' | 'w' | 'W' => self.out.push_str(&classes::escaped(c, self.flags.is_ascii)),
             '1'..='9' => self.numbered(c)?,
             c => put(self.character(c)?, &mut self.out),
         }
@@ -365,12 +373,12 @@ impl Translator<'_> {
     fn brackets(&mut self) -> SqlResult<Option<Atom>> {
         let unbalanced = || invalid("brackets [] not balanced");
         let ahead: String = self.rest.clone().take(6).collect();
-        for (word, anchor) in [("[:<:]]", r"\b{start}"), ("[:>:]]", r"\b{end}")] {
+        for (word, letter) in [("[:<:]]", 'm'), ("[:>:]]", 'M')] {
             if ahead == word {
                 for _ in 0..6 {
                     self.rest.next();
                 }
-                self.out.push_str(anchor);
+                self.out.extend(classes::boundary(letter, self.flags.is_ascii));
                 return Ok(None);
             }
         }
@@ -384,6 +392,7 @@ impl Translator<'_> {
         }
         let mut first = true;
         loop {
+            self.check_size()?;
             let c = self.rest.next().ok_or_else(unbalanced)?;
             if c == ']' && !std::mem::take(&mut first) {
                 break;
@@ -391,11 +400,8 @@ impl Translator<'_> {
             first = false;
             let single = match (c, self.rest.peek()) {
                 ('[', Some(':')) => {
-                    let name = self.named(':')?;
-                    if !CLASSES.contains(&name.as_str()) {
-                        return Err(invalid("invalid character class"));
-                    }
-                    self.out.push_str(&format!("[:{name}:]"));
+                    let class = classes::named(&self.named(':')?, self.flags.is_ascii);
+                    self.out.push_str(&class.ok_or_else(|| invalid("invalid character class"))?);
                     continue;
                 }
                 ('[', Some(&kind @ ('.' | '='))) => {
@@ -408,7 +414,7 @@ impl Translator<'_> {
                 }
                 ('\\', Some(&class @ ('d' | 's' | 'w' | 'D' | 'S' | 'W'))) => {
                     self.rest.next();
-                    self.out.extend(['\\', class]);
+                    self.out.push_str(&classes::escaped(class, self.flags.is_ascii));
                     continue;
                 }
                 ('\\', Some(_)) => {

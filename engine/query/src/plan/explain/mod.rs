@@ -441,6 +441,10 @@ fn show_subplans(exprs: &[Expr], depth: usize, shown: &mut ExplainOutput<'_>) {
     for query in found {
         shown.part(depth, Name::new("SubPlan"));
         show(query.planned().plan(), depth + 1, shown);
+        if let Some(hashed) = query.hashed_if_planned() {
+            shown.part(depth, Name::new("Adaptive: Hashed SubPlan"));
+            show(&hashed.plan, depth + 1, shown);
+        }
     }
 }
 

@@ -13,12 +13,12 @@ const DEPTH_MAX: usize = 4;
 
 /// A flattened tree of inner joins: its relations and all of their conditions.
 #[derive(Default)]
-pub(super) struct JoinGroup {
+pub(in crate::plan) struct JoinGroup {
     /// The relations, each with the position of its first column.
-    pub(super) leaves: Vec<(usize, Rel)>,
-    pub(super) width: usize,
+    pub(in crate::plan) leaves: Vec<(usize, Rel)>,
+    pub(in crate::plan) width: usize,
     /// The WHERE and ON conditions, over the concatenated columns of all relations.
-    pub(super) conditions: Vec<Expr>,
+    pub(in crate::plan) conditions: Vec<Expr>,
 }
 
 impl JoinGroup {
@@ -30,6 +30,13 @@ impl JoinGroup {
         let mut columns = side(left);
         columns.extend(side(right));
         group.add_condition(on, &columns);
+        (group, columns)
+    }
+
+    /// Like [`JoinGroup::of`], for any relation. One that is not an inner join becomes the group's only member.
+    pub(in crate::plan) fn of_one(rel: Rel) -> (JoinGroup, Vec<Expr>) {
+        let mut group = JoinGroup::default();
+        let columns = group.collect(rel, 0);
         (group, columns)
     }
 

@@ -21,7 +21,7 @@ use sextant_values::Datum;
 
 use self::equivalence::{Column, EquivalenceClasses};
 use self::graph::{Edge, Graph, Leaf, Lookup, Set};
-use self::group::JoinGroup;
+pub(super) use self::group::JoinGroup;
 use self::search::{Tree, search, starting_with};
 use super::apply::parameterize_condition;
 use super::estimate::{self, estimate};

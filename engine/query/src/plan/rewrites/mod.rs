@@ -7,14 +7,17 @@
 //! | `remove_left_join` | a left join is removed if it adds neither rows nor used columns |
 //! | `hoist_inner_joins` | inner joins move before the left joins that they do not depend on |
 //! | `drive_semi_join` | a semi join becomes an inner join if its subquery has few rows |
+//! | `limit_lookups` | ORDER BY with LIMIT is also applied to each lookup of a join |
 //! | `limit_window` | an upper bound on `row_number()` becomes a LIMIT |
 
 mod drive_semi_join;
 mod hoist_inner_joins;
+mod limit_lookups;
 mod limit_window;
 mod reduce_outer_joins;
 mod remove_left_join;
 
+pub(super) use self::limit_lookups::with_limited_lookups;
 pub(super) use self::limit_window::limit_window_input;
 use super::{Request, Rewrite, system_join};
 use crate::bind::{JoinKind, Rel};

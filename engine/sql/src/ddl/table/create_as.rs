@@ -2,6 +2,7 @@
 
 use std::borrow::Cow;
 use std::sync::Arc;
+use std::time::Instant;
 
 use sextant_catalog::{FIRST_USER_OID, NewColumn, NewTable, TableInfo, ViewInfo, ViewReference, relation};
 use sextant_executor::subquery::InitPlans;
@@ -16,6 +17,7 @@ use sextant_values::{SqlError, SqlResult, oids, sqlstate};
 use super::options::{ParameterOwner, merge_storage_options};
 use crate::ddl::Ddl;
 use crate::ddl::collation::refuse_indeterminate;
+use crate::prepare::auto_explain::PlanLog;
 use crate::prepare::lock_tables;
 use crate::routines::plain_cx;
 
@@ -94,7 +96,9 @@ impl Ddl<'_> {
             // The query is restricted as in REFRESH, so that a view cannot be created that could never be refreshed.
             Some(_) => {
                 let ctx = self.ctx.restricted_to_owner_of(&self.view(), oid)?;
-                Ddl::new(self.db, &ctx, self.txn, self.notices).fill(&table, *source).await?
+                Ddl { source: self.source, ..Ddl::new(self.db, &ctx, self.txn, self.notices) }
+                    .fill(&table, *source)
+                    .await?
             }
         };
         Ok(Some(Cow::Owned(format!("SELECT {rows}"))))
@@ -179,18 +183,25 @@ impl Ddl<'_> {
     pub(crate) async fn fill(&mut self, table: &TableInfo, source: BoundSource) -> SqlResult<u64> {
         let plan = interruptible(|| plan::plan(source.rel, self.ctx.execution_paths().rewrites))?;
         let snapshot = self.txn.snapshot();
-        let remembered = SubplanCache::default();
+        let (log, began) = (PlanLog::begin(self.db, self.ctx), Instant::now());
+        let watch = log.as_ref().and_then(|log| log.watch.as_ref());
+        let remembered = watch.map_or_else(SubplanCache::default, SubplanCache::instrumented);
         let plain = plain_cx(self.db, self.ctx, self.txn, &snapshot);
         let mut cx = ExecCx { params: self.params.values, subplan_cache: Some(&remembered), ..plain };
         cx.has_modifying_cte = !source.before.modifying_ctes.is_empty();
-        let (answers, pending) = source.before.run_deferring_events(&mut cx, None).await?;
+        let (answers, pending) = source.before.run_deferring_events(&mut cx, watch).await?;
         let mut cx = ExecCx { subquery_results: &answers, ..cx.reborrow() };
-        let (mut node, mut count) = (Node::new(&plan), 0);
+        let (mut node, mut count) = (Node::instrumented(&plan, watch), 0);
         while let Some(batch) = node.next_batch(&mut cx).await? {
             relation::insert_unindexed(cx.txn, table, &batch).await?;
             count += batch.len() as u64;
         }
         pending.run_queued(&mut cx).await?;
+        if let Some(log) = &log {
+            log.finish(self.ctx, (self.source, began.elapsed()), &source.before, |shown| {
+                shown.add_plan(&plan)
+            });
+        }
         Ok(count)
     }
 }

@@ -16,7 +16,9 @@ const PATHS: [&[&str]; 7] = [
     &["parallel = force", "storage_filters = force"],
     &["spill = force"],
     &["spill = force", "vectorized = force"],
-    &["skip_rewrites = 'join_subquery, reduce_outer_joins, min_max, limit_window'"],
+    &[
+        "skip_rewrites = 'join_subquery, reduce_outer_joins, min_max, limit_window, limit_lookups, hash_exists'",
+    ],
     &["skip_rewrites = 'decorrelate_aggregate, drive_semi_join, hoist_inner_joins, remove_left_join'"],
 ];
 /// The maximum number of result rows shown in a failure report.

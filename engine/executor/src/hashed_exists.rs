@@ -1,0 +1,93 @@
+//! Answers a correlated EXISTS from a set of keys, once running it for each outer row has cost as much as building that set.
+
+use std::collections::HashMap;
+use std::sync::Arc;
+
+use parking_lot::Mutex;
+use sextant_query::plan::{HashedExists, Instrumentation};
+use sextant_query::subquery::CorrelatedSubquery;
+use sextant_tables::spill::{KeySet, KeySetBuilder};
+use sextant_values::{SqlResult, key};
+use sextant_volume::BoxFuture;
+
+use crate::join::join_key;
+use crate::{ExecCx, Node, hash_budget};
+
+/// The hashed form is not even planned for a subquery that runs only this often.
+const SEPARATE_RUNS_MIN: usize = 3;
+
+enum Progress {
+    /// The number of runs so far.
+    Separate(usize),
+    Hashed(Arc<KeySet>),
+}
+
+/// The state of each EXISTS subquery in one execution of a statement, by the subquery's address.
+#[derive(Default)]
+pub(crate) struct ExistsSets(Mutex<HashMap<usize, Progress>>);
+
+impl ExistsSets {
+    /// Returns the result for the outer values of `cx`, or `None` if the subquery should run for them.
+    pub(crate) fn answer<'a>(
+        &'a self,
+        query: &'a Arc<CorrelatedSubquery>,
+        cx: &'a mut ExecCx<'_>,
+        watch: Option<&'a Instrumentation>,
+    ) -> BoxFuture<'a, SqlResult<Option<bool>>> {
+        Box::pin(self.look_up(query, cx, watch))
+    }
+
+    async fn look_up(
+        &self,
+        query: &Arc<CorrelatedSubquery>,
+        cx: &mut ExecCx<'_>,
+        watch: Option<&Instrumentation>,
+    ) -> SqlResult<Option<bool>> {
+        let place = Arc::as_ptr(query).addr();
+        let (runs, known) = match self.0.lock().entry(place).or_insert(Progress::Separate(0)) {
+            Progress::Hashed(keys) => (usize::MAX, Some(keys.clone())),
+            Progress::Separate(runs) => {
+                *runs += 1;
+                (*runs, None)
+            }
+        };
+        if runs <= SEPARATE_RUNS_MIN {
+            return Ok(None);
+        }
+        let hashed = sextant_resources::interruptible(|| query.hashed())?;
+        let Some(hashed) = hashed.filter(|hashed| runs > hashed.break_even_runs) else { return Ok(None) };
+        let keys = match known {
+            Some(keys) => keys,
+            None => {
+                let keys = Arc::new(collect_keys(hashed, cx, watch).await?);
+                self.0.lock().insert(place, Progress::Hashed(keys.clone()));
+                keys
+            }
+        };
+        let contains = cx
+            .eval_with_retry(&mut |eval| {
+                let (outer, mut key) = (hashed.outer_keys.iter().map(|(expr, ty)| (expr, *ty)), Vec::new());
+                Ok(join_key(outer, &[], eval, &mut key)? && keys.contains(&key)?)
+            })
+            .await;
+        contains.map(Some)
+    }
+}
+
+async fn collect_keys(
+    hashed: &HashedExists,
+    cx: &mut ExecCx<'_>,
+    watch: Option<&Instrumentation>,
+) -> SqlResult<KeySet> {
+    let (mut node, mut keys) = (Node::instrumented(&hashed.plan, watch), KeySetBuilder::new(hash_budget(cx)));
+    while let Some(batch) = node.next_boxed(cx).await? {
+        for row in batch.rows().filter(|row| !row.iter().any(|value| value.is_null())) {
+            let mut bytes = Vec::with_capacity(16);
+            row.iter()
+                .zip(&hashed.outer_keys)
+                .for_each(|(value, (_, ty))| key::encode_for_equality(value, *ty, &mut bytes));
+            keys.insert(bytes).await?;
+        }
+    }
+    keys.finish().await
+}
