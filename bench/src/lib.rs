@@ -14,6 +14,7 @@
 //! | `groups` | commits while the volume adds protection groups |
 //! | `failover`, `lag` | failover time under load; replica lag |
 //! | `region` | cross-region replication and promotion |
+//! | `replication` | logical replication: the cost of a slot, the speed of applying, a large transaction |
 //! | `options` | the overhead of TLS and of continuous backup |
 //! | `branches` | time to the first row of clones and restored volumes |
 //! | `capacity` | autoscaling and auto-pause of engines |
@@ -54,6 +55,7 @@ pub mod peer;
 mod process;
 mod queries;
 mod region;
+mod replication;
 pub mod report;
 mod restart;
 pub mod rounds;
@@ -114,7 +116,8 @@ pub struct BenchArgs {
     /// Seconds of updates over which `pages` measures write and space amplification. Default 600, with --quick 20.
     #[arg(long)]
     pub seconds: Option<u32>,
-    /// GiB of pages on the node that `node_restart` restarts. Default 10, with --quick 1.
+    /// GiB of pages on the node that `node_restart` restarts (default 10, with --quick 1), or in the large transaction of `replication`
+    /// (default 2).
     #[arg(long)]
     pub gib: Option<u32>,
     /// Comma-separated sizes in MiB. restart: log written before the kill (default 64,1024; --quick 8,32). growth: total data size

@@ -50,6 +50,8 @@ pub enum BenchName {
     Failover,
     /// Replica lag: the time until a commit is visible on a replica.
     Lag,
+    /// Logical replication: the cost of a slot, the speed of a subscriber, and the memory for a large transaction.
+    Replication,
     /// Cross-region replication: the lag, and the commits lost when the second region is promoted.
     Region,
     /// The CPU cost of encryption at rest.
@@ -87,7 +89,7 @@ impl BenchName {
     pub fn is_standard_workload(self) -> bool {
         use BenchName::{
             All, Backup, Capacity, Catalog, Clone, Drop, Encryption, Failover, Groups, Growth, Lag, Load,
-            Queries, Region, Restart, Scan, Tls, Tpch,
+            Queries, Region, Replication, Restart, Scan, Tls, Tpch,
         };
         let is_other = matches!(
             self,
@@ -99,6 +101,7 @@ impl BenchName {
                 | Lag
                 | Load
                 | Region
+                | Replication
                 | Encryption
                 | Tls
                 | Backup
@@ -162,6 +165,7 @@ impl BenchName {
             None if self == BenchName::Failover => "failover",
             None if self == BenchName::Lag => "lag",
             None if self == BenchName::Region => "region",
+            None if self == BenchName::Replication => "replication",
             None if self == BenchName::Load => "load",
             None if self == BenchName::Encryption => "encryption",
             None if self == BenchName::Tls => "tls",
@@ -190,7 +194,7 @@ mod tests {
         names.dedup();
         assert_eq!(
             names.len(),
-            32 + usize::from(cfg!(feature = "tpch")),
+            33 + usize::from(cfg!(feature = "tpch")),
             "figures of two benchmarks would have one name"
         );
     }

@@ -9,7 +9,8 @@ use crate::report::Report;
 use crate::table::ResultTable;
 use crate::{
     BenchArgs, BenchError, BenchName, branches, capacity, catalog, command, compare, device, drops,
-    encryption, failover, groups, growth, html, lag, loads, options, queries, region, restart, scan, tpch,
+    encryption, failover, groups, growth, html, lag, loads, options, queries, region, replication, restart,
+    scan, tpch,
 };
 
 /// The results of one benchmark.
@@ -70,6 +71,7 @@ fn other(
         BenchName::Drop => BenchResult::Table(drops::run(args, sextant)?),
         BenchName::Failover => BenchResult::Table(failover::run(args, sextant)?),
         BenchName::Load => BenchResult::Table(loads::run(args, sextant)?),
+        BenchName::Replication => BenchResult::Table(replication::run(args, sextant)?),
         BenchName::Lag => BenchResult::Table(lag::run(args, sextant)?),
         BenchName::Region => BenchResult::Table(region::run(args, sextant)?),
         BenchName::Encryption => BenchResult::Table(encryption::run(args)?),

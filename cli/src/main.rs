@@ -27,6 +27,8 @@
 //! | [`instance`] | `sextant instance switchover`, `promote` and `autoscale` |
 //! | [`verify`] | `sextant verify`: checks the invariants of a live cluster |
 //! | [`check`] | `sextant check`: checks tables, indexes, constraints and stored definitions |
+//! | [`migrate`] | `sextant migrate`: moves a database in from PostgreSQL, and back |
+//! | [`progress`] | the progress line on stderr |
 //! | [`replace`] | `sextant segment replace` and `revert`: moves a copy to another storage node |
 //! | [`upgrade`] | `sextant finish-upgrade`: raises the cluster's feature level |
 //! | [`volume`] | `sextant volume drop`: deletes a volume |
@@ -63,8 +65,10 @@ mod inventory;
 mod logs;
 mod manual;
 mod members;
+mod migrate;
 mod node;
 mod private_file;
+mod progress;
 mod region;
 #[cfg(test)]
 mod released;
@@ -102,6 +106,9 @@ enum Verb {
     Audit(audit::Audit),
     Verify(verify::Verify),
     Check(check::Check),
+    /// Move a database in from a running PostgreSQL with a pause of about a second, and back again
+    #[command(subcommand)]
+    Migrate(migrate::Verb),
     Clone(branch::CloneOf),
     Restore(branch::Restore),
     Rewind(branch::Rewind),
@@ -272,6 +279,13 @@ fn main() -> ExitCode {
                 outcome => report(outcome.map(drop)),
             }
         }),
+        Verb::Migrate(verb) => {
+            on(Builder::new_current_thread(), |runtime| match runtime.block_on(migrate::run(verb)) {
+                // The report lists the obstacles or differences.
+                Ok(false) => ExitCode::FAILURE,
+                outcome => report(outcome.map(drop)),
+            })
+        }
         Verb::Meta(Meta { verb: Some(verb), .. }) => {
             on(Builder::new_current_thread(), |runtime| report(runtime.block_on(members::run(verb))))
         }

@@ -60,6 +60,29 @@ groups:
           summary: Cross-region replication to {{ $labels.instance }} lags by {{ $value | humanizeDuration }}. Newer commits would be lost with the source region
           runbook: docs/operations.md#a-region-lags
 
+      - alert: SextantSlotBehind
+        expr: sextant_engine_slot_retained_bytes > sextant_engine_slot_limit_bytes / 2
+        for: 1m
+        labels: {severity: warning}
+        annotations:
+          summary: A replication slot on {{ $labels.instance }} retains more than half its limit, and is lost at the limit
+          runbook: docs/operations.md#a-replication-slot-is-behind-or-lost
+
+      - alert: SextantSlotLost
+        expr: sum by (instance) (sextant_engine_replication_slots{state="lost"}) > 0
+        labels: {severity: warning}
+        annotations:
+          summary: A replication slot on {{ $labels.instance }} is lost, so its consumer misses changes
+          runbook: docs/operations.md#a-replication-slot-is-behind-or-lost
+
+      - alert: SextantSubscriptionFails
+        expr: sum by (instance) (sextant_engine_subscriptions{state="failing"}) > 0
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: A subscription on {{ $labels.instance }} applies no changes, and its publisher retains them
+          runbook: docs/operations.md#a-subscription-fails
+
       - alert: SextantZoneDown
         expr: max by (az) (sextant_meta_node_up) == 0
         for: 10s

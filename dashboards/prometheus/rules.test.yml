@@ -256,3 +256,26 @@ tests:
             exp_annotations:
               summary: Volume main has had 3 failovers in ten minutes
               runbook: docs/operations.md#failovers-repeat
+
+  - name: an abandoned slot grows to its limit
+    interval: 5s
+    input_series:
+      - {series: 'sextant_engine_slot_retained_bytes{instance="engine-1"}', values: 0+20x50 0x20}
+      - {series: 'sextant_engine_slot_limit_bytes{instance="engine-1"}', values: 1000x70}
+      - {series: 'sextant_engine_replication_slots{state="lost", instance="engine-1"}', values: 0x50 1x20}
+    alert_rule_test:
+      - {alertname: SextantSlotBehind, eval_time: 2m, exp_alerts: []}
+      - alertname: SextantSlotBehind
+        eval_time: 4m
+        exp_alerts:
+          - exp_labels: {instance: engine-1, severity: warning}
+            exp_annotations:
+              summary: A replication slot on engine-1 retains more than half its limit, and is lost at the limit
+              runbook: docs/operations.md#a-replication-slot-is-behind-or-lost
+      - alertname: SextantSlotLost
+        eval_time: 5m
+        exp_alerts:
+          - exp_labels: {instance: engine-1, severity: warning}
+            exp_annotations:
+              summary: A replication slot on engine-1 is lost, so its consumer misses changes
+              runbook: docs/operations.md#a-replication-slot-is-behind-or-lost

@@ -77,6 +77,9 @@ pub struct EngineConfig {
     /// Seconds that running statements (on a replica, also open transactions) get to finish at shutdown. Default 5.
     #[serde(default = "default_drain_s")]
     pub drain_s: u64,
+    /// The most change log that one replication slot can retain before it is lost, in bytes. Default 16 GiB.
+    #[serde(default = "default_slot_bytes_max")]
+    pub slot_bytes_max: u64,
     /// The file that lists the cached pages, used to prewarm the cache after a restart. Default: a file in `temp_dir` named after
     /// the instance. An empty path disables prewarming.
     #[serde(default)]
@@ -158,6 +161,10 @@ fn default_cache_bytes() -> usize {
     256 << 20
 }
 
+fn default_slot_bytes_max() -> u64 {
+    sextant_logical::DEFAULT_SLOT_BYTES_MAX
+}
+
 fn default_drain_s() -> u64 {
     5
 }
@@ -210,6 +217,7 @@ impl EngineConfig {
             processors_min: None,
             pause_after_s: None,
             drain_s: default_drain_s(),
+            slot_bytes_max: default_slot_bytes_max(),
             cache_list: None,
             pages_per_pg: default_pages_per_pg(),
             segments: None,
@@ -317,6 +325,9 @@ impl EngineConfig {
         }
         if self.database.as_ref().is_some_and(|name| name.is_empty() || name.len() > 63) {
             return Err("`database` must be 1 to 63 bytes long".to_owned());
+        }
+        if self.slot_bytes_max < 1 << 20 {
+            return Err(format!("`slot_bytes_max` is {}; it must be at least 1 MiB", self.slot_bytes_max));
         }
         if self.cache_bytes < 4 << 20 {
             return Err(format!(

@@ -364,6 +364,8 @@ pub(crate) async fn serve_with_pool(
             .trail()
             .changed_role("ALTER ROLE", "initial superuser password, from the configuration");
     }
+    let change_log = Arc::clone(&database.changes.log);
+    change_log.set_slot_bytes_max(config.slot_bytes_max);
     let source = ReplicationSource::new(&*store, &database.txns, &config.meta);
     if let Some(source) = &source {
         database.set_replication(Arc::<ReplicationSource>::clone(source));
@@ -379,13 +381,17 @@ pub(crate) async fn serve_with_pool(
     metrics::WRITER.set(1);
     tracing::info!(listen = %config.listen, volume = config.volume, "serving SQL");
     let copies = AtomicBool::new(false);
-    let is_needed =
-        || copies.load(Relaxed) || source.as_ref().is_some_and(|source| !source.replicas().is_empty());
+    let is_needed = || {
+        copies.load(Relaxed)
+            || !change_log.workers.running().is_empty()
+            || source.as_ref().is_some_and(|source| !source.replicas().is_empty())
+    };
     // The port stays open until the sessions have ended, so that new clients get an error message.
     let ended = tokio::select! {
         () = Arc::clone(&server).accept_from(&mut port) => StopReason::Asked,
         () = prewarm::run_prewarmer(prewarmer.as_ref()) => StopReason::Asked,
         () = server.run_metrics_loop() => StopReason::Asked,
+        () = server.run_subscriptions() => StopReason::Asked,
         () = probe.capacity().run_autoscaler(&sized, &server, source.as_deref()) => StopReason::Asked,
         () = copy_origin(copied, &copies) => StopReason::Asked,
         () = auto_pause::wait_until_idle(config, &server, is_needed) => StopReason::Rests,

@@ -42,4 +42,6 @@ pub(crate) fn register() {
     crate::server::register_metrics();
     crate::session::register_metrics();
     crate::prewarm::register_metrics();
+    crate::subscription::register_metrics();
+    sextant_logical::register_metrics();
 }

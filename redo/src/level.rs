@@ -121,8 +121,12 @@ impl FeatureLevel {
     /// `Request::AddGroups` and `MarkCopies`, and the commands with these names.
     pub const GROUP_BATCHES: FeatureLevel = FeatureLevel(28);
 
+    /// A volume has publications, subscriptions or replication slots. Only engines read them, and older engines refuse the volume
+    /// based on its control page.
+    pub const LOGICAL_REPLICATION: FeatureLevel = FeatureLevel(29);
+
     /// The feature level of this build: the highest level defined in this module.
-    pub const CURRENT: FeatureLevel = FeatureLevel::GROUP_BATCHES;
+    pub const CURRENT: FeatureLevel = FeatureLevel::LOGICAL_REPLICATION;
 
     /// Whether a build of this level supports `feature`.
     #[must_use]

@@ -65,6 +65,13 @@ pub(crate) fn with_setting(packet: &Bytes, name: &str, value: &str) -> Bytes {
     out.freeze()
 }
 
+/// Whether a startup packet opens a replication connection.
+pub(crate) fn is_replication(packet: &[u8]) -> bool {
+    let mut words = packet.get(8..).unwrap_or_default().split(|byte| *byte == 0);
+    std::iter::from_fn(|| words.next().zip(words.next()))
+        .any(|pair| pair == (&b"replication"[..], &b"database"[..]))
+}
+
 /// Returns the type and total length of the message at the start of `bytes`, or `None` if its header is incomplete.
 pub(crate) fn head(bytes: &[u8]) -> Result<Option<(u8, usize)>, InvalidMessage> {
     let Some(mut len) = bytes.get(1..HEADER) else { return Ok(None) };

@@ -165,6 +165,9 @@ impl Router {
         for _ in 0..3 {
             let Ok(Ok(first)) = timeout(STARTUP, first(&mut client)).await else { return };
             match first {
+                InitialPacket::Session(startup) if packet::is_replication(&startup) => {
+                    return tunnel::relay_replication(&self, side, client, &startup).await;
+                }
                 InitialPacket::Session(startup) => return Session::serve(self, side, client, &startup).await,
                 InitialPacket::Cancel { process, secret } => return self.cancel(process, secret).await,
                 InitialPacket::Encryption(packet) => {

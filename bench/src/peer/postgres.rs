@@ -153,7 +153,12 @@ impl Postgres {
 
     /// Restarts the primary with `shared_buffers` set to `bytes`.
     pub(crate) fn set_cache(&self, bytes: u64) -> Result<(), BenchError> {
-        self.run_sql(&format!("alter system set shared_buffers = '{}kB'", bytes >> 10))?;
+        self.restart_with(&format!("shared_buffers = '{}kB'", bytes >> 10))
+    }
+
+    /// Restarts the primary with a changed setting, which is given as `name = value`.
+    pub fn restart_with(&self, setting: &str) -> Result<(), BenchError> {
+        self.run_sql(&format!("alter system set {setting}"))?;
         let (data, mut restart) = (self.folder.path().join(PRIMARY), self.as_user("pg_ctl")?);
         restart
             .arg("-D")

@@ -4,7 +4,6 @@
 //! | --- | --- |
 //! | [`connect`] | finds the engine and opens SQL sessions |
 //! | [`tls`] | TLS for those sessions |
-//! | [`progress`] | the progress line on stderr |
 //! | [`report`] | the findings, as text and as JSON |
 //!
 //! The engine does the checking, in the functions `sextant_check_definitions` and `sextant_check_rows`. Invariants: the command
@@ -18,11 +17,11 @@ use tokio_postgres::error::SqlState;
 
 use crate::target::{Ask, TargetError};
 use connect::{Engine, Server};
-use progress::Progress;
 use report::{Finding, Report};
 
+use crate::progress::Progress;
+
 mod connect;
-mod progress;
 mod report;
 mod tls;
 
@@ -129,7 +128,7 @@ struct Run {
 
 impl Run {
     async fn database(&mut self, client: &Client, database: &str) -> Result<(), CheckError> {
-        self.progress.show(|| format!("{database}: definitions"));
+        self.progress.show(|| format!("checking {database}: definitions"));
         let query = "SELECT checked, findings::text FROM pg_catalog.sextant_check_definitions()";
         let row = client.query_one(query, &[]).await.map_err(|error| match error.code() {
             Some(&SqlState::UNDEFINED_FUNCTION) => CheckError::OldEngine,
@@ -166,7 +165,7 @@ impl Run {
         let query = "SELECT checked, next_row, findings::text FROM pg_catalog.sextant_check_rows($1::oid::regclass, $2, $3)";
         let (mut next, mut rows, mut room) = (Some(0_i64), 0, self.max_findings);
         while let Some(first) = next {
-            self.progress.show(|| format!("{place}: {rows} rows"));
+            self.progress.show(|| format!("checking {place}: {rows} rows"));
             let row = client.query_one(query, &[&table, &first, &BATCH_ROWS]).await?;
             let checked: i64 = row.try_get(0)?;
             next = row.try_get(1)?;

@@ -132,6 +132,17 @@ fn replicas_show_commits_soon_and_cost_the_writer_little() {
     assert!(figure(&printed, "lag_writer_cpu_with_a_replica") > 0.0, "{printed}");
 }
 
+#[test]
+#[ignore = "in .ci/long benchmarks"]
+fn logical_replication_is_measured_in_both_directions() {
+    let arguments =
+        ["replication", "--quick", "--scale", "1", "--clients", "3", "--rounds", "1", "--round-seconds", "1"];
+    let Some(printed) = run(&arguments) else { return };
+    for name in ["tpcb_with_slot", "tpcb_with_consumer", "apply_vs_pg", "large_transaction_memory"] {
+        assert!(figure(&printed, &format!("replication_{name}")) > 0.0, "{printed}");
+    }
+}
+
 /// The benchmark itself fails if an acknowledged row is lost or two engines write. Network isolation of the writer is tested only
 /// on machines that support it.
 #[test]

@@ -442,6 +442,29 @@ async fn a_data_folder_of_format_17_has_the_groups_of_its_clone() {
     cluster.stop();
 }
 
+#[tokio::test(flavor = "multi_thread")]
+async fn a_data_folder_of_format_18_has_its_slots_with_their_changes() {
+    let mut cluster = unpacked("format-18.tar.gz", 22500);
+    cluster.start(&[]);
+    let readable = "select string_agg(left(data, 70), ';') from pg_logical_slot_get_changes('readable', null, null) where data ~ '^[tm]'";
+    let filtered = "select string_agg(chr(get_byte(data, 0)), '')
+        from pg_logical_slot_get_binary_changes('filtered', null, null, 'proto_version', '1', 'publication_names', 'some_rows')";
+    let changes = "table public.t: INSERT: id[integer]:1 m[mood]:'sad' body[text]:'one';table public.t: INSERT: id[integer]:2 m[mood]:'fine' body[text]:null;\
+        table public.t: UPDATE: old-key: id[integer]:1 new-tuple: id[integer]:;message: transactional: 1 prefix: large, sz: 300000 content:xxxxxxxxxx;\
+        table public.t: TRUNCATE: (no-flags)";
+    let answers = [
+        (readable, changes),
+        (
+            "insert into t values (4, 'sad'); select attnames::text, rowfilter from pg_publication_tables",
+            "{id,m}|(id > 1)",
+        ),
+        (filtered, "BYRICBICBYRTCBYRIC"),
+        ("select subname, subslotname, subenabled from pg_subscription", "inbound|inbound|f"),
+    ];
+    check(&cluster.connect().await, &answers).await;
+    cluster.stop();
+}
+
 pub(crate) async fn database(cluster: &Cluster, name: &str) -> Client {
     let url = format!("postgresql://postgres@127.0.0.1:{}/{name}", cluster.port());
     let (client, connection) = tokio_postgres::connect(&url, NoTls).await.expect(name);

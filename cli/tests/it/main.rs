@@ -38,6 +38,7 @@
 //! | [`tenants`], [`large_calls`] | privileges in the past, memory limits, and the cancellation of every function |
 //! | [`cluster_tls`] | TLS within the cluster: untrusted peers, half-open connections, certificate rotation |
 //! | [`bench`] | every cluster benchmark runs to completion |
+//! | [`logical`] | logical replication with PostgreSQL, change data capture and `sextant migrate` |
 //! | [`prewarm`] | cache prewarming after an engine crash or a change of writer |
 //! | [`clients`] | unmodified psql and pgbench, where installed |
 
@@ -64,6 +65,7 @@ mod fire;
 mod healing;
 mod kept_data;
 mod large_calls;
+mod logical;
 mod many_groups;
 mod members;
 mod observing;

@@ -177,6 +177,7 @@ impl CatalogSnapshot {
                     | ObjectId::Statistics(..)
                     | ObjectId::Collation(_)
                     | ObjectId::Extension(_)
+                    | ObjectId::Publication(_)
             )
         }));
         parts
@@ -191,6 +192,7 @@ impl CatalogSnapshot {
             ObjectId::Policy(..) => "policy",
             ObjectId::Statistics(..) => "statistics object",
             ObjectId::Collation(_) => "collation",
+            ObjectId::Publication(_) => "publication",
             _ => "extension",
         };
         let address = self.address_names(part)?;

@@ -34,6 +34,7 @@ mod races;
 pub mod relation;
 mod replica;
 pub mod replication;
+mod replication_tables;
 mod row_batch;
 mod shared;
 mod snapshot;
@@ -94,10 +95,15 @@ pub use objects::policy::{
     parse_policy_condition, policy_condition_datum,
 };
 pub use objects::property::Property;
+pub use objects::publication::{
+    Publication, PublishedActions, PublishedSchema, PublishedTable, TablePublication,
+};
 pub use objects::routine::{DeclaredType, Language, Parameter, ParameterMode, RoutineBody, RoutineInfo};
 pub use objects::rule::RuleInfo;
 pub use objects::sequence::Sequences;
+pub use objects::slot_routines::ReplicationFunction;
 pub use objects::stored_type::from_stored_type;
+pub use objects::subscription::{SubscribedTable, Subscription};
 pub use objects::table_statistics::{ColumnStatistics, StoredStatistics, TableStatistics};
 pub use objects::trigger::{TriggerEventSet, TriggerFiringTime, TriggerInfo};
 pub use objects::types::{TypeInfo, TypeKind};
@@ -120,6 +126,7 @@ use query_layer::QueryLayer;
 pub use races::{DependencyTarget, concurrent_ddl_error, dropped_role, is_concurrent_ddl};
 pub use replica::recovery_conflict;
 pub use replication::{FollowerState, ReceiverState, Replication};
+pub use replication_tables::{PG_PUBLICATION, PG_PUBLICATION_NAMESPACE, PG_PUBLICATION_REL, PG_SUBSCRIPTION};
 pub use row_batch::{RetainProgress, RowBatch};
 use sextant_redo::{FeatureLevel, Lsn};
 use sextant_tables::txn::{Transaction, TransactionSystem, TxnError};

@@ -336,6 +336,16 @@ impl ColumnInfo {
         self.declared.as_ref().filter(|declared| !declared.is_element_of(self.ty))?.domain()
     }
 
+    /// Returns the OID of the user-defined type that the column was declared with, or of an array of a domain. `ty` does not show
+    /// domains.
+    pub fn declared_type_oid(&self) -> Option<u32> {
+        let declared = self.declared.as_ref()?;
+        match declared.is_element_of(self.ty) {
+            true => declared.domain().map(|_| declared.oid + sextant_values::types::ARRAY_TYPE_OID_OFFSET),
+            false => Some(declared.oid),
+        }
+    }
+
     /// Returns the name of the column's type for error messages.
     #[must_use]
     pub fn type_name(&self) -> String {

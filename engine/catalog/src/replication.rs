@@ -37,6 +37,14 @@ pub trait Replication: std::fmt::Debug + Send + Sync {
     /// # Errors
     /// 55000 while some process does not.
     fn adopt_large_objects(&self) -> BoxFuture<'_, SqlResult<()>>;
+
+    /// On the writer, ensures that every current and future process of the cluster supports logical replication.
+    ///
+    /// # Errors
+    /// 55000 while some process does not.
+    fn adopt_logical_replication(&self) -> BoxFuture<'_, SqlResult<()>> {
+        Box::pin(async { Ok(()) })
+    }
 }
 
 /// The state of a replica as seen by the writer.

@@ -7,7 +7,7 @@
 
 use sextant_values::{Datum, SqlType};
 
-use crate::object_tables;
+use crate::{object_tables, replication_tables};
 
 /// The static definition of a system table.
 #[derive(Debug)]
@@ -465,7 +465,9 @@ pub(crate) static PG_LARGEOBJECT_METADATA: SystemTable = SystemTable {
 
 /// Whether a system table holds user data, and so is read on demand instead of being loaded with the catalog.
 pub fn is_read_on_demand(oid: u32) -> bool {
-    oid == PG_LARGEOBJECT.oid || oid == PG_LARGEOBJECT_METADATA.oid
+    [&PG_LARGEOBJECT, &PG_LARGEOBJECT_METADATA, &replication_tables::SUBSCRIPTION_PROGRESS]
+        .iter()
+        .any(|table| table.oid == oid)
 }
 
 /// The databases of a volume that has had more than one. Each row has the owner, the ACL in the format of

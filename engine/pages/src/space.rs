@@ -50,6 +50,8 @@ pub const FORMAT_WITH_COLLATIONS: u32 = 5;
 pub const FORMAT_WITH_LARGE_OBJECTS: u32 = 6;
 /// The format version of a volume whose catalog has a table for each kind of object. Earlier builds would not read these tables.
 pub const FORMAT_WITH_OBJECT_TABLES: u32 = 7;
+/// The format version of a volume with logical replication. Earlier builds would change rows without recording that for its slots.
+pub const FORMAT_WITH_LOGICAL_REPLICATION: u32 = 8;
 
 const FORMAT_AT: usize = 28;
 const MAGIC_AT: usize = 32;
@@ -93,6 +95,8 @@ impl RootSlots {
     pub const PROPERTIES: usize = 6;
     /// The slot for the last logged wall-clock second (Unix time), which point-in-time recovery uses.
     pub const CLOCK: usize = 10;
+    /// The slot for the directory of the change log, which is created with the first replication slot.
+    pub const CHANGE_LOG: usize = 11;
     /// The number of slots.
     pub const COUNT: usize = 32;
 
@@ -271,8 +275,8 @@ fn check(page: &[u8; PAGE_SIZE]) -> Result<(), StorageError> {
         return corrupt("the first page of the volume is not a control page");
     }
     match format_of(page) {
-        INITIAL_FORMAT_VERSION..=FORMAT_WITH_OBJECT_TABLES => Ok(()),
-        found => Err(StorageError::Format { found, known: FORMAT_WITH_OBJECT_TABLES }),
+        INITIAL_FORMAT_VERSION..=FORMAT_WITH_LOGICAL_REPLICATION => Ok(()),
+        found => Err(StorageError::Format { found, known: FORMAT_WITH_LOGICAL_REPLICATION }),
     }
 }
 
@@ -457,6 +461,7 @@ mod tests {
         let pool = pool().await;
         let known = [
             FORMAT_WITH_OBJECT_TABLES,
+            FORMAT_WITH_LOGICAL_REPLICATION,
             FORMAT_WITH_LARGE_OBJECTS,
             FORMAT_WITH_COLLATIONS,
             FORMAT_WITH_DATABASES,
@@ -468,9 +473,9 @@ mod tests {
             raise_format(&pool, version).await.unwrap();
             assert!(!format_if_new(&pool).await.unwrap());
         }
-        raise_format(&pool, FORMAT_WITH_OBJECT_TABLES + 1).await.unwrap();
+        raise_format(&pool, FORMAT_WITH_LOGICAL_REPLICATION + 1).await.unwrap();
         let refused = format_if_new(&pool).await.unwrap_err();
-        assert!(matches!(refused, StorageError::Format { found: 8, known: 7 }), "{refused}");
+        assert!(matches!(refused, StorageError::Format { found: 9, known: 8 }), "{refused}");
     }
 
     #[tokio::test]

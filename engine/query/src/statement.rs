@@ -14,7 +14,7 @@ use crate::variables::Variables;
 /// One statement of a query string.
 #[derive(Debug, Clone)]
 pub struct ParsedStatement {
-    /// The statement's text, without the semicolon.
+    /// The statement's text for views and logs, without the semicolon. The connection string of a subscription is masked.
     pub text: Arc<str>,
     pub kind: StatementKind,
     /// The syntax tree for the planner or DDL, or `None` if `kind` holds all the information.

@@ -420,6 +420,7 @@ impl CopyIn {
                 );
                 return Err(error);
             }
+            self.db.capture().inserted(txn, &leaf.table, rows.rows()).await?;
             if self.foreign_key_graph.tables.is_empty() && self.foreign_key_graph.triggers.is_empty() {
                 continue;
             }

@@ -6,6 +6,7 @@
 //! | preparing and executing a statement | `prepare`; deferred checks before COMMIT: `commit` |
 //! | catalog changes | `ddl` |
 //! | functions, procedures and triggers | `routines`; the cursors that they open: `cursors` |
+//! | the functions for replication slots | `replication_functions` |
 //! | row values whose type has been altered | `row_layouts` |
 //! | COPY FROM, VACUUM and ANALYZE | `copy`, `vacuum` |
 //! | consistency checks of definitions, rows and indexes | `check` |
@@ -26,6 +27,7 @@ mod function_call;
 mod handle;
 mod password;
 mod prepare;
+mod replication_functions;
 mod routines;
 mod row_details;
 mod row_layouts;
@@ -45,8 +47,8 @@ pub use cursors::{
     RoutineCursor, close_cursors, cursor_query, forward_only_error, has_cursor, routine_cursors, take_cursor,
 };
 pub use ddl::{
-    drop_temporary_tables, has_temporary_objects, has_temporary_relations, reindex, reindex_all,
-    reindex_concurrently,
+    connect_to_publisher, drop_temporary_tables, has_temporary_objects, has_temporary_relations, reindex,
+    reindex_all, reindex_concurrently, subscription_target,
 };
 pub use function_call::function_call_query;
 pub use handle::{Database, DatabaseConnection};

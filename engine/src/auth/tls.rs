@@ -13,7 +13,6 @@ use sextant_node::pem;
 pub use sextant_node::pem::TlsError;
 use sextant_node::pem::{load_certificates, read};
 use sextant_sql::TlsInfo;
-use sha2::{Digest, Sha256, Sha384, Sha512};
 use tokio_rustls::TlsAcceptor;
 use x509_cert::Certificate;
 use x509_cert::der::Decode;
@@ -98,7 +97,7 @@ impl TlsFilePaths {
         config.send_tls13_tickets = 0;
         let own = first.as_ref().and_then(|der| Certificate::from_der(der).ok());
         Ok(Tls {
-            binding: first.zip(own.as_ref()).and_then(|(der, own)| endpoint(&der, own)),
+            binding: first.and_then(|der| sextant_client::server_end_point(&der)),
             ends: own.map(|own| own.tbs_certificate().validity().not_after.to_system_time()),
             acceptor: TlsAcceptor::from(Arc::new(config)),
         })
@@ -133,22 +132,6 @@ fn provider() -> CryptoProvider {
     };
     provider.cipher_suites.sort_by_key(|suite| !is_cheap(suite));
     provider
-}
-
-/// Computes the `tls-server-end-point` binding (RFC 5929): the certificate's hash, using its signature's hash algorithm, or
-/// SHA-256 if that is too weak.
-fn endpoint(der: &[u8], certificate: &Certificate) -> Option<Vec<u8>> {
-    match certificate.signature_algorithm().oid.to_string().as_str() {
-        // RSA with MD5, SHA-1 and SHA-256; ECDSA with SHA-1 and SHA-256.
-        "1.2.840.113549.1.1.4"
-        | "1.2.840.113549.1.1.5"
-        | "1.2.840.113549.1.1.11"
-        | "1.2.840.10045.4.1"
-        | "1.2.840.10045.4.3.2" => Some(Sha256::digest(der).to_vec()),
-        "1.2.840.113549.1.1.12" | "1.2.840.10045.4.3.3" => Some(Sha384::digest(der).to_vec()),
-        "1.2.840.113549.1.1.13" | "1.2.840.10045.4.3.4" => Some(Sha512::digest(der).to_vec()),
-        _ => None,
-    }
 }
 
 /// Returns the connection's TLS details for `pg_stat_ssl`.
@@ -186,6 +169,7 @@ mod tests {
     use rcgen::{
         CertificateParams, DnType, KeyPair, PKCS_ECDSA_P256_SHA256, PKCS_ECDSA_P384_SHA384, PKCS_ED25519,
     };
+    use sha2::{Digest, Sha256, Sha384};
 
     use super::*;
 

@@ -158,12 +158,13 @@ impl std::fmt::Debug for ReplicationSource {
 impl ReplicationSource {
     /// Enables `feature` for the cluster before this engine writes data that needs it. Fails unless every process supports it.
     async fn adopt(&self, feature: Feature, what: &str) -> SqlResult<()> {
-        self.meta.enable_feature(feature).await.map_err(|error| {
-            let message = format!("this cluster cannot {what} yet: {error}");
-            SqlError::new(codes::NOT_IN_PREREQUISITE_STATE, message)
-                .hint("Make sure that every process is running a version that supports this feature, then try again.")
-        })
+        self.meta.enable_feature(feature).await.map_err(|error| not_adopted(what, &error))
     }
+}
+
+fn not_adopted(what: &str, error: &sextant_meta::MetaError) -> SqlError {
+    SqlError::new(codes::NOT_IN_PREREQUISITE_STATE, format!("this cluster cannot {what} yet: {error}"))
+        .hint("Make sure that every process is running a version that supports this feature, then try again.")
 }
 
 impl Replication for ReplicationSource {
@@ -218,6 +219,13 @@ impl Replication for ReplicationSource {
 
     fn adopt_large_objects(&self) -> BoxFuture<'_, SqlResult<()>> {
         Box::pin(self.adopt(Feature::LargeObjects, "have large objects"))
+    }
+
+    fn adopt_logical_replication(&self) -> BoxFuture<'_, SqlResult<()>> {
+        Box::pin(async {
+            let raised = self.meta.raise_cluster_level(sextant_redo::FeatureLevel::LOGICAL_REPLICATION).await;
+            raised.map(drop).map_err(|error| not_adopted("use logical replication", &error))
+        })
     }
 }
 

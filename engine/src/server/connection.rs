@@ -218,7 +218,7 @@ async fn enter(
     }
 }
 
-fn open(
+pub(super) fn open(
     server: &Arc<Server>,
     database: &DatabaseConnection,
     parameters: &Parameters,
@@ -246,6 +246,9 @@ fn open(
     }
     // Role settings override the server's defaults, and the client's startup parameters override both.
     session.log_in(login)?;
+    if parameters.is_replication {
+        session.accept_replication_commands()?;
+    }
     for (name, value) in &parameters.settings {
         session.apply_startup_setting(name, value)?;
     }

@@ -12,6 +12,7 @@ mod polling;
 mod registry;
 mod startup;
 mod threads;
+mod workers;
 
 use std::sync::atomic::AtomicU64;
 use std::sync::atomic::Ordering::Relaxed;
@@ -27,6 +28,7 @@ use sextant_sql::Database;
 use threads::Threads;
 use tokio::net::TcpListener;
 use tokio::sync::Semaphore;
+pub(crate) use workers::WorkerSession;
 
 use crate::auth::Authenticator;
 use crate::session::{NotificationHub, TerminationReason};

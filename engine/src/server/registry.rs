@@ -170,6 +170,11 @@ impl Registry {
         }
     }
 
+    /// Whether [`Registry::end`] has been called.
+    pub(super) fn is_ending(&self) -> bool {
+        self.inner.lock().end.is_some()
+    }
+
     /// Returns the current activity of each session.
     pub(super) fn activity(&self) -> Vec<SessionActivity> {
         let now = Instant::now();

@@ -30,9 +30,18 @@ pub(super) struct Parameters {
     pub(super) database: String,
     /// The settings in the client's order, starting with those from `options`.
     pub(super) settings: Vec<(String, String)>,
+    /// Whether the session also accepts the commands of the replication protocol.
+    pub(super) is_replication: bool,
     /// Whether the client requested a newer minor version than 3.0 or protocol options, and so gets NegotiateProtocolVersion.
     negotiate: bool,
     unknown_options: Vec<String>,
+}
+
+impl Parameters {
+    /// Returns the parameters of a session that has no client.
+    pub(super) fn without_client(user: &str, database: &str) -> Parameters {
+        Parameters { user: user.to_owned(), database: database.to_owned(), ..Parameters::default() }
+    }
 }
 
 /// Handles encryption requests until the client sends a startup packet or a cancel request.
@@ -122,10 +131,11 @@ fn parse_parameters(minor: u16, parameters: Vec<(String, String)>) -> Result<Par
             "user" => got.user = value,
             "database" => got.database = value,
             "options" => got.settings = options(&value)?,
+            "replication" if value == "database" => got.is_replication = true,
             "replication" if !matches!(value.as_str(), "false" | "off" | "no" | "0") => {
-                return Err(fatal(
-                    sqlstate::FEATURE_NOT_SUPPORTED,
-                    "the replication protocol is not supported",
+                let error = SqlError::unsupported("physical replication");
+                return Err(Failure::Fatal(
+                    error.hint("For logical replication, connect with replication=database."),
                 ));
             }
             "replication" => {}
@@ -215,6 +225,9 @@ mod tests {
         assert_eq!((got.user.as_str(), got.database.as_str()), ("me", "me"));
         assert!(got.negotiate);
         assert!(parse_parameters(0, owned(&[("database", "d")])).is_err());
-        assert!(parse_parameters(0, owned(&[("user", "u"), ("replication", "database")])).is_err());
+        assert!(parse_parameters(0, owned(&[("user", "u"), ("replication", "true")])).is_err());
+        assert!(
+            parse_parameters(0, owned(&[("user", "u"), ("replication", "database")])).unwrap().is_replication
+        );
     }
 }

@@ -93,17 +93,21 @@ impl Threads {
     ) -> std::io::Result<()> {
         // Deregister the socket from the runtime that accepted it.
         let stream = stream.into_std()?;
-        let work = Box::pin(async move {
+        self.spawn_task(async move {
             match TcpStream::from_std(stream) {
                 Ok(stream) => session(stream).await,
                 Err(error) => tracing::warn!("could not start a session for a connection: {error}"),
             }
         });
+        Ok(())
+    }
+
+    /// Runs `work` like a session, on the thread that has the fewest.
+    pub(super) fn spawn_task(&self, work: impl Future<Output = ()> + Send + 'static) {
         let for_long_work = Arc::clone(&self.for_long_work);
         if let Some(home) = Place::with_fewest(&self.homes) {
-            MigratingSession { work, home, for_long_work }.run_on_assigned_thread();
+            MigratingSession { work: Box::pin(work), home, for_long_work }.run_on_assigned_thread();
         }
-        Ok(())
     }
 }
 

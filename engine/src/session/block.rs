@@ -341,7 +341,7 @@ impl Session {
     }
 
     /// Whether the commit must first prepare notifications or materialize WITH HOLD cursors.
-    fn has_to_prepare(&self) -> bool {
+    pub(super) fn has_to_prepare(&self) -> bool {
         self.mailbox.mark() > 0 || self.portals.has_cursors()
     }
 
@@ -450,7 +450,7 @@ impl Session {
         self.block.state = State::Failed;
     }
 
-    fn leave(&mut self, committed: bool) {
+    pub(super) fn leave(&mut self, committed: bool) {
         self.portals.end_transaction(committed);
         self.mailbox.rollback_to(0);
         if self.block.state != State::Idle {

@@ -93,7 +93,7 @@ impl Session {
     }
 }
 
-fn no_transaction() -> SqlError {
+pub(super) fn no_transaction() -> SqlError {
     SqlError::internal("COPY FROM is running outside a transaction")
 }
 
@@ -102,7 +102,7 @@ fn failed(reason: &str) -> SqlError {
 }
 
 /// A loader that parses COPY data and inserts it into a table.
-trait Rows: Send {
+pub(super) trait Rows: Send {
     fn push(&mut self, data: &[u8]);
 
     /// Inserts the complete rows received so far. If `last` is set, no more data follows and all rows are flushed.
@@ -112,7 +112,7 @@ trait Rows: Send {
 }
 
 /// The loader for the text and CSV formats.
-struct TextRows {
+pub(crate) struct TextRows {
     format: Format,
     lines: Lines,
     fields: Fields,
@@ -122,7 +122,7 @@ struct TextRows {
 }
 
 impl TextRows {
-    fn new(spec: &CopySpec, sink: CopyIn) -> TextRows {
+    pub(super) fn new(spec: &CopySpec, sink: CopyIn) -> TextRows {
         let format = Format::of(spec);
         let header = spec.header.then_some(spec.header_match);
         TextRows { lines: format.lines(spec), format, fields: Fields::default(), sink, header }

@@ -17,6 +17,8 @@
 //! | `slow`, `audit` | the slow statement log and auditing |
 //! | `consistency` | waits for commits before reading on a replica |
 //! | `replica_start` | starts queries on a replica |
+//! | `replication` | the commands of the replication protocol |
+//! | `background` | statements without a client, for the workers of subscriptions |
 //! | `travel` | time travel (`sextant.as_of`) |
 //! | `routed` | reports session state to a router, so that it can move the session |
 //!
@@ -25,6 +27,7 @@
 //! Data that can be streamed is never buffered in full.
 
 mod audit;
+mod background;
 mod binary_text;
 mod block;
 mod channels;
@@ -43,6 +46,7 @@ mod metrics;
 mod plans;
 mod portal;
 mod replica_start;
+mod replication;
 pub mod report;
 mod resources;
 mod routed;
@@ -125,6 +129,8 @@ pub struct Session {
     routed: Option<Box<Routed>>,
     /// Whether an extended-protocol sequence has started and awaits its Sync.
     in_cycle: bool,
+    /// The state of a replication connection.
+    replication: Option<Box<replication::ReplicationState>>,
 }
 
 impl Session {
@@ -173,6 +179,7 @@ impl Session {
             travel: Travel::default(),
             routed: None,
             in_cycle: false,
+            replication: None,
         }
     }
 
@@ -351,6 +358,8 @@ impl Session {
     pub fn close(&mut self) {
         self.rollback();
         self.return_to_present();
+        self.replication = None;
+        self.db.changes.log.drop_temporary_slots(self.context.session().backend_pid);
     }
 
     /// Drops a closed session's temporary tables. Tables that cannot be dropped now are dropped at the next engine start.

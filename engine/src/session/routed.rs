@@ -35,7 +35,10 @@ pub(super) struct Routed {
 fn shown(statement: &Statement) -> String {
     let types = statement.with_parameters().map(|plan| plan.parameter_oids().map(|oid| oid.to_string()));
     let types: Vec<String> = types.into_iter().flatten().collect();
-    let text = statement.parsed.as_ref().map_or("", |parsed| &*parsed.text);
+    // The statement is prepared again from this text, so a connection string in it must not be masked.
+    let text = statement.parsed.as_ref().map_or("", |parsed| {
+        if parsed.source.contains(&*parsed.text) { &*parsed.text } else { &*parsed.source }
+    });
     format!("{};{text}", types.join(","))
 }
 
@@ -114,6 +117,8 @@ impl Session {
             skipping: _,
             is_unnamed_statement_new: _,
             in_cycle: _,
+            // A router relays a replication connection and never moves it.
+            replication: _,
             activity: _,
             stopwatch: _,
             routed: _,

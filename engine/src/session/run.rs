@@ -143,6 +143,7 @@ impl Session {
         }
         let is_routine = matches!(kind, StatementKind::Call | StatementKind::Do);
         self.context.set_may_end_transaction(is_routine && !self.is_in_block() && !self.block.used);
+        self.context.is_in_block = self.is_in_block() || self.block.used;
         self.block.used = true;
         let mut cursors = self.portals.cursors();
         cursors.extend(self.block.txn.iter().flat_map(sextant_sql::routine_cursors));

@@ -30,6 +30,9 @@ impl Session {
     }
 
     async fn run_string(&mut self, sql: &str, wire: &mut Wire) -> Result<(), Failure> {
+        if self.replication.is_some() && Box::pin(self.run_replication_command(sql, wire)).await? {
+            return Ok(());
+        }
         if let Some(statement) = self.known_plan(sql, &[])
             && !self.waits_for_commits()
         {

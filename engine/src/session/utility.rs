@@ -246,7 +246,7 @@ impl Session {
         Ok(Cow::Borrowed("SET"))
     }
 
-    fn catalog_snapshot(&self) -> Arc<CatalogSnapshot> {
+    pub(crate) fn catalog_snapshot(&self) -> Arc<CatalogSnapshot> {
         self.db.catalog.snapshot_for(self.block.txn.as_ref())
     }
 

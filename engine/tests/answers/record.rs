@@ -10,7 +10,7 @@ use crate::postgres_server::PostgresServer;
 use crate::session::Session;
 
 pub(crate) fn all<'a>(files: impl Iterator<Item = &'a PathBuf>) {
-    let settings = ["timezone=UTC", "jit=off", "autovacuum=off"];
+    let settings = ["timezone=UTC", "jit=off", "autovacuum=off", "wal_level=logical"];
     let server =
         PostgresServer::start_if_installed("postgres", &settings).expect("PostgreSQL 15 is installed");
     for path in files {

@@ -236,7 +236,7 @@ pub(crate) fn decode(bytes: &[u8], ty: SqlType, f: &FormatContext<'_>) -> SqlRes
     let mut values = Vec::with_capacity(count);
     for field in &shape.fields {
         let sent = rest.int()? as u32;
-        if sent != field.ty.oid {
+        if !field.ty.accepts_binary_oid(sent) {
             let message =
                 format!("binary data has type {sent} instead of expected {} in record column", field.ty.oid);
             return Err(SqlError::new(sqlstate::DATATYPE_MISMATCH, message));

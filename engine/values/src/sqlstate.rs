@@ -8,6 +8,7 @@ macro_rules! codes {
 
 codes! {
     WARNING = "01000", "a warning, not an error";
+    CONNECTION_FAILURE = "08006", "a connection to another server failed";
     FEATURE_NOT_SUPPORTED = "0A000", "this is not implemented";
     CARDINALITY_VIOLATION = "21000", "a scalar subquery returned more than one row";
     STRING_TOO_LONG = "22001", "a string does not fit varchar(n) or char(n)";

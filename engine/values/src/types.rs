@@ -612,6 +612,11 @@ impl SqlType {
             }
         }
     }
+
+    /// Whether binary data that names the type `sent` may be read as this type. Only built-in types have the same OID in all servers.
+    pub(crate) fn accepts_binary_oid(self, sent: u32) -> bool {
+        sent == self.oid || sent.max(self.oid) >= FIRST_USER_OID
+    }
 }
 
 // Names that release 0.2.0 exported.

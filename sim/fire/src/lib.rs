@@ -12,6 +12,7 @@
 //! | [`catch_up`] | checking that a storage node has caught up with its peers |
 //! | [`full_disk`], [`replace`] | the two multi-step faults |
 //! | [`backups`] | concurrent clones, restores and rewinds |
+//! | `subscriber` | a second database that follows the bank by logical replication |
 //! | [`run`] | the whole run: start, inject faults, recover, verify, kill everything, verify again |
 //! | [`report`] | the results of a run |
 //!
@@ -32,6 +33,7 @@ mod replace;
 pub mod report;
 pub mod run;
 pub mod storm;
+mod subscriber;
 
 pub use report::Report;
 pub use run::{ExtraOptions, FireConfig, FireError, StopCondition, run, run_with_options};

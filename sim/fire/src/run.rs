@@ -11,7 +11,6 @@ use sextant_sim::rng::Rng;
 use tempfile::TempDir;
 
 use crate::backups::Operator;
-use crate::bank;
 use crate::bank::{BankWorkload, LoadConfig, WorkloadResult};
 use crate::cluster::{Cluster, SMALL_DISK_BYTES};
 use crate::disk::SmallDisk;
@@ -19,6 +18,7 @@ use crate::plan::{FaultGenerator, PlannedFault, initial_faults};
 use crate::ports::Ports;
 use crate::report::Report;
 use crate::storm::{FaultInjector, START_LIMIT};
+use crate::{bank, subscriber};
 
 /// The clients of the bank workload.
 const CREW: LoadConfig = LoadConfig { first: 0, tellers: 8, readers: 2, patience: Duration::from_secs(3) };
@@ -181,6 +181,10 @@ async fn under_fire(
     let client = client
         .ok_or_else(|| FireError::Bank(format!("no engine accepted connections within {START_LIMIT:?}")))?;
     bank::create_tables(&client).await?;
+    // A rewind drops the slots and disables the subscriptions.
+    if cluster.tools.is_none() {
+        subscriber::create(&client, &ports).await?;
+    }
     drop(client);
     let mut operator = match cluster.tools.clone() {
         Some(tools) => Some(Operator::start(tools, Rng::new(!config.seed)).await.map_err(FireError::Bank)?),
@@ -287,6 +291,12 @@ async fn verify(
     let verdict = outcome.verify(&client).await?;
     storm.print_progress(&format!("the bank: {verdict}"));
     storm.report.verdicts.push(verdict);
+    if storm.cluster.tools.is_none() {
+        match subscriber::difference(&client).await? {
+            Some(difference) => storm.report.finding(difference),
+            None => storm.print_progress("the subscriber: equal to the bank"),
+        }
+    }
     let (clean, printed) = sextant_verify(&config.sextant, pages, storm.cluster)?;
     storm.print_progress(&format!("sextant verify: {printed}"));
     if !clean {

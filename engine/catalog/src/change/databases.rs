@@ -75,14 +75,7 @@ impl Catalog {
             .map_err(TxnError::from)?;
         self.lock_database(txn, self.view(None).current_database_oid()).await?;
         let before = self.view(Some(txn));
-        let tables = bootstrap::tables(txn, &system_tables::MULTI_DATABASE_TABLES).await?;
-        self.add(txn, bootstrap::describe(tables.values())).await?;
-        for table in tables.into_values() {
-            for index in &table.indexes {
-                self.put(txn, Relation::Index(index.clone()));
-            }
-            self.put(txn, Relation::Table(Arc::new(table)));
-        }
+        self.add_system_tables(txn, &system_tables::MULTI_DATABASE_TABLES).await?;
         let descriptions = self.system_table(&system_tables::PG_DESCRIPTION, txn)?;
         for row in relation::scan(txn.unbounded_snapshot(), &descriptions).await? {
             if comment::is_shared_class(

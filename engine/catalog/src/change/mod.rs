@@ -138,7 +138,7 @@ impl Catalog {
         Ok((table, found))
     }
 
-    async fn add(&self, txn: &mut Transaction, rows: Vec<CatalogRow>) -> SqlResult<()> {
+    pub(crate) async fn add(&self, txn: &mut Transaction, rows: Vec<CatalogRow>) -> SqlResult<()> {
         if rows.iter().any(|(def, row)| collation::needs_icu_support(def, row)) {
             self.enable_icu_collations().await?;
         }
@@ -206,7 +206,7 @@ impl Catalog {
         relation::update(txn, &table, id, &old, &new).await
     }
 
-    fn put(&self, txn: &mut Transaction, relation: Relation) {
+    pub(crate) fn put(&self, txn: &mut Transaction, relation: Relation) {
         self.change(txn, Change::Put(relation));
         // Let the rest of the statement see the rows just written.
         txn.begin_statement();

@@ -1,6 +1,5 @@
 //! Builds the system table rows that describe relations, types and schemas.
 
-use sextant_values::types::ARRAY_TYPE_OID_OFFSET;
 use sextant_values::{Datum, FormatContext, SqlType, oids, row, to_text};
 
 use super::types::{domain_check_row, enum_label_row};
@@ -176,13 +175,8 @@ pub(crate) fn attribute(table: u32, n: usize, column: &ColumnInfo) -> CatalogRow
         }
         value => Datum::text(to_text(value, to_stored_type(column.ty), &FormatContext::default())),
     };
-    let declared = column.declared.as_ref().filter(|declared| !declared.is_element_of(column.ty));
     let kept = to_stored_type(column.ty);
-    // For an array of a domain, `column.ty` is the array of the base type, so derive the OID from the
-    // declared domain.
-    let of_domain = column.declared.as_ref().filter(|own| declared.is_none() && own.domain().is_some());
-    let of_domain = of_domain.map(|domain| domain.oid + ARRAY_TYPE_OID_OFFSET);
-    let ty = declared.map_or(of_domain.unwrap_or(kept.oid), |declared| declared.oid);
+    let ty = column.declared_type_oid().unwrap_or(kept.oid);
     let identity = column.identity.map_or(String::new(), String::from);
     let row = system_tables::PG_ATTRIBUTE.build_row(&[
         ("attrelid", Datum::Oid(table)),

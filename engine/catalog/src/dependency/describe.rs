@@ -69,8 +69,19 @@ impl CatalogSnapshot {
                     class.access_method.name()
                 )
             }
+            ObjectId::PublishedTable(..) | ObjectId::PublishedSchema(_) => {
+                let (member, publication) = self.publication_member(object)?;
+                format!(
+                    "publication of {} in publication {publication}",
+                    self.describe_object(member, names)?
+                )
+            }
             ObjectId::Collation(oid) => format!("collation {}", names.collation_display_name(oid)?),
-            ObjectId::Schema(_) | ObjectId::Extension(_) | ObjectId::EventTrigger(_) => {
+            ObjectId::Schema(_)
+            | ObjectId::Extension(_)
+            | ObjectId::EventTrigger(_)
+            | ObjectId::Publication(_)
+            | ObjectId::Subscription(_) => {
                 let (kind, name) = self.kind_and_own_name(object)?;
                 format!("{kind} {name}")
             }
@@ -178,11 +189,28 @@ impl CatalogSnapshot {
                 unnamed("cast", None, format!("({} AS {})", type_name(from)?, type_name(to)?))
             }
             ObjectId::OperatorClass(_) => return None,
+            ObjectId::PublishedTable(..) | ObjectId::PublishedSchema(_) => {
+                let (member, publication) = self.publication_member(object)?;
+                let kind = if matches!(member, ObjectId::Schema(_)) {
+                    "publication namespace"
+                } else {
+                    "publication relation"
+                };
+                unnamed(
+                    kind,
+                    None,
+                    format!("{} in publication {publication}", self.identify_object(member)?.identity),
+                )
+            }
             ObjectId::Collation(oid) => {
                 let (namespace, name) = self.collation_name(oid)?;
                 named("collation", (namespace, &name))
             }
-            ObjectId::Schema(_) | ObjectId::Extension(_) | ObjectId::EventTrigger(_) => {
+            ObjectId::Schema(_)
+            | ObjectId::Extension(_)
+            | ObjectId::EventTrigger(_)
+            | ObjectId::Publication(_)
+            | ObjectId::Subscription(_) => {
                 let (kind, name) = self.kind_and_own_name(object)?;
                 ObjectIdentity {
                     name: Some(quote_if_needed(&name)),
@@ -205,7 +233,9 @@ impl CatalogSnapshot {
             ObjectId::Collation(oid) => {
                 return self.collation_name(oid).and_then(|(schema, name)| within((schema, &name)));
             }
-            ObjectId::Extension(_) => return Some(vec![self.kind_and_own_name(object)?.1]),
+            ObjectId::Extension(_) | ObjectId::Publication(_) => {
+                return Some(vec![self.kind_and_own_name(object)?.1]);
+            }
             ObjectId::Default(oid, n) => self.column_at(oid, n)?.name.clone(),
             _ => self.kind_and_own_name(object)?.1,
         };
@@ -213,6 +243,19 @@ impl CatalogSnapshot {
         let mut names = within(self.relation(object.base_oid()).map(Relation::name).or_else(domain)?)?;
         names.push(own);
         Some(names)
+    }
+
+    /// Returns the table or schema that an entry of a publication lists, and the publication's name.
+    fn publication_member(&self, entry: ObjectId) -> Option<(ObjectId, String)> {
+        let (member, publication) = match entry {
+            ObjectId::PublishedTable(table, oid) => {
+                (ObjectId::Relation(table), self.published_table(table, oid)?.publication)
+            }
+            _ => self
+                .published_schema(entry.base_oid())
+                .map(|one| (ObjectId::Schema(one.schema), one.publication))?,
+        };
+        Some((member, self.publication(publication)?.name))
     }
 
     /// Returns the kind and the unquoted name of an object that is in no schema.
@@ -235,6 +278,8 @@ impl CatalogSnapshot {
                 "extension",
                 EXTENSIONS.iter().find(|one| one.oid == oid && self.has_extension(one.name))?.name,
             ),
+            ObjectId::Publication(oid) => return Some(("publication", self.publication(oid)?.name)),
+            ObjectId::Subscription(oid) => return Some(("subscription", self.subscription(oid)?.name)),
             ObjectId::EventTrigger(oid) => {
                 return Some((
                     "event trigger",

@@ -76,6 +76,20 @@ impl Collector<'_> {
                 self.add(object, ObjectId::Relation(table), Auto);
             }
             ObjectId::Statistics(table, oid) => self.statistics(table, oid)?,
+            ObjectId::Publication(oid) => _ = catalog.publication(oid)?,
+            ObjectId::PublishedTable(table, oid) => {
+                let entry = catalog.published_table(table, oid)?;
+                self.add(object, ObjectId::Publication(entry.publication), Auto);
+                self.add(object, ObjectId::Relation(table), Auto);
+                let mut columns: Vec<usize> = entry.attnums.iter().map(|n| *n as usize - 1).collect();
+                entry.filter.iter().for_each(|text| columns.extend(self.row_expression(object, table, text)));
+                self.on_columns(object, table, columns, Normal);
+            }
+            ObjectId::PublishedSchema(oid) => {
+                let entry = catalog.published_schema(oid)?;
+                self.add(object, ObjectId::Publication(entry.publication), Auto);
+                self.add(object, ObjectId::Schema(entry.schema), Auto);
+            }
             ObjectId::Collation(oid) => self.in_schema(object, catalog.user_collation(oid)?.namespace_oid),
             ObjectId::Extension(oid) => {
                 let extension = EXTENSIONS.iter().find(|one| one.oid == oid)?;

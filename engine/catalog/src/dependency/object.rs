@@ -5,7 +5,10 @@ use sextant_values::types::ROW_TYPE_OID_OFFSET;
 
 use crate::objects::collation::PG_COLLATION;
 use crate::objects::event_trigger::PG_EVENT_TRIGGER;
-use crate::{CatalogSnapshot, ObjectKey, PG_EXTENSION, PG_STATISTIC_EXT, Relation, RoutineBody, RoutineInfo};
+use crate::{
+    CatalogSnapshot, ObjectKey, PG_EXTENSION, PG_PUBLICATION, PG_PUBLICATION_NAMESPACE, PG_PUBLICATION_REL,
+    PG_STATISTIC_EXT, PG_SUBSCRIPTION, Relation, RoutineBody, RoutineInfo,
+};
 
 const PG_TYPE: u32 = 1247;
 const PG_PROC: u32 = 1255;
@@ -51,6 +54,12 @@ pub enum ObjectId {
     Collation(u32),
     Extension(u32),
     EventTrigger(u32),
+    Publication(u32),
+    /// The entry of a table in a publication.
+    PublishedTable(u32, u32),
+    /// The entry of a schema in a publication.
+    PublishedSchema(u32),
+    Subscription(u32),
 }
 
 /// Derives the `pg_attrdef` OID of a default from its relation and its zero-based column.
@@ -66,7 +75,7 @@ pub(super) fn defining_oid(oid: u32) -> u32 {
 
 impl ObjectId {
     /// The OIDs of the system catalogs that list the objects.
-    pub const CLASSES: [u32; 16] = [
+    pub const CLASSES: [u32; 20] = [
         PG_TYPE,
         PG_PROC,
         PG_CLASS,
@@ -83,6 +92,10 @@ impl ObjectId {
         PG_COLLATION,
         PG_EXTENSION,
         PG_EVENT_TRIGGER,
+        PG_PUBLICATION,
+        PG_PUBLICATION_REL,
+        PG_PUBLICATION_NAMESPACE,
+        PG_SUBSCRIPTION,
     ];
 
     /// Returns the function, operator, cast or rule that a routine stores.
@@ -115,6 +128,10 @@ impl ObjectId {
             ObjectId::Collation(oid) => (PG_COLLATION, oid, 0),
             ObjectId::Extension(oid) => (PG_EXTENSION, oid, 0),
             ObjectId::EventTrigger(oid) => (PG_EVENT_TRIGGER, oid, 0),
+            ObjectId::Publication(oid) => (PG_PUBLICATION, oid, 0),
+            ObjectId::PublishedTable(_, oid) => (PG_PUBLICATION_REL, oid, 0),
+            ObjectId::PublishedSchema(oid) => (PG_PUBLICATION_NAMESPACE, oid, 0),
+            ObjectId::Subscription(oid) => (PG_SUBSCRIPTION, oid, 0),
         }
     }
 
@@ -136,6 +153,7 @@ impl ObjectId {
             | ObjectId::Trigger(owner, _)
             | ObjectId::Policy(owner, _)
             | ObjectId::Statistics(owner, _)
+            | ObjectId::PublishedTable(owner, _)
             | ObjectId::Rule(owner, _) => owner,
             ObjectId::Type(oid) => defining_oid(oid),
             other => other.object_key().1,
@@ -175,7 +193,9 @@ impl CatalogSnapshot {
             PG_ATTRDEF => self.default_at(oid)?,
             PG_CONSTRAINT => ObjectId::Constraint(self.constraint_owner(oid)?, oid),
             PG_TRIGGER => ObjectId::Trigger(self.trigger_or_clone(oid)?.relation, oid),
-            PG_POLICY | PG_STATISTIC_EXT => self.dependencies.definition((class, oid))?,
+            PG_POLICY | PG_STATISTIC_EXT | PG_PUBLICATION_REL => {
+                self.dependencies.definition((class, oid))?
+            }
             PG_REWRITE => ObjectId::Rule(
                 self.routine(oid).and_then(|one| one.rule()).map_or(oid, |rule| rule.relation),
                 oid,
@@ -188,6 +208,9 @@ impl CatalogSnapshot {
             PG_COLLATION => ObjectId::Collation(oid),
             PG_EXTENSION => ObjectId::Extension(oid),
             PG_EVENT_TRIGGER => ObjectId::EventTrigger(oid),
+            PG_PUBLICATION => ObjectId::Publication(oid),
+            PG_PUBLICATION_NAMESPACE => ObjectId::PublishedSchema(oid),
+            PG_SUBSCRIPTION => ObjectId::Subscription(oid),
             _ => return None,
         })
     }

@@ -39,12 +39,12 @@ fn declared(ty: SqlType) -> DeclaredType {
 }
 
 /// Defines a built-in routine. It is set-returning if `columns` is not empty.
-fn routine(
+pub(super) fn routine(
     (oid, name): (u32, &str),
     inputs: &[(&str, SqlType)],
     (result, columns): (SqlType, &[(&str, SqlType)]),
     body: String,
-) -> Arc<RoutineInfo> {
+) -> RoutineInfo {
     let parameter = |way| {
         move |(name, ty): &(&str, SqlType)| Parameter {
             name: Some((*name).to_owned()),
@@ -53,7 +53,7 @@ fn routine(
             default: None,
         }
     };
-    Arc::new(RoutineInfo {
+    RoutineInfo {
         oid,
         namespace: PG_CATALOG,
         name: name.to_owned(),
@@ -76,11 +76,11 @@ fn routine(
         settings: Vec::new(),
         body: RoutineBody::Text(body),
         parsed_body: CacheSlot::default(),
-    })
+    }
 }
 
 /// All built-in routines. Those that also exist in PostgreSQL have PostgreSQL's OIDs.
-static ALL: Lazy<[Arc<RoutineInfo>; 5]> = Lazy::new(|| {
+static ALL: Lazy<Vec<Arc<RoutineInfo>>> = Lazy::new(|| {
     let (query, weights) = (("query", SqlType::TEXT), ("weights", SqlType::TEXT));
     let words =
         (SqlType::RECORD, &[("word", SqlType::TEXT), ("ndoc", SqlType::INT4), ("nentry", SqlType::INT4)][..]);
@@ -100,6 +100,10 @@ static ALL: Lazy<[Arc<RoutineInfo>; 5]> = Lazy::new(|| {
         routine((3690, "ts_stat"), &[query, weights], words, TS_STAT.replace("WEIGHTS", "weights")),
         routine((3685, "ts_rewrite"), &rewritten, (SqlType::TSQUERY, &[]), TS_REWRITE.to_owned()),
     ]
+    .into_iter()
+    .chain(super::slot_routines::all())
+    .map(Arc::new)
+    .collect()
 });
 
 /// Returns the built-in routines with this name.

@@ -45,6 +45,8 @@ pub enum ObjectAddress {
     LargeObject(u32),
     EventTrigger(u32),
     Statistics(u32),
+    Publication(u32),
+    Subscription(u32),
 }
 
 impl ObjectAddress {
@@ -60,6 +62,8 @@ impl ObjectAddress {
             ObjectAddress::Collation(oid),
             ObjectAddress::Extension(oid),
             ObjectAddress::EventTrigger(oid),
+            ObjectAddress::Publication(oid),
+            ObjectAddress::Subscription(oid),
         ];
         all.into_iter().find(|on| on.object_key() == (class, oid, part))
     }
@@ -81,6 +85,8 @@ impl ObjectAddress {
             ObjectAddress::LargeObject(oid) => (system_tables::PG_LARGEOBJECT.oid, oid, 0),
             ObjectAddress::EventTrigger(oid) => (PG_EVENT_TRIGGER, oid, 0),
             ObjectAddress::Statistics(oid) => (crate::PG_STATISTIC_EXT, oid, 0),
+            ObjectAddress::Publication(oid) => (crate::PG_PUBLICATION, oid, 0),
+            ObjectAddress::Subscription(oid) => (crate::PG_SUBSCRIPTION, oid, 0),
         }
     }
 }

@@ -124,6 +124,12 @@ impl IndexExpr {
         }
     }
 
+    /// Whether a column or a cast in the expression has a user-defined type.
+    pub fn uses_user_types(&self, columns: &[ColumnInfo]) -> bool {
+        let is_named = |info: &Arc<TypeInfo>| self.text.contains(&stored_expr::stored_type_name(info.oid));
+        self.input_columns.iter().any(|n| columns[*n].declared.is_some()) || self.types.iter().any(is_named)
+    }
+
     /// Returns the result type.
     #[must_use]
     pub fn ty(&self) -> SqlType {

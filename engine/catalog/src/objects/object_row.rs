@@ -17,6 +17,9 @@ use crate::object_tables::{
     COLLATIONS, DATABASE_LOCALES, EVENT_TRIGGERS, EXTENSIONS, FOREIGN_KEY_STATES, PROPERTIES,
     STATISTICS_OBJECTS, TABLE_STATISTICS, TRIGGER_STATES,
 };
+use crate::replication_tables::{
+    PUBLICATIONS, PUBLISHED_SCHEMAS, PUBLISHED_TABLES, SUBSCRIBED_TABLES, SUBSCRIPTIONS,
+};
 use crate::rows::CatalogRow;
 use crate::snapshot::Lookup;
 use crate::system_tables::{PG_CLASS, PG_CONSTRAINT, PG_DATABASE, PG_TRIGGER, SystemRow, SystemTable};
@@ -24,7 +27,7 @@ use crate::{Catalog, CatalogSnapshot, PG_EXTENSION};
 
 /// The system tables whose rows a snapshot holds, each with the class of the object that owns a row. A row's
 /// key starts with that object's OID, and the row is dropped with the object.
-pub(crate) static KINDS: [(&SystemTable, u32); 9] = [
+pub(crate) static KINDS: [(&SystemTable, u32); 14] = [
     (&COLLATIONS, PG_COLLATION),
     (&EXTENSIONS, PG_EXTENSION),
     (&EVENT_TRIGGERS, PG_EVENT_TRIGGER),
@@ -34,6 +37,11 @@ pub(crate) static KINDS: [(&SystemTable, u32); 9] = [
     (&PROPERTIES, PG_CLASS.oid),
     (&FOREIGN_KEY_STATES, PG_CONSTRAINT.oid),
     (&TRIGGER_STATES, PG_TRIGGER.oid),
+    (&PUBLICATIONS, PUBLICATIONS.oid),
+    (&PUBLISHED_TABLES, PG_CLASS.oid),
+    (&PUBLISHED_SCHEMAS, PUBLISHED_SCHEMAS.oid),
+    (&SUBSCRIPTIONS, SUBSCRIPTIONS.oid),
+    (&SUBSCRIBED_TABLES, PG_CLASS.oid),
 ];
 
 /// The identity of a row: the OID of its table, and the columns of the table's first index, padded with zeros.

@@ -59,6 +59,12 @@ impl CatalogSnapshot {
                 "statistics object",
                 self.statistics_object(oid).map_or_else(|| oid.to_string(), |one| one.name),
             ),
+            ObjectAddress::Publication(oid) => {
+                ("publication", self.publication(oid).map_or_else(|| oid.to_string(), |one| one.name))
+            }
+            ObjectAddress::Subscription(oid) => {
+                ("subscription", self.subscription(oid).map_or_else(|| oid.to_string(), |one| one.name))
+            }
             ObjectAddress::Constraint(oid) => ("constraint", oid.to_string()),
             ObjectAddress::Trigger(oid) => ("trigger", oid.to_string()),
             ObjectAddress::Policy(oid) => ("policy", oid.to_string()),

@@ -16,6 +16,7 @@ use super::role::{BOOTSTRAP_SUPERUSER_OID, ROLE_PG_DATABASE_OWNER};
 use crate::model::{CatalogSnapshot, PUBLIC_NAMESPACE, Relation, SequenceInfo};
 use crate::objects::comment::{ObjectAddress, ObjectKey};
 use crate::objects::database::copy_shared_entries;
+use crate::replication_tables::PG_SUBSCRIPTION;
 use crate::snapshot::Lookup;
 use crate::{FIRST_USER_OID, object_tables, system_tables};
 
@@ -37,9 +38,7 @@ const SECRET: [u32; 10] = [
     12_332,
     object_tables::TABLE_STATISTICS.oid,
 ];
-/// The OID of `pg_subscription`, of which every role may read all columns but `subconninfo`.
-const PG_SUBSCRIPTION: u32 = 6100;
-/// The number of the column `subconninfo`.
+/// The number of the column `subconninfo`. Every role may read the other columns of `pg_subscription`.
 const SUBCONNINFO: i32 = 11;
 
 /// The key of a default privileges entry: the creating role, the schema (0 for any) and the object kind.
@@ -292,6 +291,8 @@ impl CatalogSnapshot {
             | ObjectAddress::Extension(_)
             | ObjectAddress::EventTrigger(_)
             | ObjectAddress::Statistics(_)
+            | ObjectAddress::Publication(_)
+            | ObjectAddress::Subscription(_)
             | ObjectAddress::Collation(_)
             | ObjectAddress::Role(_) => AclObjectKind::Type,
         }

@@ -205,6 +205,9 @@ impl CatalogSnapshot {
             self.links.set((LinkKind::StatisticsTable, second, first), row.is_some());
         } else if key.table == TABLE_STATISTICS.oid {
             self.refresh_statistics(first);
+        } else if key.table == crate::PG_PUBLICATION {
+            let has_any = self.publications().next().is_some();
+            self.has_publications = has_any;
         }
     }
 

@@ -54,6 +54,8 @@ use crate::{
 pub struct CatalogSnapshot {
     /// A number that differs between any two snapshots.
     pub version: u64,
+    /// Whether `object_rows` has a publication.
+    pub(crate) has_publications: bool,
     relations: OrdMap<u32, Relation>,
     relation_names: Names,
     /// The names of the relations in all schemas, sorted for searches by prefix.

@@ -7,6 +7,7 @@
 use std::sync::Arc;
 
 use sextant_catalog::{RowBatch, TableInfo, TriggerEventSet, relation};
+use sextant_logical::RowAction;
 use sextant_query::bind::{BoundCheck, ForeignKeyGraph, RowSecurityChecks, Triggers};
 use sextant_query::expr::Expr;
 use sextant_query::plan::{Instrumentation, Plan, Work};
@@ -15,7 +16,6 @@ use sextant_tables::txn::RowLock;
 use sextant_tables::yielding;
 use sextant_values::{Datum, SqlResult};
 
-use super::bulk_insert;
 use super::constraints::check_views;
 use super::foreign_keys::{AfterEventQueue, TriggeringStatement};
 use super::leaves::{LeafTable, TargetLeafTables};
@@ -25,6 +25,7 @@ use super::returned::{ReturnedRows, ReturnedRowsBuilder};
 use super::self_modified::check_unchanged;
 use super::target::{Target, TargetRows, TargetVersion, lock_for};
 use super::triggers::FireTriggers;
+use super::{bulk_insert, capture};
 use crate::node::Node;
 use crate::projection::project;
 use crate::{ExecCx, PendingCteEvents};
@@ -240,6 +241,7 @@ impl ModifyTable {
         watch: Option<&Instrumentation>,
         changed: &mut ModifyProgress,
     ) -> SqlResult<()> {
+        self.check_replica_identity(cx)?;
         let rows = match &self.kind {
             ModifyKind::Insert(source, conflict) => {
                 let source = Node::instrumented(source, watch);
@@ -274,6 +276,23 @@ impl ModifyTable {
                 }
             }
             changed.keys.spill_if_needed(cx.db, cx.ctx).await?;
+        }
+        Ok(())
+    }
+
+    /// Fails like PostgreSQL, even if no row matches, if the changes of a table could not be replicated. Partitions and child tables
+    /// are checked when one of their rows changes.
+    fn check_replica_identity(&self, cx: &ExecCx<'_>) -> SqlResult<()> {
+        for event in self.trigger_events().iter().filter(|_| self.table.partitioning.is_none()) {
+            match *event {
+                TriggerEventSet::UPDATE => {
+                    cx.db.capture().check_replica_identity(cx.txn, &self.table, RowAction::Update)?
+                }
+                TriggerEventSet::DELETE => {
+                    cx.db.capture().check_replica_identity(cx.txn, &self.table, RowAction::Delete)?
+                }
+                _ => {}
+            }
         }
         Ok(())
     }
@@ -315,6 +334,7 @@ impl ModifyTable {
         let old = leaf.to_leaf_layout_with_stored_columns(id, old, cx).await?;
         let mut place = None;
         if from == to {
+            capture::changing(&leaf.table, id, Some((&old, &new)), cx).await?;
             relation::update(cx.txn, &leaf.table, id, &old, &new).await?;
             // Only triggers need the list of assigned columns.
             if !self.foreign_key_graph.triggers.is_empty() {
@@ -377,6 +397,7 @@ impl ModifyTable {
         check_unchanged(&leaf.table, id, self.verb(), cx).await?;
         self.record_modified(leaf, id, cx);
         let own = leaf.to_leaf_layout_with_stored_columns(id, &old[..self.table.columns.len()], cx).await?;
+        capture::changing(&leaf.table, id, None, cx).await?;
         leaf.table.store.delete(cx.txn, id).await?;
         changed.count += 1;
         self.note(from, changed, Some(&own), None, cx).await?;
@@ -477,6 +498,7 @@ impl ModifyTable {
         changed: &mut ModifyProgress,
     ) -> SqlResult<()> {
         changed.count += rows.len() as u64;
+        capture::inserted(&self.leaf_tables.get(leaf).table, rows.rows(), cx).await?;
         for row in rows.rows() {
             self.note(leaf, changed, None, Some(row), cx).await?;
         }

@@ -2,6 +2,7 @@
 
 mod before_row;
 pub mod bulk_insert;
+mod capture;
 pub(crate) mod conflict;
 pub mod constraints;
 pub mod deferred;

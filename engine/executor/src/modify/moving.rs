@@ -5,6 +5,7 @@ use sextant_query::bind::{ForeignKeyGraph, ForeignKeyLink, PolicyCheck, RowConst
 use sextant_tables::table::RowId;
 use sextant_values::{Datum, SqlError, SqlResult, sqlstate};
 
+use super::capture;
 use super::constraints::{EnforceConstraints, outside_bound};
 use super::foreign_keys::AfterEventQueue;
 use super::leaves::TargetLeafTables;
@@ -39,6 +40,7 @@ pub(crate) async fn move_row(
         check_unchanged(from, id, "deleted", cx).await?;
     }
     refuse_leaving_referenced_table(foreign_key_graph, from, to, cx)?;
+    capture::changing(from, id, None, cx).await?;
     from.store.delete_for_partition_move(cx.txn, id).await?;
     if let Some(triggers) = before(to, TriggerEventSet::INSERT) {
         let seen = triggers.fire_before_row(TriggerEventSet::INSERT, None, Some(new), None, cx).await?;
@@ -59,6 +61,7 @@ pub(crate) async fn move_row(
     }
     rules.validate_row(to, &new, cx).await.map_err(of_source)?;
     let id = relation::insert(cx.txn, to, &new).await.map_err(of_source)?;
+    capture::inserted(to, std::iter::once(&new[..]), cx).await?;
     made.record_row_move(foreign_key_graph, (from.oid, old), (to.oid, &new), cx).await?;
     Ok(Some((id, new)))
 }

@@ -50,6 +50,10 @@ pub enum Statement {
     RefreshCollationVersion(ObjectName),
     CreateExtension(Box<CreateExtension>),
     AlterExtension(Box<AlterExtension>),
+    CreatePublication(Box<CreatePublication>),
+    AlterPublication(Box<AlterPublication>),
+    CreateSubscription(Box<CreateSubscription>),
+    AlterSubscription(Box<AlterSubscription>),
 
     /// DROP of any object kind that has no variant of its own.
     Drop(Box<Drop>),
@@ -133,7 +137,7 @@ pub enum Statement {
 /// A statement that is recognized by its leading keywords only. The rest is skipped.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct UnparsedStatement {
-    /// The command tag, such as `CREATE SUBSCRIPTION`.
+    /// The command tag, such as `CREATE SERVER`.
     pub tag: &'static str,
     /// The source text of the whole statement.
     pub text: String,

@@ -190,7 +190,11 @@ impl Binder<'_> {
                 ValueOrDefault::Default => return self.default_for(column, info, target),
             },
         };
-        reject_generated_always(info, |name| format!("column \"{name}\" can only be updated to DEFAULT"))?;
+        if info.generated || !self.ctx.applies_remote_change() {
+            reject_generated_always(info, |name| {
+                format!("column \"{name}\" can only be updated to DEFAULT")
+            })?;
+        }
         if column.path.is_empty() {
             return self.set_to(typed, info, target.row_columns());
         }

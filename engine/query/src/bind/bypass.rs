@@ -79,7 +79,7 @@ impl Binder<'_> {
     /// Describes the first rule of a relation that fires for `event`.
     pub(super) fn firing_rule(&self, relation: u32, event: TriggerEventSet) -> Option<String> {
         let found = self.catalog_snapshot.rules_on(relation).iter().find(|routine| {
-            routine.rule().is_some_and(|rule| rule.event == event && self.should_fire(&rule.state))
+            routine.rule().is_some_and(|rule| rule.event == event && self.should_fire_rule(rule))
         })?;
         Some(format!("rule \"{}\"", found.rule_name()))
     }

@@ -254,6 +254,40 @@ impl Binder<'_> {
         formula(&self.catalog_snapshot, table, &self.key_text(table, expr)?, &bound)
     }
 
+    /// Binds and validates the row filter of a publication, which may use only built-in, immutable functions and built-in types.
+    pub fn bind_row_filter(&mut self, table: &TableInfo, expr: &ast::Expr) -> SqlResult<IndexExpr> {
+        let invalid = |why| {
+            Err(SqlError::new(sqlstate::FEATURE_NOT_SUPPORTED, "invalid publication WHERE expression")
+                .detail(why))
+        };
+        self.no_aggregate = "aggregate functions are not allowed in WHERE";
+        let subqueries = self.subqueries.len();
+        let typed = self.expr(expr, &Scope::for_table(table, &table.name))?;
+        let bound = self.condition(typed, "PUBLICATION WHERE")?;
+        if self.reject_subqueries_and_params(subqueries, &bound, "row filter").is_err() {
+            return invalid(
+                "Only columns, constants, built-in operators, built-in data types, built-in collations, and immutable built-in functions are allowed.",
+            );
+        }
+        let filter = bound
+            .has_immutable_value()
+            .then(|| formula(&self.catalog_snapshot, table, &self.key_text(table, expr)?, &bound));
+        // `formula` also refuses what depends on the session's settings, in the words of an index.
+        let filter = filter.filter(|built| {
+            !built.as_ref().is_err_and(|error| error.sqlstate == sqlstate::FEATURE_NOT_SUPPORTED)
+        });
+        match filter
+            .transpose()?
+            .filter(|filter| filter.routines().iter().all(|routine| routine.is_builtin()))
+        {
+            None => invalid("User-defined or built-in mutable functions are not allowed."),
+            Some(filter) if filter.uses_user_types(&table.columns) => {
+                invalid("User-defined types are not allowed.")
+            }
+            Some(filter) => Ok(filter),
+        }
+    }
+
     /// Rejects subqueries and parameters in an expression that may depend only on one row. `subqueries` is the subquery count from
     /// before the expression was bound.
     pub(super) fn reject_subqueries_and_params(

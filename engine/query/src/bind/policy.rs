@@ -168,6 +168,12 @@ impl Binder<'_> {
             return Ok(None);
         };
         let Some(owns) = self.catalog_snapshot.row_security_applies(table, role) else { return Ok(None) };
+        // A superuser's subscription acts as the table's owner only so that the owner's code gains no privileges.
+        if self.ctx.applies_remote_change()
+            && self.catalog_snapshot.is_superuser(self.ctx.session().login_role)
+        {
+            return Ok(None);
+        }
         if !self.ctx.row_security_enabled() {
             let message =
                 format!("query would be affected by row-level security policy for table \"{}\"", table.name);

@@ -146,9 +146,15 @@ impl Binder<'_> {
         should_fire(state, *self.is_replica.get_or_init(|| self.ctx.has_replica_replication_role()))
     }
 
+    pub(crate) fn should_fire_rule(&self, rule: &sextant_catalog::RuleInfo) -> bool {
+        self.should_fire(&rule.state) && !self.ctx.applies_remote_change()
+    }
+
     /// Collects the enabled triggers of a table, including the row-level triggers of its partitioned ancestors.
     pub fn bind_triggers(&mut self, table: &Arc<TableInfo>) -> SqlResult<Option<Arc<Triggers>>> {
-        let exclusions = table.indexes.iter().filter(|index| index.exclusion.is_some());
+        let is_checked =
+            |index: &IndexInfo| !(index.timing.is_deferrable() && self.ctx.applies_remote_change());
+        let exclusions = table.indexes.iter().filter(|index| index.exclusion.is_some() && is_checked(index));
         let mut asking: Vec<BoundTrigger> = exclusions.map(|index| exclusion_trigger(table, index)).collect();
         if !self.catalog_snapshot.has_triggers() && asking.is_empty() {
             return Ok(None);

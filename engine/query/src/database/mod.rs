@@ -11,7 +11,8 @@ use std::sync::{Arc, OnceLock};
 use parking_lot::RwLock;
 use sextant_catalog::query_layer::QueryLayer;
 use sextant_catalog::replication::Replication;
-use sextant_catalog::{BrokenDefinition, Catalog, DatabaseInfo, Relation};
+use sextant_catalog::{BrokenDefinition, Catalog, CatalogSnapshot, DatabaseInfo, Relation, Subscription};
+use sextant_logical::{Capture, ChangeCapture, ChangeLog, SubscriptionKey};
 use sextant_pages::buffer::BufferPool;
 use sextant_pages::space;
 use sextant_redo::{FeatureLevel, Lsn};
@@ -31,6 +32,8 @@ pub type DatabaseOpenHook = for<'a> fn(&'a Arc<OpenDatabase>) -> BoxFuture<'a, S
 pub struct OpenDatabase {
     pub txns: Arc<TransactionSystem>,
     pub catalog: BoundCatalog,
+    /// The recording of changes for replication slots, and through it the volume's change log.
+    pub changes: ChangeCapture,
     /// Temporary file storage for data that does not fit in a statement's memory.
     pub spill: Arc<Spill>,
     /// The statistics for `pg_stat_statements`.
@@ -74,7 +77,9 @@ impl OpenDatabase {
         let spill = Spill::new(temp_dir);
         let txns = TransactionSystem::open_with_spill(pool, spill.clone()).await?;
         let catalog = BoundCatalog(Catalog::open_at_level(txns.clone(), query_layer, level).await?);
+        let changes = ChangeCapture::new(ChangeLog::open(txns.clone()).await?, &catalog);
         let database = Arc::new(OpenDatabase {
+            changes,
             txns,
             catalog,
             spill,
@@ -109,6 +114,7 @@ impl OpenDatabase {
             let _ = replication.set(known.clone());
         }
         let opened = Arc::new(OpenDatabase {
+            changes: ChangeCapture::new(first.changes.log.clone(), &catalog),
             txns,
             catalog,
             spill: first.spill.clone(),
@@ -126,11 +132,14 @@ impl OpenDatabase {
         Ok(opened)
     }
 
-    /// Removes objects left over from earlier sessions, logs unusable definitions and starts background vacuum.
+    /// Removes objects left over from earlier sessions, logs unusable definitions, and starts subscriptions and background vacuum.
     async fn clean_up(self: &Arc<OpenDatabase>) -> SqlResult<()> {
         (self.on_open)(self).await?;
         self.warn_about_stale_collations();
         self.log_broken_definitions();
+        for subscription in self.subscriptions(&self.catalog.view(None)).filter(|one| one.is_enabled) {
+            self.changes.log.workers.request(self.subscription_key(subscription.oid));
+        }
         let weak = Arc::downgrade(self);
         let tables = move || weak.upgrade().map(|database| database.cleanable()).unwrap_or_default();
         self.txns.clean_in_background(Box::new(tables));
@@ -204,6 +213,7 @@ impl OpenDatabase {
             let (name, replication, started) = (RwLock::new(name), OnceLock::new(), now_micros());
             let (around, users) = (DatabaseSiblings::First(Databases::default()), Connections::default());
             Ok(Arc::new(OpenDatabase {
+                changes: ChangeCapture::new(ChangeLog::on_replica(txns.clone()), &catalog),
                 txns,
                 catalog,
                 spill,
@@ -260,6 +270,21 @@ impl OpenDatabase {
     #[must_use]
     pub fn replication(&self) -> Option<&Arc<dyn Replication>> {
         self.replication.get()
+    }
+
+    /// Returns the interface through which statements report the rows that they change.
+    pub fn capture(&self) -> Capture<'_> {
+        self.changes.with(&self.catalog)
+    }
+
+    /// Returns the subscriptions in `view`. Those that were copied from another volume or database are disabled and have no slot.
+    pub fn subscriptions(&self, view: &CatalogSnapshot) -> impl Iterator<Item = Subscription> {
+        let home = self.changes.home();
+        view.subscriptions().map(move |one| one.in_home(&home))
+    }
+
+    pub fn subscription_key(&self, subscription: u32) -> SubscriptionKey {
+        SubscriptionKey { database: self.changes.database_oid(), subscription }
     }
 
     /// Whether this engine is a read replica.

@@ -113,6 +113,8 @@ fn described(cx: &EvalCx<'_>, a: &[Datum]) -> SqlResult<Datum> {
         "pg_proc" | "pg_operator" | "pg_cast" => ObjectAddress::Routine(oid),
         "pg_trigger" => ObjectAddress::Trigger(oid),
         "pg_statistic_ext" => ObjectAddress::Statistics(oid),
+        "pg_publication" => ObjectAddress::Publication(oid),
+        "pg_subscription" => ObjectAddress::Subscription(oid),
         "pg_largeobject" => ObjectAddress::LargeObject(oid),
         "pg_extension" => {
             let view = cx.visible_catalog()?;
@@ -207,7 +209,14 @@ pub(super) static ALL: &[SessionFunction] = &[
     }),
     function!(stable "getdatabaseencoding", [] -> NAME, |_, _| Ok(Datum::text("UTF8"))),
     function!(stable "pg_client_encoding", [] -> NAME, |cx, _| setting(cx, "client_encoding", false)),
-    function!(stable "pg_relation_is_publishable", [REGCLASS] -> BOOL, |_, _| Ok(Datum::Bool(false))),
+    function!(stable "pg_relation_is_publishable", [REGCLASS] -> BOOL, |cx, a| {
+        let view = view(cx)?;
+        Ok(Datum::Bool(view.table(oid(&a[0])).is_some_and(|table| view.is_publishable(table))))
+    }),
+    function!(stable "pg_get_replica_identity_index", [REGCLASS] -> REGCLASS, |cx, a| {
+        let view = view(cx)?;
+        Ok(view.table(oid(&a[0])).and_then(|table| view.replica_identity_key(table)).map_or(Datum::Null, |index| Datum::Oid(index.oid)))
+    }),
     definition_function!("pg_get_partkeydef", [OID], |cx, a| partition_key(cx, oid(&a[0]))),
     function!(stable "version", [] -> TEXT, |_, _| Ok(Datum::text(VERSION))),
     function!(stable "current_schema", [] -> NAME, |cx, _| current_schema(cx)),

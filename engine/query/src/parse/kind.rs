@@ -173,6 +173,8 @@ fn planned(tree: &Statement) -> SqlResult<Option<Kind>> {
         Statement::DropRole(_) | Statement::GrantRole(_) => Kind::Ddl,
         Statement::CreatePolicy(_) | Statement::AlterPolicy(_) => Kind::Ddl,
         Statement::CreateExtension(_) | Statement::AlterExtension(_) => Kind::Ddl,
+        Statement::CreatePublication(_) | Statement::AlterPublication(_) => Kind::Ddl,
+        Statement::CreateSubscription(_) | Statement::AlterSubscription(_) => Kind::Ddl,
         Statement::CreateStatistics(_) | Statement::AlterStatistics(_) => Kind::Ddl,
         Statement::CreateCollation(_) | Statement::RefreshCollationVersion(_) => Kind::Ddl,
         Statement::CreateDatabase(_) => Kind::CreateDatabase,
@@ -211,7 +213,9 @@ fn is_known(kind: ObjectKind) -> bool {
         kind,
         K::Function | K::Procedure | K::Aggregate | K::Operator | K::Routine | K::Trigger | K::EventTrigger
     );
-    of_relations || of_logic || matches!(kind, K::Schema | K::Type | K::Domain | K::Collation)
+    of_relations
+        || of_logic
+        || matches!(kind, K::Schema | K::Type | K::Domain | K::Collation | K::Publication | K::Subscription)
 }
 
 /// Returns the kind of a transaction control, session control or maintenance statement.

@@ -71,6 +71,7 @@ fn classify_all(
 
 /// Builds a parsed statement from a tree whose positions refer to `source`.
 fn statement(source: &Arc<str>, text: Arc<str>, statement: ast::Statement) -> SqlResult<ParsedStatement> {
+    let text = crate::session::audit::without_connection_string(&statement).map_or(text, Arc::from);
     let (kind, tree) = kind::of(source, statement)?;
     let tree = tree.map(Arc::new);
     Ok(ParsedStatement {

@@ -135,10 +135,10 @@ fn syntax_errors_name_the_place() {
 #[test]
 fn what_is_not_implemented_is_refused_by_its_name() {
     for (sql, name) in [
-        ("create subscription s connection 'x' publication p", "CREATE SUBSCRIPTION"),
+        ("create tablespace s location 'x'", "CREATE TABLESPACE"),
         ("prepare transaction 'x'", "two-phase commit"),
         ("copy t to '/tmp/x'", "COPY with a file or a program"),
-        ("vacuum; create publication p", "CREATE PUBLICATION"),
+        ("vacuum; create server s foreign data wrapper w", "CREATE SERVER"),
     ] {
         let e = error(sql);
         assert_eq!((e.sqlstate, e.message.clone()), ("0A000", format!("{name} is not supported")), "{sql}");

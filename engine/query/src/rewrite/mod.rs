@@ -97,7 +97,7 @@ pub fn rewrite(
     let Some(relation) = binder.find_relation(name)? else { return Ok(None) };
     let view = binder.catalog_snapshot.clone();
     let all = view.rules_on(relation.oid()).iter().filter_map(|routine| routine.rule());
-    let all: Vec<&RuleInfo> = all.filter(|rule| binder.should_fire(&rule.state)).collect();
+    let all: Vec<&RuleInfo> = all.filter(|rule| binder.should_fire_rule(rule)).collect();
     if let Statement::Insert(insert) = statement
         && insert.on_conflict.is_some()
         && all.iter().any(|rule| rule.event != TriggerEventSet::DELETE)

@@ -6,7 +6,10 @@
 use std::fmt::Debug;
 use std::sync::Arc;
 
-use sextant_parser::ast::{AlterTableAction, DatabaseChange, ObjectKind, RoleOption, Statement};
+use sextant_parser::ast::{
+    AlterSubscription, AlterTableAction, CreateSubscription, DatabaseChange, ObjectKind, RoleOption,
+    Statement, SubscriptionChange,
+};
 use sextant_redo::Lsn;
 use sextant_tables::txn::{Transaction, TransactionAttachment};
 use sextant_values::{SqlError, SqlResult};
@@ -174,7 +177,26 @@ fn masked(statement: &Statement) -> String {
         }
         // A routine's body may also contain a password.
         Statement::CreateFunction(create) => without_passwords(&create.to_string()),
-        other => other.to_string(),
+        other => without_connection_string(other).unwrap_or_else(|| other.to_string()),
+    }
+}
+
+/// Returns the text of a statement that has a subscription's connection string, with that masked.
+pub(crate) fn without_connection_string(statement: &Statement) -> Option<String> {
+    match statement {
+        Statement::CreateSubscription(create) => {
+            Some(CreateSubscription { connection: MASK.to_owned(), ..(**create).clone() }.to_string())
+        }
+        Statement::AlterSubscription(alter) if matches!(alter.change, SubscriptionChange::Connection(_)) => {
+            Some(
+                AlterSubscription {
+                    name: alter.name.clone(),
+                    change: SubscriptionChange::Connection(MASK.to_owned()),
+                }
+                .to_string(),
+            )
+        }
+        _ => None,
     }
 }
 

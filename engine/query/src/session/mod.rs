@@ -303,6 +303,10 @@ pub struct SessionContext {
     cursors: Arc<[CursorInfo]>,
     /// Whether the running statement may end its transaction and continue in a new one.
     may_end_transaction: bool,
+    /// Whether the running statement shares its transaction with others.
+    pub is_in_block: bool,
+    /// Whether the session is a subscription's worker.
+    pub applies_subscription: bool,
     /// Whether the running code is part of an [`owner::RestrictedOperation`].
     is_restricted: bool,
     /// The nesting depth of routine calls.
@@ -451,6 +455,8 @@ impl SessionContext {
             catalog_at_snapshot: None,
             cursors: Arc::default(),
             may_end_transaction: false,
+            is_in_block: false,
+            applies_subscription: false,
             is_restricted: false,
             calls: 0,
             triggers: 0,
@@ -664,6 +670,12 @@ impl SessionContext {
     /// Whether the statement runs inside a routine.
     pub fn is_in_routine(&self) -> bool {
         self.calls > 0
+    }
+
+    /// Whether the statement applies a publisher's change. As in PostgreSQL, it may then set identity columns, fires no rules, and
+    /// does not check deferrable constraints, which may be violated between the rows of one remote statement.
+    pub fn applies_remote_change(&self) -> bool {
+        self.applies_subscription && !self.is_in_routine()
     }
 
     /// Returns the nesting depth of trigger calls.

@@ -37,42 +37,15 @@ pub(super) const ALL: &[(u32, &str, &str)] = &[
     (3592, "pg_shseclabel", "objoid oid, classoid oid, provider text, label text"),
     (3596, "pg_seclabel", "objoid oid, classoid oid, objsubid int4, provider text, label text"),
     (
-        6100,
-        "pg_subscription",
-        "oid oid, subdbid oid, subskiplsn text, subname name, subowner oid, subenabled bool, subbinary bool, \
-         substream bool, subtwophasestate char, subdisableonerr bool, subconninfo text, subslotname name, \
-         subsynccommit text, subpublications _text",
-    ),
-    (6237, "pg_publication_namespace", "oid oid, pnpubid oid, pnnspid oid"),
-    (
         12_099,
         "pg_seclabels",
         "objoid oid, classoid oid, objsubid int4, objtype text, objnamespace oid, objname text, provider text, label text",
     ),
-    (
-        6104,
-        "pg_publication",
-        "oid oid, pubname name, pubowner oid, puballtables bool, pubinsert bool, pubupdate bool, pubdelete bool, \
-         pubtruncate bool, pubviaroot bool",
-    ),
-    (6106, "pg_publication_rel", "oid oid, prpubid oid, prrelid oid, prqual text, prattrs int2vector"),
     (6243, "pg_parameter_acl", "oid oid, parname text, paracl _text"),
-    (
-        12_068,
-        "pg_publication_tables",
-        "pubname name, schemaname name, tablename name, attnames _name, rowfilter text",
-    ),
     (
         12_090,
         "pg_prepared_xacts",
         "transaction xid, gid text, prepared timestamptz, owner name, database name",
-    ),
-    (
-        12_257,
-        "pg_replication_slots",
-        "slot_name name, plugin name, slot_type text, datoid oid, database name, temporary bool, active bool, active_pid int4, \
-         xmin xid, catalog_xmin xid, restart_lsn text, confirmed_flush_lsn text, wal_status text, safe_wal_size int8, \
-         two_phase bool",
     ),
     (
         12_271,
@@ -100,7 +73,6 @@ pub(super) const ALL: &[(u32, &str, &str)] = &[
     ),
     (1418, "pg_user_mapping", "oid oid, umuser oid, umserver oid, umoptions _text"),
     (6000, "pg_replication_origin", "roident oid, roname text"),
-    (6102, "pg_subscription_rel", "srsubid oid, srrelid oid, srsubstate char, srsublsn pg_lsn"),
     (
         12_063,
         "pg_stats_ext_exprs",
@@ -124,12 +96,6 @@ pub(super) const ALL: &[(u32, &str, &str)] = &[
         "pg_stat_slru",
         "name text, blks_zeroed int8, blks_hit int8, blks_read int8, blks_written int8, blks_exists int8, flushes int8, \
          truncates int8, stats_reset timestamptz",
-    ),
-    (
-        12_244,
-        "pg_stat_subscription",
-        "subid oid, subname name, pid int4, relid oid, received_lsn pg_lsn, last_msg_send_time timestamptz, \
-         last_msg_receipt_time timestamptz, latest_end_lsn pg_lsn, latest_end_time timestamptz",
     ),
     (
         12_262,
@@ -176,10 +142,5 @@ pub(super) const ALL: &[(u32, &str, &str)] = &[
         12_332,
         "pg_replication_origin_status",
         "local_id oid, external_id text, remote_lsn pg_lsn, local_lsn pg_lsn",
-    ),
-    (
-        12_336,
-        "pg_stat_subscription_stats",
-        "subid oid, subname name, apply_error_count int8, sync_error_count int8, stats_reset timestamptz",
     ),
 ];

@@ -21,7 +21,8 @@
 //! | `host_rules` | client authentication rules |
 //! | `roles`, `policies` | roles and row security policies |
 //! | `ownership` | ownership and privileges |
-//! | `replication` | replicas and their lag |
+//! | `replication` | replicas, replication slots and their lag |
+//! | `publications`, `subscriptions` | logical replication |
 //! | `locks` | locks and statement statistics |
 //! | `text_search` | text search configurations and dictionaries |
 //! | `statistics` | table and index statistics |
@@ -46,11 +47,13 @@ mod policies;
 pub(crate) mod privilege_views;
 pub mod procedures;
 mod properties;
+pub mod publications;
 mod relations;
 mod replication;
 mod roles;
 mod sources;
 mod statistics;
+mod subscriptions;
 mod text_search;
 pub(crate) mod typed_views;
 mod types;
@@ -123,6 +126,8 @@ static ALL: Lazy<BTreeMap<&'static str, SystemRelation>> = Lazy::new(|| {
         statistics::ALL,
         locks::ALL,
         replication::ALL,
+        publications::ALL,
+        subscriptions::ALL,
         host_rules::ALL,
         events::ALL,
     ];

@@ -1,7 +1,8 @@
-//! The `pg_stat_replication` and `pg_stat_wal_receiver` views, which show replicas and their lag.
+//! The views that show replicas, replication slots and their lag.
 
 use sextant_catalog::replication::{FollowerState, ReceiverState};
 use sextant_catalog::rows::BOOTSTRAP_OWNER;
+use sextant_logical::SlotInfo;
 use sextant_redo::Lsn;
 use sextant_values::{Datum, FormatContext, SqlResult, SqlType, decode_text, now_micros, unix_to_pg_micros};
 
@@ -15,7 +16,15 @@ pub(super) const ALL: &[Definition] = &[
          client_port int4, backend_start timestamptz, backend_xmin xid, state text, sent_lsn pg_lsn, write_lsn pg_lsn, \
          flush_lsn pg_lsn, replay_lsn pg_lsn, write_lag interval, flush_lag interval, replay_lag interval, \
          sync_priority int4, sync_state text, reply_time timestamptz",
-        followers,
+        |relation, seen| Ok([followers(relation, seen)?, senders(relation, seen)?].concat()),
+    ),
+    (
+        12_257,
+        "pg_replication_slots",
+        "slot_name name, plugin name, slot_type text, datoid oid, database name, temporary bool, active bool, active_pid int4, \
+         xmin xid, catalog_xmin xid, restart_lsn pg_lsn, confirmed_flush_lsn pg_lsn, wal_status text, safe_wal_size int8, \
+         two_phase bool",
+        slots,
     ),
     (
         12_236,
@@ -27,7 +36,7 @@ pub(super) const ALL: &[Definition] = &[
     ),
 ];
 
-fn lsn(lsn: Lsn) -> Datum {
+pub(super) fn lsn(lsn: Lsn) -> Datum {
     sextant_values::lsn::lsn_to_datum(lsn.0)
 }
 
@@ -39,7 +48,7 @@ fn restricted(mut row: Vec<Datum>, public: usize, seen: &SystemScanContext<'_>) 
     row
 }
 
-/// Computes `pg_stat_replication`. Replicas are always asynchronous, because the storage nodes make the log durable.
+/// Computes the replicas' rows of `pg_stat_replication`. They are always asynchronous, because the storage nodes make the log durable.
 fn followers(relation: &SystemRelation, seen: &SystemScanContext<'_>) -> SqlResult<Vec<Vec<Datum>>> {
     let Some(others) = seen.cx.db()?.replication() else { return Ok(Vec::new()) };
     let (now, end) = (now_micros(), others.end());
@@ -74,6 +83,70 @@ fn followers(relation: &SystemRelation, seen: &SystemScanContext<'_>) -> SqlResu
         Ok(restricted(row, 4, seen))
     };
     (1..).zip(others.followers()).map(row).collect()
+}
+
+/// Computes the rows of `pg_stat_replication` for the sessions that stream a slot.
+fn senders(relation: &SystemRelation, seen: &SystemScanContext<'_>) -> SqlResult<Vec<Vec<Datum>>> {
+    let (sessions, mut rows) =
+        (seen.cx.ctx.sessions().map(|sessions| sessions.all()).unwrap_or_default(), Vec::new());
+    for slot in seen.cx.db()?.changes.log.slots() {
+        let Some((progress, session)) =
+            slot.sender.zip(sessions.iter().find(|one| Some(one.pid) == slot.active_pid))
+        else {
+            continue;
+        };
+        let role = seen.cx.ctx.role_oid_by_name(&seen.view, &session.user).unwrap_or(BOOTSTRAP_OWNER);
+        let address = session.client.map(|client| {
+            decode_text(&client.ip().to_canonical().to_string(), SqlType::INET, &FormatContext::default())
+        });
+        let [written, flushed, applied] =
+            progress.reported.map(|position| if position == Lsn::ZERO { Datum::Null } else { lsn(position) });
+        let mut row = relation.row(&[
+            ("pid", Datum::Int4(session.pid)),
+            ("usesysid", Datum::Oid(role)),
+            ("usename", Datum::text(session.user.as_str())),
+            ("application_name", Datum::text(session.application.as_str())),
+            ("client_addr", address.transpose()?.unwrap_or_default()),
+            ("client_port", session.client.map_or(Datum::Null, |client| Datum::Int4(client.port().into()))),
+            ("backend_start", Datum::TimestampTz(now_micros() - (session.connected_s * 1e6) as i64)),
+            ("state", Datum::text(if progress.is_caught_up { "streaming" } else { "catchup" })),
+            ("sent_lsn", lsn(progress.sent)),
+            ("write_lsn", written),
+            ("flush_lsn", flushed),
+            ("replay_lsn", applied),
+            ("sync_state", Datum::text("async")),
+            ("reply_time", progress.reported_at.map_or(Datum::Null, Datum::TimestampTz)),
+        ]);
+        if !seen.may_see_activity_of(role) {
+            row[4..].fill(Datum::Null);
+        }
+        rows.push(row);
+    }
+    Ok(rows)
+}
+
+/// Computes `pg_replication_slots`. A slot holds back neither vacuum nor redo, so it has no `xmin`, and restarts at its position.
+fn slots(relation: &SystemRelation, seen: &SystemScanContext<'_>) -> SqlResult<Vec<Vec<Datum>>> {
+    let row = |slot: SlotInfo| {
+        let room = i64::try_from(slot.limit_bytes.saturating_sub(slot.retained_bytes))
+            .ok()
+            .filter(|_| !slot.is_lost);
+        relation.row(&[
+            ("slot_name", Datum::text(slot.name)),
+            ("plugin", Datum::text(slot.plugin.name())),
+            ("slot_type", Datum::text("logical")),
+            ("datoid", Datum::Oid(slot.database)),
+            ("database", Datum::text(seen.cx.ctx.database_name(&seen.view, slot.database))),
+            ("temporary", Datum::Bool(slot.is_temporary)),
+            ("active", Datum::Bool(slot.active_pid.is_some())),
+            ("active_pid", slot.active_pid.map_or(Datum::Null, Datum::Int4)),
+            ("restart_lsn", if slot.is_lost { Datum::Null } else { lsn(slot.confirmed) }),
+            ("confirmed_flush_lsn", lsn(slot.confirmed)),
+            ("wal_status", Datum::text(if slot.is_lost { "lost" } else { "reserved" })),
+            ("safe_wal_size", room.map_or(Datum::Null, Datum::Int8)),
+        ])
+    };
+    Ok(seen.cx.db()?.changes.log.slots().into_iter().map(row).collect())
 }
 
 fn receiver(relation: &SystemRelation, seen: &SystemScanContext<'_>) -> SqlResult<Vec<Vec<Datum>>> {

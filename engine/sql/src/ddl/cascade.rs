@@ -36,9 +36,11 @@ impl DropBehavior {
 fn own_lock(catalog: &CatalogSnapshot, object: ObjectId) -> Option<u32> {
     match object {
         ObjectId::Relation(oid) if matches!(catalog.relation(oid), Some(Relation::Index(_))) => None,
-        ObjectId::Relation(_) | ObjectId::Column(..) | ObjectId::Schema(_) | ObjectId::Extension(_) => {
-            Some(object.base_oid())
-        }
+        ObjectId::Relation(_)
+        | ObjectId::Column(..)
+        | ObjectId::Schema(_)
+        | ObjectId::Extension(_)
+        | ObjectId::Publication(_) => Some(object.base_oid()),
         // The members of extensions are built in, and are covered by the lock on their extension.
         ObjectId::Type(_)
         | ObjectId::Routine(_)
@@ -54,7 +56,9 @@ fn own_lock(catalog: &CatalogSnapshot, object: ObjectId) -> Option<u32> {
 /// Returns the relation or domain that changes when the object is removed, and the lock that the change needs.
 fn owner_lock(catalog: &CatalogSnapshot, object: ObjectId) -> Option<(u32, TableLock)> {
     let owner = match object {
-        ObjectId::Statistics(table, _) => return Some((table, TableLock::ShareUpdateExclusive)),
+        ObjectId::Statistics(table, _) | ObjectId::PublishedTable(table, _) => {
+            return Some((table, TableLock::ShareUpdateExclusive));
+        }
         ObjectId::Relation(oid) => match catalog.relation(oid)? {
             Relation::Index(index) => index.table,
             Relation::Table(table) => table.partition_of.as_ref()?.parent,

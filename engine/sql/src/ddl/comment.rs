@@ -90,6 +90,10 @@ impl Ddl<'_> {
                 Ok(ObjectAddress::Collation(found.oid))
             }
             ObjectKind::Statistics => self.statistics_commented(name),
+            ObjectKind::Publication => Ok(ObjectAddress::Publication(self.own_publication(name.name())?.oid)),
+            ObjectKind::Subscription => {
+                Ok(ObjectAddress::Subscription(self.own_subscription(name.name())?.oid))
+            }
             ObjectKind::Role => self.role_commented(name.name()),
             ObjectKind::Column => self.column_commented(name),
             ObjectKind::Table

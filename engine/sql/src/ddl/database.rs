@@ -376,7 +376,25 @@ impl Ddl<'_> {
         if database.is_template {
             return Err(SqlError::new(sqlstate::WRONG_OBJECT_TYPE, "cannot drop a template database"));
         }
+        if self
+            .db
+            .changes
+            .log
+            .slots()
+            .iter()
+            .any(|slot| slot.database == database.oid && slot.active_pid.is_some())
+        {
+            let message = format!("database \"{name}\" is used by an active logical replication slot");
+            return Err(SqlError::new(sqlstate::OBJECT_IN_USE, message));
+        }
         let dropped = self.db.open_sibling(&database).await?;
+        if let Some(subscription) =
+            dropped.subscriptions(&dropped.catalog.view(None)).find(|one| one.slot.is_some())
+        {
+            let message = format!("database \"{name}\" is being used by logical replication subscription");
+            return Err(SqlError::new(sqlstate::OBJECT_IN_USE, message)
+                .detail(format!("Drop the subscription \"{}\" first.", subscription.name)));
+        }
         if drop.force {
             self.end_sessions(name)?;
         }
@@ -385,6 +403,9 @@ impl Ddl<'_> {
         })?;
         self.db.catalog.lock_database(self.txn, database.oid).await?;
         self.db.catalog.drop_database(self.txn, &database, &dropped.catalog).await?;
+        for slot in self.db.changes.log.slots().iter().filter(|slot| slot.database == database.oid) {
+            self.db.changes.log.drop_slot(&slot.name, self.ctx.session().backend_pid, false).await?;
+        }
         Ok(Some((dropped, kept_out)))
     }
 

@@ -91,6 +91,10 @@ impl Ddl<'_> {
                 Err(error) if error.sqlstate != sqlstate::UNDEFINED_OBJECT => Err(error),
                 found => Ok(found.map(|trigger| ObjectId::EventTrigger(trigger.oid))),
             },
+            (K::Publication, R::Name(name)) => match self.lock_publication(name.name()).await {
+                Err(error) if error.sqlstate != sqlstate::UNDEFINED_OBJECT => Err(error),
+                found => Ok(found.map(|publication| ObjectId::Publication(publication.oid))),
+            },
             (K::Statistics, R::Name(name)) => match self.statistics_named(name)? {
                 Some(one) => {
                     self.must_own(ObjectAddress::Relation(one.table.oid, 0))?;

@@ -11,6 +11,7 @@
 //! | `trigger`, `trigger_state`, `event_trigger`, `rule` | triggers, ENABLE and DISABLE TRIGGER, event triggers, rules |
 //! | `privileges` | roles, ownership, GRANT and REVOKE, privilege checks for other DDL |
 //! | `policy` | row-level security |
+//! | `publication`, `subscription` | logical replication |
 //! | `collation` | collations and the COLLATE clause |
 //! | `extension`, `statistics`, `large_object` | extensions, extended statistics, large objects |
 //! | `object`, `rename`, `comment` | RENAME, SET SCHEMA, COMMENT |
@@ -38,6 +39,7 @@ mod pending_checks;
 mod policy;
 mod portability;
 mod privileges;
+mod publication;
 mod redefine;
 mod remove;
 mod rename;
@@ -46,6 +48,7 @@ mod rule;
 mod schema;
 mod sequence;
 mod statistics;
+mod subscription;
 mod table;
 mod trigger;
 mod trigger_state;
@@ -64,13 +67,15 @@ pub(crate) use redefine::bind_old_definitions;
 pub(crate) use routine::body::check_sql_body;
 use sextant_catalog::stored_expr::BinderResolutions;
 use sextant_catalog::{CatalogSnapshot, ObjectAddress, Relation, TableInfo, identifiers};
-use sextant_parser::ast::{ObjectName, Statement};
+use sextant_parser::ast::{ObjectKind, ObjectName, Statement};
 use sextant_query::bind::{Binder, VariableUse, Variables, find_relation, undefined_table};
 use sextant_query::session::audit;
 use sextant_query::{Notice, OpenDatabase, SessionContext};
 use sextant_tables::txn::{TableLock, Transaction};
 use sextant_values::{Datum, SqlError, SqlResult, SqlType, sqlstate};
 use sextant_volume::BoxFuture;
+pub(crate) use subscription::subscription_named;
+pub use subscription::{connect_to_publisher, subscription_target};
 pub(crate) use table::temporary::{before_commit, drop_orphaned_temp_schemas};
 pub use table::temporary::{drop_temporary_tables, has_temporary_objects, has_temporary_relations};
 
@@ -180,6 +185,10 @@ async fn run_with_event_triggers(
     given: DdlInput<'_>,
     notices: &mut Vec<Notice>,
 ) -> SqlResult<Cow<'static, str>> {
+    if subscription::may_reach_publisher(given.statement) {
+        // What it does on the publisher cannot be rolled back, so it is not retried.
+        return Box::pin(Ddl::new(db, ctx, txn, notices).run(given.statement)).await;
+    }
     let watched = event_trigger::begin(db, ctx, txn, given.statement).await?;
     let tag = run_attempts(db, ctx, txn, given, notices).await?;
     if let Some(watched) = watched {
@@ -241,6 +250,21 @@ impl Ddl<'_> {
             }
             Statement::CreateExtension(create) => {
                 self.create_extension(create).await.map(|()| "CREATE EXTENSION")
+            }
+            Statement::CreatePublication(create) => {
+                self.create_publication(create).await.map(|()| "CREATE PUBLICATION")
+            }
+            Statement::AlterPublication(alter) => {
+                self.alter_publication(alter).await.map(|()| "ALTER PUBLICATION")
+            }
+            Statement::CreateSubscription(create) => {
+                self.create_subscription(create).await.map(|()| "CREATE SUBSCRIPTION")
+            }
+            Statement::AlterSubscription(alter) => {
+                self.alter_subscription(alter).await.map(|()| "ALTER SUBSCRIPTION")
+            }
+            Statement::Drop(drop) if drop.kind == ObjectKind::Subscription => {
+                self.drop_subscription(drop).await.map(|()| "DROP SUBSCRIPTION")
             }
             Statement::CreateStatistics(create) => {
                 self.create_statistics(create).await.map(|()| "CREATE STATISTICS")

@@ -26,6 +26,8 @@ pub(super) fn tag(kind: ObjectKind) -> SqlResult<&'static str> {
         ObjectKind::Routine => "ALTER ROUTINE",
         ObjectKind::Trigger => "ALTER TRIGGER",
         ObjectKind::EventTrigger => "ALTER EVENT TRIGGER",
+        ObjectKind::Publication => "ALTER PUBLICATION",
+        ObjectKind::Subscription => "ALTER SUBSCRIPTION",
         ObjectKind::Rule => "ALTER RULE",
         ObjectKind::Role => "ALTER ROLE",
         ObjectKind::Policy => "ALTER POLICY",
@@ -124,6 +126,8 @@ impl Ddl<'_> {
             (ObjectKind::Type | ObjectKind::Domain, None) => self.rename_type(object, to).await?,
             (ObjectKind::Schema, _) => self.rename_schema(object.name(), to).await?,
             (ObjectKind::EventTrigger, _) => self.rename_event_trigger(object.name(), to).await?,
+            (ObjectKind::Publication, _) => self.rename_publication(object.name(), to).await?,
+            (ObjectKind::Subscription, _) => self.rename_subscription(object.name(), to).await?,
             (ObjectKind::Role, _) => self.rename_role(object.name(), to).await?,
             (ObjectKind::Collation, _) => self.move_collation(object, None, Some(to)).await?,
             (kind, part) => {

@@ -152,7 +152,14 @@ impl Ddl<'_> {
                     catalog.drop_namespace(self.txn, name).await?;
                 }
             }
-            ObjectId::OperatorClass(_) => {}
+            ObjectId::Publication(oid) => {
+                catalog.drop_comments_and_privileges(self.txn, ObjectAddress::Publication(oid)).await?
+            }
+            ObjectId::PublishedTable(table, oid) => {
+                catalog.drop_published_table(self.txn, table, oid).await?
+            }
+            ObjectId::PublishedSchema(oid) => catalog.drop_published_schema(self.txn, oid).await?,
+            ObjectId::OperatorClass(_) | ObjectId::Subscription(_) => {}
         }
         self.txn.begin_statement();
         Ok(())

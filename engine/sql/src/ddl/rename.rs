@@ -79,7 +79,7 @@ impl Ddl<'_> {
         to.clone_into(&mut changed.columns[n].name);
         self.rename_in_expressions(table, &mut changed, Renaming::Column { from, to })?;
         self.db.catalog.alter_table(self.txn, table, changed).await?;
-        self.rename_in_statistics(table.oid, Renaming::Column { from, to }).await?;
+        self.rename_in_attached_expressions(table.oid, Renaming::Column { from, to }).await?;
         self.check_rules_after_rename(&before, table.oid, from)
     }
 
@@ -96,17 +96,26 @@ impl Ddl<'_> {
         };
         self.rename_in_expressions(&table, &mut changed, renaming)?;
         self.db.catalog.alter_table(self.txn, &table, changed).await?;
-        self.rename_in_statistics(table.oid, renaming).await
+        self.rename_in_attached_expressions(table.oid, renaming).await
     }
 
-    /// Applies a rename to the expressions of a table's statistics objects.
-    async fn rename_in_statistics(&mut self, table: u32, what: Renaming<'_>) -> SqlResult<()> {
+    /// Applies a rename to the expressions of a table's statistics objects and row filters.
+    async fn rename_in_attached_expressions(&mut self, table: u32, what: Renaming<'_>) -> SqlResult<()> {
         for mut one in
             self.view().extended_statistics_on(table).into_iter().filter(|one| !one.expressions.is_empty())
         {
             one.expressions =
                 one.expressions.iter().map(|text| rename(text, what)).collect::<SqlResult<_>>()?;
             self.db.catalog.put_object(self.txn, one.to_catalog_row()).await?;
+        }
+        for mut listed in self
+            .view()
+            .published_tables(Some(table))
+            .filter(|listed| listed.filter.is_some())
+            .collect::<Vec<_>>()
+        {
+            listed.filter = listed.filter.map(|text| rename(&text, what)).transpose()?;
+            self.db.catalog.put_object(self.txn, listed.to_catalog_row()).await?;
         }
         Ok(())
     }

@@ -143,6 +143,7 @@ impl Ddl<'_> {
                 ObjectId::Rule(..) => "by a view or rule",
                 ObjectId::Policy(..) => "in a policy definition",
                 ObjectId::Trigger(..) => "in a trigger definition",
+                ObjectId::PublishedTable(..) => "by a publication WHERE clause",
                 ObjectId::Routine(_) => "by a function or procedure",
                 _ => continue,
             };

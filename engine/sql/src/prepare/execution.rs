@@ -428,7 +428,8 @@ impl Execution {
     }
 
     /// Returns the number of rows processed.
-    pub(crate) fn count(&self) -> u64 {
+    #[must_use]
+    pub fn count(&self) -> u64 {
         self.rows
     }
 

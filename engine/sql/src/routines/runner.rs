@@ -2,7 +2,10 @@
 
 use std::sync::Arc;
 
-use sextant_catalog::{DeclaredType, NameResolver, ObjectAddress, RoutineInfo, RowBatch, signature};
+use crate::replication_functions;
+use sextant_catalog::{
+    DeclaredType, NameResolver, ObjectAddress, ReplicationFunction, RoutineInfo, RowBatch, signature,
+};
 use sextant_executor::modify::bulk_insert;
 use sextant_executor::{ExecCx, ReturnedRows, ReturnedRowsBuilder};
 use sextant_parser::plpgsql::VariableConflict;
@@ -119,6 +122,12 @@ pub(super) async fn run(
     if check::implements(routine) {
         let rows = Box::pin(check::run(routine, &args, cx)).await?;
         return Ok(Outcome { value: Datum::Null, rows: Some(rows) });
+    }
+    if let Some(function) = ReplicationFunction::of(routine) {
+        let result = Box::pin(replication_functions::run(function, &args, cx)).await?;
+        return Box::pin(result.into_outcome(callee.result_shape.as_ref(), rows.is_some(), cx))
+            .await
+            .map(|(value, rows)| Outcome { value, rows });
     }
     let code = parsed_body(routine)?;
     let mut ctx = cx.ctx.for_nested_call()?;

@@ -84,6 +84,10 @@ impl ActiveSet {
         self.by_id.lock().get(&id).cloned()
     }
 
+    pub(crate) fn ids(&self) -> Vec<TxId> {
+        self.by_id.lock().keys().copied().collect()
+    }
+
     /// Returns the current outcome of a transaction, or `None` if it is not in the set.
     pub(crate) fn outcome(&self, id: TxId) -> Option<Outcome> {
         let active = self.get(id)?;

@@ -3,9 +3,17 @@
 use std::any::Any;
 
 use sextant_redo::Lsn;
+use sextant_volume::BoxFuture;
+
+use super::{TxId, TxnError};
 
 /// State that [`super::Transaction::attach`] stores until the transaction ends.
 pub trait TransactionAttachment: Any + Send + Sync {
+    /// Returns the writes that must precede the commit record of the transaction `id`, if there are any.
+    fn before_commit(&mut self, _id: TxId) -> Option<BoxFuture<'_, Result<(), TxnError>>> {
+        None
+    }
+
     /// Called when the commit record has been appended at `lsn`. It is not yet durable, and the transaction's locks are still
     /// held. On rollback, the state is dropped without this call.
     fn committed(&mut self, lsn: Lsn);

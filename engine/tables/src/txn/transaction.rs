@@ -289,7 +289,7 @@ impl Transaction {
     }
 
     /// Returns the LSN up to which the current statement sees commits.
-    pub(crate) fn snapshot_lsn(&mut self) -> Lsn {
+    pub fn snapshot_lsn(&mut self) -> Lsn {
         self.pinned().lsn.max(self.visible_lsn)
     }
 
@@ -469,6 +469,16 @@ impl Transaction {
         self.system.locks.wait_for_end(self.owner, other, active.ended(), self.lock_timeout).await
     }
 
+    /// Waits until all transactions that have written so far have ended, and their commits are durable. This transaction must not
+    /// have written.
+    pub async fn wait_for_running_writers(&self) -> Result<(), TxnError> {
+        for id in self.system.commits.active.ids() {
+            self.wait_for(id, LockWait::Block).await?;
+        }
+        let store = self.system.pool().store();
+        store.durable(store.last()).await.map_err(|e| TxnError::Storage(e.into()))
+    }
+
     /// Whether the transaction holds a lock on this row.
     pub(crate) fn has_row_lock(&self, table: u32, row: u64) -> bool {
         let key = LockKey::row(self.system.number, table, row);
@@ -565,6 +575,11 @@ impl Transaction {
             }
             return Ok(Lsn::ZERO);
         };
+        for attached in &mut self.attached {
+            if let Some(writes) = attached.before_commit(active.id) {
+                writes.await?;
+            }
+        }
         let changes_catalog = self.attached.iter().any(|attached| attached.changes_catalog());
         let append = system.commits.commit(system.pool(), &active, &self.subs, changes_catalog);
         let appended = in_flight::noted(append, || active.commit_lsn()).await;

@@ -38,7 +38,7 @@ pub(crate) fn decode(bytes: &[u8], element: SqlType, f: &FormatContext<'_>) -> S
     let count = rest.count()?;
     check_dimensions(count)?;
     let (_has_nulls, sent) = (rest.int()?, rest.int()? as u32);
-    if sent != element.oid {
+    if !element.accepts_binary_oid(sent) {
         let message = format!("wrong element type: {sent} instead of {}", element.oid);
         return Err(SqlError::new(sqlstate::DATATYPE_MISMATCH, message));
     }

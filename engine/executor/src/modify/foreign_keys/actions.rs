@@ -12,6 +12,7 @@ use sextant_values::{Datum, FormatContext, SqlError, SqlResult, coerce_length, s
 use super::AfterEventQueue;
 use super::rows::{as_integer, child_rows, same_key};
 use crate::ExecCx;
+use crate::modify::capture;
 use crate::modify::constraints::EnforceConstraints;
 use crate::modify::moving::move_row;
 use crate::modify::self_modified::{check_unchanged, triggered_change};
@@ -61,6 +62,7 @@ pub(super) async fn apply_action(
                 }
                 check_unchanged(child, id, "deleted", cx).await?;
             }
+            capture::changing(child, id, None, cx).await?;
             child.store.delete(cx.txn, id).await?;
             made.record_row_change(foreign_key_graph, child.oid, Some(&row), None, cx).await?;
             continue;
@@ -88,6 +90,7 @@ pub(super) async fn apply_action(
             }
             continue;
         }
+        capture::changing(child, id, Some((&row, &changed)), cx).await?;
         relation::update(cx.txn, child, id, &row, &changed).await?;
         made.record_row_change(foreign_key_graph, child.oid, Some(&row), Some(&changed), cx).await?;
     }

@@ -71,6 +71,7 @@ impl Parser<'_> {
             | ObjectKind::Extension
             | ObjectKind::Statistics
             | ObjectKind::Type => self.alter_named(kind),
+            ObjectKind::Publication | ObjectKind::Subscription => self.alter_replication_object(kind),
             _ => self.alter_other(kind),
         }
     }
@@ -274,9 +275,7 @@ impl Parser<'_> {
         };
         let tag = match kind {
             ObjectKind::ForeignDataWrapper => "ALTER FOREIGN DATA WRAPPER",
-            ObjectKind::Publication => "ALTER PUBLICATION",
             ObjectKind::Server => "ALTER SERVER",
-            ObjectKind::Subscription => "ALTER SUBSCRIPTION",
             ObjectKind::Tablespace => "ALTER TABLESPACE",
             ObjectKind::TextSearchConfiguration => "ALTER TEXT SEARCH CONFIGURATION",
             ObjectKind::TextSearchDictionary => "ALTER TEXT SEARCH DICTIONARY",

@@ -48,6 +48,8 @@ impl Parser<'_> {
             },
             K::Operator => Self::create_operator,
             K::Policy => Self::create_policy,
+            K::Publication => Self::create_publication,
+            K::Subscription => Self::create_subscription,
             K::Rule => |p| p.create_rule(false),
             K::Schema => Self::create_schema,
             K::Sequence => |p| p.create_sequence(Persistence::Permanent),

@@ -15,6 +15,7 @@ mod names;
 mod object;
 mod other;
 mod partition;
+mod replication;
 mod rule;
 mod schema;
 mod sequence;

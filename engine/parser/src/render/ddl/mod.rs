@@ -5,6 +5,7 @@ mod column;
 mod object;
 mod options;
 mod relation;
+mod replication;
 mod routine;
 mod table;
 mod trigger;

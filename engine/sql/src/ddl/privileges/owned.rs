@@ -221,6 +221,8 @@ impl Ddl<'_> {
                 }
                 match on {
                     ObjectAddress::EventTrigger(oid) => self.change_event_trigger_owner(oid, new).await?,
+                    ObjectAddress::Publication(oid) => self.change_publication_owner(oid, new).await?,
+                    ObjectAddress::Subscription(oid) => self.change_subscription_owner(oid, new).await?,
                     _ => self.db.catalog.set_owner(self.txn, on, new).await?,
                 }
             }
@@ -243,6 +245,8 @@ impl Ddl<'_> {
         let view = self.view();
         let objects = owners.iter().flat_map(|owner| owned(&view, *owner)).filter_map(|on| match on {
             ObjectAddress::Routine(oid) => view.routine(oid).map(|routine| ObjectId::from_routine(routine)),
+            // As in PostgreSQL, only DROP SUBSCRIPTION removes one, because it also drops the slot.
+            ObjectAddress::Subscription(_) => None,
             other => view.object_by_key(other.object_key()),
         });
         self.drop_objects(&objects.collect::<Vec<_>>(), DropBehavior::of(drop.cascade)).await

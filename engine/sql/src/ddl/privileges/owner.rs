@@ -48,6 +48,16 @@ impl Ddl<'_> {
                     .await?;
             }
             ObjectKind::EventTrigger => self.set_event_trigger_owner(name.name(), &set.owner).await?,
+            ObjectKind::Publication => {
+                let (publication, owner) =
+                    (self.lock_publication(name.name()).await?, self.role(&set.owner)?);
+                self.check_new_owner(owner, None)?;
+                self.change_publication_owner(publication.oid, owner).await?;
+            }
+            ObjectKind::Subscription => {
+                let (subscription, owner) = (self.own_subscription(name.name())?, self.role(&set.owner)?);
+                self.change_subscription_owner(subscription.oid, owner).await?;
+            }
             ObjectKind::Collation => {
                 let found = self.own_collation(name)?.ok_or_else(|| undefined_collation(name.name()))?;
                 self.set_object_owner(

@@ -194,6 +194,7 @@ impl Ddl<'_> {
         let (mut node, mut count) = (Node::instrumented(&plan, watch), 0);
         while let Some(batch) = node.next_batch(&mut cx).await? {
             relation::insert_unindexed(cx.txn, table, &batch).await?;
+            cx.db.capture().inserted(cx.txn, table, batch.rows()).await?;
             count += batch.len() as u64;
         }
         pending.run_queued(&mut cx).await?;

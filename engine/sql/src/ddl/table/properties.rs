@@ -87,6 +87,14 @@ impl Ddl<'_> {
         let table = self.lock(name, TableLock::AccessExclusive).await?;
         match table.partitioning {
             Some(_) => Ok(()),
+            None if is_unlogged && self.view().published_tables(Some(table.oid)).next().is_some() => {
+                let message = format!(
+                    "cannot change table \"{}\" to unlogged because it is part of a publication",
+                    table.name
+                );
+                Err(SqlError::new(sqlstate::OBJECT_NOT_IN_STATE, message)
+                    .detail("Unlogged relations cannot be replicated."))
+            }
             None => self.mark_unlogged(table.oid, is_unlogged).await,
         }
     }

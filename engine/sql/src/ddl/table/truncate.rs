@@ -15,7 +15,7 @@ use crate::routines::plain_cx;
 
 impl Ddl<'_> {
     pub(crate) async fn truncate(&mut self, truncate: &Truncate) -> SqlResult<()> {
-        let (mut tables, mut alone): (Vec<Arc<TableInfo>>, Vec<u32>) = Default::default();
+        let mut tables: Vec<Arc<TableInfo>> = Vec::new();
         for target in &truncate.tables {
             if self.find(&target.name)?.is_none() {
                 return Err(undefined_table(&target.name));
@@ -33,25 +33,12 @@ impl Ddl<'_> {
                 ));
             }
             self.refuse_pending("TRUNCATE", &table).await?;
-            if !tables.iter().any(|other| other.oid == table.oid) {
-                alone.extend(target.only.then_some(table.oid));
-                tables.push(table);
+            let mut family = vec![table];
+            if !target.only {
+                self.add_descendants(&mut family).await?;
             }
-        }
-        let mut n = 0;
-        while let Some(table) = tables.get(n) {
-            let followers = match alone.contains(&table.oid) {
-                true => Vec::new(),
-                false => self.view().partitions_and_children(table.oid),
-            };
-            for part in followers {
-                let is_hidden = self.ctx.is_others_temporary_schema(&self.view(), part.namespace);
-                if !is_hidden && !tables.iter().any(|other| other.oid == part.oid) {
-                    self.lock_oid(part.oid, TableLock::AccessExclusive).await?;
-                    tables.extend(self.view().table(part.oid).cloned());
-                }
-            }
-            n += 1;
+            family.retain(|new| !tables.iter().any(|known| known.oid == new.oid));
+            tables.extend(family);
         }
         if truncate.cascade {
             self.add_referrers(&mut tables).await?;
@@ -61,12 +48,29 @@ impl Ddl<'_> {
         for table in &tables {
             self.db.catalog.truncate(self.txn, table).await?;
         }
+        self.db.capture().truncated(self.txn, &tables, truncate.cascade, truncate.restart_identity).await?;
         if truncate.restart_identity {
             for table in &tables {
                 self.restart_sequences(table.oid).await?;
             }
         }
         self.fire_truncate(&tables, TriggerFiringTime::After).await
+    }
+
+    /// Locks and adds the partitions and child tables of `tables`, level by level.
+    async fn add_descendants(&mut self, tables: &mut Vec<Arc<TableInfo>>) -> SqlResult<()> {
+        let mut n = 0;
+        while let Some(table) = tables.get(n) {
+            for part in self.view().partitions_and_children(table.oid) {
+                let is_hidden = self.ctx.is_others_temporary_schema(&self.view(), part.namespace);
+                if !is_hidden && !tables.iter().any(|other| other.oid == part.oid) {
+                    self.lock_oid(part.oid, TableLock::AccessExclusive).await?;
+                    tables.extend(self.view().table(part.oid).cloned());
+                }
+            }
+            n += 1;
+        }
+        Ok(())
     }
 
     async fn fire_truncate(&mut self, tables: &[Arc<TableInfo>], time: TriggerFiringTime) -> SqlResult<()> {

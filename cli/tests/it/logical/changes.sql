@@ -1,0 +1,28 @@
+-- Changes to the tables of schema.sql. They can be repeated.
+insert into typed (a, b, c, d, e, f, g, h, i, j, k, l, m, n, o, p, q, r, s, t, u, v, w, x, y, z, aa, ab, ac, ad, ae, af, ag, ah, ai, aj, ak, al, am, an, ao, ap, aq, ar, at) values (true, -2, 3, 0.1, 1e-300, 'NaN', 1.5, 12.34, e'it''s\n"ü"\\', 'short', 'ab', 'x', 'nm', '\x00ff', '2024-02-29', '23:59:59.5', '01:02+03', '0044-03-15 BC', '2024-01-01 00:00:01.25+02', '1 mon -2 days 3s', 'a0eebc99-9c0b-4ef8-bb6d-6bb9bd380a11', '{"b": 1,  "a": 2}', '{"b": [1, null]}', '::1/64', '10.0.0.0/8', '08:00:2b:01:02:03', '101', '1', '(1,2)', '(2,2),(0,0)', '((0,0),(1,1),(2,0))', '[1,5)', '{[2020-01-01,2020-02-01)}', 'a:1 b:2', 'a & !b', '[0:1]={1,NULL}', '{"a b",""}', 'fine', '("x y",1)', 9.5, 'Case', 'k=>v', 7, '1/A', '$.a[*] ? (@ > 1)');
+insert into typed default values;
+update typed set b = b + 1, al = 'sad' where a;
+delete from typed where a is null;
+insert into whole values (1, '{}', null), (1, '{}', null), (2, null, (select string_agg(md5(n::text), '') from generate_series(1, 900) n));
+update whole set n = n + 10 where ctid = (select ctid from whole where n = 1 limit 1);
+update whole set n = 3 where n = 2;
+delete from whole where n = 1;
+insert into "Keyed by index" values ('a', 1, (select string_agg(md5(n::text), '') from generate_series(1, 900) n));
+update "Keyed by index" set "Value" = 2;
+update "Keyed by index" set code = 'b';
+insert into "Keyed by index" values ('b', 3, '') on conflict (code) do update set "Value" = excluded."Value";
+merge into "Keyed by index" t using (values ('c')) s (code) on t.code = s.code when not matched then insert values (s.code, 4, 'merged');
+delete from "Keyed by index";
+insert into filtered values (1, 's', 'below'), (20, 's', 'above');
+update filtered set id = 30 where id = 1;
+update filtered set id = 2 where id = 20;
+update filtered set shown = 'changed' where id = 30;
+delete from filtered where id = 2;
+delete from filtered;
+begin; insert into parts values (1, 'low'), (101, 'high'); savepoint undone; insert into parts select n, repeat('x', 100) from generate_series(200, 5000) n; rollback to undone; update parts set id = 102 where id = 1; select pg_logical_emit_message(true, 'app', 'inside'); commit;
+begin; insert into parts values (2, 'rolled back'); rollback;
+insert into parent values (1); insert into child values (1, 1); update parent set id = 2; delete from parent;
+select pg_logical_emit_message(false, 'alone', 'outside');
+truncate parts, parent restart identity cascade;
+insert into parts values (3, 'after');
+delete from parts;

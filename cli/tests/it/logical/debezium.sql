@@ -1,0 +1,27 @@
+-- The kinds of statement that Debezium's PostgreSQL connector sends while it starts, takes a snapshot and streams.
+SELECT version(), current_user, current_database();
+SHOW wal_level;
+SELECT r.rolcanlogin, r.rolreplication, CAST(array_position(ARRAY(SELECT b.rolname FROM pg_catalog.pg_auth_members m JOIN pg_catalog.pg_roles b ON (m.roleid = b.oid) WHERE m.member = r.oid), 'rds_superuser') AS BOOL) IS TRUE FROM pg_roles r WHERE r.rolname = current_user;
+SELECT count(*) FROM (SELECT t.oid, t.typname, t.typelem, t.typbasetype, t.typtypmod, t.typcategory, e.values FROM pg_catalog.pg_type t JOIN pg_catalog.pg_namespace n ON (t.typnamespace = n.oid) LEFT JOIN (SELECT t.enumtypid AS id, array_agg(t.enumlabel) AS values FROM pg_catalog.pg_enum t GROUP BY id) e ON (t.oid = e.id) WHERE n.nspname != 'pg_toast') types;
+SELECT puballtables FROM pg_publication WHERE pubname = 'dbz_publication';
+CREATE PUBLICATION dbz_publication FOR TABLE "public"."t" WITH (publish_via_partition_root = true);
+ALTER PUBLICATION dbz_publication SET TABLE "public"."t";
+SELECT schemaname, tablename FROM pg_catalog.pg_publication_tables WHERE pubname = 'dbz_publication';
+SET statement_timeout = 90000;
+CREATE_REPLICATION_SLOT "debezium" LOGICAL pgoutput;
+IDENTIFY_SYSTEM;
+SELECT slot_name, plugin, slot_type, active, confirmed_flush_lsn, restart_lsn, catalog_xmin FROM pg_replication_slots WHERE slot_name = 'debezium' AND database = 'postgres' AND plugin = 'pgoutput';
+SELECT (CASE pg_is_in_recovery() WHEN 't' THEN pg_last_wal_receive_lsn() ELSE pg_current_wal_lsn() END) AS pg_current_wal_lsn;
+SELECT (CASE pg_is_in_recovery() WHEN 't' THEN 0 ELSE txid_current() END) AS pg_current_txid;
+SELECT relreplident FROM pg_catalog.pg_class c LEFT JOIN pg_catalog.pg_namespace n ON c.relnamespace = n.oid WHERE n.nspname = 'public' AND c.relname = 't';
+SELECT i.relname FROM pg_catalog.pg_index x JOIN pg_catalog.pg_class i ON i.oid = x.indexrelid WHERE x.indisreplident;
+ALTER TABLE "public"."t" REPLICA IDENTITY FULL;
+BEGIN;
+SET TRANSACTION ISOLATION LEVEL SERIALIZABLE, READ ONLY, DEFERRABLE;
+SET lock_timeout = 10000;
+LOCK TABLE "public"."t" IN ACCESS SHARE MODE;
+COMMIT;
+SELECT pg_logical_emit_message(false, 'heartbeat', now()::varchar);
+SELECT pg_replication_slot_advance('debezium', pg_current_wal_lsn());
+SELECT pg_drop_replication_slot('debezium');
+DROP PUBLICATION dbz_publication;

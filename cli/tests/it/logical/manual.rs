@@ -1,0 +1,142 @@
+//! Runs the shell commands of two pages of the manual.
+
+use std::path::Path;
+use std::process::Command;
+use std::sync::atomic::{AtomicBool, Ordering};
+
+use sextant_bench::peer::SystemUnderTest;
+
+use super::{CHANGES, Database, PATIENCE, SCHEMA, postgres};
+use crate::clients::installed;
+use crate::cluster::{Cluster, SEXTANT, output};
+
+/// Returns the shell blocks of a page up to the heading `end`.
+fn blocks(page: &str, end: &str) -> Vec<String> {
+    let text = std::fs::read_to_string(Path::new(env!("CARGO_MANIFEST_DIR")).join("../docs").join(page))
+        .expect(page);
+    let blocks = text.split(end).next().unwrap_or_default().split("```sh\n").skip(1);
+    blocks.map(|block| block.split("```").next().unwrap_or_default().to_owned()).collect()
+}
+
+/// Runs commands with `$OLD` and `$NEW` set. Returns whether they succeeded, and what they printed.
+fn shell(commands: &str, old: &Database, new: &Database) -> (bool, String) {
+    let programs = Path::new(SEXTANT).parent().expect("a folder").display();
+    let mut shell = Command::new("sh");
+    shell
+        .args(["-ec", commands])
+        .env("PATH", format!("{programs}:{}", std::env::var("PATH").unwrap_or_default()));
+    let (status, printed) =
+        output(shell.env("OLD", &old.0).env("NEW", &new.0).env("PSQLRC", "/dev/null"), PATIENCE);
+    (status.success(), printed)
+}
+
+#[test]
+fn the_commands_for_change_data_capture_work() {
+    if !installed("psql") || !installed("pg_recvlogical") {
+        return;
+    }
+    let mut cluster = Cluster::new();
+    cluster.start(&["--replicas", "1"]);
+    let database = Database::of(&cluster);
+    let (is_done, printed) =
+        shell(&blocks("change-data-capture.md", "## Subscriptions").concat(), &database, &database);
+    let streamed = r#"{"action":"U","schema":"public","table":"orders","columns":[{"name":"id","type":"integer","value":1}"#;
+    assert!(is_done && printed.contains(r#"{"action":"I""#) && printed.contains(streamed), "{printed}");
+    cluster.stop();
+}
+
+#[test]
+fn a_database_under_load_moves_in_and_back_as_the_manual_says() {
+    let Some((postgres, server)) = postgres().filter(|_| installed("pg_dump")) else { return };
+    let mut cluster = Cluster::started();
+    let (old, new) = (server.create("shop"), Database::of(&cluster).create("shop"));
+    old.sql(&format!("{SCHEMA}{CHANGES} create role app login; alter role app set search_path = \"$user\", public; alter table typed owner to app"));
+    assert!(old.pgbench(&["-i"]));
+    old.sql(
+        "create table hashed (id uuid primary key default gen_random_uuid()) partition by hash (id);
+        select format('create table hashed_%s partition of hashed for values with (modulus 4, remainder %1$s)', n) from generate_series(0, 3) n \\gexec
+        insert into hashed select from generate_series(1, 20)",
+    );
+    let steps = blocks("migrating.md", "## Dump and restore");
+    let [check, start, verify, cutover, back] = &steps[..] else { panic!("{steps:?}") };
+    let run = |commands: &str, succeeds: bool, expected: &[&str]| {
+        let (is_done, printed) = shell(commands, &old, &new);
+        assert!(
+            is_done == succeeds && expected.iter().all(|text| printed.contains(text)),
+            "{commands}: {printed}"
+        );
+    };
+    old.sql(
+        "alter database shop owner to app; revoke connect on database shop from public; create type span as range (subtype = float8);
+        create table old (n int primary key); insert into old values (-1); alter table old add check (n > 0) not valid;
+        create trigger again before update on old for each row execute function suppress_redundant_updates_trigger();
+        alter table old enable always trigger again",
+    );
+    let obstacles = [
+        "TABLE public.pgbench_history: it has no replica identity",
+        "TYPE public.span",
+        "CONSTRAINT old_n_check ON",
+        "TRIGGER again ON",
+    ];
+    run(check, false, &obstacles.map(|text| format!("obstacle: {text}")).each_ref().map(String::as_str));
+    old.sql("drop type span; drop table old");
+    // The client writes wherever it may, and counts what was acknowledged.
+    let both = Database(format!(
+        "host=127.0.0.1,127.0.0.1 port={},{} user=postgres dbname=shop target_session_attrs=read-write",
+        postgres.target().port,
+        cluster.port()
+    ));
+    let is_over = AtomicBool::new(false);
+    let acknowledged = std::thread::scope(|scope| {
+        let client = scope.spawn(|| {
+            let write = || {
+                both.pgbench(&["-n", "-t20"])
+                    .then(|| both.try_sql("insert into typed (a, i) values (false, 'counted') returning id"))
+            };
+            let answers = std::iter::from_fn(|| (!is_over.load(Ordering::Relaxed)).then(write));
+            answers.flatten().filter_map(|(is_done, id)| is_done.then_some(id)).collect::<Vec<String>>()
+        });
+        let moving = scope.spawn(|| {
+            run(start, true, &["follows the source"]);
+            run(start, true, &["follows the source"]);
+            run(verify, true, &["all are equal"]);
+            new.sql("begin read write; insert into parent values (-1); commit");
+            run(verify, false, &["public.parent: the source has 0 rows"]);
+            new.sql("begin read write; delete from parent; commit");
+            old.sql("alter table hashed add forgotten int default 1");
+            run(cutover, false, &["the target lacks the column public.hashed_"]);
+            new.sql("begin read write; alter table hashed add forgotten int default 1; commit");
+            run(cutover, true, &["Writes paused"]);
+            old.refuses("insert into parent values (1)", "read-only");
+            new.sql(&format!("{CHANGES} insert into hashed select from generate_series(1, 20); update hashed set id = gen_random_uuid()"));
+            run(back, true, &["Writes paused"]);
+            old.sql(CHANGES);
+        });
+        let moved = moving.join();
+        is_over.store(true, Ordering::Relaxed);
+        moved.and(client.join()).expect("the migration")
+    });
+    assert_eq!(
+        old.sql(&format!(
+            "select count(*) from typed where i = 'counted' and id in ({})",
+            acknowledged.join(",")
+        )),
+        acknowledged.len().to_string()
+    );
+    assert_eq!(
+        old.sql("select sum(abalance) = (select sum(delta) from pgbench_history) from pgbench_accounts"),
+        "t"
+    );
+    let privileges = "select datdba::regrole, has_database_privilege('public', oid, 'connect') from pg_database where datname = 'shop'";
+    for query in ["select count(*), min(id::text) from hashed", privileges] {
+        assert_eq!(old.sql(query), new.sql(query));
+    }
+    for database in [&old, &new] {
+        assert_eq!(database.sql("select count(*) from pg_replication_slots; select count(*) from pg_publication; select count(*) from pg_subscription"), "0\n0\n0");
+    }
+    assert_eq!(
+        new.sql("select rolconfig from pg_roles where rolname = 'app'"),
+        old.sql("select rolconfig from pg_roles where rolname = 'app'")
+    );
+    cluster.stop();
+}

@@ -1,0 +1,120 @@
+//! Tests logical replication, with PostgreSQL as the peer and the judge. The tests are skipped with a notice if it is not installed.
+//! They use the first PostgreSQL in PATH, so they run with other versions too.
+//!
+//! | module | tests |
+//! | --- | --- |
+//! | `decoding` | the messages of slots, their limit, and their clients |
+//! | `subscribing` | subscriptions in both directions under kills, conflicts and authentication |
+//! | `manual` | the commands of the manual's pages, which include `sextant migrate` |
+
+mod decoding;
+mod manual;
+mod subscribing;
+
+use std::process::Command;
+use std::time::Duration;
+
+use sextant_bench::peer::{Postgres, Replication, SystemUnderTest};
+
+use crate::clients::installed;
+use crate::cluster::{Cluster, output, wait_until};
+
+const SCHEMA: &str = include_str!("schema.sql");
+const CHANGES: &str = include_str!("changes.sql");
+const PATIENCE: Duration = Duration::from_secs(180);
+
+/// A database that is reached with psql.
+#[derive(Clone)]
+struct Database(String);
+
+/// Starts a PostgreSQL that can publish.
+fn postgres() -> Option<(Postgres, Database)> {
+    let started = Postgres::start(Replication::Alone).inspect_err(|error| println!("skipped: {error}"));
+    let postgres = started.ok().filter(|_| installed("psql") && installed("pgbench"))?;
+    // An automatic ANALYZE makes `pgoutput` describe the table again.
+    for setting in ["autovacuum = off", "wal_retrieve_retry_interval = 200", "timezone = 'UTC'"] {
+        postgres.run_sql(&format!("alter system set {setting}")).expect("a setting");
+    }
+    postgres.restart_with("wal_level = logical").expect("a restart");
+    let database = Database::at(postgres.target().port, "postgres");
+    Some((postgres, database))
+}
+
+impl Database {
+    fn at(port: u16, name: &str) -> Database {
+        Database(format!("host=127.0.0.1 port={port} user=postgres dbname={name}"))
+    }
+
+    /// Returns the first database of a cluster, through its router if it has one.
+    fn of(cluster: &Cluster) -> Database {
+        Database::at(
+            cluster.role("router").first().map_or(cluster.port(), |router| router.address.port()),
+            "postgres",
+        )
+    }
+
+    /// Creates another database on the same server.
+    fn create(&self, name: &str) -> Database {
+        self.sql(&format!("create database {name}"));
+        self.with(&format!("dbname={name}"))
+    }
+
+    /// Returns the same database with more connection options.
+    fn with(&self, options: &str) -> Database {
+        Database(format!("{} {options}", self.0))
+    }
+
+    /// Runs statements one after the other. Returns whether all succeeded, and their rows and errors.
+    fn try_sql(&self, statements: &str) -> (bool, String) {
+        let script = tempfile::NamedTempFile::new().expect("a file");
+        std::fs::write(&script, statements).expect("a script");
+        let mut psql = Command::new("psql");
+        psql.args(["-XAtqw", "-v", "ON_ERROR_STOP=1", "-d", &self.0, "-f"]).arg(script.path());
+        let (status, printed) = output(psql.env("PGOPTIONS", "-c client_min_messages=error"), PATIENCE);
+        (status.success(), printed.trim().to_owned())
+    }
+
+    #[track_caller]
+    fn sql(&self, statements: &str) -> String {
+        let (is_done, printed) = self.try_sql(statements);
+        assert!(is_done, "{statements}: {printed}");
+        printed
+    }
+
+    #[track_caller]
+    fn refuses(&self, statements: &str, message: &str) {
+        let (is_done, printed) = self.try_sql(statements);
+        assert!(!is_done && printed.contains(message), "{statements}: {printed}");
+    }
+
+    fn wait_for(&self, condition: &str) {
+        wait_until(PATIENCE, condition, || self.try_sql(&format!("select ({condition})")).1 == "t");
+    }
+
+    fn subscribe(&self, name: &str, publisher: &Database, options: &str) {
+        self.sql(&format!(
+            "create subscription {name} connection '{}' publication everything {options}",
+            publisher.0
+        ));
+    }
+
+    /// Returns the row count and a checksum of each table.
+    fn checksums(&self) -> String {
+        let query = "select %L, count(*), md5(string_agg(t::text, chr(10) order by t::text collate \"C\")) from only %I t";
+        self.try_sql(&format!("select format('{query}', tablename, tablename) from pg_tables where schemaname = 'public' order by tablename \\gexec")).1
+    }
+
+    fn wait_until_equal_to(&self, publisher: &Database) {
+        let started = std::time::Instant::now();
+        while self.checksums() != publisher.checksums() && started.elapsed() < PATIENCE {
+            std::thread::sleep(Duration::from_millis(200));
+        }
+        assert_eq!(self.checksums(), publisher.checksums());
+        assert!(!self.checksums().contains("rror"), "{}", self.checksums());
+    }
+
+    /// Runs pgbench, and returns whether it succeeded.
+    fn pgbench(&self, arguments: &[&str]) -> bool {
+        output(Command::new("pgbench").args(arguments).arg(&self.0), PATIENCE).0.success()
+    }
+}

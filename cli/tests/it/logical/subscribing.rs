@@ -1,0 +1,180 @@
+//! Tests subscriptions between Sextant and PostgreSQL.
+
+use std::sync::atomic::{AtomicBool, Ordering};
+use std::time::Duration;
+
+use sextant_bench::peer::Crashable;
+
+use super::{CHANGES, Database, SCHEMA, postgres};
+use crate::clients::installed;
+use crate::cluster::{Cluster, signal};
+
+/// The number of kills, which alternate between PostgreSQL and Sextant's writer. `.ci/long` sets SEXTANT_KILLS to more.
+fn kills() -> usize {
+    std::env::var("SEXTANT_KILLS").map_or(4, |count| count.parse().expect("a number"))
+}
+
+fn kill_writer(cluster: &Cluster) {
+    let is_writer = |port| Database::at(port, "postgres").try_sql("select pg_is_in_recovery()").1 == "f";
+    let writer = cluster.role("engine").into_iter().find(|engine| is_writer(engine.address.port()));
+    signal(writer.and_then(|writer| writer.pid).expect("a writer"), libc::SIGKILL);
+}
+
+#[test]
+fn both_directions_lose_and_repeat_nothing_under_kills() {
+    let Some((postgres, theirs)) = postgres() else { return };
+    let mut cluster = Cluster::new();
+    cluster.start(&["--replicas", "1"]);
+    let ours = Database::of(&cluster);
+    // The changes go from PostgreSQL to Sextant, on to a second database there, and back to a second one of PostgreSQL.
+    let chain = [theirs.create("source"), ours.create("first"), ours.create("second"), theirs.create("last")];
+    for (database, steps) in chain.iter().zip(["dtgp", "dtp", "dtp", "dtp"]) {
+        database.sql(&format!("{SCHEMA} create publication everything for all tables"));
+        assert!(database.pgbench(&["-i", "-I", steps]));
+    }
+    chain[0].sql(CHANGES);
+    let is_over = AtomicBool::new(false);
+    std::thread::scope(|scope| {
+        scope.spawn(|| {
+            while !is_over.load(Ordering::Relaxed) {
+                // Both fail while PostgreSQL is down, and the changes also after a kill has interrupted them.
+                chain[0].pgbench(&["-n", "-c2", "-T1", "-R300"]);
+                chain[0].try_sql(&format!(
+                    "truncate \"Keyed by index\", filtered, parts, parent cascade; {CHANGES}"
+                ));
+            }
+        });
+        let killing = scope.spawn(|| {
+            for (n, options) in ["", "with (binary)", ""].into_iter().enumerate() {
+                chain[n + 1].subscribe(&format!("link_{n}"), &chain[n], options);
+            }
+            for n in 0..kills() {
+                std::thread::sleep(Duration::from_millis(1500 + 370 * (n as u64 % 5)));
+                match n % 2 {
+                    0 => kill_writer(&cluster),
+                    _ => _ = postgres.crash().expect("a restart"),
+                }
+                [&ours, &theirs].iter().for_each(|server| server.wait_for("not pg_is_in_recovery()"));
+            }
+        });
+        let killed = killing.join();
+        is_over.store(true, Ordering::Relaxed);
+        killed.expect("the kills");
+    });
+    chain[1..].iter().for_each(|subscriber| subscriber.wait_until_equal_to(&chain[0]));
+    assert_ne!(chain[3].sql("select count(*) from pgbench_history"), "0");
+    cluster.stop();
+}
+
+#[test]
+fn a_conflict_names_its_key_and_can_be_skipped() {
+    if !installed("psql") {
+        return;
+    }
+    let mut cluster = Cluster::started();
+    let publisher = Database::of(&cluster);
+    let subscriber = publisher.create("mirror");
+    publisher.sql("create table t (n int primary key, hidden text); insert into t values (1), (-1); create publication everything for table t (n) where (n > 0)");
+    subscriber.sql("create table t (origin text default 'remote', n int8 primary key); insert into t values ('local', 3)");
+    subscriber.subscribe("mirror", &publisher, "with (disable_on_error)");
+    subscriber.wait_for("select count(*) = 2 from t");
+    subscriber.sql("alter subscription mirror disable");
+    publisher.sql("insert into t values (2); insert into t values (30), (3); insert into t values (4), (-4)");
+    subscriber.sql("alter subscription mirror enable");
+    subscriber.wait_for("select state = 'disabled' from sextant_subscriptions");
+    let rows = "select string_agg(origin || n, ' ' order by n) from t";
+    assert_eq!(subscriber.sql(rows), "remote1 remote2 local3");
+    let error = subscriber.sql("select last_error from sextant_subscriptions");
+    assert!(error.contains("applying INSERT to table \"public.t\" with key (n)=(3)"), "{error}");
+    subscriber.sql(&format!(
+        "{}; alter subscription mirror enable",
+        error[error.find("ALTER").expect("a hint")..].trim_end_matches('.')
+    ));
+    subscriber.wait_for(&format!("({rows}) = 'remote1 remote2 local3 remote4'"));
+    assert_eq!(
+        subscriber
+            .sql("select subskiplsn, apply_error_count from pg_subscription, pg_stat_subscription_stats"),
+        "0/0|1"
+    );
+    // Unlike in PostgreSQL, a row is also found by values that have no equality operator.
+    for database in [&subscriber, &publisher] {
+        database.sql("create table loose (doc json, at point); alter table loose replica identity full");
+    }
+    publisher.sql("alter publication everything add table loose; insert into loose values ('{}', null), ('{}', null), ('{ }', null)");
+    subscriber.sql("alter subscription mirror refresh publication");
+    subscriber.wait_for("select count(*) = 3 from loose");
+    publisher.sql("update loose set at = '(1,2)' where doc::text = '{ }'; delete from loose where ctid = (select ctid from loose where at is null limit 1)");
+    subscriber
+        .wait_for("select string_agg(concat(doc, at), ';' order by at is null) = '{ }(1,2);{}' from loose");
+    // Rules do not fire, and deferrable constraints allow the states between the rows of one remote statement.
+    for database in [&subscriber, &publisher] {
+        database.sql("create table swapped (n int primary key, u int unique deferrable, x int, exclude (x with =) deferrable)");
+    }
+    subscriber.sql("create rule lose as on update to swapped do instead nothing; alter table swapped enable always rule lose");
+    publisher.sql(
+        "alter publication everything add table swapped; insert into swapped values (1, 1, 1), (2, 2, 2)",
+    );
+    subscriber.sql("alter subscription mirror refresh publication");
+    subscriber.wait_for("select count(*) = 2 from swapped");
+    publisher.sql("update swapped set u = 3 - u, x = 3 - x");
+    subscriber.wait_for("select bool_and(n + u = 3 and x = u) from swapped");
+    // The code of a table's owner does not run as the superuser who owns the subscription.
+    subscriber.sql("create role tenant; alter table t owner to tenant; alter table t enable row level security, force row level security; alter table t alter origin set default current_user");
+    publisher.sql("insert into t values (5)");
+    subscriber.wait_for("select origin = 'tenant' from t where n = 5");
+    subscriber.sql("drop subscription mirror");
+    assert_eq!(publisher.sql("select count(*) from pg_replication_slots"), "0");
+    cluster.stop();
+}
+
+#[test]
+fn a_subscription_uses_tls_and_scram_and_shows_its_password_to_no_one() {
+    let Some((postgres, publisher)) = postgres() else { return };
+    let folder = std::path::PathBuf::from(publisher.sql("show data_directory"));
+    let identity = rcgen::generate_simple_self_signed(["localhost".to_owned()]).expect("a certificate");
+    let rules =
+        "hostssl all copier 127.0.0.1/32 scram-sha-256\nhost all postgres 127.0.0.1/32 trust\n".to_owned();
+    // Writing over a copy of one of the server's files keeps its mode, which the server checks for its key.
+    for (name, text) in [
+        ("server.crt", identity.cert.pem()),
+        ("server.key", identity.signing_key.serialize_pem()),
+        ("pg_hba.conf", rules),
+    ] {
+        let status = std::process::Command::new("cp")
+            .arg("-p")
+            .arg(folder.join("PG_VERSION"))
+            .arg(folder.join(name))
+            .status();
+        assert!(status.expect("cp").success());
+        std::fs::write(folder.join(name), text).expect(name);
+    }
+    postgres.restart_with("ssl = on").expect("a restart");
+    publisher.sql("create role copier superuser login password 'hunter2'; create type mood as enum ('fine'); create table t (n int primary key, moods mood[] default '{fine}'); insert into t values (1); create publication everything for all tables");
+    let mut cluster = Cluster::started();
+    let subscriber = Database::of(&cluster);
+    // The binary form of an array names its element type by an OID that differs here.
+    subscriber.sql("create type other as (); create type mood as enum ('fine'); create table t (n int primary key, moods mood[]); create role watcher login in role pg_monitor, pg_read_all_data; alter database postgres set log_min_duration_statement = 0");
+    let verified = format!(
+        "user=copier sslmode=verify-full channel_binding=require hostaddr=127.0.0.1 sslrootcert={}",
+        folder.join("server.crt").display()
+    );
+    let create = |options: &str| {
+        format!(
+            "create subscription s connection '{} {verified} {options}' publication everything with (binary)",
+            publisher.0
+        )
+    };
+    subscriber.refuses(&create("host=localhost password=hunter2x"), "password authentication failed");
+    subscriber.refuses(&create("host=elsewhere password=hunter2"), "not valid for name");
+    let activity = subscriber
+        .sql(&format!("{}; select query from pg_stat_activity", create("host=localhost password=hunter2")));
+    publisher.sql("insert into t values (2)");
+    subscriber.wait_until_equal_to(&publisher);
+    let shown = subscriber.with("user=watcher").sql("select * from pg_subscription; select query from pg_stat_statements; select * from sextant_subscriptions");
+    assert!(!format!("{shown}{activity}").contains("hunter2"), "{shown}{activity}");
+    cluster.stop();
+    let mut grep = std::process::Command::new("grep");
+    let found =
+        grep.args(["-rl", "--include=*.log", "-e", "hunter2"]).arg(cluster.data()).output().expect("grep");
+    assert_eq!(String::from_utf8_lossy(&found.stdout), "");
+}

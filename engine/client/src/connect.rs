@@ -1,0 +1,117 @@
+//! Opens a connection to the first suitable host of a connection string.
+
+use std::time::Duration;
+
+use bytes::BytesMut;
+use postgres_protocol::message::frontend;
+use socket2::{SockRef, TcpKeepalive};
+use tokio::io::{AsyncReadExt, AsyncWriteExt};
+use tokio::net::{TcpStream, UnixStream};
+
+use crate::options::Host;
+use crate::{ClientError, ClientResult, Connection, ConnectionOptions, tls};
+
+/// With these settings, the text of a value is exact and means the same on every server, no row is hidden, and no long copy is
+/// cancelled.
+const SESSION_SETTINGS: &str = "SET search_path = ''; SET datestyle = ISO; SET intervalstyle = postgres; SET extra_float_digits = 3; \
+    SET bytea_output = hex; SET lc_monetary = 'C'; SET standard_conforming_strings = on; SET row_security = off; SET statement_timeout = 0; \
+    SET idle_in_transaction_session_timeout = 0";
+
+/// With these probes, a connection to a host that has vanished fails within a minute.
+const KEEPALIVE: TcpKeepalive = TcpKeepalive::new()
+    .with_time(Duration::from_secs(20))
+    .with_interval(Duration::from_secs(10))
+    .with_retries(3);
+
+/// The commands that a connection accepts.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub enum ConnectionMode {
+    Sql,
+    /// Both SQL and the replication commands.
+    Replication,
+}
+
+impl Connection {
+    pub async fn open(options: &ConnectionOptions, mode: ConnectionMode) -> ClientResult<Connection> {
+        let (mut reasons, limit) = (Vec::new(), options.connect_timeout()?);
+        for host in options.hosts()? {
+            let reason = match tokio::time::timeout(limit, Box::pin(open_host(options, &host, mode))).await {
+                Ok(Ok(connection)) => return Ok(connection),
+                Ok(Err(error)) => error.to_string(),
+                Err(_) => format!("no answer within {} s", limit.as_secs()),
+            };
+            reasons.push(format!(
+                "connection to server at \"{}\", port {} failed: {reason}",
+                host.address, host.port
+            ));
+        }
+        Err(ClientError::Connect(reasons.join("; ")))
+    }
+}
+
+async fn open_host(
+    options: &ConnectionOptions,
+    host: &Host<'_>,
+    mode: ConnectionMode,
+) -> ClientResult<Connection> {
+    let log_in = async |wants_tls: bool| {
+        let mut connection = open_socket(options, host, wants_tls).await?;
+        connection.log_in(options, host, mode).await.map(|()| connection)
+    };
+    let tls_mode = tls::mode(options);
+    let wants_tls = !matches!(tls_mode, "disable" | "allow");
+    let mut connection = match log_in(wants_tls).await {
+        // The server's rules may admit this client only with TLS, or only without it.
+        Err(error) if matches!(tls_mode, "allow" | "prefer") && error.has_code("28000") => {
+            log_in(!wants_tls).await.map_err(|_| error)?
+        }
+        opened => opened?,
+    };
+    connection.query(SESSION_SETTINGS).await?;
+    let is_unsuitable = match options.get("target_session_attrs") {
+        Some("read-write") => connection.query_value("SHOW transaction_read_only").await? == "on",
+        Some("primary") => connection.query_value("SELECT pg_catalog.pg_is_in_recovery()").await? == "t",
+        _ => false,
+    };
+    if is_unsuitable {
+        Err(ClientError::Connect("the session is read-only".to_owned()))
+    } else {
+        Ok(connection)
+    }
+}
+
+async fn open_socket(
+    options: &ConnectionOptions,
+    host: &Host<'_>,
+    wants_tls: bool,
+) -> ClientResult<Connection> {
+    if host.address.starts_with('/') {
+        return Ok(Connection::new(
+            UnixStream::connect(format!("{}/.s.PGSQL.{}", host.address, host.port)).await?,
+            None,
+        ));
+    }
+    let mut stream = TcpStream::connect((host.address, host.port)).await?;
+    stream.set_nodelay(true)?;
+    SockRef::from(&stream).set_tcp_keepalive(&KEEPALIVE)?;
+    if !wants_tls {
+        return Ok(Connection::new(stream, None));
+    }
+    let mut request = BytesMut::new();
+    frontend::ssl_request(&mut request);
+    stream.write_all(&request).await?;
+    match stream.read_u8().await? {
+        b'S' => {
+            let stream = tls::handshake(stream, host.name, options).await?;
+            let certificate = stream.get_ref().1.peer_certificates().and_then(<[_]>::first);
+            let binding = certificate.and_then(|der| tls::server_end_point(der));
+            Ok(Connection::new(stream, binding))
+        }
+        b'N' if matches!(tls::mode(options), "allow" | "prefer") => Ok(Connection::new(stream, None)),
+        b'N' => Err(ClientError::Connect(format!(
+            "the server does not support TLS, but sslmode is {}",
+            tls::mode(options)
+        ))),
+        _ => Err(ClientError::protocol("it does not answer like a PostgreSQL server")),
+    }
+}

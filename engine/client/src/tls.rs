@@ -1,0 +1,160 @@
+//! TLS with libpq's modes of certificate verification.
+
+use std::sync::Arc;
+
+use rustls::client::danger::{HandshakeSignatureValid, ServerCertVerified, ServerCertVerifier};
+use rustls::client::{verify_server_cert_signed_by_trust_anchor, verify_server_name};
+use rustls::crypto::{
+    WebPkiSupportedAlgorithms, aws_lc_rs, verify_tls12_signature, verify_tls13_signature_with_raw_key,
+};
+use rustls::pki_types::pem::PemObject;
+use rustls::pki_types::{CertificateDer, PrivateKeyDer, ServerName, UnixTime};
+use rustls::server::ParsedCertificate;
+use rustls::{CertificateError, ClientConfig, DigitallySignedStruct, RootCertStore, SignatureScheme};
+use sha2::{Digest, Sha256, Sha384, Sha512};
+use tokio::net::TcpStream;
+use tokio_rustls::TlsConnector;
+use tokio_rustls::client::TlsStream;
+use x509_cert::Certificate;
+use x509_cert::der::{Decode, Encode};
+
+use crate::{ClientError, ClientResult, ConnectionOptions};
+
+/// Returns the `sslmode` that applies.
+pub(crate) fn mode(options: &ConnectionOptions) -> &str {
+    let default = if options.get("sslrootcert") == Some("system") { "verify-full" } else { "prefer" };
+    options.get("sslmode").unwrap_or(default)
+}
+
+/// Encrypts a connection whose server has agreed to that.
+pub(crate) async fn handshake(
+    stream: TcpStream,
+    host: &str,
+    options: &ConnectionOptions,
+) -> ClientResult<TlsStream<TcpStream>> {
+    let name = ServerName::try_from(host.to_owned())
+        .map_err(|_| ClientError::Options(format!("\"{host}\" is not a host name")))?;
+    Ok(TlsConnector::from(Arc::new(configuration(options)?)).connect(name, stream).await?)
+}
+
+fn unreadable(path: &str, error: impl std::fmt::Display) -> ClientError {
+    ClientError::Connect(format!("cannot use the file \"{path}\": {error}"))
+}
+
+fn read_certificates(path: &str) -> ClientResult<Vec<CertificateDer<'static>>> {
+    match CertificateDer::pem_file_iter(path).and_then(Iterator::collect::<Result<Vec<_>, _>>) {
+        Ok(found) if found.is_empty() => Err(unreadable(path, "it has no certificate in PEM format")),
+        found => found.map_err(|error| unreadable(path, error)),
+    }
+}
+
+fn configuration(options: &ConnectionOptions) -> ClientResult<ClientConfig> {
+    let trusted = match options.get("sslrootcert") {
+        Some("system") => Some(rustls_native_certs::load_native_certs().certs),
+        Some(path) => Some(read_certificates(path)?),
+        None if mode(options).starts_with("verify") => {
+            return Err(ClientError::Options(format!(
+                "sslmode={} needs sslrootcert, which is a file or \"system\"",
+                mode(options)
+            )));
+        }
+        None => None,
+    };
+    let provider = Arc::new(aws_lc_rs::default_provider());
+    let verifier = Verifier {
+        trusted,
+        checks_name: mode(options) == "verify-full",
+        algorithms: provider.signature_verification_algorithms,
+    };
+    let builder = ClientConfig::builder_with_provider(provider)
+        .with_safe_default_protocol_versions()
+        .map_err(std::io::Error::other)?;
+    let builder = builder.dangerous().with_custom_certificate_verifier(Arc::new(verifier));
+    let Some(certificate) = options.get("sslcert") else { return Ok(builder.with_no_client_auth()) };
+    let path = options.get("sslkey").unwrap_or(certificate);
+    let key = PrivateKeyDer::from_pem_file(path).map_err(|error| unreadable(path, error))?;
+    builder
+        .with_client_auth_cert(read_certificates(certificate)?, key)
+        .map_err(|error| unreadable(certificate, error))
+}
+
+/// Verifies as much of a server's certificate as the options ask for.
+#[derive(Debug)]
+struct Verifier {
+    /// The certificates of `sslrootcert`. Without them, any certificate is accepted.
+    trusted: Option<Vec<CertificateDer<'static>>>,
+    checks_name: bool,
+    algorithms: WebPkiSupportedAlgorithms,
+}
+
+impl ServerCertVerifier for Verifier {
+    fn verify_server_cert(
+        &self,
+        certificate: &CertificateDer<'_>,
+        intermediates: &[CertificateDer<'_>],
+        name: &ServerName<'_>,
+        _ocsp: &[u8],
+        now: UnixTime,
+    ) -> Result<ServerCertVerified, rustls::Error> {
+        let Some(trusted) = &self.trusted else { return Ok(ServerCertVerified::assertion()) };
+        let parsed = ParsedCertificate::try_from(certificate)?;
+        // A self-signed certificate is commonly listed as its own authority.
+        if !trusted.iter().any(|root| root[..] == certificate[..]) {
+            let mut roots = RootCertStore::empty();
+            roots.add_parsable_certificates(trusted.iter().cloned());
+            verify_server_cert_signed_by_trust_anchor(
+                &parsed,
+                &roots,
+                intermediates,
+                now,
+                self.algorithms.all,
+            )?;
+        }
+        if self.checks_name {
+            verify_server_name(&parsed, name)?;
+        }
+        Ok(ServerCertVerified::assertion())
+    }
+
+    fn verify_tls12_signature(
+        &self,
+        message: &[u8],
+        certificate: &CertificateDer<'_>,
+        signature: &DigitallySignedStruct,
+    ) -> Result<HandshakeSignatureValid, rustls::Error> {
+        verify_tls12_signature(message, certificate, signature, &self.algorithms)
+    }
+
+    fn verify_tls13_signature(
+        &self,
+        message: &[u8],
+        certificate: &CertificateDer<'_>,
+        signature: &DigitallySignedStruct,
+    ) -> Result<HandshakeSignatureValid, rustls::Error> {
+        // The key is extracted here because rustls cannot parse X.509 version 1, which `openssl x509 -req` writes.
+        let key = Certificate::from_der(certificate)
+            .and_then(|parsed| parsed.tbs_certificate().subject_public_key_info().to_der());
+        let key = key.map_err(|_| CertificateError::BadEncoding)?;
+        verify_tls13_signature_with_raw_key(message, &key.into(), signature, &self.algorithms)
+    }
+
+    fn supported_verify_schemes(&self) -> Vec<SignatureScheme> {
+        self.algorithms.supported_schemes()
+    }
+}
+
+/// Computes the `tls-server-end-point` binding (RFC 5929): the certificate's hash, using its signature's hash algorithm, or
+/// SHA-256 if that is too weak.
+pub fn server_end_point(der: &[u8]) -> Option<Vec<u8>> {
+    match Certificate::from_der(der).ok()?.signature_algorithm().oid.to_string().as_str() {
+        // RSA with MD5, SHA-1 and SHA-256; ECDSA with SHA-1 and SHA-256.
+        "1.2.840.113549.1.1.4"
+        | "1.2.840.113549.1.1.5"
+        | "1.2.840.113549.1.1.11"
+        | "1.2.840.10045.4.1"
+        | "1.2.840.10045.4.3.2" => Some(Sha256::digest(der).to_vec()),
+        "1.2.840.113549.1.1.12" | "1.2.840.10045.4.3.3" => Some(Sha384::digest(der).to_vec()),
+        "1.2.840.113549.1.1.13" | "1.2.840.10045.4.3.4" => Some(Sha512::digest(der).to_vec()),
+        _ => None,
+    }
+}
