@@ -16,10 +16,11 @@ use crate::{ExecCx, Node, hash_budget};
 /// The hashed form is not even planned for a subquery that runs only this often.
 const SEPARATE_RUNS_MIN: usize = 3;
 
-enum Progress {
-    /// The number of runs so far.
-    Separate(usize),
-    Hashed(Arc<KeySet>),
+#[derive(Default, Clone)]
+struct Progress {
+    /// The number of results that were asked for so far.
+    runs: usize,
+    keys: Option<Arc<KeySet>>,
 }
 
 /// The state of each EXISTS subquery in one execution of a statement, by the subquery's address.
@@ -44,12 +45,11 @@ impl ExistsSets {
         watch: Option<&Instrumentation>,
     ) -> SqlResult<Option<bool>> {
         let place = Arc::as_ptr(query).addr();
-        let (runs, known) = match self.0.lock().entry(place).or_insert(Progress::Separate(0)) {
-            Progress::Hashed(keys) => (usize::MAX, Some(keys.clone())),
-            Progress::Separate(runs) => {
-                *runs += 1;
-                (*runs, None)
-            }
+        let Progress { runs, keys: known } = {
+            let mut all = self.0.lock();
+            let progress = all.entry(place).or_default();
+            progress.runs += 1;
+            progress.clone()
         };
         if runs <= SEPARATE_RUNS_MIN {
             return Ok(None);
@@ -60,7 +60,7 @@ impl ExistsSets {
             Some(keys) => keys,
             None => {
                 let keys = Arc::new(collect_keys(hashed, cx, watch).await?);
-                self.0.lock().insert(place, Progress::Hashed(keys.clone()));
+                self.0.lock().insert(place, Progress { runs, keys: Some(keys.clone()) });
                 keys
             }
         };

@@ -72,6 +72,14 @@ impl Compiler<'_> {
                 _ => Some((VectorExpr::IsNull(*not, self.presence(of)?.into()), SqlType::BOOL)),
             },
             Expr::In(needle, list, ty, not) => self.members(needle, list, *ty, *not),
+            Expr::Quantified(of) => {
+                let (ty, array) = (of.membership_test_type()?, self.fixed(&of.array)?);
+                // For an empty array, the result is not NULL even if the operand is.
+                let items =
+                    Some(&array.as_array()?.items).filter(|items| (1..=LIST_MAX).contains(&items.len()))?;
+                let list: Vec<Expr> = items.iter().cloned().map(Expr::Const).collect();
+                self.members(&of.left_operand, &list, ty, of.requires_all)
+            }
             Expr::Case(whens, otherwise) => self.case(whens, otherwise),
             Expr::Cast(cast) if !expr.is_runtime_constant() => self.cast(cast),
             Expr::Call(call) if !expr.is_runtime_constant() => match (call.function.name, &call.args[..]) {

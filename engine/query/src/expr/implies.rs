@@ -7,13 +7,46 @@ use sextant_values::{Datum, SqlType, compare};
 
 use super::{Comparison, Expr};
 
+/// A longer list in a predicate must be repeated exactly, as in PostgreSQL.
+const PREDICATE_ITEMS_MAX: usize = 100;
+
 /// Whether every row that satisfies all `filters` also satisfies `predicate`.
 pub(crate) fn implies(filters: &[Expr], predicate: &Expr) -> bool {
     match predicate {
         Expr::And(parts) => parts.iter().all(|part| implies(filters, part)),
         Expr::Or(parts) if parts.iter().any(|part| implies(filters, part)) => true,
-        _ => filters.iter().any(|filter| one_implies(filter, predicate)),
+        _ if filters.contains(predicate) => true,
+        _ => match as_comparisons(predicate, PREDICATE_ITEMS_MAX) {
+            Some(comparisons) => implies(filters, &comparisons),
+            None => filters.iter().any(|filter| one_implies(filter, predicate)),
+        },
     }
+}
+
+/// Rewrites a test against a list of one to `most` constants as an OR of equalities or, if it is negated, an AND of inequalities.
+fn as_comparisons(test: &Expr, most: usize) -> Option<Expr> {
+    let (needle, items, ty, is_negated): (_, Vec<&Datum>, _, _) = match test {
+        Expr::In(needle, items, ty, is_negated) => {
+            let constants =
+                items.iter().map(|item| if let Expr::Const(value) = item { Some(value) } else { None });
+            (&**needle, constants.collect::<Option<_>>()?, *ty, *is_negated)
+        }
+        Expr::Quantified(of) => {
+            let Expr::Const(array) = &of.array else { return None };
+            (
+                &of.left_operand,
+                array.as_array()?.items.iter().collect(),
+                of.membership_test_type()?,
+                of.requires_all,
+            )
+        }
+        _ => return None,
+    };
+    let op = if is_negated { Comparison::Ne } else { Comparison::Eq };
+    let compare =
+        |item: &&Datum| Expr::Compare(op, ty, Box::new((needle.clone(), Expr::Const((*item).clone()))));
+    let join = if is_negated { Expr::And } else { Expr::Or };
+    ((1..=most).contains(&items.len()) && !ty.is_row()).then(|| join(items.iter().map(compare).collect()))
 }
 
 fn one_implies(filter: &Expr, predicate: &Expr) -> bool {
@@ -24,13 +57,12 @@ fn one_implies(filter: &Expr, predicate: &Expr) -> bool {
         // Every branch of the OR must imply the predicate.
         (Expr::Or(ways), _) => ways.iter().all(|way| implies(std::slice::from_ref(way), predicate)),
         (Expr::And(parts), _) => implies(parts, predicate),
-        (_, Expr::IsNull(true, of)) => is_false_for_null(filter, of),
+        (_, Expr::IsNull(true, of)) if is_false_for_null(filter, of) => true,
         (Expr::IsBool(true, false, of), _) => **of == *predicate,
         (_, Expr::IsBool(true, false, of)) => *filter == **of,
-        (Expr::In(of, values, ty, false), _) => values.iter().all(|value| {
-            let equal = (&**of, Comparison::Eq, value, *ty);
-            against(predicate).is_some_and(|wanted| compare_implies(equal, wanted))
-        }),
+        (Expr::In(..) | Expr::Quantified(_), _) => {
+            as_comparisons(filter, usize::MAX).is_some_and(|comparisons| one_implies(&comparisons, predicate))
+        }
         _ => match (against(filter), against(predicate)) {
             (Some(given), Some(wanted)) => compare_implies(given, wanted),
             _ => false,
@@ -114,6 +146,28 @@ mod tests {
         assert!(implies(&[condition(C::Eq, 3)], &condition(C::Gt, 2)));
         assert!(implies(&[condition(C::Gt, 3)], &condition(C::Ge, 3)));
         assert!(!implies(&[condition(C::Ge, 3)], &condition(C::Gt, 3)));
+    }
+
+    #[test]
+    fn a_list_is_implied_by_its_parts_in_any_order() {
+        let list = |items: &[i32], is_negated| {
+            let items: Vec<Expr> = items.iter().map(|n| Expr::Const(Datum::Int4(*n))).collect();
+            Expr::In(Box::new(Expr::Column(0)), items.into(), SqlType::INT4, is_negated)
+        };
+        for (filter, of_in, of_not_in) in [
+            (condition(Comparison::Eq, 2), true, false),
+            (condition(Comparison::Eq, 3), false, true),
+            (condition(Comparison::Ne, 2), false, false),
+            (condition(Comparison::Gt, 2), false, true),
+            (list(&[2, 1], false), true, false),
+            (list(&[2, 3], false), false, false),
+            (list(&[3, 2, 1], true), false, true),
+            (list(&[3, 2], true), false, false),
+        ] {
+            let implied = [false, true]
+                .map(|is_negated| implies(std::slice::from_ref(&filter), &list(&[1, 2], is_negated)));
+            assert_eq!(implied, [of_in, of_not_in], "{filter:?}");
+        }
     }
 
     #[test]

@@ -13,7 +13,7 @@ use sextant_values::{Datum, SqlResult, SqlType, key};
 use super::{EvalCx, Expr};
 
 /// Lists up to this length are searched linearly.
-const SHORT: usize = 16;
+pub(super) const SHORT: usize = 16;
 
 /// The identity of a list in the cache of hashed lists. A clone shares the ID because it has the same values.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Hash)]
@@ -101,8 +101,10 @@ pub(super) fn set_of_array(
 /// A hash set of the values of a list.
 #[derive(Debug, Default)]
 pub(crate) struct ValueSet {
-    keys: HashSet<Vec<u8>>,
+    pub(super) keys: HashSet<Vec<u8>>,
     has_null: bool,
+    /// In a set of rows, those that have no key because a field is NULL.
+    pub(super) rows_with_null: Vec<Datum>,
 }
 
 impl ValueSet {
@@ -135,7 +137,7 @@ impl ValueSet {
 pub struct HashedInListCache(Mutex<HashMap<InListId, Option<Arc<ValueSet>>>>);
 
 impl EvalCx<'_> {
-    fn value_set(
+    pub(super) fn value_set(
         &self,
         id: InListId,
         make: impl FnOnce() -> SqlResult<Option<ValueSet>>,
@@ -152,9 +154,14 @@ impl EvalCx<'_> {
 
 impl Expr {
     /// Whether the expression is the same for all rows: it depends only on constants, parameters and uncorrelated subqueries.
-    fn is_row_invariant(&self) -> bool {
+    pub(super) fn is_row_invariant(&self) -> bool {
         match self {
             Expr::Const(_) | Expr::Param(_) | Expr::Subquery(_) => true,
+            Expr::SubPlan(plan) => {
+                plan.outer_refs.is_empty()
+                    && !plan.query.is_volatile
+                    && plan.query.outer_working_tables.is_empty()
+            }
             Expr::Cast(cast) => cast.expr.is_row_invariant(),
             Expr::Call(call) => {
                 call.function.volatility != Volatility::Volatile

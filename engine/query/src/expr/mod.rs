@@ -9,6 +9,7 @@ mod in_list;
 mod index_meaning;
 mod large_object;
 mod pure_call;
+mod quantified;
 mod routine;
 pub mod row_codec;
 mod set_returning;
@@ -621,44 +622,6 @@ impl SubPlan {
         }
         *cx.pending_call.borrow_mut() = Some(PendingCall::Subquery(self.query.clone(), args));
         Err(missing_subquery_result())
-    }
-}
-
-impl Quantified {
-    /// Returns the comparison type if this is a membership test, that is `= ANY` or `<> ALL`.
-    pub fn membership_test_type(&self) -> Option<SqlType> {
-        let Expr::Compare(op, ty, pair) = &self.comparison else { return None };
-        let wanted = if self.requires_all { Comparison::Ne } else { Comparison::Eq };
-        let is_plain = matches!(**pair, (Expr::Column(0), Expr::Column(1)));
-        (*op == wanted && is_plain).then_some(*ty)
-    }
-
-    fn eval(&self, row: &[Datum], cx: &EvalCx<'_>) -> SqlResult<Option<bool>> {
-        let array = self.array.eval(row, cx)?;
-        let Some(array) = array.as_array() else { return Ok(None) };
-        if let Some(ty) = self.membership_test_type()
-            && let Some(set) = in_list::set_of_array(self.in_list_id, (&self.array, &array.items), ty, cx)?
-        {
-            let found = set.contains(&*self.left_operand.eval(row, cx)?, ty);
-            return Ok(found.map(|found| found != self.requires_all));
-        }
-        let left = self.left_operand.eval(row, cx)?.into_owned();
-        sextant_resources::interruptible(|| self.compare_each(left, &array.items, cx))?
-    }
-
-    fn compare_each(&self, left: Datum, items: &[Datum], cx: &EvalCx<'_>) -> SqlResult<Option<bool>> {
-        let mut pair = [left, Datum::Null];
-        let mut result = Some(self.requires_all);
-        for item in items {
-            sextant_resources::checkpoint();
-            pair[1] = item.clone();
-            match self.comparison.eval(&pair, cx)?.as_ref() {
-                Datum::Bool(holds) if *holds != self.requires_all => return Ok(Some(*holds)),
-                Datum::Bool(_) => {}
-                _ => result = None,
-            }
-        }
-        Ok(result)
     }
 }
 

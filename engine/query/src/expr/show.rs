@@ -91,6 +91,10 @@ impl Expr {
             Expr::Quantified(of) => {
                 let quantifier = if of.requires_all { "ALL" } else { "ANY" };
                 let side = |n: usize| if n == 0 { of.left_operand.to_text(names) } else { String::new() };
+                if of.field_pairs().is_some() {
+                    let symbol = if of.requires_all { "<>" } else { "=" };
+                    return format!("({} {symbol} {quantifier} ({}))", side(0), of.array.to_text(names));
+                }
                 let test = of.comparison.to_text(&side);
                 let test = test.trim_matches(['(', ')']).trim_end();
                 format!("({test} {quantifier} ({}))", of.array.to_text(names))

@@ -509,14 +509,20 @@ fn build(rel: Rel, mut request: Request) -> Plan {
 }
 
 /// Like `build`, but the plan may reorder or drop columns.
-fn build_remapped(rel: Rel, request: Request) -> RemappedPlan {
+fn build_remapped(rel: Rel, mut request: Request) -> RemappedPlan {
     match rel {
-        Rel::Join { .. } => match rewrites::rewrite_join(rel, &request) {
+        Rel::Join { .. } => match rewrites::rewrite_join(rel, &mut request) {
             Rewritten::Join(Rel::Join { kind, left, right, on }) => {
                 join::build(kind, *left, *right, on, request)
             }
             Rewritten::Join(other) => build_remapped(other, request),
             Rewritten::Replaced(other, columns) => build_replacement(other, columns, request),
+            Rewritten::Filtered(join, mut above) => {
+                above.iter().for_each(|filter| request.mark(join.width(), filter));
+                let joined = build_remapped(join, request);
+                above.iter_mut().for_each(|filter| joined.remap(filter));
+                RemappedPlan { plan: filtered(joined.plan, above), ..joined }
+            }
         },
         Rel::Filter(input, condition) => filter(*input, condition, request),
         other => {

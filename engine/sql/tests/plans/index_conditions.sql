@@ -112,3 +112,18 @@ explain (costs off) select id from customers where mail ~ '^c123?@';
 explain (costs off) select id from customers where mail ~ '^c12@|^c7@';
 --> Seq Scan on customers
 -->   Filter: (mail ~ '^c12@|^c7@')
+
+create index unsent on orders (placed) where state in ('new', 'paid');
+
+explain (costs off) select id from orders where state = 'paid' and placed = 7;
+--> Index Scan using unsent on orders
+-->   Index Cond: (placed = 7)
+-->   Filter: (state = 'paid')
+
+explain (costs off) select id from orders where state = any ('{paid,new}') and placed = 7;
+--> Index Scan using unsent on orders
+-->   Index Cond: (placed = 7)
+
+explain (costs off) select id from orders where state in ('paid', 'sent') and placed = 7;
+--> Seq Scan on orders
+-->   Filter: ((state IN ('paid', 'sent')) AND (placed = 7))

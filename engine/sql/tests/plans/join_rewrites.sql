@@ -160,3 +160,15 @@ explain (costs off) select c.id from customers c left join parcels p on p.of_ord
 -->               ->  Aggregate
 -->                     ->  Index Scan using parcels_pkey on parcels q
 -->                           Index Cond: (of_order = $outer1)
+
+explain (costs off) select o.id from orders o left join customers c on c.id = o.customer where c.id = 5 and 10 / length(c.mail) = 0;
+--> Filter
+-->   Filter: ((10 / length(c.mail)) = 0)
+-->   ->  Hash Join
+-->         Hash Cond: (c.id = o.customer)
+-->         Adaptive: Nested Loop
+-->         ->  Index Scan using customers_pkey on customers c
+-->               Index Cond: (id = 5)
+-->         ->  Index Only Scan using orders_customer_placed_id_idx on orders o
+-->               Index Cond: (customer = $outer1)
+-->         ->  Seq Scan on orders o

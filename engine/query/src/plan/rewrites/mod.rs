@@ -29,16 +29,21 @@ pub(super) enum Rewritten {
     Join(Rel),
     /// Another relation, with the column or NULL that replaces each original column.
     Replaced(Rel, Vec<Expr>),
+    /// A join with the original columns, and the filters that were taken from the request because they must stay above it.
+    Filtered(Rel, Vec<Expr>),
 }
 
 /// Applies the rewrites to the top of a join tree.
-pub(super) fn rewrite_join(mut join: Rel, request: &Request) -> Rewritten {
+pub(super) fn rewrite_join(mut join: Rel, request: &mut Request) -> Rewritten {
     // Clients rely on the row order of catalog queries, which have their own join order.
     if system_join::is_catalog(&join) {
         return Rewritten::Join(join);
     }
     if Rewrite::ReduceOuterJoins.is_enabled() {
-        reduce_outer_joins::rewrite(&mut join, &request.filters);
+        let above = reduce_outer_joins::rewrite(&mut join, &mut request.filters);
+        if !above.is_empty() {
+            return Rewritten::Filtered(join, above);
+        }
     }
     match join {
         Rel::Join { kind: JoinKind::Left, .. } if Rewrite::RemoveLeftJoin.is_enabled() => {

@@ -42,9 +42,34 @@ impl Use {
     }
 }
 
-/// Reduces the outer joins in a join tree whose rows must satisfy `filters`.
-pub(super) fn rewrite(rel: &mut Rel, filters: &[Expr]) {
+/// Reduces the outer joins in a join tree whose rows must satisfy `filters`. Where filters that cannot fail suffice for that, the
+/// others on the same side are removed and returned. They must be evaluated above the join, which spares them rows without a match.
+pub(super) fn rewrite(rel: &mut Rel, filters: &mut Vec<Expr>) -> Vec<Expr> {
     reduce(rel, &|columns| Use::by(filters, &columns));
+    if !filters.iter().any(may_fail) {
+        return Vec::new();
+    }
+    let infallible: Vec<Expr> = filters.iter().filter(|filter| !may_fail(filter)).cloned().collect();
+    let before = padding_joins(rel);
+    reduce(rel, &|columns| Use::by(&infallible, &columns));
+    let after = padding_joins(rel);
+    let is_reduced = |part: &Expr| matches!(part, Expr::Column(n) if before.get(*n) != after.get(*n));
+    filters
+        .extract_if(.., |filter| may_fail(filter) && filter.any_subexpr(&mut |part| is_reduced(part)))
+        .collect()
+}
+
+/// Returns for each column of a join tree the number of outer joins that can pad it with NULL.
+fn padding_joins(rel: &Rel) -> Vec<usize> {
+    let Rel::Join { kind, left, right, .. } = rel else { return vec![0; rel.width()] };
+    let side = |input: &Rel, is_padded| {
+        padding_joins(input).into_iter().map(move |joins| joins + usize::from(is_padded))
+    };
+    let mut all: Vec<usize> = side(left, *kind == JoinKind::Full).collect();
+    if !kind.outputs_left_only() {
+        all.extend(side(right, *kind != JoinKind::Inner));
+    }
+    all
 }
 
 /// Turns a full join whose rows must have a right side into a left join with its sides exchanged.
