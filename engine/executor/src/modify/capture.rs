@@ -1,6 +1,6 @@
-//! Reports changed rows for logical replication. Without a slot or a publication, this costs two atomic reads for each row.
+//! Changes rows, and reports the changes for logical replication. Without a slot or a publication, this costs two atomic reads for each row.
 
-use sextant_catalog::TableInfo;
+use sextant_catalog::{TableInfo, relation};
 use sextant_tables::table::RowId;
 use sextant_values::{Datum, SqlResult};
 
@@ -17,7 +17,7 @@ pub(super) async fn inserted<'r>(
 }
 
 /// Reports that a locked row is about to be deleted or, if `update` has its old and new version, updated.
-pub(super) async fn changing(
+async fn changing(
     table: &TableInfo,
     id: RowId,
     update: Option<(&[Datum], &[Datum])>,
@@ -32,4 +32,30 @@ pub(super) async fn changing(
     } else {
         Ok(())
     }
+}
+
+/// Updates a locked row.
+pub(super) async fn update(
+    table: &TableInfo,
+    id: RowId,
+    old: &[Datum],
+    new: &[Datum],
+    cx: &mut ExecCx<'_>,
+) -> SqlResult<()> {
+    changing(table, id, Some((old, new)), cx).await?;
+    relation::update(cx.txn, table, id, old, new).await
+}
+
+/// Deletes a locked row.
+pub(super) async fn delete(table: &TableInfo, id: RowId, cx: &mut ExecCx<'_>) -> SqlResult<()> {
+    changing(table, id, None, cx).await?;
+    table.store.delete(cx.txn, id).await?;
+    Ok(())
+}
+
+/// Deletes a locked row that moves to another partition.
+pub(super) async fn delete_moved(table: &TableInfo, id: RowId, cx: &mut ExecCx<'_>) -> SqlResult<()> {
+    changing(table, id, None, cx).await?;
+    table.store.delete_for_partition_move(cx.txn, id).await?;
+    Ok(())
 }

@@ -73,10 +73,11 @@ pub async fn run_checks(checks: Vec<Arc<dyn PendingCheck>>, cx: &mut ExecCx<'_>)
         cx.txn.begin_statement();
         let check: &(dyn Any + Send + Sync) = &*check;
         if let Some(UniqueCheck { table_oid: table, index_oid: index, row_id: row }) = check.downcast_ref() {
-            let view = cx.db.catalog.view(Some(cx.txn));
-            let Some(table) = view.table(*table).filter(|_| !cx.ctx.applies_remote_change()) else {
+            if cx.ctx.applies_remote_change() {
                 continue;
-            };
+            }
+            let view = cx.db.catalog.view(Some(cx.txn));
+            let Some(table) = view.table(*table) else { continue };
             let Some(index) = table.indexes.iter().find(|i| i.oid == *index) else { continue };
             relation::check_deferred_unique(cx.txn, table, index, *row).await?;
             continue;

@@ -334,8 +334,7 @@ impl ModifyTable {
         let old = leaf.to_leaf_layout_with_stored_columns(id, old, cx).await?;
         let mut place = None;
         if from == to {
-            capture::changing(&leaf.table, id, Some((&old, &new)), cx).await?;
-            relation::update(cx.txn, &leaf.table, id, &old, &new).await?;
+            capture::update(&leaf.table, id, &old, &new, cx).await?;
             // Only triggers need the list of assigned columns.
             if !self.foreign_key_graph.triggers.is_empty() {
                 changed.keys.assigned_columns = Some(leaf.to_leaf_columns(&self.set_columns()));
@@ -397,8 +396,7 @@ impl ModifyTable {
         check_unchanged(&leaf.table, id, self.verb(), cx).await?;
         self.record_modified(leaf, id, cx);
         let own = leaf.to_leaf_layout_with_stored_columns(id, &old[..self.table.columns.len()], cx).await?;
-        capture::changing(&leaf.table, id, None, cx).await?;
-        leaf.table.store.delete(cx.txn, id).await?;
+        capture::delete(&leaf.table, id, cx).await?;
         changed.count += 1;
         self.note(from, changed, Some(&own), None, cx).await?;
         drop(own);

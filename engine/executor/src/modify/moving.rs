@@ -40,8 +40,7 @@ pub(crate) async fn move_row(
         check_unchanged(from, id, "deleted", cx).await?;
     }
     refuse_leaving_referenced_table(foreign_key_graph, from, to, cx)?;
-    capture::changing(from, id, None, cx).await?;
-    from.store.delete_for_partition_move(cx.txn, id).await?;
+    capture::delete_moved(from, id, cx).await?;
     if let Some(triggers) = before(to, TriggerEventSet::INSERT) {
         let seen = triggers.fire_before_row(TriggerEventSet::INSERT, None, Some(new), None, cx).await?;
         let Some(seen) = seen else {

@@ -2,7 +2,7 @@
 
 use std::sync::Arc;
 
-use sextant_catalog::{ForeignAction, ForeignKeyInfo, TableInfo, TriggerEventSet, relation, stored};
+use sextant_catalog::{ForeignAction, ForeignKeyInfo, TableInfo, TriggerEventSet, stored};
 use sextant_query::bind::{ForeignKeyGraph, ForeignKeyLink, TableForeignKeys, are_key_compatible};
 use sextant_query::expr::cast::cast;
 use sextant_tables::table::{LockOutcome, RowId};
@@ -62,8 +62,7 @@ pub(super) async fn apply_action(
                 }
                 check_unchanged(child, id, "deleted", cx).await?;
             }
-            capture::changing(child, id, None, cx).await?;
-            child.store.delete(cx.txn, id).await?;
+            capture::delete(child, id, cx).await?;
             made.record_row_change(foreign_key_graph, child.oid, Some(&row), None, cx).await?;
             continue;
         }
@@ -90,8 +89,7 @@ pub(super) async fn apply_action(
             }
             continue;
         }
-        capture::changing(child, id, Some((&row, &changed)), cx).await?;
-        relation::update(cx.txn, child, id, &row, &changed).await?;
+        capture::update(child, id, &row, &changed, cx).await?;
         made.record_row_change(foreign_key_graph, child.oid, Some(&row), Some(&changed), cx).await?;
     }
     Ok(())
