@@ -6,7 +6,7 @@ use crate::cursor::{Cursor, utf8};
 use crate::{ClientError, ClientResult};
 
 /// One column of a changed row.
-#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Hash)]
 pub enum Value<'a> {
     Null,
     /// A large value that an UPDATE did not change, and that is therefore not sent.
@@ -63,6 +63,17 @@ pub enum Message<'a> {
     },
     /// An origin, a type or a user's message, none of which changes a table.
     Other,
+}
+
+impl<'a> Message<'a> {
+    /// Returns the row of an INSERT, UPDATE or DELETE.
+    #[must_use]
+    pub fn row_change(&self) -> Option<&RowChange<'a>> {
+        match self {
+            Message::Insert(change) | Message::Update(change) | Message::Delete(change) => Some(change),
+            _ => None,
+        }
+    }
 }
 
 pub fn parse(message: &[u8]) -> ClientResult<Message<'_>> {

@@ -45,9 +45,16 @@ impl ReplicationStream {
         parse(self.0.receive().await?)
     }
 
-    /// Returns the next message if it has been read from the socket already.
-    pub fn next_buffered(&mut self) -> ClientResult<Option<StreamEvent>> {
-        self.0.take_buffered()?.map(parse).transpose()
+    /// Returns the next message if it has arrived already.
+    pub async fn next_if_arrived(&mut self) -> ClientResult<Option<StreamEvent>> {
+        if let Some(message) = self.0.take_buffered()? {
+            return parse(message).map(Some);
+        }
+        tokio::select! {
+            biased;
+            event = self.next() => event.map(Some),
+            () = std::future::ready(()) => Ok(None),
+        }
     }
 
     /// Reports that the commits before `applied` are durable here, so that the publisher can discard them.

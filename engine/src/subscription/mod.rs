@@ -5,7 +5,9 @@
 //! | here | starts workers, and restarts them after errors |
 //! | `copy` | the initial copy of tables, several at a time |
 //! | `apply` | receives transactions, commits them in batches and reports progress |
-//! | `target` | turns a changed row into a statement on the local table |
+//! | `schedule` | decides which changes are left out or share a statement |
+//! | `targets` | maps the publisher's tables to local ones |
+//! | `target` | turns changed rows into a statement on the local table |
 //!
 //! Invariants: the publisher's position is stored by the transaction that applies the changes, and a table's position by the one
 //! that copies it. A position is reported to the publisher only when it is durable. So no crash loses or repeats a change.
@@ -13,7 +15,9 @@
 mod apply;
 mod copy;
 mod metrics;
+mod schedule;
 mod target;
+mod targets;
 
 use std::sync::Arc;
 use std::time::Duration;

@@ -1,19 +1,19 @@
-//! Maps the publisher's tables to local ones by name, and applies a changed row with a prepared statement. The statement is an
-//! ordinary one, so that constraints, defaults, partitions and replica triggers work as for any client.
+//! Applies changed rows to a local table with prepared statements. These are ordinary ones, so that constraints, defaults, partitions
+//! and replica triggers work as for any client.
 
 use std::sync::Arc;
 
-use sextant_client::pgoutput::{Relation, RowChange, Value};
+use sextant_client::pgoutput::{Message, Relation, RowChange, Value};
 use sextant_client::{qualified_name, quote_identifier};
 use sextant_logical::RowAction;
 use sextant_redo::Lsn;
-use sextant_sql::catalog::{CatalogSnapshot, NameResolver, ObjectAddress, Subscription, TableInfo};
+use sextant_sql::catalog::{CatalogSnapshot, IndexInfo, NameResolver, ObjectAddress, TableInfo, should_fire};
 use sextant_sql::{PreparedPlan, subscription_target};
 use sextant_values::{
     Datum, FormatContext, SqlError, SqlResult, SqlType, decode_binary, decode_text, sqlstate, to_text,
 };
 
-use super::metrics;
+use super::schedule::Combining;
 use crate::session::Session;
 
 /// The number of statements for one table above which they are all discarded.
@@ -21,30 +21,26 @@ const STATEMENTS_MAX: usize = 64;
 /// The most characters of a value that a message shows.
 const SHOWN_CHARS_MAX: usize = 64;
 
-// The roles that a remote column can have in a statement. A statement's shape is these flags for each column, followed by its action.
+// The roles that a remote column can have in a statement. A statement's shape is these flags for each column, followed by its action
+// and its number of rows.
 const IS_ASSIGNED: u8 = 1;
 const IS_COMPARED: u8 = 2;
 const IS_NULL: u8 = 4;
 
-/// The tables that the publisher has described, by their OID there.
-pub(super) struct Targets {
-    subscription: (u32, String),
-    tables: foldhash::HashMap<u32, (Relation, Option<Target>)>,
-}
-
 /// The local table for a remote one.
-struct Target {
-    view: Arc<CatalogSnapshot>,
-    table: Arc<TableInfo>,
+pub(super) struct Target {
+    pub(super) view: Arc<CatalogSnapshot>,
+    pub(super) table: Arc<TableInfo>,
     /// The position from which on commits are applied, or `None` if the subscription does not include the table.
-    applies_from: Option<Lsn>,
+    pub(super) applies_from: Option<Lsn>,
     /// The local position of each remote column.
     columns: Vec<usize>,
     /// The remote columns by which a row is found.
-    key: Vec<usize>,
-    is_key_unique: bool,
-    as_owner_of: Option<u32>,
-    statements: foldhash::HashMap<Vec<u8>, Arc<PreparedPlan>>,
+    pub(super) key: Vec<usize>,
+    /// The unique index on `key`, if there is one.
+    key_index: Option<Arc<IndexInfo>>,
+    pub(super) as_owner_of: Option<u32>,
+    pub(super) statements: foldhash::HashMap<Vec<u8>, Arc<PreparedPlan>>,
 }
 
 /// Returns the table as whose owner a statement on `table` must run, if any. Its triggers, defaults and constraints are that role's
@@ -59,121 +55,8 @@ fn unusable(message: String) -> SqlError {
     SqlError::new(sqlstate::OBJECT_NOT_IN_STATE, message)
 }
 
-impl Targets {
-    pub(super) fn new(subscription: &Subscription) -> Targets {
-        Targets {
-            subscription: (subscription.oid, subscription.name.clone()),
-            tables: foldhash::HashMap::default(),
-        }
-    }
-
-    pub(super) fn describe(&mut self, relation: Relation) {
-        if self.tables.get(&relation.oid).is_none_or(|(known, _)| *known != relation) {
-            self.tables.insert(relation.oid, (relation, None));
-        }
-    }
-
-    /// Returns a remote table with its local one as the session's catalog has it now.
-    fn resolve(&mut self, session: &Session, oid: u32) -> SqlResult<(&Relation, &mut Target)> {
-        let undescribed = || {
-            SqlError::new(
-                sqlstate::CONNECTION_FAILURE,
-                format!("the publisher has not described its table {oid}"),
-            )
-        };
-        let (remote, known) = self.tables.get_mut(&oid).ok_or_else(undescribed)?;
-        if known.as_ref().is_none_or(|target| target.view.version != session.catalog_version()) {
-            let mut target = Target::new(session.catalog_snapshot(), remote, self.subscription.0)?;
-            let owner = |target: &Target| {
-                target.as_owner_of.map(|oid| target.view.owner_of(ObjectAddress::Relation(oid, 0)))
-            };
-            let is_same = |old: &Target| {
-                Arc::ptr_eq(&old.table, &target.table)
-                    && old.key == target.key
-                    && owner(old) == owner(&target)
-            };
-            target.statements = known.take().filter(is_same).map(|old| old.statements).unwrap_or_default();
-            *known = Some(target);
-        }
-        Ok((remote, known.as_mut().ok_or_else(undescribed)?))
-    }
-
-    /// Applies a change of the remote transaction that commits at `commit`.
-    pub(super) async fn change_row(
-        &mut self,
-        session: &mut Session,
-        action: RowAction,
-        change: &RowChange<'_>,
-        commit: Lsn,
-    ) -> SqlResult<()> {
-        loop {
-            let (remote, target) = self.resolve(session, change.relation)?;
-            if target.applies_from.is_none_or(|from| commit < from) {
-                return Ok(());
-            }
-            let applied = target.apply(session, action, change).await;
-            let described = || {
-                let verb = ["INSERT", "UPDATE", "DELETE"][action as usize];
-                format!(
-                    "applying {verb} to table \"{}.{}\"{}",
-                    remote.schema,
-                    remote.name,
-                    target.key_text(remote, change)
-                )
-            };
-            match applied.map_err(|error| error.with_context_line(described()))? {
-                None => continue,
-                Some(0) if action != RowAction::Insert => {
-                    metrics::MISSING_ROWS.inc();
-                    let change = described();
-                    tracing::warn!(
-                        subscription = self.subscription.1,
-                        change,
-                        "skipped a replicated change because its row does not exist"
-                    );
-                }
-                Some(_) => {}
-            }
-            return Ok(());
-        }
-    }
-
-    pub(super) async fn truncate(
-        &mut self,
-        session: &mut Session,
-        relations: &[u32],
-        restarts_identity: bool,
-        commit: Lsn,
-    ) -> SqlResult<()> {
-        let (mut names, mut as_owner_of) = (Vec::new(), None);
-        for oid in relations {
-            let (_, target) = self.resolve(session, *oid)?;
-            // Only triggers run an owner's code here, and the tables may have different owners.
-            let has_triggers = |oid: &u32| !target.view.triggers_on(*oid).is_empty();
-            let mut with_triggers =
-                target.view.table_and_descendants(target.table.oid).into_iter().filter(has_triggers);
-            as_owner_of = as_owner_of.or(with_triggers.find_map(|oid| untrusted_table(&target.view, oid)));
-            names.extend(target.applies_from.filter(|from| commit >= *from).map(|_| target.name()));
-        }
-        if names.is_empty() {
-            return Ok(());
-        }
-        let sql = format!(
-            "TRUNCATE {}{}",
-            names.join(", "),
-            if restarts_identity { " RESTART IDENTITY" } else { "" }
-        );
-        let plan = session.prepare_plan(&sql, &[], as_owner_of).await?;
-        session
-            .run_plan(&plan, Vec::new(), as_owner_of)
-            .await
-            .map(drop)
-            .map_err(|error| error.with_context_line(format!("applying {sql}")))
-    }
-}
-
 impl Target {
-    fn new(view: Arc<CatalogSnapshot>, remote: &Relation, subscription: u32) -> SqlResult<Target> {
+    pub(super) fn new(view: Arc<CatalogSnapshot>, remote: &Relation, subscription: u32) -> SqlResult<Target> {
         let table = subscription_target(&view, &remote.schema, &remote.name)?;
         let position = |name: &str| {
             let missing = || {
@@ -200,21 +83,78 @@ impl Target {
         let unique_key: Option<Vec<usize>> = index
             .and_then(|index| index.plain_columns())
             .and_then(|key| key.into_iter().map(in_identity).collect());
-        let (is_key_unique, key) = (unique_key.is_some(), unique_key.unwrap_or(identity));
+        let key_index = index.filter(|_| unique_key.is_some()).cloned();
         Ok(Target {
             as_owner_of: untrusted_table(&view, table.oid),
             applies_from,
             columns,
-            key,
-            is_key_unique,
+            key: unique_key.unwrap_or(identity),
+            key_index,
             statements: foldhash::HashMap::default(),
             table,
             view,
         })
     }
 
+    /// Whether a change can run code that reads tables: a trigger, or the default of a column that the publisher lacks. That default
+    /// may be its domain's.
+    fn runs_code(&self) -> bool {
+        let parent = |table: &&Arc<TableInfo>| self.view.table(table.partition_of.as_ref()?.parent);
+        let mut triggers = std::iter::successors(Some(&self.table), parent)
+            .flat_map(|table| self.view.triggers_on(table.oid));
+        triggers.any(|trigger| should_fire(self.view.trigger_state(trigger, self.table.oid), true))
+            || self.table.live_columns().any(|(n, column)| {
+                (column.default.is_some() || column.declared.is_some())
+                    && !column.generated
+                    && !self.columns.contains(&n)
+            })
+    }
+
+    pub(super) fn combining(&self, remote: &Relation, is_recorded: bool) -> Combining {
+        if self.table.partitioning.is_some() || self.runs_code() {
+            return Combining::Never;
+        }
+        let constraints = self.table.indexes.iter().filter(|index| index.unique || index.exclusion.is_some());
+        let has_only_key = self.key_index.is_some() && constraints.count() == 1;
+        let identity = (0..remote.columns.len()).filter(|n| remote.columns[*n].is_key);
+        if is_recorded {
+            Combining::InOrder
+        } else {
+            Combining::Freely(has_only_key.then(|| identity.collect()))
+        }
+    }
+
+    /// Returns the index keys that `changes` will insert or, where the flag is set, look up. Keys that would need an expression or a
+    /// default, and values that do not convert, are left out.
+    pub(super) fn index_keys(&self, changes: &[&Message<'_>]) -> Vec<(Arc<IndexInfo>, bool, Vec<Vec<u8>>)> {
+        let (mut all, mut row) = (Vec::new(), vec![Datum::Null; self.table.columns.len()]);
+        let remote_column = |local: usize| self.columns.iter().position(|column| *column == local);
+        let indexes = self.table.indexes.iter().filter(|index| index.supports_key_lookup());
+        for index in indexes.filter(|_| self.table.partitioning.is_none()) {
+            let sent = index
+                .plain_columns()
+                .and_then(|key| key.into_iter().map(remote_column).collect::<Option<Vec<_>>>());
+            let Some(sent) = sent else { continue };
+            let is_key_index = self.key_index.as_ref().is_some_and(|key| key.oid == index.oid);
+            for is_lookup in [false, true].into_iter().filter(|is_lookup| is_key_index || !is_lookup) {
+                let key_of = |change: &RowChange<'_>| {
+                    let (values, mut key) = (change.old.as_ref().or(change.new.as_ref())?, Vec::new());
+                    for n in &sent {
+                        row[self.columns[*n]] = self.datum(*n, *values.get(*n)?).ok()?;
+                    }
+                    index.encode_key(&row, &mut key).ok()?.map(|_| key)
+                };
+                let chosen =
+                    changes.iter().filter(|message| matches!(message, Message::Insert(_)) != is_lookup);
+                let keys = chosen.filter_map(|message| message.row_change()).filter_map(key_of).collect();
+                all.push((Arc::clone(index), is_lookup, keys));
+            }
+        }
+        all
+    }
+
     /// Returns the table as UPDATE, DELETE and TRUNCATE name it. Child tables are replicated on their own.
-    fn name(&self) -> String {
+    pub(super) fn name(&self) -> String {
         format!(
             "{}{}",
             if self.table.partitioning.is_some() { "" } else { "ONLY " },
@@ -244,7 +184,7 @@ impl Target {
     }
 
     /// Returns the key of a changed row for a message, such as ` with key (id)=(1)`.
-    fn key_text(&self, remote: &Relation, change: &RowChange<'_>) -> String {
+    pub(super) fn key_text(&self, remote: &Relation, change: &RowChange<'_>) -> String {
         let Some(row) = change
             .old
             .as_ref()
@@ -269,10 +209,10 @@ impl Target {
         )
     }
 
-    /// Returns the shape of the statement for a change. `old` identifies the row, and `new` has its values.
-    fn shape(&self, action: RowAction, old: &[Value<'_>], new: &[Value<'_>], keeps_key: bool) -> Vec<u8> {
-        let mut shape = vec![0; self.columns.len() + 1];
-        shape[self.columns.len()] = action as u8;
+    /// Returns the role of each column in the statement for a change. `old` identifies the row, and `new` has its values.
+    fn roles(&self, action: RowAction, old: &[Value<'_>], new: &[Value<'_>], keeps_key: bool) -> Vec<u8> {
+        let mut shape = Vec::with_capacity(self.columns.len() + 2);
+        shape.resize(self.columns.len(), 0);
         for n in self.key.iter().filter(|_| action != RowAction::Insert) {
             shape[*n] = if old[*n] == Value::Null { IS_NULL } else { IS_COMPARED };
         }
@@ -292,13 +232,16 @@ impl Target {
         (0..self.columns.len()).filter(move |n| shape[*n] & role != 0)
     }
 
-    fn sql(&self, action: RowAction, shape: &[u8]) -> String {
+    fn sql(&self, action: RowAction, shape: &[u8], rows: usize) -> String {
         let name = |n: usize| quote_identifier(&self.table.columns[self.columns[n]].name);
         let assigned: Vec<String> = self.having(shape, IS_ASSIGNED).map(name).collect();
-        let parameters: Vec<String> = (1..=assigned.len()).map(|number| format!("${number}")).collect();
+        let parameters: Vec<String> =
+            (1..=assigned.len() * rows).map(|number| format!("${number}")).collect();
         let comparisons =
             self.having(shape, IS_COMPARED).zip(assigned.len() + 1..).map(|(n, number)| match self.ty(n) {
-                ty if self.is_key_unique || (ty.element().unwrap_or(ty).is_comparable() && !ty.is_row()) => {
+                ty if self.key_index.is_some()
+                    || (ty.element().unwrap_or(ty).is_comparable() && !ty.is_row()) =>
+                {
                     format!("{} = ${number}", name(n))
                 }
                 _ => format!("{}::text = ${number}::text", name(n)),
@@ -310,7 +253,7 @@ impl Target {
         let (table, matches) = (self.name(), comparisons.chain(nulls).collect::<Vec<_>>().join(" AND "));
         // Without a unique key, equal rows cannot be told apart, and each has a change of its own.
         let condition = match () {
-            () if self.is_key_unique => matches,
+            () if self.key_index.is_some() => matches,
             () if self.table.partitioning.is_none() => {
                 format!("ctid = (SELECT ctid FROM {table} WHERE {matches} LIMIT 1)")
             }
@@ -320,11 +263,13 @@ impl Target {
         };
         let plain_name = qualified_name(&self.table.schema, &self.table.name);
         match action {
-            RowAction::Insert if assigned.is_empty() => format!("INSERT INTO {plain_name} DEFAULT VALUES"),
+            RowAction::Insert if assigned.is_empty() => {
+                format!("INSERT INTO {plain_name} SELECT FROM pg_catalog.generate_series(1, {rows})")
+            }
             RowAction::Insert => format!(
                 "INSERT INTO {plain_name} ({}) OVERRIDING SYSTEM VALUE VALUES ({})",
                 assigned.join(", "),
-                parameters.join(", ")
+                parameters.chunks(assigned.len()).map(|row| row.join(", ")).collect::<Vec<_>>().join("), (")
             ),
             RowAction::Update => {
                 let assignments: Vec<String> = assigned
@@ -338,16 +283,22 @@ impl Target {
         }
     }
 
-    /// Returns the number of changed rows, or `None` if the table has been altered meanwhile and nothing was done.
-    async fn apply(
+    /// Returns the number of changed rows, or `None` if the table has been altered meanwhile and nothing was done. Only
+    /// insertions can be several.
+    pub(super) async fn apply(
         &mut self,
         session: &mut Session,
         action: RowAction,
-        change: &RowChange<'_>,
+        changes: &[&RowChange<'_>],
     ) -> SqlResult<Option<u64>> {
+        let Some(change) = changes.first() else { return Ok(Some(0)) };
         let new = change.new.as_deref().unwrap_or_default();
         let old = change.old.as_deref().unwrap_or(new);
-        if old.len() != self.columns.len() || (action != RowAction::Delete && new.len() != old.len()) {
+        let is_incomplete =
+            |change: &&RowChange<'_>| change.new.as_ref().is_none_or(|new| new.len() != old.len());
+        if old.len() != self.columns.len()
+            || (action != RowAction::Delete && changes.iter().any(is_incomplete))
+        {
             return Err(SqlError::new(
                 sqlstate::CONNECTION_FAILURE,
                 "the publisher sent a row that does not match its table's description",
@@ -358,21 +309,27 @@ impl Target {
                 "the publisher sent no replica identity by which the row could be found".to_owned(),
             ));
         }
-        let shape = self.shape(action, old, new, action == RowAction::Update && change.old.is_none());
+        let mut shape = self.roles(action, old, new, action == RowAction::Update && change.old.is_none());
+        shape.extend([action as u8, changes.len() as u8]);
         if action == RowAction::Update && self.having(&shape, IS_ASSIGNED).next().is_none() {
             return Ok(Some(1));
         }
         let plan = match self.statements.get(&shape) {
             Some(plan) if session.lock_plan(plan).await? => Arc::clone(plan),
-            _ => Box::pin(self.prepare(session, action, &shape)).await?,
+            _ => Box::pin(self.prepare(session, action, &shape, changes.len())).await?,
         };
         if session.catalog_version() != self.view.version {
             return Ok(None);
         }
-        let assigned = self.having(&shape, IS_ASSIGNED).map(|n| self.datum(n, new[n]));
-        let parameters = assigned
-            .chain(self.having(&shape, IS_COMPARED).map(|n| self.datum(n, old[n])))
-            .collect::<SqlResult<_>>()?;
+        let mut parameters = Vec::with_capacity(self.columns.len() * changes.len());
+        for new in changes.iter().filter_map(|change| change.new.as_ref()) {
+            for n in self.having(&shape, IS_ASSIGNED) {
+                parameters.push(self.datum(n, new[n])?);
+            }
+        }
+        for n in self.having(&shape, IS_COMPARED) {
+            parameters.push(self.datum(n, old[n])?);
+        }
         session.run_plan(&plan, parameters, self.as_owner_of).await.map(Some)
     }
 
@@ -381,13 +338,14 @@ impl Target {
         session: &mut Session,
         action: RowAction,
         shape: &[u8],
+        rows: usize,
     ) -> SqlResult<Arc<PreparedPlan>> {
-        let types: Vec<u32> = self
-            .having(shape, IS_ASSIGNED)
+        let types: Vec<u32> = (0..rows)
+            .flat_map(|_| self.having(shape, IS_ASSIGNED))
             .chain(self.having(shape, IS_COMPARED))
             .map(|n| self.view.type_oid(self.ty(n)))
             .collect();
-        let plan = session.prepare_plan(&self.sql(action, shape), &types, self.as_owner_of).await?;
+        let plan = session.prepare_plan(&self.sql(action, shape, rows), &types, self.as_owner_of).await?;
         if self.statements.len() >= STATEMENTS_MAX {
             self.statements.clear();
         }

@@ -140,3 +140,28 @@ fn a_database_under_load_moves_in_and_back_as_the_manual_says() {
     );
     cluster.stop();
 }
+
+#[test]
+fn migrate_refuses_what_would_break_silently() {
+    let Some((_postgres, server)) = postgres().filter(|_| installed("pg_dump")) else { return };
+    let Some((_other, elsewhere)) = postgres() else { return };
+    let mut cluster = Cluster::started();
+    let (old, new) = (server.create("shop"), Database::of(&cluster).create("shop"));
+    let run = |step: &str, from: &Database, succeeds: bool, expected: &str| {
+        let (is_done, printed) =
+            shell(&format!("sextant migrate {step} --from \"$OLD\" --to \"$NEW\""), from, &new);
+        assert!(is_done == succeeds && printed.contains(expected), "{step}: {printed}");
+    };
+    old.sql("create table loose (n int, doc json); insert into loose values (1, '{}'); create role owners; create role guest");
+    if old.sql("select current_setting('server_version_num')::int >= 160000") == "t" {
+        old.sql("grant owners to guest with inherit false, set false");
+    }
+    run("start --replica-identity-full", &old, true, "follows the source");
+    assert_eq!(new.sql("select pg_has_role('guest', 'owners', 'member')"), "f");
+    run("cutover --way-back", &old, false, "could not find the rows of public.loose");
+    run("cancel", &elsewhere.create("shop"), false, "the target may follow another server");
+    run("cancel", &old, true, "no longer follows it");
+    new.sql("begin read write; create table extra (n int); commit");
+    run("verify", &old, false, "public.extra");
+    cluster.stop();
+}

@@ -128,6 +128,83 @@ fn a_conflict_names_its_key_and_can_be_skipped() {
 }
 
 #[test]
+fn a_backlog_gives_the_same_rows_although_its_changes_are_combined() {
+    let Some((_postgres, publisher)) = postgres() else { return };
+    let mut cluster = Cluster::started();
+    let subscriber = Database::of(&cluster);
+    for database in [&publisher, &subscriber] {
+        database.sql(
+            "create table hot (id int primary key, n int, large text); alter table hot alter large set storage external;
+            create table named (id int primary key, name int unique); create table events (id int primary key, n int);
+            create table watched (n int); create table stamped (n int)",
+        );
+    }
+    subscriber.sql(
+        "create schema local; create table local.seen (n int, events int8, hot int);
+        create function local.look() returns trigger language plpgsql as
+        'begin insert into local.seen select new.n, (select count(*) from public.events), n from public.hot where id = 0; return new; end';
+        create trigger look before insert on watched for each row execute function local.look(); alter table watched enable always trigger look;
+        create function local.latest() returns int language sql as 'select n from public.hot where id = 0';
+        create domain local.stamp int default local.latest(); alter table stamped add latest local.stamp",
+    );
+    publisher.sql("insert into hot select generate_series(0, 3), 0; insert into named values (1, 1), (2, 2); create publication everything for all tables");
+    subscriber.subscribe("s", &publisher, "with (disable_on_error)");
+    subscriber.wait_until_equal_to(&publisher);
+    subscriber.sql("alter subscription s disable");
+    publisher.sql(
+        "set synchronous_commit = off; do $$ begin for i in 1..1000 loop
+            update hot set n = i where id = 0;
+            update hot set large = repeat(i::text, 3000) where id = 1 and i % 7 = 0;
+            update hot set n = i where id = 1;
+            if i % 90 = 0 then
+                update hot set large = repeat(i::text, 3000) where id = 2; update hot set id = -i where id = 2;
+                insert into hot values (2, 0); update hot set n = i where id = 2;
+            end if;
+            update named set name = -name where id = 1; update named set name = 3 - name where id = 2; update named set name = 3 + name where id = 1;
+            insert into events values (i, 0);
+            update events set n = 1 where id = i - 1 and i % 75 = 0;
+            insert into watched select i where i % 200 = 0;
+            insert into stamped select i where i % 200 = 100;
+            commit;
+        end loop; end $$",
+    );
+    subscriber.sql("alter subscription s enable");
+    subscriber.wait_for("select count(*) = 1000 from events");
+    assert_eq!(
+        subscriber.sql("select count(*) from stamped where n = latest; alter table stamped drop latest"),
+        "5"
+    );
+    subscriber.wait_until_equal_to(&publisher);
+    assert_eq!(subscriber.sql("select count(*) filter (where events = n and hot = n) from local.seen"), "5");
+    assert_eq!(subscriber.sql("select apply_error_count from pg_stat_subscription_stats"), "0");
+    // The error names the row that conflicts, not the first one of its statement.
+    subscriber.sql("insert into events values (2017, 0)");
+    publisher.sql("insert into events select generate_series(2000, 2099), 0");
+    subscriber.wait_for(
+        "select state = 'disabled' and last_error ~ 'with key .id.=.2017.' from sextant_subscriptions",
+    );
+    cluster.stop();
+}
+
+#[test]
+fn a_database_is_not_dropped_under_a_consumer() {
+    if !installed("psql") {
+        return;
+    }
+    let mut cluster = Cluster::started();
+    let subscriber = Database::of(&cluster);
+    let publisher = subscriber.create("source");
+    publisher.sql("create publication everything for all tables");
+    subscriber.subscribe("s", &publisher, "");
+    subscriber.wait_for("select active from pg_replication_slots");
+    subscriber.refuses("drop database source", "is used by an active logical replication slot");
+    subscriber.sql("alter subscription s disable");
+    subscriber.wait_for("select not active from pg_replication_slots");
+    assert_eq!(subscriber.sql("drop database source; select count(*) from pg_replication_slots"), "0");
+    cluster.stop();
+}
+
+#[test]
 fn a_subscription_uses_tls_and_scram_and_shows_its_password_to_no_one() {
     let Some((postgres, publisher)) = postgres() else { return };
     let folder = std::path::PathBuf::from(publisher.sql("show data_directory"));

@@ -20,6 +20,7 @@ mod covering;
 mod garbage;
 mod index;
 mod index_scan;
+mod key_prefetch;
 mod key_share;
 mod leaves;
 mod modify;
