@@ -6,13 +6,14 @@ use bytes::{Buf, BufMut, BytesMut};
 use sextant_logical::{ActiveSlot, Decoder, Output, PluginOption, SenderProgress};
 use sextant_redo::Lsn;
 use sextant_sql::CopyEncoding;
+use sextant_sql::catalog::Catalog;
 use sextant_tables::yielding;
 use sextant_values::{SqlError, now_micros, sqlstate};
 
 use crate::session::{Failure, Session, codes, protocol_violation};
 use crate::wire::{Frame, Wire, WireError, backend};
 
-/// The interval at which a sender whose consumer does not read looks for feedback.
+/// The interval at which a sender that waits for its consumer or for storage attends to the other.
 const BLOCKED_POLL: Duration = Duration::from_secs(1);
 
 struct Sender {
@@ -30,12 +31,26 @@ struct Sender {
 impl Sender {
     fn write_keepalive(&mut self, out: &mut BytesMut, wants_reply: bool) {
         self.progress.sent = self.decoder.position();
-        backend::message(out, b'd', |out| {
-            out.put_u8(b'k');
-            out.put_u64(self.progress.sent.0);
-            out.put_i64(now_micros());
-            out.put_u8(wants_reply.into());
-        });
+        write_keepalive(out, self.progress.sent, wants_reply);
+    }
+
+    /// Decodes the next changes. Finding the commit of a large transaction can take longer than either side waits for the other, so
+    /// this asks the consumer for replies meanwhile.
+    async fn decode(
+        &mut self,
+        catalog: &Catalog,
+        output: &mut Output,
+        wire: &mut Wire,
+    ) -> Result<bool, Failure> {
+        let mut decoding = std::pin::pin!(self.decoder.decode(catalog, Lsn::MAX, output));
+        loop {
+            if let Ok(has_more) = tokio::time::timeout(BLOCKED_POLL, &mut decoding).await {
+                return Ok(has_more?);
+            }
+            write_keepalive(&mut wire.out, self.progress.sent, true);
+            // What the consumer does not take now stays in the buffer.
+            tokio::time::timeout(BLOCKED_POLL, wire.flush()).await.unwrap_or(Ok(()))?;
+        }
     }
 
     fn receive(&mut self, frame: Option<Frame>, out: &mut BytesMut) -> Result<(), Failure> {
@@ -99,6 +114,15 @@ impl Sender {
     }
 }
 
+fn write_keepalive(out: &mut BytesMut, position: Lsn, wants_reply: bool) {
+    backend::message(out, b'd', |out| {
+        out.put_u8(b'k');
+        out.put_u64(position.0);
+        out.put_i64(now_micros());
+        out.put_u8(wants_reply.into());
+    });
+}
+
 fn write_changes(output: &Output, out: &mut BytesMut) {
     let now = now_micros();
     for message in output.messages() {
@@ -158,7 +182,7 @@ impl Session {
         while !sender.is_done {
             let (mut has_more, started) = (true, Instant::now());
             while has_more && !wire.needs_flush() && started.elapsed() < BLOCKED_POLL {
-                has_more = sender.decoder.decode(&self.db.catalog, Lsn::MAX, &mut output).await?;
+                has_more = sender.decode(&self.db.catalog, &mut output, wire).await?;
                 write_changes(&output, &mut wire.out);
                 announced = output.messages().last().map_or(announced, |last| last.lsn);
                 output.clear();
