@@ -5,19 +5,18 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use bytes::{Buf, Bytes};
-use tokio::net::TcpStream;
 use tokio::time::timeout;
 
 use crate::conn::Conn;
 use crate::engines::{Engine, SessionSlot};
 use crate::keys::CancelTarget;
 use crate::login::{AuthResponse, Login};
+use crate::opening::{OpenError, Opening};
 use crate::packet::{HEADER, RouterError, message, put_text};
 use crate::session_state::{ParameterKind, SessionState};
 use crate::{packet, session_state};
 
-/// Timeout for connecting, and for each reply during startup. It is needed because a paused engine's port still accepts
-/// connections.
+/// Timeout for each reply during startup. It is needed because a paused engine's port still accepts connections.
 const TIMEOUT: Duration = Duration::from_secs(1);
 /// Timeout for an engine to check a password. It is long because engines delay clients that guess passwords.
 const JUDGEMENT: Duration = Duration::from_secs(30);
@@ -97,17 +96,16 @@ impl Backend {
     /// Starts a session on `engine` with the client's startup packet. If `writes` is set, the engine must be the writer.
     pub(crate) async fn begin(
         engine: &Arc<Engine>,
-        startup: &Bytes,
+        opening: &Opening,
         writes: bool,
         who: Authenticator<'_>,
     ) -> io::Result<StartupOutcome> {
         let place = engine.register_session();
-        let Some(stream) = connect(&engine.address).await? else {
-            return Ok(StartupOutcome::Unavailable("the engine timed out".to_owned()));
+        let conn = match Box::pin(opening.open(engine)).await {
+            Ok(conn) => conn,
+            Err(OpenError::Unreachable(error)) => return Err(error),
+            Err(OpenError::Insecure(error)) => return Ok(StartupOutcome::Refused(error.response("FATAL"))),
         };
-        let mut conn = Conn::new(stream);
-        conn.send(startup.clone());
-        conn.flush().await?;
         let target = CancelTarget { address: engine.address.clone(), key: (0, 0) };
         let backend = Backend { conn, engine: Arc::clone(engine), target, _place: place };
         backend.complete_startup(writes, who).await
@@ -239,18 +237,6 @@ impl Backend {
             }
         }
         Ok(fresh)
-    }
-}
-
-/// Connects to `host:port`. Returns `None` on timeout.
-pub(crate) async fn connect(address: &str) -> io::Result<Option<TcpStream>> {
-    match timeout(TIMEOUT, TcpStream::connect(address)).await {
-        Ok(stream) => {
-            let stream = stream?;
-            stream.set_nodelay(true)?;
-            Ok(Some(stream))
-        }
-        Err(_) => Ok(None),
     }
 }
 

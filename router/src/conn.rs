@@ -1,8 +1,8 @@
-//! A non-blocking socket with input and output buffers. The client side and the engine side of a session each have one, so a
+//! A non-blocking socket with input and output buffers, and with TLS if that has been started. The client side and the engine side of a session each have one, so a
 //! client that sends while its engine replies cannot deadlock the session.
 
 use std::collections::VecDeque;
-use std::io::{self, ErrorKind, IoSlice};
+use std::io::{self, ErrorKind, IoSlice, Read, Write};
 
 use bytes::{Buf, Bytes, BytesMut};
 use tokio::net::TcpStream;
@@ -21,11 +21,92 @@ pub(crate) struct Conn {
     /// Bytes received but not yet consumed.
     pub(crate) input: BytesMut,
     output: VecDeque<Bytes>,
+    tls: Option<Box<rustls::Connection>>,
+}
+
+/// Lets rustls write to a socket without blocking.
+struct Socket<'a>(&'a TcpStream);
+
+impl Write for Socket<'_> {
+    fn write(&mut self, bytes: &[u8]) -> io::Result<usize> {
+        self.0.try_write(bytes)
+    }
+
+    fn write_vectored(&mut self, slices: &[IoSlice<'_>]) -> io::Result<usize> {
+        self.0.try_write_vectored(slices)
+    }
+
+    fn flush(&mut self) -> io::Result<()> {
+        Ok(())
+    }
+}
+
+/// Maps the error of a socket that is not ready to `None`.
+fn unless_blocked(result: io::Result<usize>) -> io::Result<Option<usize>> {
+    match result {
+        Err(error) if error.kind() == ErrorKind::WouldBlock => Ok(None),
+        other => other.map(Some),
+    }
+}
+
+/// Decrypts `received`, and appends the plaintext to `input`. Returns whether the peer has ended the connection.
+fn decrypt(tls: &mut rustls::Connection, mut received: &[u8], input: &mut BytesMut) -> io::Result<bool> {
+    while !received.is_empty() {
+        tls.read_tls(&mut received)?;
+        let state =
+            tls.process_new_packets().map_err(|error| io::Error::new(ErrorKind::InvalidData, error))?;
+        let start = input.len();
+        input.resize(start + state.plaintext_bytes_to_read(), 0);
+        tls.reader().read_exact(&mut input[start..])?;
+        if state.peer_has_closed() {
+            return Ok(true);
+        }
+    }
+    Ok(false)
+}
+
+impl Drop for Conn {
+    fn drop(&mut self) {
+        if let Some(tls) = &mut self.tls {
+            tls.send_close_notify();
+            // This also sends the alert of a failed handshake. The peer may be gone already.
+            let _ = tls.write_tls(&mut Socket(&self.stream));
+        }
+    }
 }
 
 impl Conn {
     pub(crate) fn new(stream: TcpStream) -> Conn {
-        Conn { stream, input: BytesMut::new(), output: VecDeque::new() }
+        Conn { stream, input: BytesMut::new(), output: VecDeque::new(), tls: None }
+    }
+
+    /// Performs a TLS handshake, whose first bytes may be in `input`. All later data is encrypted.
+    pub(crate) async fn start_tls(&mut self, tls: rustls::Connection) -> io::Result<()> {
+        let received = self.input.split();
+        decrypt(self.tls.insert(Box::new(tls)), &received, &mut self.input)?;
+        loop {
+            self.flush().await?;
+            if !self.tls().is_some_and(|tls| tls.is_handshaking()) {
+                return Ok(());
+            }
+            self.stream.readable().await?;
+            if self.try_read()? == Some(0) {
+                return Err(ErrorKind::UnexpectedEof.into());
+            }
+        }
+    }
+
+    pub(crate) fn tls(&self) -> Option<&rustls::Connection> {
+        self.tls.as_deref()
+    }
+
+    /// Resolves when the socket is readable and `reads` is set, or when it is writable and output is pending.
+    pub(crate) async fn ready(&self, reads: bool) -> io::Result<()> {
+        tokio::select! {
+            ready = self.stream.readable(), if reads => ready,
+            ready = self.stream.writable(), if self.has_pending_output() => ready,
+            else => std::future::pending().await,
+        }
     }
 
     /// Appends `bytes` to the output queue.
@@ -37,12 +118,18 @@ impl Conn {
 
     /// Whether output is waiting to be sent.
     pub(crate) fn has_pending_output(&self) -> bool {
-        !self.output.is_empty()
+        !self.output.is_empty() || self.tls().is_some_and(|tls| tls.wants_write())
     }
 
     /// Sends as much queued output as the socket accepts without blocking.
     pub(crate) fn try_flush(&mut self) -> io::Result<()> {
-        while !self.output.is_empty() {
+        while self.has_pending_output() {
+            if let Some(tls) = self.tls.as_mut().filter(|tls| tls.wants_write()) {
+                match unless_blocked(tls.write_tls(&mut Socket(&self.stream)))? {
+                    Some(_) => continue,
+                    None => return Ok(()),
+                }
+            }
             let mut slices = [IoSlice::new(&[]); SLICES];
             let filled = self
                 .output
@@ -50,10 +137,14 @@ impl Conn {
                 .zip(&mut slices)
                 .map(|(bytes, slice)| *slice = IoSlice::new(bytes))
                 .count();
-            let mut sent = match self.stream.try_write_vectored(&slices[..filled]) {
-                Ok(sent) => sent,
-                Err(error) if error.kind() == ErrorKind::WouldBlock => return Ok(()),
-                Err(error) => return Err(error),
+            let written = match &mut self.tls {
+                Some(tls) => tls.writer().write_vectored(&slices[..filled]),
+                None => self.stream.try_write_vectored(&slices[..filled]),
+            };
+            let mut sent = match unless_blocked(written)? {
+                Some(0) => return Err(ErrorKind::WriteZero.into()),
+                Some(sent) => sent,
+                None => return Ok(()),
             };
             while let Some(first) = self.output.front_mut() {
                 if sent < first.len() {
@@ -83,11 +174,13 @@ impl Conn {
         if self.input.capacity() - self.input.len() < READ_CHUNK / 4 {
             self.input.reserve(READ_CHUNK);
         }
-        match self.stream.try_read_buf(&mut self.input) {
-            Ok(read) => Ok(Some(read)),
-            Err(error) if error.kind() == ErrorKind::WouldBlock => Ok(None),
-            Err(error) => Err(error),
-        }
+        let Some(tls) = &mut self.tls else {
+            return unless_blocked(self.stream.try_read_buf(&mut self.input));
+        };
+        let (mut received, before) = ([0; READ_CHUNK], self.input.len());
+        let Some(count) = unless_blocked(self.stream.try_read(&mut received))? else { return Ok(None) };
+        let is_over = count == 0 || decrypt(tls, &received[..count], &mut self.input)?;
+        Ok(Some(self.input.len() - before).filter(|plaintext| *plaintext > 0 || is_over))
     }
 
     /// Waits for more input, and fails at end of stream. This is cancel-safe.

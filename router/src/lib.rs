@@ -4,13 +4,18 @@
 //! | module | purpose |
 //! | --- | --- |
 //! | [`mod@run`] | the process: the two SQL ports, HTTP and shutdown |
+//! | `startup` | handles a new connection up to its startup packet |
+//! | `tls` | the certificates with which TLS is terminated |
+//! | `choice` | finds the volume that a client asks for (pure) |
+//! | `volumes` | the volumes that have clients |
 //! | `engines` | tracks the writer, the replicas and their lag; chooses an engine for each session |
 //! | `session` | proxies a client's session and moves it between engines |
 //! | `cycles` | tracks unanswered requests and resolves them when the engine is lost (pure) |
 //! | `session_state` | tracks session state and restores it on another engine (pure) |
+//! | `opening` | connects to an engine, over TLS if the client uses it |
 //! | `backend` | opens a session on an engine, for a new client or a moved session |
 //! | `login` | authenticates a moved session without its client |
-//! | `tunnel` | relays encrypted connections byte for byte |
+//! | `tunnel` | relays connections that cannot move, byte for byte |
 //! | `keys` | cancel keys |
 //! | `packet`, `conn` | PostgreSQL's message framing; buffered sockets |
 //! | `metrics` | Prometheus metrics |
@@ -19,6 +24,7 @@
 //! client request that may have committed is never resent.
 
 mod backend;
+mod choice;
 mod conn;
 mod cycles;
 mod deprecated;
@@ -26,10 +32,15 @@ mod engines;
 mod keys;
 mod login;
 mod metrics;
+mod opening;
 mod packet;
 pub mod run;
 mod session;
 mod session_state;
+mod startup;
+mod tls;
 mod tunnel;
+mod volumes;
 
-pub use run::{RouterConfig, run};
+pub use run::{RouterConfig, RouterOptions, run, run_with_options};
+pub use tls::TlsFiles;

@@ -12,6 +12,8 @@ const PROTOCOL_3: i32 = 3 << 16;
 const CANCEL: i32 = 80_877_102;
 const SSL: i32 = 80_877_103;
 const GSS: i32 = 80_877_104;
+/// The first byte of a TLS handshake.
+const TLS_HANDSHAKE: u8 = 0x16;
 
 /// The error for input that is not a valid PostgreSQL protocol message.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, thiserror::Error)]
@@ -23,6 +25,8 @@ pub(crate) struct InvalidMessage;
 pub(crate) enum InitialPacket {
     /// An SSLRequest or GSSENCRequest, with its raw packet.
     Encryption(Bytes),
+    /// The start of a TLS handshake without a request for it, as with `sslnegotiation=direct`. It stays in the buffer.
+    DirectTls,
     /// A CancelRequest.
     Cancel { process: i32, secret: i32 },
     /// A StartupMessage, with its raw packet.
@@ -31,6 +35,9 @@ pub(crate) enum InitialPacket {
 
 /// Removes the client's first packet from `buffer`. Returns `None` if it is incomplete.
 pub(crate) fn take_initial_packet(buffer: &mut BytesMut) -> Result<Option<InitialPacket>, InvalidMessage> {
+    if buffer.first() == Some(&TLS_HANDSHAKE) {
+        return Ok(Some(InitialPacket::DirectTls));
+    }
     let Some(mut head) = buffer.get(..4) else { return Ok(None) };
     let len = usize::try_from(head.get_i32()).unwrap_or(0);
     if !(8..=STARTUP_BYTES_MAX).contains(&len) {
@@ -65,11 +72,20 @@ pub(crate) fn with_setting(packet: &Bytes, name: &str, value: &str) -> Bytes {
     out.freeze()
 }
 
+/// Returns the names and values in a startup packet.
+pub(crate) fn parameters(packet: &[u8]) -> impl Iterator<Item = (&[u8], &[u8])> {
+    let mut words = packet.get(8..).unwrap_or_default().split(|byte| *byte == 0);
+    std::iter::from_fn(move || words.next().filter(|name| !name.is_empty()).zip(words.next()))
+}
+
 /// Whether a startup packet opens a replication connection.
 pub(crate) fn is_replication(packet: &[u8]) -> bool {
-    let mut words = packet.get(8..).unwrap_or_default().split(|byte| *byte == 0);
-    std::iter::from_fn(|| words.next().zip(words.next()))
-        .any(|pair| pair == (&b"replication"[..], &b"database"[..]))
+    parameters(packet).any(|pair| pair == (&b"replication"[..], &b"database"[..]))
+}
+
+/// Builds an SSLRequest packet.
+pub(crate) fn tls_request() -> Bytes {
+    [8, SSL].map(i32::to_be_bytes).concat().into()
 }
 
 /// Returns the type and total length of the message at the start of `bytes`, or `None` if its header is incomplete.

@@ -3,28 +3,24 @@
 use std::future::Future;
 use std::net::SocketAddr;
 use std::sync::Arc;
-use std::sync::atomic::{AtomicU64, Ordering::Relaxed};
 use std::time::Duration;
 
-use sextant_meta::MetaClient;
 use sextant_node::http::{self, Health};
 use sextant_node::net::{self, AcceptOutcome, Acceptor};
-use sextant_node::proxy::ProxiedClient;
 use sextant_node::{BoxFuture, shutdown};
 use tokio::net::{TcpListener, TcpStream};
-use tokio::sync::{OwnedSemaphorePermit, Semaphore, watch};
+use tokio::sync::{Semaphore, watch};
 use tokio::time::{sleep, timeout};
 
 use crate::conn::Conn;
-use crate::engines::{Engine, Engines, State};
+use crate::engines::{Engine, State};
 use crate::keys::CancelKeys;
 use crate::login::Recipient;
-use crate::packet::{self, InitialPacket, RouterError};
-use crate::session::Session;
-use crate::{metrics, tunnel};
+use crate::packet::RouterError;
+use crate::tls::{TlsFiles, WatchedTls};
+use crate::volumes::{Volume, Volumes};
+use crate::{metrics, startup};
 
-/// Timeout for a new connection to send its startup packet.
-const STARTUP: Duration = Duration::from_secs(10);
 /// How long running statements may continue after the router is asked to stop.
 const DRAIN: Duration = Duration::from_secs(5);
 /// Timeout for sending the error to a rejected client.
@@ -41,7 +37,7 @@ pub struct RouterConfig {
     pub http: SocketAddr,
     /// The addresses of the metadata group's members.
     pub meta: Vec<SocketAddr>,
-    /// The volume to whose engines clients are routed.
+    /// The volume for clients that name none.
     pub volume: String,
     /// How long a new connection or statement waits while no engine is available.
     pub hold: Duration,
@@ -60,6 +56,18 @@ impl RouterConfig {
     pub const DEFAULT_LAG_MAX: Duration = Duration::from_millis(100);
     /// The default of `connections_max`.
     pub const DEFAULT_CONNECTIONS_MAX: usize = 5000;
+}
+
+/// The optional features of `sextant router`.
+#[derive(Debug, Clone, Default)]
+#[non_exhaustive]
+pub struct RouterOptions {
+    /// The files with which TLS is terminated. Without them, encrypted connections are relayed and cannot move.
+    pub tls: Option<TlsFiles>,
+    /// Whether clients may name any volume of the cluster.
+    pub serves_all_volumes: bool,
+    /// A domain in lower case, in which the TLS server name `NAME.domain` selects the volume NAME.
+    pub domain: Option<String>,
 }
 
 /// The router port that a client connected to.
@@ -94,32 +102,30 @@ impl RouterPort {
 /// The state shared by all sessions.
 pub(crate) struct Router {
     pub(crate) config: RouterConfig,
-    pub(crate) engines: Arc<Engines>,
+    pub(crate) options: RouterOptions,
+    pub(crate) tls: Option<Arc<WatchedTls>>,
+    pub(crate) volumes: Volumes,
     pub(crate) keys: Arc<CancelKeys>,
     /// The key pair to which engines encrypt the SCRAM client keys used to move sessions.
     pub(crate) recipient: Recipient,
-    /// The LSN of the newest commit acknowledged to any client of this router.
-    acknowledged: AtomicU64,
     stop: watch::Sender<bool>,
 }
 
+/// Determines the engines that can serve a client.
+pub(crate) struct Route {
+    pub(crate) router: Arc<Router>,
+    pub(crate) side: RouterPort,
+    pub(crate) volume: Arc<Volume>,
+}
+
 impl Router {
-    pub(crate) fn acknowledged(&self) -> u64 {
-        self.acknowledged.load(Relaxed)
-    }
-
-    /// Records a commit that is about to be acknowledged to a client.
-    pub(crate) fn saw_commit(&self, lsn: u64) {
-        self.acknowledged.fetch_max(lsn, Relaxed);
-    }
-
     /// Returns a receiver that becomes true when the router is shutting down.
     pub(crate) fn stopping(&self) -> watch::Receiver<bool> {
         self.stop.subscribe()
     }
 
     fn health(&self) -> Health {
-        let now = self.engines.current_state();
+        let now = self.volumes.default.engines.current_state();
         let engine = |engine: &Engine| serde_json::json!({ "instance": engine.instance, "address": engine.address, "sessions": engine.sessions() });
         let replica = |replica: &crate::engines::Replica| {
             let mut shown = engine(&replica.engine);
@@ -132,6 +138,7 @@ impl Router {
             "writer": now.writer.as_deref().map(engine),
             "replicas": now.replicas.iter().map(replica).collect::<Vec<_>>(),
             "sessions": metrics::sessions(),
+            "volumes": self.volumes.all().iter().map(|volume| volume.name.as_str()).collect::<Vec<_>>(),
         });
         Health { ok: now.writer.is_some(), detail }
     }
@@ -141,7 +148,13 @@ impl Router {
         loop {
             match acceptor.accept().await {
                 Ok(AcceptOutcome::Connection(stream, _)) => match Arc::clone(&room).try_acquire_owned() {
-                    Ok(place) => _ = tokio::spawn(Arc::clone(&self).serve(stream, side, place)),
+                    Ok(place) => {
+                        let router = Arc::clone(&self);
+                        tokio::spawn(async move {
+                            startup::serve(router, side, stream).await;
+                            drop(place);
+                        });
+                    }
                     Err(_) => refuse(stream, "sorry, too many clients already").await,
                 },
                 Ok(AcceptOutcome::TooMany(stream, _)) => {
@@ -153,64 +166,6 @@ impl Router {
                     sleep(Duration::from_millis(100)).await;
                 }
             }
-        }
-    }
-
-    async fn serve(self: Arc<Router>, stream: TcpStream, side: RouterPort, _place: OwnedSemaphorePermit) {
-        if let Err(error) = stream.set_nodelay(true) {
-            tracing::debug!("cannot set TCP_NODELAY: {error}");
-        }
-        let mut client = Conn::new(stream);
-        // A client can send at most a TLS request and a GSSAPI request before its startup packet.
-        for _ in 0..3 {
-            let Ok(Ok(first)) = timeout(STARTUP, first(&mut client)).await else { return };
-            match first {
-                InitialPacket::Session(startup) if packet::is_replication(&startup) => {
-                    return tunnel::relay_replication(&self, side, client, &startup).await;
-                }
-                InitialPacket::Session(startup) => return Session::serve(self, side, client, &startup).await,
-                InitialPacket::Cancel { process, secret } => return self.cancel(process, secret).await,
-                InitialPacket::Encryption(packet) => {
-                    match tunnel::relay_encrypted(&self, side, client, packet).await {
-                        Some(refused) => client = refused,
-                        None => return,
-                    }
-                }
-            }
-        }
-    }
-
-    /// Returns the PROXY protocol header for `client`, or nothing if that protocol is disabled.
-    pub(crate) fn proxy_header(&self, client: &Conn, encrypted: bool) -> Vec<u8> {
-        match (client.stream.peer_addr(), client.stream.local_addr()) {
-            (Ok(client), Ok(here)) if self.config.proxy_protocol => {
-                ProxiedClient { client, encrypted }.encode_header(here)
-            }
-            _ => Vec::new(),
-        }
-    }
-
-    /// Forwards a cancel request. A request with an unknown key goes to all engines, because the key may
-    /// belong to an encrypted session, which got it directly from its engine.
-    async fn cancel(&self, process: i32, secret: i32) {
-        if let Some(target) = self.keys.find(process, secret) {
-            return target.cancel().await;
-        }
-        let now = self.engines.current_state();
-        for engine in now.writer.iter().chain(now.replicas.iter().map(|replica| &replica.engine)) {
-            let target =
-                crate::keys::CancelTarget { address: engine.address.clone(), key: (process, secret) };
-            target.cancel().await;
-        }
-    }
-}
-
-async fn first(client: &mut Conn) -> std::io::Result<InitialPacket> {
-    loop {
-        match packet::take_initial_packet(&mut client.input) {
-            Ok(Some(first)) => return Ok(first),
-            Ok(None) => client.read().await?,
-            Err(garbage) => return Err(std::io::Error::other(garbage)),
         }
     }
 }
@@ -233,24 +188,46 @@ async fn refuse(stream: TcpStream, why: &str) {
 /// # Errors
 /// Fails if a port cannot be opened.
 pub async fn run(config: RouterConfig, shutdown: impl Future<Output = ()>) -> std::io::Result<()> {
-    shutdown::run_with_shutdown(shutdown, |stop| start(config, stop)).await
+    run_with_options(config, RouterOptions::default(), shutdown).await
+}
+
+/// Like [`run()`], with optional features.
+///
+/// # Errors
+/// Fails if a port cannot be opened, or a TLS file cannot be loaded.
+pub async fn run_with_options(
+    config: RouterConfig,
+    options: RouterOptions,
+    shutdown: impl Future<Output = ()>,
+) -> std::io::Result<()> {
+    shutdown::run_with_shutdown(shutdown, |stop| start(config, options, stop)).await
 }
 
 /// This function is not generic, so that the router is compiled in this crate rather than in its caller's.
-fn start(config: RouterConfig, stop: BoxFuture<'static, ()>) -> BoxFuture<'static, std::io::Result<()>> {
-    Box::pin(run_until(config, stop))
+fn start(
+    config: RouterConfig,
+    options: RouterOptions,
+    stop: BoxFuture<'static, ()>,
+) -> BoxFuture<'static, std::io::Result<()>> {
+    Box::pin(run_until(config, options, stop))
 }
 
-async fn run_until(config: RouterConfig, stop: BoxFuture<'static, ()>) -> std::io::Result<()> {
+async fn run_until(
+    config: RouterConfig,
+    options: RouterOptions,
+    stop: BoxFuture<'static, ()>,
+) -> std::io::Result<()> {
     metrics::register();
+    let tls =
+        options.tls.clone().map(WatchedTls::load).transpose().map_err(std::io::Error::other)?.map(Arc::new);
     let writers = net::bind(config.listen, "SQL clients that write").await?;
     let readers = net::bind(config.listen_reader, "SQL clients that read").await?;
-    let engines = Engines::new(MetaClient::new(config.meta.clone()), config.volume.clone(), config.lag_max);
     let router = Arc::new(Router {
-        engines: Arc::clone(&engines),
+        options,
+        tls,
+        volumes: Volumes::new(&config),
         keys: Arc::default(),
         recipient: Recipient::new()?,
-        acknowledged: AtomicU64::new(0),
         stop: watch::Sender::new(false),
         config,
     });
@@ -259,15 +236,17 @@ async fn run_until(config: RouterConfig, stop: BoxFuture<'static, ()>) -> std::i
     tracing::info!(writer = %router.config.listen, reader = %router.config.listen_reader, "router is accepting connections");
     let places = router.config.connections_max;
     let room = Arc::new(Semaphore::new(places));
-    let following = tokio::spawn(async move { engines.follow().await });
+    let reloading = router.tls.clone().map(|tls| tokio::spawn(tls.watch()));
     tokio::select! {
         () = Arc::clone(&router).accept(writers, RouterPort::Writer, Arc::clone(&room)) => {}
         () = Arc::clone(&router).accept(readers, RouterPort::Reader, Arc::clone(&room)) => {}
+        () = router.volumes.sweep() => {}
         () = stop => {}
     }
     router.stop.send_replace(true);
     let all = room.acquire_many(u32::try_from(places).unwrap_or(u32::MAX));
     let _ = timeout(DRAIN, all).await;
-    following.abort();
+    reloading.iter().for_each(|task| task.abort());
+    router.volumes.all().iter().for_each(|volume| volume.stop_following());
     Ok(())
 }

@@ -16,9 +16,11 @@ use crate::cycles::{Cycles, Disposition, EngineLoss, commit_outcome_unknown};
 use crate::engines::{Advice, Engine, State};
 use crate::keys::Key;
 use crate::login::Login;
+use crate::opening::Opening;
 use crate::packet::{HEADER, InvalidMessage, RouterError};
-use crate::run::{Router, RouterPort};
+use crate::run::{Route, Router, RouterPort};
 use crate::session_state::{ParameterKind, SessionState};
+use crate::volumes::Volume;
 use crate::{login, metrics, packet, session_state};
 
 /// Client messages longer than this are forwarded in parts and cannot be resent to another engine.
@@ -69,8 +71,8 @@ pub(crate) struct Session {
     router: Arc<Router>,
     side: RouterPort,
     client: Conn,
-    /// The bytes that open the session on each engine: the optional PROXY header, then the startup packet.
-    startup: Bytes,
+    volume: Arc<Volume>,
+    opening: Opening,
     backend: Option<Box<Backend>>,
     session_state: SessionState,
     cycles: Cycles,
@@ -98,15 +100,7 @@ enum Event {
 /// Resolves when the engine's socket is readable, or writable while output is pending.
 async fn engine_ready(backend: Option<&Backend>, reads: bool) -> io::Result<()> {
     let Some(Backend { conn, .. }) = backend else { return std::future::pending().await };
-    ready(conn, reads).await
-}
-
-async fn ready(conn: &Conn, reads: bool) -> io::Result<()> {
-    tokio::select! {
-        ready = conn.stream.readable(), if reads => ready,
-        ready = conn.stream.writable(), if conn.has_pending_output() => ready,
-        else => std::future::pending().await,
-    }
+    conn.ready(reads).await
 }
 
 async fn until(time: Option<Instant>) {
@@ -117,19 +111,18 @@ async fn until(time: Option<Instant>) {
 }
 
 impl Session {
-    /// Serves a client that has sent `startup`, until the session ends.
-    pub(crate) async fn serve(router: Arc<Router>, side: RouterPort, client: Conn, startup: &Bytes) {
-        let mut first = router.proxy_header(&client, false);
-        let startup = packet::with_setting(startup, session_state::ROUTER_SETTING, "on");
-        first.extend_from_slice(&packet::with_setting(
-            &startup,
-            login::ROUTER_KEY_PARAMETER,
-            &router.recipient.public,
-        ));
+    /// Serves a client that has sent its startup packet, until the session ends.
+    pub(crate) async fn serve(Route { router, side, volume }: Route, client: Conn, mut opening: Opening) {
+        for (name, value) in
+            [(session_state::ROUTER_SETTING, "on"), (login::ROUTER_KEY_PARAMETER, &router.recipient.public)]
+        {
+            opening.packet = packet::with_setting(&opening.packet, name, value);
+        }
         let mut session = Session {
             side,
             client,
-            startup: first.into(),
+            volume,
+            opening,
             backend: None,
             session_state: SessionState::default(),
             cycles: Cycles::default(),
@@ -154,7 +147,7 @@ impl Session {
 
     async fn run(&mut self) -> Result<(), SessionEnd> {
         self.begin().await?;
-        let (mut engines, mut stop) = (self.router.engines.watch(), self.router.stopping());
+        let (mut engines, mut stop) = (self.volume.engines.watch(), self.router.stopping());
         loop {
             if self.backend.is_none() && self.cycles.unanswered().next().is_some() {
                 self.attach().await?;
@@ -187,7 +180,7 @@ impl Session {
                     let _ = ready;
                     Event::Engine
                 }
-                ready = ready(&self.client, !engine_is_behind) => {
+                ready = self.client.ready(!engine_is_behind) => {
                     ready?;
                     Event::Client
                 }
@@ -319,7 +312,7 @@ impl Session {
     /// `sextant.read_consistency = session`.
     fn own_commits(&self, engine: &Engine) -> Option<u64> {
         let is_wanted = self.session_state.setting("sextant.read_consistency") == Some("session");
-        (is_wanted && engine.epoch.is_none()).then(|| self.router.acknowledged())
+        (is_wanted && engine.epoch.is_none()).then(|| self.volume.acknowledged())
     }
 
     /// Before the client's next request, makes the replica wait for the newest acknowledged commit if the session requires that.
@@ -373,7 +366,7 @@ impl Session {
                     ParameterKind::ForClient => true,
                     ParameterKind::ForRouter => false,
                     ParameterKind::Commit(lsn) => {
-                        self.router.saw_commit(lsn);
+                        self.volume.saw_commit(lsn);
                         false
                     }
                 },
@@ -414,7 +407,7 @@ impl Session {
         self.key.set_target(None);
         (self.last_words, self.client_rest.1, self.is_moving) = (None, false, false);
         if loss == EngineLoss::Broken {
-            self.router.engines.report_unreachable(&backend.engine);
+            self.volume.engines.report_unreachable(&backend.engine);
         }
         if self.engine_rest > 0 {
             // Disconnect without an error message: the client has received part of a message, and would
@@ -461,7 +454,7 @@ impl Session {
                 Ok(restored) => restored,
                 Err(error) => {
                     tracing::debug!(%error, "could not move a session to another engine yet");
-                    self.router.engines.report_unreachable(&backend.engine);
+                    self.volume.engines.report_unreachable(&backend.engine);
                     continue;
                 }
             };
@@ -493,11 +486,11 @@ impl Session {
         is_new: bool,
     ) -> Result<(Box<Backend>, SessionState, Vec<Bytes>), SessionEnd> {
         let hold = self.router.config.hold;
-        let (mut engines, mut tried, mut why) = (self.router.engines.watch(), Vec::new(), String::new());
+        let (mut engines, mut tried, mut why) = (self.volume.engines.watch(), Vec::new(), String::new());
         while let Some(left) = hold.checked_sub(began.elapsed()) {
             let engine = self.side.engine(&engines.borrow_and_update(), &self.router.config, &tried);
             let Some(engine) = engine else {
-                let _waits = self.router.engines.register_waiter();
+                let _waits = self.volume.engines.register_waiter();
                 // The result is ignored: a timeout is expected, and the channel cannot close because the
                 // router owns the sender.
                 let _ = timeout(left, engines.changed()).await;
@@ -507,7 +500,7 @@ impl Session {
                 true => Authenticator::Client(&mut self.client),
                 false => Authenticator::Router(self.relogin_credentials()),
             };
-            let begun = Backend::begin(&engine, &self.startup, self.side == RouterPort::Writer, who).await;
+            let begun = Backend::begin(&engine, &self.opening, self.side == RouterPort::Writer, who).await;
             why = match begun {
                 Ok(StartupOutcome::Started(backend, session_state, greeting)) => {
                     return Ok((backend, *session_state, greeting));
@@ -521,7 +514,7 @@ impl Session {
             match engine.epoch {
                 None => tried.push(engine.instance.clone()),
                 Some(_) => {
-                    self.router.engines.report_unreachable(&engine);
+                    self.volume.engines.report_unreachable(&engine);
                     tried.clear();
                     tokio::time::sleep(AGAIN).await;
                 }
@@ -531,13 +524,13 @@ impl Session {
         let message = format!(
             "no engine was available for {} on volume \"{}\" within {} s.{why}",
             if self.side == RouterPort::Writer { "writes" } else { "reads" },
-            self.router.config.volume,
+            self.volume.name,
             hold.as_secs_f32()
         );
         Err(fatal(
             "57P03",
             message,
-            "No acknowledged commit is lost. See `sextant status`, then connect again.",
+            "No acknowledged commit is lost. See `sextant status`, start an engine if the volume has none, and connect again.",
         ))
     }
 }

@@ -282,7 +282,12 @@ impl Layout {
                     option("--listen-reader", reader.to_string().into());
                 }
                 self.of(Role::Meta).for_each(|member| option("--meta", member.address.to_string().into()));
-                out.push("--proxy-protocol".into());
+                if let Some(dir) = &self.tls_dir {
+                    option("--ssl-cert-file", dir.join(cluster_transport::CERTIFICATE_FILE).into());
+                    option("--ssl-key-file", dir.join(cluster_transport::PRIVATE_KEY_FILE).into());
+                    option("--ssl-engine-ca-file", dir.join(cluster_transport::CA_FILE).into());
+                }
+                out.extend(["--proxy-protocol", "--all-volumes"].map(OsString::from));
             }
         }
         out

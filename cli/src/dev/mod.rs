@@ -92,7 +92,7 @@ struct Start {
     /// folder. Fixed at the first start
     #[arg(long)]
     encrypt: bool,
-    /// Use mutual TLS between the cluster's processes, with certificates generated in the data folder.
+    /// Use mutual TLS between the cluster's processes, and offer TLS to SQL clients, with certificates generated in the data folder.
     #[arg(long)]
     tls: bool,
     /// Disable archiving, for benchmarks against systems that do not archive

@@ -40,7 +40,7 @@ fn units_and_files_fit_together() {
     assert!(node.meta.contains(&meta.listen) && node.check().is_ok());
 
     let Verb::Router(router) = started("router") else { panic!("another role") };
-    assert_eq!(router.resolve().expect("complete").meta, node.meta);
+    assert_eq!(router.resolve().expect("complete").0.meta, node.meta);
 
     let Verb::Instance(instance::Verb::Autoscale(_)) = started("autoscale") else { panic!("another verb") };
 

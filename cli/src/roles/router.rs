@@ -8,7 +8,7 @@ use serde::Deserialize;
 use sextant_node::cluster_transport::Mode;
 use sextant_node::logging::Format;
 use sextant_node::{open_files, shutdown};
-use sextant_router::RouterConfig;
+use sextant_router::{RouterConfig, RouterOptions, TlsFiles};
 
 use super::{RoleError, address, from_file, metadata, sessions_within, settings};
 use crate::address::Address;
@@ -42,9 +42,27 @@ pub(crate) struct Options {
     /// Address of a metadata process; repeat for each member (a list in the file). Required
     #[arg(long, value_name = "HOST:PORT")]
     meta: Vec<Address>,
-    /// The volume to route clients to. Default "main"
+    /// The volume for clients that name none. Default "main"
     #[arg(long, value_name = "NAME")]
     volume: Option<String>,
+    /// Let clients name any volume of the cluster, in the setting sextant.volume or as a suffix of the database, as in shop--test.
+    /// Default: off
+    #[arg(long)]
+    all_volumes: bool,
+    /// The TLS server name NAME.DOMAIN selects the volume NAME. Needs all_volumes and ssl_cert_file. Default: none
+    #[arg(long, value_name = "DOMAIN")]
+    domain: Option<String>,
+    /// Certificate and intermediate certificates with which the router terminates TLS, in PEM. Reloaded when the file changes. Needs
+    /// proxy_protocol. Default: none, so encrypted sessions are relayed and end with their engine
+    #[arg(long, value_name = "FILE")]
+    ssl_cert_file: Option<PathBuf>,
+    /// Private key for ssl_cert_file, in PEM. Default: none
+    #[arg(long, value_name = "FILE")]
+    ssl_key_file: Option<PathBuf>,
+    /// The authorities that issued the engines' ssl_cert_file for their advertised hosts, or those certificates themselves, in PEM.
+    /// Default: the router's ssl_cert_file
+    #[arg(long, value_name = "FILE")]
+    ssl_engine_ca_file: Option<PathBuf>,
     /// Milliseconds to hold a new connection or statement while no engine is available. Default 10000: a failover takes about one
     /// second, and clients can set shorter timeouts themselves
     #[arg(long, value_name = "MS")]
@@ -76,14 +94,58 @@ pub(crate) struct Options {
 const FILES_BESIDE_CLIENTS: u64 = 64;
 
 impl Options {
-    pub(super) fn resolve(self) -> Result<RouterConfig, RoleError> {
+    fn features(&self, file: &Options) -> Result<RouterOptions, RoleError> {
+        let path = |of: fn(&Options) -> &Option<PathBuf>| of(self).clone().or_else(|| of(file).clone());
+        let needs = |key: &str, other: &str| {
+            Err(RoleError::Wrong(format!("{key} is set, so {other} must be set too")))
+        };
+        let mut features = RouterOptions::default();
+        features.serves_all_volumes = self.all_volumes || file.all_volumes;
+        features.domain = self
+            .domain
+            .as_ref()
+            .or(file.domain.as_ref())
+            .map(|domain| domain.trim_matches('.').to_ascii_lowercase());
+        features.tls = match (
+            path(|of| &of.ssl_cert_file),
+            path(|of| &of.ssl_key_file),
+            path(|of| &of.ssl_engine_ca_file),
+        ) {
+            (Some(_), Some(_), _) if !(self.proxy_protocol || file.proxy_protocol) => {
+                return needs("ssl_cert_file", "proxy_protocol");
+            }
+            (Some(certificate), Some(key), engine_authorities) => {
+                Some(TlsFiles { certificate, key, engine_authorities })
+            }
+            (Some(_), None, _) => return needs("ssl_cert_file", "ssl_key_file"),
+            (None, Some(_), _) => return needs("ssl_key_file", "ssl_cert_file"),
+            (None, None, Some(_)) => return needs("ssl_engine_ca_file", "ssl_cert_file"),
+            (None, None, None) => None,
+        };
+        match &features.domain {
+            Some(domain)
+                if domain.is_empty()
+                    || !domain.chars().all(|c| c.is_ascii_alphanumeric() || "-_.".contains(c)) =>
+            {
+                Err(RoleError::Wrong(format!(
+                    "domain \"{domain}\" is not a domain name: write it like db.example.com, without a wildcard"
+                )))
+            }
+            Some(_) if !features.serves_all_volumes => needs("domain", "all_volumes"),
+            Some(_) if features.tls.is_none() => needs("domain", "ssl_cert_file"),
+            _ => Ok(features),
+        }
+    }
+
+    pub(super) fn resolve(self) -> Result<(RouterConfig, RouterOptions), RoleError> {
         let file: Options = from_file(self.config.as_deref())?;
+        let features = self.features(&file)?;
         let ms = |flag: Option<u64>, file: Option<u64>, default| {
             flag.or(file).map_or(default, Duration::from_millis)
         };
         let connections =
             self.connections_max.or(file.connections_max).unwrap_or(RouterConfig::DEFAULT_CONNECTIONS_MAX);
-        Ok(RouterConfig {
+        let config = RouterConfig {
             listen: address(self.listen, file.listen, "listen")?,
             listen_reader: address(self.listen_reader, file.listen_reader, "listen_reader")?,
             http: address(self.http, file.http, "http")?,
@@ -93,7 +155,8 @@ impl Options {
             lag_max: ms(self.lag_max_ms, file.lag_max_ms, RouterConfig::DEFAULT_LAG_MAX),
             connections_max: sessions_within(connections, open_files::limit(), FILES_BESIDE_CLIENTS, 2),
             proxy_protocol: self.proxy_protocol || file.proxy_protocol,
-        })
+        };
+        Ok((config, features))
     }
 }
 
@@ -101,7 +164,7 @@ impl Options {
 pub(crate) async fn run(options: Options) -> Result<(), RoleError> {
     options.tls.start(options.config.as_deref())?;
     let file = options.config.clone();
-    let config = options.resolve()?;
+    let (config, features) = options.resolve()?;
     let ms = |of: Duration| u64::try_from(of.as_millis()).unwrap_or(u64::MAX).into();
     let used = [
         ("connections_max", config.connections_max.into()),
@@ -110,7 +173,7 @@ pub(crate) async fn run(options: Options) -> Result<(), RoleError> {
         ("volume", config.volume.clone().into()),
     ];
     settings::publish("router", file.as_deref(), used, None);
-    Ok(sextant_router::run(config, shutdown::wait_for_server_signal()).await?)
+    Ok(sextant_router::run_with_options(config, features, shutdown::wait_for_server_signal()).await?)
 }
 
 #[cfg(test)]
@@ -129,7 +192,7 @@ mod tests {
         let error = options().resolve().expect_err("one port").to_string();
         assert!(error.contains("--listen-reader"), "{error}");
         let config = Options { listen_reader: at("127.0.0.1:2"), hold_ms: Some(50), ..options() }.resolve();
-        let config = config.expect("complete");
+        let (config, _) = config.expect("complete");
         assert_eq!((config.hold, config.lag_max), (Duration::from_millis(50), RouterConfig::DEFAULT_LAG_MAX));
         assert_eq!((config.volume.as_str(), config.listen_reader.port()), ("main", 2));
     }

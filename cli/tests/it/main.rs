@@ -80,6 +80,7 @@ mod recovery;
 mod regions;
 mod replacing;
 mod replicas;
+mod router_tls;
 mod routing;
 mod scaling;
 mod status;

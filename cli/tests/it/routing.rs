@@ -49,7 +49,7 @@ impl Idler {
     }
 }
 
-fn sextant(cluster: &Cluster, arguments: &[&str]) -> String {
+pub(crate) fn sextant(cluster: &Cluster, arguments: &[&str]) -> String {
     let mut command = Command::new(SEXTANT);
     command.args(arguments).arg("--data").arg(cluster.data());
     let (status, printed) = output(&mut command, Duration::from_secs(40));
@@ -58,7 +58,7 @@ fn sextant(cluster: &Cluster, arguments: &[&str]) -> String {
 }
 
 /// Switches the writer. After an earlier switchover, the old writer needs a moment to become a standby.
-async fn switch_over(cluster: &Cluster) {
+pub(crate) async fn switch_over(cluster: &Cluster) {
     let began = Instant::now();
     loop {
         let mut command = Command::new(SEXTANT);

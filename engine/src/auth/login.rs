@@ -209,7 +209,13 @@ impl Authenticator {
             }
         };
         if certificate != ClientCertificate::Any && wire.client_certificate().is_none() {
-            return Err(refused(LoginFailure::Certificate, "connection requires a valid client certificate"));
+            let error =
+                SqlError::new(codes::INVALID_AUTHORIZATION, "connection requires a valid client certificate");
+            let hint = "A router or proxy has terminated TLS, and cannot pass a certificate on. Connect to an engine, or to a router without ssl_cert_file.";
+            return Err(Stop::Refused(
+                LoginFailure::Certificate,
+                if claim.encrypted { error.hint(hint) } else { error },
+            ));
         }
         let client_key = match method {
             Method::Scram | Method::Md5 | Method::Password => {

@@ -447,6 +447,7 @@ impl Work {
             self.config.limits(),
         )
         .map_err(|error| error.to_string())?;
+        server.set_volume_name(&self.config.volume);
         server.enable_time_travel(TimeTravel::new(&self.config, self.identity));
         let store: Arc<dyn LogStore> = Arc::clone(&self.store) as Arc<dyn LogStore>;
         let followed = Arc::clone(&self.store);

@@ -113,6 +113,10 @@ async fn log_in(
     parameters: &Parameters,
 ) -> Option<(Wire, Authenticated)> {
     let claim = LoginRequest { user: &parameters.user, database: &parameters.database, peer, encrypted };
+    // A router asks for this if it has shown the client another certificate than the engine's.
+    if encrypted && parameters.setting("sextant.no_channel_binding").is_some() {
+        wire.disable_channel_binding();
+    }
     let admitted = tokio::time::timeout(
         server.limits.login,
         server.authenticator.authenticate(&mut wire, claim, &server.database),
@@ -151,7 +155,8 @@ async fn session(wire: Wire, came: Arrival, server: &Arc<Server>, parameters: Pa
         addr: Some(peer),
         encryption: crate::auth::tls::encryption_details(&wire).map(Arc::new),
     };
-    let admitted = server.registry.admit(client, &login);
+    let is_meant = server.volume.get().map_or(Ok(()), |own| parameters.check_volume(own));
+    let admitted = is_meant.and_then(|()| server.registry.admit(client, &login));
     let entered = match admitted {
         Ok(ticket) => enter(server, &parameters, &login, &ticket).await.map(|database| (database, ticket)),
         Err(error) => Err(error),
@@ -177,8 +182,7 @@ async fn session(wire: Wire, came: Arrival, server: &Arc<Server>, parameters: Pa
         address: peer.ip().to_canonical(),
     }));
     startup::welcome(&mut wire.out, &parameters, &ticket);
-    let router = parameters.settings.iter().rev().find(|(name, _)| name == key_handoff::ROUTER_KEY_PARAMETER);
-    if let Some(((_, router), client_key)) = router.zip(client_key)
+    if let Some((router, client_key)) = parameters.setting(key_handoff::ROUTER_KEY_PARAMETER).zip(client_key)
         && through_proxy
         && let Some(sealed) = key_handoff::sealed(&client_key, router)
     {

@@ -82,6 +82,8 @@ pub struct Server {
     limits: Limits,
     threads: Threads,
     time_travel: OnceLock<Arc<TimeTravel>>,
+    /// The name of the volume, against which a client's `sextant.volume` is checked.
+    volume: OnceLock<String>,
     /// One permit for each allowed connection.
     places: Arc<Semaphore>,
     /// The total number of permits in `places`.
@@ -126,6 +128,7 @@ impl Server {
             limits,
             threads,
             time_travel: OnceLock::new(),
+            volume: OnceLock::new(),
             places: Arc::new(Semaphore::new(places_all)),
             places_all,
             came: AtomicU64::new(0),
@@ -146,6 +149,10 @@ impl Server {
     /// Returns a warning with the reason if remote clients can connect without authentication.
     pub(crate) fn is_open_to_all(&self) -> Option<String> {
         self.authenticator.open_access_warning(&self.database)
+    }
+
+    pub(crate) fn set_volume_name(&self, name: &str) {
+        self.volume.get_or_init(|| name.to_owned());
     }
 
     /// Accepts clients until the future is dropped. Sessions continue until [`Server::end_sessions`].

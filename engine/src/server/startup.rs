@@ -13,6 +13,8 @@ use crate::session::{Failure, codes};
 use crate::wire::startup::{Startup, decode};
 use crate::wire::{Wire, backend};
 
+const SERVER_REJECTED_CONNECTION: &str = "08004";
+
 /// The outcome of reading a client's startup packets.
 pub(super) enum Opening {
     /// The client requests a session with these startup parameters.
@@ -38,6 +40,23 @@ pub(super) struct Parameters {
 }
 
 impl Parameters {
+    /// Returns the last value that the client gave for a setting.
+    pub(super) fn setting(&self, name: &str) -> Option<&str> {
+        self.settings
+            .iter()
+            .rev()
+            .find(|(given, _)| given.eq_ignore_ascii_case(name))
+            .map(|(_, value)| value.as_str())
+    }
+
+    /// Fails if the client has named another volume, because it would otherwise change the wrong data.
+    pub(super) fn check_volume(&self, own: &str) -> Result<(), SqlError> {
+        let Some(named) = self.setting("sextant.volume").filter(|named| *named != own) else { return Ok(()) };
+        let message = format!("this engine serves volume \"{own}\", not \"{named}\"");
+        Err(SqlError::new(SERVER_REJECTED_CONNECTION, message)
+            .hint("Connect to an engine of that volume, or to a router with all_volumes. For an encrypted connection, that router needs ssl_cert_file."))
+    }
+
     /// Returns the parameters of a session that has no client.
     pub(super) fn without_client(user: &str, database: &str) -> Parameters {
         Parameters { user: user.to_owned(), database: database.to_owned(), ..Parameters::default() }

@@ -144,6 +144,10 @@ impl Wire {
         self.channel_binding.as_deref()
     }
 
+    pub(crate) fn disable_channel_binding(&mut self) {
+        self.channel_binding = None;
+    }
+
     /// Whether the connection uses TLS.
     #[must_use]
     pub fn is_encrypted(&self) -> bool {

@@ -1,0 +1,170 @@
+//! Handles a new connection up to its startup packet: encryption, cancel requests and the choice of a volume.
+
+use std::io;
+use std::sync::Arc;
+use std::time::Duration;
+
+use bytes::Bytes;
+use sextant_node::proxy::ProxiedClient;
+use tokio::net::TcpStream;
+use tokio::time::timeout;
+
+use crate::choice::choose_volume;
+use crate::conn::Conn;
+use crate::keys::CancelTarget;
+use crate::opening::Opening;
+use crate::packet::{self, InitialPacket, RouterError};
+use crate::run::{Route, Router, RouterPort};
+use crate::session::Session;
+use crate::tls::Tls;
+use crate::tunnel;
+
+/// Timeout for a new connection to send its startup packet, and to read an error.
+const STARTUP: Duration = Duration::from_secs(10);
+
+/// A client that has no session yet.
+struct Arrival {
+    router: Arc<Router>,
+    side: RouterPort,
+    client: Conn,
+    /// The configuration with which the client's TLS is terminated.
+    tls: Option<Arc<Tls>>,
+}
+
+/// Serves a client until it disconnects.
+pub(crate) async fn serve(router: Arc<Router>, side: RouterPort, stream: TcpStream) {
+    if let Err(error) = stream.set_nodelay(true) {
+        tracing::debug!("cannot set TCP_NODELAY: {error}");
+    }
+    let mut arrival = Arrival { router, side, client: Conn::new(stream), tls: None };
+    match Box::pin(arrival.read_startup_packet()).await {
+        Ok(Some(startup)) => arrival.start_session(&startup).await,
+        Ok(None) => {}
+        Err(error) => tracing::debug!("a client left before its startup packet: {error}"),
+    }
+}
+
+async fn next_packet(client: &mut Conn) -> io::Result<InitialPacket> {
+    loop {
+        match packet::take_initial_packet(&mut client.input).map_err(io::Error::other)? {
+            Some(packet) => return Ok(packet),
+            None => client.read().await?,
+        }
+    }
+}
+
+impl Arrival {
+    /// Returns `None` if the connection has been dealt with in another way.
+    async fn read_startup_packet(&mut self) -> io::Result<Option<Bytes>> {
+        // A client can send at most a TLS request and a GSSAPI request before its startup packet.
+        for _ in 0..3 {
+            let request = match timeout(STARTUP, next_packet(&mut self.client)).await?? {
+                InitialPacket::Session(startup) => return Ok(Some(startup)),
+                InitialPacket::Cancel { process, secret } => {
+                    self.cancel(process, secret).await;
+                    break;
+                }
+                _ if self.tls.is_some() => break,
+                InitialPacket::DirectTls if self.router.tls.is_none() => {
+                    let handshake = self.client.input.split().freeze();
+                    let (route, opening) = (self.default_route(), self.opening(handshake));
+                    let relayed = tunnel::relay_unchanged(&route, &mut self.client, &opening).await;
+                    return relayed.map(|()| None).map_err(|error| io::Error::other(error.message));
+                }
+                InitialPacket::DirectTls => {
+                    self.accept_tls().await?;
+                    // Without ALPN, the client could have been led here from another protocol.
+                    if self.client.tls().and_then(|tls| tls.alpn_protocol()).is_none() {
+                        break;
+                    }
+                    continue;
+                }
+                // Data that was sent without waiting for the answer would pass for encrypted.
+                InitialPacket::Encryption(_) if !self.client.input.is_empty() => break,
+                InitialPacket::Encryption(request) => request,
+            };
+            let terminates = self.router.tls.is_some() && request == packet::tls_request();
+            if self.router.tls.is_none() {
+                let (route, opening) = (self.default_route(), self.opening(request));
+                if tunnel::relay_encrypted(&route, &mut self.client, &opening).await {
+                    break;
+                }
+            }
+            self.client.send(Bytes::from_static(if terminates { b"S" } else { b"N" }));
+            self.client.flush().await?;
+            if terminates {
+                self.accept_tls().await?;
+            }
+        }
+        Ok(None)
+    }
+
+    async fn accept_tls(&mut self) -> io::Result<()> {
+        let tls = self
+            .router
+            .tls
+            .as_ref()
+            .ok_or_else(|| io::Error::other("direct TLS needs ssl_cert_file"))?
+            .current();
+        let handshake = timeout(STARTUP, self.client.start_tls(tls.accept_client()?)).await?;
+        self.tls = Some(tls);
+        handshake.inspect_err(|error| tracing::info!(peer = ?self.client.stream.peer_addr().ok(), "a TLS handshake failed: {error}"))
+    }
+
+    fn default_route(&self) -> Route {
+        Route {
+            router: Arc::clone(&self.router),
+            side: self.side,
+            volume: Arc::clone(&self.router.volumes.default),
+        }
+    }
+
+    fn opening(&self, packet: Bytes) -> Opening {
+        let header = match (self.client.stream.peer_addr(), self.client.stream.local_addr()) {
+            (Ok(client), Ok(here)) if self.router.config.proxy_protocol => {
+                ProxiedClient { client, encrypted: self.tls.is_some() }.encode_header(here).into()
+            }
+            _ => Bytes::new(),
+        };
+        let tls = self.router.tls.clone().zip(self.tls.as_ref().map(|tls| tls.certificate.clone()));
+        Opening { header, packet, tls }
+    }
+
+    async fn route(&self, startup: &Bytes) -> Result<(Route, Opening), RouterError> {
+        let server_name = match self.client.tls() {
+            Some(rustls::Connection::Server(tls)) => tls.server_name(),
+            _ => None,
+        };
+        let (name, startup) =
+            choose_volume(startup, server_name, &self.router.config.volume, &self.router.options)?;
+        let volume = self.router.volumes.get(&name).await?;
+        Ok((Route { router: Arc::clone(&self.router), side: self.side, volume }, self.opening(startup)))
+    }
+
+    async fn start_session(mut self, startup: &Bytes) {
+        let outcome = match Box::pin(self.route(startup)).await {
+            Ok((route, opening)) if packet::is_replication(startup) => {
+                Box::pin(tunnel::relay_unchanged(&route, &mut self.client, &opening)).await
+            }
+            Ok((route, opening)) => return Session::serve(route, self.client, opening).await,
+            Err(error) => Err(error),
+        };
+        if let Err(error) = outcome {
+            self.client.send(error.response("FATAL"));
+            // The client may be gone already.
+            let _ = timeout(STARTUP, self.client.flush()).await;
+        }
+    }
+
+    /// Forwards a cancel request. One with an unknown key goes to all engines of the default volume, because the key may belong to a
+    /// relayed connection, which got it directly from its engine.
+    async fn cancel(&self, process: i32, secret: i32) {
+        if let Some(target) = self.router.keys.find(process, secret) {
+            return target.cancel().await;
+        }
+        let now = self.router.volumes.default.engines.current_state();
+        for engine in now.writer.iter().chain(now.replicas.iter().map(|replica| &replica.engine)) {
+            CancelTarget { address: engine.address.clone(), key: (process, secret) }.cancel().await;
+        }
+    }
+}
