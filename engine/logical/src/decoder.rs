@@ -5,7 +5,7 @@ use sextant_redo::Lsn;
 use sextant_redo::codec::Reader as Fields;
 use sextant_values::{FormatContext, FormatSettings, SqlResult};
 
-use crate::log::{Committed, Reader};
+use crate::log::{Committed, Reader, Search};
 use crate::plugins::{Context, Encoder};
 use crate::record::{self, Change};
 use crate::{ActiveSlot, Output, PluginOption};
@@ -58,7 +58,7 @@ impl Decoder {
         self.reader.wait().await;
     }
 
-    /// Appends the messages for the next changes of one transaction. Returns false if no more durable commit is at or below `upto`.
+    /// Does a bounded amount of work, and appends the messages for the changes that it finds. Returns false if no more durable commit is at or below `upto`.
     pub async fn decode(&mut self, catalog: &Catalog, upto: Lsn, out: &mut Output) -> SqlResult<bool> {
         let decoded = self.decode_next(catalog, upto, out).await;
         // A lost slot stops the recording of changes, so the reader's position cannot be trusted after that.
@@ -66,10 +66,14 @@ impl Decoder {
     }
 
     async fn decode_next(&mut self, catalog: &Catalog, upto: Lsn, out: &mut Output) -> SqlResult<bool> {
-        if self.current.is_none() {
-            self.current = self.reader.next(upto).await?.map(|txn| (txn, false));
-        }
-        let Some((txn, has_begun)) = &mut self.current else { return Ok(false) };
+        let (txn, has_begun) = match &mut self.current {
+            Some(current) => current,
+            none => match self.reader.next(upto).await? {
+                Search::Found(txn) => none.insert((txn, false)),
+                Search::Unfinished => return Ok(true),
+                Search::CaughtUp => return Ok(false),
+            },
+        };
         if self.catalog_version != catalog.version(None) {
             let view = catalog.view(None);
             self.encoder.use_catalog(&view)?;

@@ -58,7 +58,7 @@ impl Directory {
     }
 
     /// Reads the directory. If it belongs to another volume than `identity`, its slots are removed first.
-    pub(super) async fn load(self, pool: &BufferPool, identity: &str) -> SqlResult<Contents> {
+    pub(super) async fn load(self, pool: &std::sync::Arc<BufferPool>, identity: &str) -> SqlResult<Contents> {
         let mut entries = Vec::new();
         let collect = |key: &[u8], value: &[u8]| {
             entries.push((key.to_vec(), value.to_vec()));

@@ -28,7 +28,7 @@ use std::sync::atomic::{AtomicU8, AtomicU64};
 pub(crate) use append::{Description, PendingChanges};
 use directory::Directory;
 use parking_lot::Mutex;
-pub(crate) use read::{Committed, Reader};
+pub(crate) use read::{Committed, Reader, Search};
 use segment::Segment;
 use sextant_pages::buffer::{BufferPool, StorageError};
 use sextant_redo::Lsn;
@@ -95,7 +95,7 @@ impl ChangeLog {
     pub async fn open(txns: Arc<TransactionSystem>) -> SqlResult<Arc<ChangeLog>> {
         let log = ChangeLog::new(txns, false);
         if let Some(directory) = Directory::find(log.pool()).await.map_err(storage_error)? {
-            let contents = directory.load(log.pool(), &log.identity).await?;
+            let contents = directory.load(&log.txns.shared_pool(), &log.identity).await?;
             *log.directory.lock().await = Some(directory);
             let mut state = log.state.lock();
             (state.retired, state.segments) =

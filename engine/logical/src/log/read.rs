@@ -18,6 +18,8 @@ use crate::record::{DescribedTable, damaged};
 
 /// The amount of entries that one scan collects.
 const SCAN_BYTES: usize = 256 << 10;
+/// The number of pieces that one scan passes.
+const SCAN_PIECES: usize = 64;
 /// The number of table descriptions above which the cache is emptied.
 const DESCRIPTIONS_MAX: usize = 10_000;
 /// The time for which a reader lets commits accumulate, so that a busy database wakes it once for many.
@@ -36,6 +38,15 @@ pub(crate) struct Committed {
     pieces: VecDeque<(Lsn, usize)>,
     /// The position and the changes of the last entry, until they have been read.
     last: Option<(Lsn, Vec<u8>)>,
+}
+
+/// The result of one search for the next transaction.
+pub(crate) enum Search {
+    Found(Committed),
+    /// A bounded part of the log has been scanned, and more is durable.
+    Unfinished,
+    /// No other durable transaction has committed at or below the limit.
+    CaughtUp,
 }
 
 /// Consecutive changes of a transaction.
@@ -107,23 +118,25 @@ impl Reader {
         self.position
     }
 
-    /// Returns the next durable transaction that committed at or below `upto`.
-    pub(crate) async fn next(&mut self, upto: Lsn) -> SqlResult<Option<Committed>> {
-        loop {
+    /// Looks for the next durable transaction that committed at or below `upto`.
+    pub(crate) async fn next(&mut self, upto: Lsn) -> SqlResult<Search> {
+        for may_scan in [true, false] {
             // A transaction that committed at or below the cursor has its last entry below it.
             let complete = self.cursor.min(upto);
             if let Some(first) = self.pending.first_entry().filter(|first| *first.key() <= complete) {
                 self.position = *first.key();
-                return Ok(Some(first.remove()));
+                return Ok(Search::Found(first.remove()));
             }
             self.position = self.position.max(complete);
             let bound = self.log.settled_below().min(upto);
             if bound <= self.cursor {
-                return Ok(None);
+                return Ok(Search::CaughtUp);
             }
-            self.scan(bound).await?;
-            sextant_tables::yielding::yield_if_due().await;
+            if may_scan {
+                self.scan(bound).await?;
+            }
         }
+        Ok(Search::Unfinished)
     }
 
     /// Waits until there may be more to read.
@@ -138,7 +151,8 @@ impl Reader {
     /// Moves the cursor toward `bound`, and adds the committed transactions that it passes to `pending`.
     async fn scan(&mut self, bound: Lsn) -> SqlResult<()> {
         let (segment, segment_end) = self.log.segment_at(self.cursor)?;
-        let (mut stop, mut bytes) = (bound.min(segment_end), 0);
+        let (mut stop, mut bytes, mut pieces) = (bound.min(segment_end), 0, 0);
+        let pool = self.log.txns.shared_pool();
         let mut entries: Vec<(EntryKey, Vec<u8>)> = Vec::new();
         let mut from = Some(EntryKey { position: self.cursor, txn: TxId(0), kind: EntryKind::Piece });
         while let Some(first) = from.take() {
@@ -147,6 +161,13 @@ impl Reader {
                     return ControlFlow::Break(());
                 };
                 if key.kind == EntryKind::Piece {
+                    pieces += 1;
+                    if pieces > SCAN_PIECES
+                        && entries.last().map_or(self.cursor, |(last, _)| last.position) < key.position
+                    {
+                        stop = key.position;
+                        return ControlFlow::Break(());
+                    }
                     from = Some(EntryKey { kind: EntryKind::Last, ..key });
                     return ControlFlow::Break(());
                 }
@@ -161,9 +182,7 @@ impl Reader {
                 bytes += part.len();
                 ControlFlow::Continue(())
             };
-            segment::scan(self.log.pool(), segment.tree(), first.to_bytes(), collect)
-                .await
-                .map_err(storage_error)?;
+            segment::scan(&pool, segment.tree(), first.to_bytes(), collect).await.map_err(storage_error)?;
         }
         for (key, entry) in entries {
             // No transaction below the bound is still committing, so one that is in progress is being rolled back.
@@ -185,7 +204,11 @@ impl Reader {
             Some((position, valid)) => {
                 let key = EntryKey { position, txn: txn.id, kind: EntryKind::Piece }.to_bytes();
                 let (segment, _) = self.log.segment_at(position)?;
-                (position, segment.read(self.log.pool(), &key).await.map_err(storage_error)?, Some(valid))
+                (
+                    position,
+                    segment.read(&self.log.txns.shared_pool(), &key).await.map_err(storage_error)?,
+                    Some(valid),
+                )
             }
             None => txn.last.take().map(|(position, bytes)| (position, bytes, None)).unwrap_or_default(),
         };
@@ -208,7 +231,8 @@ impl Reader {
             return Ok(Arc::clone(known));
         }
         let (segment, _) = self.log.segment_at(position)?;
-        let json = segment.read(self.log.pool(), &description_key(id)).await.map_err(storage_error)?;
+        let json =
+            segment.read(&self.log.txns.shared_pool(), &description_key(id)).await.map_err(storage_error)?;
         if self.descriptions.len() >= DESCRIPTIONS_MAX {
             self.descriptions.clear();
         }

@@ -1,6 +1,7 @@
 //! One segment of the change log. A value of any length is stored in parts, under keys that end with the part's number.
 
 use std::ops::{Bound, ControlFlow};
+use std::sync::Arc;
 use std::sync::atomic::AtomicU64;
 use std::sync::atomic::Ordering::Relaxed;
 
@@ -19,6 +20,9 @@ const PART_NUMBER_BYTES: usize = 4;
 const PART_BYTES: usize = max_value(ENTRY_KEY_BYTES + PART_NUMBER_BYTES) / 4;
 /// The number of parts whose keys are built at once.
 const PARTS_AT_ONCE: usize = 64;
+
+/// The number of leaves that are requested together when a read misses the cache.
+const PREFETCH_LEAVES: usize = 64;
 
 /// A segment's entry in the directory.
 #[derive(Debug, Clone, Copy, Default, Serialize, Deserialize)]
@@ -80,19 +84,28 @@ pub(super) fn description_key(id: u64) -> Vec<u8> {
     [&[DESCRIPTION][..], &id.to_be_bytes()].concat()
 }
 
-/// Calls `visit` with the entries of a tree from the key `from` on, until it breaks.
+/// Calls `visit` with the entries of a tree from the key `from` on, until it breaks. A leaf that is not cached is read together with
+/// those that follow it.
 pub(super) async fn scan(
-    pool: &BufferPool,
+    pool: &Arc<BufferPool>,
     tree: Tree,
     from: Vec<u8>,
     mut visit: impl FnMut(&[u8], &[u8]) -> ControlFlow<()> + Send,
 ) -> Result<(), StorageError> {
     let mut from = Bound::Included(from);
     loop {
-        match pool
-            .run(|| tree.scan_leaf(pool, from.as_ref().map(Vec::as_slice), Direction::Forward, &mut visit))
-            .await?
-        {
+        let start = from.as_ref().map(Vec::as_slice);
+        let mut step = || tree.scan_leaf(pool, start, Direction::Forward, &mut visit);
+        let resume = match (step().ok(), start) {
+            (Some(resume), _) => resume,
+            (None, Bound::Included(key) | Bound::Excluded(key)) => {
+                let upcoming = pool.run(|| tree.leaves_from(pool, (key, None), PREFETCH_LEAVES)).await?;
+                pool.prefetch(&upcoming.pages, 0);
+                pool.run(step).await?
+            }
+            (None, Bound::Unbounded) => pool.run(step).await?,
+        };
+        match resume {
             Resume::Continue(next) => from = next,
             Resume::Done | Resume::Stopped => return Ok(()),
         }
@@ -142,7 +155,7 @@ impl Segment {
     }
 
     /// Reads a value, which is empty if the key does not exist.
-    pub(super) async fn read(&self, pool: &BufferPool, key: &[u8]) -> Result<Vec<u8>, StorageError> {
+    pub(super) async fn read(&self, pool: &Arc<BufferPool>, key: &[u8]) -> Result<Vec<u8>, StorageError> {
         let mut value = Vec::new();
         let collect = |found: &[u8], part: &[u8]| match found.starts_with(key) {
             true => {

@@ -6,14 +6,13 @@ use bytes::{Buf, BufMut, BytesMut};
 use sextant_logical::{ActiveSlot, Decoder, Output, PluginOption, SenderProgress};
 use sextant_redo::Lsn;
 use sextant_sql::CopyEncoding;
-use sextant_sql::catalog::Catalog;
 use sextant_tables::yielding;
 use sextant_values::{SqlError, now_micros, sqlstate};
 
 use crate::session::{Failure, Session, codes, protocol_violation};
 use crate::wire::{Frame, Wire, WireError, backend};
 
-/// The interval at which a sender that waits for its consumer or for storage attends to the other.
+/// The interval at which a sender that is decoding, or waiting to write, attends to its consumer.
 const BLOCKED_POLL: Duration = Duration::from_secs(1);
 
 struct Sender {
@@ -32,25 +31,6 @@ impl Sender {
     fn write_keepalive(&mut self, out: &mut BytesMut, wants_reply: bool) {
         self.progress.sent = self.decoder.position();
         write_keepalive(out, self.progress.sent, wants_reply);
-    }
-
-    /// Decodes the next changes. Finding the commit of a large transaction can take longer than either side waits for the other, so
-    /// this asks the consumer for replies meanwhile.
-    async fn decode(
-        &mut self,
-        catalog: &Catalog,
-        output: &mut Output,
-        wire: &mut Wire,
-    ) -> Result<bool, Failure> {
-        let mut decoding = std::pin::pin!(self.decoder.decode(catalog, Lsn::MAX, output));
-        loop {
-            if let Ok(has_more) = tokio::time::timeout(BLOCKED_POLL, &mut decoding).await {
-                return Ok(has_more?);
-            }
-            write_keepalive(&mut wire.out, self.progress.sent, true);
-            // What the consumer does not take now stays in the buffer.
-            tokio::time::timeout(BLOCKED_POLL, wire.flush()).await.unwrap_or(Ok(()))?;
-        }
     }
 
     fn receive(&mut self, frame: Option<Frame>, out: &mut BytesMut) -> Result<(), Failure> {
@@ -182,7 +162,7 @@ impl Session {
         while !sender.is_done {
             let (mut has_more, started) = (true, Instant::now());
             while has_more && !wire.needs_flush() && started.elapsed() < BLOCKED_POLL {
-                has_more = sender.decode(&self.db.catalog, &mut output, wire).await?;
+                has_more = sender.decoder.decode(&self.db.catalog, Lsn::MAX, &mut output).await?;
                 write_changes(&output, &mut wire.out);
                 announced = output.messages().last().map_or(announced, |last| last.lsn);
                 output.clear();
