@@ -100,17 +100,28 @@ impl Database {
 
     /// Returns the row count and a checksum of each table.
     fn checksums(&self) -> String {
-        let query = "select %L, count(*), md5(string_agg(t::text, chr(10) order by t::text collate \"C\")) from only %I t";
+        self.for_each_table("select %L, count(*), md5(string_agg(t::text, chr(10) order by t::text collate \"C\")) from only %I t")
+    }
+
+    fn for_each_table(&self, query: &str) -> String {
         self.try_sql(&format!("select format('{query}', tablename, tablename) from pg_tables where schemaname = 'public' order by tablename \\gexec")).1
     }
 
     fn wait_until_equal_to(&self, publisher: &Database) {
         let started = std::time::Instant::now();
-        while self.checksums() != publisher.checksums() && started.elapsed() < PATIENCE {
+        // Computing checksums all the time would take the processors from the subscription.
+        let counts = |database: &Database| database.for_each_table("select %L, count(*) from only %I");
+        loop {
+            let is_late = started.elapsed() >= PATIENCE;
+            if is_late || counts(self) == counts(publisher) {
+                let (ours, theirs) = (self.checksums(), publisher.checksums());
+                if ours == theirs && !ours.contains("rror") {
+                    return;
+                }
+                assert!(!is_late, "{} has\n{ours}\nbut its publisher has\n{theirs}", self.0);
+            }
             std::thread::sleep(Duration::from_millis(200));
         }
-        assert_eq!(self.checksums(), publisher.checksums());
-        assert!(!self.checksums().contains("rror"), "{}", self.checksums());
     }
 
     /// Runs pgbench, and returns whether it succeeded.

@@ -32,6 +32,8 @@ fn both_directions_lose_and_repeat_nothing_under_kills() {
         database.sql(&format!("{SCHEMA} create publication everything for all tables"));
         assert!(database.pgbench(&["-i", "-I", steps]));
     }
+    // PostgreSQL copies each table at another position, and fails for good on a TRUNCATE that then concerns only a referenced table.
+    chain[3].sql("alter table child drop constraint child_parent_fkey");
     chain[0].sql(CHANGES);
     let is_over = AtomicBool::new(false);
     std::thread::scope(|scope| {
@@ -118,6 +120,13 @@ fn a_conflict_names_its_key_and_can_be_skipped() {
     subscriber.wait_for("select count(*) = 2 from swapped");
     publisher.sql("update swapped set u = 3 - u, x = 3 - x");
     subscriber.wait_for("select bool_and(n + u = 3 and x = u) from swapped");
+    // A TRUNCATE may leave out a referencing table, as it does if that table was copied later.
+    publisher.sql("create table up (n int primary key); create table down (n int); insert into up values (1); alter publication everything add table up, down");
+    subscriber.sql("create table up (n int primary key); create table down (n int references up); alter subscription mirror refresh publication");
+    subscriber.wait_for("select count(*) = 1 from up");
+    publisher.sql("truncate up");
+    subscriber.wait_for("select count(*) = 0 from up");
+    subscriber.refuses("truncate up", "cannot truncate a table referenced");
     // The code of a table's owner does not run as the superuser who owns the subscription.
     subscriber.sql("create role tenant; alter table t owner to tenant; alter table t enable row level security, force row level security; alter table t alter origin set default current_user");
     publisher.sql("insert into t values (5)");

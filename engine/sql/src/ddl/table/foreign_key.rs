@@ -164,12 +164,20 @@ impl Ddl<'_> {
         Ok(())
     }
 
-    /// Fails with 0A000 if a table that is not being truncated has a foreign key to one of `tables`.
+    /// Fails with 0A000 if a table that is not being truncated has a foreign key to one of `tables`. A subscription leaves out the
+    /// tables that it copied after the remote TRUNCATE, so the subscribed tables do not count for it.
     pub(crate) fn refuse_truncate(&mut self, tables: &[u32]) -> SqlResult<()> {
         let view = self.view();
+        let subscribed =
+            self.ctx.applies_subscription.then(|| view.subscribed_tables(None)).into_iter().flatten();
+        let subscribed: Vec<u32> = subscribed.flat_map(|one| view.table_and_descendants(one.table)).collect();
+        let is_exempt = |child: u32| {
+            tables.contains(&child)
+                || view.table_and_descendants(child).iter().any(|part| subscribed.contains(part))
+        };
         for parent in tables {
             let keys = view.referencing_foreign_keys(*parent);
-            if let Some((child, _)) = keys.iter().find(|(child, _)| !tables.contains(&child.oid)) {
+            if let Some((child, _)) = keys.iter().find(|(child, _)| !is_exempt(child.oid)) {
                 let name = view.table(*parent).map_or("", |table| table.name.as_str());
                 let message = "cannot truncate a table referenced in a foreign key constraint";
                 return Err(SqlError::new(sqlstate::FEATURE_NOT_SUPPORTED, message)
