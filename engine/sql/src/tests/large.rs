@@ -89,20 +89,25 @@ async fn what_an_update_leaves_alone_is_not_written_again() {
     let mut reader = Client::new(&c.db);
     reader.begin(Isolation::RepeatableRead);
     reader.sql("select 1").await;
-    c.run(&[
-        "create table t (id int primary key, n int, body text, more text, check (length(body) > 5))",
-        "insert into t values (1, 1, repeat('b', 1000000), repeat('m', 500000))",
-    ])
-    .await;
-    for (sql, limit) in [
+    c.sql("create table t (id int primary key, n int, body text, more text, check (length(body) > 5))").await;
+    let limits = [
         ("update t set n = 2", 1_000),
         ("update t set n = 3 returning *", 1_000),
         ("update t set more = repeat('n', 500000)", 530_000),
         ("update t set more = null", 1_000),
-    ] {
-        let before = store.log_bytes();
-        c.sql(sql).await;
-        let logged = store.log_bytes() - before;
+    ];
+    // Periodic maintenance also writes log, so each statement counts with the least of three runs.
+    let mut least = [u64::MAX; 4];
+    for _ in 0..3 {
+        c.run(&["delete from t", "insert into t values (1, 1, repeat('b', 1000000), repeat('m', 500000))"])
+            .await;
+        for ((sql, _), least) in limits.iter().zip(&mut least) {
+            let before = store.log_bytes();
+            c.sql(sql).await;
+            *least = (*least).min((store.log_bytes() - before) as u64);
+        }
+    }
+    for ((sql, limit), logged) in limits.into_iter().zip(least) {
         assert!(logged < limit, "{sql} logged {logged} bytes");
     }
     reader.rollback();
