@@ -46,11 +46,11 @@ impl Use {
 /// others on the same side are removed and returned. They must be evaluated above the join, which spares them rows without a match.
 pub(super) fn rewrite(rel: &mut Rel, filters: &mut Vec<Expr>) -> Vec<Expr> {
     reduce(rel, &|columns| Use::by(filters, &columns));
-    if !filters.iter().any(may_fail) {
+    let before = if filters.iter().any(may_fail) { padding_joins(rel) } else { Vec::new() };
+    if before.iter().all(|joins| *joins == 0) {
         return Vec::new();
     }
     let infallible: Vec<Expr> = filters.iter().filter(|filter| !may_fail(filter)).cloned().collect();
-    let before = padding_joins(rel);
     reduce(rel, &|columns| Use::by(&infallible, &columns));
     let after = padding_joins(rel);
     let is_reduced = |part: &Expr| matches!(part, Expr::Column(n) if before.get(*n) != after.get(*n));
