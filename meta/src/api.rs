@@ -20,6 +20,7 @@ use sextant_redo::{
     VolumeEpoch, VolumeId,
 };
 
+use crate::managed::{ControllerInfo, ManagedReply, VolumeChange};
 use crate::packed::PackedGroups;
 use crate::region::{RegionChange, Upstream};
 use crate::room::{DiskUsage, PlacementCandidate};
@@ -404,6 +405,17 @@ pub enum Request {
         /// The member's new address.
         addr: SocketAddr,
     },
+    /// Changes a managed volume: [`crate::MetaClient::manage_volume`].
+    ManageVolume { name: String, change: VolumeChange },
+    /// Reads the managed volumes: [`crate::MetaClient::poll_managed_volumes`].
+    ManagedVolumes {
+        /// The version that the caller has.
+        known: Option<u64>,
+        /// The caller's description, if it is a controller.
+        controller: Option<ControllerInfo>,
+    },
+    /// Asks for the engines of a volume's endpoint: [`crate::MetaClient::wake_endpoint`].
+    WakeEndpoint { name: String },
 }
 
 impl Request {
@@ -412,6 +424,10 @@ impl Request {
     pub fn required_level(&self) -> Option<FeatureLevel> {
         match self {
             Request::AddGroups { .. } | Request::MarkCopies { .. } => Some(FeatureLevel::GROUP_BATCHES),
+            Request::ManageVolume { .. } | Request::ManagedVolumes { .. } | Request::WakeEndpoint { .. } => {
+                Some(FeatureLevel::ENDPOINTS)
+            }
+            Request::By { request, .. } => request.required_level().max(Some(Feature::Audit.level())),
             _ => self.required_feature().map(Feature::level),
         }
     }
@@ -504,8 +520,8 @@ pub enum Reply {
     },
     /// The empty reply to [`Request::Heartbeat`], [`Request::Release`], [`Request::DropVolume`], [`Request::CopyGone`],
     /// [`Request::JoinMember`], [`Request::NodeEncrypts`], [`Request::ExchangeNames`], [`Request::DrainNode`],
-    /// [`Request::RemoveNode`], [`Request::MemberMoved`], [`Request::Maintain`], [`Request::Room`], [`Request::RequireZones`] and
-    /// [`Request::VolumePaused`].
+    /// [`Request::RemoveNode`], [`Request::MemberMoved`], [`Request::Maintain`], [`Request::Room`], [`Request::RequireZones`],
+    /// [`Request::VolumePaused`], [`Request::ManageVolume`] and [`Request::WakeEndpoint`].
     Done,
     /// The reply to [`Request::Dropped`]: the volumes that were dropped.
     Dropped(Vec<VolumeId>),
@@ -553,6 +569,8 @@ pub enum Reply {
         /// How long the storage node can wait before its next report, in milliseconds.
         after_ms: u64,
     },
+    /// The reply to [`Request::ManagedVolumes`].
+    Managed(ManagedReply),
 }
 
 /// A snapshot of one member's state machine at some position in the Raft log.

@@ -12,6 +12,7 @@ mod audit;
 mod branches;
 mod disk_usage;
 mod growth;
+mod managed;
 mod members;
 mod node_admin;
 mod pool;

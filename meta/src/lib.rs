@@ -16,6 +16,7 @@
 //! | `reconfiguration` | the steps of a Raft membership change: a pure decision |
 //! | [`mod@room`] | ranking storage nodes for the placement of new segments: a pure decision |
 //! | [`mod@region`] | a volume's cross-region replication state |
+//! | [`mod@managed`] | the endpoints, expiry times and protection of volumes |
 //! | `duplicate_node` | detecting two live processes with one node id: a pure decision |
 //! | `raft` | the only module that uses openraft: log store, snapshots, network |
 //! | `server` | the TCP server for clients and peers, and the startup checks |
@@ -39,6 +40,7 @@ mod duplicate_node;
 mod error;
 mod facts;
 pub mod lease;
+pub mod managed;
 mod metrics;
 mod overload;
 pub mod packed;
@@ -56,6 +58,7 @@ mod types;
 
 pub use client::MetaClient;
 pub use config::MetaConfig;
+pub use console::routes as console_routes;
 pub use error::{MetaError, Result};
 pub use facts::{FAILOVER_ALERT_THRESHOLD, FAILOVER_WINDOW, name_swaps_of, recent_failover_counts};
 pub use server::run;

@@ -19,6 +19,7 @@ mod history;
 mod levels;
 mod liveness;
 mod maintenance;
+mod managed;
 mod members;
 mod nodes;
 mod observe;
@@ -125,6 +126,10 @@ struct Member {
     promotions: Mutex<PromotionCoordinator>,
     /// Wakes all long-polling candidates when a candidate arrives or leaves, a lease is released, or the leader changes.
     attending: Notify,
+    /// Wakes the long polls for managed volumes.
+    managed_changed: Notify,
+    /// The controller that polled last, and when it did.
+    controller: Mutex<Option<(crate::managed::ControllerInfo, MonotonicTime)>>,
     /// The processes that this member has heard from.
     presence: Mutex<Presence>,
     /// A random ID that distinguishes this process from another one running under the same member id.
@@ -149,6 +154,8 @@ impl Member {
             leases: Mutex::new(Leases::new(config.lease_duration())),
             promotions: Mutex::default(),
             attending: Notify::new(),
+            managed_changed: Notify::new(),
+            controller: Mutex::default(),
             presence: Mutex::default(),
             process: process::random_process_id(),
             looks_for_itself: AtomicBool::new(false),

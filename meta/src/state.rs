@@ -23,6 +23,7 @@ mod dropped_copies;
 mod encryption;
 mod history;
 mod maintenance;
+mod managed;
 mod membership;
 mod nodes;
 mod placement;
@@ -53,6 +54,7 @@ use sextant_redo::{
     SegmentLayout, VolumeEpoch, VolumeId,
 };
 
+use crate::managed::ManagedVolumes;
 use crate::region::RegionState;
 use crate::{MetaError, Origin, Replacement, Result, VolumeInfo, WriterInfo};
 
@@ -96,6 +98,9 @@ pub struct MetaState {
     /// The audit trail.
     #[serde(default, skip_serializing_if = "AuditTrail::is_empty")]
     pub audit: AuditTrail,
+    /// The endpoints, expiry times and protection of volumes.
+    #[serde(default, skip_serializing_if = "ManagedVolumes::is_unused")]
+    pub managed: ManagedVolumes,
 }
 
 /// A registered storage node.
@@ -209,7 +214,7 @@ impl MetaState {
             }
             Command::Acquire { volume, expected, writer } => self.acquire(*volume, *expected, writer),
             Command::Release { volume, instance, epoch } => self.release(*volume, instance, *epoch),
-            Command::DropVolume { volume, expected } => self.drop_volume(*volume, *expected),
+            Command::DropVolume { volume, expected } => self.drop_volume(index, *volume, *expected),
             Command::CopyGone { volume, pg, membership, node } => {
                 self.copy_gone((*volume, *pg), *membership, *node)
             }
@@ -262,14 +267,15 @@ impl MetaState {
             }
             Command::Region { volume, change } => self.change_region(*volume, change),
             Command::ForgetOrigin { volume, epoch } => self.forget_origin(*volume, *epoch),
-            Command::ExchangeNames { a, b } => self.exchange_names(*a, *b),
+            Command::ExchangeNames { a, b } => self.exchange_names(index, *a, *b),
             Command::DrainNode { node, drains } => self.drain_node(*node, *drains),
             Command::RemoveNode { node } => self.remove_node(*node),
             Command::AddMember { id, uuid, addr, replaces } => self.add_member(*id, uuid, *addr, *replaces),
             Command::RemoveMember { id } => self.remove_member(*id),
             Command::MemberMoved { id, uuid, addr } => self.member_moved(*id, uuid, *addr),
             Command::RequireZones { zones } => self.require_zones(*zones),
-            Command::VolumePaused { volume, writer } => self.volume_paused(*volume, writer),
+            Command::VolumePaused { volume, writer } => self.volume_paused(index, *volume, writer),
+            Command::ManageVolume { name, change } => self.manage_volume(index, name, change),
             Command::PauseNode { node, until_ms } => self.pause_node(*node, *until_ms),
             Command::MembersSettled { members } => self.members_settled(members),
             Command::Record { after, at_ms, changes } => self.record(*after, *at_ms, changes),

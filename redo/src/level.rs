@@ -125,8 +125,12 @@ impl FeatureLevel {
     /// based on its control page.
     pub const LOGICAL_REPLICATION: FeatureLevel = FeatureLevel(29);
 
+    /// The metadata group stores endpoints, expiry times and protection: the metadata service's `Request::ManageVolume`,
+    /// `ManagedVolumes` and `WakeEndpoint`, and the command `ManageVolume`. Only the metadata members must support it.
+    pub const ENDPOINTS: FeatureLevel = FeatureLevel(30);
+
     /// The feature level of this build: the highest level defined in this module.
-    pub const CURRENT: FeatureLevel = FeatureLevel::LOGICAL_REPLICATION;
+    pub const CURRENT: FeatureLevel = FeatureLevel::ENDPOINTS;
 
     /// Whether a build of this level supports `feature`.
     #[must_use]

@@ -38,7 +38,7 @@ struct Console {
 }
 
 /// Returns the console's HTTP routes. `client` connects to the metadata group.
-pub(crate) fn routes(client: MetaClient, token: Option<String>) -> Router {
+pub fn routes(client: MetaClient, token: Option<String>) -> Router {
     let console = Console { client, access: AccessPolicy::new(token), last: Mutex::default() };
     let file = |kind: &'static str, text: &'static str| {
         get(move || async move {

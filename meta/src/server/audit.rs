@@ -63,6 +63,7 @@ impl Member {
                 let what = if *force { "promote" } else { "switchover" };
                 (what, format!("volume {} to {to}", name(volume)))
             }
+            Request::ManageVolume { name, change } => return super::managed::audited_change(name, change),
             Request::DropVolume { volume } => ("drop volume", format!("volume {}", name(volume))),
             Request::EncryptVolume { volume } => ("encrypt volume", format!("volume {}", name(volume))),
             Request::CreateBranch { name: new, origin, .. } => {

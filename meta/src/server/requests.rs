@@ -27,7 +27,12 @@ impl Member {
             request => (None, request),
         };
         let verb = self.audited_action(&request);
+        let managed_version = || self.store.read(|state| state.managed.version);
+        let before = managed_version();
         let answer = self.dispatch_request(request, caller).await;
+        if managed_version() != before {
+            self.managed_changed.notify_waiters();
+        }
         if let Some(verb) = verb {
             self.record_admin_action(verb, (who, caller), &answer).await;
         }
@@ -222,6 +227,13 @@ impl Member {
             Request::VolumePaused { volume, writer } => {
                 group.propose(Command::VolumePaused { volume, writer }).await.map(|_| Reply::Done)
             }
+            Request::ManageVolume { name, change } => {
+                group.propose(Command::ManageVolume { name, change }).await.map(|_| Reply::Done)
+            }
+            Request::ManagedVolumes { known, controller } => {
+                self.managed_volumes(group, known, controller).await
+            }
+            Request::WakeEndpoint { name } => self.wake_endpoint(group, name).await,
             Request::Maintain { node, for_s } => self.maintain(group, node, for_s).await,
             Request::ChangeMembers { change, dry_run } => self.change_members(group, change, dry_run).await,
             Request::MemberMoved { id, uuid, addr } => {
@@ -330,6 +342,7 @@ impl Member {
             let (expected, holder) = self.volume_state(id, |volume| {
                 (volume.epoch, volume.writer.as_ref().map(|w| w.instance.clone()))
             })?;
+            self.store.read(|state| state.check_unprotected(id))?;
             self.check_lease(term, id, expected, holder)?;
             match group.propose(Command::DropVolume { volume: id, expected }).await {
                 Ok(_) => {
@@ -343,7 +356,13 @@ impl Member {
         Err(MetaError::unavailable("the drop repeatedly conflicted with instances acquiring the volume"))
     }
 
-    fn check_lease(&self, term: u64, id: VolumeId, epoch: VolumeEpoch, holder: Option<String>) -> Result<()> {
+    pub(super) fn check_lease(
+        &self,
+        term: u64,
+        id: VolumeId,
+        epoch: VolumeEpoch,
+        holder: Option<String>,
+    ) -> Result<()> {
         let now = self.now();
         let mut leases = self.leases();
         leases.become_leader(term, now);

@@ -117,7 +117,12 @@ impl MetaState {
         Ok(has(one, a.1, b.0) && has(other, b.1, a.0))
     }
 
-    pub(super) fn exchange_names(&mut self, a: VolumeAtEpoch, b: VolumeAtEpoch) -> Result<Applied> {
+    pub(super) fn exchange_names(
+        &mut self,
+        index: u64,
+        a: VolumeAtEpoch,
+        b: VolumeAtEpoch,
+    ) -> Result<Applied> {
         if self.names_exchanged(a, b)? {
             return Ok(Applied::Done);
         }
@@ -142,6 +147,7 @@ impl MetaState {
             volume.exchange = Some(NameSwap { with, before, epoch, fenced });
             volume.epoch = epoch;
             volume.writer = None;
+            self.stop_endpoint(index, id, None)?;
         }
         Ok(Applied::Done)
     }

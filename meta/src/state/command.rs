@@ -14,6 +14,7 @@ use sextant_redo::{
 };
 
 use super::{Applied, AuditRecord, ClusterStateChange, NodeRecord};
+use crate::managed::VolumeChange;
 use crate::region::{RegionChange, Upstream};
 use crate::{Origin, Result, WriterInfo};
 
@@ -319,6 +320,8 @@ pub enum Command {
         /// The IDs of the current members.
         members: BTreeSet<u64>,
     },
+    /// Changes the endpoint, the expiry time or the protection of a volume. Only the metadata members need to support this command.
+    ManageVolume { name: String, change: VolumeChange },
 }
 
 impl Command {
@@ -348,6 +351,7 @@ impl Command {
             Command::RequireZones { .. } => Feature::FewZones.level(),
             Command::VolumePaused { .. } => Feature::PausedVolumes.level(),
             Command::AddGroups { .. } | Command::MarkCopies { .. } => FeatureLevel::GROUP_BATCHES,
+            Command::ManageVolume { .. } => FeatureLevel::ENDPOINTS,
             _ => FeatureLevel::default(),
         }
     }
@@ -379,6 +383,7 @@ impl Command {
                 | Command::PauseNode { .. }
                 | Command::RequireZones { .. }
                 | Command::VolumePaused { .. }
+                | Command::ManageVolume { .. }
         )
     }
 }
@@ -422,6 +427,7 @@ impl fmt::Display for Command {
             Command::PauseNode { .. } => "pause node",
             Command::RequireZones { .. } => "require zones",
             Command::VolumePaused { .. } => "volume paused",
+            Command::ManageVolume { .. } => "manage volume",
         };
         f.write_str(name)
     }

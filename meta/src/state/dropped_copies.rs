@@ -12,9 +12,10 @@ use super::{Applied, MetaState, check_epoch};
 use crate::Result;
 
 impl MetaState {
-    pub(super) fn drop_volume(&mut self, id: VolumeId, expected: VolumeEpoch) -> Result<Applied> {
+    pub(super) fn drop_volume(&mut self, index: u64, id: VolumeId, expected: VolumeEpoch) -> Result<Applied> {
         if !self.dropped.contains(&id) {
             check_epoch(self.volume(id)?, expected)?;
+            self.unmanage_volume(index, id)?;
             self.volumes.remove(&id);
             self.encryption.volumes.remove(&id);
             self.dropped.insert(id);

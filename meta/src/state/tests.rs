@@ -12,6 +12,7 @@ mod branches;
 mod dropped_copies;
 mod encryption;
 mod leaving;
+mod managed;
 mod regions;
 mod replacing;
 mod tails;

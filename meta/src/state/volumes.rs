@@ -10,6 +10,7 @@ use sextant_redo::{
 use super::nodes::check_name;
 use super::placement::LivenessRequirement;
 use super::{Applied, MetaState, PgMember, PgRecord, VolumeRecord, check_epoch, pg_index};
+use crate::managed::is_endpoint_engine;
 use crate::packed::PackedGroups;
 use crate::region::RegionState;
 use crate::{Member, MetaError, PgInfo, Result, VolumeInfo, WriterInfo};
@@ -99,14 +100,17 @@ impl MetaState {
     }
 
     /// Records that the volume's last writer has auto-paused. Fails once another engine was granted the volume, since clients must
-    /// go to that engine.
-    pub(super) fn volume_paused(&mut self, id: VolumeId, writer: &WriterInfo) -> Result<Applied> {
-        let volume = self.volume_mut(id)?;
+    /// go to that engine. The engines of an endpoint are stopped instead.
+    pub(super) fn volume_paused(&mut self, index: u64, id: VolumeId, writer: &WriterInfo) -> Result<Applied> {
+        let volume = self.volume(id)?;
         check_epoch(volume, writer.epoch)?;
         if volume.writer.is_some() {
             return Err(MetaError::refused("a volume can be paused only after its lease is released"));
         }
-        volume.paused = Some(writer.clone());
+        if is_endpoint_engine(&writer.instance) && self.managed.by_name.contains_key(&volume.name) {
+            return self.stop_endpoint(index, id, Some(&writer.instance)).map(|()| Applied::Done);
+        }
+        self.volume_mut(id)?.paused = Some(writer.clone());
         self.members_level = self.members_level.max(Feature::PausedVolumes.level());
         Ok(Applied::Done)
     }
