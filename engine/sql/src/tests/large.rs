@@ -104,7 +104,7 @@ async fn what_an_update_leaves_alone_is_not_written_again() {
         for ((sql, _), least) in limits.iter().zip(&mut least) {
             let before = store.log_bytes();
             c.sql(sql).await;
-            *least = (*least).min((store.log_bytes() - before) as u64);
+            *least = (*least).min(store.log_bytes() - before);
         }
     }
     for ((sql, limit), logged) in limits.into_iter().zip(least) {
