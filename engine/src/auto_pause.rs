@@ -14,7 +14,7 @@ use std::sync::LazyLock;
 use std::time::{Duration, Instant};
 
 use prometheus::{Gauge, IntCounter, IntGauge, register_gauge, register_int_counter, register_int_gauge};
-use sextant_meta::{MetaClient, WriterInfo};
+use sextant_meta::{MetaClient, MetaError, WriterInfo};
 use sextant_node::{sql_port, usage};
 use sextant_redo::VolumeId;
 use tokio::time::{sleep, timeout};
@@ -93,15 +93,8 @@ pub(crate) async fn pause_until_client(
     wrote: Option<(VolumeId, WriterInfo)>,
 ) -> std::io::Result<()> {
     let was_writer = wrote.is_some();
-    if let Some((volume, writer)) = wrote {
-        match timeout(TOLD, meta.mark_volume_paused(volume, writer)).await {
-            Ok(Ok(())) => {}
-            Ok(Err(error)) => {
-                tracing::info!(%error, "could not record the pause in the metadata group; routers cannot wake this engine, so clients must connect directly")
-            }
-            Err(_) => tracing::info!("timed out recording the pause in the metadata group"),
-        }
-    }
+    let mut recording = std::pin::pin!(record_pause(meta, wrote));
+    let is_recorded = timeout(TOLD, &mut recording).await.is_ok();
     // Report the pause in `/health` only now, so that a process that sees it there can rely on the engine
     // having already tried to record it in the metadata group.
     let _shown = probe.mark_paused(was_writer);
@@ -110,12 +103,30 @@ pub(crate) async fn pause_until_client(
     usage::release_unused_memory();
     let seconds = config.pause_after_s.unwrap_or_default();
     tracing::info!(seconds, "engine is idle; pausing until a client connects");
-    port.wait_for_client().await?;
+    let mut client = std::pin::pin!(port.wait_for_client());
+    tokio::select! {
+        arrived = &mut client => arrived?,
+        () = recording, if !is_recorded => client.await?,
+    }
     WOKEN.inc();
     if !was_writer {
         wake_writer(config, meta).await;
     }
     Ok(())
+}
+
+/// Records the writer's pause, without which routers cannot wake it. Retries while the metadata group is unavailable.
+async fn record_pause(meta: &MetaClient, wrote: Option<(VolumeId, WriterInfo)>) {
+    let Some((volume, writer)) = wrote else { return };
+    loop {
+        match meta.mark_volume_paused(volume, writer.clone()).await {
+            Ok(()) => return,
+            Err(MetaError::Unavailable { .. }) => sleep(POLL_INTERVAL).await,
+            Err(error) => {
+                return tracing::info!(%error, "could not record the pause in the metadata group; routers cannot wake this engine, so clients must connect directly");
+            }
+        }
+    }
 }
 
 struct Over;

@@ -227,8 +227,12 @@ impl EngineStatus {
     /// Returns the current activity of each session, or nothing while no volume is open.
     #[must_use]
     pub fn activity(&self) -> Vec<SessionActivity> {
-        let server = self.state.lock().open.as_ref().map(|open| Arc::clone(&open.server));
-        server.map(|server| server.activity()).unwrap_or_default()
+        self.open_server().map(|server| server.activity()).unwrap_or_default()
+    }
+
+    /// Returns the server, while the engine serves SQL.
+    pub(crate) fn open_server(&self) -> Option<Arc<Server>> {
+        self.state.lock().open.as_ref().map(|open| Arc::clone(&open.server))
     }
 
     /// Returns the current `/health` response. `ok` is true while the engine serves SQL as the writer, or paused as the

@@ -1,16 +1,22 @@
-//! The engine's HTTP endpoints: `/metrics`, `/health`, and `/activity`, which shows each session's current statement as JSON.
+//! The engine's HTTP endpoints: `/metrics` and `/health`; `/activity`, which shows each session's current statement as JSON; and
+//! `/statements`, which shows the statements that took the most time, and what sessions waited for.
 
 use std::net::SocketAddr;
 
 use axum::Router;
 use axum::extract::{ConnectInfo, State};
-use axum::http::{HeaderMap, header};
+use axum::http::{HeaderMap, StatusCode, header};
 use axum::response::{IntoResponse, Response};
 use axum::routing::get;
-use sextant_node::access::AccessPolicy;
+use serde_json::{Value, json};
+use sextant_node::access::{AccessPolicy, Refusal};
 use sextant_node::http::{self, Caller};
+use sextant_pages::waits;
 
 use crate::front::EngineStatus;
+
+/// The number of statements that `/statements` shows.
+const TOP_STATEMENTS: usize = 20;
 
 /// Serves the endpoints at `listen`. Remote clients need `token` to see statements.
 pub(crate) async fn serve(
@@ -19,7 +25,8 @@ pub(crate) async fn serve(
     token: Option<String>,
 ) -> std::io::Result<()> {
     let access = AccessPolicy::new(token);
-    let routes = Router::new().route("/activity", get(activity)).with_state((probe.clone(), access.clone()));
+    let routes = Router::new().route("/activity", get(activity)).route("/statements", get(statements));
+    let routes = routes.with_state((probe.clone(), access.clone()));
     let routes = routes.merge(crate::replica::route(probe.clone(), access));
     let routes = routes.merge(crate::replica::newest_route(probe.clone()));
     let health = probe.clone();
@@ -31,14 +38,45 @@ async fn activity(
     ConnectInfo(caller): ConnectInfo<Caller>,
     headers: HeaderMap,
 ) -> Response {
-    match access.check(caller, &headers) {
-        Ok(()) => {
-            let shown = serde_json::json!({ "sessions": probe.activity() }).to_string();
-            ([(header::CONTENT_TYPE, "application/json")], shown).into_response()
-        }
-        Err((status, why)) => {
-            let refused = serde_json::json!({ "error": why }).to_string();
-            (status, [(header::CONTENT_TYPE, "application/json")], refused).into_response()
+    respond(access.check(caller, &headers).map(|()| json!({ "sessions": probe.activity() })))
+}
+
+async fn statements(
+    State((probe, access)): State<(EngineStatus, AccessPolicy)>,
+    ConnectInfo(caller): ConnectInfo<Caller>,
+    headers: HeaderMap,
+) -> Response {
+    if let Err(refusal) = access.check(caller, &headers) {
+        return respond(Err(refusal));
+    }
+    let mut all = Vec::new();
+    if let Some(server) = probe.open_server() {
+        for database in server.database().open_databases().await {
+            let name = database.name();
+            all.extend(
+                database.statements.all().into_iter().map(|entry| (entry.counters(), entry, name.clone())),
+            );
         }
     }
+    all.sort_by(|a, b| b.0.total.total_cmp(&a.0.total));
+    let top = all.iter().take(TOP_STATEMENTS).map(|(counters, entry, database)| {
+        json!({
+            "database": database.as_deref(),
+            "query": entry.text,
+            "calls": counters.calls,
+            "rows": counters.rows,
+            "total_ms": counters.total,
+        })
+    });
+    let waited = waits::total_wait_times();
+    let waits = json!({ "storage_reads": waited.pages.as_secs_f64(), "locks": waited.locks.as_secs_f64() });
+    respond(Ok(json!({ "statements": top.collect::<Vec<_>>(), "waits_s": waits })))
+}
+
+fn respond(answer: Result<Value, Refusal>) -> Response {
+    let (status, body) = match answer {
+        Ok(body) => (StatusCode::OK, body),
+        Err((status, why)) => (status, json!({ "error": why })),
+    };
+    (status, [(header::CONTENT_TYPE, "application/json")], body.to_string()).into_response()
 }

@@ -2,8 +2,8 @@
 //! over TCP, TLS between processes, host name resolution, data folder identity and locking, encryption at rest, shutdown and exit
 //! codes, resource usage, backoff, and statement IDs.
 //!
-//! [`proxy`] implements the PROXY protocol. [`sql_port`] probes for an SQL server. [`router_key`] has the constants that routers
-//! and engines share. [`settings`] reports a process's settings, and [`live`] changes them at run time.
+//! [`proxy`] implements the PROXY protocol. [`sql_port`] probes for an SQL server. [`router_key`], [`sql_startup`] and
+//! [`client_switch`] have what routers and engines share. [`settings`] reports a process's settings, and [`live`] changes them at run time.
 //!
 //! This crate is independent of process roles. Invariants: a data folder is used by at most one process at a time, and only by the
 //! role and cluster that first wrote to it ([`identity`]). Unknown configuration keys are rejected ([`config`]). Invalid data from
@@ -14,6 +14,7 @@ use std::pin::Pin;
 
 pub mod access;
 pub mod build_info;
+pub mod client_switch;
 pub mod cluster_transport;
 pub mod config;
 mod deprecated;
@@ -36,6 +37,7 @@ pub mod router_key;
 pub mod settings;
 pub mod shutdown;
 pub mod sql_port;
+pub mod sql_startup;
 pub mod statement;
 #[doc(hidden)]
 pub mod testing;

@@ -3,6 +3,7 @@
 
 use std::cell::Cell;
 use std::future::Future;
+use std::sync::atomic::{AtomicU64, Ordering::Relaxed};
 use std::time::{Duration, Instant};
 
 /// A session's cumulative wait times.
@@ -40,24 +41,45 @@ pub fn session_wait_times() -> WaitTimes {
     WAITED.try_with(Cell::get).unwrap_or_default()
 }
 
+/// The microseconds that all sessions together have waited.
+static PAGE_WAIT_MICROS: AtomicU64 = AtomicU64::new(0);
+static LOCK_WAIT_MICROS: AtomicU64 = AtomicU64::new(0);
+
+/// Returns the sum of all sessions' wait times since the process started.
+#[must_use]
+pub fn total_wait_times() -> WaitTimes {
+    let [pages, locks] =
+        [&PAGE_WAIT_MICROS, &LOCK_WAIT_MICROS].map(|total| Duration::from_micros(total.load(Relaxed)));
+    WaitTimes { pages, locks }
+}
+
 /// A guard that adds its lifetime to the session's wait time.
 #[derive(Debug)]
 pub struct WaitTimer {
     since: Instant,
     add: fn(&mut WaitTimes, Duration),
+    total: &'static AtomicU64,
 }
 
 impl WaitTimer {
     /// Starts timing a wait for a page.
     #[must_use]
     pub fn for_page() -> WaitTimer {
-        WaitTimer { since: Instant::now(), add: |waited, time| waited.pages += time }
+        WaitTimer {
+            since: Instant::now(),
+            add: |waited, time| waited.pages += time,
+            total: &PAGE_WAIT_MICROS,
+        }
     }
 
     /// Starts timing a wait for a lock.
     #[must_use]
     pub fn for_lock() -> WaitTimer {
-        WaitTimer { since: Instant::now(), add: |waited, time| waited.locks += time }
+        WaitTimer {
+            since: Instant::now(),
+            add: |waited, time| waited.locks += time,
+            total: &LOCK_WAIT_MICROS,
+        }
     }
 }
 
@@ -65,8 +87,9 @@ impl Drop for WaitTimer {
     fn drop(&mut self) {
         // Background tasks have no session, so their waits are not counted.
         let _ = WAITED.try_with(|cell| {
-            let mut waited = cell.get();
-            (self.add)(&mut waited, self.since.elapsed());
+            let (mut waited, time) = (cell.get(), self.since.elapsed());
+            (self.add)(&mut waited, time);
+            self.total.fetch_add(time.as_micros() as u64, Relaxed);
             cell.set(waited);
         });
     }

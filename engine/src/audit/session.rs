@@ -7,6 +7,7 @@ use sextant_meta::{AuditClass, AuditRecord};
 use sextant_sql::{AuditTrail, AuditedChange, ChangeClass};
 
 use super::Trail;
+use crate::server::activity::Activity;
 
 /// The audit trail as used by one session.
 #[derive(Debug)]
@@ -14,7 +15,10 @@ pub(crate) struct SessionAudit {
     pub(crate) trail: Arc<Trail>,
     pub(crate) user: String,
     pub(crate) database: String,
+    /// The address of the client that logged in.
     pub(crate) address: IpAddr,
+    /// Has the current client's address, if the session is pooled.
+    pub(crate) activity: Arc<Activity>,
 }
 
 impl AuditTrail for SessionAudit {
@@ -31,7 +35,9 @@ impl AuditTrail for SessionAudit {
             user: Some(self.user.clone()),
             role: change.role,
             database: Some(self.database.clone()),
-            address: Some(self.address),
+            address: Some(
+                self.activity.pooled_client().map_or(self.address, |client| client.ip().to_canonical()),
+            ),
             text: change.text,
             outcome: change.outcome,
             ..self.trail.record(class, change.command)

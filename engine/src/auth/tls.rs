@@ -7,20 +7,17 @@ use std::time::SystemTime;
 use rustls::crypto::{CryptoProvider, aws_lc_rs};
 use rustls::pki_types::pem::PemObject;
 use rustls::pki_types::{CertificateDer, CertificateRevocationListDer};
-use rustls::server::{NoServerSessionStorage, WebPkiClientVerifier};
+use rustls::server::WebPkiClientVerifier;
 use rustls::{CipherSuite, ServerConfig, SupportedCipherSuite};
 use sextant_node::pem;
 pub use sextant_node::pem::TlsError;
-use sextant_node::pem::{load_certificates, read};
+use sextant_node::pem::read;
 use sextant_sql::TlsInfo;
 use tokio_rustls::TlsAcceptor;
 use x509_cert::Certificate;
 use x509_cert::der::Decode;
 
 use crate::wire::Wire;
-
-/// The protocol's name in ALPN.
-const ALPN: &[u8] = b"postgresql";
 
 /// The paths of the TLS files.
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -63,8 +60,6 @@ impl TlsFilePaths {
     /// # Errors
     /// A file cannot be read, lacks the expected PEM content, or does not match the other files.
     pub fn load(&self) -> Result<Tls, TlsError> {
-        let chain: Vec<CertificateDer<'static>> = load_certificates(&self.certificate)?;
-        let key = pem::load_private_key(&self.key)?;
         let provider = Arc::new(provider());
         let builder = ServerConfig::builder_with_provider(Arc::clone(&provider))
             .with_safe_default_protocol_versions()
@@ -81,25 +76,13 @@ impl TlsFilePaths {
                 )
             }
         };
-        let first = chain.first().cloned();
-        let mut config = builder.with_single_cert(chain, key).map_err(|error| {
-            TlsError::invalid_content(
-                &self.certificate,
-                format!("cannot be used with the key in {}: {error}", self.key.display()),
-            )
-        })?;
-        config.alpn_protocols = vec![ALPN.to_vec()];
-        // Use the server's cipher order, like PostgreSQL's ssl_prefer_server_ciphers. OpenSSL clients list the slowest cipher
-        // first.
-        config.ignore_client_order = true;
-        // Disable session resumption: connections are long-lived, and resuming would bypass certificate changes and revocations.
-        config.session_storage = Arc::new(NoServerSessionStorage {});
-        config.send_tls13_tickets = 0;
-        let own = first.as_ref().and_then(|der| Certificate::from_der(der).ok());
+        let (config, first) =
+            sextant_node::sql_startup::server_config(builder, &self.certificate, &self.key)?;
+        let own = Certificate::from_der(&first).ok();
         Ok(Tls {
-            binding: first.and_then(|der| sextant_client::server_end_point(&der)),
+            binding: sextant_client::server_end_point(&first),
             ends: own.map(|own| own.tbs_certificate().validity().not_after.to_system_time()),
-            acceptor: TlsAcceptor::from(Arc::new(config)),
+            acceptor: TlsAcceptor::from(config),
         })
     }
 

@@ -36,6 +36,8 @@ struct Now {
     query: Option<Arc<str>>,
     /// The current `application_name`, once the session has published it.
     application: Option<String>,
+    /// The client to which a router has handed the session.
+    pooled_client: Option<SocketAddr>,
 }
 
 /// PostgreSQL's states of a session.
@@ -112,6 +114,7 @@ impl Default for Activity {
             locks: 0,
             query: None,
             application: None,
+            pooled_client: None,
         };
         Activity { now: Mutex::new(now), owner: OnceLock::new() }
     }
@@ -132,6 +135,16 @@ impl Activity {
     /// Publishes the session's current `application_name`.
     pub(crate) fn set_application(&self, name: &str) {
         name.clone_into(self.now.lock().application.get_or_insert_default());
+    }
+
+    /// Records that the session now belongs to another client.
+    pub(crate) fn switch_client(&self, address: Option<SocketAddr>) {
+        let mut now = self.now.lock();
+        (now.pooled_client, now.query) = (address, None);
+    }
+
+    pub(crate) fn pooled_client(&self) -> Option<SocketAddr> {
+        self.now.lock().pooled_client
     }
 
     /// Marks the session as running `query`.
@@ -169,7 +182,7 @@ impl Activity {
             user: client.user.clone(),
             database: client.database.clone(),
             application: now.application.as_ref().unwrap_or(&client.application).clone(),
-            client: client.addr,
+            client: now.pooled_client.or(client.addr),
             connected_s: age(now.began),
             state: now.state,
             state_s: age(now.since),

@@ -5,7 +5,8 @@ use std::pin::pin;
 use std::sync::Arc;
 
 use sextant_node::proxy::ProxiedClient;
-use sextant_node::statement;
+use sextant_node::sql_startup::NO_BINDING_PARAMETER;
+use sextant_node::{client_switch, statement};
 use sextant_pages::waits;
 use sextant_sql::{DatabaseConnection, LoginInfo};
 use sextant_tables::yielding;
@@ -114,7 +115,7 @@ async fn log_in(
 ) -> Option<(Wire, Authenticated)> {
     let claim = LoginRequest { user: &parameters.user, database: &parameters.database, peer, encrypted };
     // A router asks for this if it has shown the client another certificate than the engine's.
-    if encrypted && parameters.setting("sextant.no_channel_binding").is_some() {
+    if encrypted && parameters.setting(NO_BINDING_PARAMETER).is_some() {
         wire.disable_channel_binding();
     }
     let admitted = tokio::time::timeout(
@@ -146,12 +147,10 @@ async fn session(wire: Wire, came: Arrival, server: &Arc<Server>, parameters: Pa
     let Some((mut wire, admitted)) = log_in(wire, from, server, &parameters).await else { return };
     let Authenticated { login, client_key } = admitted;
     let peer = from.client;
-    let named =
-        |(name, value): &(String, String)| (name == "application_name").then(|| printable_ascii(value));
     let client = Client {
         user: parameters.user.clone(),
         database: parameters.database.clone(),
-        application: parameters.settings.iter().rev().find_map(named).unwrap_or_default(),
+        application: parameters.setting("application_name").map(printable_ascii).unwrap_or_default(),
         addr: Some(peer),
         encryption: crate::auth::tls::encryption_details(&wire).map(Arc::new),
     };
@@ -180,6 +179,7 @@ async fn session(wire: Wire, came: Arrival, server: &Arc<Server>, parameters: Pa
         user: login.name.clone(),
         database: parameters.database.clone(),
         address: peer.ip().to_canonical(),
+        activity: Arc::clone(&ticket.activity),
     }));
     startup::welcome(&mut wire.out, &parameters, &ticket);
     if let Some((router, client_key)) = parameters.setting(key_handoff::ROUTER_KEY_PARAMETER).zip(client_key)
@@ -193,6 +193,11 @@ async fn session(wire: Wire, came: Arrival, server: &Arc<Server>, parameters: Pa
         return;
     }
     session.warn_if_unlisted(&mut wire);
+    // If the proxy only relays an encrypted connection, the client itself would receive the secret.
+    let is_from_router = through_proxy && from.encrypted == wire.is_encrypted() && !parameters.is_replication;
+    if is_from_router && parameters.setting(client_switch::POOL_PARAMETER).is_some() {
+        session.allow_client_switches(&mut wire.out);
+    }
     session.write_startup_response(&mut wire.out);
     session.configure_connection(&mut wire);
     let account = session.account();
@@ -245,6 +250,8 @@ pub(super) fn open(
     if let Some(limit) = server.limits.log_min_duration {
         session.apply_server_default("log_min_duration_statement", &format!("{}ms", limit.as_millis()))?;
     }
+    session.set_server_setting("max_connections", &server.limits.connections_max.to_string());
+    session.set_server_setting("superuser_reserved_connections", &server.limits.reserved.to_string());
     if server.authenticator.tls().is_some() {
         session.set_server_setting("ssl", "on");
     }

@@ -5,6 +5,7 @@
 use std::net::SocketAddr;
 
 use bytes::BytesMut;
+use sextant_node::sql_startup::{VOLUME_PARAMETER, parse_options};
 use sextant_values::{SqlError, sqlstate};
 
 use super::registry::{Registry, Ticket};
@@ -51,7 +52,7 @@ impl Parameters {
 
     /// Fails if the client has named another volume, because it would otherwise change the wrong data.
     pub(super) fn check_volume(&self, own: &str) -> Result<(), SqlError> {
-        let Some(named) = self.setting("sextant.volume").filter(|named| *named != own) else { return Ok(()) };
+        let Some(named) = self.setting(VOLUME_PARAMETER).filter(|named| *named != own) else { return Ok(()) };
         let message = format!("this engine serves volume \"{own}\", not \"{named}\"");
         Err(SqlError::new(SERVER_REJECTED_CONNECTION, message)
             .hint("Connect to an engine of that volume, or to a router with all_volumes. For an encrypted connection, that router needs ssl_cert_file."))
@@ -178,39 +179,9 @@ fn parse_parameters(minor: u16, parameters: Vec<(String, String)>) -> Result<Par
     Ok(got)
 }
 
-/// Parses the `options` parameter: `-c name=value`, `-cname=value` and `--name=value`, separated by spaces. A backslash escapes
-/// the next character.
 fn options(text: &str) -> Result<Vec<(String, String)>, Failure> {
-    let mut words = split(text).into_iter();
-    let mut settings = Vec::new();
-    while let Some(word) = words.next() {
-        let assignment = if word == "-c" {
-            words.next()
-        } else {
-            word.strip_prefix("--").or_else(|| word.strip_prefix("-c")).map(str::to_owned)
-        };
-        let pair = assignment
-            .as_deref()
-            .and_then(|a| a.split_once('='))
-            .ok_or_else(|| fatal(sqlstate::SYNTAX_ERROR, format!("invalid command-line argument: {word}")))?;
-        settings.push((pair.0.replace('-', "_"), pair.1.to_owned()));
-    }
-    Ok(settings)
-}
-
-fn split(text: &str) -> Vec<String> {
-    let mut words = Vec::new();
-    let mut word: Option<String> = None;
-    let mut chars = text.chars();
-    while let Some(c) = chars.next() {
-        match c {
-            '\\' => word.get_or_insert_default().extend(chars.next()),
-            c if c.is_whitespace() => words.extend(word.take()),
-            c => word.get_or_insert_default().push(c),
-        }
-    }
-    words.extend(word);
-    words
+    parse_options(text)
+        .map_err(|word| fatal(sqlstate::SYNTAX_ERROR, format!("invalid command-line argument: {word}")))
 }
 
 /// Writes the first messages of a session: protocol negotiation, AuthenticationOk and BackendKeyData.

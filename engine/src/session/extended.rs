@@ -84,7 +84,7 @@ impl Session {
         Ok(())
     }
 
-    async fn parse_anew(
+    pub(super) async fn parse_anew(
         &mut self,
         text: &str,
         declared: Box<[u32]>,
@@ -107,7 +107,7 @@ impl Session {
     }
 
     async fn bind(&mut self, bind: &Bind<'_>, wire: &mut Wire) -> Result<(), Failure> {
-        let statement = Arc::clone(self.statements.get(bind.statement)?);
+        let statement = self.prepared_statement(bind.statement, wire).await?;
         self.refuse_in_failed(statement.kind())?;
         self.portals.check_free(bind.portal)?;
         self.await_commits(statement.kind(), wire).await?;
@@ -177,7 +177,7 @@ impl Session {
     }
 
     async fn describe_statement(&mut self, name: &str, wire: &mut Wire) -> Result<(), Failure> {
-        let statement = Arc::clone(self.statements.get(name)?);
+        let statement = self.prepared_statement(name, wire).await?;
         self.refuse_in_failed(statement.kind())?;
         self.is_unnamed_statement_new &= !name.is_empty();
         let statement = self.replan_if_stale(name, statement).await?;

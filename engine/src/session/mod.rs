@@ -21,6 +21,7 @@
 //! | `background` | statements without a client, for the workers of subscriptions |
 //! | `travel` | time travel (`sextant.as_of`) |
 //! | `routed` | reports session state to a router, so that it can move the session |
+//! | `pooled` | switches between the clients of a router's pool |
 //!
 //! Invariants: ReadyForQuery reports the true transaction status. A commit is answered only when it is durable on a write quorum,
 //! or with an error that says its outcome is unknown. After an error in the extended protocol, messages are skipped until Sync.
@@ -44,6 +45,7 @@ mod guard;
 mod interrupt;
 mod metrics;
 mod plans;
+mod pooled;
 mod portal;
 mod replica_start;
 mod replication;
@@ -127,6 +129,8 @@ pub struct Session {
     travel: Travel,
     /// The state last reported to a router, if one requested reports.
     routed: Option<Box<Routed>>,
+    /// The state of a connection that belongs to a router's pool.
+    pooled: Option<Box<pooled::Pooled>>,
     /// Whether an extended-protocol sequence has started and awaits its Sync.
     in_cycle: bool,
     /// The state of a replication connection.
@@ -178,6 +182,7 @@ impl Session {
             stopwatch: Stopwatch::default(),
             travel: Travel::default(),
             routed: None,
+            pooled: None,
             in_cycle: false,
             replication: None,
         }
@@ -392,6 +397,9 @@ impl Session {
 
     async fn answer(&mut self, frame: Frame, wire: &mut Wire) -> Result<Flow, Failure> {
         let tag = frame.tag;
+        if tag == sextant_node::client_switch::TAG && self.pooled.is_some() {
+            return self.switch_client(&frame.body, wire);
+        }
         let frame = match encoding::decode_frame(frame, self.derived.encoding) {
             Ok(frame) => frame,
             Err(error) => return Box::pin(self.refuse_frame(tag, &error, wire)).await,

@@ -3,6 +3,7 @@
 use std::sync::Arc;
 
 use foldhash::HashMap;
+use sextant_node::client_switch::SwitchedStatement;
 use sextant_sql::{
     Column, CursorInfo, Execution, ParsedStatement, PreparedInfo, PreparedPlan, PreparedStatements, RowBatch,
     StatementKind,
@@ -114,11 +115,21 @@ impl Portal {
     }
 }
 
+/// A statement that a pooled client prepared on another connection.
+#[derive(Clone)]
+pub(super) struct Unprepared {
+    pub(super) text: Arc<str>,
+    pub(super) types: Box<[u32]>,
+    /// The result columns that the client was told.
+    pub(super) result: Box<str>,
+}
+
 /// A session's prepared statements. The unnamed one is stored separately, so that finding it needs no hashing.
 #[derive(Default)]
 pub(super) struct Statements {
     unnamed: Option<Arc<Statement>>,
     named: HashMap<Box<str>, Arc<Statement>>,
+    unprepared: HashMap<Box<str>, Unprepared>,
     /// The names created or removed since the last `take_changed`. `None` until tracking starts.
     changed: Option<Vec<Box<str>>>,
     /// The rows that `pg_prepared_statements` shows.
@@ -170,9 +181,51 @@ impl Statements {
         })
     }
 
+    pub(super) fn has_unprepared(&self) -> bool {
+        !self.unprepared.is_empty()
+    }
+
+    pub(super) fn unprepared(&self, name: &str) -> Option<&Unprepared> {
+        self.unprepared.get(name)
+    }
+
+    /// Replaces the named statements by those of another client, without reporting a change. A statement for which `is_same` holds
+    /// stays prepared.
+    pub(super) fn replace_named(
+        &mut self,
+        statements: &[SwitchedStatement<'_>],
+        is_same: impl Fn(&SwitchedStatement<'_>, &Statement) -> bool,
+    ) {
+        let mut before = std::mem::take(&mut self.named);
+        self.unprepared.clear();
+        self.listed.clear();
+        let created = now_micros();
+        for one in statements {
+            let (types, text) = one.definition.split_once(';').unwrap_or_default();
+            let (types, text): (Vec<u32>, Arc<str>) =
+                (types.split(',').filter_map(|oid| oid.parse().ok()).collect(), text.into());
+            match before.remove_entry(one.name).filter(|(_, statement)| is_same(one, statement)) {
+                Some((name, statement)) => _ = self.named.insert(name, statement),
+                None => {
+                    let later =
+                        Unprepared { text: text.clone(), types: types[..].into(), result: one.result.into() };
+                    self.unprepared.insert(one.name.into(), later);
+                }
+            }
+            self.listed.put(one.name, PreparedInfo { statement: text, created, types, from_sql: false });
+        }
+    }
+
+    /// Stores the prepared form of an [`Unprepared`] statement.
+    pub(super) fn put_prepared(&mut self, name: &str, statement: Arc<Statement>) {
+        if let Some((name, _)) = self.unprepared.remove_entry(name) {
+            self.named.insert(name, statement);
+        }
+    }
+
     /// Fails with 42P05 if the name is in use. The unnamed statement may always be replaced.
     pub(super) fn check_free(&self, name: &str) -> SqlResult<()> {
-        if !name.is_empty() && self.named.contains_key(name) {
+        if !name.is_empty() && (self.named.contains_key(name) || self.unprepared.contains_key(name)) {
             return Err(SqlError::new(
                 codes::DUPLICATE_STATEMENT,
                 format!("prepared statement \"{name}\" already exists"),
@@ -198,7 +251,7 @@ impl Statements {
             name => {
                 self.changes([name]);
                 self.listed.remove(name);
-                self.named.remove(name).is_some()
+                self.named.remove(name).is_some() || self.unprepared.remove(name).is_some()
             }
         }
     }
@@ -207,7 +260,8 @@ impl Statements {
         self.unnamed = None;
         self.listed.clear();
         let gone = std::mem::take(&mut self.named);
-        self.changes(gone.keys().map(AsRef::as_ref));
+        let unprepared = std::mem::take(&mut self.unprepared);
+        self.changes(gone.keys().chain(unprepared.keys()).map(AsRef::as_ref));
     }
 }
 

@@ -11,6 +11,7 @@
 //! | `sextant.commit` | the LSN of the last commit |
 //! | `sextant.roles` | the OIDs of the login role, the session user and the current user |
 //! | `sextant.point` | the time that `sextant.as_of` resolved to; empty in the present |
+//! | `sextant.sequences` | for a pooled connection, the values of `currval` and `lastval` |
 
 use bytes::BytesMut;
 use sextant_redo::Lsn;
@@ -21,7 +22,7 @@ use super::settings::ReportedSettings;
 use crate::wire::backend::parameter_status;
 
 /// The session state last reported to the router.
-#[derive(Default)]
+#[derive(Clone, Default)]
 pub(super) struct Routed {
     settings: ReportedSettings,
     kept: Option<String>,
@@ -32,7 +33,14 @@ pub(super) struct Routed {
     temporary: (Option<u64>, bool),
 }
 
-fn shown(statement: &Statement) -> String {
+/// Returns the value of `sextant.result.NAME`.
+pub(super) fn result_columns(statement: &Statement) -> String {
+    let columns = statement.plan.iter().flat_map(|plan| &plan.columns);
+    columns.map(|column| format!("{} {}", column.type_oid, column.name)).collect::<Vec<_>>().join(",")
+}
+
+/// Returns the value of `sextant.prepared.NAME`.
+pub(super) fn definition(statement: &Statement) -> String {
     let types = statement.with_parameters().map(|plan| plan.parameter_oids().map(|oid| oid.to_string()));
     let types: Vec<String> = types.into_iter().flatten().collect();
     // The statement is prepared again from this text, so a connection string in it must not be masked.
@@ -59,18 +67,12 @@ impl Session {
             parameter_status(out, &format!("sextant.set.{name}"), value);
         });
         for (name, statement) in self.statements.take_changed() {
-            let value = statement.map(|statement| shown(statement)).unwrap_or_default();
+            let value = statement.map(|statement| definition(statement)).unwrap_or_default();
             parameter_status(out, &format!("sextant.prepared.{name}"), &value);
-            if let Some(plan) = statement
-                .and_then(|statement| statement.plan.as_ref())
-                .filter(|plan| !plan.columns.is_empty())
+            if let Some(columns) =
+                statement.map(|one| result_columns(one)).filter(|columns| !columns.is_empty())
             {
-                let columns: Vec<String> = plan
-                    .columns
-                    .iter()
-                    .map(|column| format!("{} {}", column.type_oid, column.name))
-                    .collect();
-                parameter_status(out, &format!("sextant.result.{name}"), &columns.join(","));
+                parameter_status(out, &format!("sextant.result.{name}"), &columns);
             }
         }
         let kept = self.unmovable_state(&mut routed.temporary);
@@ -98,7 +100,13 @@ impl Session {
                 &point.map(|micros| micros.to_string()).unwrap_or_default(),
             );
         }
+        self.report_to_pool(&routed, out);
         self.routed = Some(routed);
+    }
+
+    fn has_temporary_slots(&self) -> bool {
+        self.db.capture().is_recording()
+            && self.db.changes.log.has_temporary_slots(self.context.session().backend_pid)
     }
 
     /// Describes the session state that cannot move to another engine.
@@ -122,6 +130,7 @@ impl Session {
             activity: _,
             stopwatch: _,
             routed: _,
+            pooled: _,
             // These are checked below.
             db: _,
             context: _,
@@ -143,6 +152,7 @@ impl Session {
             (self.portals.holds_some(), "open cursors"),
             (self.travel.micros.is_some() && self.has_changed_as_of(), "its view of past data"),
             (self.context.has_random_seed(), "the seed of random()"),
+            (self.has_temporary_slots(), "temporary replication slots"),
         ];
         let has: Vec<&str> = has.into_iter().filter_map(|(has, what)| has.then_some(what)).collect();
         has.join(", ")

@@ -334,7 +334,7 @@ impl Session {
         describe: bool,
         wire: &mut Wire,
     ) -> Result<Tag, Failure> {
-        let statement = Arc::clone(self.statements.get(name)?);
+        let statement = self.prepared_statement(name, wire).await?;
         let (Some(plan), Some(prepared)) = (&statement.plan, &statement.parsed) else {
             return Err(SqlError::unsupported("EXECUTE of this kind of statement").into());
         };
@@ -436,7 +436,9 @@ impl Session {
                 Ok(Cow::Borrowed("DEALLOCATE ALL"))
             }
             Some(name) => {
-                self.statements.get(name)?;
+                if self.statements.unprepared(name).is_none() {
+                    self.statements.get(name)?;
+                }
                 self.statements.remove(name);
                 Ok(Cow::Borrowed("DEALLOCATE"))
             }

@@ -92,6 +92,14 @@ async fn one_client_too_many_is_told_so() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
+async fn the_settings_show_the_configured_connection_limits() {
+    let front = Front::with(Limits { connections_max: 77, reserved: 5, ..Limits::default() }).await;
+    let both = "select current_setting('max_connections'), current_setting('superuser_reserved_connections')";
+    let row = front.connect().await.query_one(both, &[]).await.unwrap();
+    assert_eq!((row.get(0), row.get(1)), ("77", "5"));
+}
+
+#[tokio::test(flavor = "multi_thread")]
 async fn a_bad_startup_setting_is_fatal() {
     let front = Front::start().await;
     for (setting, code) in [

@@ -318,6 +318,11 @@ impl ChangeLog {
         self.slot_released.notify_waiters();
     }
 
+    /// Whether the session `pid` owns a temporary slot.
+    pub fn has_temporary_slots(&self, pid: i32) -> bool {
+        self.state.lock().slots.values().any(|slot| slot.owner == Some(pid))
+    }
+
     /// Writes a permanent slot's position to the directory, whose lock the caller holds.
     pub(super) async fn save_slot(&self, directory: Directory, name: &str) -> Result<(), StorageError> {
         let Some(stored) = self.state.lock().slots.get(name).and_then(Slot::to_store) else { return Ok(()) };

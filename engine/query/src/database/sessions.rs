@@ -195,6 +195,16 @@ impl OpenDatabase {
         })
     }
 
+    /// Returns this database and, if it is the one that the engine opened first, the other open ones.
+    pub async fn open_databases(self: &Arc<OpenDatabase>) -> Vec<Arc<OpenDatabase>> {
+        let mut all = vec![Arc::clone(self)];
+        if let DatabaseSiblings::First(databases) = &self.siblings {
+            all.extend(databases.open.lock().await.values().cloned());
+        }
+        all.retain(|database| !database.is_dropped());
+        all
+    }
+
     /// Opens all databases one by one, which cleans up the leftovers of earlier sessions in each.
     pub(crate) async fn open_all(first: Weak<OpenDatabase>) {
         let listed = |database: &Arc<OpenDatabase>| -> Vec<Arc<DatabaseInfo>> {

@@ -29,6 +29,29 @@ impl SessionContext {
         *values = LastValues { logged: values.logged, ..LastValues::default() };
     }
 
+    /// Returns the values of `currval` and `lastval` as text, with the sequence of `lastval` marked by a star: `7=1,9*=5`.
+    #[must_use]
+    pub fn export_sequence_values(&self) -> String {
+        let values = self.own.sequences.lock();
+        let item = |(sequence, value): (&u32, &i64)| {
+            format!("{sequence}{}={value}", if values.last == Some(*sequence) { "*" } else { "" })
+        };
+        values.by_sequence.iter().map(item).collect::<Vec<_>>().join(",")
+    }
+
+    /// Replaces the values of `currval` and `lastval` by those that [`SessionContext::export_sequence_values`] has returned.
+    pub fn import_sequence_values(&self, text: &str) {
+        self.discard_sequence_values();
+        let mut values = self.own.sequences.lock();
+        for (name, value) in text.split(',').filter_map(|item| item.split_once('=')) {
+            let (Ok(sequence), Ok(value)) = (name.trim_end_matches('*').parse(), value.parse()) else {
+                continue;
+            };
+            values.by_sequence.insert(sequence, value);
+            values.last = name.ends_with('*').then_some(sequence).or(values.last);
+        }
+    }
+
     /// Records the LSN of a sequence change, which must be durable before the client relies on it.
     pub fn record_sequence_lsn(&self, logged: Lsn) {
         let mut values = self.own.sequences.lock();

@@ -5,7 +5,7 @@ use std::collections::BTreeMap;
 use super::{Key, Settings, Value, table};
 
 /// The setting values last reported to the router.
-#[derive(Debug, Default)]
+#[derive(Debug, Clone, Default)]
 pub(in crate::session) struct ReportedSettings {
     values: BTreeMap<Key, Value>,
     generation: Option<u64>,
@@ -14,6 +14,11 @@ pub(in crate::session) struct ReportedSettings {
 }
 
 impl Settings {
+    /// Returns to an earlier copy, including what had been reported by then.
+    pub(in crate::session) fn return_to(&mut self, earlier: &Settings) {
+        *self = Settings { generation: self.generation + 1, ..earlier.clone() };
+    }
+
     /// Returns the value that a setting has once the open transaction is rolled back.
     fn committed_value(&self, key: &Key) -> &str {
         self.saved.get(key).map_or_else(|| self.value(key), |saved| &saved.before)
@@ -40,6 +45,8 @@ impl ReportedSettings {
         for key in settings.values.keys() {
             let name: &str = match (key.setting(), key) {
                 (Some(setting), _) if setting.name.starts_with("transaction_") => continue,
+                // Each engine has its own value, which no session can set.
+                (Some(setting), _) if matches!(setting.context, table::Context::Postmaster) => continue,
                 (Some(setting), _) => setting.name,
                 (None, Key::Custom(name)) => name,
                 (None, Key::Known(_)) => continue,
@@ -69,6 +76,7 @@ mod tests {
     #[test]
     fn each_change_is_told_once() {
         let (mut settings, mut told) = (Settings::default(), ReportedSettings::default());
+        settings.set_server_setting("max_connections", "77");
         settings.apply_startup_setting("work_mem", "1MB").unwrap();
         let mut news = |settings: &Settings| {
             let mut news = Vec::new();
