@@ -1,81 +1,144 @@
-//! Benchmarks clones and restores. Measures the time from the command to the first row, which should not depend on the volume's
-//! size, and read throughput relative to the source volume while the pages are still in the archive.
+//! Benchmarks branches: the time from `sextant branch create` to the first row through the router, the same for an endpoint without a
+//! process, and the memory and disk of many idle branches.
 
+use std::os::unix::fs::MetadataExt;
 use std::path::Path;
-use std::process::{Command, Stdio};
+use std::process::Command;
 use std::time::{Duration, Instant};
 
-use crate::peer::{ExtraEngine, SextantCluster, SystemUnderTest};
-use crate::rounds::{Series, paired_ratio};
+use crate::peer::{SextantCluster, SystemUnderTest};
+use crate::rounds::{Series, ms};
 use crate::table::ResultTable;
-use crate::workload::Workload;
-use crate::workload::pgbench::{Pgbench, Script};
-use crate::{BenchArgs, BenchError, sql};
+use crate::workload::ConnectionParams;
+use crate::{BenchArgs, BenchError, command, process, sql};
 
-/// Timeout for the first row.
-const TIMEOUT: Duration = Duration::from_secs(60);
-const POLL_INTERVAL: Duration = Duration::from_millis(5);
+/// How long idle engines may take to stop.
+const STOP_LIMIT: Duration = Duration::from_secs(60);
+/// The time for storage nodes to write the pages of the last changes, and to free what those needed.
+const SETTLE: Duration = Duration::from_secs(20);
+
+struct Branches<'a> {
+    sextant: &'a Path,
+    cluster: SextantCluster,
+    rows: i64,
+}
 
 pub(crate) fn run(args: &BenchArgs, sextant: &Path) -> Result<ResultTable, BenchError> {
-    let mut table = ResultTable::new("Clones and restores: time from the command to the first row");
-    let (rounds, seconds) = args.rounds();
-    let load = Pgbench::new(Script::TpcB, args)?;
-    let reads = Pgbench::new(Script::SelectOnly, args)?;
+    let mut table =
+        ResultTable::new("Branches: time to the first row through the router, and the cost of idle ones");
+    let (mib, timed, idle, settle) =
+        if args.quick { (64, 10, 20, SETTLE / 4) } else { (4096, 100, 500, SETTLE) };
+    let (mib, idle) =
+        (args.mib.first().copied().unwrap_or(mib), args.databases.map_or(idle, usize::from).max(2));
+    let timed = args.rounds.map_or(timed, |rounds| rounds as usize).clamp(1, idle - 1);
     let cluster = SextantCluster::with_archive(sextant, args.segments)?;
-    table.configuration.push(format!("{}; {}", cluster.configuration(), load.title()));
-    load.load(&cluster.target())?;
-    load.run(&cluster.target(), seconds)?;
-    let (archive, data) = (cluster.data_dir().join("archive"), cluster.data_dir());
-    for verb in ["clone", "restore"] {
-        let [mut answered, mut rows, mut selects, mut of_source] = <[Series; 4]>::default();
-        for round in 1..=rounds {
-            let name = format!("{verb}{round}");
-            let mut command = Command::new(sextant);
-            command.args([verb, "main", "--to", &name, "--data"]).arg(&data).arg("--archive").arg(&archive);
-            let began = Instant::now();
-            let ended =
-                command.stdout(Stdio::null()).status().map_err(BenchError::io("cannot create a volume"))?;
-            if !ended.success() {
-                return Err(BenchError::Peer(format!("sextant {verb} ended with {ended}")));
-            }
-            answered.values.push(began.elapsed().as_secs_f64() * 1e3);
-            let engine = cluster.start_extra_engine(sextant, &name)?;
-            first_row(&engine)?;
-            rows.values.push(began.elapsed().as_secs_f64() * 1e3);
-            selects.values.push(reads.run(&engine.target(), seconds)?.tps);
-            of_source.values.push(reads.run(&cluster.target(), seconds)?.tps);
-        }
-        let (answered, rows) = (answered.median(), rows.median());
-        table.row(format!(
-            "{verb:<8} returned after {answered:>6.0} ms, first row after {rows:>6.0} ms; {:.0} selects/s in the first {seconds} s, \
-             against {:.0} on the source volume",
-            selects.median(),
-            of_source.median()
-        ));
-        table.figure(format!("{verb}_reads_vs_source"), paired_ratio(&selects, &of_source), "ratio");
-        table.figure(format!("{verb}_answer_ms"), answered, "ms");
-        table.figure(format!("{verb}_first_row_ms"), rows, "ms");
-    }
+    table.configuration.push(format!("{}; a parent of {mib} MiB", cluster.configuration()));
+    let branches = Branches { sextant, cluster, rows: i64::from(mib) * sql::ROWS_PER_MIB };
+    branches.load()?;
+    // The first branch waits until the load is archived, and starts the router.
+    branches.create(0)?;
+    let mut report = |name: &str, what: &str, times: Series| {
+        let mut sorted = times.values.clone();
+        sorted.sort_by(f64::total_cmp);
+        let p99 = sorted[(sorted.len() * 99).div_ceil(100) - 1];
+        table.row(format!("{what}: p50 {:.0} ms, p99 {p99:.0} ms of {}", times.median(), sorted.len()));
+        table.figure(format!("branches_{name}_p99_ms"), p99, "ms");
+    };
+    let created = (1..=timed).map(|n| branches.create(n)).collect::<Result<_, _>>()?;
+    report("create", "from `branch create` to the first row", Series { values: created });
+    branches.wait_until_idle()?;
+    let woken = (1..=timed).map(|n| branches.read(n, Instant::now())).collect::<Result<_, _>>()?;
+    report("wake", "from a connection to an idle branch to the first row", Series { values: woken });
+    // The cost is that of the later branches, because the processes still give back the load's memory during the first ones.
+    branches.wait_until_idle()?;
+    std::thread::sleep(settle);
+    let before = branches.footprint();
+    (timed + 1..=idle).try_for_each(|n| branches.create(n).map(drop))?;
+    branches.wait_until_idle()?;
+    std::thread::sleep(settle);
+    let after = branches.footprint();
+    let [memory, disk] =
+        [0, 1].map(|n| (after[n] as f64 - before[n] as f64) / (idle - timed) as f64 / 1024.0);
+    let engines = branches.endpoint_processes();
+    table.row(format!("{idle} idle branches that were each read: {engines} processes; {memory:.0} KiB of memory and {disk:.0} KiB of disk each"));
+    table.figure("branches_idle_processes", engines as f64, "processes");
+    table.figure("branches_idle_memory_kib", memory, "KiB");
+    table.figure("branches_idle_disk_kib", disk, "KiB");
     Ok(table)
 }
 
-/// Waits until the new volume's engine returns a row by primary key.
-fn first_row(engine: &ExtraEngine) -> Result<(), BenchError> {
-    let began = Instant::now();
-    let target = engine.target();
-    sql::block_on(async {
-        loop {
-            let asked = async {
-                let client = sql::connect(&target).await?;
-                client.query_one("SELECT abalance FROM pgbench_accounts WHERE aid = 4711", &[]).await
+fn disk_bytes(path: &Path) -> u64 {
+    let own = path.metadata().map_or(0, |meta| meta.blocks() * 512);
+    own + std::fs::read_dir(path)
+        .into_iter()
+        .flatten()
+        .flatten()
+        .map(|entry| disk_bytes(&entry.path()))
+        .sum::<u64>()
+}
+
+impl Branches<'_> {
+    fn load(&self) -> Result<(), BenchError> {
+        sql::block_on(async {
+            let load = async {
+                let client = sql::connect(&self.cluster.target()).await?;
+                client.batch_execute("CREATE TABLE items (id int8 PRIMARY KEY, body text)").await?;
+                sql::fill(&client, self.rows, |rows| {
+                    format!("INSERT INTO items SELECT g, repeat(md5(g::text), 31) FROM {rows}")
+                })
+                .await?;
+                client.batch_execute("ANALYZE items").await
             };
-            match asked.await {
-                Ok(_) => return Ok(()),
-                Err(error) if began.elapsed() > TIMEOUT => {
-                    return Err(sql::failed("the new volume does not answer")(error));
-                }
-                Err(_) => tokio::time::sleep(POLL_INTERVAL).await,
+            load.await.map_err(sql::failed("cannot load the parent"))
+        })
+    }
+
+    /// Creates branch number `n` and reads a row. Returns the milliseconds that both took.
+    fn create(&self, n: usize) -> Result<f64, BenchError> {
+        let (mut create, began) = (Command::new(self.sextant), Instant::now());
+        create
+            .args(["branch", "create", &format!("b{n}"), "--idle", "1s", "--data"])
+            .arg(self.cluster.data_dir());
+        command::output(&mut create)?;
+        self.read(n, began)
+    }
+
+    /// Reads a row of branch number `n`, another one for each branch. Returns the milliseconds since `began`.
+    fn read(&self, n: usize, began: Instant) -> Result<f64, BenchError> {
+        let router = self.cluster.router();
+        let target = ConnectionParams { database: format!("{}--b{n}", router.database), ..router };
+        let id = n as i64 * 1_000_003 % self.rows;
+        sql::block_on(async {
+            let read = async {
+                sql::connect(&target).await?.query_one("SELECT body FROM items WHERE id = $1", &[&id]).await
+            };
+            read.await.map(|_| ms(began.elapsed())).map_err(sql::failed(format!("cannot read branch b{n}")))
+        })
+    }
+
+    fn endpoint_processes(&self) -> usize {
+        let is_endpoint = |pid: &u32| {
+            let line = std::fs::read(format!("/proc/{pid}/cmdline")).unwrap_or_default();
+            line.split(|byte| *byte == 0).any(|word| word == b"--endpoint")
+        };
+        process::tree(self.cluster.supervisor()).into_iter().filter(is_endpoint).count()
+    }
+
+    fn wait_until_idle(&self) -> Result<(), BenchError> {
+        let began = Instant::now();
+        while self.endpoint_processes() > 0 {
+            if began.elapsed() > STOP_LIMIT {
+                return Err(BenchError::Peer("the engines of idle branches did not stop".to_owned()));
             }
+            std::thread::sleep(Duration::from_millis(100));
         }
-    })
+        Ok(())
+    }
+
+    /// Returns the private memory of all processes, and the disk space of the cluster's folder with its archive.
+    fn footprint(&self) -> [u64; 2] {
+        let memory =
+            process::tree(self.cluster.supervisor()).into_iter().filter_map(process::private_bytes).sum();
+        [memory, disk_bytes(&self.cluster.data_dir())]
+    }
 }

@@ -16,7 +16,9 @@
 //! | `region` | cross-region replication and promotion |
 //! | `replication` | logical replication: the cost of a slot, the speed of applying, a large transaction |
 //! | `options` | the overhead of TLS and of continuous backup |
-//! | `branches` | time to the first row of clones and restored volumes |
+//! | `clones` | time to the first row of clones and restored volumes |
+//! | `branches` | time to the first row of new and of idle branches, and the cost of idle ones |
+//! | `pooling` | transaction pooling in the router, compared with PgBouncer |
 //! | `capacity` | autoscaling and auto-pause of engines |
 //! | `drops` | dropping a large table during commits |
 //! | `catalog` | DDL, catalog queries and `pg_dump` with many tables |
@@ -35,6 +37,7 @@
 mod branches;
 mod capacity;
 mod catalog;
+mod clones;
 mod command;
 pub mod compare;
 pub mod cpu;
@@ -52,6 +55,7 @@ pub mod machine;
 mod name;
 mod options;
 pub mod peer;
+mod pooling;
 mod process;
 mod queries;
 mod region;
@@ -121,10 +125,11 @@ pub struct BenchArgs {
     #[arg(long)]
     pub gib: Option<u32>,
     /// Comma-separated sizes in MiB. restart: log written before the kill (default 64,1024; --quick 8,32). growth: total data size
-    /// (default 1024,4096; --quick 64,256). drop: table size (default 1024; --quick 128).
+    /// (default 1024,4096; --quick 64,256). drop: table size (default 1024; --quick 128). branches: the parent
+    /// (default 4096; --quick 64).
     #[arg(long, value_delimiter = ',')]
     pub mib: Vec<u32>,
-    /// Number of paused databases in `capacity`. Default 200, with --quick 10.
+    /// Number of paused databases in `capacity`. Default 200, with --quick 10. For `branches`, of idle ones: 500, or 20.
     #[arg(long, value_name = "N")]
     pub databases: Option<u16>,
     /// Comma-separated scenarios for `failover`. Default: all.

@@ -30,7 +30,7 @@ pub enum BenchName {
     SelectRandomRanges,
     /// The five transactions of TPC-C, without think time.
     Tpcc,
-    /// All benchmarks in sequence.
+    /// All benchmarks but `pooling`, in sequence.
     All,
     /// One storage node: log appends, compared with fio.
     Append,
@@ -75,6 +75,10 @@ pub enum BenchName {
     Catalog,
     /// The queries of a web application, with parameters, over a million rows.
     Queries,
+    /// Branches: the time to the first row through the router, and the cost of idle ones.
+    Branches,
+    /// Transaction pooling in the router, compared with PgBouncer.
+    Pooling,
 }
 
 impl BenchName {
@@ -88,8 +92,8 @@ impl BenchName {
     #[must_use]
     pub fn is_standard_workload(self) -> bool {
         use BenchName::{
-            All, Backup, Capacity, Catalog, Clone, Drop, Encryption, Failover, Groups, Growth, Lag, Load,
-            Queries, Region, Replication, Restart, Scan, Tls, Tpch,
+            All, Backup, Branches, Capacity, Catalog, Clone, Drop, Encryption, Failover, Groups, Growth, Lag,
+            Load, Pooling, Queries, Region, Replication, Restart, Scan, Tls, Tpch,
         };
         let is_other = matches!(
             self,
@@ -111,6 +115,8 @@ impl BenchName {
                 | Scan
                 | Tpch
                 | Queries
+                | Branches
+                | Pooling
         );
         !is_other && !self.is_storage_benchmark()
     }
@@ -121,8 +127,11 @@ impl BenchName {
         use clap::ValueEnum;
         match self {
             BenchName::All => {
-                let is_there =
-                    |name: &BenchName| *name != self && (*name != BenchName::Tpch || cfg!(feature = "tpch"));
+                // `all` does not need PgBouncer.
+                let is_there = |name: &BenchName| {
+                    ![self, BenchName::Pooling].contains(name)
+                        && (*name != BenchName::Tpch || cfg!(feature = "tpch"))
+                };
                 Self::value_variants().iter().copied().filter(is_there).collect()
             }
             one => vec![one],
@@ -176,6 +185,8 @@ impl BenchName {
             None if self == BenchName::Scan => "scan",
             None if self == BenchName::Tpch => "tpch",
             None if self == BenchName::Queries => "queries",
+            None if self == BenchName::Branches => "branches",
+            None if self == BenchName::Pooling => "pooling",
             None => "all",
         }
     }
@@ -194,7 +205,7 @@ mod tests {
         names.dedup();
         assert_eq!(
             names.len(),
-            33 + usize::from(cfg!(feature = "tpch")),
+            34 + usize::from(cfg!(feature = "tpch")),
             "figures of two benchmarks would have one name"
         );
     }

@@ -8,9 +8,9 @@ use crate::machine::Machine;
 use crate::report::Report;
 use crate::table::ResultTable;
 use crate::{
-    BenchArgs, BenchError, BenchName, branches, capacity, catalog, command, compare, device, drops,
-    encryption, failover, groups, growth, html, lag, loads, options, queries, region, replication, restart,
-    scan, tpch,
+    BenchArgs, BenchError, BenchName, branches, capacity, catalog, clones, command, compare, device, drops,
+    encryption, failover, groups, growth, html, lag, loads, options, pooling, queries, region, replication,
+    restart, scan, tpch,
 };
 
 /// The results of one benchmark.
@@ -65,7 +65,9 @@ fn other(
         BenchName::Backup => BenchResult::Load(options::run(&options::BACKUP, args, sextant)?),
         BenchName::Capacity => BenchResult::Table(capacity::run(args, sextant)?),
         BenchName::Catalog => BenchResult::Table(catalog::run(args, sextant)?),
-        BenchName::Clone => BenchResult::Table(branches::run(args, sextant)?),
+        BenchName::Clone => BenchResult::Table(clones::run(args, sextant)?),
+        BenchName::Branches => BenchResult::Table(branches::run(args, sextant)?),
+        BenchName::Pooling => BenchResult::Table(pooling::run(args, sextant)?),
         BenchName::Growth => BenchResult::Load(growth::run(args, sextant)?),
         BenchName::Groups => BenchResult::Load(groups::run(args, sextant)?),
         BenchName::Drop => BenchResult::Table(drops::run(args, sextant)?),

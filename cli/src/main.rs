@@ -17,6 +17,8 @@
 //! | [`caretaker`] | repairs and archives volumes that no engine has open |
 //! | [`history`] | `sextant history`: the archive and restore points |
 //! | [`branch`] | `sextant clone`, `restore` and `rewind`: point-in-time recovery |
+//! | [`managed`] | `sextant branch` and `endpoint`: volumes with a URL, whose engines run on demand |
+//! | [`controller`] | `sextant controller`: runs those engines, deletes expired branches, and serves the HTTP API |
 //! | [`region`] | `sextant region`: cross-region replication |
 //! | [`audit`] | `sextant audit`: the audit log |
 //! | [`inventory`] | `sextant node list`, `volume list` and `show`, `instance list` |
@@ -56,6 +58,7 @@ mod certs;
 mod change_key;
 mod check;
 mod config;
+mod controller;
 mod dev;
 mod events;
 mod health;
@@ -63,6 +66,7 @@ mod history;
 mod instance;
 mod inventory;
 mod logs;
+mod managed;
 mod manual;
 mod members;
 mod migrate;
@@ -97,6 +101,7 @@ struct Cli {
 }
 
 #[derive(Debug, Subcommand)]
+#[expect(clippy::large_enum_variant, reason = "each process has one value")]
 enum Verb {
     Dev(dev::Dev),
     Status(status::Status),
@@ -109,6 +114,12 @@ enum Verb {
     /// Move a database in from a running PostgreSQL with a pause of about a second, and back again
     #[command(subcommand)]
     Migrate(migrate::Verb),
+    /// Create, list, reset and delete branches: copies of a volume that have their own URL
+    #[command(subcommand)]
+    Branch(managed::commands::BranchVerb),
+    /// List and change endpoints, which start a volume's engines on demand
+    #[command(subcommand)]
+    Endpoint(managed::commands::EndpointVerb),
     Clone(branch::CloneOf),
     Restore(branch::Restore),
     Rewind(branch::Rewind),
@@ -136,11 +147,12 @@ enum Verb {
     Config(config::Verb),
     Meta(Meta),
     Segment(Segment),
-    /// List, show or drop volumes
+    /// Create, list, show, protect or drop volumes
     #[command(subcommand)]
     Volume(volume::Verb),
-    Engine(roles::engine::Options),
+    Engine(Box<roles::engine::Options>),
     Router(roles::router::Options),
+    Controller(roles::controller::Options),
     /// Measure this build against PostgreSQL at the same quorum, side by side in one run
     Bench(sextant_bench::BenchArgs),
     Completions(manual::Completions),
@@ -189,8 +201,12 @@ fn main() -> ExitCode {
         Verb::Segment(Segment { node, verb: None }) => node.config.as_deref(),
         Verb::Engine(options) => options.config.as_deref(),
         Verb::Router(options) => options.config.as_deref(),
+        Verb::Controller(options) => options.config.as_deref(),
         _ => None,
     });
+    // These commands print only their result, which scripts read.
+    let quiet = matches!(cli.verb, Verb::Branch(_)).then(|| "warn".to_owned());
+    let logs = logs::Logs { log: logs.log.or(quiet), ..logs };
     logs.start();
     match cli.verb {
         // Stay on the main thread: the kernel kills children when the thread that started them exits.
@@ -223,6 +239,16 @@ fn main() -> ExitCode {
         Verb::Audit(audit) => {
             on(Builder::new_current_thread(), |runtime| report(runtime.block_on(audit::run(audit))))
         }
+        Verb::Branch(verb) => on(Builder::new_current_thread(), |runtime| {
+            report(runtime.block_on(managed::commands::branch(verb)))
+        }),
+        Verb::Endpoint(verb) => on(Builder::new_current_thread(), |runtime| {
+            report(runtime.block_on(managed::commands::endpoint(verb)))
+        }),
+        Verb::Controller(options) => on(Builder::new_current_thread(), |runtime| {
+            roles::prepare("controller");
+            roles::exit(runtime.block_on(roles::controller::run(options)))
+        }),
         Verb::Clone(clone) => {
             on(Builder::new_current_thread(), |runtime| report(runtime.block_on(branch::clone(clone))))
         }
@@ -327,7 +353,7 @@ fn main() -> ExitCode {
             on_large_stacks(|runtime| {
                 roles::prepare("engine");
                 usage::set_memory_release_hook(allocator::collect);
-                roles::exit(runtime.block_on(roles::engine::run(options)))
+                roles::exit(runtime.block_on(roles::engine::run(*options)))
             })
         }
         Verb::Router(options) => on(Builder::new_multi_thread(), |runtime| {

@@ -5,7 +5,7 @@
 use std::path::Path;
 use std::process::Command;
 
-const ROLES: [&str; 4] = ["meta", "segment", "engine", "router"];
+const ROLES: [&str; 5] = ["meta", "segment", "engine", "router", "controller"];
 /// Options that a configuration file cannot have.
 const FLAGS_ONLY: [&str; 3] = ["config", "help", "version"];
 

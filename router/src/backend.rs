@@ -33,6 +33,8 @@ pub(crate) struct Backend {
     pub(crate) conn: Conn,
     pub(crate) engine: Arc<Engine>,
     pub(crate) target: CancelTarget,
+    /// Whether the engine asked for credentials.
+    pub(crate) was_challenged: bool,
     _place: SessionSlot,
 }
 
@@ -106,8 +108,9 @@ impl Backend {
             Err(OpenError::Unreachable(error)) => return Err(error),
             Err(OpenError::Insecure(error)) => return Ok(StartupOutcome::Refused(error.response("FATAL"))),
         };
-        let target = CancelTarget { address: engine.address.clone(), key: (0, 0) };
-        let backend = Backend { conn, engine: Arc::clone(engine), target, _place: place };
+        let target = CancelTarget { address: engine.address.as_str().into(), key: (0, 0) };
+        let backend =
+            Backend { conn, engine: Arc::clone(engine), target, was_challenged: false, _place: place };
         backend.complete_startup(writes, who).await
     }
 
@@ -133,6 +136,7 @@ impl Backend {
                         greeting.push(answer);
                         continue;
                     }
+                    self.was_challenged = true;
                     let client = match &mut who {
                         Authenticator::Client(client) => client,
                         Authenticator::Router(login) => {

@@ -1,37 +1,29 @@
 //! Finds the volume that a client asks for: by the setting `sextant.volume`, by the TLS server name, or by a suffix of the database name.
 
 use bytes::Bytes;
+use sextant_node::sql_startup::{VOLUME_PARAMETER, parse_options};
 
 use crate::packet::{self, RouterError};
 use crate::run::RouterOptions;
 
-/// The startup parameter that names a volume. An engine of another volume refuses it.
-const VOLUME_SETTING: &str = "sextant.volume";
 /// Separates a database from its volume, as in `shop--test`. Unlike `@`, it means nothing to any parser of URLs.
 const SEPARATOR: &str = "--";
 
 /// Returns the last value that a startup packet has for a parameter, which is the one that counts.
-fn parameter<'a>(startup: &'a [u8], wanted: &str) -> Option<&'a str> {
+pub(crate) fn parameter<'a>(startup: &'a [u8], wanted: &str) -> Option<&'a str> {
     let values = packet::parameters(startup).filter(|(name, _)| name.eq_ignore_ascii_case(wanted.as_bytes()));
     values.last().and_then(|(_, value)| std::str::from_utf8(value).ok())
 }
 
-/// Returns the volume in `options`, which is written as `-c NAME=VALUE`, `-cNAME=VALUE` or `--NAME=VALUE`.
-fn in_options(options: &str) -> Option<&str> {
-    let (mut is_escaped, mut found) = (false, None);
-    let words = options.split(|c: char| {
-        let separates = c.is_whitespace() && !is_escaped;
-        is_escaped = c == '\\' && !is_escaped;
-        separates
-    });
-    for word in words {
-        let assignment = word.strip_prefix("--").or(word.strip_prefix("-c")).unwrap_or(word).split_once('=');
-        found = assignment
-            .filter(|(name, _)| name.eq_ignore_ascii_case(VOLUME_SETTING))
+/// Returns the volume that a startup packet names, directly or in `options`.
+fn named_volume(startup: &[u8]) -> Option<String> {
+    parameter(startup, VOLUME_PARAMETER).map(str::to_owned).or_else(|| {
+        let settings = parse_options(parameter(startup, "options")?).ok()?;
+        settings
+            .into_iter()
+            .rfind(|(name, _)| name.eq_ignore_ascii_case(VOLUME_PARAMETER))
             .map(|(_, value)| value)
-            .or(found);
-    }
-    found
+    })
 }
 
 fn rejected(message: String, hint: &'static str) -> RouterError {
@@ -45,26 +37,30 @@ pub(crate) fn choose_volume(
     default: &str,
     options: &RouterOptions,
 ) -> Result<(String, Bytes), RouterError> {
-    let by_setting =
-        parameter(startup, VOLUME_SETTING).or_else(|| in_options(parameter(startup, "options")?));
+    let by_setting = named_volume(startup);
+    // The engine checks the name, because it may have taken over the address of another volume's engine.
+    let checked = |named: &str, startup: &Bytes| {
+        Ok((named.to_owned(), packet::with_setting(startup, VOLUME_PARAMETER, named)))
+    };
     let by_host = server_name
         .zip(options.domain.as_deref())
         .and_then(|(name, domain)| name.strip_suffix(domain)?.strip_suffix('.'));
     let by_suffix = parameter(startup, "database").and_then(|database| database.rsplit_once(SEPARATOR));
-    match (by_setting, by_host, by_suffix) {
+    match (by_setting.as_deref(), by_host, by_suffix) {
         (Some(named), Some(host), _) if !named.eq_ignore_ascii_case(host) => Err(rejected(
-            format!("the host name selects volume \"{host}\", but {VOLUME_SETTING} is \"{named}\""),
+            format!("the host name selects volume \"{host}\", but {VOLUME_PARAMETER} is \"{named}\""),
             "Give only one of them.",
         )),
         (Some(named), ..) if named != default && !options.serves_all_volumes => Err(rejected(
             format!("this router serves only volume \"{default}\", not \"{named}\""),
             "Connect to another router, or start this one with all_volumes.",
         )),
-        (Some(named), ..) | (None, Some(named), _) => Ok((named.to_owned(), startup.clone())),
+        (Some(named), ..) => Ok((named.to_owned(), startup.clone())),
+        (None, Some(named), _) => checked(named, startup),
         (None, None, Some((database, named)))
             if options.serves_all_volumes && !database.is_empty() && !named.is_empty() =>
         {
-            Ok((named.to_owned(), packet::with_setting(startup, "database", database)))
+            checked(named, &packet::with_setting(startup, "database", database))
         }
         // The client may have meant a volume by its host name, and then have fallen back to plain text.
         _ if options.domain.is_some() && server_name.is_none() => Err(rejected(
@@ -89,7 +85,7 @@ mod tests {
         let options = RouterOptions {
             serves_all_volumes,
             domain: serves_all_volumes.then(|| "db.test".to_owned()),
-            tls: None,
+            ..RouterOptions::default()
         };
         match choose_volume(&startup, host, "main", &options) {
             Ok((volume, startup)) => {

@@ -3,13 +3,16 @@
 
 use std::collections::VecDeque;
 use std::io::{self, ErrorKind, IoSlice, Read, Write};
+use std::task::{Context, Poll};
 
 use bytes::{Buf, Bytes, BytesMut};
+use tokio::io::Interest;
 use tokio::net::TcpStream;
 
 use crate::packet::{self, InvalidMessage};
 
-/// Buffer space reserved for a read, in bytes.
+/// The least and the most buffer space reserved for a read, in bytes. Most clients never need more than the least.
+const READ_MIN: usize = 1024;
 const READ_CHUNK: usize = 16 * 1024;
 /// Maximum number of buffers in one vectored write.
 const SLICES: usize = 16;
@@ -20,6 +23,8 @@ pub(crate) struct Conn {
     pub(crate) stream: TcpStream,
     /// Bytes received but not yet consumed.
     pub(crate) input: BytesMut,
+    /// The space to reserve for the next read. It grows when a read fills it.
+    read_size: usize,
     output: VecDeque<Bytes>,
     tls: Option<Box<rustls::Connection>>,
 }
@@ -47,6 +52,24 @@ fn unless_blocked(result: io::Result<usize>) -> io::Result<Option<usize>> {
         Err(error) if error.kind() == ErrorKind::WouldBlock => Ok(None),
         other => other.map(Some),
     }
+}
+
+/// Reads into a buffer of `space` bytes. A read that does not fill it has drained the socket, which is then marked as not readable.
+/// That saves the system call that would find it empty.
+fn read_available(
+    stream: &TcpStream,
+    space: usize,
+    read: impl FnOnce() -> io::Result<usize>,
+) -> io::Result<Option<usize>> {
+    let mut short = None;
+    let full = unless_blocked(stream.try_io(Interest::READABLE, || match read()? {
+        count if 0 < count && count < space => {
+            short = Some(count);
+            Err(ErrorKind::WouldBlock.into())
+        }
+        count => Ok(count),
+    }))?;
+    Ok(full.or(short))
 }
 
 /// Decrypts `received`, and appends the plaintext to `input`. Returns whether the peer has ended the connection.
@@ -77,7 +100,7 @@ impl Drop for Conn {
 
 impl Conn {
     pub(crate) fn new(stream: TcpStream) -> Conn {
-        Conn { stream, input: BytesMut::new(), output: VecDeque::new(), tls: None }
+        Conn { stream, input: BytesMut::new(), read_size: READ_MIN, output: VecDeque::new(), tls: None }
     }
 
     /// Performs a TLS handshake, whose first bytes may be in `input`. All later data is encrypted.
@@ -102,10 +125,13 @@ impl Conn {
 
     /// Resolves when the socket is readable and `reads` is set, or when it is writable and output is pending.
     pub(crate) async fn ready(&self, reads: bool) -> io::Result<()> {
-        tokio::select! {
-            ready = self.stream.readable(), if reads => ready,
-            ready = self.stream.writable(), if self.has_pending_output() => ready,
-            else => std::future::pending().await,
+        std::future::poll_fn(|cx| self.poll_ready(cx, reads)).await
+    }
+
+    fn poll_ready(&self, cx: &mut Context<'_>, reads: bool) -> Poll<io::Result<()>> {
+        match if reads { self.stream.poll_read_ready(cx) } else { Poll::Pending } {
+            Poll::Pending if self.has_pending_output() => self.stream.poll_write_ready(cx),
+            ready => ready,
         }
     }
 
@@ -171,16 +197,24 @@ impl Conn {
 
     /// Reads without blocking. Returns the byte count, 0 at end of stream, or `None` if no data is available.
     pub(crate) fn try_read(&mut self) -> io::Result<Option<usize>> {
-        if self.input.capacity() - self.input.len() < READ_CHUNK / 4 {
-            self.input.reserve(READ_CHUNK);
-        }
-        let Some(tls) = &mut self.tls else {
-            return unless_blocked(self.stream.try_read_buf(&mut self.input));
+        let Conn { stream, input, read_size, tls, .. } = self;
+        let Some(tls) = tls else {
+            if input.capacity() - input.len() < *read_size / 4 {
+                input.reserve(*read_size);
+            }
+            let space = input.capacity() - input.len();
+            let count = read_available(stream, space, || stream.try_read_buf(input))?;
+            if count == Some(space) {
+                *read_size = READ_CHUNK.min(*read_size * 4);
+            }
+            return Ok(count);
         };
-        let (mut received, before) = ([0; READ_CHUNK], self.input.len());
-        let Some(count) = unless_blocked(self.stream.try_read(&mut received))? else { return Ok(None) };
-        let is_over = count == 0 || decrypt(tls, &received[..count], &mut self.input)?;
-        Ok(Some(self.input.len() - before).filter(|plaintext| *plaintext > 0 || is_over))
+        let (mut received, before) = ([0; READ_CHUNK], input.len());
+        let Some(count) = read_available(stream, READ_CHUNK, || stream.try_read(&mut received))? else {
+            return Ok(None);
+        };
+        let is_over = count == 0 || decrypt(tls, &received[..count], input)?;
+        Ok(Some(input.len() - before).filter(|plaintext| *plaintext > 0 || is_over))
     }
 
     /// Waits for more input, and fails at end of stream. This is cancel-safe.

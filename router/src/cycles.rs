@@ -188,6 +188,25 @@ impl Cycles {
         self.waiting.push_back(Cycle { end: Some(b'S'), is_ours: true, ..Cycle::default() });
     }
 
+    /// Like [`Cycles::push_internal_request`], for a request that is sent before the unanswered ones.
+    pub(crate) fn push_internal_request_first(&mut self) {
+        self.waiting.push_front(Cycle { end: Some(b'S'), is_ours: true, ..Cycle::default() });
+    }
+
+    /// Whether a client message would start a request cycle on an engine.
+    pub(crate) fn needs_engine(&self, tag: u8) -> bool {
+        !self.is_skipping && !self.owes_error && !matches!(tag, b'd' | b'c' | b'f' | b'H' | b'X')
+    }
+
+    /// Fails the request that starts with a message of type `tag`, without an engine. Returns the replies.
+    pub(crate) fn refuse(&mut self, tag: u8, error: &RouterError) -> Vec<Bytes> {
+        self.is_skipping = !matches!(tag, b'Q' | b'S' | b'F');
+        [error.response("ERROR")]
+            .into_iter()
+            .chain((!self.is_skipping).then(|| packet::ready(self.status)))
+            .collect()
+    }
+
     /// Records a client message and decides how to handle it. `message` may be only the first part of a long message.
     pub(crate) fn on_client_message(
         &mut self,

@@ -1,7 +1,7 @@
 //! Tracks the volume's engines and chooses one for each session.
 //!
-//! Three background loops run continuously: one asks the metadata group which engine may write, one checks whether that engine is
-//! serving yet, and one measures replica lag. While the metadata group is unreachable, the last known state stays in effect.
+//! Background loops ask the metadata group which engine may write, check whether that engine is serving yet, measure replica lag, and
+//! start a stopped endpoint. While the metadata group is unreachable, the last known state stays in effect.
 //!
 //! A replica that is no longer registered as a standby is about to shut down. It gets no new sessions, but running requests may
 //! finish as long as it responds. When a replica joins, the others hand it a share of their sessions ([`State::rebalance_readers`]).
@@ -13,6 +13,7 @@ use std::time::Duration;
 
 use parking_lot::Mutex;
 use serde_json::Value;
+use sextant_meta::managed::is_endpoint_engine;
 use sextant_meta::{MetaClient, MetaError, Standby, VolumeEngines as Known, WriterInfo};
 use sextant_node::{http_get, sql_port};
 use sextant_redo::VolumeEpoch;
@@ -114,6 +115,8 @@ pub(crate) struct State {
     pub(crate) replicas: Vec<Replica>,
     /// Replicas that are shutting down but still respond.
     leaving: Vec<Replica>,
+    /// Whether the volume was deleted. Its sessions must not continue on another one that gets its name.
+    pub(crate) is_deleted: bool,
 }
 
 impl State {
@@ -205,6 +208,15 @@ impl Engines {
         self.state.subscribe()
     }
 
+    /// Like [`State::advice`], for the current state.
+    pub(crate) fn advice(&self, engine: &Engine) -> Advice {
+        self.state.borrow().advice(engine)
+    }
+
+    pub(crate) fn has_replica(&self) -> bool {
+        self.state.borrow().has_replica(self.lag_max)
+    }
+
     pub(crate) fn current_state(&self) -> State {
         self.state.borrow().clone()
     }
@@ -236,12 +248,39 @@ impl Engines {
         sleep(PAUSE).await;
     }
 
-    /// Keeps the engine state up to date. This never returns.
-    pub(crate) async fn follow(&self) {
-        tokio::join!(self.poll_metadata(), self.find_writer(), self.measure());
+    /// Keeps the engine state up to date. This returns only if the volume `can_be_deleted`, and is.
+    pub(crate) async fn follow(&self, can_be_deleted: bool) {
+        tokio::select! {
+            () = self.poll_metadata(can_be_deleted) => {}
+            _ = async { tokio::join!(self.find_writer(), self.measure(), self.wake_endpoint()) } => {}
+        }
     }
 
-    async fn poll_metadata(&self) {
+    pub(crate) fn mark_deleted(&self) {
+        self.state.send_replace(State { is_deleted: true, ..State::default() });
+    }
+
+    pub(crate) fn is_deleted(&self) -> bool {
+        self.state.borrow().is_deleted
+    }
+
+    /// Returns the newest epoch that the metadata group has reported.
+    pub(crate) fn epoch(&self) -> VolumeEpoch {
+        self.known.borrow().epoch
+    }
+
+    /// Asks for the engines of the volume's endpoint while a session waits.
+    async fn wake_endpoint(&self) {
+        let mut waiting = self.waiting.subscribe();
+        while waiting.wait_for(|waiting| *waiting > 0).await.map(drop).is_ok() {
+            if let Err(error) = self.meta.wake_endpoint(&self.volume).await {
+                tracing::debug!(%error, volume = self.volume, "could not ask for the volume's engines");
+            }
+            sleep(PAUSE).await;
+        }
+    }
+
+    async fn poll_metadata(&self, can_be_deleted: bool) {
         let (mut known, mut said) = (None, String::new());
         loop {
             let answer = match self.meta.poll_engines(&self.volume, known).await {
@@ -251,6 +290,14 @@ impl Engines {
                 }
                 answer => answer,
             };
+            // The epoch under a name never decreases, unless the name is used again.
+            let is_gone = match &answer {
+                Ok(engines) => known.is_some_and(|known| engines.epoch < known),
+                Err(error) => matches!(error, MetaError::UnknownVolume { .. }),
+            };
+            if is_gone && can_be_deleted {
+                return self.mark_deleted();
+            }
             match answer {
                 Ok(engines) => {
                     known = Some(engines.epoch);
@@ -289,7 +336,12 @@ impl Engines {
                 let known = known.borrow_and_update();
                 (known.epoch, known.writer.clone(), known.paused.clone())
             };
-            let serves = |state: &State| state.writer.as_ref().is_some_and(|now| now.epoch == Some(epoch));
+            // An engine of an endpoint never returns under its name, so it is forgotten as soon as it releases the volume.
+            let is_current = |now: &Arc<Engine>| {
+                let holds_lease = writer.as_ref().is_some_and(|writer| writer.instance == now.instance);
+                now.epoch == Some(epoch) && (holds_lease || !is_endpoint_engine(&now.instance))
+            };
+            let serves = |state: &State| state.writer.as_ref().is_some_and(is_current);
             if !serves(&self.state.borrow()) {
                 let found = match &writer {
                     Some(writer) if has_role(&writer.http, "writer").await => Some(self.writer(writer)),
@@ -376,7 +428,9 @@ impl Engines {
     }
 
     fn engine(&self, instance: String, address: String, epoch: Option<VolumeEpoch>) -> Arc<Engine> {
-        let places = Arc::clone(self.places.lock().entry(instance.clone()).or_default());
+        let mut counts = self.places.lock();
+        counts.retain(|_, places| Arc::strong_count(places) > 1);
+        let places = Arc::clone(counts.entry(instance.clone()).or_default());
         Arc::new(Engine { instance, address, epoch, places })
     }
 }
@@ -440,7 +494,7 @@ mod tests {
             replica("near", 4, Some(99.0)),
         ];
         let writer = Some(engine("writer", Some(3), 0));
-        let state = State { epoch: VolumeEpoch(3), writer, replicas, leaving: Vec::new() };
+        let state = State { epoch: VolumeEpoch(3), writer, replicas, ..State::default() };
         let chosen = |tried: &[&str]| {
             let tried: Vec<String> = tried.iter().map(|name| (*name).to_owned()).collect();
             state.reader(LAG_MAX, &tried).expect("one").instance.clone()
@@ -457,6 +511,7 @@ mod tests {
             writer: Some(engine("writer", Some(3), 0)),
             replicas: vec![replica("far", 0, Some(900.0))],
             leaving: vec![replica("leaving", 1, None)],
+            is_deleted: false,
         };
         for (name, epoch, advice) in [
             ("writer", Some(3), Advice::Stay),

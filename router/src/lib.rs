@@ -10,6 +10,7 @@
 //! | `volumes` | the volumes that have clients |
 //! | `engines` | tracks the writer, the replicas and their lag; chooses an engine for each session |
 //! | `session` | proxies a client's session and moves it between engines |
+//! | `pool` | the engine connections that clients share, and the queue for them |
 //! | `cycles` | tracks unanswered requests and resolves them when the engine is lost (pure) |
 //! | `session_state` | tracks session state and restores it on another engine (pure) |
 //! | `opening` | connects to an engine, over TLS if the client uses it |
@@ -34,6 +35,7 @@ mod login;
 mod metrics;
 mod opening;
 mod packet;
+mod pool;
 pub mod run;
 mod session;
 mod session_state;
@@ -42,5 +44,6 @@ mod tls;
 mod tunnel;
 mod volumes;
 
+pub use pool::PoolLimits;
 pub use run::{RouterConfig, RouterOptions, run, run_with_options};
 pub use tls::TlsFiles;

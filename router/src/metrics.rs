@@ -3,8 +3,8 @@
 use std::sync::LazyLock;
 
 use prometheus::{
-    Histogram, HistogramOpts, IntCounter, IntGauge, IntGaugeVec, Opts, register_histogram,
-    register_int_counter, register_int_gauge_vec,
+    Histogram, HistogramOpts, IntCounter, IntCounterVec, IntGauge, IntGaugeVec, Opts, register_histogram,
+    register_int_counter, register_int_counter_vec, register_int_gauge, register_int_gauge_vec,
 };
 
 use crate::run::RouterPort;
@@ -37,30 +37,73 @@ pub(crate) static GIVEN_UP: LazyLock<IntCounter> = LazyLock::new(|| {
     .expect("registered once")
 });
 
+fn gauge(name: &str, help: &str) -> IntGauge {
+    register_int_gauge!(name, help).expect("registered once")
+}
+
+pub(crate) static POOL_CONNECTIONS: LazyLock<IntGauge> = LazyLock::new(|| {
+    gauge(
+        "sextant_router_pool_connections",
+        "Engine connections that pools have opened, including pinned ones",
+    )
+});
+
+pub(crate) static POOL_PINNED: LazyLock<IntGauge> = LazyLock::new(|| {
+    gauge("sextant_router_pool_pinned", "Sessions that keep an engine connection although pooling is on")
+});
+
+pub(crate) static POOL_WAITING: LazyLock<IntGauge> =
+    LazyLock::new(|| gauge("sextant_router_pool_waiting", "Clients that wait for a pooled connection"));
+
+pub(crate) static POOL_WAIT: LazyLock<Histogram> = LazyLock::new(|| {
+    let buckets = (0..10).map(|n| 0.0005 * 4f64.powi(n)).collect();
+    let help = "Time that a client waited in the queue for a pooled connection";
+    register_histogram!(HistogramOpts::new("sextant_router_pool_wait_seconds", help).buckets(buckets))
+        .expect("registered once")
+});
+
+pub(crate) static POOL_REFUSED: LazyLock<IntCounterVec> = LazyLock::new(|| {
+    let help = "Requests that got no pooled connection, by reason";
+    register_int_counter_vec!("sextant_router_pool_refused_total", help, &["reason"])
+        .expect("registered once")
+});
+
 /// Registers all metrics, so that they are exported before their first use.
 pub(crate) fn register() {
     for side in [RouterPort::Writer, RouterPort::Reader] {
         SESSIONS.with_label_values(&[side.name()]);
     }
+    for reason in ["queue_full", "timeout"] {
+        POOL_REFUSED.with_label_values(&[reason]);
+    }
+    for gauge in [&POOL_CONNECTIONS, &POOL_PINNED, &POOL_WAITING] {
+        LazyLock::force(gauge);
+    }
+    LazyLock::force(&POOL_WAIT);
     LazyLock::force(&MOVED);
     LazyLock::force(&HELD);
     LazyLock::force(&GIVEN_UP);
 }
 
-/// A guard that counts a session in the sessions gauge until it is dropped.
-pub(crate) struct SessionGaugeGuard(IntGauge);
+/// A guard that adds one to a gauge until it is dropped.
+pub(crate) struct GaugeGuard(IntGauge);
 
-impl Drop for SessionGaugeGuard {
+impl GaugeGuard {
+    pub(crate) fn new(gauge: &IntGauge) -> GaugeGuard {
+        gauge.inc();
+        GaugeGuard(gauge.clone())
+    }
+}
+
+impl Drop for GaugeGuard {
     fn drop(&mut self) {
         self.0.dec();
     }
 }
 
 /// Counts a new session on the port `side`.
-pub(crate) fn session(side: RouterPort) -> SessionGaugeGuard {
-    let gauge = SESSIONS.with_label_values(&[side.name()]);
-    gauge.inc();
-    SessionGaugeGuard(gauge)
+pub(crate) fn session(side: RouterPort) -> GaugeGuard {
+    GaugeGuard::new(&SESSIONS.with_label_values(&[side.name()]))
 }
 
 /// Returns the current number of sessions on both ports.

@@ -6,6 +6,7 @@ use std::time::Duration;
 
 use bytes::{Buf, Bytes};
 use rustls::pki_types::CertificateDer;
+use sextant_node::sql_startup::NO_BINDING_PARAMETER;
 use tokio::net::TcpStream;
 use tokio::time::timeout;
 
@@ -16,8 +17,6 @@ use crate::tls::WatchedTls;
 
 /// Timeout for connecting, including the TLS handshake. It is needed because a paused engine's port still accepts connections.
 const TIMEOUT: Duration = Duration::from_secs(1);
-/// The startup parameter that keeps an engine from offering SCRAM channel binding.
-const NO_BINDING_SETTING: &str = "sextant.no_channel_binding";
 
 /// All that is sent to an engine before it answers a client.
 pub(crate) struct Opening {
@@ -67,7 +66,7 @@ impl Opening {
             encrypt(&mut conn, tls, engine).await?;
             // Channel binding covers the server's certificate, so it works only if the client saw the engine's.
             if conn.tls().and_then(|tls| tls.peer_certificates()?.first()) != Some(seen) {
-                packet = packet::with_setting(&packet, NO_BINDING_SETTING, "on");
+                packet = packet::with_setting(&packet, NO_BINDING_PARAMETER, "on");
             }
         }
         conn.send(packet);
@@ -90,9 +89,9 @@ async fn encrypt(conn: &mut Conn, tls: &WatchedTls, engine: &Engine) -> Result<(
             ));
         }
         _ => {
-            let answer = String::from_utf8_lossy(&conn.input);
+            let code = packet::field(conn.input.get(packet::HEADER - 1..).unwrap_or_default(), b'C');
             // An engine that is starting or full answers with an error, which need not last.
-            return Err(match ["C57P03", "C53300"].iter().any(|code| answer.contains(code)) {
+            return Err(match matches!(code, "57P03" | "53300") {
                 true => io::Error::other("the engine does not accept connections now").into(),
                 false => insecure(
                     engine,

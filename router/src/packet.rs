@@ -14,6 +14,8 @@ const SSL: i32 = 80_877_103;
 const GSS: i32 = 80_877_104;
 /// The first byte of a TLS handshake.
 const TLS_HANDSHAKE: u8 = 0x16;
+/// The size of a TLS record's header, which ends with the length.
+const TLS_HEADER: usize = 5;
 
 /// The error for input that is not a valid PostgreSQL protocol message.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, thiserror::Error)]
@@ -25,7 +27,7 @@ pub(crate) struct InvalidMessage;
 pub(crate) enum InitialPacket {
     /// An SSLRequest or GSSENCRequest, with its raw packet.
     Encryption(Bytes),
-    /// The start of a TLS handshake without a request for it, as with `sslnegotiation=direct`. It stays in the buffer.
+    /// The first record of a TLS handshake without a request for it, as with `sslnegotiation=direct`. It stays in the buffer.
     DirectTls,
     /// A CancelRequest.
     Cancel { process: i32, secret: i32 },
@@ -36,7 +38,9 @@ pub(crate) enum InitialPacket {
 /// Removes the client's first packet from `buffer`. Returns `None` if it is incomplete.
 pub(crate) fn take_initial_packet(buffer: &mut BytesMut) -> Result<Option<InitialPacket>, InvalidMessage> {
     if buffer.first() == Some(&TLS_HANDSHAKE) {
-        return Ok(Some(InitialPacket::DirectTls));
+        // An engine to which the record is relayed answers only when it has all of it.
+        let len = buffer.get(3..TLS_HEADER).map(|mut len| TLS_HEADER + usize::from(len.get_u16()));
+        return Ok(len.filter(|len| buffer.len() >= *len).map(|_| InitialPacket::DirectTls));
     }
     let Some(mut head) = buffer.get(..4) else { return Ok(None) };
     let len = usize::try_from(head.get_i32()).unwrap_or(0);
@@ -187,6 +191,15 @@ mod tests {
         let len = packet.len() as u32;
         packet[..4].copy_from_slice(&len.to_be_bytes());
         packet.freeze()
+    }
+
+    #[test]
+    fn direct_tls_waits_for_its_whole_first_record() {
+        let record = [TLS_HANDSHAKE, 3, 1, 0, 2, 7, 7];
+        for len in 1..=record.len() {
+            let expected = (len == record.len()).then_some(InitialPacket::DirectTls);
+            assert_eq!(take_initial_packet(&mut BytesMut::from(&record[..len])), Ok(expected));
+        }
     }
 
     #[test]

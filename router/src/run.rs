@@ -17,6 +17,7 @@ use crate::engines::{Engine, State};
 use crate::keys::CancelKeys;
 use crate::login::Recipient;
 use crate::packet::RouterError;
+use crate::pool::PoolLimits;
 use crate::tls::{TlsFiles, WatchedTls};
 use crate::volumes::{Volume, Volumes};
 use crate::{metrics, startup};
@@ -68,6 +69,8 @@ pub struct RouterOptions {
     pub serves_all_volumes: bool,
     /// A domain in lower case, in which the TLS server name `NAME.domain` selects the volume NAME.
     pub domain: Option<String>,
+    /// Turns transaction pooling on.
+    pub pool: Option<PoolLimits>,
 }
 
 /// The router port that a client connected to.

@@ -12,6 +12,7 @@
 //! | `sextant.kept` | a description of session state that cannot be moved; empty if there is none |
 //! | `sextant.commit` | the LSN of the last commit |
 //! | `sextant.roles` | the OIDs of the login role, the session user and the current user |
+//! | `sextant.pool`, `sextant.sequences` | on a pooled connection: the secret for switching clients; `currval` and `lastval` |
 //! | any other `sextant.NAME` | state that the router cannot restore, so a new session must report the same value by itself |
 //! | `sextant.login` | the encrypted key for re-authentication; see [`crate::login`] |
 //!
@@ -23,8 +24,11 @@
 #![deny(clippy::disallowed_methods, clippy::disallowed_types)]
 
 use std::collections::{BTreeMap, VecDeque};
+use std::net::SocketAddr;
 
 use bytes::{BufMut, Bytes, BytesMut};
+use sextant_node::client_switch::{self, ClientSwitch, SwitchedStatement};
+use sextant_values::password::{Key, hmac_sha256};
 
 use crate::packet;
 use crate::packet::{message, put_text};
@@ -34,6 +38,7 @@ pub(crate) const ROUTER_SETTING: &str = "sextant.router";
 /// The setting that passes the newest acknowledged commit LSN to a replica; see [`await_commit`].
 const ACKNOWLEDGED: &str = "sextant.acknowledged";
 const AUTHORIZATION: &str = "session_authorization";
+const STANDBY: &str = "in_hot_standby";
 const AS_OF: &str = "sextant.as_of";
 const ENCODING: &str = "client_encoding";
 /// Settings whose initial values come from the engine's configuration, which may differ between engines.
@@ -41,18 +46,36 @@ const CONFIGURED: [&str; 2] = ["log_min_duration_statement", "ssl"];
 const OURS: &str = "sextant.";
 
 /// Parameters that are reported to clients but that no session can set.
-const FIXED: [&str; 5] =
-    ["in_hot_standby", "integer_datetimes", "is_superuser", "server_encoding", "server_version"];
+const FIXED: [&str; 5] = [STANDBY, "integer_datetimes", "is_superuser", "server_encoding", "server_version"];
 
 /// A prepared statement.
 #[derive(Debug, Clone, PartialEq, Eq)]
 struct Prepared {
-    types: Vec<u32>,
-    text: String,
+    /// The parameter types and the text, as the engine has reported them.
+    definition: String,
+}
+
+impl Prepared {
+    fn types(&self) -> Vec<u32> {
+        let types = self.definition.split(';').next().unwrap_or_default();
+        types.split(',').filter_map(|oid| oid.parse().ok()).collect()
+    }
+
+    fn text(&self) -> &str {
+        self.definition.split_once(';').map_or("", |(_, text)| text)
+    }
+}
+
+/// Hashes of a session's state, by which a pooled connection is compared with its next client.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub(crate) struct Digests {
+    /// Covers the settings and the roles.
+    pub(crate) settings: Key,
+    pub(crate) statements: Key,
 }
 
 /// The state needed to recreate a session on another engine.
-#[derive(Debug, Default)]
+#[derive(Debug, Clone, Default)]
 pub(crate) struct SessionState {
     /// The parameters reported to the client in ParameterStatus, with the values that it last received.
     told: BTreeMap<String, String>,
@@ -64,13 +87,18 @@ pub(crate) struct SessionState {
     unnamed: Option<Bytes>,
     unmovable_state: Option<String>,
     /// The OIDs of the session's roles. Engines of release 0.2.0 do not report them.
-    roles: Option<String>,
+    pub(crate) roles: Option<String>,
     /// The reported state that the router does not interpret, by name.
     opaque: BTreeMap<String, String>,
     /// The settings that the engine rejected while the session was being restored on it.
     refused: Vec<String>,
     /// The SCRAM client key for re-authentication, as encrypted by the engine.
     login: Option<String>,
+    /// The secret with which a connection can be switched to another client.
+    pub(crate) pool_secret: Option<String>,
+    sequences: String,
+    /// `None` after a change.
+    digests: Option<Digests>,
 }
 
 /// The kind of a ParameterStatus message.
@@ -89,6 +117,9 @@ impl SessionState {
     pub(crate) fn record_parameter_status(&mut self, body: &[u8]) -> ParameterKind {
         let (name, rest) = packet::text(body);
         let (value, _) = packet::text(rest);
+        if !matches!(name, "sextant.commit" | "sextant.sequences") {
+            self.digests = None;
+        }
         let Some(ours) = name.strip_prefix(OURS) else {
             self.told.insert(name.to_owned(), value.to_owned());
             return ParameterKind::ForClient;
@@ -97,6 +128,8 @@ impl SessionState {
             None if ours == "kept" => self.unmovable_state = Some(value.to_owned()),
             None if ours == "roles" => self.roles = Some(value.to_owned()),
             None if ours == "login" => self.login = Some(value.to_owned()),
+            None if ours == "pool" => self.pool_secret = Some(value.to_owned()),
+            None if ours == "sequences" => value.clone_into(&mut self.sequences),
             None if ours == "commit" => {
                 return value.parse().map_or(ParameterKind::ForRouter, ParameterKind::Commit);
             }
@@ -105,13 +138,10 @@ impl SessionState {
             Some(("result", name)) => _ = self.results.insert(name.to_owned(), value.to_owned()),
             Some(("prepared", name)) => {
                 self.results.remove(name);
-                match value.split_once(';') {
-                    Some((types, text)) => {
-                        let types = types.split(',').filter_map(|oid| oid.parse().ok()).collect();
-                        self.prepared.insert(name.to_owned(), Prepared { types, text: text.to_owned() });
-                    }
-                    None => _ = self.prepared.remove(name),
-                }
+                match value {
+                    "" => self.prepared.remove(name),
+                    _ => self.prepared.insert(name.to_owned(), Prepared { definition: value.to_owned() }),
+                };
             }
             _ if value.is_empty() => _ = self.opaque.remove(ours),
             _ => _ = self.opaque.insert(ours.to_owned(), value.to_owned()),
@@ -158,7 +188,7 @@ impl SessionState {
             b'P' => Some(packet::text(packet::text(body).1).0),
             b'B' => match packet::text(packet::text(body).1).0 {
                 "" => self.unnamed.as_ref().map(|parse| packet::text(&parse[packet::HEADER + 1..]).0),
-                name => self.prepared.get(name).map(|prepared| prepared.text.as_str()),
+                name => self.prepared.get(name).map(Prepared::text),
             },
             _ => None,
         }
@@ -197,7 +227,7 @@ impl SessionState {
             answers.push_back(Some(name.to_owned()));
         }
         for (name, prepared) in &self.prepared {
-            parse(&mut out, name, &prepared.text, &prepared.types);
+            parse(&mut out, name, prepared.text(), &prepared.types());
             sync(&mut out);
             answers.push_back(None);
         }
@@ -211,6 +241,70 @@ impl SessionState {
             answers.push_back(None);
         }
         (out.freeze(), answers)
+    }
+
+    pub(crate) fn digests(&mut self) -> Digests {
+        fn digest<'a>(texts: impl Iterator<Item = &'a str>) -> Key {
+            hmac_sha256(&[0; 32], &texts.flat_map(|text| [text.as_bytes(), &[0]]).collect::<Vec<_>>())
+        }
+        if let Some(digests) = self.digests {
+            return digests;
+        }
+        let values =
+            self.told.iter().chain(&self.set).filter(|(name, _)| *name != ACKNOWLEDGED && *name != STANDBY);
+        let settings =
+            digest(values.flat_map(|(name, value)| [name, value]).chain(&self.roles).map(String::as_str));
+        let statements = digest(self.statements().flat_map(|one| [one.name, one.definition, one.result]));
+        *self.digests.insert(Digests { settings, statements })
+    }
+
+    fn statements(&self) -> impl Iterator<Item = SwitchedStatement<'_>> {
+        self.prepared.iter().map(|(name, prepared)| SwitchedStatement {
+            name,
+            definition: &prepared.definition,
+            result: self.results.get(name).map_or("", String::as_str),
+        })
+    }
+
+    /// Builds the message that switches a connection to this session. `held` describes the state that the connection has.
+    pub(crate) fn switch_message(
+        &mut self,
+        secret: &str,
+        address: Option<SocketAddr>,
+        held: Digests,
+    ) -> Bytes {
+        let own = self.digests();
+        let switch = ClientSwitch {
+            secret,
+            address,
+            resets_settings: own.settings != held.settings,
+            sequences: &self.sequences,
+            statements: (own.statements != held.statements).then(|| self.statements().collect()),
+        };
+        message(client_switch::TAG, |out| switch.encode(|text| put_text(out, text)))
+    }
+
+    /// Returns a copy without what a switch restores.
+    pub(crate) fn settings_only(&self) -> SessionState {
+        SessionState {
+            told: self.told.clone(),
+            set: self.set.clone(),
+            roles: self.roles.clone(),
+            ..SessionState::default()
+        }
+    }
+
+    /// Returns the Parse message of the unnamed statement and a Sync, unless the client's `next` message replaces that statement.
+    pub(crate) fn unnamed_statement_for(&self, next: &[u8]) -> Option<Bytes> {
+        let is_replaced = next[0] == b'Q' || next[0] == b'P' && next.get(packet::HEADER) == Some(&0);
+        let mut out = BytesMut::from(&self.unnamed.as_ref().filter(|_| !is_replaced)?[..]);
+        sync(&mut out);
+        Some(out.freeze())
+    }
+
+    /// Whether the session must keep its connection, because another one could not be given its state.
+    pub(crate) fn is_pinned(&self) -> bool {
+        self.unmovable_state().is_some() || !self.opaque.is_empty() || self.is_past()
     }
 
     /// Returns this session's settings that have another value in the session `other`.
@@ -261,7 +355,7 @@ impl SessionState {
 
     /// Whether the engine has reported that it accepts no writes.
     pub(crate) fn is_standby(&self) -> bool {
-        self.told.get("in_hot_standby").is_some_and(|value| value == "on")
+        self.told.get(STANDBY).is_some_and(|value| value == "on")
     }
 
     /// Records that the engine rejected the value of a setting during a restore.
@@ -272,8 +366,8 @@ impl SessionState {
     /// Adopts the state that the new engine reported after [`SessionState::restore`]. Returns ParameterStatus messages for the client,
     /// for values that changed.
     pub(crate) fn replace(&mut self, restored: SessionState) -> Vec<Bytes> {
-        let unnamed = self.unnamed.take();
-        let before = std::mem::replace(self, SessionState { unnamed, ..restored });
+        let (unnamed, sequences) = (self.unnamed.take(), std::mem::take(&mut self.sequences));
+        let before = std::mem::replace(self, SessionState { unnamed, sequences, ..restored });
         for name in before.prepared.keys().filter(|name| !self.prepared.contains_key(*name)) {
             tracing::warn!(name, "a prepared statement could not be recreated on the new engine");
         }

@@ -11,7 +11,7 @@ use tokio::time::timeout;
 
 use crate::choice::choose_volume;
 use crate::conn::Conn;
-use crate::keys::CancelTarget;
+use crate::keys::{CancelTarget, FIRST_PROCESS_ID};
 use crate::opening::Opening;
 use crate::packet::{self, InitialPacket, RouterError};
 use crate::run::{Route, Router, RouterPort};
@@ -65,14 +65,14 @@ impl Arrival {
                     break;
                 }
                 _ if self.tls.is_some() => break,
-                InitialPacket::DirectTls if self.router.tls.is_none() => {
-                    let handshake = self.client.input.split().freeze();
-                    let (route, opening) = (self.default_route(), self.opening(handshake));
-                    let relayed = tunnel::relay_unchanged(&route, &mut self.client, &opening).await;
-                    return relayed.map(|()| None).map_err(|error| io::Error::other(error.message));
-                }
                 InitialPacket::DirectTls => {
-                    self.accept_tls().await?;
+                    let Some(tls) = &self.router.tls else {
+                        let handshake = self.client.input.split().freeze();
+                        let (route, opening) = (self.default_route(), self.opening(handshake));
+                        let relayed = tunnel::relay_unchanged(&route, &mut self.client, &opening).await;
+                        return relayed.map(|()| None).map_err(|error| io::Error::other(error.message));
+                    };
+                    self.accept_tls(tls.current()).await?;
                     // Without ALPN, the client could have been led here from another protocol.
                     if self.client.tls().and_then(|tls| tls.alpn_protocol()).is_none() {
                         break;
@@ -83,29 +83,31 @@ impl Arrival {
                 InitialPacket::Encryption(_) if !self.client.input.is_empty() => break,
                 InitialPacket::Encryption(request) => request,
             };
-            let terminates = self.router.tls.is_some() && request == packet::tls_request();
-            if self.router.tls.is_none() {
+            let tls = self
+                .router
+                .tls
+                .as_ref()
+                .filter(|_| request == packet::tls_request())
+                .map(|tls| tls.current());
+            // The clients of other volumes must not wait for a default volume that does not exist.
+            let has_default =
+                !self.router.options.serves_all_volumes || self.router.volumes.default.engines.epoch().0 > 0;
+            if self.router.tls.is_none() && has_default {
                 let (route, opening) = (self.default_route(), self.opening(request));
                 if tunnel::relay_encrypted(&route, &mut self.client, &opening).await {
                     break;
                 }
             }
-            self.client.send(Bytes::from_static(if terminates { b"S" } else { b"N" }));
+            self.client.send(Bytes::from_static(if tls.is_some() { b"S" } else { b"N" }));
             self.client.flush().await?;
-            if terminates {
-                self.accept_tls().await?;
+            if let Some(tls) = tls {
+                self.accept_tls(tls).await?;
             }
         }
         Ok(None)
     }
 
-    async fn accept_tls(&mut self) -> io::Result<()> {
-        let tls = self
-            .router
-            .tls
-            .as_ref()
-            .ok_or_else(|| io::Error::other("direct TLS needs ssl_cert_file"))?
-            .current();
+    async fn accept_tls(&mut self, tls: Arc<Tls>) -> io::Result<()> {
         let handshake = timeout(STARTUP, self.client.start_tls(tls.accept_client()?)).await?;
         self.tls = Some(tls);
         handshake.inspect_err(|error| tracing::info!(peer = ?self.client.stream.peer_addr().ok(), "a TLS handshake failed: {error}"))
@@ -156,15 +158,18 @@ impl Arrival {
         }
     }
 
-    /// Forwards a cancel request. One with an unknown key goes to all engines of the default volume, because the key may belong to a
+    /// Forwards a cancel request. One with an engine's key goes to all engines of the default volume, because the key may belong to a
     /// relayed connection, which got it directly from its engine.
     async fn cancel(&self, process: i32, secret: i32) {
-        if let Some(target) = self.router.keys.find(process, secret) {
-            return target.cancel().await;
+        if process >= FIRST_PROCESS_ID {
+            if let Some(target) = self.router.keys.claim(process, secret) {
+                target.cancel().await;
+            }
+            return;
         }
         let now = self.router.volumes.default.engines.current_state();
         for engine in now.writer.iter().chain(now.replicas.iter().map(|replica| &replica.engine)) {
-            CancelTarget { address: engine.address.clone(), key: (process, secret) }.cancel().await;
+            CancelTarget { address: engine.address.as_str().into(), key: (process, secret) }.cancel().await;
         }
     }
 }

@@ -13,14 +13,12 @@ use rustls::client::WebPkiServerVerifier;
 use rustls::client::danger::{HandshakeSignatureValid, ServerCertVerified, ServerCertVerifier};
 use rustls::crypto::aws_lc_rs;
 use rustls::pki_types::{CertificateDer, ServerName, UnixTime};
-use rustls::server::NoServerSessionStorage;
 use rustls::{
     ClientConfig, ClientConnection, DigitallySignedStruct, ServerConfig, ServerConnection, SignatureScheme,
 };
 use sextant_node::pem::{self, FileStamp, TlsError};
+use sextant_node::sql_startup::server_config;
 
-/// The protocol's name in ALPN.
-const ALPN: &[u8] = b"postgresql";
 /// The interval between checks for changed files.
 const POLL_INTERVAL: Duration = Duration::from_secs(2);
 
@@ -47,22 +45,11 @@ impl TlsFiles {
     fn load(&self) -> Result<Tls, TlsError> {
         let provider = Arc::new(aws_lc_rs::default_provider());
         let invalid = |error: rustls::Error| TlsError::invalid_content(&self.certificate, error);
-        let chain = pem::load_certificates(&self.certificate)?;
-        let certificate =
-            chain.first().cloned().ok_or_else(|| invalid(rustls::Error::NoCertificatesPresented))?;
-        let mut for_clients = ServerConfig::builder_with_provider(Arc::clone(&provider))
+        let builder = ServerConfig::builder_with_provider(Arc::clone(&provider))
             .with_safe_default_protocol_versions()
-            .map_err(invalid)?
-            .with_no_client_auth()
-            .with_single_cert(chain, pem::load_private_key(&self.key)?)
-            .map_err(|error| {
-                let cause = format!("cannot be used with the key in {}: {error}", self.key.display());
-                TlsError::invalid_content(&self.certificate, cause)
-            })?;
-        for_clients.alpn_protocols = vec![ALPN.to_vec()];
-        // A resumed session would not see a new certificate.
-        for_clients.session_storage = Arc::new(NoServerSessionStorage {});
-        for_clients.send_tls13_tickets = 0;
+            .map_err(invalid)?;
+        let (for_clients, certificate) =
+            server_config(builder.with_no_client_auth(), &self.certificate, &self.key)?;
         let authorities = self.engine_authorities.as_ref().unwrap_or(&self.certificate);
         let roots = Arc::new(pem::load_root_store(authorities)?);
         let verifier = EngineVerifier {
@@ -77,7 +64,7 @@ impl TlsFiles {
             .dangerous()
             .with_custom_certificate_verifier(Arc::new(verifier))
             .with_no_client_auth();
-        Ok(Tls { certificate, for_clients: Arc::new(for_clients), for_engines: Arc::new(for_engines) })
+        Ok(Tls { certificate, for_clients, for_engines: Arc::new(for_engines) })
     }
 
     fn stamps(&self) -> Vec<FileStamp> {

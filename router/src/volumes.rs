@@ -3,25 +3,37 @@
 use std::collections::BTreeMap;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicU64, Ordering::Relaxed};
-use std::time::Duration;
+use std::time::{Duration, Instant};
 
 use parking_lot::Mutex;
-use sextant_meta::{MetaClient, MetaError};
+use sextant_meta::client::CALL_DEADLINE;
+use sextant_meta::{MetaClient, MetaError, VolumeInfo};
+use sextant_redo::{VolumeEpoch, VolumeId};
 use tokio::task::AbortHandle;
 
 use crate::engines::Engines;
 use crate::packet::RouterError;
+use crate::pool::Pools;
 use crate::run::RouterConfig;
 
-/// The interval at which volumes without clients are forgotten.
-const SWEEP_INTERVAL: Duration = Duration::from_secs(60);
+/// The interval at which volumes without clients are forgotten, and idle pooled connections are closed.
+const SWEEP_INTERVAL: Duration = Duration::from_secs(1);
+/// How long a volume is followed after its last client, if it has a writer and if it has none.
+const FOLLOW_WITH_WRITER: Duration = Duration::from_secs(60);
+const FOLLOW_WITHOUT_WRITER: Duration = Duration::from_secs(3);
+
+/// How long a new client waits for the metadata group if the volume has a writer.
+const LOOKUP_WHILE_SERVING: Duration = Duration::from_millis(300);
 
 /// A volume whose engines are followed until this is dropped.
 pub(crate) struct Volume {
     pub(crate) name: String,
     pub(crate) engines: Arc<Engines>,
+    pub(crate) pools: Pools,
     /// The LSN of the newest commit acknowledged to any client of this router.
     acknowledged: AtomicU64,
+    /// The newest ID and epoch that a lookup of the name has returned.
+    last_found: Mutex<(VolumeId, VolumeEpoch)>,
     following: AbortHandle,
 }
 
@@ -36,11 +48,29 @@ impl Volume {
         self.following.abort();
     }
 
-    fn follow(meta: &MetaClient, name: &str, lag_max: Duration) -> Arc<Volume> {
+    /// Whether `found` is this volume, or has replaced it by a reset or a rewind, which raises the epoch.
+    fn is_continued_by(&self, found: &VolumeInfo) -> bool {
+        let mut last = self.last_found.lock();
+        // A later lookup may have been answered first, and have found a newer volume.
+        let continues = found.id <= last.0 || found.epoch > last.1;
+        *last = (last.0.max(found.id), last.1.max(found.epoch));
+        continues && !self.engines.is_deleted()
+    }
+
+    /// Starts to follow a volume. Only the default volume has not been `found`, and is waited for if it does not exist.
+    fn follow(meta: &MetaClient, name: &str, lag_max: Duration, found: Option<&VolumeInfo>) -> Arc<Volume> {
+        let (can_be_deleted, last_found) = (found.is_some(), found.map(|found| (found.id, found.epoch)));
         let engines = Engines::new(meta.clone(), name.to_owned(), lag_max);
         let followed = Arc::clone(&engines);
-        let following = tokio::spawn(async move { followed.follow().await }).abort_handle();
-        Arc::new(Volume { name: name.to_owned(), engines, acknowledged: AtomicU64::new(0), following })
+        let following = tokio::spawn(async move { followed.follow(can_be_deleted).await }).abort_handle();
+        Arc::new(Volume {
+            name: name.to_owned(),
+            engines,
+            pools: Pools::default(),
+            acknowledged: AtomicU64::new(0),
+            last_found: Mutex::new(last_found.unwrap_or_default()),
+            following,
+        })
     }
 
     pub(crate) fn acknowledged(&self) -> u64 {
@@ -58,14 +88,14 @@ pub(crate) struct Volumes {
     lag_max: Duration,
     /// The volume for clients that name none.
     pub(crate) default: Arc<Volume>,
-    /// The other volumes, each with whether it has had a client since the last sweep.
-    others: Mutex<BTreeMap<String, (Arc<Volume>, bool)>>,
+    /// The other volumes, each with the last time at which it had a client.
+    others: Mutex<BTreeMap<String, (Arc<Volume>, Instant)>>,
 }
 
 impl Volumes {
     pub(crate) fn new(config: &RouterConfig) -> Volumes {
         let meta = MetaClient::new(config.meta.clone());
-        let default = Volume::follow(&meta, &config.volume, config.lag_max);
+        let default = Volume::follow(&meta, &config.volume, config.lag_max, None);
         Volumes { meta, lag_max: config.lag_max, default, others: Mutex::default() }
     }
 
@@ -74,36 +104,53 @@ impl Volumes {
         if name == self.default.name {
             return Ok(Arc::clone(&self.default));
         }
-        let has_writer = |(volume, _): &(Arc<Volume>, bool)| volume.engines.current_state().writer.is_some();
-        if !self.others.lock().get(name).is_some_and(has_writer) {
-            self.meta.volume(name).await.map_err(|error| match error {
-                MetaError::UnknownVolume { .. } => RouterError {
+        let followed = self.others.lock().get(name).map(|(volume, _)| Arc::clone(volume));
+        let serving = followed.filter(|volume| volume.engines.current_state().writer.is_some());
+        let patience = if serving.is_some() { LOOKUP_WHILE_SERVING } else { CALL_DEADLINE };
+        let found = match (self.meta.with_call_timeout(patience).volume(name).await, serving) {
+            (Ok(found), _) => found,
+            (Err(MetaError::UnknownVolume { .. }), _) => {
+                return Err(RouterError {
                     code: "3D000",
                     message: format!("volume \"{name}\" does not exist"),
                     hint: "See `sextant volume list`. If the database's own name contains \"--\", give the volume in sextant.volume.",
-                },
-                error => RouterError {
+                });
+            }
+            (Err(_), Some(serving)) => return Ok(serving),
+            (Err(error), None) => {
+                return Err(RouterError {
                     code: "57P03",
                     message: format!("cannot look up volume \"{name}\": {error}"),
                     hint: "See `sextant status`, then connect again.",
-                },
-            })?;
-        }
+                });
+            }
+        };
         let mut others = self.others.lock();
-        let (volume, is_used) = others
-            .entry(name.to_owned())
-            .or_insert_with(|| (Volume::follow(&self.meta, name, self.lag_max), true));
-        *is_used = true;
-        Ok(Arc::clone(volume))
+        let volume = match others.remove(name) {
+            Some((known, _)) if known.is_continued_by(&found) => known,
+            deleted => {
+                if let Some((deleted, _)) = deleted {
+                    deleted.stop_following();
+                    deleted.engines.mark_deleted();
+                }
+                Volume::follow(&self.meta, name, self.lag_max, Some(&found))
+            }
+        };
+        others.insert(name.to_owned(), (Arc::clone(&volume), Instant::now()));
+        Ok(volume)
     }
 
     /// Forgets the volumes that have had no client for a while. Never returns.
     pub(crate) async fn sweep(&self) {
         loop {
             tokio::time::sleep(SWEEP_INTERVAL).await;
-            self.others.lock().retain(|_, (volume, is_used)| {
-                let has_clients = Arc::strong_count(volume) > 1;
-                std::mem::replace(is_used, has_clients) || has_clients
+            self.all().iter().for_each(|volume| volume.pools.sweep());
+            self.others.lock().retain(|_, (volume, used)| {
+                if Arc::strong_count(volume) > 1 {
+                    *used = Instant::now();
+                }
+                let has_writer = volume.engines.current_state().writer.is_some();
+                used.elapsed() < if has_writer { FOLLOW_WITH_WRITER } else { FOLLOW_WITHOUT_WRITER }
             });
         }
     }

@@ -19,7 +19,7 @@ use crate::sql;
 use crate::workload::ConnectionParams;
 
 const PORTS: u16 = 60;
-/// Offset of the router's read-write port from the cluster's base port. A router runs only if there are replicas.
+/// Offset of the router's read-write port from the cluster's base port. A router runs only with replicas, branches or pooling.
 const ROUTER: u16 = 10;
 const ENGINE: &str = "engine";
 const NO_ARCHIVE: &str = "--no-archive";
@@ -159,6 +159,15 @@ impl SextantCluster {
         SextantCluster::launch(sextant, segments, &["--replicas", &replicas.to_string()])
     }
 
+    /// Starts a cluster whose router pools its clients over `size` connections.
+    pub(crate) fn with_pool(
+        sextant: &Path,
+        segments: SegmentLayout,
+        size: u16,
+    ) -> Result<SextantCluster, BenchError> {
+        SextantCluster::launch(sextant, segments, &["--pool-size", &size.to_string()])
+    }
+
     fn launch(
         sextant: &Path,
         segments: SegmentLayout,
@@ -249,6 +258,13 @@ impl SextantCluster {
     /// Returns the router's read-write endpoint.
     pub(crate) fn router(&self) -> ConnectionParams {
         ConnectionParams { port: self.port + ROUTER, ..self.target() }
+    }
+
+    pub(crate) fn router_pid(&self) -> Result<u32, BenchError> {
+        let router = self.members()?.into_iter().find(|member| member.role == "router");
+        router
+            .and_then(|router| router.pid)
+            .ok_or_else(|| BenchError::Peer("no router is running".to_owned()))
     }
 
     /// Returns the total number of protection groups of all volumes.

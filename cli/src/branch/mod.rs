@@ -30,6 +30,7 @@ use sextant_volume::past::{PointError, now_micros};
 
 use crate::archive_key::{ArchiveKeyError, ArchiveKeys};
 use crate::events::{time, truncate_to_seconds};
+use crate::managed::Manager;
 use crate::target::{Change, TargetError};
 use moment::Moment;
 use source::{ArchiveLocation, now};
@@ -57,6 +58,8 @@ pub(crate) struct CloneOf {
     #[arg(long)]
     copy: bool,
     #[command(flatten)]
+    endpoint: NewEndpoint,
+    #[command(flatten)]
     how: How,
 }
 
@@ -83,6 +86,8 @@ pub(crate) struct Restore {
     #[arg(long)]
     plain: bool,
     #[command(flatten)]
+    endpoint: NewEndpoint,
+    #[command(flatten)]
     how: How,
 }
 
@@ -106,6 +111,13 @@ pub(crate) struct Rewind {
     yes: bool,
     #[command(flatten)]
     how: How,
+}
+
+#[derive(Debug, Args)]
+struct NewEndpoint {
+    /// Give the new volume no endpoint, because you start its engines yourself
+    #[arg(long)]
+    no_endpoint: bool,
 }
 
 #[derive(Debug, Args)]
@@ -207,6 +219,8 @@ struct BranchOutput {
     archive: String,
     /// For a rewind, the volume that preserves the later writes.
     left: Option<String>,
+    /// The volume's connection URL, if the cluster has a controller.
+    url: Option<String>,
     #[serde(skip)]
     is_present: bool,
 }
@@ -225,6 +239,23 @@ impl How {
 
     pub(crate) fn client(&self) -> Result<MetaClient, BranchError> {
         Ok(self.change.client()?)
+    }
+
+    fn manager(&self) -> Result<Manager, BranchError> {
+        Ok(Manager { client: self.client()?, archive: None, keys: self.keys.clone() })
+    }
+
+    /// Returns the URL of a volume that has exchanged its name with `left`, and gives `left` an endpoint.
+    async fn url_after_rewind(&self, before: &VolumeInfo, left: &str) -> Result<Option<String>, BranchError> {
+        let manager = self.manager()?;
+        Ok(match manager.adopt(left, None).await {
+            None => None,
+            Some(_) if before.writer.is_none() && before.paused.is_none() => {
+                manager.adopt(&before.name, None).await
+            }
+            // The supervisor of the volume's engines starts them again.
+            Some(_) => manager.url(&before.name).await.ok(),
+        })
     }
 
     /// Finds the starting point in a volume of this cluster at time `at`, by default now.
@@ -287,6 +318,7 @@ impl BranchPoint {
             at,
             archive,
             left: None,
+            url: None,
             is_present,
         }
     }
@@ -304,7 +336,7 @@ impl BranchPoint {
     }
 
     /// Creates the volume and returns it with an updated view of the cluster.
-    async fn make(
+    pub(crate) async fn make(
         &self,
         client: &MetaClient,
         name: &str,
@@ -332,23 +364,27 @@ impl BranchPoint {
 
 /// Runs `sextant clone`.
 pub(crate) async fn clone(clone: CloneOf) -> Result<(), BranchError> {
-    let CloneOf { volume, to, at, restore_point, copy, how } = clone;
+    let CloneOf { volume, to, at, restore_point, copy, endpoint, how } = clone;
     let place = how.place().await?;
     let begin = how.target_of(&place, &volume, at, restore_point.as_deref()).await?;
-    let mut id = None;
+    let (mut id, mut url) = (None, None);
     if !how.change.dry_run {
         let (made, view) = begin
             .make(&how.client()?, &to, if copy { BranchCopyMode::All } else { BranchCopyMode::OnWrite })
             .await?;
         place.record_name(&view, &to, now_micros()).await;
         id = Some(made.id);
+        if !endpoint.no_endpoint {
+            let parent = source::find(&view, &volume).map_or(&volume, |parent| &parent.name);
+            url = how.manager()?.adopt(&to, Some(parent)).await;
+        }
     }
-    Ok(how.change.ask.output.print(&begin.made(&to, id))?)
+    Ok(how.change.ask.output.print(&BranchOutput { url, ..begin.made(&to, id) })?)
 }
 
 /// Runs `sextant restore`.
 pub(crate) async fn restore(restore: Restore) -> Result<(), BranchError> {
-    let Restore { volume, to, at, restore_point, cluster, plain, how } = restore;
+    let Restore { volume, to, at, restore_point, cluster, plain, endpoint, how } = restore;
     let (place, client) = (how.place().await?, how.client()?);
     let at = moment::resolve(at).await?;
     let view = client.cluster().await?;
@@ -361,7 +397,7 @@ pub(crate) async fn restore(restore: Restore) -> Result<(), BranchError> {
         }
     };
     begin.is_encrypted &= !plain;
-    let mut id = None;
+    let (mut id, mut url) = (None, None);
     if !how.change.dry_run {
         let (made, view) = begin.make(&client, &to, BranchCopyMode::All).await?;
         // Record the new volume's name only in this cluster's own archive. Another cluster's archive will
@@ -370,8 +406,11 @@ pub(crate) async fn restore(restore: Restore) -> Result<(), BranchError> {
             place.record_name(&view, &to, now_micros()).await;
         }
         id = Some(made.id);
+        if !endpoint.no_endpoint {
+            url = how.manager()?.adopt(&to, None).await;
+        }
     }
-    Ok(how.change.ask.output.print(&begin.made(&to, id))?)
+    Ok(how.change.ask.output.print(&BranchOutput { url, ..begin.made(&to, id) })?)
 }
 
 /// Runs `sextant rewind`.
@@ -394,16 +433,16 @@ pub(crate) async fn rewind(rewind: Rewind) -> Result<(), BranchError> {
         }
         second += 1;
     };
-    let id = match how.change.dry_run {
-        true => None,
+    let (id, url) = match how.change.dry_run {
+        true => (None, None),
         false if !yes => return Err(BranchError::NotConfirmed { name }),
         false => {
             let (branch, _) = begin.make(&client, &left, BranchCopyMode::All).await?;
             replace(&client, Some(&place), &name, &left).await?;
-            Some(branch.id)
+            (Some(branch.id), how.url_after_rewind(source::find(&view, &name)?, &left).await?)
         }
     };
-    Ok(how.change.ask.output.print(&BranchOutput { left: Some(left), ..begin.made(&name, id) })?)
+    Ok(how.change.ask.output.print(&BranchOutput { left: Some(left), url, ..begin.made(&name, id) })?)
 }
 
 /// Undoes the last rewind by swapping names with the volume that the rewind replaced.
@@ -423,6 +462,7 @@ async fn undo(
     if !left.name.starts_with(&format!("{name}{LEFT}")) {
         return Err(not_rewound());
     }
+    let mut url = None;
     if !how.change.dry_run {
         if !yes {
             return Err(BranchError::NotConfirmed { name: name.to_owned() });
@@ -432,17 +472,19 @@ async fn undo(
             eprintln!("sextant: this command cannot record the new volume names in the archive, so storage nodes will do it: {error}");
         });
         replace(client, place.ok().as_ref(), name, &left.name).await?;
+        url = how.url_after_rewind(source::find(view, name)?, &left.name).await?;
     }
     Ok(how.change.ask.output.print(&Undone {
         volume: name.to_owned(),
         id: left.id,
         left: left.name.clone(),
+        url,
         is_dry_run: how.change.dry_run,
     })?)
 }
 
 /// Gives `name` to the volume `other`, fences the writer of the previous volume, and records both names in the archive.
-async fn replace(
+pub(crate) async fn replace(
     client: &MetaClient,
     place: Option<&ArchiveLocation>,
     name: &str,
@@ -478,6 +520,7 @@ struct Undone {
     id: VolumeId,
     /// The volume that preserves the writes made since the rewind.
     left: String,
+    url: Option<String>,
     #[serde(rename = "dry_run")]
     is_dry_run: bool,
 }
@@ -495,13 +538,14 @@ impl Display for Undone {
             f,
             "volume \"{}\" is back in its state before the last rewind. Changes made since that rewind are in \"{}\"",
             self.volume, self.left
-        )
+        )?;
+        self.url.iter().try_for_each(|url| write!(f, "\n{url}"))
     }
 }
 
 impl Display for BranchOutput {
     fn fmt(&self, f: &mut Formatter<'_>) -> fmt::Result {
-        let BranchOutput { volume, id, from, lsn, at, left, is_present, .. } = self;
+        let BranchOutput { volume, id, from, lsn, at, left, url, is_present, .. } = self;
         let verb = if id.is_none() { "would have" } else { "has" };
         let when = match at {
             Some(at) => format!("had at {at} UTC"),
@@ -522,7 +566,9 @@ impl Display for BranchOutput {
                 f,
                 "later changes are preserved in volume \"{left}\"; `sextant rewind {volume} --undo` returns to it"
             ),
+            (None, Some(_)) if url.is_some() => write!(f, "its engine starts when a client connects to"),
             (None, Some(_)) => write!(f, "open it with `sextant engine --volume {volume} --must-exist ...`"),
-        }
+        }?;
+        url.iter().try_for_each(|url| write!(f, "\n{url}"))
     }
 }

@@ -98,7 +98,8 @@ impl Child {
     }
 }
 
-fn open_log(path: &Path) -> io::Result<File> {
+/// Opens a log for appending, after rotating it if it is large.
+pub(crate) fn open_log(path: &Path) -> io::Result<File> {
     if std::fs::metadata(path).is_ok_and(|meta| meta.len() > LOG_BYTES_MAX) {
         std::fs::rename(path, path.with_extension("log.old"))?;
     }

@@ -11,11 +11,12 @@
 //! | `N+14` to `N+19` | SQL of the replicas from the tenth on; `N+24` to `N+29` are their `/metrics` and `/health` |
 //! | `N+21` to `N+23` | the metadata processes' `/metrics` and `/health` |
 //! | `N+31` to `N+39` | storage nodes 1 to 6, and spare nodes 7 to 9 |
+//! | `N+40` | the controller: the console and the HTTP API |
 //! | `N+41` to `N+49` | the storage nodes' `/metrics` and `/health` |
 //! | `N+50` | the writer's `/metrics` and `/health` |
 //! | `N+51` to `N+59` | the replicas' `/metrics` and `/health` |
 //!
-//! The unused ports in between are reserved for more instances of each role.
+//! The unused ports in between are reserved for more instances of each role. The engines of endpoints use any free ports.
 
 use std::ffi::OsString;
 use std::net::{Ipv4Addr, SocketAddr};
@@ -50,6 +51,7 @@ const ENGINE_HTTP: u16 = 50;
 const ROUTER: u16 = 10;
 const ROUTER_READER: u16 = 20;
 const ROUTER_HTTP: u16 = 30;
+const CONTROLLER_HTTP: u16 = 40;
 
 /// The role of a process in the cluster.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
@@ -135,6 +137,8 @@ pub(crate) struct Layout {
     pub(crate) cache_bytes: Option<u64>,
     /// Pages per protection group of a new volume, if not the default.
     pub(crate) pages_per_pg: Option<u64>,
+    /// The router's `pool_size`.
+    pub(crate) pool_size: Option<u16>,
     /// Processes in start order: metadata, storage nodes, writer, replicas, router. Processes added later are appended.
     pub(crate) children: Vec<ChildSpec>,
 }
@@ -172,6 +176,7 @@ impl Layout {
             pause_after_s: None,
             cache_bytes: None,
             pages_per_pg: None,
+            pool_size: None,
             children,
         };
         (1..=replicas + 1).for_each(|id| _ = layout.add_engine(id));
@@ -220,13 +225,30 @@ impl Layout {
             .map(|_| [ROUTER, ROUTER_READER].map(|port| loopback(self.base_port + port)))
     }
 
+    /// Returns the router's URL, whether or not it has been started.
+    pub(crate) fn router_url(&self) -> String {
+        format!("postgresql://postgres@{}/postgres", loopback(self.base_port + ROUTER))
+    }
+
+    pub(crate) fn controller(&self) -> SocketAddr {
+        loopback(self.base_port + CONTROLLER_HTTP)
+    }
+
+    /// Returns the command-line arguments of an endpoint's engine, without the program name and `--endpoint`.
+    pub(crate) fn endpoint_arguments(&self) -> Vec<OsString> {
+        let engine = spec((&self.dir, 0), (Role::Engine, 0), None, [0, 0]);
+        self.arguments(&engine)
+    }
+
     /// Returns every address with a description of the process and service that use it.
     pub(crate) fn ports(&self) -> impl Iterator<Item = (SocketAddr, String)> {
         let of_children = self.children.iter().flat_map(|child| {
             let service = format!("{} ({})", child.name, child.role.port_name());
             [(child.address, service), (child.http, format!("{} (HTTP)", child.name))]
         });
-        of_children.chain(self.router().map(|[_, reader]| (reader, "router-1 (SQL, readers)".to_owned())))
+        of_children
+            .chain([(self.controller(), "the controller (HTTP)".to_owned())])
+            .chain(self.router().map(|[_, reader]| (reader, "router-1 (SQL, readers)".to_owned())))
     }
 
     /// Returns the command-line arguments of `child`, without the program name.
@@ -257,10 +279,6 @@ impl Layout {
                 self.of(Role::Meta).for_each(|member| option("--meta", member.address.to_string().into()));
             }
             Role::Engine => {
-                option("--instance", child.name.clone().into());
-                // Prefer the first engine as writer, because it listens on the base port.
-                option("--tier", if child.is_replica() { "1" } else { "0" }.into());
-                option("--segments", self.segments.to_string().into());
                 // The router runs on this host too.
                 option("--proxy-protocol-networks", "127.0.0.1".into());
                 // Offer TLS to SQL clients too, using the cluster's certificate.
@@ -268,14 +286,21 @@ impl Layout {
                     option("--ssl-cert-file", dir.join(cluster_transport::CERTIFICATE_FILE).into());
                     option("--ssl-key-file", dir.join(cluster_transport::PRIVATE_KEY_FILE).into());
                 }
-                self.pause_after_s
-                    .iter()
-                    .for_each(|after| option("--pause-after-s", after.to_string().into()));
                 self.cache_bytes.iter().for_each(|bytes| option("--cache-bytes", bytes.to_string().into()));
                 self.pages_per_pg.iter().for_each(|pages| option("--pages-per-pg", pages.to_string().into()));
-                option("--cache-list", child.data.with_extension("pages").into());
                 self.of(Role::Meta).for_each(|member| option("--meta", member.address.to_string().into()));
-                out.extend(self.encryption_key.as_ref().map(|_| "--encrypted".into()));
+                // Engine 0 stands for those of endpoints, which get the rest from the metadata group.
+                if child.id > 0 {
+                    option("--instance", child.name.clone().into());
+                    // Prefer the first engine as writer, because it listens on the base port.
+                    option("--tier", if child.is_replica() { "1" } else { "0" }.into());
+                    option("--segments", self.segments.to_string().into());
+                    self.pause_after_s
+                        .iter()
+                        .for_each(|after| option("--pause-after-s", after.to_string().into()));
+                    option("--cache-list", child.data.with_extension("pages").into());
+                    out.extend(self.encryption_key.as_ref().map(|_| "--encrypted".into()));
+                }
             }
             Role::Router => {
                 if let Some([_, reader]) = self.router() {
@@ -287,6 +312,7 @@ impl Layout {
                     option("--ssl-key-file", dir.join(cluster_transport::PRIVATE_KEY_FILE).into());
                     option("--ssl-engine-ca-file", dir.join(cluster_transport::CA_FILE).into());
                 }
+                self.pool_size.iter().for_each(|size| option("--pool-size", size.to_string().into()));
                 out.extend(["--proxy-protocol", "--all-volumes"].map(OsString::from));
             }
         }

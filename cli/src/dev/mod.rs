@@ -16,6 +16,7 @@
 
 use std::path::{Path, PathBuf};
 
+pub(crate) use child::open_log;
 use clap::{Args, Subcommand};
 use cluster_file::ClusterFile;
 pub(crate) use detach::is_running;
@@ -95,6 +96,9 @@ struct Start {
     /// Use mutual TLS between the cluster's processes, and offer TLS to SQL clients, with certificates generated in the data folder.
     #[arg(long)]
     tls: bool,
+    /// Pool the router's clients: they share this many connections for each volume, user and database. Default: no pooling
+    #[arg(long, value_name = "CONNECTIONS", value_parser = clap::value_parser!(u16).range(1..=500))]
+    pool_size: Option<u16>,
     /// Disable archiving, for benchmarks against systems that do not archive
     #[arg(long)]
     no_archive: bool,
@@ -234,7 +238,7 @@ async fn start(start: Start, logs: Logs) -> Result<(), DevError> {
     }
     let mut layout = layout(&dir, kept, &start, by_load.as_ref())?;
     (layout.pause_after_s, layout.cache_bytes) = (start.pause_after_s, start.cache_bytes);
-    layout.pages_per_pg = start.pages_per_pg;
+    (layout.pages_per_pg, layout.pool_size) = (start.pages_per_pg, start.pool_size);
     // Never regenerate a lost key: a new one could not decrypt the existing data.
     if let Some(path) = layout.encryption_key.as_ref().filter(|_| is_new) {
         key::make(path)?;
@@ -297,7 +301,7 @@ fn layout(
         (None, _) => 0,
     };
     let mut layout = Layout::new(dir, base_port.unwrap_or(DEFAULT_BASE_PORT), nodes_per_az, replicas)?;
-    if by_load.is_some() {
+    if by_load.is_some() || start.pool_size.is_some() {
         layout.add_router();
     }
     let encryption_key = is_encrypted.then(|| key::path(dir));

@@ -21,6 +21,7 @@ use super::layout::{Layout, Role};
 use super::{DevError, SupervisorOptions, cluster_file, scrape};
 use crate::region;
 
+mod controller;
 mod scaling;
 
 /// How long to wait for a port to become free: the processes of a killed cluster take a moment to exit.
@@ -40,6 +41,8 @@ enum Event {
     /// The follower volume has been created, so its engine can start.
     Follows,
     Ready,
+    /// The cluster has managed volumes, so it needs a router.
+    Branches,
     /// The result of an autoscaling poll.
     Looked(PollResult),
     /// The grace period of a stopping process (index, pid) has expired.
@@ -95,6 +98,7 @@ pub(crate) async fn run(
     };
     supervisor.announce();
     let mut stop = std::pin::pin!(shutdown::wait_for_signal());
+    let controller = supervisor.start_controller()?;
     let outcome = match supervisor.start_all() {
         Ok(()) => loop {
             let event = tokio::select! {
@@ -108,7 +112,7 @@ pub(crate) async fn run(
     };
     print_line("stopping: engine, then storage, then metadata");
     tokio::select! {
-        () = supervisor.stop_all(&mut exited) => {}
+        () = supervisor.stop_all(controller, &mut exited) => {}
         // A second signal kills all processes immediately. Acknowledged commits survive without a clean shutdown.
         () = shutdown::wait_for_signal() => supervisor.kill_all(&mut exited).await,
     }
@@ -189,6 +193,11 @@ impl Supervisor<'_> {
             }
             Event::Looked(looked) => {
                 if !self.scale(looked) {
+                    return;
+                }
+            }
+            Event::Branches => {
+                if !self.start_router() {
                     return;
                 }
             }
@@ -293,14 +302,22 @@ impl Supervisor<'_> {
     }
 
     /// Stops the processes one role at a time, and kills those that do not stop in time.
-    async fn stop_all(&mut self, exited: &mut mpsc::Receiver<Exited>) {
+    async fn stop_all(
+        &mut self,
+        controller: controller::ControllerThread,
+        exited: &mut mpsc::Receiver<Exited>,
+    ) {
         self.ready = false;
+        let mut controller = Some(controller);
         for role in [Role::Router, Role::Engine, Role::Segment, Role::Meta] {
             for child in self.children.iter().filter(|child| child.spec.role == role) {
                 child.signal(libc::SIGTERM);
                 // Send SIGCONT too, because a process stopped by SIGSTOP cannot handle the termination
                 // signal.
                 child.signal(libc::SIGCONT);
+            }
+            if let Some(controller) = controller.take_if(|_| role == Role::Engine) {
+                controller.stop().await;
             }
             if timeout(STOP_TIMEOUT, self.all_ended(role, exited)).await.is_err() {
                 for child in self.children.iter().filter(|child| child.spec.role == role) {
@@ -388,7 +405,7 @@ impl Supervisor<'_> {
              psql   psql -h 127.0.0.1 -p {port} -U postgres postgres\n  \
              url    {}\n  \
              {router}\
-             web    http://127.0.0.1:{}/\n  \
+             web    http://127.0.0.1:{}/ for the cluster, http://{}/ for branches\n  \
              ports  {port} SQL, {} its HTTP; {}-{} metadata, {}-{} HTTP; {}-{} storage, {}-{} HTTP\n  \
              data   {dir} (cluster.json lists every process)\n  \
              logs   {dir}/logs/NAME.log",
@@ -396,6 +413,7 @@ impl Supervisor<'_> {
             replicas,
             postgres_url(&self.layout),
             port + 21,
+            self.layout.controller(),
             port + 50,
             port + 11,
             port + 13,

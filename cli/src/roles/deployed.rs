@@ -21,7 +21,7 @@ fn started(role: &str) -> Verb {
     let here = format!("{}/etc/", folder().display());
     // systemd expands each variable to exactly one word.
     let word = |word: &str| {
-        let word = word.replace("/etc/sextant/", &here).replace("%H", "db1");
+        let word = word.replace("/etc/sextant/", &here).replace("%H", "db1").replace("%i", "endpoint-7-1");
         host.iter().fold(word, |word, (name, value)| word.replace(&format!("${{{name}}}"), value))
     };
     let command: Vec<String> = of_unit("ExecStart=").split_whitespace().map(word).collect();
@@ -44,8 +44,14 @@ fn units_and_files_fit_together() {
 
     let Verb::Instance(instance::Verb::Autoscale(_)) = started("autoscale") else { panic!("another verb") };
 
-    // The engine's configuration is complete except for the password file, which is not in the repository.
-    let Verb::Engine(engine) = started("engine") else { panic!("another role") };
-    let missing = engine.resolve().expect_err("no password").to_string();
-    assert!(missing.contains("/etc/sextant/superuser-password"), "{missing}");
+    let Verb::Controller(controller) = started("controller") else { panic!("another role") };
+    let file = super::from_file(controller.config.as_deref()).expect("a valid file");
+    assert_eq!(controller.resolve(&file).expect("complete").http.ip(), meta.listen.ip());
+
+    // The engines' configurations are complete except for the password file, which is not in the repository.
+    for unit in ["engine", "endpoint@"] {
+        let Verb::Engine(engine) = started(unit) else { panic!("another role") };
+        let missing = engine.resolve().expect_err("no password").to_string();
+        assert!(missing.contains("/etc/sextant/superuser-password"), "{missing}");
+    }
 }

@@ -15,7 +15,8 @@ use sextant_redo::SegmentLayout;
 use sextant_volume::IfMissing;
 
 use super::{
-    RoleError, address, from_file, list, metadata, password, required, sessions_within, settings, token,
+    RoleError, address, endpoint, from_file, list, metadata, password, required, sessions_within, settings,
+    token,
 };
 use crate::address::Address;
 use crate::archive_key::ArchiveKeys;
@@ -59,6 +60,10 @@ pub(crate) struct Options {
     /// lease from each other
     #[arg(long, value_name = "NAME")]
     instance: Option<String>,
+    /// Run as this engine of an endpoint; a controller passes the name. The metadata group gives the volume, the size and the idle
+    /// time, and a port of 0 stands for any free port. Default: none
+    #[arg(long, value_name = "NAME", conflicts_with_all = ["instance", "volume"])]
+    endpoint: Option<String>,
     /// Promotion tier, 0 to 15: in a failover, a standby in the lowest tier takes over. Default 1, which leaves 0 for a preferred
     /// engine
     #[arg(long, value_name = "TIER")]
@@ -205,7 +210,7 @@ impl Options {
             address(self.listen, file.listen, "listen")?,
             address(self.http, file.http, "http")?,
             metadata(self.meta, file.meta)?,
-            required(self.instance.or(file.instance), "instance")?,
+            required(self.endpoint.or(file.endpoint).or(self.instance).or(file.instance), "instance")?,
         );
         Ok(EngineConfig {
             http_token: token(self.http_token, file.http_token)?,
@@ -270,8 +275,16 @@ pub(crate) async fn run(options: Options) -> Result<(), RoleError> {
     options.tls.start(options.config.as_deref())?;
     options.archive_keys.start(options.config.as_deref()).await?;
     let file = options.config.clone();
-    let if_missing = options.if_missing()?;
-    let config = options.resolve()?;
+    let mut if_missing = options.if_missing()?;
+    let is_endpoint = options.endpoint.is_some() || from_file::<Options>(file.as_deref())?.endpoint.is_some();
+    let mut config = options.resolve()?;
+    if is_endpoint {
+        if !endpoint::configure(&mut config).await? {
+            tracing::info!(instance = config.instance, "no endpoint needs this engine any more");
+            return Ok(());
+        }
+        if_missing = IfMissing::Fail;
+    }
     let used = [
         ("advertise", config.advertised_address().into()),
         ("advertise_http", config.advertised_http_address().into()),

@@ -19,8 +19,10 @@ use sextant_segment_store::NodeError;
 use crate::address::{Address, LookupError};
 use crate::archive_key::ArchiveKeyError;
 
+pub(crate) mod controller;
 #[cfg(test)]
 mod deployed;
+mod endpoint;
 pub(crate) mod engine;
 pub(crate) mod meta;
 mod password;

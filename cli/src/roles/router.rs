@@ -8,7 +8,7 @@ use serde::Deserialize;
 use sextant_node::cluster_transport::Mode;
 use sextant_node::logging::Format;
 use sextant_node::{open_files, shutdown};
-use sextant_router::{RouterConfig, RouterOptions, TlsFiles};
+use sextant_router::{PoolLimits, RouterConfig, RouterOptions, TlsFiles};
 
 use super::{RoleError, address, from_file, metadata, sessions_within, settings};
 use crate::address::Address;
@@ -71,9 +71,20 @@ pub(crate) struct Options {
     /// milliseconds
     #[arg(long, value_name = "MS")]
     lag_max_ms: Option<u64>,
-    /// Maximum number of concurrent clients on both ports together. Default 5000; each uses two file descriptors
+    /// Maximum number of concurrent clients on both ports together. Default 5000, each with two file descriptors; with pool_size
+    /// 20000, each with one
     #[arg(long, value_name = "CLIENTS")]
     connections_max: Option<usize>,
+    /// Turn transaction pooling on, with this many engine connections for each volume, port, user and database. The engines must list
+    /// the router in proxy_protocol_networks. Default: off, so each client has its own connection
+    #[arg(long, value_name = "CONNECTIONS")]
+    pool_size: Option<usize>,
+    /// Maximum number of clients that wait for a connection of one pool; further statements fail at once. Default 20000
+    #[arg(long, value_name = "CLIENTS")]
+    pool_queue_max: Option<usize>,
+    /// Milliseconds that a statement waits for a pooled connection before it fails. Default 30000
+    #[arg(long, value_name = "MS")]
+    pool_wait_ms: Option<u64>,
     /// Pass client addresses to engines by the PROXY protocol, version 2. Engines refuse the router unless its address is in their
     /// proxy_protocol_networks. Default: off, so engines see the router's address
     #[arg(long)]
@@ -92,6 +103,11 @@ pub(crate) struct Options {
 
 /// File descriptors reserved for purposes other than client connections.
 const FILES_BESIDE_CLIENTS: u64 = 64;
+/// With pooling: the default number of clients, and the number of pools for which file descriptors are reserved.
+const POOLED_CLIENTS: usize = 20_000;
+const POOLS: u64 = 8;
+/// The largest `pool_size`.
+const POOL_SIZE_MAX: usize = 10_000;
 
 impl Options {
     fn features(&self, file: &Options) -> Result<RouterOptions, RoleError> {
@@ -106,6 +122,19 @@ impl Options {
             .as_ref()
             .or(file.domain.as_ref())
             .map(|domain| domain.trim_matches('.').to_ascii_lowercase());
+        let (queue_max, wait_ms) =
+            (self.pool_queue_max.or(file.pool_queue_max), self.pool_wait_ms.or(file.pool_wait_ms));
+        features.pool = match self.pool_size.or(file.pool_size) {
+            Some(size @ 1..=POOL_SIZE_MAX) => Some(PoolLimits {
+                size,
+                queue_max: queue_max.unwrap_or(POOLED_CLIENTS),
+                wait_max: Duration::from_millis(wait_ms.unwrap_or(30_000)),
+            }),
+            Some(_) => return Err(RoleError::Wrong(format!("pool_size must be 1 to {POOL_SIZE_MAX}"))),
+            None if queue_max.is_some() => return needs("pool_queue_max", "pool_size"),
+            None if wait_ms.is_some() => return needs("pool_wait_ms", "pool_size"),
+            None => None,
+        };
         features.tls = match (
             path(|of| &of.ssl_cert_file),
             path(|of| &of.ssl_key_file),
@@ -143,8 +172,15 @@ impl Options {
         let ms = |flag: Option<u64>, file: Option<u64>, default| {
             flag.or(file).map_or(default, Duration::from_millis)
         };
-        let connections =
-            self.connections_max.or(file.connections_max).unwrap_or(RouterConfig::DEFAULT_CONNECTIONS_MAX);
+        let (connections, reserved, files_each) = match features.pool {
+            Some(pool) => (
+                POOLED_CLIENTS,
+                FILES_BESIDE_CLIENTS + (POOLS * pool.size as u64).min(open_files::limit() / 2),
+                1,
+            ),
+            None => (RouterConfig::DEFAULT_CONNECTIONS_MAX, FILES_BESIDE_CLIENTS, 2),
+        };
+        let connections = self.connections_max.or(file.connections_max).unwrap_or(connections);
         let config = RouterConfig {
             listen: address(self.listen, file.listen, "listen")?,
             listen_reader: address(self.listen_reader, file.listen_reader, "listen_reader")?,
@@ -153,7 +189,7 @@ impl Options {
             volume: self.volume.or(file.volume).unwrap_or_else(|| "main".to_owned()),
             hold: ms(self.hold_ms, file.hold_ms, RouterConfig::DEFAULT_HOLD),
             lag_max: ms(self.lag_max_ms, file.lag_max_ms, RouterConfig::DEFAULT_LAG_MAX),
-            connections_max: sessions_within(connections, open_files::limit(), FILES_BESIDE_CLIENTS, 2),
+            connections_max: sessions_within(connections, open_files::limit(), reserved, files_each),
             proxy_protocol: self.proxy_protocol || file.proxy_protocol,
         };
         Ok((config, features))

@@ -1,4 +1,5 @@
-//! `sextant volume`: `verify`, `encrypt` and `drop`. `list` and `show` are in [`crate::inventory`].
+//! `sextant volume`: `verify`, `encrypt` and `drop`. `list` and `show` are in [`crate::inventory`], and `create` and `protect` in
+//! [`crate::managed`].
 //!
 //! Invariants of `drop`: the plan is printed first, nothing changes without `--yes`, and a volume with a live
 //! writer is never dropped. The metadata group decides and storage nodes free their copies on their own, so
@@ -17,6 +18,7 @@ use crate::archive_key::ArchiveKeys;
 use crate::branch::source::{ArchiveLocation, archive_of_branches};
 use crate::branch::{BranchError, pins};
 use crate::inventory;
+use crate::managed::{ManageError, commands};
 use crate::status::StatusError;
 use crate::status::collect::fetch_segment_states;
 use crate::target::{Ask, Change, Output, Target, TargetError};
@@ -59,6 +61,8 @@ pub(crate) enum Verb {
     },
     /// Permanently delete a volume that no engine has open, and free its space
     Drop(Drop),
+    #[command(flatten)]
+    Managed(commands::VolumeVerb),
 }
 
 #[derive(Debug, Args)]
@@ -92,8 +96,10 @@ pub(crate) enum DropError {
     Look(#[from] StatusError),
     #[error(transparent)]
     Meta(MetaError),
+    #[error(transparent)]
+    Managed(#[from] ManageError),
     #[error(
-        "volume \"{name}\" is open at {holder}; nothing was changed. Stop that engine first; if it is dead, its lease expires \
+        "volume \"{name}\" is open at {holder}; nothing was changed. Stop that engine first, with `sextant endpoint stop` if it belongs to an endpoint; if it is dead, its lease expires \
          within {remaining_ms} ms: try again then"
     )]
     Open { name: String, holder: String, remaining_ms: u64 },
@@ -115,6 +121,7 @@ pub(crate) async fn run(verb: Verb) -> Result<bool, DropError> {
         Verb::Verify { name, verify } => return Ok(verify::run(verify, Some(name)).await?),
         Verb::Encrypt { name, target } => encrypt(&name, target).await?,
         Verb::Drop(drop) => drop_volume(drop).await?,
+        Verb::Managed(verb) => commands::volume(verb).await?,
     }
     Ok(true)
 }
@@ -154,7 +161,9 @@ async fn drop_volume(drop: Drop) -> Result<(), DropError> {
     }
     drop_it(&client, volume).await?;
     plan.state = State::Dropped;
-    if let Err(error) = pins::release(&view, volume, &keys).await {
+    if let Err(error) =
+        pins::release(&view, (volume.id, &volume.name, volume.origin.as_ref()), &keys, |_| false).await
+    {
         eprintln!(
             "sextant: could not release the archived history retained for this volume's origin: {error}. Run `sextant history release` to free it"
         );

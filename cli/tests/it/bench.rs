@@ -195,3 +195,20 @@ fn engines_that_follow_their_load_and_rest_are_measured() {
         assert!(figure(&printed, name) > 0.0, "{name}: {printed}");
     }
 }
+
+#[test]
+#[ignore = "in .ci/long benchmarks"]
+fn branches_answer_and_leave_no_process() {
+    let Some(printed) = run(&["branches", "--quick", "--mib", "4", "--databases", "3"]) else { return };
+    assert!(
+        figure(&printed, "branches_wake_p99_ms") > 0.0 && figure(&printed, "branches_idle_processes") == 0.0,
+        "{printed}"
+    );
+}
+
+#[test]
+#[ignore = "in .ci/long benchmarks"]
+fn pooled_clients_get_their_own_rows() {
+    let Some(printed) = run(&["pooling", "--quick", "--rounds", "1", "--round-seconds", "2"]) else { return };
+    assert!(figure(&printed, "pooling_vs_pgbouncer") > 0.0, "{printed}");
+}

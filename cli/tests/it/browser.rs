@@ -80,6 +80,13 @@ impl Browser {
         self.call("/execute/sync", json!({"script": script, "args": []})).await
     }
 
+    /// Sends a command to the element that `selector` finds.
+    async fn act_on(&self, selector: &str, command: &str, parameters: Value) {
+        let found = self.call("/element", json!({"using": "css selector", "value": selector})).await;
+        let id = found.as_object().and_then(|found| found.values().next()?.as_str()).expect("an element");
+        self.call(&format!("/element/{id}/{command}"), parameters).await;
+    }
+
     async fn resize(&self, (width, height): (u32, u32)) {
         let screen = json!({"width": width, "height": height, "deviceScaleFactor": 1, "mobile": width < 500});
         let parameters = json!({"cmd": "Emulation.setDeviceMetricsOverride", "params": screen});
@@ -117,6 +124,32 @@ impl Drop for Browser {
         let _ = Command::new("kill").args(["-KILL", "--", &group]).status();
         let _ = self.driver.wait();
     }
+}
+
+/// Creates and deletes a branch in the controller's console at `url`, whose volume `main` has run `statement`.
+pub(crate) async fn manages_branches(url: &str, statement: &str) {
+    let Some(browser) = Browser::open().await else { return };
+    browser.resize(DESK).await;
+    browser.call("/url", json!({"url": url})).await;
+    browser.reads(&["Top statements and waits of main", "Waiting for commits", statement]).await;
+    let create = async |name: &str| {
+        browser.run("document.getElementById('name').value = ''").await;
+        browser.act_on("#name", "value", json!({"text": name})).await;
+        browser.act_on("#create button", "click", json!({})).await;
+    };
+    create("<b>no</b>").await;
+    browser.reads(&["\"<b>no</b>\" is not a valid name"]).await;
+    create("by-mouse").await;
+    browser.reads(&["Top statements and waits of by-mouse", "sextant.volume%3Dby-mouse", "└"]).await;
+    browser.resize(TELEPHONE).await;
+    assert!(!browser.columns().await.1, "nothing sticks out");
+    browser.resize(DESK).await;
+    browser.act_on("[aria-label='Delete by-mouse']", "click", json!({})).await;
+    browser.call("/alert/accept", json!({})).await;
+    browser.reads(&["Top statements and waits of main"]).await;
+    assert!(!browser.run("return document.body.innerText").await.to_string().contains("by-mouse"));
+    browser.act_on("nav a", "click", json!({})).await;
+    browser.reads(&["Storage nodes", "6 of 6"]).await;
 }
 
 /// Opens the console at `url` and waits until it shows `parts`, on a wide and on a narrow screen.

@@ -465,6 +465,20 @@ async fn a_data_folder_of_format_18_has_its_slots_with_their_changes() {
     cluster.stop();
 }
 
+#[tokio::test(flavor = "multi_thread")]
+async fn a_data_folder_of_format_19_has_its_endpoints_and_protection() {
+    let mut cluster = unpacked("format-19.tar.gz", 22300);
+    cluster.start(&["--no-archive"]);
+    let list = crate::branching::sextant(&cluster, &["branch", "list", "--output", "json"]).expect("a list");
+    let list: Vec<serde_json::Value> = serde_json::from_str(&list).expect("JSON");
+    let [main, kept] = &list[..] else { panic!("{list:?}") };
+    assert!(main["protected"] == true && kept["endpoint"]["cache_bytes_max"] == 16 << 20, "{list:?}");
+    assert!(kept["expires"].as_str().is_some_and(|time| time.starts_with("2126")), "{kept}");
+    let url = crate::branching::sextant(&cluster, &["branch", "url", "kept"]).expect("a URL");
+    check(&crate::branches::connect(url.trim()).await, &[("table t", "19")]).await;
+    cluster.stop();
+}
+
 pub(crate) async fn database(cluster: &Cluster, name: &str) -> Client {
     let url = format!("postgresql://postgres@127.0.0.1:{}/{name}", cluster.port());
     let (client, connection) = tokio_postgres::connect(&url, NoTls).await.expect(name);

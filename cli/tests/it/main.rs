@@ -30,6 +30,8 @@
 //! | [`tails`] | a volume of three full segments and three tails gives the same guarantees |
 //! | [`encrypted`] | storage nodes leave no plaintext on disk and require their key |
 //! | [`branching`] | clones, a rewind and its undo, and a restore after the cluster is gone |
+//! | [`branches`] | branches and their endpoints, through the commands, the HTTP API and the console |
+//! | [`pooling`] | clients of a pool keep their own state, and see nothing of each other |
 //! | [`many_groups`] | a volume of hundreds of protection groups grows, reopens and is cloned in batches |
 //! | [`every_second`] | time-travel queries for every second of a recorded workload |
 //! | [`configuration`] | exit code 2 for invalid configuration; host names as addresses |
@@ -47,6 +49,7 @@ mod auto_pause;
 mod backups;
 mod bad_input;
 mod bench;
+mod branches;
 mod branching;
 mod browser;
 mod checking;
@@ -73,6 +76,7 @@ mod old_definitions;
 mod operating;
 mod panels;
 mod permit;
+mod pooling;
 mod prewarm;
 mod prometheus;
 mod pushdown;

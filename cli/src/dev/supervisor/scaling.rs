@@ -106,7 +106,7 @@ impl Supervisor<'_> {
     }
 
     /// Starts a router if there is none, so that clients need not track replicas. Returns whether it did.
-    fn start_router(&mut self) -> bool {
+    pub(super) fn start_router(&mut self) -> bool {
         let Some(spec) = self.layout.add_router() else { return false };
         self.children.push(Child::new(spec));
         self.start_or_later(self.children.len() - 1);

@@ -3,18 +3,22 @@
 //! Invariants: no client request is lost or executed twice; the client learns of a rolled-back transaction, or of a commit with an
 //! unknown outcome, before anything else; a session that cannot be moved ends with an explanatory error.
 
+mod pooling;
+
 use std::io;
 use std::sync::Arc;
 use std::time::Duration;
 
 use bytes::{Buf, Bytes};
+use sextant_node::client_switch::{self, POOL_PARAMETER};
+use tokio::sync::watch;
 use tokio::time::{Instant, sleep_until, timeout};
 
 use crate::backend::{Authenticator, Backend, StartupOutcome, is_engine_shutdown, is_fatal};
 use crate::conn::Conn;
 use crate::cycles::{Cycles, Disposition, EngineLoss, commit_outcome_unknown};
 use crate::engines::{Advice, Engine, State};
-use crate::keys::Key;
+use crate::keys::{CancelTarget, Key};
 use crate::login::Login;
 use crate::opening::Opening;
 use crate::packet::{HEADER, InvalidMessage, RouterError};
@@ -33,6 +37,9 @@ const LAST_WORDS: Duration = Duration::from_millis(25);
 const AGAIN: Duration = Duration::from_millis(5);
 /// Timeout for moving an idle session whose current engine is still usable.
 const MOVE: Duration = Duration::from_secs(1);
+
+/// How long a login keeps others waiting. A client that is slow to answer must not stop them.
+const LOGIN_TURN: Duration = Duration::from_millis(250);
 
 /// The reason why a session ends.
 pub(crate) enum SessionEnd {
@@ -87,6 +94,11 @@ pub(crate) struct Session {
     last_words: Option<Instant>,
     /// Whether the session should move to another engine as soon as it is idle.
     is_moving: bool,
+    pooling: Option<pooling::Pooling>,
+    /// The pooled connection that the session used last.
+    last_connection: Option<CancelTarget>,
+    /// Counts a session that cannot use its pool.
+    unpooled: Option<metrics::GaugeGuard>,
 }
 
 /// The event that woke the session's loop.
@@ -118,6 +130,9 @@ impl Session {
         {
             opening.packet = packet::with_setting(&opening.packet, name, value);
         }
+        if router.options.pool.is_some() {
+            opening.packet = packet::with_setting(&opening.packet, POOL_PARAMETER, "on");
+        }
         let mut session = Session {
             side,
             client,
@@ -132,6 +147,9 @@ impl Session {
             awaited: 0,
             last_words: None,
             is_moving: false,
+            pooling: None,
+            last_connection: None,
+            unpooled: None,
             router,
         };
         let _counted = metrics::session(side);
@@ -146,16 +164,26 @@ impl Session {
     }
 
     async fn run(&mut self) -> Result<(), SessionEnd> {
-        self.begin().await?;
-        let (mut engines, mut stop) = (self.volume.engines.watch(), self.router.stopping());
+        Box::pin(self.begin()).await?;
+        // The wait for changes lasts across iterations, because starting it takes locks that all sessions share.
+        let watched = |(mut engines, mut stop): (watch::Receiver<State>, watch::Receiver<bool>)| async move {
+            tokio::select! {
+                _ = engines.changed() => {}
+                _ = stop.changed() => {}
+            }
+            (engines, stop)
+        };
+        let stop = self.router.stopping();
+        let mut is_stopping = *stop.borrow();
+        let mut changes = std::pin::pin!(watched((self.volume.engines.watch(), stop)));
         loop {
             if self.backend.is_none() && self.cycles.unanswered().next().is_some() {
                 self.attach().await?;
             }
-            if self.is_moving && self.cycles.is_idle() {
-                self.change_engine().await;
+            if self.is_moving && self.cycles.is_idle() && self.pooling.is_none() {
+                Box::pin(self.change_engine()).await;
             }
-            if *stop.borrow_and_update() && self.cycles.has_nothing_in_flight() {
+            if is_stopping && self.cycles.has_nothing_in_flight() {
                 return Err(fatal(
                     "57P01",
                     "terminating connection because the router is shutting down".to_owned(),
@@ -184,12 +212,18 @@ impl Session {
                     ready?;
                     Event::Client
                 }
-                _ = engines.changed() => Event::Engines,
-                _ = stop.changed() => Event::Engines,
+                receivers = &mut changes => {
+                    is_stopping = *receivers.1.borrow();
+                    changes.set(watched(receivers));
+                    Event::Engines
+                }
                 () = until(self.last_words) => Event::Over,
             };
             match event {
-                Event::Engine if !self.client.has_pending_output() => self.process_engine_input()?,
+                Event::Engine if !self.client.has_pending_output() => {
+                    self.process_engine_input()?;
+                    self.return_connection();
+                }
                 Event::Client if !engine_is_behind => {
                     if self.client.try_read()? == Some(0) {
                         return Err(SessionEnd::Disconnected);
@@ -197,18 +231,17 @@ impl Session {
                     self.process_client_input().await?;
                 }
                 Event::Engine | Event::Client => {}
-                Event::Engines => {
-                    let now = engines.borrow_and_update().clone();
-                    self.on_engines_changed(&now)?;
-                }
+                Event::Engines => self.on_engines_changed()?,
                 Event::Over => self.lose(EngineLoss::Broken)?,
             }
         }
     }
 
     /// Reacts to a change of engines: a new writer, or a replica that joined or is shutting down.
-    fn on_engines_changed(&mut self, engines: &State) -> Result<(), SessionEnd> {
+    fn on_engines_changed(&mut self) -> Result<(), SessionEnd> {
+        self.check_not_deleted()?;
         let Some(backend) = &self.backend else { return Ok(()) };
+        let engines = &self.volume.engines;
         match engines.advice(&backend.engine) {
             Advice::Leave => {}
             // A session that cannot be moved stays until its engine is gone.
@@ -222,7 +255,7 @@ impl Session {
                 // move once there is one.
                 let is_reading_on_writer = self.side == RouterPort::Reader && backend.engine.epoch.is_some();
                 self.is_moving = match is_reading_on_writer {
-                    true => engines.has_replica(self.router.config.lag_max),
+                    true => engines.has_replica(),
                     false => {
                         self.is_moving
                             || (self.side == RouterPort::Reader && backend.engine.claim_rebalance_move())
@@ -236,6 +269,17 @@ impl Session {
         }
         self.last_words.get_or_insert_with(|| Instant::now() + LAST_WORDS);
         Ok(())
+    }
+
+    fn check_not_deleted(&self) -> Result<(), SessionEnd> {
+        match self.volume.engines.is_deleted() {
+            true => Err(fatal(
+                "57P04",
+                format!("terminating connection because volume \"{}\" was deleted", self.volume.name),
+                "",
+            )),
+            false => Ok(()),
+        }
     }
 
     /// Moves an idle session to another engine, transparently to the client. If no other engine accepts it, the session stays
@@ -282,6 +326,18 @@ impl Session {
             }
             let message = self.client.input.split_to(len.min(there)).freeze();
             let is_whole = message.len() == len;
+            if tag == client_switch::TAG {
+                return Err(InvalidMessage.into());
+            }
+            if self.pooling.is_some() && self.backend.is_none() && self.cycles.needs_engine(tag) {
+                // Earlier replies must not wait in the queue too.
+                self.client.try_flush()?;
+                if let Err(error) = self.borrow_connection(&message).await? {
+                    self.cycles.refuse(tag, &error).into_iter().for_each(|reply| self.client.send(reply));
+                    self.client_rest = (len - message.len(), false);
+                    continue;
+                }
+            }
             self.await_own_commits(tag);
             let way = self.cycles.on_client_message(&message, is_whole, &self.session_state);
             self.client_rest = (len - message.len(), way == Disposition::Forward);
@@ -405,6 +461,7 @@ impl Session {
             loss
         };
         self.key.set_target(None);
+        self.pooling.iter_mut().for_each(pooling::Pooling::forget_connection);
         (self.last_words, self.client_rest.1, self.is_moving) = (None, false, false);
         if loss == EngineLoss::Broken {
             self.volume.engines.report_unreachable(&backend.engine);
@@ -427,10 +484,24 @@ impl Session {
 
     /// Connects to the session's first engine and forwards the startup messages to the client.
     async fn begin(&mut self) -> Result<(), SessionEnd> {
-        let (backend, session_state, greeting) = self.find_engine(Instant::now(), true).await?;
+        let volume = Arc::clone(&self.volume);
+        let turn = match self.router.options.pool {
+            Some(_) => volume.pools.logins.acquire().await.ok(),
+            None => None,
+        };
+        let end_turn = async move {
+            tokio::time::sleep(LOGIN_TURN).await;
+            drop(turn);
+            std::future::pending().await
+        };
+        let (backend, session_state, greeting) = tokio::select! {
+            found = self.find_engine(Instant::now(), true) => found?,
+            never = end_turn => never,
+        };
         self.key.set_target(Some(backend.target.clone()));
         self.backend = Some(backend);
         self.session_state = session_state;
+        self.join_pool();
         greeting.into_iter().for_each(|message| self.client.send(message));
         self.client.send(packet::key(self.key.process, self.key.secret));
         self.client.send(packet::ready(crate::cycles::IDLE));
@@ -440,7 +511,13 @@ impl Session {
     /// Moves the session to another engine and resends the requests that the previous one never started.
     async fn attach(&mut self) -> Result<(), SessionEnd> {
         let began = Instant::now();
-        self.reconnect_and_restore(began).await?;
+        if self.pooling.is_some() {
+            // The unnamed statement is always restored, because a Flush does not replace it.
+            let borrowed = Box::pin(self.borrow_connection(b"H")).await?;
+            borrowed.map_err(|error| SessionEnd::WithError(error.response("FATAL")))?;
+        } else {
+            Box::pin(self.reconnect_and_restore(began)).await?;
+        }
         metrics::HELD.observe(began.elapsed().as_secs_f64());
         Ok(())
     }
@@ -475,7 +552,11 @@ impl Session {
     fn relogin_credentials(&self) -> Option<Login> {
         let mut chance = [0; 18];
         getrandom::fill(&mut chance).ok()?;
-        Some(Login::new(self.router.recipient.open(self.session_state.login()?)?, chance))
+        let key = match &self.pooling {
+            Some(pooling) => *pooling.group.key.lock(),
+            None => self.router.recipient.open(self.session_state.login()?),
+        };
+        Some(Login::new(key?, chance))
     }
 
     /// Opens a session on a suitable engine, waiting for one until `RouterConfig::hold` has passed since
@@ -488,6 +569,7 @@ impl Session {
         let hold = self.router.config.hold;
         let (mut engines, mut tried, mut why) = (self.volume.engines.watch(), Vec::new(), String::new());
         while let Some(left) = hold.checked_sub(began.elapsed()) {
+            self.check_not_deleted()?;
             let engine = self.side.engine(&engines.borrow_and_update(), &self.router.config, &tried);
             let Some(engine) = engine else {
                 let _waits = self.volume.engines.register_waiter();
@@ -530,7 +612,7 @@ impl Session {
         Err(fatal(
             "57P03",
             message,
-            "No acknowledged commit is lost. See `sextant status`, start an engine if the volume has none, and connect again.",
+            "No acknowledged commit is lost. See `sextant status`, start an engine or check the controller if the volume has none, and connect again.",
         ))
     }
 }

@@ -1,0 +1,214 @@
+//! Branches and endpoints: volumes that have a URL, and whose engines a [controller](crate::controller) runs on demand. The commands
+//! and the HTTP API both use [`Manager`].
+//!
+//! | module | purpose |
+//! | --- | --- |
+//! | here | finds the controller, and changes endpoints, expiry times and protection |
+//! | `create` | creates, resets and deletes branches |
+//! | `schema` | copies roles and schema for `--schema-only` |
+//! | `list` | describes the volumes |
+//! | `url` | makes a volume's URL |
+//! | `commands` | `sextant branch` and `sextant endpoint` |
+//! | `endpoint_flags` | the flags for an endpoint's size and idle time |
+//!
+//! Invariant: a name is reserved in the metadata group before anything is created for it, so a controller can remove whatever an
+//! interrupted command has left.
+
+pub(crate) mod commands;
+mod create;
+pub(crate) mod endpoint_flags;
+mod list;
+mod schema;
+mod url;
+
+use std::hash::{BuildHasher, Hasher, RandomState};
+use std::time::Duration;
+
+pub(crate) use create::{NewBranch, Source};
+use sextant_meta::managed::{
+    ControllerInfo, Endpoint, EndpointSettings, ManagedVolume, ManagedVolumes, Phase, VolumeChange,
+};
+use sextant_meta::{MetaClient, MetaError};
+use sextant_volume::past::now_micros;
+use tokio::time::{Instant, sleep};
+pub(crate) use url::check_router_url;
+
+use crate::archive_key::ArchiveKeys;
+use crate::branch::BranchError;
+use crate::branch::moment::parse_duration_seconds;
+use crate::branch::source::ArchiveLocation;
+use crate::target::TargetError;
+
+/// The settings of a new endpoint.
+pub(crate) const DEFAULT_ENDPOINT: EndpointSettings = EndpointSettings {
+    cache_bytes_min: None,
+    cache_bytes_max: None,
+    millicores_min: None,
+    millicores_max: None,
+    replicas: 0,
+    idle_s: Some(300),
+};
+/// How long a command waits for a controller to report to a new metadata leader.
+const CONTROLLER_TIMEOUT: Duration = Duration::from_secs(3);
+const POLL_INTERVAL: Duration = Duration::from_millis(20);
+
+/// A failure of an operation on a branch or an endpoint.
+#[derive(Debug, thiserror::Error)]
+pub(crate) enum ManageError {
+    #[error(transparent)]
+    Target(#[from] TargetError),
+    #[error(transparent)]
+    Meta(#[from] MetaError),
+    #[error(transparent)]
+    Branch(#[from] BranchError),
+    #[error("{0}")]
+    Invalid(String),
+    /// The request does not fit the volume's state.
+    #[error("{0}")]
+    Conflict(String),
+    #[error(
+        "no controller is running, so nothing would start the volume's engines; nothing was changed. Start `sextant controller`"
+    )]
+    NoController,
+    #[error("cannot copy the schema: {0}")]
+    Schema(String),
+    #[error("engine {instance} does not answer: {why}")]
+    Engine { instance: String, why: String },
+    #[error("cannot print: {0}")]
+    Output(#[from] std::io::Error),
+}
+
+pub(crate) fn now_ms() -> u64 {
+    now_micros() / 1000
+}
+
+/// Parses a duration such as `7d` into seconds, and `never` into `None`.
+pub(crate) fn parse_duration_or_never(text: &str) -> Result<Option<u64>, String> {
+    match parse_duration_seconds(text.trim()) {
+        Some(seconds) if seconds > 0 => Ok(Some(seconds.into())),
+        None if text == "never" => Ok(None),
+        _ => Err(format!("\"{text}\" is not a duration: write it as 90s, 10m, 2h or 7d, or never")),
+    }
+}
+
+/// Returns the record of a volume that has no endpoint yet, and is not a branch.
+fn new_record() -> ManagedVolume {
+    ManagedVolume {
+        id: RandomState::new().build_hasher().finish(),
+        created_ms: now_ms(),
+        phase: Phase::Ready,
+        is_branch: false,
+        parent: None,
+        is_schema_only: false,
+        expires_ms: None,
+        is_protected: false,
+        endpoint: None,
+    }
+}
+
+/// Access to one cluster's branches.
+#[derive(Debug, Clone)]
+pub(crate) struct Manager {
+    pub(crate) client: MetaClient,
+    /// The cluster's archive, if it need not be asked from the controller.
+    pub(crate) archive: Option<String>,
+    pub(crate) keys: ArchiveKeys,
+}
+
+impl Manager {
+    /// Returns the managed volumes, and the controller if one is running.
+    async fn read(&self) -> Result<(ManagedVolumes, Option<ControllerInfo>), MetaError> {
+        let reply = self.client.poll_managed_volumes(None, None).await?;
+        Ok((reply.volumes.unwrap_or_default(), reply.controller))
+    }
+
+    async fn controller(&self) -> Result<ControllerInfo, ManageError> {
+        let deadline = Instant::now() + CONTROLLER_TIMEOUT;
+        loop {
+            match self.read().await?.1 {
+                Some(controller) => return Ok(controller),
+                None if Instant::now() >= deadline => return Err(ManageError::NoController),
+                None => sleep(5 * POLL_INTERVAL).await,
+            }
+        }
+    }
+
+    /// Returns the record of a volume, or `None` if the volume exists without one.
+    async fn record(&self, name: &str) -> Result<Option<ManagedVolume>, MetaError> {
+        match self.read().await?.0.by_name.remove(name) {
+            None => self.client.volume(name).await.map(|_| None),
+            record => Ok(record),
+        }
+    }
+
+    pub(crate) async fn open_archive(
+        &self,
+        controller: Option<&ControllerInfo>,
+    ) -> Result<ArchiveLocation, BranchError> {
+        let address = self.archive.as_ref().or(controller.and_then(|controller| controller.archive.as_ref()));
+        let address = address.ok_or(BranchError::NoArchive)?;
+        self.keys.start_for(address).await?;
+        Ok(ArchiveLocation::open(address)?)
+    }
+
+    /// Returns the URL of a volume.
+    pub(crate) async fn url(&self, name: &str) -> Result<String, ManageError> {
+        if self.record(name).await?.is_some_and(|record| record.phase != Phase::Ready) {
+            return Err(ManageError::Conflict(format!(
+                "volume \"{name}\" is being created or deleted; see `sextant branch list`"
+            )));
+        }
+        let controller = self.controller().await?;
+        Ok(match self.read().await?.0.is_unused() {
+            true => url::without_router(&controller.url, name, &self.client).await?,
+            false => url::once_reachable(&controller.url, name).await,
+        })
+    }
+
+    /// Changes the record of a volume, which first gets one if necessary.
+    pub(crate) async fn change(&self, name: &str, change: VolumeChange) -> Result<(), ManageError> {
+        if self.record(name).await?.is_none() {
+            self.client.manage_volume(name, VolumeChange::Add(new_record())).await?;
+        }
+        Ok(self.client.manage_volume(name, change).await?)
+    }
+
+    /// Returns the settings of a volume's endpoint, or the defaults if it has none.
+    pub(crate) async fn endpoint_settings(&self, name: &str) -> Result<EndpointSettings, MetaError> {
+        let endpoint = self.record(name).await?.and_then(|record| record.endpoint);
+        Ok(endpoint.map_or(DEFAULT_ENDPOINT, |endpoint| endpoint.settings))
+    }
+
+    /// Stops the engines of a volume's endpoint until the next client connects.
+    pub(crate) async fn stop(&self, name: &str) -> Result<(), ManageError> {
+        match self.record(name).await?.and_then(|record| record.endpoint) {
+            Some(_) => Ok(self.client.manage_volume(name, VolumeChange::Stop).await?),
+            None => Err(ManageError::Conflict(format!(
+                "volume \"{name}\" has no endpoint; its engines were started in another way"
+            ))),
+        }
+    }
+
+    /// Sets the time, in seconds from now, after which a branch is deleted.
+    pub(crate) async fn expire_after(&self, name: &str, seconds: Option<u64>) -> Result<(), ManageError> {
+        self.change(name, VolumeChange::SetExpiry { at_ms: seconds.map(|seconds| now_ms() + 1000 * seconds) })
+            .await
+    }
+
+    /// Gives an endpoint to a volume that `clone`, `restore` or `rewind` has made, and returns its URL. Returns `None` if the cluster has
+    /// no controller. A clone has a `parent`, and counts as a branch.
+    pub(crate) async fn adopt(&self, name: &str, parent: Option<&str>) -> Option<String> {
+        let controller = self.read().await.ok()?.1?;
+        let record = ManagedVolume {
+            is_branch: parent.is_some(),
+            parent: parent.map(str::to_owned),
+            endpoint: Some(Endpoint { settings: DEFAULT_ENDPOINT, run: None }),
+            ..new_record()
+        };
+        if let Err(error) = self.client.manage_volume(name, VolumeChange::Add(record)).await {
+            eprintln!("sextant: volume \"{name}\" has no endpoint: {error}. `sextant endpoint set` adds one");
+            return None;
+        }
+        Some(url::once_reachable(&controller.url, name).await)
+    }
+}

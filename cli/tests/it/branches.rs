@@ -1,0 +1,289 @@
+//! Tests branches and their endpoints: the commands, the guide, the HTTP API and the console.
+
+use std::io::{Read, Write};
+use std::path::Path;
+use std::process::Command;
+use std::time::Duration;
+
+use serde_json::{Value, json};
+use tokio_postgres::{Client, NoTls};
+
+use crate::audit::trail_with;
+use crate::branching::sextant;
+use crate::browser;
+use crate::clients::installed;
+use crate::cluster::{Cluster, SEXTANT, output, signal, wait_until};
+use crate::replicas::{run, text};
+
+const PATIENCE: Duration = Duration::from_secs(120);
+
+/// Runs a command and returns the last line that it prints.
+#[track_caller]
+fn done(cluster: &Cluster, words: &str) -> String {
+    let printed = sextant(cluster, &words.split(' ').collect::<Vec<_>>())
+        .unwrap_or_else(|error| panic!("{words}: {error}"));
+    printed.lines().last().unwrap_or_default().to_owned()
+}
+
+#[track_caller]
+fn refused(cluster: &Cluster, words: &str, reason: &str) {
+    let printed = sextant(cluster, &words.split(' ').collect::<Vec<_>>()).expect_err(words);
+    assert!(printed.contains(reason), "{words}: {printed}");
+}
+
+pub(crate) async fn connect(url: &str) -> Client {
+    let (client, connection) =
+        tokio_postgres::connect(url, NoTls).await.unwrap_or_else(|error| panic!("{url}: {error:?}"));
+    tokio::spawn(connection);
+    client
+}
+
+async fn rows(url: &str) -> String {
+    text(&connect(url).await, "select coalesce(string_agg(n::text, ',' order by n), '') from t").await
+}
+
+fn list(cluster: &Cluster) -> Vec<Value> {
+    serde_json::from_str(&sextant(cluster, &["branch", "list", "--output", "json"]).expect("a list"))
+        .expect("JSON")
+}
+
+fn names(cluster: &Cluster) -> String {
+    list(cluster).iter().map(|one| one["name"].as_str().unwrap_or_default()).collect::<Vec<_>>().join(" ")
+}
+
+/// Returns the processes of the cluster's endpoints.
+fn engines(cluster: &Cluster) -> Vec<u32> {
+    let supervisor = format!("--supervisor\0{}\0", cluster.file().supervisor_pid.unwrap_or_default());
+    let is_engine = |pid: &u32| {
+        let line = std::fs::read_to_string(format!("/proc/{pid}/cmdline")).unwrap_or_default();
+        line.contains(&supervisor) && line.contains("\0--endpoint\0")
+    };
+    let all = std::fs::read_dir("/proc").expect("processes").flatten();
+    all.filter_map(|entry| entry.file_name().to_str()?.parse().ok()).filter(is_engine).collect()
+}
+
+/// Returns the number of volumes that have a folder in the archive.
+fn archived_volumes(cluster: &Cluster) -> usize {
+    let folders = |path: &Path| {
+        std::fs::read_dir(path).expect("a folder").flatten().filter(|entry| entry.path().is_dir())
+    };
+    folders(&cluster.data().join("archive")).map(|of_cluster| folders(&of_cluster.path()).count()).sum()
+}
+
+async fn with_table(options: &[&str]) -> (Cluster, Client) {
+    let mut cluster = Cluster::new();
+    cluster.start(options);
+    let main = cluster.connect().await;
+    run(&main, "create table t (n int primary key); insert into t values (1)").await;
+    (cluster, main)
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn a_branch_has_engines_only_while_it_is_used_and_leaves_nothing_behind() {
+    let (mut cluster, main) = with_table(&["--encrypt"]).await;
+    assert_eq!(rows(&done(&cluster, "branch url main")).await, "1");
+    let url = done(&cluster, "branch create one --idle 1s");
+    assert!(engines(&cluster).is_empty());
+    let session = connect(&url).await;
+    run(&session, "insert into t values (2)").await;
+    let [engine] = engines(&cluster)[..] else { panic!("one engine") };
+    signal(engine, libc::SIGKILL);
+    crate::cluster::wait_gone(engine);
+    assert_eq!(rows(&url).await, "1,2");
+    drop(session);
+    wait_until(PATIENCE, "the engine stops", || engines(&cluster).is_empty());
+    let child = done(&cluster, "branch create child --from one --idle 1s --replicas 1");
+    run(&main, "insert into t values (3)").await;
+    cluster.stop();
+    cluster.start(&[]);
+    assert_eq!((rows(&url).await, done(&cluster, "branch url one")), ("1,2".to_owned(), url.clone()));
+
+    for (words, reason) in [
+        ("branch create one", "already exists"),
+        ("branch create main", "already exists"),
+        ("branch create a/b", "not a valid name"),
+        ("branch create other --from missing", "there is no volume"),
+        ("branch create other --at 2001-01-01", "does not cover that time"),
+        ("branch create other --replicas 16", "at most 15"),
+        ("branch delete main", "is not a branch"),
+        ("branch expire main --after 1s", "is not a branch"),
+    ] {
+        refused(&cluster, words, reason);
+    }
+    done(&cluster, "volume protect one");
+    for words in ["branch delete one", "branch reset one", "volume drop one --yes"] {
+        refused(&cluster, words, "is protected");
+    }
+    done(&cluster, "volume unprotect one");
+    assert_eq!(done(&cluster, "branch reset one"), url);
+    assert_eq!((rows(&url).await, names(&cluster)), ("1,3".to_owned(), "main one child".to_owned()));
+
+    // The child reads its pages from the archive of a volume that is gone.
+    let session = connect(&url).await;
+    done(&cluster, "branch delete one");
+    assert!(tokio_postgres::connect(&url, NoTls).await.is_err());
+    assert_eq!(rows(&done(&cluster, "branch create one --expires 15s")).await, "1,3");
+    assert!(
+        session.batch_execute("select 1").await.is_err(),
+        "a session does not continue on another volume"
+    );
+    wait_until(PATIENCE, "the branch expires", || names(&cluster) == "main child");
+    wait_until(PATIENCE, "only the child's origin stays", || archived_volumes(&cluster) == 3);
+    assert_eq!(rows(&child).await, "1,2");
+    wait_until(PATIENCE, "the writer and the replica stop", || engines(&cluster).is_empty());
+    refused(&cluster, "branch reset child", "has no parent");
+    done(&cluster, "branch delete child");
+    wait_until(PATIENCE, "the archive is given back", || archived_volumes(&cluster) == 1);
+    assert!(!sextant(&cluster, &["history", "kept"]).expect("a list").contains("beginning of"));
+    done(&cluster, "history verify");
+    cluster.stop();
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn every_way_to_make_a_volume_ends_with_a_url() {
+    let (mut cluster, main) = with_table(&[]).await;
+    let before =
+        text(&main, "select to_char(clock_timestamp() at time zone 'UTC', 'YYYY-MM-DD\"T\"HH24:MI:SS.US')")
+            .await;
+    run(
+        &main,
+        "insert into t values (2); create role app login; create table later (); alter table t owner to app",
+    )
+    .await;
+    run(&main, "create database second").await;
+    assert_eq!(rows(&done(&cluster, "clone main --to copy")).await, "1,2");
+    assert_eq!(rows(&done(&cluster, &format!("restore main --to old --at {before}"))).await, "1");
+    assert_eq!(rows(&done(&cluster, &format!("branch create past --at {before}"))).await, "1");
+    let tables = "select coalesce(string_agg(tablename || ':' || tableowner, ' ' order by 1), '') from pg_tables where tablename in ('t', 'later')";
+    assert_eq!(text(&connect(&done(&cluster, "volume create empty")).await, tables).await, "");
+    if installed("pg_dumpall") {
+        let url = done(&cluster, "branch create schema --schema-only");
+        let session = connect(&url).await;
+        assert!(text(&session, tables).await.contains("t:app") && rows(&url).await.is_empty());
+        assert_eq!(text(&session, "select count(*) from pg_database where datname = 'second'").await, "1");
+        run(&session, "insert into t values (9)").await;
+        done(&cluster, &format!("branch reset schema --at {before}"));
+        assert_eq!(
+            (text(&connect(&url).await, tables).await, rows(&url).await),
+            ("t:postgres".to_owned(), String::new())
+        );
+    }
+    assert_eq!(rows(&done(&cluster, &format!("rewind main --to {before} --yes"))).await, "1");
+    assert_eq!(rows(&done(&cluster, "rewind main --undo --yes")).await, "1,2");
+    cluster.stop();
+}
+
+#[test]
+fn the_guide_for_pull_requests_works() {
+    if !installed("psql") {
+        return;
+    }
+    let mut cluster = Cluster::started();
+    let page = std::fs::read_to_string(Path::new(env!("CARGO_MANIFEST_DIR")).join("../docs/branches.md"))
+        .expect("the page");
+    let guide = page
+        .split("\n## ")
+        .find(|section| section.starts_with("A branch for each pull request"))
+        .expect("the guide");
+    let script: String =
+        guide.split("```sh\n").skip(1).filter_map(|block| block.split("```").next()).collect();
+    let folder = tempfile::tempdir().expect("a folder");
+    std::os::unix::fs::symlink(cluster.data(), folder.path().join("sextant-data")).expect("a link");
+    let programs = Path::new(SEXTANT).parent().expect("a folder").display();
+    let mut shell = Command::new("sh");
+    shell.args(["-ec", &script]).current_dir(&folder).env("PSQLRC", "/dev/null");
+    let (status, printed) = output(
+        shell.env("PATH", format!("{programs}:{}", std::env::var("PATH").unwrap_or_default())),
+        PATIENCE,
+    );
+    assert!(status.success() && printed.matches("the test passed").count() == 2, "{printed}");
+    assert_eq!(names(&cluster), "main");
+    cluster.stop();
+}
+
+/// Sends a request to the controller, and returns the status and the JSON of the response.
+fn call(cluster: &Cluster, request: &str, header: &str, body: &Value) -> (u16, Value) {
+    let (address, body) = (
+        format!("127.0.0.1:{}", cluster.port() + 40),
+        if body.is_null() { String::new() } else { body.to_string() },
+    );
+    let mut stream = std::net::TcpStream::connect(&address).expect("the controller listens");
+    let (method, path) = request.split_once(' ').expect("a method and a path");
+    let head = format!(
+        "{method} /api/v1{path} HTTP/1.0\r\nHost: {address}\r\nContent-Type: application/json\r\n{header}"
+    );
+    write!(stream, "{head}Content-Length: {}\r\n\r\n{body}", body.len()).expect("sent");
+    let mut response = String::new();
+    stream.read_to_string(&mut response).expect("a response");
+    let json = response.split_once("\r\n\r\n").and_then(|(_, body)| serde_json::from_str(body).ok());
+    (response[9..12].parse().expect("a status"), json.unwrap_or_else(|| panic!("{request}: {response}")))
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn the_api_does_what_its_document_says_and_the_console_uses_it() {
+    let (mut cluster, main) = with_table(&[]).await;
+    let statement = "select count(*) as \"<i>rows</i>\" from t";
+    run(&main, statement).await;
+    let document = call(&cluster, "GET /openapi.json", "", &Value::Null).1;
+    let mut exercised = Vec::new();
+    let mut ask = |request: &str, body: Value, expected: u16| {
+        let (status, answer) = call(&cluster, &request.replace("{name}", "api"), "", &body);
+        assert_eq!(status, expected, "{request} {body}: {answer}");
+        exercised.push(request.to_lowercase());
+        answer
+    };
+    let created =
+        ask("POST /branches", json!({"name": "api", "expires": "7d", "endpoint": {"idle_s": 60}}), 201);
+    let keys = |object: &Value| {
+        object.as_object().expect("an object").keys().cloned().collect::<std::collections::BTreeSet<_>>()
+    };
+    for (answer, schema) in [(&created, "Branch"), (&created["endpoint"], "Endpoint")] {
+        assert_eq!(keys(answer), keys(&document["components"]["schemas"][schema]["properties"]));
+    }
+    let url = created["url"].as_str().expect("a URL");
+    run(&connect(url).await, "insert into t values (2)").await;
+    let top = ask("GET /branches/{name}/statements", Value::Null, 200);
+    assert!(
+        top["statements"].to_string().contains("insert into t values ($1)")
+            && top["waits_s"]["commits"].as_f64() > Some(0.0),
+        "{top}"
+    );
+    let changed = ask(
+        "PATCH /branches/{name}",
+        json!({"protected": true, "expires": null, "endpoint": {"cache_bytes_max": 8 << 20}}),
+        200,
+    );
+    assert_eq!((&changed["expires"], &changed["endpoint"]["idle_s"]), (&Value::Null, &json!(60)));
+    assert_eq!(text(&connect(url).await, "select count(*) from t").await, "2");
+    ask("DELETE /branches/{name}", Value::Null, 409);
+    ask("PATCH /branches/{name}", json!({"protected": false}), 200);
+    ask("POST /branches/{name}/reset", json!({}), 200);
+    assert_eq!(rows(url).await, "1");
+    ask("POST /branches/{name}/stop", json!({}), 200);
+    assert_eq!(ask("GET /branches", Value::Null, 200)[1]["parent"], "main");
+    for wrong in [
+        json!({"name": "x", "form": "main"}),
+        json!({"name": "x", "at": "soon"}),
+        json!({"name": "x", "endpoint": {"size": 1}}),
+    ] {
+        ask("POST /branches", wrong, 400);
+    }
+    assert_eq!(
+        call(&cluster, "DELETE /branches/api", "Origin: http://other.example\r\n", &Value::Null).0,
+        403
+    );
+    ask("DELETE /branches/{name}", Value::Null, 200);
+    ask("GET /branches/{name}", Value::Null, 404);
+    for (path, methods) in document["paths"].as_object().expect("paths") {
+        for method in keys(methods).into_iter().filter(|method| method != "parameters") {
+            assert!(exercised.contains(&format!("{method} {path}")), "{method} {path} is not tested");
+        }
+    }
+    trail_with(&cluster, "the deletion", |record| {
+        record["what"] == "delete branch" && record["user"] == "API client 127.0.0.1"
+    })
+    .await;
+    trail_with(&cluster, "the refusal", |record| record["what"] == "API request refused").await;
+    browser::manages_branches(&format!("http://127.0.0.1:{}/", cluster.port() + 40), statement).await;
+    cluster.stop();
+}

@@ -1,0 +1,211 @@
+//! Tests transaction pooling in the router. With a pool of one connection, all clients share the same engine session.
+
+use std::time::Duration;
+
+use bytes::BytesMut;
+use postgres_protocol::message::frontend;
+use tokio::io::{AsyncReadExt, AsyncWriteExt};
+use tokio::net::{TcpSocket, TcpStream};
+use tokio_postgres::{Client, NoTls};
+
+use crate::branches::connect;
+use crate::cluster::{Cluster, StandaloneProcess, wait_until};
+use crate::replicas::{run, text};
+use crate::routing::switch_over;
+
+const PATIENCE: Duration = Duration::from_secs(60);
+
+async fn state_of(client: &Client, statements: &str) -> String {
+    let error = client.batch_execute(statements).await.expect_err(statements);
+    error.code().unwrap_or_else(|| panic!("{statements}: {error:?}")).code().to_owned()
+}
+
+/// Connects from another address of the loopback network.
+async fn connect_from(host: u8, port: u16) -> Client {
+    let socket = TcpSocket::new_v4().expect("a socket");
+    socket.bind(([127, 0, 0, host], 0).into()).expect("an address");
+    let stream = socket.connect(([127, 0, 0, 1], port).into()).await.expect("the router listens");
+    let config: tokio_postgres::Config = "user=app password=secret dbname=postgres".parse().expect("options");
+    let (client, connection) = config.connect_raw(stream, NoTls).await.expect("a session");
+    tokio::spawn(connection);
+    client
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn clients_keep_their_own_state_and_see_none_of_another() {
+    let mut cluster = Cluster::new();
+    cluster.start(&["--replicas", "1", "--pool-size", "1"]);
+    let admin = cluster.connect().await;
+    run(
+        &admin,
+        "create role app login password 'secret'; create role reader role app; create table t (id serial primary key, note text);
+        grant all on t, t_id_seq to app; alter role postgres password 'admin'",
+    )
+    .await;
+    let port = cluster.port() + 10;
+    let (ann, bob) = (connect_from(2, port).await, connect_from(3, port).await);
+    let wrong = tokio_postgres::connect(
+        &format!("host=127.0.0.1 port={port} user=app password=guess dbname=postgres"),
+        NoTls,
+    )
+    .await;
+    assert!(wrong.is_err(), "a pooled connection admits nobody");
+    let insert = ann.prepare("insert into t (note) values ($1)").await.expect("prepared");
+    let all = bob.prepare("select * from t").await.expect("prepared");
+    ann.execute(&insert, &[&"ann"]).await.expect("inserted");
+    run(
+        &ann,
+        "prepare mine as select 'ann'; set app.tenant = 'ann'; set timezone = 'Asia/Tokyo'; set role reader",
+    )
+    .await;
+    run(&bob, "prepare mine as select 'bob'").await;
+    let state = "select concat_ws(' ', current_user, coalesce(current_setting('app.tenant', true), 'unset'), current_setting('timezone'),
+        host(inet_client_addr()), (select count(*) from pg_prepared_statements where statement ~ 'insert'))";
+    let check = async || {
+        for _ in 0..2 {
+            assert_eq!(text(&ann, state).await, "reader ann Asia/Tokyo 127.0.0.2 1");
+            assert_eq!(text(&bob, state).await, "app unset UTC 127.0.0.3 0");
+            assert_eq!([text(&ann, "execute mine").await, text(&bob, "execute mine").await], ["ann", "bob"]);
+            assert_eq!(bob.query(&all, &[]).await.expect("rows").len(), 1);
+        }
+        assert_eq!(text(&ann, "select pg_backend_pid()").await, text(&bob, "select pg_backend_pid()").await);
+    };
+    check().await;
+    switch_over(&cluster).await;
+    check().await;
+    run(&ann, "reset role").await;
+    assert_eq!(state_of(&bob, "select lastval()").await, "55000");
+    assert_eq!(text(&ann, "select lastval()").await, "1");
+    assert_eq!(state_of(&bob, "prepare mine as select 2").await, "42P05");
+    run(&ann, "discard all").await;
+    assert_eq!(
+        (state_of(&ann, "execute mine").await, text(&bob, "execute mine").await),
+        ("26000".to_owned(), "bob".to_owned())
+    );
+
+    // A pinned session leaves its place to the others.
+    run(&ann, "create temp table secret as select 7 as n; select pg_advisory_lock(1)").await;
+    assert_eq!(state_of(&bob, "table secret").await, "42P01");
+    assert_eq!(
+        [text(&bob, "select pg_try_advisory_lock(1)").await, text(&ann, "table secret").await],
+        ["f", "7"]
+    );
+    run(&ann, "discard all").await;
+    let admin = connect(&format!("host=127.0.0.1 port={port} user=postgres password=admin")).await;
+    run(&admin, "alter table t add more int").await;
+    run(&ann, "select 1").await;
+    assert_eq!(
+        bob.query(&all, &[]).await.expect_err("other columns").code().map(|code| code.code()),
+        Some("0A000")
+    );
+
+    // A new role that takes over a name shares no connection with the old one.
+    run(&admin, "create role carl login password 'c'").await;
+    let carl = format!("host=127.0.0.1 port={port} user=carl password=c dbname=postgres");
+    let old = connect(&carl).await;
+    run(&old, "select 1").await;
+    run(&admin, "alter role carl rename to former; create role carl login password 'c'").await;
+    assert_eq!(text(&connect(&carl).await, "select session_user").await, "carl");
+
+    // A client that leaves in a transaction takes its connection along.
+    run(&ann, "begin; insert into t (note) values ('lost'); set app.tenant = 'lost'").await;
+    drop((ann, insert));
+    assert_eq!(
+        text(&bob, "select count(*) || coalesce(current_setting('app.tenant', true), '') from t").await,
+        "1"
+    );
+    cluster.stop();
+}
+
+/// Sends messages, and returns the response up to its ReadyForQuery.
+async fn exchange(stream: &mut TcpStream, write: impl FnOnce(&mut BytesMut)) -> String {
+    let (mut request, mut response) = (BytesMut::new(), Vec::new());
+    write(&mut request);
+    stream.write_all(&request).await.expect("sent");
+    while !response.ends_with(b"Z\0\0\0\x05I")
+        && stream.read_buf(&mut response).await.expect("a response") > 0
+    {}
+    String::from_utf8_lossy(&response).into_owned()
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn the_queue_is_bounded_and_the_unnamed_statement_is_kept() {
+    let mut cluster = Cluster::started();
+    let (port, address) =
+        (cluster.port() + 10, |offset: u16| format!("127.0.0.1:{}", cluster.port() + offset));
+    let options = format!(
+        "router --listen {} --listen-reader {} --http {} --pool-size 1 --pool-queue-max 1 --pool-wait-ms 3000",
+        address(10),
+        address(20),
+        address(30)
+    );
+    let words: Vec<String> = options.split(' ').map(str::to_owned).chain(cluster.meta_flags()).collect();
+    let router = StandaloneProcess::start(&words, &cluster.data().join("logs/pool.log"));
+    wait_until(PATIENCE, "the router listens", || std::net::TcpStream::connect(address(30)).is_ok());
+    let url = format!("host=127.0.0.1 port={port} user=postgres");
+    let (holder, first, second) = (connect(&url).await, connect(&url).await, connect(&url).await);
+    let metric = async |series: &str| {
+        sextant_node::http_get::metric(&address(30), series, PATIENCE).await.expect("metrics")
+    };
+    let queued = async || {
+        while metric("sextant_router_pool_waiting").await != Some(1.0) {
+            tokio::time::sleep(Duration::from_millis(10)).await;
+        }
+    };
+    run(&holder, "begin").await;
+    let overflow = async {
+        queued().await;
+        second
+            .query("select 1", &[])
+            .await
+            .expect_err("a full queue")
+            .code()
+            .map(|code| code.code().to_owned())
+    };
+    assert_eq!(
+        tokio::join!(state_of(&first, "select 1"), overflow),
+        ("53300".to_owned(), Some("53300".to_owned()))
+    );
+    let cancel = async {
+        queued().await;
+        first.cancel_token().cancel_query(NoTls).await.expect("sent");
+    };
+    assert_eq!(tokio::join!(state_of(&first, "select 1"), cancel).0, "57014");
+    for reason in ["queue_full", "timeout"] {
+        assert_eq!(
+            metric(&format!("sextant_router_pool_refused_total{{reason=\"{reason}\"}}")).await,
+            Some(1.0)
+        );
+    }
+    run(&holder, "commit").await;
+    assert_eq!([text(&first, "select 1").await, text(&second, "select 2").await], ["1", "2"]);
+
+    let mut streams = Vec::new();
+    for name in ["ann", "bob"] {
+        let mut stream = TcpStream::connect(address(10)).await.expect("the router listens");
+        let greeting = exchange(&mut stream, |out| {
+            frontend::startup_message([("user", "postgres")], out).expect("a packet")
+        })
+        .await;
+        assert!(!greeting.contains("sextant.pool"), "{greeting}");
+        exchange(&mut stream, |out| {
+            frontend::parse("", &format!("select '{name}'"), [], out).expect("a message");
+            frontend::sync(out);
+        })
+        .await;
+        streams.push((name, stream));
+    }
+    for (name, stream) in &mut streams {
+        let response = exchange(stream, |out| {
+            out.extend_from_slice(b"B\0\0\0\x0c\0\0\0\0\0\0\0\0");
+            frontend::execute("", 0, out).expect("a message");
+            frontend::sync(out);
+        });
+        let response = response.await;
+        assert!(response.starts_with('2') && response.contains(*name), "{name}: {response:?}");
+    }
+    let forged = exchange(&mut streams[0].1, |out| out.extend_from_slice(b"r\0\0\0\x04")).await;
+    assert!(forged.contains("08P01"), "{forged:?}");
+    router.stop();
+    cluster.stop();
+}

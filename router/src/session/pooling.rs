@@ -1,0 +1,210 @@
+//! The part of a session that borrows a [pooled](crate::pool) connection for each transaction.
+//!
+//! Invariants: a connection returns to its pool only between transactions, with nothing in flight and no state that must stay. A client's
+//! request is sent only once the connection has that client's settings, roles, prepared statements and sequence values.
+
+use std::net::SocketAddr;
+use std::sync::{Arc, Once};
+
+use tokio::time::Instant;
+
+use super::{Session, SessionEnd, fatal};
+use crate::backend::Backend;
+use crate::engines::Advice;
+use crate::metrics::{self, GaugeGuard};
+use crate::packet::{self, RouterError};
+use crate::pool::{Group, Place, Pool, Shared};
+use crate::run::RouterPort;
+
+/// A session's membership in a pool.
+pub(super) struct Pooling {
+    pool: Arc<Pool>,
+    pub(super) group: Arc<Group>,
+    /// The client's address, if engines are told addresses.
+    address: Option<SocketAddr>,
+    /// The pool's record of the session's connection, and the session's place. A pinned session is counted instead.
+    borrowed: Option<(Box<Shared>, Result<Place, GaugeGuard>)>,
+}
+
+fn cannot_switch(what: &str) -> SessionEnd {
+    let message = format!("terminating connection because {what} cannot be restored on a pooled connection");
+    fatal("57P01", message, "Connect again. Commits that were acknowledged are safe.")
+}
+
+impl Pooling {
+    /// Gives up the place of a connection that is gone.
+    pub(super) fn forget_connection(&mut self) {
+        self.borrowed = None;
+    }
+}
+
+impl Session {
+    /// Makes a client that has just logged in a member of its pool, and closes its own connection. A client keeps that connection if
+    /// the engine cannot switch clients, or if the router could not log in for it.
+    pub(super) fn join_pool(&mut self) {
+        let (Some(limits), Some(backend)) = (self.router.options.pool, &mut self.backend) else { return };
+        let key = self.session_state.login().and_then(|sealed| self.router.recipient.open(sealed));
+        if self.session_state.pool_secret.is_none() {
+            static WARNING: Once = Once::new();
+            WARNING.call_once(|| {
+                tracing::warn!(instance = backend.engine.instance, "an engine does not allow pooling; upgrade it, or add the router to its proxy_protocol_networks");
+            });
+        }
+        if self.session_state.pool_secret.is_none()
+            || self.session_state.is_pinned()
+            || backend.was_challenged && key.is_none()
+        {
+            self.unpooled = Some(GaugeGuard::new(&metrics::POOL_PINNED));
+            return;
+        }
+        backend.conn.send(packet::message(b'X', |_| {}));
+        // The engine also ends the session when the connection closes.
+        let _ = backend.conn.try_flush();
+        self.backend = None;
+        self.key.set_target(None);
+        let (pool, group) = self.volume.pools.join(self.side, (&self.opening, &self.session_state), limits);
+        *group.key.lock() = key;
+        let address = self.client.stream.peer_addr().ok().filter(|_| self.router.config.proxy_protocol);
+        self.pooling = Some(Pooling { pool, group, address, borrowed: None });
+    }
+
+    /// Borrows a connection for a request that starts with the message `next`. The inner error fails only that request.
+    pub(super) async fn borrow_connection(
+        &mut self,
+        next: &[u8],
+    ) -> Result<Result<(), RouterError>, SessionEnd> {
+        let Some(Pooling { pool, .. }) = &self.pooling else { return Ok(Ok(())) };
+        let place = match pool.free_place() {
+            Some(place) => place,
+            None => tokio::select! {
+                biased;
+                place = pool.wait_for_place() => match place {
+                    Ok(place) => place,
+                    Err(error) => return Ok(Err(error)),
+                },
+                () = self.key.cancelled() => {
+                    let message = "canceling statement due to user request".to_owned();
+                    return Ok(Err(RouterError { code: "57014", message, hint: "" }));
+                }
+            },
+        };
+        let began = Instant::now();
+        let (mut backend, shared) = loop {
+            let (mut backend, mut shared) = match self.idle_connection() {
+                Some(idle) => idle,
+                None => Box::pin(self.open_pooled_connection(began)).await?,
+            };
+            if self.switch_connection(&mut backend, &mut shared, next).await? {
+                break (backend, shared);
+            }
+        };
+        self.key.set_target(Some(backend.target.clone()));
+        self.cycles.unanswered().for_each(|message| backend.conn.send(message));
+        self.backend = Some(backend);
+        if let Some(pooling) = &mut self.pooling {
+            pooling.borrowed = Some((shared, Ok(place)));
+        }
+        Ok(Ok(()))
+    }
+
+    /// Takes an idle connection that is still open, and whose engine is still the right one.
+    fn idle_connection(&self) -> Option<(Box<Backend>, Box<Shared>)> {
+        let Pooling { pool, group, .. } = self.pooling.as_ref()?;
+        let engines = &self.volume.engines;
+        std::iter::from_fn(|| pool.take(group)).find_map(|(mut backend, shared)| {
+            let should_move = self.side == RouterPort::Reader
+                && match backend.engine.epoch {
+                    Some(_) => engines.has_replica(),
+                    None => backend.engine.claim_rebalance_move(),
+                };
+            let is_usable = !should_move
+                && engines.advice(&backend.engine) == Advice::Stay
+                && matches!(backend.conn.try_read(), Ok(None));
+            is_usable.then_some((backend, shared))
+        })
+    }
+
+    async fn open_pooled_connection(
+        &mut self,
+        began: Instant,
+    ) -> Result<(Box<Backend>, Box<Shared>), SessionEnd> {
+        let (backend, mut initial, _) = self.find_engine(began, false).await?;
+        let group = self
+            .pooling
+            .as_ref()
+            .filter(|_| initial.pool_secret.is_some())
+            .map(|pooling| Arc::clone(&pooling.group));
+        let group =
+            group.ok_or_else(|| cannot_switch("a session on an engine that does not support pooling"))?;
+        let (held, counted) = (initial.digests(), GaugeGuard::new(&metrics::POOL_CONNECTIONS));
+        Ok((backend, Box::new(Shared { group, initial, held, last_client: None, _counted: counted })))
+    }
+
+    /// Gives a connection this session's state. Returns false if the connection has failed.
+    async fn switch_connection(
+        &mut self,
+        backend: &mut Backend,
+        shared: &mut Shared,
+        next: &[u8],
+    ) -> Result<bool, SessionEnd> {
+        let in_failed_block = self.cycles.in_failed_block();
+        let is_as_left = shared.last_client == Some((self.key.process, self.key.secret))
+            && self.last_connection.as_ref() == Some(&backend.target);
+        if is_as_left && !in_failed_block {
+            return Ok(true);
+        }
+        let address = self.pooling.as_ref().and_then(|pooling| pooling.address);
+        let secret = shared.initial.pool_secret.as_deref().unwrap_or_default();
+        backend.conn.send(self.session_state.switch_message(secret, address, shared.held));
+        self.awaited = 0;
+        let own = self.session_state.digests().settings;
+        let has_settings = own == shared.held.settings || own == shared.initial.digests().settings;
+        if !has_settings || in_failed_block {
+            let wanted = self.session_state.settings_only();
+            let fresh = if has_settings { wanted.clone() } else { shared.initial.settings_only() };
+            let Ok(restored) =
+                Box::pin(backend.restore_session(&wanted, fresh, (in_failed_block, None))).await
+            else {
+                self.volume.engines.report_unreachable(&backend.engine);
+                return Ok(false);
+            };
+            if let Some(what) = wanted.lost_in(&restored) {
+                return Err(cannot_switch(&what));
+            }
+        }
+        if let Some(messages) = self.session_state.unnamed_statement_for(next) {
+            self.cycles.push_internal_request_first();
+            backend.conn.send(messages);
+        }
+        Ok(true)
+    }
+
+    /// Returns the session's connection to its pool if the session is between transactions, unless the session must keep it.
+    pub(super) fn return_connection(&mut self) {
+        let (Some(Pooling { pool, borrowed, .. }), Some(backend)) = (&mut self.pooling, &self.backend) else {
+            return;
+        };
+        let is_quiet = backend.conn.input.is_empty() && !backend.conn.has_pending_output();
+        if !self.cycles.is_idle() || !is_quiet || self.engine_rest > 0 || self.client_rest.0 > 0 {
+            return;
+        }
+        if self.session_state.is_pinned() {
+            if let Some((_, place @ Ok(_))) = borrowed {
+                *place = Err(GaugeGuard::new(&metrics::POOL_PINNED));
+            }
+            return;
+        }
+        let (Some(backend), Some((mut shared, place))) = (self.backend.take(), borrowed.take()) else {
+            return;
+        };
+        // A cancel request that is still on its way would hit the next client.
+        let was_cancelled = self.key.set_target(None);
+        self.last_words = None;
+        if let Some(place) = place.ok().or_else(|| pool.free_place()).filter(|_| !was_cancelled) {
+            (shared.held, shared.last_client) =
+                (self.session_state.digests(), Some((self.key.process, self.key.secret)));
+            self.last_connection = Some(backend.target.clone());
+            pool.put(backend, shared, place);
+        }
+    }
+}
