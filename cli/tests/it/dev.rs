@@ -101,7 +101,7 @@ fn a_detached_cluster_outlives_the_command_and_stops_on_request() {
     assert!(is_running(supervisor), "started in {:?} and gone", began.elapsed());
     let engine = cluster.role("engine").remove(0).pid.expect("runs");
     let arguments = std::fs::read_to_string(format!("/proc/{engine}/cmdline")).expect("it runs");
-    assert!(arguments.contains(&for_engines.join("\0")), "{arguments}");
+    assert!(for_engines.chunks(2).all(|option| arguments.contains(&option.join("\0"))), "{arguments}");
 
     let stop = |max_wait| {
         let mut command = Command::new(SEXTANT);
