@@ -120,7 +120,8 @@ async fn one_port_serves_all_volumes_and_refuses_with_reasons() {
         return;
     }
     let mut cluster = Cluster::started();
-    let (folder, port) = (cluster.data(), cluster.port() + 10);
+    // `clone` starts the cluster's own router, so this one takes the ports of unused replicas.
+    let (folder, port) = (cluster.data(), cluster.port() + 5);
     psql(
         &format!("port={}", cluster.port()),
         "create table origin as select 'main' as volume; create role ann login password 'pencil'; create role bob login; grant select on origin to ann",
@@ -156,8 +157,8 @@ async fn one_port_serves_all_volumes_and_refuses_with_reasons() {
     std::fs::copy(&of_router[1], &trusted).expect("a copy");
     let flags = format!(
         "router --listen 127.0.0.1:{port} --listen-reader 127.0.0.1:{} --http 127.0.0.1:{} --proxy-protocol --all-volumes --domain db.test",
-        port + 10,
-        port + 9
+        port + 1,
+        port + 2
     );
     let flags = flags.split(' ').map(str::to_owned).chain(of_router.clone()).chain(cluster.meta_flags());
     let flags: Vec<String> =

@@ -118,10 +118,29 @@ impl Database {
                 if ours == theirs && !ours.contains("rror") {
                     return;
                 }
-                assert!(!is_late, "{} has\n{ours}\nbut its publisher has\n{theirs}", self.0);
+                assert!(
+                    !is_late,
+                    "{} has\n{ours}\n{}\nbut its publisher has\n{theirs}\n{}",
+                    self.0,
+                    self.replication_state(),
+                    publisher.replication_state()
+                );
             }
             std::thread::sleep(Duration::from_millis(200));
         }
+    }
+
+    /// Returns the views that tell a stalled subscription from one that has lost changes.
+    fn replication_state(&self) -> String {
+        let views = [
+            "pg_stat_subscription",
+            "pg_subscription_rel where srsubstate <> 'r'",
+            "pg_replication_slots",
+            "pg_stat_replication",
+            "pg_stat_activity",
+            "pg_locks where not granted",
+        ];
+        views.map(|view| format!("{view}:\n{}", self.try_sql(&format!("select * from {view}")).1)).join("\n")
     }
 
     /// Runs pgbench, and returns whether it succeeded.

@@ -32,8 +32,11 @@ fn both_directions_lose_and_repeat_nothing_under_kills() {
         database.sql(&format!("{SCHEMA} create publication everything for all tables"));
         assert!(database.pgbench(&["-i", "-I", steps]));
     }
-    // PostgreSQL copies each table at another position, and fails for good on a TRUNCATE that then concerns only a referenced table.
-    chain[3].sql("alter table child drop constraint child_parent_fkey");
+    // Only Sextant's initial copies run under kills. PostgreSQL drops the slot of a table's copy before it has recorded the end
+    // of the copy durably, and after a crash in between it asks for that slot forever.
+    chain[3].subscribe("link_2", &chain[2], "");
+    chain[3].wait_for("not exists (select from pg_subscription_rel where srsubstate <> 'r')");
+    chain[3].sql("checkpoint");
     chain[0].sql(CHANGES);
     let is_over = AtomicBool::new(false);
     std::thread::scope(|scope| {
@@ -47,7 +50,7 @@ fn both_directions_lose_and_repeat_nothing_under_kills() {
             }
         });
         let killing = scope.spawn(|| {
-            for (n, options) in ["", "with (binary)", ""].into_iter().enumerate() {
+            for (n, options) in ["", "with (binary)"].into_iter().enumerate() {
                 chain[n + 1].subscribe(&format!("link_{n}"), &chain[n], options);
             }
             for n in 0..kills() {
