@@ -241,8 +241,7 @@ impl Session {
     fn on_engines_changed(&mut self) -> Result<(), SessionEnd> {
         self.check_not_deleted()?;
         let Some(backend) = &self.backend else { return Ok(()) };
-        let engines = &self.volume.engines;
-        match engines.advice(&backend.engine) {
+        match self.volume.engines.advice(&backend.engine) {
             Advice::Leave => {}
             // A session that cannot be moved stays until its engine is gone.
             _ if self.session_state.unmovable_state().is_some() => return Ok(()),
@@ -251,16 +250,7 @@ impl Session {
                 return Ok(());
             }
             Advice::Stay => {
-                // A read-only session is on the writer only because no replica was available, so it should
-                // move once there is one.
-                let is_reading_on_writer = self.side == RouterPort::Reader && backend.engine.epoch.is_some();
-                self.is_moving = match is_reading_on_writer {
-                    true => engines.has_replica(),
-                    false => {
-                        self.is_moving
-                            || (self.side == RouterPort::Reader && backend.engine.claim_rebalance_move())
-                    }
-                };
+                self.is_moving = self.should_move(backend, self.is_moving);
                 return Ok(());
             }
         }
@@ -269,6 +259,16 @@ impl Session {
         }
         self.last_words.get_or_insert_with(|| Instant::now() + LAST_WORDS);
         Ok(())
+    }
+
+    /// Whether a connection to a healthy engine should give way to one to a replica. One that `is_moving` claims no second move.
+    fn should_move(&self, backend: &Backend, is_moving: bool) -> bool {
+        match (self.side, backend.engine.epoch) {
+            // A read-only session is on the writer only because no replica was available.
+            (RouterPort::Reader, Some(_)) => self.volume.engines.has_replica(),
+            (RouterPort::Reader, None) => is_moving || backend.engine.claim_rebalance_move(),
+            (RouterPort::Writer, _) => is_moving,
+        }
     }
 
     fn check_not_deleted(&self) -> Result<(), SessionEnd> {

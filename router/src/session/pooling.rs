@@ -14,7 +14,6 @@ use crate::engines::Advice;
 use crate::metrics::{self, GaugeGuard};
 use crate::packet::{self, RouterError};
 use crate::pool::{Group, Place, Pool, Shared};
-use crate::run::RouterPort;
 
 /// A session's membership in a pool.
 pub(super) struct Pooling {
@@ -112,12 +111,7 @@ impl Session {
         let Pooling { pool, group, .. } = self.pooling.as_ref()?;
         let engines = &self.volume.engines;
         std::iter::from_fn(|| pool.take(group)).find_map(|(mut backend, shared)| {
-            let should_move = self.side == RouterPort::Reader
-                && match backend.engine.epoch {
-                    Some(_) => engines.has_replica(),
-                    None => backend.engine.claim_rebalance_move(),
-                };
-            let is_usable = !should_move
+            let is_usable = !self.should_move(&backend, false)
                 && engines.advice(&backend.engine) == Advice::Stay
                 && matches!(backend.conn.try_read(), Ok(None));
             is_usable.then_some((backend, shared))
