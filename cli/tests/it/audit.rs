@@ -58,6 +58,7 @@ async fn the_trail_outlives_the_engine_and_names_who_it_was() {
     run(&first, "begin; savepoint s; grant pg_monitor to ann; rollback to s; create table t (i int); commit")
         .await;
     run(&first, "do $$ begin execute 'alter role ann password ''crayon'''; end $$").await;
+    run(&first, "drop role if exists absent").await;
     assert_eq!(text(&first, "grant pg_monitor to nobody_here").await, "42704");
 
     // Clients of the router are recorded with their own addresses. Failed attempts do not delay a client with the right password.
@@ -93,6 +94,7 @@ async fn the_trail_outlives_the_engine_and_names_who_it_was() {
         "{created}"
     );
     assert_eq!(find("GRANT pg_monitor TO ann")["outcome"], "rolled back");
+    assert_eq!(find("DROP ROLE IF EXISTS absent")["outcome"], "committed", "although it wrote nothing");
     assert!(find("TO nobody_here")["outcome"].as_str().is_some_and(|outcome| outcome.starts_with("42704: ")));
     assert_eq!(find("ALTER ROLE ann PASSWORD '***'")["outcome"], "committed", "in a DO block");
     let set = find("SET work_mem");

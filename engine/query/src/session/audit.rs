@@ -77,6 +77,10 @@ impl TransactionAttachment for Changes {
         self.report_from(0, "committed");
     }
 
+    fn committed_without_writes(&mut self) {
+        self.report_from(0, "committed");
+    }
+
     fn mark(&self) -> usize {
         self.pending.len()
     }

@@ -18,6 +18,9 @@ pub trait TransactionAttachment: Any + Send + Sync {
     /// held. On rollback, the state is dropped without this call.
     fn committed(&mut self, lsn: Lsn);
 
+    /// Called instead of [`TransactionAttachment::committed`] if the transaction commits without having written anything.
+    fn committed_without_writes(&mut self) {}
+
     /// Whether committing this state changes the catalog, which replicas must then reload before they make the commit visible.
     fn changes_catalog(&self) -> bool {
         false

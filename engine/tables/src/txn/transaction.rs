@@ -566,6 +566,7 @@ impl Transaction {
             if let Some(tracked) = self.tracked.take() {
                 tracked.committed(None);
             }
+            self.attached.iter_mut().for_each(|attached| attached.committed_without_writes());
             self.finish();
             // Wait until the commits whose data the client has seen are durable, so that a crash cannot undo
             // them.
