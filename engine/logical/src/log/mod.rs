@@ -184,9 +184,39 @@ impl State {
         self.segment_index(position).and_then(needs_from).unwrap_or(0)
     }
 
+    /// Returns the position at which the search for the commits above `position` starts, unless its segment has been retired.
+    fn scan_start(&self, position: Lsn) -> Option<Lsn> {
+        // The segment may refer to one that was freed before the slot existed. The slot's creation has waited for the transactions
+        // with entries there, so it needs none of them.
+        let scan_from = Lsn(self.segments[self.segment_index(position)?].stored.scan_from);
+        Some(scan_from.max(self.segments[0].start))
+    }
+
     /// Returns the bytes that are kept for a slot at `position`.
     fn retained_bytes(&self, position: Lsn) -> u64 {
         let first = self.segments.get(self.first_needed(position));
         first.zip(self.segments.last()).map_or(0, |(first, last)| last.end_offset() - first.stored.offset)
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::segment::StoredSegment;
+    use super::*;
+
+    #[test]
+    fn a_new_slot_does_not_search_a_freed_segment() {
+        // Each segment was started while a transaction of the previous one was committing.
+        let segment = |start: u64| {
+            let stored =
+                StoredSegment { scan_from: start - 10, keep_from: start - 10, ..StoredSegment::default() };
+            Arc::new(Segment::new(Lsn(start), stored))
+        };
+        let state = State { segments: vec![segment(100), segment(200)], ..State::default() };
+        assert_eq!(
+            [99, 150, 250].map(|at| state.scan_start(Lsn(at))),
+            [None, Some(Lsn(100)), Some(Lsn(190))]
+        );
+        assert_eq!([150, 250].map(|at| state.first_needed(Lsn(at))), [0, 0]);
     }
 }

@@ -103,7 +103,7 @@ impl Committed {
 impl Reader {
     /// Starts to read the commits above `from`.
     pub(crate) fn new(log: Arc<ChangeLog>, database: u32, from: Lsn) -> SqlResult<Reader> {
-        let cursor = Lsn(log.segment_at(from)?.0.stored.scan_from);
+        let cursor = log.state.lock().scan_start(from).ok_or_else(reclaimed)?;
         Ok(Reader {
             log,
             database,
