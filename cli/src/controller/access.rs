@@ -1,4 +1,4 @@
-//! Decides whether a request may use the API.
+//! Decides whether a request may use the API, and audits those that are refused or fail.
 //!
 //! | the controller has | reading needs | changing needs |
 //! | --- | --- | --- |
@@ -47,6 +47,10 @@ fn check_origin(method: &Method, headers: &HeaderMap) -> Result<(), Refusal> {
     }
 }
 
+pub(super) fn is_change(method: &Method) -> bool {
+    method != Method::GET && method != Method::HEAD
+}
+
 impl Access {
     pub(super) fn new(token: Option<String>) -> Access {
         Access { policy: AccessPolicy::new(token), recorded: Default::default() }
@@ -57,7 +61,7 @@ impl Access {
     }
 
     pub(super) fn check(&self, caller: Caller, method: &Method, headers: &HeaderMap) -> Result<(), Refusal> {
-        let is_change = method != Method::GET && method != Method::HEAD;
+        let is_change = is_change(method);
         match self.policy.token() {
             // The policy would admit a local client without the token.
             Some(_) => self
@@ -69,7 +73,8 @@ impl Access {
         if is_change { check_origin(method, headers) } else { Ok(()) }
     }
 
-    /// Writes a refusal to the audit trail. At most one record is written per second, and it counts the refusals since the last one.
+    /// Writes a refusal of access to the audit trail. At most one record is written per second, and it counts the refusals since the
+    /// last one.
     pub(super) async fn record_refusal(
         &self,
         client: &MetaClient,
@@ -77,31 +82,50 @@ impl Access {
         request: String,
         why: &str,
     ) {
-        let (at_ms, (second, count)) = (now_ms(), &self.recorded);
+        let (now_s, (second, count)) = (now_ms() / 1000, &self.recorded);
         count.fetch_add(1, Relaxed);
-        if second.swap(at_ms / 1000, Relaxed) == at_ms / 1000 {
-            return;
+        if second.swap(now_s, Relaxed) != now_s {
+            let record = audit_record(caller, request, why);
+            append(client, AuditRecord { times: count.swap(0, Relaxed), ..record }).await;
         }
-        let record = AuditRecord {
-            number: 0,
-            id: getrandom::u64().unwrap_or(at_ms),
-            at_ms,
-            class: AuditClass::Login,
-            by: "controller".to_owned(),
-            user: None,
-            role: None,
-            database: None,
-            address: Some(caller.addr.ip().to_canonical()),
-            what: "API request refused".to_owned(),
-            text: request,
-            outcome: why.to_owned(),
-            times: count.swap(0, Relaxed),
-        }
-        .truncate_fields();
-        record.write_to_log();
-        if let Err(error) = client.append_audit_records(vec![record]).await {
-            tracing::debug!(%error, "could not add a refused request to the audit trail");
-        }
+    }
+}
+
+/// Returns the name under which the audit trail lists an admitted client.
+pub(super) fn operator(caller: Caller) -> String {
+    format!("API client {}", caller.addr.ip().to_canonical())
+}
+
+/// Writes an admitted client's failed change to the audit trail. The metadata group records only the steps that reach it.
+pub(super) async fn record_failure(client: &MetaClient, caller: Caller, request: String, why: &str) {
+    let (class, user, what) = (AuditClass::Admin, Some(operator(caller)), "API request failed".to_owned());
+    append(client, AuditRecord { class, user, what, ..audit_record(caller, request, why) }).await;
+}
+
+fn audit_record(caller: Caller, request: String, why: &str) -> AuditRecord {
+    let at_ms = now_ms();
+    AuditRecord {
+        number: 0,
+        id: getrandom::u64().unwrap_or(at_ms),
+        at_ms,
+        class: AuditClass::Login,
+        by: "controller".to_owned(),
+        user: None,
+        role: None,
+        database: None,
+        address: Some(caller.addr.ip().to_canonical()),
+        what: "API request refused".to_owned(),
+        text: request,
+        outcome: why.to_owned(),
+        times: 1,
+    }
+}
+
+async fn append(client: &MetaClient, record: AuditRecord) {
+    let record = record.truncate_fields();
+    record.write_to_log();
+    if let Err(error) = client.append_audit_records(vec![record]).await {
+        tracing::debug!(%error, "could not add a request to the audit trail");
     }
 }
 

@@ -23,7 +23,7 @@ use sextant_node::http_get;
 use sextant_volume::past::PointError;
 use tokio::sync::{Semaphore, mpsc, oneshot};
 
-use super::access::Access;
+use super::access::{self, Access};
 use crate::branch::{BranchError, moment};
 use crate::managed::{DEFAULT_ENDPOINT, ManageError, Manager, NewBranch, Source, parse_duration_or_never};
 
@@ -117,6 +117,8 @@ fn status_of(error: &ManageError) -> StatusCode {
 struct Admitted {
     api: Arc<Api>,
     caller: Caller,
+    /// The method and the path of a request that asks for a change.
+    change: Option<String>,
 }
 
 impl FromRequestParts<Arc<Api>> for Admitted {
@@ -126,19 +128,14 @@ impl FromRequestParts<Arc<Api>> for Admitted {
         let ConnectInfo(caller) = ConnectInfo::<Caller>::from_request_parts(parts, api)
             .await
             .map_err(IntoResponse::into_response)?;
+        let request = format!("{} {}", parts.method, parts.uri.path());
         let Err((status, why)) = api.access.check(caller, &parts.method, &parts.headers) else {
-            return Ok(Admitted { api: Arc::clone(api), caller });
+            let change = access::is_change(&parts.method).then_some(request);
+            return Ok(Admitted { api: Arc::clone(api), caller, change });
         };
         // The console asks once without a token to find out whether it needs one.
         if parts.method != http::Method::GET || parts.headers.contains_key(header::AUTHORIZATION) {
-            api.access
-                .record_refusal(
-                    &api.manager.client,
-                    caller,
-                    format!("{} {}", parts.method, parts.uri.path()),
-                    why,
-                )
-                .await;
+            api.access.record_refusal(&api.manager.client, caller, request, why).await;
         }
         Err(failure(status, why))
     }
@@ -158,18 +155,21 @@ impl Admitted {
             );
         };
         let mut manager = self.api.manager.clone();
-        manager.client =
-            manager.client.with_operator(&format!("API client {}", self.caller.addr.ip().to_canonical()));
+        manager.client = manager.client.with_operator(&access::operator(self.caller));
         let (sender, answer) = oneshot::channel();
         let job: Job = Box::new(move || {
             Box::pin(async move {
                 let outcome = operation(&manager).await;
+                let failed = self.change.zip(outcome.as_ref().err().map(ToString::to_string));
                 // The client may be gone.
                 let _ =
                     sender.send(outcome.map_or_else(
                         |error| failure(status_of(&error), error),
                         |body| respond(success, &body),
                     ));
+                if let Some((request, why)) = failed {
+                    access::record_failure(&manager.client, self.caller, request, &why).await;
+                }
                 drop(turn);
             })
         });

@@ -135,7 +135,16 @@ impl Manager {
 
     /// Returns the record of a volume, or `None` if the volume exists without one.
     async fn record(&self, name: &str) -> Result<Option<ManagedVolume>, MetaError> {
-        match self.read().await?.0.by_name.remove(name) {
+        self.take_record(&mut self.read().await?.0, name).await
+    }
+
+    /// Like [`Manager::record`], for managed volumes that have been read already.
+    async fn take_record(
+        &self,
+        volumes: &mut ManagedVolumes,
+        name: &str,
+    ) -> Result<Option<ManagedVolume>, MetaError> {
+        match volumes.by_name.remove(name) {
             None => self.client.volume(name).await.map(|_| None),
             record => Ok(record),
         }
@@ -153,13 +162,18 @@ impl Manager {
 
     /// Returns the URL of a volume.
     pub(crate) async fn url(&self, name: &str) -> Result<String, ManageError> {
-        if self.record(name).await?.is_some_and(|record| record.phase != Phase::Ready) {
+        let (mut volumes, controller) = self.read().await?;
+        let is_unused = volumes.is_unused();
+        if self.take_record(&mut volumes, name).await?.is_some_and(|record| record.phase != Phase::Ready) {
             return Err(ManageError::Conflict(format!(
                 "volume \"{name}\" is being created or deleted; see `sextant branch list`"
             )));
         }
-        let controller = self.controller().await?;
-        Ok(match self.read().await?.0.is_unused() {
+        let controller = match controller {
+            Some(controller) => controller,
+            None => self.controller().await?,
+        };
+        Ok(match is_unused {
             true => url::without_router(&controller.url, name, &self.client).await?,
             false => url::once_reachable(&controller.url, name).await,
         })

@@ -256,6 +256,7 @@ async fn the_api_does_what_its_document_says_and_the_console_uses_it() {
     assert_eq!((&changed["expires"], &changed["endpoint"]["idle_s"]), (&Value::Null, &json!(60)));
     assert_eq!(text(&connect(url).await, "select count(*) from t").await, "2");
     ask("DELETE /branches/{name}", Value::Null, 409);
+    ask("POST /branches/{name}/reset", json!({}), 409);
     ask("PATCH /branches/{name}", json!({"protected": false}), 200);
     ask("POST /branches/{name}/reset", json!({}), 200);
     assert_eq!(rows(url).await, "1");
@@ -284,6 +285,11 @@ async fn the_api_does_what_its_document_says_and_the_console_uses_it() {
     })
     .await;
     trail_with(&cluster, "the refusal", |record| record["what"] == "API request refused").await;
+    trail_with(&cluster, "the failed reset", |record| {
+        record["text"] == "POST /api/v1/branches/api/reset"
+            && record["outcome"].to_string().contains("is protected")
+    })
+    .await;
     browser::manages_branches(&format!("http://127.0.0.1:{}/", cluster.port() + 40), statement).await;
     cluster.stop();
 }
