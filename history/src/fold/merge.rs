@@ -33,6 +33,9 @@ pub enum FoldError {
     /// No input runs were given.
     #[error("there are no archive runs to merge")]
     Nothing,
+    /// The caller has interrupted the merge.
+    #[error("the merge of archive runs was interrupted")]
+    Interrupted,
 }
 
 impl From<RunError> for FoldError {

@@ -27,9 +27,23 @@ pub async fn fold(
     number: u64,
     random: u64,
 ) -> Result<RunInfo, FoldError> {
+    fold_interruptibly(archive, group, runs, (number, random), &|| false).await
+}
+
+/// Like [`fold`], but fails with [`FoldError::Interrupted`] before the first step at which `is_interrupted` holds.
+pub async fn fold_interruptibly(
+    archive: &dyn Archive,
+    group: Group,
+    runs: &[RunInfo],
+    (number, random): (u64, u64),
+    is_interrupted: &dyn Fn() -> bool,
+) -> Result<RunInfo, FoldError> {
     let mut parts = Vec::with_capacity(runs.len());
     let mut times = SealTimes::starting_after(runs.first().map_or(Lsn::ZERO, |first| first.from));
     for run @ RunInfo { object, from, to, bytes, .. } in runs {
+        if is_interrupted() {
+            return Err(FoldError::Interrupted);
+        }
         let id = RunId { group, from: *from, to: *to };
         parts.push(Run::open(archive, &group.object(object), id, *bytes).await?);
         if run.has_records() {
@@ -43,7 +57,7 @@ pub async fn fold(
     let RunId { from, to, .. } = *fold.id();
     let object = group.object(ObjectName::Run { number, from, to, random });
     let mut upload = archive.upload(&object).await.map_err(ReadError::from)?;
-    match drive_fold(archive, &mut fold, &mut *upload).await {
+    match drive_fold(archive, &mut fold, &mut *upload, is_interrupted).await {
         Ok(finished) => {
             let folds = runs.iter().map(|run| run.folds).max().unwrap_or(0).saturating_add(1);
             Ok(RunInfo { folds, ..finished.run_list_entry(number, random) })
@@ -60,8 +74,9 @@ async fn drive_fold(
     archive: &dyn Archive,
     fold: &mut Fold,
     upload: &mut dyn Upload,
+    is_interrupted: &dyn Fn() -> bool,
 ) -> Result<FinishedRun, FoldError> {
-    loop {
+    while !is_interrupted() {
         match fold.step()? {
             Step::Read(ReadRequest { run, object, range }) => {
                 let bytes = archive.read(&object, range).await.map_err(ReadError::from)?;
@@ -77,6 +92,7 @@ async fn drive_fold(
             }
         }
     }
+    Err(FoldError::Interrupted)
 }
 
 // A name that release 0.2.0 exported.

@@ -90,6 +90,12 @@ fn what_does_not_fit_together_is_not_folded() {
     );
     archive.set_faults(|_| None);
 
+    let steps = std::cell::Cell::new(0);
+    let interrupted = block_on(fold_interruptibly(&archive, group(), &runs, (9, 9), &|| {
+        steps.replace(steps.get() + 1) == runs.len() + 2
+    }));
+    assert_eq!(interrupted, Err(FoldError::Interrupted));
+
     archive.corrupt(&group().object(&runs[1].object), |bytes| bytes[80] ^= 1);
     let damaged = block_on(fold(&archive, group(), &runs, 9, 9)).expect_err("damaged").to_string();
     assert!(damaged.contains(&runs[1].object), "{damaged}");

@@ -8,10 +8,11 @@ use std::cell::{Cell, RefCell};
 use std::collections::{BTreeMap, BTreeSet};
 use std::ops::Range;
 use std::rc::Rc;
+use std::sync::atomic::{AtomicBool, Ordering::Relaxed};
 
 use bytes::Bytes;
 use sextant_history::archive::{Archive, ArchiveError, create_uniquely_named, probe};
-use sextant_history::fold::{FoldError, choose_runs_to_merge, fold};
+use sextant_history::fold::{FoldError, choose_runs_to_merge, fold_interruptibly};
 use sextant_history::list;
 use sextant_history::list::{
     DescriptionTimestamp, DocumentError, NewestVersion, RunList, Sweep, SweepProgress,
@@ -569,26 +570,30 @@ impl ArchiveWriter {
     }
 
     /// Performs archive maintenance: merges runs when due, drops expired runs, and deletes objects that no
-    /// list refers to. Returns `None` if another node has taken over archiving. If `is_hurried` is set, large
-    /// merges are postponed, because nothing is archived during one.
+    /// list refers to. Returns `None` if another node has taken over archiving. Nothing is archived during a merge,
+    /// so a large one is postponed as soon as `is_hurried` is set.
     pub(crate) async fn run_maintenance(
         &self,
         segment: SegmentId,
-        is_hurried: bool,
+        is_hurried: &AtomicBool,
     ) -> Result<Option<ListSummary>, HistoryError> {
         let newest = self.lists.borrow().get(&segment).cloned();
         let Some(NewestVersion { number, document: mut list }) = newest else { return Ok(None) };
         let (archive, group, now) = (self.archive().await?, self.group(segment), (self.clock)());
-        let can_wait = |range: &Range<usize>| {
-            let bytes: u64 = list.runs[range.clone()].iter().map(|run| run.bytes).sum();
-            bytes > QUICK_FOLD_BYTES && list.runs.len() - range.start < UNFOLDED_MAX
-        };
-        if let Some(range) = choose_runs_to_merge(&list.runs).filter(|range| !(is_hurried && can_wait(range)))
-        {
-            let old = list.runs[range].to_vec();
-            let folded = fold(&*archive, group, &old, number + 1, self.random()).await?;
-            if list.replace(&old, folded) {
-                return self.publish(segment, NewestVersion { number: number + 1, document: list }).await;
+        if let Some(range) = choose_runs_to_merge(&list.runs) {
+            let old = list.runs[range.clone()].to_vec();
+            let bytes: u64 = old.iter().map(|run| run.bytes).sum();
+            let can_wait = bytes > QUICK_FOLD_BYTES && list.runs.len() - range.start < UNFOLDED_MAX;
+            let must_wait = || can_wait && is_hurried.load(Relaxed);
+            match fold_interruptibly(&*archive, group, &old, (number + 1, self.random()), &must_wait).await {
+                Err(FoldError::Interrupted) => {}
+                folded => {
+                    if list.replace(&old, folded?) {
+                        return self
+                            .publish(segment, NewestVersion { number: number + 1, document: list })
+                            .await;
+                    }
+                }
             }
         }
         let cleaned = self.cleaned.borrow().get(&segment).copied();

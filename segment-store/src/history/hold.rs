@@ -10,6 +10,8 @@
 
 use std::cell::{Cell, RefCell};
 use std::collections::{BTreeMap, BTreeSet};
+use std::sync::Arc;
+use std::sync::atomic::{AtomicBool, Ordering::Relaxed};
 
 use sextant_redo::{Lsn, SegmentId};
 use tokio::sync::Notify;
@@ -36,6 +38,8 @@ pub(crate) struct ArchiveHold {
     /// The groups for which a client is waiting until their log is archived.
     wanted: RefCell<BTreeSet<SegmentId>>,
     archiving_requested: Notify,
+    /// Tells the archive thread to postpone large merges. Each request sets it, and a waiting client repeats its request.
+    is_hurried: Arc<AtomicBool>,
     /// The archive status reported to operators.
     pub(crate) report: RefCell<Report>,
 }
@@ -77,8 +81,15 @@ impl ArchiveHold {
     pub(crate) fn request_archiving(&self, segment: SegmentId) {
         if self.is_on() {
             self.wanted.borrow_mut().insert(segment);
+            self.is_hurried.store(true, Relaxed);
             self.archiving_requested.notify_one();
         }
+    }
+
+    /// Returns a flag that starts as `is_hurried`, and is set by the next request to archive any group.
+    pub(crate) fn hurry_flag(&self, is_hurried: bool) -> Arc<AtomicBool> {
+        self.is_hurried.store(is_hurried, Relaxed);
+        Arc::clone(&self.is_hurried)
     }
 
     /// Resolves when archiving has been requested since the last call.

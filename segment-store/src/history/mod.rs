@@ -491,7 +491,8 @@ impl Archiver {
         let (made, bytes) = finish.await?;
         METRICS.archive_written.inc_by(bytes);
         let Some(made) = made else { return Ok(None) };
-        let is_hurried = log_bytes >= RUN_BYTES || self.node.log.hold.is_wanted(id);
+        let is_hurried =
+            self.node.log.hold.hurry_flag(log_bytes >= RUN_BYTES || self.node.log.hold.is_wanted(id));
         // Record the progress now, even if the remaining steps fail.
         self.node.log.hold.archived(id, made.archived);
         if log_bytes < RUN_BYTES {
@@ -501,7 +502,7 @@ impl Archiver {
             self.follow_volume_chain(id).await?;
         }
         self.worker
-            .run_job(move |writer| Box::pin(async move { writer.run_maintenance(id, is_hurried).await }))
+            .run_job(move |writer| Box::pin(async move { writer.run_maintenance(id, &is_hurried).await }))
             .await
     }
 }

@@ -19,6 +19,10 @@ use super::settle::{last_lsns, settle};
 
 /// How long to wait while an incomplete archive makes no progress.
 const TIMEOUT: Duration = Duration::from_secs(20);
+/// The same while the archive lacks more than [`BACKLOG_BYTES`]. Storage nodes are then busy with the pages of that log too, and
+/// `sextant health` reports a lag only after this time.
+const BACKLOG_TIMEOUT: Duration = Duration::from_secs(120);
+const BACKLOG_BYTES: u64 = 64 << 20;
 /// How long to wait for the writer to report the VDL to storage before computing the VDL from the copies. A
 /// running writer reports it five times a second.
 const UNTOLD: Duration = Duration::from_millis(500);
@@ -162,8 +166,10 @@ pub(super) async fn catch_up<'a>(
             moved = (Instant::now(), progress);
         }
         let highest = volume.pgs.iter().map(reached).max().unwrap_or(Lsn::ZERO).max(begins);
-        (live.on_progress)(began.elapsed(), goal.map_or(0, |goal| goal.0.saturating_sub(highest.0)));
-        if moved.0.elapsed() > TIMEOUT {
+        let lacking = goal.map_or(0, |goal| goal.0.saturating_sub(highest.0));
+        (live.on_progress)(began.elapsed(), lacking);
+        let has_backlog = history.is_some() && lacking > BACKLOG_BYTES;
+        if moved.0.elapsed() > if has_backlog { BACKLOG_TIMEOUT } else { TIMEOUT } {
             let name = volume.name.clone();
             return Err(match goal {
                 None => PointError::NoQuorum { name },
