@@ -80,6 +80,13 @@ fn stream_error(error: ClientError) -> SqlError {
     error.could_not("receive changes from the publisher")
 }
 
+fn silent_publisher() -> SqlError {
+    SqlError::new(
+        sqlstate::CONNECTION_FAILURE,
+        format!("the publisher has sent nothing for {} s", RECEIVE_TIMEOUT.as_secs()),
+    )
+}
+
 /// Applies changes until an error occurs. If that is in a batch of several transactions or with combined changes, this sets
 /// `commits_singly_until` and returns `Ok`: the next attempt commits the transactions before the failing one, and finds the row.
 pub(super) async fn apply_changes(
@@ -131,10 +138,9 @@ async fn open_stream(subscription: &Subscription, from: Lsn) -> SqlResult<Replic
     let (slot, started) = (subscription.slot.as_deref().unwrap_or_default(), Instant::now());
     loop {
         let publisher = connect_to_publisher(subscription).await?;
-        match publisher
-            .start_replication(slot, from, &subscription.publications, subscription.is_binary)
-            .await
-        {
+        let starting =
+            publisher.start_replication(slot, from, &subscription.publications, subscription.is_binary);
+        match tokio::time::timeout(RECEIVE_TIMEOUT, starting).await.map_err(|_| silent_publisher())? {
             // The publisher may not have noticed yet that the previous worker is gone.
             Err(error) if error.has_code(sqlstate::OBJECT_IN_USE) && started.elapsed() < FEEDBACK_MAX => {
                 tokio::time::sleep(BATCH_TIME).await
@@ -215,10 +221,7 @@ impl Applier<'_> {
                 return event.map_err(stream_error);
             }
         }
-        Err(SqlError::new(
-            sqlstate::CONNECTION_FAILURE,
-            format!("the publisher has sent nothing for {} s", RECEIVE_TIMEOUT.as_secs()),
-        ))
+        Err(silent_publisher())
     }
 
     /// Combines changes unless the worker must be able to stop between any two transactions. A hold that is requested later concerns
