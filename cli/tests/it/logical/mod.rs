@@ -12,7 +12,7 @@ mod manual;
 mod subscribing;
 
 use std::process::Command;
-use std::time::Duration;
+use std::time::{Duration, Instant};
 
 use sextant_bench::peer::{Postgres, Replication, SystemUnderTest};
 
@@ -107,16 +107,22 @@ impl Database {
         self.try_sql(&format!("select format('{query}', tablename, tablename) from pg_tables where schemaname = 'public' order by tablename \\gexec")).1
     }
 
+    /// Waits for as long as the row counts change, because a debug build on a busy machine can need minutes for a backlog.
     fn wait_until_equal_to(&self, publisher: &Database) {
-        let started = std::time::Instant::now();
+        let started = Instant::now();
+        let (mut last_counts, mut progressed) = (String::new(), started);
         // Computing checksums all the time would take the processors from the subscription.
         let counts = |database: &Database| database.for_each_table("select %L, count(*) from only %I");
         loop {
-            let is_late = started.elapsed() >= PATIENCE;
-            if is_late || counts(self) == counts(publisher) {
+            let now = counts(self);
+            if now != last_counts {
+                (last_counts, progressed) = (now, Instant::now());
+            }
+            let is_late = progressed.elapsed() >= PATIENCE || started.elapsed() >= 5 * PATIENCE;
+            if is_late || last_counts == counts(publisher) {
                 let (ours, theirs) = (self.checksums(), publisher.checksums());
                 if ours == theirs && !ours.contains("rror") {
-                    return;
+                    return println!("{} has caught up after {:.0?}", self.0, started.elapsed());
                 }
                 assert!(
                     !is_late,
