@@ -16,6 +16,8 @@ use crate::{BenchArgs, BenchError, command, process, sql};
 const STOP_LIMIT: Duration = Duration::from_secs(60);
 /// The time for storage nodes to write the pages of the last changes, and to free what those needed.
 const SETTLE: Duration = Duration::from_secs(20);
+/// The size of the parent of the idle branches. Storage nodes free the log of a large load minutes later, which would hide their cost.
+const IDLE_PARENT_MIB: u32 = 16;
 
 struct Branches<'a> {
     sextant: &'a Path,
@@ -29,14 +31,17 @@ pub(crate) fn run(args: &BenchArgs, sextant: &Path) -> Result<ResultTable, Bench
     let (mib, timed, idle, settle) =
         if args.quick { (64, 10, 20, SETTLE / 4) } else { (4096, 100, 500, SETTLE) };
     let (mib, idle) =
-        (args.mib.first().copied().unwrap_or(mib), args.databases.map_or(idle, usize::from).max(2));
-    let timed = args.rounds.map_or(timed, |rounds| rounds as usize).clamp(1, idle - 1);
-    let cluster = SextantCluster::with_archive(sextant, args.segments)?;
-    table.configuration.push(format!("{}; a parent of {mib} MiB", cluster.configuration()));
-    let branches = Branches { sextant, cluster, rows: i64::from(mib) * sql::ROWS_PER_MIB };
-    branches.load()?;
-    // The first branch waits until the load is archived, and starts the router.
-    branches.create(0)?;
+        (args.mib.first().copied().unwrap_or(mib), args.databases.map_or(idle, usize::from).max(1));
+    let timed = args.rounds.map_or(timed, |rounds| rounds as usize).max(1);
+    let branches = Branches::start(args, sextant, mib)?;
+    table.configuration.push(format!("{}; a parent of {mib} MiB", branches.cluster.configuration()));
+    measure_times(&branches, timed, &mut table)?;
+    drop(branches);
+    measure_idle_cost(&Branches::start(args, sextant, mib.min(IDLE_PARENT_MIB))?, idle, settle, &mut table)?;
+    Ok(table)
+}
+
+fn measure_times(branches: &Branches<'_>, count: usize, table: &mut ResultTable) -> Result<(), BenchError> {
     let mut report = |name: &str, what: &str, times: Series| {
         let mut sorted = times.values.clone();
         sorted.sort_by(f64::total_cmp);
@@ -44,27 +49,35 @@ pub(crate) fn run(args: &BenchArgs, sextant: &Path) -> Result<ResultTable, Bench
         table.row(format!("{what}: p50 {:.0} ms, p99 {p99:.0} ms of {}", times.median(), sorted.len()));
         table.figure(format!("branches_{name}_p99_ms"), p99, "ms");
     };
-    let created = (1..=timed).map(|n| branches.create(n)).collect::<Result<_, _>>()?;
+    let created = (1..=count).map(|n| branches.create(n)).collect::<Result<_, _>>()?;
     report("create", "from `branch create` to the first row", Series { values: created });
     branches.wait_until_idle()?;
-    let woken = (1..=timed).map(|n| branches.read(n, Instant::now())).collect::<Result<_, _>>()?;
+    let woken = (1..=count).map(|n| branches.read(n, Instant::now())).collect::<Result<_, _>>()?;
     report("wake", "from a connection to an idle branch to the first row", Series { values: woken });
-    // The cost is that of the later branches, because the processes still give back the load's memory during the first ones.
-    branches.wait_until_idle()?;
-    std::thread::sleep(settle);
-    let before = branches.footprint();
-    (timed + 1..=idle).try_for_each(|n| branches.create(n).map(drop))?;
-    branches.wait_until_idle()?;
-    std::thread::sleep(settle);
-    let after = branches.footprint();
-    let [memory, disk] =
-        [0, 1].map(|n| (after[n] as f64 - before[n] as f64) / (idle - timed) as f64 / 1024.0);
+    Ok(())
+}
+
+fn measure_idle_cost(
+    branches: &Branches<'_>,
+    count: usize,
+    settle: Duration,
+    table: &mut ResultTable,
+) -> Result<(), BenchError> {
+    let settled_footprint = || {
+        branches.wait_until_idle()?;
+        std::thread::sleep(settle);
+        Ok::<_, BenchError>(branches.footprint())
+    };
+    let before = settled_footprint()?;
+    (1..=count).try_for_each(|n| branches.create(n).map(drop))?;
+    let after = settled_footprint()?;
+    let [memory, disk] = [0, 1].map(|n| (after[n] as f64 - before[n] as f64) / count as f64 / 1024.0);
     let engines = branches.endpoint_processes();
-    table.row(format!("{idle} idle branches that were each read: {engines} processes; {memory:.0} KiB of memory and {disk:.0} KiB of disk each"));
+    table.row(format!("{count} idle branches that were each read: {engines} processes; {memory:.0} KiB of memory and {disk:.0} KiB of disk each"));
     table.figure("branches_idle_processes", engines as f64, "processes");
     table.figure("branches_idle_memory_kib", memory, "KiB");
     table.figure("branches_idle_disk_kib", disk, "KiB");
-    Ok(table)
+    Ok(())
 }
 
 fn disk_bytes(path: &Path) -> u64 {
@@ -77,7 +90,16 @@ fn disk_bytes(path: &Path) -> u64 {
         .sum::<u64>()
 }
 
-impl Branches<'_> {
+impl<'a> Branches<'a> {
+    /// Starts a cluster with a parent of `mib` MiB.
+    fn start(args: &BenchArgs, sextant: &'a Path, mib: u32) -> Result<Branches<'a>, BenchError> {
+        let cluster = SextantCluster::with_archive(sextant, args.segments)?;
+        let branches = Branches { sextant, cluster, rows: i64::from(mib) * sql::ROWS_PER_MIB };
+        branches.load()?;
+        // The first branch waits until the load is archived, and starts the router.
+        branches.create(0).map(|_| branches)
+    }
+
     fn load(&self) -> Result<(), BenchError> {
         sql::block_on(async {
             let load = async {
