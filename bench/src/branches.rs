@@ -34,10 +34,13 @@ pub(crate) fn run(args: &BenchArgs, sextant: &Path) -> Result<ResultTable, Bench
         (args.mib.first().copied().unwrap_or(mib), args.databases.map_or(idle, usize::from).max(1));
     let timed = args.rounds.map_or(timed, |rounds| rounds as usize).max(1);
     let branches = Branches::start(args, sextant, mib)?;
-    table.configuration.push(format!("{}; a parent of {mib} MiB", branches.cluster.configuration()));
+    let (configuration, idle_mib) = (branches.cluster.configuration(), mib.min(IDLE_PARENT_MIB));
+    table
+        .configuration
+        .push(format!("{configuration}; a parent of {mib} MiB, and of {idle_mib} MiB for the idle branches"));
     measure_times(&branches, timed, &mut table)?;
     drop(branches);
-    measure_idle_cost(&Branches::start(args, sextant, mib.min(IDLE_PARENT_MIB))?, idle, settle, &mut table)?;
+    measure_idle_cost(&Branches::start(args, sextant, idle_mib)?, idle, settle, &mut table)?;
     Ok(table)
 }
 
