@@ -1,5 +1,7 @@
 //! Tests that the router's clients keep working while the engine changes.
 
+use std::io::{Read, Write};
+use std::net::TcpStream;
 use std::process::Command;
 use std::time::{Duration, Instant};
 
@@ -90,6 +92,28 @@ async fn write_until(port: u16, mut stop: tokio::sync::oneshot::Receiver<()>) ->
         }
     }
     longest
+}
+
+#[test]
+fn the_router_answers_and_closes_the_connection_after_terminate() {
+    let mut cluster = Cluster::new();
+    cluster.start(&["--replicas", "1"]);
+    let startup = b"\0\0\0\x17\0\x03\0\0user\0postgres\0\0".as_slice();
+    for query in [b"".as_slice(), b"Q\0\0\0\x0dselect 1\0"] {
+        let mut client = TcpStream::connect(("127.0.0.1", cluster.port() + 10)).expect("a connection");
+        client.set_read_timeout(Some(TIMEOUT)).expect("a timeout");
+        client.write_all(startup).expect("sent");
+        let mut received = Vec::new();
+        while !received.ends_with(b"Z\0\0\0\x05I") {
+            let mut byte = [0];
+            client.read_exact(&mut byte).expect("the greeting");
+            received.extend(byte);
+        }
+        client.write_all(&[query, b"X\0\0\0\x04"].concat()).expect("sent");
+        received.clear();
+        client.read_to_end(&mut received).expect("the end of the connection");
+        assert_eq!(received.ends_with(b"SELECT 1\0Z\0\0\0\x05I"), !query.is_empty());
+    }
 }
 
 #[tokio::test(flavor = "multi_thread")]

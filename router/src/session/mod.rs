@@ -94,6 +94,8 @@ pub(crate) struct Session {
     last_words: Option<Instant>,
     /// Whether the session should move to another engine as soon as it is idle.
     is_moving: bool,
+    /// Whether the client has sent Terminate. It may wait for the router to close the connection.
+    has_terminated: bool,
     pooling: Option<pooling::Pooling>,
     /// The pooled connection that the session used last.
     last_connection: Option<CancelTarget>,
@@ -147,14 +149,19 @@ impl Session {
             awaited: 0,
             last_words: None,
             is_moving: false,
+            has_terminated: false,
             pooling: None,
             last_connection: None,
             unpooled: None,
             router,
         };
         let _counted = metrics::session(side);
+        let mut owes_output = false;
         if let Err(SessionEnd::WithError(error)) = session.run().await {
             session.client.send(error);
+            owes_output = true;
+        }
+        if owes_output || session.has_terminated {
             let _ = timeout(Duration::from_secs(5), session.client.flush()).await;
         }
         // Deliver the client's last messages to the engine even though the client is gone.
@@ -222,7 +229,10 @@ impl Session {
             match event {
                 Event::Engine if !self.client.has_pending_output() => {
                     self.process_engine_input()?;
-                    self.return_connection();
+                    // The engine is about to close a connection on which it was sent Terminate.
+                    if !self.has_terminated {
+                        self.return_connection();
+                    }
                 }
                 Event::Client if !engine_is_behind => {
                     if self.client.try_read()? == Some(0) {
@@ -341,7 +351,11 @@ impl Session {
             self.await_own_commits(tag);
             let way = self.cycles.on_client_message(&message, is_whole, &self.session_state);
             self.client_rest = (len - message.len(), way == Disposition::Forward);
+            self.has_terminated |= tag == b'X';
             match way {
+                _ if self.has_terminated && (self.backend.is_none() || way != Disposition::Forward) => {
+                    return Err(SessionEnd::Disconnected);
+                }
                 Disposition::Answer(messages) => {
                     messages.into_iter().for_each(|message| self.client.send(message))
                 }
@@ -349,7 +363,6 @@ impl Session {
                     self.session_state.on_client_message(tag, &message);
                     match &mut self.backend {
                         Some(backend) => backend.conn.send(message),
-                        None if tag == b'X' => return Err(SessionEnd::Disconnected),
                         None => {
                             // `attach` does not resend a message that was too long to retain, so send it here.
                             let is_kept = self.cycles.unanswered().next().is_some();
@@ -455,6 +468,9 @@ impl Session {
     /// Handles the loss of the engine. Fails if the session cannot continue on another one.
     fn lose(&mut self, loss: EngineLoss) -> Result<(), SessionEnd> {
         let Some(backend) = self.backend.take() else { return Ok(()) };
+        if self.has_terminated {
+            return Err(SessionEnd::Disconnected);
+        }
         let loss = if loss == EngineLoss::Broken && backend.engine.epoch.is_none() {
             EngineLoss::ReplicaBroken
         } else {
