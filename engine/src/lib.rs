@@ -10,6 +10,9 @@
 //!
 //! A crate may depend only on those above it in this table.
 
+// Proving that a session's future is `Send` descends through all layers of the engine.
+#![recursion_limit = "256"]
+
 pub mod audit;
 pub mod auth;
 mod auto_pause;

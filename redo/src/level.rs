@@ -129,8 +129,12 @@ impl FeatureLevel {
     /// `ManagedVolumes` and `WakeEndpoint`, and the command `ManageVolume`. Only the metadata members must support it.
     pub const ENDPOINTS: FeatureLevel = FeatureLevel(30);
 
+    /// A volume has prepared transactions, range types, virtual generated columns, or the privileges of PostgreSQL 16 and 17. Only
+    /// engines read them, and older engines refuse the volume based on its control page.
+    pub const PREPARED_TRANSACTIONS: FeatureLevel = FeatureLevel(31);
+
     /// The feature level of this build: the highest level defined in this module.
-    pub const CURRENT: FeatureLevel = FeatureLevel::ENDPOINTS;
+    pub const CURRENT: FeatureLevel = FeatureLevel::PREPARED_TRANSACTIONS;
 
     /// Whether a build of this level supports `feature`.
     #[must_use]

@@ -15,7 +15,7 @@ use crate::replicas::{any_engine, run, text, until};
 const TIMEOUT: Duration = Duration::from_secs(60);
 
 /// Starts an extra engine whose SQL port is `number` above that of the cluster's own engine.
-fn start_engine(cluster: &Cluster, name: &str, number: u16, tier: &str) -> StandaloneProcess {
+pub(crate) fn start_engine(cluster: &Cluster, name: &str, number: u16, tier: &str) -> StandaloneProcess {
     let at = |port: u16| format!("127.0.0.1:{}", cluster.port() + port);
     let own =
         ["engine", "--instance", name, "--tier", tier, "--listen", &at(number), "--http", &at(50 + number)];

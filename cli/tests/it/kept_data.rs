@@ -479,6 +479,30 @@ async fn a_data_folder_of_format_19_has_its_endpoints_and_protection() {
     cluster.stop();
 }
 
+#[tokio::test(flavor = "multi_thread")]
+async fn a_data_folder_of_format_20_has_its_prepared_transaction_types_and_privileges() {
+    let mut cluster = unpacked("format-20.tar.gz", 22200);
+    cluster.start(&["--no-archive"]);
+    let answers = [
+        ("select gid, (select count(*) from t) from pg_prepared_xacts", "kept|1"),
+        ("commit prepared 'kept'", ""),
+        (
+            "select during * span(0, 1.5), xpath('/a/text()', body) from t order by id",
+            "[1,1.5)|{one}\nempty|{two}",
+        ),
+        (
+            "select has_table_privilege('staff', 't', 'maintain'), pg_has_role('anna', 'staff', 'usage'), pg_has_role('anna', 'staff', 'set')",
+            "t|f|f",
+        ),
+        (
+            "select pg_get_indexdef('signature'::regclass)",
+            "CREATE INDEX signature ON public.t USING bloom (id)",
+        ),
+    ];
+    check(&cluster.connect().await, &answers).await;
+    cluster.stop();
+}
+
 pub(crate) async fn database(cluster: &Cluster, name: &str) -> Client {
     let url = format!("postgresql://postgres@127.0.0.1:{}/{name}", cluster.port());
     let (client, connection) = tokio_postgres::connect(&url, NoTls).await.expect(name);

@@ -90,5 +90,6 @@ mod scaling;
 mod status;
 mod tails;
 mod tenants;
+mod two_phase;
 mod upgrading;
 mod verify;

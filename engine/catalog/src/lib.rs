@@ -28,6 +28,7 @@ mod object_tables;
 mod objects;
 pub mod operators;
 mod partition;
+mod prepared;
 mod privileges;
 pub mod query_layer;
 mod races;

@@ -6,7 +6,8 @@ use std::sync::Arc;
 use sextant_values::collation::known;
 use sextant_values::functions::UNACCENT_DICTIONARY;
 use sextant_values::textsearch::Configuration;
-use sextant_values::types::{ARRAY_TYPE_OID_OFFSET, ROW_TYPE_OID_OFFSET};
+use sextant_values::types::ARRAY_TYPE_OID_OFFSET;
+use sextant_values::types::ROW_TYPE_OID_OFFSET;
 use sextant_values::{
     EnumType, GrantedPrivilege, PartitionMember, RowField, RowShape, SqlError, SqlResult, SqlType,
     TypeCatalog, oids, sqlstate,
@@ -16,6 +17,7 @@ use super::{
     AclItem, BOOTSTRAP_SUPERUSER_OID, CatalogSnapshot, DeclaredType, Extension, PG_CATALOG, PrivilegeSet,
     Relation, RoutineInfo, TableInfo,
 };
+use crate::TypeKind;
 use crate::identifiers::{quote_if_needed, resolve_builtin_type, split_qualified_name};
 use crate::operators;
 
@@ -176,9 +178,15 @@ impl<'a> NameResolver<'a> {
     /// Whether a user-defined type is visible in the search path. Returns `None` if the OID does not exist.
     pub fn type_is_visible(&self, oid: u32) -> Option<bool> {
         let view = self.view?;
-        let info = view.type_info(oid)?;
-        let name = (info.namespace, info.name.as_str());
-        Some(self.finds(view, name, |n, name| view.find_type(n, name).is_some()))
+        let element = oid & !ARRAY_TYPE_OID_OFFSET;
+        let name = match view.type_info(element) {
+            Some(info) => (info.namespace, info.name.as_str()),
+            None => view.relation(element.checked_sub(ROW_TYPE_OID_OFFSET)?)?.name(),
+        };
+        Some(self.finds(view, name, |n, name| {
+            view.find_type(n, name).is_some()
+                || view.find_relation(n, name).is_some_and(|of| of.has_row_type())
+        }))
     }
 
     fn type_name(&self, view: &'a CatalogSnapshot, ty: SqlType) -> Option<String> {
@@ -193,8 +201,7 @@ impl<'a> NameResolver<'a> {
                 let name = (info.namespace, info.name.as_str());
                 return Some(self.shown(view, name, |n, name| view.find_type(n, name).is_some()));
             }
-            let relation = view.relation(ty.oid - ROW_TYPE_OID_OFFSET)?;
-            return Some(self.shown(view, relation.name(), |n, name| view.find_relation(n, name).is_some()));
+            return self.object_name(SqlType::REGCLASS, ty.oid - ROW_TYPE_OID_OFFSET);
         }
         let info = view.type_info(ty.oid)?;
         let name = (info.namespace, info.name.as_str());
@@ -221,7 +228,9 @@ impl<'a> NameResolver<'a> {
             let row = || {
                 view.find_relation(n, bare)
                     .filter(|found| found.has_row_type())
-                    .map(|found| found.oid() + ROW_TYPE_OID_OFFSET)
+                    .map(Relation::oid)
+                    .or_else(|| view.query_layer.filter(|_| n == PG_CATALOG)?.relation_oid(None, bare))
+                    .map(|oid| oid + ROW_TYPE_OID_OFFSET)
             };
             view.find_type(n, bare).map(|info| info.oid).or_else(row)
         };
@@ -422,6 +431,38 @@ impl TypeCatalog for NameResolver<'_> {
         }
     }
 
+    fn type_oid(&self, ty: SqlType) -> u32 {
+        self.view.map_or(ty.oid, |view| view.type_oid(ty))
+    }
+
+    fn value_type(&self, oid: u32) -> SqlType {
+        self.view.and_then(|view| view.user_value_type(oid)).unwrap_or(SqlType::from_oid_unchecked(oid))
+    }
+
+    fn declared_field_oids(&self, row: SqlType) -> Vec<u32> {
+        let Some(view) = self.view.filter(|_| row.is_composite()) else { return Vec::new() };
+        let fields = match view.user_type_info(row).map(|info| &info.kind) {
+            Some(TypeKind::Composite(fields)) => fields,
+            _ => view.relation(row.oid - ROW_TYPE_OID_OFFSET).map_or(&[][..], Relation::columns),
+        };
+        let oid =
+            |field: &super::ColumnInfo| field.declared_type_oid().unwrap_or_else(|| view.type_oid(field.ty));
+        fields.iter().filter(|field| !field.dropped).map(oid).collect()
+    }
+
+    fn normalize_acl_item(&self, item: &str) -> SqlResult<String> {
+        let Some(view) = self.view else { return Ok(item.to_owned()) };
+        let (parsed, names) = AclItem::from_text_with_names(item)?;
+        let unknown =
+            names.iter().find(|name| view.role_named(name).is_none() && name.parse::<u32>().is_err());
+        match unknown {
+            Some(name) => {
+                Err(SqlError::new(sqlstate::UNDEFINED_OBJECT, format!("role \"{name}\" does not exist")))
+            }
+            None => Ok(parsed),
+        }
+    }
+
     fn partition_line(&self, oid: u32) -> Vec<u32> {
         self.view.map_or_else(Vec::new, |view| view.partition_ancestors(oid))
     }
@@ -437,10 +478,7 @@ impl TypeCatalog for NameResolver<'_> {
             let known = view.role_named(name).map(|role| role.oid).or_else(|| name.parse().ok());
             Some(known.unwrap_or(BOOTSTRAP_SUPERUSER_OID))
         };
-        let given = AclItem::from_text(item, role).ok_or_else(|| {
-            let message = format!("invalid input syntax for type aclitem: \"{item}\"");
-            SqlError::new(sqlstate::INVALID_TEXT, message)
-        })?;
+        let given = AclItem::from_text(item, role).ok_or_else(|| AclItem::invalid_text(item))?;
         let one = |right: PrivilegeSet| GrantedPrivilege {
             by: given.grantor,
             to: given.grantee,

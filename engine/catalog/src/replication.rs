@@ -2,9 +2,13 @@
 
 use std::net::SocketAddr;
 
-use sextant_redo::Lsn;
+use sextant_pages::space;
+use sextant_redo::{FeatureLevel, Lsn};
+use sextant_tables::txn::TxnError;
 use sextant_values::SqlResult;
 use sextant_volume::BoxFuture;
+
+use crate::Catalog;
 
 /// An engine's view of replication to or from the volume's other engines.
 pub trait Replication: std::fmt::Debug + Send + Sync {
@@ -43,7 +47,40 @@ pub trait Replication: std::fmt::Debug + Send + Sync {
     /// # Errors
     /// 55000 while some process does not.
     fn adopt_logical_replication(&self) -> BoxFuture<'_, SqlResult<()>> {
+        self.adopt_level(FeatureLevel::LOGICAL_REPLICATION, "use logical replication")
+    }
+
+    /// On the writer, raises the cluster's feature level, so that it can `what`.
+    ///
+    /// # Errors
+    /// 55000 while some process does not support the level.
+    fn adopt_level(&self, _level: FeatureLevel, _what: &'static str) -> BoxFuture<'_, SqlResult<()>> {
         Box::pin(async { Ok(()) })
+    }
+}
+
+impl Catalog {
+    /// Raises the volume's format for a feature of [`FeatureLevel::PREPARED_TRANSACTIONS`]. `what` completes "this cluster cannot".
+    pub async fn require_level_31(&self, what: &'static str) -> SqlResult<()> {
+        self.raise_format(space::FORMAT_WITH_PREPARED_TRANSACTIONS, FeatureLevel::PREPARED_TRANSACTIONS, what)
+            .await
+    }
+
+    /// Raises the cluster to `level` and then the volume to `format`, so that older builds refuse it.
+    pub(crate) async fn raise_format(
+        &self,
+        format: u32,
+        level: FeatureLevel,
+        what: &'static str,
+    ) -> SqlResult<()> {
+        let pool = self.system.pool();
+        if pool.run(|| space::format_version(pool)).await.map_err(TxnError::from)? >= format {
+            return Ok(());
+        }
+        if let Some(others) = self.replication.get() {
+            others.adopt_level(level, what).await?;
+        }
+        Ok(space::raise_format(pool, format).await.map_err(TxnError::from)?)
     }
 }
 

@@ -3,7 +3,8 @@
 use std::sync::Arc;
 
 use sextant_pages::space;
-use sextant_tables::txn::{LockWait, TableLock, Transaction, TxnError};
+use sextant_redo::FeatureLevel;
+use sextant_tables::txn::{LockWait, TableLock, Transaction};
 use sextant_values::{SqlResult, SqlType};
 
 use crate::system_tables::{BOOL, NAME, OID, SystemTable, TEXT, index};
@@ -113,15 +114,8 @@ impl CatalogSnapshot {
 impl Catalog {
     /// Raises the volume's format, so that builds without logical replication refuse it.
     pub async fn enable_logical_replication(&self) -> SqlResult<()> {
-        let pool = self.system.pool();
-        let format = pool.run(|| space::format_version(pool)).await.map_err(TxnError::from)?;
-        if format >= space::FORMAT_WITH_LOGICAL_REPLICATION {
-            return Ok(());
-        }
-        if let Some(others) = self.replication.get() {
-            others.adopt_logical_replication().await?;
-        }
-        Ok(space::raise_format(pool, space::FORMAT_WITH_LOGICAL_REPLICATION).await.map_err(TxnError::from)?)
+        let level = FeatureLevel::LOGICAL_REPLICATION;
+        self.raise_format(space::FORMAT_WITH_LOGICAL_REPLICATION, level, "use logical replication").await
     }
 
     /// Creates the tables for publications and subscriptions, unless the database has them.

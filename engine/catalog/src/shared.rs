@@ -40,9 +40,17 @@ impl SharedCatalog {
         self.next_oid.fetch_add(1, Ordering::Relaxed)
     }
 
+    pub(super) fn next_oid(&self) -> u32 {
+        self.next_oid.load(Ordering::Relaxed)
+    }
+
+    pub(super) fn skip_oids_below(&self, next_oid: u32) {
+        self.next_oid.fetch_max(next_oid, Ordering::Relaxed);
+    }
+
     /// Registers a newly loaded catalog, whose OIDs are all below `next_oid`.
     pub(super) fn register(&self, state: &Arc<State>, next_oid: u32) {
-        self.next_oid.fetch_max(next_oid, Ordering::Relaxed);
+        self.skip_oids_below(next_oid);
         let mut open = self.open.lock();
         open.retain(|other| other.strong_count() > 0);
         if let Some(other) = open.iter().find_map(Weak::upgrade) {

@@ -52,6 +52,9 @@ pub const FORMAT_WITH_LARGE_OBJECTS: u32 = 6;
 pub const FORMAT_WITH_OBJECT_TABLES: u32 = 7;
 /// The format version of a volume with logical replication. Earlier builds would change rows without recording that for its slots.
 pub const FORMAT_WITH_LOGICAL_REPLICATION: u32 = 8;
+/// The format version of a volume with prepared transactions, which earlier builds would roll back, or with catalog objects that they
+/// would misread.
+pub const FORMAT_WITH_PREPARED_TRANSACTIONS: u32 = 9;
 
 const FORMAT_AT: usize = 28;
 const MAGIC_AT: usize = 32;
@@ -97,6 +100,8 @@ impl RootSlots {
     pub const CLOCK: usize = 10;
     /// The slot for the directory of the change log, which is created with the first replication slot.
     pub const CHANGE_LOG: usize = 11;
+    /// The slot for the list of prepared transactions, which is created with the first one.
+    pub const PREPARED: usize = 12;
     /// The number of slots.
     pub const COUNT: usize = 32;
 
@@ -275,8 +280,8 @@ fn check(page: &[u8; PAGE_SIZE]) -> Result<(), StorageError> {
         return corrupt("the first page of the volume is not a control page");
     }
     match format_of(page) {
-        INITIAL_FORMAT_VERSION..=FORMAT_WITH_LOGICAL_REPLICATION => Ok(()),
-        found => Err(StorageError::Format { found, known: FORMAT_WITH_LOGICAL_REPLICATION }),
+        INITIAL_FORMAT_VERSION..=FORMAT_WITH_PREPARED_TRANSACTIONS => Ok(()),
+        found => Err(StorageError::Format { found, known: FORMAT_WITH_PREPARED_TRANSACTIONS }),
     }
 }
 
@@ -462,6 +467,7 @@ mod tests {
         let known = [
             FORMAT_WITH_OBJECT_TABLES,
             FORMAT_WITH_LOGICAL_REPLICATION,
+            FORMAT_WITH_PREPARED_TRANSACTIONS,
             FORMAT_WITH_LARGE_OBJECTS,
             FORMAT_WITH_COLLATIONS,
             FORMAT_WITH_DATABASES,
@@ -473,9 +479,9 @@ mod tests {
             raise_format(&pool, version).await.unwrap();
             assert!(!format_if_new(&pool).await.unwrap());
         }
-        raise_format(&pool, FORMAT_WITH_LOGICAL_REPLICATION + 1).await.unwrap();
+        raise_format(&pool, FORMAT_WITH_PREPARED_TRANSACTIONS + 1).await.unwrap();
         let refused = format_if_new(&pool).await.unwrap_err();
-        assert!(matches!(refused, StorageError::Format { found: 9, known: 8 }), "{refused}");
+        assert!(matches!(refused, StorageError::Format { found: 10, known: 9 }), "{refused}");
     }
 
     #[tokio::test]

@@ -27,7 +27,7 @@ pub use lexer::keywords::Category as KeywordCategory;
 use lexer::keywords::Keyword;
 pub use lexer::text::{double_backslashes, identifiers, identifiers_in};
 pub use lexer::truncate_identifier;
-pub use render::quote_identifier;
+pub use render::{Piece, Pieces, quote_identifier};
 pub use walk::{Clause, Node, Walk, walk_expression, walk_query, walk_statement};
 
 /// A parsed statement and its byte range in the source.

@@ -47,12 +47,13 @@ pub use session::audit::{AuditTrail, AuditedChange, ChangeClass, failure_outcome
 pub use session::host_rules::{HostRule, HostRuleColumns};
 pub use session::privileges::{check_connect_privilege, checkpoint};
 pub use session::roles::{Identity, LoginInfo, lookup_login, resolve_identity};
+pub use session::transaction_timer::TransactionTimer;
 pub use session::{
     CursorInfo, NotifyChannels, PreparedInfo, PreparedStatements, RowLocation, SessionContext, SessionInfo,
     SessionSettings, SessionState, Sessions, SettingInfo, TlsInfo,
 };
 pub use statement::{
-    Column, ConstraintSettings, CopyFormat, CopySpec, CursorOptions, NestedExecute, Notice, ParsedStatement,
-    ReindexObjectKind, ReindexSpec, StatementKind, VacuumSpec,
+    Column, ConstraintSettings, CopyErrorSkipping, CopyFormat, CopySpec, CursorOptions, NestedExecute,
+    Notice, ParsedStatement, ReindexObjectKind, ReindexSpec, StatementKind, VacuumSpec,
 };
 pub use transaction_modes::{IsolationLevel, TransactionModes};

@@ -62,6 +62,13 @@ pub enum StatementKind {
     CreateIndexConcurrently,
     /// DROP INDEX CONCURRENTLY: run by `sextant_sql::run_concurrent_index_ddl` in transactions of its own.
     DropIndexConcurrently,
+    /// PREPARE TRANSACTION with this identifier.
+    PrepareTransaction(String),
+    /// COMMIT PREPARED or ROLLBACK PREPARED.
+    FinishPrepared {
+        gid: String,
+        commits: bool,
+    },
     /// LOCK TABLE, which is allowed only inside a transaction block (25P01).
     Lock,
     /// REINDEX: run by `sextant_sql::reindex` in the session's transaction.
@@ -228,7 +235,7 @@ impl StatementKind {
     #[must_use]
     pub fn is_transaction_exit(&self) -> bool {
         use StatementKind as K;
-        matches!(self, K::Commit { .. } | K::Rollback { .. } | K::RollbackTo(_))
+        matches!(self, K::Commit { .. } | K::Rollback { .. } | K::RollbackTo(_) | K::PrepareTransaction(_))
     }
 }
 
@@ -363,10 +370,27 @@ pub struct CopySpec {
     pub force_quote_all: bool,
     pub force_not_null: Vec<String>,
     pub force_null: Vec<String>,
+    /// Whether `FORCE_NOT_NULL *` was specified.
+    pub force_not_null_all: bool,
+    /// Whether `FORCE_NULL *` was specified.
+    pub force_null_all: bool,
+    /// How rows with invalid values are skipped, or `None` if the first one fails the statement.
+    pub skips_errors: Option<CopyErrorSkipping>,
     /// The table to copy, or `None` when copying the result of a query.
     pub table: Option<QualifiedName>,
     pub columns: Vec<String>,
     pub filter: Option<CopyFilter>,
+}
+
+/// The options that go with `ON_ERROR ignore`.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub struct CopyErrorSkipping {
+    /// REJECT_LIMIT: the most rows that may be skipped.
+    pub limit: Option<u64>,
+    /// Whether a notice names each skipped row.
+    pub reports_rows: bool,
+    /// Whether a notice gives their number.
+    pub reports_count: bool,
 }
 
 /// The WHERE condition of COPY FROM.

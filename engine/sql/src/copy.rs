@@ -86,6 +86,7 @@ pub struct CopyIn {
     /// The bytes of string data in the buffered rows.
     bytes: usize,
     count: u64,
+    excluded: u64,
 }
 
 impl CopyIn {
@@ -173,8 +174,13 @@ impl CopyIn {
                 ),
                 filter,
                 null_string: spec.null.clone(),
-                force_null: forced(&table, &columns, &spec.force_null, "FORCE_NULL")?,
-                force_not_null: forced(&table, &columns, &spec.force_not_null, "FORCE_NOT_NULL")?,
+                force_null: forced(&table, &columns, (&spec.force_null, spec.force_null_all), "FORCE_NULL")?,
+                force_not_null: forced(
+                    &table,
+                    &columns,
+                    (&spec.force_not_null, spec.force_not_null_all),
+                    "FORCE_NOT_NULL",
+                )?,
                 number: 0,
                 error_location: CopyErrorLocation::Row,
                 user_types,
@@ -192,6 +198,7 @@ impl CopyIn {
                 keys: AfterEventQueue::default(),
                 bytes: 0,
                 count: 0,
+                excluded: 0,
             });
         }
     }
@@ -206,6 +213,32 @@ impl CopyIn {
     #[must_use]
     pub fn table_name(&self) -> &str {
         &self.table_name.name
+    }
+
+    /// Returns the OID of the target table.
+    #[must_use]
+    pub fn table_oid(&self) -> u32 {
+        self.table_name.oid
+    }
+
+    /// Returns the number of rows that have been accepted, and of those that WHERE or a trigger has left out.
+    #[must_use]
+    pub fn row_counts(&self) -> (u64, u64) {
+        (self.count, self.excluded)
+    }
+
+    /// Whether `text` is valid input for the `n`th of [`CopyIn::columns`].
+    #[must_use]
+    pub fn accepts(&self, n: usize, text: &str) -> bool {
+        self.columns.get(n).is_some_and(|column| self.decode_field(text, column.ty).is_ok())
+    }
+
+    /// Queues a notice for the client.
+    pub fn notice(&self, message: String) {
+        self.ctx.queue_notice(sextant_query::Notice {
+            severity: "NOTICE",
+            fields: SqlError::new("00000", message),
+        });
     }
 
     /// Returns the string that represents NULL.
@@ -319,6 +352,12 @@ impl CopyIn {
         interruptible(|| decode_binary(bytes, column.ty, &self.formatting()))?
     }
 
+    /// Returns the catalog that resolves the type OIDs inside binary values.
+    #[must_use]
+    pub fn type_catalog(&self) -> &dyn sextant_values::TypeCatalog {
+        &self.ctx
+    }
+
     fn formatting(&self) -> FormatContext<'_> {
         self.ctx.formatting(&self.user_types)
     }
@@ -346,7 +385,10 @@ impl CopyIn {
     /// Adds a parsed row, and flushes the batch if it is full.
     pub async fn push_row(&mut self, txn: &mut Transaction, row: Vec<Datum>) -> SqlResult<()> {
         self.error_location = CopyErrorLocation::Row;
-        let Some((leaf, row)) = self.complete_row(txn, row).await? else { return Ok(()) };
+        let Some((leaf, row)) = self.complete_row(txn, row).await? else {
+            self.excluded += 1;
+            return Ok(());
+        };
         self.bytes += row.iter().map(Datum::heap_bytes).sum::<usize>();
         self.batches[leaf].rows.push(row);
         self.batches[leaf].numbers.push(self.number);
@@ -542,13 +584,18 @@ fn targets(table: &TableInfo, named: &[String]) -> SqlResult<Vec<usize>> {
 }
 
 /// Returns, for each copied column, whether `option` (FORCE_NULL or FORCE_NOT_NULL) lists it.
-fn forced(table: &TableInfo, columns: &[Column], named: &[String], option: &str) -> SqlResult<Vec<bool>> {
+fn forced(
+    table: &TableInfo,
+    columns: &[Column],
+    (named, all): (&[String], bool),
+    option: &str,
+) -> SqlResult<Vec<bool>> {
     resolve_column_positions(table, named)?;
     if let Some(name) = named.iter().find(|name| !columns.iter().any(|column| column.name == **name)) {
         let message = format!("{option} column \"{name}\" not referenced by COPY");
         return Err(SqlError::new(sqlstate::INVALID_COLUMN_REFERENCE, message));
     }
-    Ok(columns.iter().map(|column| named.contains(&column.name)).collect())
+    Ok(columns.iter().map(|column| all || named.contains(&column.name)).collect())
 }
 
 /// Binds the WHERE condition against the table's columns.

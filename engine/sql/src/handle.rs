@@ -14,6 +14,9 @@ use sextant_volume::{BoxFuture, LogStore};
 
 use crate::ddl::{bind_old_definitions, drop_orphaned_temp_schemas};
 
+/// How long the work at the start of a writer waits for a lock, which only a prepared transaction can hold then.
+pub(crate) const STARTUP_LOCK_TIMEOUT: std::time::Duration = std::time::Duration::from_millis(1);
+
 /// A handle to an open database. It dereferences to the database's state, so it can be passed to every function of this crate.
 pub struct Database(Arc<OpenDatabase>);
 

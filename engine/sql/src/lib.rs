@@ -64,13 +64,13 @@ pub use sextant_executor::{CursorRetention, CursorRows, set_max_processors};
 pub use sextant_query::plan::Rewrite;
 pub use sextant_query::session::changed_settings::STATEMENT_SETTINGS;
 pub use sextant_query::{
-    AuditTrail, AuditedChange, ChangeClass, Column, ConstraintSettings, CopyEncoding, CopyFormat, CopySpec,
-    CursorInfo, CursorOptions, HostRule, HostRuleColumns, Identity, IsolationLevel, LoginInfo, NestedExecute,
-    Notice, NotifyChannels, OpenDatabase, ParsedStatement, PreparedInfo, PreparedStatements,
-    ReindexObjectKind, ReindexSpec, RowLocation, SessionContext, SessionInfo, SessionSettings, SessionState,
-    Sessions, SettingInfo, StatementKind, StatementStatsTable, TlsInfo, TransactionModes, VacuumSpec,
-    audited_failure, check_connect_privilege, checkpoint, lookup_login, parse, parse_with_backslashes,
-    resolve_identity,
+    AuditTrail, AuditedChange, ChangeClass, Column, ConstraintSettings, CopyEncoding, CopyErrorSkipping,
+    CopyFormat, CopySpec, CursorInfo, CursorOptions, HostRule, HostRuleColumns, Identity, IsolationLevel,
+    LoginInfo, NestedExecute, Notice, NotifyChannels, OpenDatabase, ParsedStatement, PreparedInfo,
+    PreparedStatements, ReindexObjectKind, ReindexSpec, RowLocation, SessionContext, SessionInfo,
+    SessionSettings, SessionState, Sessions, SettingInfo, StatementKind, StatementStatsTable, TlsInfo,
+    TransactionModes, TransactionTimer, VacuumSpec, audited_failure, check_connect_privilege, checkpoint,
+    lookup_login, parse, parse_with_backslashes, resolve_identity,
 };
 pub use vacuum::vacuum;
 

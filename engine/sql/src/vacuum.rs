@@ -63,7 +63,7 @@ async fn run(
     let tag = if spec.vacuum { "VACUUM" } else { "ANALYZE" };
     for table in tables {
         let on = ObjectAddress::Relation(table.oid, 0);
-        if !view.has_ownership(ctx.role(), on)
+        if !view.may_maintain(ctx.role(), on)
             && !view.has_ownership(ctx.role(), view.current_database_address())
         {
             // Skip system tables silently when no table was named.
@@ -116,6 +116,7 @@ async fn vacuum_table(db: &Arc<OpenDatabase>, table: &TableInfo, skip_locked: bo
     if let Some(table) = view.table(table.oid) {
         let covering: Vec<_> = table.indexes.iter().filter_map(|index| table.covering_index(index)).collect();
         table.store.vacuum_with_visibility_maps(&table.indexes_to_vacuum(), &covering).await?;
+        table.store.stats.record_vacuum(false);
     }
     txn.rollback();
     Ok(())

@@ -221,10 +221,13 @@ impl Replication for ReplicationSource {
         Box::pin(self.adopt(Feature::LargeObjects, "have large objects"))
     }
 
-    fn adopt_logical_replication(&self) -> BoxFuture<'_, SqlResult<()>> {
-        Box::pin(async {
-            let raised = self.meta.raise_cluster_level(sextant_redo::FeatureLevel::LOGICAL_REPLICATION).await;
-            raised.map(drop).map_err(|error| not_adopted("use logical replication", &error))
+    fn adopt_level(
+        &self,
+        level: sextant_redo::FeatureLevel,
+        what: &'static str,
+    ) -> BoxFuture<'_, SqlResult<()>> {
+        Box::pin(async move {
+            self.meta.raise_cluster_level(level).await.map(drop).map_err(|error| not_adopted(what, &error))
         })
     }
 }

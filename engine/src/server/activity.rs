@@ -8,6 +8,8 @@ use std::time::{Duration, Instant};
 use parking_lot::Mutex;
 use serde::Serialize;
 use sextant_sql::TlsInfo;
+use sextant_tables::stats::progress::ProgressSlot;
+use sextant_tables::stats::{DatabaseCounter, DatabaseStats};
 use sextant_tables::txn::LockOwner;
 
 /// The maximum number of characters shown of a statement.
@@ -18,7 +20,10 @@ const QUERY_CHARS_MAX: usize = 1024;
 pub struct Activity {
     now: Mutex<Now>,
     /// The session's identity in the lock table.
-    owner: OnceLock<LockOwner>,
+    owner: Mutex<Option<LockOwner>>,
+    /// The statistics of the session's database, which count the time in each state.
+    stats: OnceLock<Arc<DatabaseStats>>,
+    pub(crate) progress: ProgressSlot,
 }
 
 #[derive(Debug)]
@@ -116,20 +121,43 @@ impl Default for Activity {
             application: None,
             pooled_client: None,
         };
-        Activity { now: Mutex::new(now), owner: OnceLock::new() }
+        Activity {
+            now: Mutex::new(now),
+            owner: Mutex::default(),
+            stats: OnceLock::new(),
+            progress: ProgressSlot::default(),
+        }
     }
 }
 
 impl Activity {
     /// Sets the session's identity in the lock table.
     pub fn set_lock_owner(&self, owner: LockOwner) {
-        // The owner is set only once, because an `Activity` belongs to one session.
-        let _ = self.owner.set(owner);
+        *self.owner.lock() = Some(owner);
+    }
+
+    /// Counts the session, and from now on its time, in the statistics of its database.
+    pub(crate) fn count_in(&self, stats: Arc<DatabaseStats>) {
+        stats.add(DatabaseCounter::Sessions, 1);
+        let _ = self.stats.set(stats);
+    }
+
+    fn change_state(&self, now: &mut Now, state: State) {
+        let (before, since) = (now.state, now.since);
+        (now.state, now.since) = (state, Instant::now());
+        let counter = match before {
+            State::Active => DatabaseCounter::ActiveMicros,
+            State::IdleInTransaction => DatabaseCounter::IdleInTransactionMicros,
+            _ => DatabaseCounter::IdleMicros,
+        };
+        if let Some(stats) = self.stats.get() {
+            stats.add(counter, now.since.saturating_duration_since(since).as_micros() as u64);
+        }
     }
 
     /// Returns the session's identity in the lock table.
     pub(super) fn owner(&self) -> Option<LockOwner> {
-        self.owner.get().copied()
+        *self.owner.lock()
     }
 
     /// Publishes the session's current `application_name`.
@@ -151,7 +179,7 @@ impl Activity {
     pub fn mark_running(&self, query: &Arc<str>) {
         let mut now = self.now.lock();
         now.query = Some(Arc::clone(query));
-        (now.state, now.since) = (State::Active, Instant::now());
+        self.change_state(&mut now, State::Active);
     }
 
     /// Returns the running statement, or the most recent one.
@@ -164,10 +192,10 @@ impl Activity {
     /// block.
     pub fn mark_idle(&self, locks_in_block: Option<usize>) {
         let mut now = self.now.lock();
-        (now.state, now.since) = match locks_in_block {
-            None => (State::Idle, Instant::now()),
-            Some(_) => (State::IdleInTransaction, Instant::now()),
-        };
+        self.change_state(
+            &mut now,
+            if locks_in_block.is_some() { State::IdleInTransaction } else { State::Idle },
+        );
         now.locks = locks_in_block.unwrap_or(0);
         now.block_since = locks_in_block.and(now.block_since).or(locks_in_block.map(|_| now.since));
     }

@@ -201,7 +201,12 @@ async fn session(wire: Wire, came: Arrival, server: &Arc<Server>, parameters: Pa
     session.write_startup_response(&mut wire.out);
     session.configure_connection(&mut wire);
     let account = session.account();
-    let conversation = waits::track_wait_times(converse(&mut session, &database, &mut wire, &ticket));
+    let conversation = waits::track_wait_times(ticket.activity.progress.scope(converse(
+        &mut session,
+        &database,
+        &mut wire,
+        &ticket,
+    )));
     let result = accounted(account, statement::with_statement_ids(conversation)).await;
     session.close();
     session.drop_temporary_tables().await;

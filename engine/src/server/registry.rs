@@ -56,6 +56,7 @@ impl Sessions for Registry {
             let shown = entry.activity.show(*pid, &entry.client, now);
             SessionState {
                 owner: entry.activity.owner(),
+                progress: entry.activity.progress.get(),
                 pid: shown.pid,
                 user: shown.user,
                 database: shown.database,

@@ -14,7 +14,7 @@ use super::{Server, connection};
 use crate::session::{Interrupt, Session, accounted};
 
 /// The settings of a worker, which override those of its role and database.
-const SETTINGS: [(&str, &str); 9] = [
+const SETTINGS: [(&str, &str); 10] = [
     ("session_replication_role", "replica"),
     ("default_transaction_read_only", "off"),
     ("default_transaction_isolation", "read committed"),
@@ -23,6 +23,7 @@ const SETTINGS: [(&str, &str); 9] = [
     ("datestyle", "ISO, MDY"),
     ("intervalstyle", "postgres"),
     ("statement_timeout", "0"),
+    ("transaction_timeout", "0"),
     ("lock_timeout", "0"),
 ];
 

@@ -2,7 +2,7 @@
 //!
 //! Malformed input is copied unchanged from the first invalid part on, and the type's own decoder reports the error.
 
-use sextant_values::{SqlError, SqlResult, SqlType, oids, sqlstate};
+use sextant_values::{SqlError, SqlResult, SqlType, TypeCatalog, oids, sqlstate};
 
 /// A function that appends text converted to the target encoding.
 pub(super) type Recode<'r> = &'r dyn Fn(&[u8], &mut Vec<u8>) -> SqlResult<()>;
@@ -15,9 +15,14 @@ const QUERY_OPERAND: u8 = 1;
 const QUERY_PHRASE: u8 = 4;
 
 /// Returns a binary value of type `ty` with all its text converted by `recode`.
-pub(super) fn convert(bytes: &[u8], ty: SqlType, recode: Recode<'_>) -> SqlResult<Vec<u8>> {
+pub(super) fn convert(
+    bytes: &[u8],
+    ty: SqlType,
+    catalog: &dyn TypeCatalog,
+    recode: Recode<'_>,
+) -> SqlResult<Vec<u8>> {
     let mut out = Vec::with_capacity(bytes.len());
-    Converter { rest: bytes, out: &mut out, recode, depth: 0 }.value(ty)?;
+    Converter { rest: bytes, out: &mut out, catalog, recode, depth: 0 }.value(ty)?;
     Ok(out)
 }
 
@@ -25,6 +30,7 @@ struct Converter<'c> {
     /// The part of the value that was not read yet.
     rest: &'c [u8],
     out: &'c mut Vec<u8>,
+    catalog: &'c dyn TypeCatalog,
     recode: Recode<'c>,
     depth: usize,
 }
@@ -44,18 +50,20 @@ impl Converter<'_> {
             }
             oids::TSVECTOR => self.lexemes()?,
             oids::TSQUERY => self.query()?,
-            oids::JSON | oids::REFCURSOR | oids::UNKNOWN => self.text(self.rest.len())?,
+            oids::JSON | oids::REFCURSOR | oids::XML | oids::ACLITEM | oids::UNKNOWN => {
+                self.text(self.rest.len())?
+            }
             _ if ty.is_string() || ty.is_enum() => self.text(self.rest.len())?,
             _ if ty.is_row() => {
                 self.copy(4);
                 while let Some(oid) = self.number()
-                    && self.field(SqlType::from_oid_unchecked(oid))?
+                    && self.field(self.catalog.value_type(oid))?
                 {}
             }
             _ if ty.is_array() => {
                 let (dimensions, _has_nulls, element) = (self.number(), self.number(), self.number());
                 self.copy((dimensions.unwrap_or(0) as usize).saturating_mul(8));
-                while self.field(SqlType::from_oid_unchecked(element.unwrap_or(0)))? {}
+                while self.field(self.catalog.value_type(element.unwrap_or(0)))? {}
             }
             _ => {}
         }
@@ -102,7 +110,14 @@ impl Converter<'_> {
         }
         self.rest = rest;
         let start = self.out.len();
-        Converter { rest: field, out: self.out, recode: self.recode, depth: self.depth + 1 }.value(ty)?;
+        Converter {
+            rest: field,
+            out: self.out,
+            catalog: self.catalog,
+            recode: self.recode,
+            depth: self.depth + 1,
+        }
+        .value(ty)?;
         let len = (self.out.len() - start) as u32;
         self.out[start - 4..start].copy_from_slice(&len.to_be_bytes());
         Ok(true)
@@ -141,7 +156,7 @@ impl Converter<'_> {
 mod tests {
     use bytes::BytesMut;
     use proptest::prelude::*;
-    use sextant_values::{FormatContext, decode_text, encode_binary};
+    use sextant_values::{FormatContext, NoCatalog, decode_text, encode_binary};
 
     use super::*;
 
@@ -167,13 +182,13 @@ mod tests {
             (oids::TSQUERY, "é:*A <200> !bé & (cé | d)"),
         ] {
             let ty = SqlType::from_oid_unchecked(oid);
-            let converted = convert(&binary(text, ty), ty, &recode).unwrap();
+            let converted = convert(&binary(text, ty), ty, &NoCatalog, &recode).unwrap();
             assert_eq!(converted, binary(&text.replace('é', "e"), ty), "{text}");
         }
         let texts = SqlType::TEXT.array().unwrap();
-        let converted = convert(&binary("{{é,NULL},{a,éé}}", texts), texts, &recode).unwrap();
+        let converted = convert(&binary("{{é,NULL},{a,éé}}", texts), texts, &NoCatalog, &recode).unwrap();
         assert_eq!(converted, binary("{{e,NULL},{a,ee}}", texts));
-        assert_eq!(convert("é".as_bytes(), SqlType::BYTEA, &recode).unwrap(), "é".as_bytes());
+        assert_eq!(convert("é".as_bytes(), SqlType::BYTEA, &NoCatalog, &recode).unwrap(), "é".as_bytes());
     }
 
     proptest! {
@@ -184,7 +199,7 @@ mod tests {
                 Ok(())
             };
             for ty in SqlType::all().flat_map(|(ty, _)| [Some(ty), ty.array()]).flatten() {
-                prop_assert_eq!(&convert(&bytes, ty, &same).unwrap(), &bytes);
+                prop_assert_eq!(&convert(&bytes, ty, &NoCatalog, &same).unwrap(), &bytes);
             }
         }
     }

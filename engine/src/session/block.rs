@@ -11,13 +11,14 @@ use std::pin::pin;
 use std::time::Instant;
 
 use sextant_sql::{IsolationLevel, NotifyChannels, TransactionModes};
+use sextant_tables::stats::DatabaseCounter;
 use sextant_tables::txn::Transaction;
 use sextant_values::{SqlError, SqlResult, sqlstate};
 
 use super::channels::Outgoing;
 use super::savepoint::Savepoint;
 use super::slow::Part;
-use super::{Failure, Session, metrics};
+use super::{Session, metrics};
 use crate::wire::Wire;
 use crate::wire::backend::TransactionStatus;
 
@@ -80,7 +81,7 @@ impl Session {
         self.notify("WARNING", &SqlError::new(code, message), wire);
     }
 
-    fn warn_no_transaction(&self, wire: &mut Wire) {
+    pub(super) fn warn_no_transaction(&self, wire: &mut Wire) {
         self.warn(sqlstate::NO_ACTIVE_TRANSACTION, "there is no transaction in progress", wire);
     }
 
@@ -268,11 +269,7 @@ impl Session {
     }
 
     /// Executes COMMIT and returns its command tag, which is ROLLBACK in a failed block.
-    pub(super) async fn commit_block(
-        &mut self,
-        chain: bool,
-        wire: &mut Wire,
-    ) -> Result<&'static str, Failure> {
+    pub(super) async fn commit_block(&mut self, chain: bool, wire: &mut Wire) -> SqlResult<&'static str> {
         let next = self.chained(chain)?;
         let tag = match self.block.state {
             State::Failed => {
@@ -315,7 +312,9 @@ impl Session {
     }
 
     fn chain(&mut self, modes: Option<TransactionModes>, wire: &mut Wire) -> SqlResult<()> {
-        modes.map_or(Ok(()), |modes| self.begin(modes, wire))
+        let Some(modes) = modes else { return Ok(()) };
+        self.context.transaction_timer.iter().for_each(|timer| timer.restart());
+        self.begin(modes, wire)
     }
 
     /// Commits the open transaction, if any, and waits until it is durable. The block ends whether or not the commit succeeds.
@@ -377,7 +376,7 @@ impl Session {
     }
 
     /// Runs the deferred constraint checks and triggers.
-    async fn run_deferred(&mut self, wire: &Wire) -> SqlResult<()> {
+    pub(super) async fn run_deferred(&mut self, wire: &Wire) -> SqlResult<()> {
         self.refresh();
         self.publish_transaction_settings();
         let Some(mut txn) = self.block.txn.take() else { return Ok(()) };
@@ -455,6 +454,10 @@ impl Session {
         self.mailbox.rollback_to(0);
         if self.block.state != State::Idle {
             self.settings.lock().end_transaction(committed);
+            self.db
+                .txns
+                .stats()
+                .add(if committed { DatabaseCounter::Commits } else { DatabaseCounter::Rollbacks }, 1);
         }
         self.block = Block::default();
     }

@@ -108,6 +108,11 @@ impl Mailbox {
         !self.listens.lock().is_empty()
     }
 
+    /// Whether the transaction has executed LISTEN, UNLISTEN or NOTIFY.
+    pub(super) fn has_pending_actions(&self) -> bool {
+        !self.wishes.lock().is_empty()
+    }
+
     /// Takes the commit order lock and reserves queue space for the transaction's notifications. Returns `None` if there are none.
     pub(super) async fn prepare(&self) -> SqlResult<Option<Outgoing>> {
         if !self.wishes.lock().iter().any(|request| matches!(request, PendingAction::Notify(..))) {

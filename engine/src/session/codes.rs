@@ -36,6 +36,8 @@ pub const ADMIN_SHUTDOWN: &str = "57P01";
 pub const INVALID_SAVEPOINT: &str = "3B001";
 /// A session was idle in a transaction for too long.
 pub const IDLE_IN_TRANSACTION_TIMEOUT: &str = "25P03";
+/// `transaction_timeout` has expired.
+pub const TRANSACTION_TIMEOUT: &str = "25P04";
 /// A session was idle outside a transaction for too long.
 pub const IDLE_SESSION_TIMEOUT: &str = "57P05";
 pub const WARNING: &str = "01000";

@@ -6,12 +6,15 @@
 use std::pin::pin;
 
 use bytes::Bytes;
-use sextant_sql::{CopyEncoding, CopyErrorLocation, CopyFormat, CopyIn, CopySpec, StatementKind};
+use sextant_sql::{
+    CopyEncoding, CopyErrorLocation, CopyErrorSkipping, CopyFormat, CopyIn, CopySpec, StatementKind,
+};
+use sextant_tables::stats::progress::{self, Command};
 use sextant_tables::txn::Transaction;
 use sextant_tables::yielding;
 use sextant_values::{Datum, SqlError, SqlResult, sqlstate};
 
-use super::copy::{Binary, Fields, Format, Lines};
+use super::copy::{Binary, Diagnosis, Fields, Format, Lines, Refusal};
 use super::encoding::decode_value;
 use super::run::Tag;
 use super::{Failure, Session, protocol_violation};
@@ -41,6 +44,8 @@ impl Session {
             let work = pin!(CopyIn::start(&self.db, &self.context, txn, spec));
             self.guard.run(wire, work).await?
         };
+        let _reporting =
+            progress::begin(Command::CopyFrom, self.db.txns.database_oid(), sink.table_oid(), "");
         let binary = spec.format == CopyFormat::Binary;
         backend::copy_response(&mut wire.out, b'G', sink.columns().len() as u16, binary);
         wire.flush().await?;
@@ -60,13 +65,19 @@ impl Session {
             let last = matches!(piece, Piece::Done);
             if let Piece::Data(data) = piece {
                 rows.push(&data);
+                progress::update(|progress| progress.bytes += data.len() as u64);
             }
             let txn = self.block.txn.as_mut().ok_or_else(no_transaction)?;
             {
                 let work = pin!(rows.put(last, txn));
                 self.guard.run(wire, work).await?;
             }
+            progress::update(|progress| {
+                (progress.rows_done, progress.rows_excluded) = rows.sink().row_counts()
+            });
+            self.send_pending_notices(wire);
             if last {
+                let txn = self.block.txn.as_mut().ok_or_else(no_transaction)?;
                 let work = pin!(rows.into_sink().finish(txn));
                 return Ok(self.guard.run(wire, work).await?);
             }
@@ -108,6 +119,8 @@ pub(super) trait Rows: Send {
     /// Inserts the complete rows received so far. If `last` is set, no more data follows and all rows are flushed.
     fn put(&mut self, last: bool, txn: &mut Transaction) -> impl Future<Output = SqlResult<()>> + Send;
 
+    fn sink(&self) -> &CopyIn;
+
     fn into_sink(self) -> CopyIn;
 }
 
@@ -119,13 +132,26 @@ pub(crate) struct TextRows {
     sink: CopyIn,
     /// `Some` while a header line is expected. It holds true if the header must match the column names.
     header: Option<bool>,
+    skips_errors: Option<CopyErrorSkipping>,
+    /// The number of rows that were skipped because of an invalid value.
+    skipped: u64,
+    diagnosis: Diagnosis,
 }
 
 impl TextRows {
     pub(super) fn new(spec: &CopySpec, sink: CopyIn) -> TextRows {
         let format = Format::of(spec);
         let header = spec.header.then_some(spec.header_match);
-        TextRows { lines: format.lines(spec), format, fields: Fields::default(), sink, header }
+        TextRows {
+            lines: format.lines(spec),
+            format,
+            fields: Fields::default(),
+            sink,
+            header,
+            skips_errors: spec.skips_errors,
+            skipped: 0,
+            diagnosis: Diagnosis::new(spec),
+        }
     }
 
     async fn put_lines(&mut self, last: bool, txn: &mut Transaction) -> SqlResult<()> {
@@ -140,16 +166,78 @@ impl TextRows {
                 None => {
                     self.sink.begin_row(self.lines.number());
                     self.format.split(self.lines.line(), &mut self.fields)?;
-                    if !self.sink.try_push_text_row(self.fields.iter())? {
-                        let row = self.sink.parse_text_row(self.fields.iter())?;
-                        self.sink.push_row(txn, row).await?;
-                    } else if self.sink.is_full() {
-                        self.sink.flush(txn).await?;
-                    }
+                    let pushed = match self.sink.try_push_text_row(self.fields.iter()) {
+                        Ok(true) if self.sink.is_full() => self.sink.flush(txn).await,
+                        Ok(false) => match self.sink.parse_text_row(self.fields.iter()) {
+                            Ok(row) => self.sink.push_row(txn, row).await,
+                            Err(error) => Err(error),
+                        },
+                        pushed => pushed.map(drop),
+                    };
+                    pushed.or_else(|error| self.skip_row(error))?;
                 }
             }
         }
-        if last { self.sink.flush(txn).await } else { Ok(()) }
+        if !last {
+            return Ok(());
+        }
+        match self.skipped {
+            _ if self.skips_errors.is_none_or(|skipping| !skipping.reports_count) => {}
+            0 => {}
+            1 => self.sink.notice("1 row was skipped due to data type incompatibility".to_owned()),
+            rows => self.sink.notice(format!("{rows} rows were skipped due to data type incompatibility")),
+        }
+        self.sink.flush(txn).await
+    }
+
+    /// Skips the current row if ON_ERROR allows that for `error`, which must be about one of its values.
+    fn skip_row(&mut self, error: SqlError) -> SqlResult<()> {
+        let (Some(skipping), CopyErrorLocation::Column(n), true) =
+            (self.skips_errors, self.sink.error_location(), error.is_invalid_input())
+        else {
+            return Err(error);
+        };
+        self.skipped += 1;
+        if skipping.reports_rows {
+            let value = self
+                .fields
+                .iter()
+                .nth(n)
+                .flatten()
+                .map_or("null input".to_owned(), |value| format!("\"{}\"", shown(value)));
+            let (line, column) = (self.lines.number(), &self.sink.columns()[n].name);
+            self.sink.notice(format!("skipping row due to data type incompatibility at line {line} for column \"{column}\": {value}"));
+        }
+        match skipping.limit.filter(|limit| self.skipped > *limit) {
+            Some(limit) => {
+                let message =
+                    format!("skipped more than REJECT_LIMIT ({limit}) rows due to data type incompatibility");
+                Err(SqlError::new(sqlstate::INVALID_TEXT, message))
+            }
+            None => Ok(()),
+        }
+    }
+
+    /// Adds a hint that says what the input looks like, if that explains the error.
+    fn with_hint(&self, error: SqlError) -> SqlError {
+        let column = match self.sink.error_location() {
+            CopyErrorLocation::Column(n) => Some(n),
+            CopyErrorLocation::Row => None,
+            CopyErrorLocation::Written(_) | CopyErrorLocation::Statement => return error,
+        };
+        let names: Vec<&str> = self.sink.columns().iter().map(|column| column.name.as_str()).collect();
+        let line = Some(self.lines.line()).filter(|_| self.lines.has_line());
+        let refusal = Refusal {
+            names: &names,
+            accepts: &|n, text| self.sink.accepts(n, text),
+            line,
+            number: self.lines.number(),
+            column,
+        };
+        match self.diagnosis.hint(&refusal).filter(|_| error.is_invalid_input()) {
+            Some(hint) => error.hint(hint),
+            None => error,
+        }
     }
 
     /// Returns the error context (table, line and column) in PostgreSQL's format.
@@ -189,6 +277,7 @@ fn with_context(error: SqlError, context: Option<String>) -> SqlError {
 
 impl Rows for TextRows {
     fn push(&mut self, data: &[u8]) {
+        self.diagnosis.keep_start(data);
         self.lines.push(data);
     }
 
@@ -202,7 +291,11 @@ impl Rows for TextRows {
         } else {
             result
         };
-        result.map_err(|error| with_context(error, self.context()))
+        result.map_err(|error| with_context(self.with_hint(error), self.context()))
+    }
+
+    fn sink(&self) -> &CopyIn {
+        &self.sink
     }
 
     fn into_sink(self) -> CopyIn {
@@ -253,7 +346,8 @@ impl BinaryRows {
             for (n, field) in fields.iter().enumerate() {
                 values.push(match field {
                     Some(bytes) => {
-                        let bytes = decode_value(bytes, true, self.sink.columns()[n].ty, self.encoding)?;
+                        let how = (self.sink.type_catalog(), self.encoding);
+                        let bytes = decode_value(bytes, true, self.sink.columns()[n].ty, how)?;
                         self.sink.decode_binary_column(&bytes, n)?
                     }
                     None => Datum::Null,
@@ -295,6 +389,10 @@ impl Rows for BinaryRows {
             result
         };
         result.map_err(|error| with_context(error, self.context()))
+    }
+
+    fn sink(&self) -> &CopyIn {
+        &self.sink
     }
 
     fn into_sink(self) -> CopyIn {

@@ -2,6 +2,7 @@
 
 use bytes::{BufMut, BytesMut};
 use sextant_sql::{Column, CopyEncoding, CopyFormat, CopySpec, StatementKind};
+use sextant_tables::stats::progress::{self, Command};
 use sextant_values::{Datum, FormatContext, SqlError, SqlResult, sqlstate, to_text};
 
 use super::copy::encoding::encode;
@@ -42,13 +43,24 @@ impl Session {
         if spec.header {
             writer.header(&mut wire.out)?;
         }
+        let table = columns.first().filter(|_| spec.table.is_some());
+        let _reporting = progress::begin(
+            Command::CopyTo,
+            self.db.txns.database_oid(),
+            table.map_or(0, |column| column.table_oid),
+            "",
+        );
         let mut rows = 0u64;
         while self.pull(&mut running, wire).await? {
-            let formatting = running.execution.formatting();
+            let (formatting, before) = (running.execution.formatting(), wire.out.len());
             for row in running.batch.rows() {
                 writer.row(&mut wire.out, row, &formatting)?;
             }
             rows += running.batch.len() as u64;
+            progress::update(|progress| {
+                (progress.rows_done, progress.bytes) =
+                    (rows, progress.bytes + (wire.out.len() - before) as u64)
+            });
             self.guard.send_if_full(wire).await?;
         }
         if is_binary {

@@ -7,8 +7,11 @@
 use std::borrow::Cow;
 
 use bytes::{BufMut, Bytes, BytesMut};
+use sextant_sql::Column;
 use sextant_sql::CopyEncoding;
-use sextant_values::{Datum, FormatContext, SqlResult, SqlType, encode_binary, encode_text};
+use sextant_values::{
+    Datum, FormatContext, SqlResult, SqlType, TypeCatalog, encode_binary_declared, encode_text,
+};
 
 use super::binary_text::convert;
 use super::copy::encoding::{Decoder, encode, utf8};
@@ -51,12 +54,12 @@ pub(super) fn decode_frame(frame: Frame, encoding: CopyEncoding) -> SqlResult<Fr
 }
 
 /// Converts the text in a client's value to UTF-8.
-pub(super) fn decode_value(
-    bytes: &[u8],
+pub(super) fn decode_value<'b>(
+    bytes: &'b [u8],
     is_binary: bool,
     ty: SqlType,
-    encoding: CopyEncoding,
-) -> SqlResult<Cow<'_, [u8]>> {
+    (catalog, encoding): (&dyn TypeCatalog, CopyEncoding),
+) -> SqlResult<Cow<'b, [u8]>> {
     if encoding == CopyEncoding::Utf8 || bytes.is_ascii() {
         return Ok(Cow::Borrowed(bytes));
     }
@@ -64,7 +67,7 @@ pub(super) fn decode_value(
         out.extend_from_slice(decode(text, encoding)?.as_bytes());
         Ok(())
     };
-    convert(bytes, if is_binary { ty } else { SqlType::TEXT }, &to_utf8).map(Cow::Owned)
+    convert(bytes, if is_binary { ty } else { SqlType::TEXT }, catalog, &to_utf8).map(Cow::Owned)
 }
 
 /// Appends a value after its length, -1 for NULL, with its text in the client's encoding.
@@ -74,7 +77,7 @@ pub(super) fn decode_value(
 #[inline]
 pub(super) fn put_value(
     out: &mut BytesMut,
-    (datum, ty): (&Datum, SqlType),
+    (datum, column): (&Datum, &Column),
     is_binary: bool,
     (formatting, encoding): (&FormatContext<'_>, CopyEncoding),
 ) -> SqlResult<()> {
@@ -82,14 +85,19 @@ pub(super) fn put_value(
     if datum.is_null() {
         return Ok(());
     }
-    let start = out.len();
+    let (start, ty) = (out.len(), column.ty);
     match is_binary {
-        true => encode_binary(datum, ty, out),
+        true => encode_binary_declared(datum, (ty, column.type_oid), formatting.catalog, out),
         false => encode_text(datum, ty, formatting, out),
     }
     if encoding != CopyEncoding::Utf8 && !out[start..].is_ascii() {
         let from_utf8 = |text: &[u8], out: &mut Vec<u8>| encode(utf8(text)?, encoding, out);
-        let converted = convert(&out[start..], if is_binary { ty } else { SqlType::TEXT }, &from_utf8)?;
+        let converted = convert(
+            &out[start..],
+            if is_binary { ty } else { SqlType::TEXT },
+            formatting.catalog,
+            &from_utf8,
+        )?;
         out.truncate(start);
         out.put_slice(&converted);
     }

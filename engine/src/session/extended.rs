@@ -202,8 +202,10 @@ impl Session {
     }
 
     async fn execute(&mut self, name: &str, limit: u64, wire: &mut Wire) -> Result<(), Failure> {
-        let mut portal = self.portals.take(name)?;
-        self.refuse_in_failed(portal.kind())?;
+        // A portal that failed is gone, but its transaction block still decides the error.
+        let taken = self.portals.take(name);
+        self.refuse_in_failed(taken.as_ref().map_or(&StatementKind::Query, |portal| portal.kind()))?;
+        let mut portal = taken?;
         let statement = Arc::clone(&portal.statement);
         self.announce(&statement);
         let ran = match statement.kind() {
@@ -268,7 +270,7 @@ fn parameters(
             None => Datum::Null,
             Some(bytes) => {
                 let is_binary = formats.binary(n);
-                let bytes = decode_value(bytes, is_binary, *ty, derived.encoding)?;
+                let bytes = decode_value(bytes, is_binary, *ty, (formatting.catalog, derived.encoding))?;
                 match is_binary {
                     true => decode_binary(&bytes, *ty, formatting)?,
                     false => decode_text(utf8(&bytes)?, *ty, formatting)?,

@@ -2,6 +2,7 @@
 
 use std::sync::Arc;
 
+use sextant_sql::Column;
 use sextant_sql::StatementKind;
 use sextant_sql::catalog::NameResolver;
 use sextant_values::{Datum, FormatContext, SqlError, SqlType};
@@ -68,13 +69,14 @@ impl Session {
         self.notices(&mut running, wire);
         self.end_statement();
         self.finish_implicit(wire).await?;
-        let ty = plan.columns.first().map_or(SqlType::VOID, |column| column.ty);
+        let void = Column::new("", SqlType::VOID);
+        let column = plan.columns.first().unwrap_or(&void);
         let view = plan.catalog_snapshot();
         let names = NameResolver::new(Some(&view), &self.context.session().search_path);
         let formatting = FormatContext { styles: &self.derived.styles, catalog: &names, began: self.began() };
         let how = (&formatting, self.derived.encoding);
         Ok(try_message(&mut wire.out, b'V', |out| {
-            put_value(out, (&result, ty), call.result_format != 0, how)
+            put_value(out, (&result, column), call.result_format != 0, how)
         })?)
     }
 }

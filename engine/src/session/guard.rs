@@ -18,6 +18,7 @@ use std::time::Duration;
 use parking_lot::Mutex;
 use sextant_redo::Lsn;
 use sextant_resources::Account;
+use sextant_sql::TransactionTimer;
 use sextant_tables::txn::{Transaction, poll_with_commit_lsn};
 use sextant_values::{SqlError, SqlResult, sqlstate};
 use sextant_volume::LogStore;
@@ -78,6 +79,24 @@ impl Client<'_> {
     }
 }
 
+/// The deadlines of a running statement and of its transaction.
+#[derive(Clone, Default)]
+pub(super) struct Deadlines {
+    statement: Option<Instant>,
+    transaction: Option<Arc<TransactionTimer>>,
+}
+
+impl Deadlines {
+    fn earliest(&self) -> Option<Instant> {
+        let transaction = self.transaction.as_ref().map(|timer| Instant::from_std(timer.deadline()));
+        self.statement.into_iter().chain(transaction).min()
+    }
+
+    pub(super) fn have_passed(&self) -> bool {
+        self.earliest().is_some_and(|deadline| deadline <= Instant::now())
+    }
+}
+
 /// A session's statement timeout and interrupt handling.
 pub(super) struct Guard {
     interrupt: Arc<Interrupt>,
@@ -85,8 +104,7 @@ pub(super) struct Guard {
     account: Arc<Account>,
     /// The log store to which commit records are written.
     store: Arc<dyn LogStore>,
-    /// The deadline of the running statement.
-    deadline: Option<Instant>,
+    deadlines: Deadlines,
     /// The interval for checking that the client is still connected during a long statement.
     client_check: Option<Duration>,
     /// The LSN of the last commit whose outcome was reported as unknown, or 0.
@@ -95,13 +113,13 @@ pub(super) struct Guard {
 
 impl Guard {
     pub(super) fn new(interrupt: Arc<Interrupt>, store: Arc<dyn LogStore>) -> Guard {
-        let host = Arc::new(SessionHost { interrupt: interrupt.clone(), deadline: Mutex::new(None) });
+        let host = Arc::new(SessionHost { interrupt: interrupt.clone(), deadlines: Mutex::default() });
         Guard {
             interrupt,
             account: Account::new(host.clone()),
             host,
             store,
-            deadline: None,
+            deadlines: Deadlines::default(),
             client_check: None,
             unresolved_commit: AtomicU64::new(0),
         }
@@ -134,11 +152,15 @@ impl Guard {
         self.interrupt.clear_cancel();
     }
 
-    /// Starts the timeout `limit` for a new statement.
-    pub(super) fn start(&mut self, limit: Option<Duration>, client_check: Option<Duration>) {
-        if limit.is_some() || self.deadline.is_some() {
-            self.deadline = limit.map(|limit| Instant::now() + limit);
-            *self.host.deadline.lock() = self.deadline;
+    /// Starts the timeout `limit` for a new statement, which the timer of its transaction also bounds.
+    pub(super) fn start(
+        &mut self,
+        (limit, transaction): (Option<Duration>, Option<Arc<TransactionTimer>>),
+        client_check: Option<Duration>,
+    ) {
+        if limit.is_some() || transaction.is_some() || self.deadline().is_some() {
+            self.deadlines = Deadlines { statement: limit.map(|limit| Instant::now() + limit), transaction };
+            self.host.deadlines.lock().clone_from(&self.deadlines);
         }
         self.account.begin_statement();
         self.client_check = client_check;
@@ -146,7 +168,7 @@ impl Guard {
 
     /// Returns the deadline of the running statement.
     pub(super) fn deadline(&self) -> Option<Instant> {
-        self.deadline
+        self.deadlines.earliest()
     }
 
     /// Returns the reason why the session must end, if any.
@@ -158,7 +180,7 @@ impl Guard {
     pub(super) fn check(&self) -> SqlResult<()> {
         match self.interrupt.pending_error() {
             Some(error) => Err(error),
-            None if self.deadline.is_some_and(|deadline| deadline <= Instant::now()) => Err(timed_out()),
+            None if self.deadlines.have_passed() => Err(timed_out()),
             None => Ok(()),
         }
     }
@@ -299,7 +321,8 @@ impl Guard {
         tokio::select! {
             biased;
             error = self.interrupt.wait_for_statement_interrupt() => Some(error),
-            () = until(self.deadline) => Some(timed_out()),
+            // A procedure may have restarted the timer of its transaction meanwhile.
+            () = until(self.deadline()) => self.deadlines.have_passed().then(timed_out),
             () = until(self.client_check.map(|every| Instant::now() + every)) => None,
         }
     }

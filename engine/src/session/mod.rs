@@ -58,7 +58,9 @@ mod savepoint;
 mod settings;
 mod simple;
 mod slow;
+mod timeouts;
 mod travel;
+mod two_phase;
 mod utility;
 
 use std::net::SocketAddr;
@@ -82,6 +84,7 @@ use settings::SharedSettings;
 pub(crate) use settings::printable_ascii;
 pub use settings::{SERVER_VERSION, Settings};
 use sextant_sql::{AuditTrail, CopyEncoding, Database, LoginInfo, SessionContext, Sessions};
+use sextant_tables::stats::DatabaseCounter;
 use sextant_tables::txn::Transaction;
 use sextant_values::{SqlError, SqlResult, sqlstate};
 use slow::{Part, Stopwatch};
@@ -227,10 +230,25 @@ impl Session {
 
     /// Sets the record in which the session publishes its activity.
     pub fn set_activity(&mut self, activity: Arc<Activity>) {
-        if let Some(locks) = self.context.advisory_locks_arc() {
-            activity.set_lock_owner(locks.owner());
-        }
+        activity.count_in(self.db.txns.stats().clone());
         self.activity = activity;
+        self.publish_lock_owner();
+    }
+
+    fn publish_lock_owner(&self) {
+        if let Some(locks) = self.context.advisory_locks_arc() {
+            self.activity.set_lock_owner(locks.owner());
+        }
+    }
+
+    /// Counts the errors that `pg_stat_database` shows.
+    fn count_error(&self, error: &SqlError) {
+        let counter = match error.sqlstate {
+            sqlstate::DEADLOCK => DatabaseCounter::Deadlocks,
+            sqlstate::SERIALIZATION_FAILURE if self.db.is_replica() => DatabaseCounter::Conflicts,
+            _ => return,
+        };
+        self.db.txns.stats().add(counter, 1);
     }
 
     /// Sets the audit trail for the session's catalog changes.
@@ -304,24 +322,6 @@ impl Session {
         self.refresh();
         self.start_router_reports();
         self.ready(out);
-    }
-
-    /// Returns the current idle timeout: `idle_in_transaction_session_timeout` in a block, and `idle_session_timeout` outside.
-    #[must_use]
-    pub fn idle_timeout(&self) -> Option<Duration> {
-        match self.block.status() {
-            TransactionStatus::Idle => self.derived.idle_session_timeout,
-            _ => self.derived.idle_timeout,
-        }
-    }
-
-    /// Returns the error that ends the session when its idle timeout expires.
-    pub(crate) fn idle_timeout_error(&self) -> SqlError {
-        let (code, timeout) = match self.block.status() {
-            TransactionStatus::Idle => (codes::IDLE_SESSION_TIMEOUT, "idle-session"),
-            _ => (codes::IDLE_IN_TRANSACTION_TIMEOUT, "idle-in-transaction"),
-        };
-        SqlError::new(code, format!("terminating connection due to {timeout} timeout"))
     }
 
     /// Returns a future that completes when there are notifications for the client.
@@ -468,12 +468,6 @@ impl Session {
         self.restart_statement_timeout();
     }
 
-    /// Restarts `statement_timeout`, which applies separately to each statement of a query string.
-    fn restart_statement_timeout(&mut self) {
-        self.follow_present();
-        self.guard.start(self.derived.statement_timeout, self.derived.client_check);
-    }
-
     /// Handles a message that cannot be decoded. The session continues unless the message type is unknown.
     async fn handle_decode_error(
         &mut self,
@@ -503,8 +497,14 @@ impl Session {
     /// Sends the error to the client and fails the transaction.
     fn send_error(&mut self, error: &SqlError, wire: &mut Wire) -> Result<(), Failure> {
         self.fail();
+        self.count_error(error);
         let cause = error.is_unspecified_interrupt().then(|| self.guard.check().err()).flatten();
         let error = cause.as_ref().unwrap_or(error);
+        if error.sqlstate == sqlstate::QUERY_CANCELED
+            && let Some(expired) = self.expired_transaction()
+        {
+            return Err(Failure::Fatal(expired));
+        }
         // Drivers report the last error before ReadyForQuery. So after a commit with an unknown outcome, termination is postponed
         // until ReadyForQuery is sent.
         let is_unknown = error.sqlstate == codes::TRANSACTION_RESOLUTION_UNKNOWN;

@@ -53,6 +53,9 @@ fn write(out: &mut BytesMut, tag: u8, severity: &str, error: &SqlError) {
         (b'c', error.column.as_deref()),
         (b'd', error.data_type.as_deref()),
         (b'n', error.constraint.as_deref()),
+        // Drivers expect the three fields of the source location together.
+        (b'F', error.routine.as_ref().map(|_| "sextant")),
+        (b'L', error.routine.as_ref().map(|_| "0")),
         (b'R', error.routine.as_deref()),
     ];
     let bytes_max = if tag == b'E' { ERROR_FIELD_BYTES_MAX } else { usize::MAX };

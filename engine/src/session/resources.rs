@@ -9,8 +9,8 @@ use parking_lot::Mutex;
 use sextant_resources::{Account, Host, Limits};
 use sextant_sql::NotifyChannels;
 use tokio::runtime::{Handle, RuntimeFlavor};
-use tokio::time::Instant;
 
+use super::guard::Deadlines;
 use super::{Interrupt, Session, Settings};
 
 /// How long a session waits for a new thread to take over the other sessions of its thread.
@@ -24,13 +24,12 @@ const BYTES_PER_LOCK_OR_CHANNEL: usize = 512;
 /// What can interrupt a session's statement, for code that cannot await.
 pub(super) struct SessionHost {
     pub(super) interrupt: Arc<Interrupt>,
-    pub(super) deadline: Mutex<Option<Instant>>,
+    pub(super) deadlines: Mutex<Deadlines>,
 }
 
 impl Host for SessionHost {
     fn is_interrupted(&self) -> bool {
-        self.interrupt.pending_error().is_some()
-            || self.deadline.lock().is_some_and(|deadline| deadline <= Instant::now())
+        self.interrupt.pending_error().is_some() || self.deadlines.lock().have_passed()
     }
 
     fn hand_over_thread(&self) {

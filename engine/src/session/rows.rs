@@ -104,7 +104,7 @@ pub(super) fn put_values(
     out.put_u16(row.len() as u16);
     for (n, (datum, column)) in row.iter().zip(columns).enumerate() {
         checkpoint();
-        put_value(out, (datum, column.ty), formats.binary(n), how)?;
+        put_value(out, (datum, column), formats.binary(n), how)?;
     }
     Ok(())
 }

@@ -85,6 +85,8 @@ impl Session {
             sextant_resources::check_memory(0).map_err(SqlError::from)?;
         }
         match kind {
+            K::PrepareTransaction(gid) => Ok(self.prepare_transaction(gid, wire).await?.into()),
+            K::FinishPrepared { gid, commits } => Ok(self.finish_prepared(gid, *commits, wire).await?.into()),
             K::Savepoint(name) => Ok(self.set_savepoint(name).map(|()| "SAVEPOINT".into())?),
             K::Release(name) => Ok(self.release_savepoint(name).map(|()| "RELEASE".into())?),
             K::RollbackTo(name) => Ok(self.rollback_to_savepoint(name).map(|()| "ROLLBACK".into())?),
@@ -154,7 +156,7 @@ impl Session {
                 self.begin(*modes, wire)?;
                 Ok(*tag)
             }
-            StatementKind::Commit { chain } => self.commit_block(*chain, wire).await,
+            StatementKind::Commit { chain } => Ok(self.commit_block(*chain, wire).await?),
             StatementKind::Rollback { chain } => {
                 self.rollback_block(*chain, wire)?;
                 Ok("ROLLBACK")

@@ -5,6 +5,7 @@
 //! | [`txn`] | transactions: snapshots, row versions, locks, undo and space reclamation |
 //! | [`table`] | rows and index entries in B+trees, and vacuum |
 //! | [`spill`] | temporary files for sorts and hashes that exceed their memory |
+//! | [`stats`] | cumulative statistics, and the progress of long statements |
 //! | [`yielding`] | cooperative yielding for CPU-bound work |
 //!
 //! Invariant: in this crate a row is opaque bytes, and an index key is whatever a caller-supplied function computes from them.
@@ -12,6 +13,7 @@
 
 mod deprecated;
 pub mod spill;
+pub mod stats;
 pub mod table;
 #[cfg(any(test, feature = "testing"))]
 pub mod testing;

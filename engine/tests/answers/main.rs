@@ -8,6 +8,8 @@
 //! RECORD=1 cargo test -p sextant-engine --test answers joins    # first records them anew on a temporary PostgreSQL 15
 //! ```
 //!
+//! Files whose names end in `_pg18` test later features. They are recorded with the programs in the folder `$POSTGRES_18`.
+//!
 //! | module | job |
 //! | --- | --- |
 //! | [`dump`] | dumps and restores a database, and compares the copies |

@@ -11,9 +11,17 @@ use crate::session::Session;
 
 pub(crate) fn all<'a>(files: impl Iterator<Item = &'a PathBuf>) {
     let settings = ["timezone=UTC", "jit=off", "autovacuum=off", "wal_level=logical"];
-    let server =
-        PostgresServer::start_if_installed("postgres", &settings).expect("PostgreSQL 15 is installed");
     for path in files {
+        let server = match path.to_string_lossy().ends_with("_pg18.sql") {
+            true => PostgresServer::start(
+                std::env::var_os("POSTGRES_18").expect("$POSTGRES_18 is set").into(),
+                "postgres",
+                &settings,
+            ),
+            false => {
+                PostgresServer::start_if_installed("postgres", &settings).expect("PostgreSQL 15 is installed")
+            }
+        };
         let mut cases = file::read(path);
         let mut session = empty_database(&server);
         for case in &mut cases {

@@ -9,6 +9,7 @@ const BINARIES: &str = "/usr/lib/postgresql/15/bin";
 
 /// A running server, which is stopped when the value is dropped.
 pub(crate) struct PostgresServer {
+    binaries: PathBuf,
     account: Option<(u32, u32)>,
     /// The directory with the data and the Unix socket. TCP is avoided, because another test's server could take a port that was
     /// just free.
@@ -39,8 +40,13 @@ impl PostgresServer {
             println!("skipped: PostgreSQL 15 is not installed in {BINARIES}");
             return None;
         }
+        Some(PostgresServer::start(BINARIES.into(), superuser, settings))
+    }
+
+    /// Starts a server with the programs in the folder `binaries`.
+    pub(crate) fn start(binaries: PathBuf, superuser: &str, settings: &[&str]) -> PostgresServer {
         let folder = tempfile::tempdir().expect("a folder");
-        let server = PostgresServer { account: account(folder.path()), folder };
+        let server = PostgresServer { binaries, account: account(folder.path()), folder };
         let folder = server.folder.path();
         if let Some((uid, gid)) = server.account {
             std::os::unix::fs::chown(folder, Some(uid), Some(gid)).expect("the folder changes its owner");
@@ -55,7 +61,7 @@ impl PostgresServer {
             format!("-k '{}' -p 5432 -c listen_addresses= -c fsync=off{settings}", folder.display());
         let started = server.command("pg_ctl").args(["start", "--wait", "-o", &options]).status();
         assert!(started.expect("pg_ctl runs").success(), "PostgreSQL starts");
-        Some(server)
+        server
     }
 
     pub(crate) fn socket(&self) -> PathBuf {
@@ -63,7 +69,7 @@ impl PostgresServer {
     }
 
     fn command(&self, name: &str) -> Command {
-        let mut command = Command::new(Path::new(BINARIES).join(name));
+        let mut command = Command::new(self.binaries.join(name));
         command
             .env("PGDATA", self.folder.path().join("data"))
             .stdout(Stdio::null())

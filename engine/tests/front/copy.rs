@@ -17,13 +17,13 @@ async fn copy_in(raw: &mut Raw, sql: &str, data: &[u8]) -> Message {
     reported.into_iter().find(|m| m.tag != 'N').expect("an answer")
 }
 
-async fn rows(raw: &mut Raw, sql: &str) -> String {
+pub(crate) async fn rows(raw: &mut Raw, sql: &str) -> String {
     let (_, reported) = raw.ask(&query(&format!("copy ({sql}) to stdout"))).await;
     reported.iter().filter(|m| m.tag == 'd').map(Message::text).collect()
 }
 
 /// Starts a server, creates the table and returns a session.
-async fn session(table: &str) -> (Front, Raw) {
+pub(crate) async fn session(table: &str) -> (Front, Raw) {
     let front = Front::start().await;
     let (mut raw, _) = Raw::session(front.addr, &[]).await;
     raw.ask(&query(table)).await;
@@ -185,4 +185,47 @@ async fn errors_show_only_the_values_that_the_role_may_read() {
             );
         }
     }
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn a_hint_names_what_a_refused_file_looks_like() {
+    let (_front, mut raw) = session("create table sales (id int, day date, amount numeric)").await;
+    let utf16: Vec<u8> = "\u{feff}1,2024-01-31,5\n".encode_utf16().flat_map(u16::to_le_bytes).collect();
+    let files: [(&str, &[u8], Option<&str>); 11] = [
+        ("csv", b"1;2024-01-31;5\n", Some("Use DELIMITER ';'")),
+        ("csv", b"id,day,amount\n1,2024-01-31,5\n", Some("Use the option HEADER")),
+        ("csv header", b"Sales in 2024\n\nid,day,amount\n1,2024-01-31,5\n", Some("start at line 3")),
+        ("csv header", b"day,id,amount\n2024-01-31,1,5\n", Some("(day, id, amount)")),
+        ("csv", b"1,31/01/2024,5\n", Some("DMY")),
+        ("csv delimiter ';'", b"1;2024-01-31;1.234,50\n", Some("decimal comma")),
+        ("csv", b"1,2024-01-31,5\n\n2,2024-01-31,5\n", Some("Line 2 is blank")),
+        ("csv", b"1,2024-01-31,\"1,234,567.50\"\n", Some("commas between the thousands")),
+        ("csv", b"1,2024-01-31,5\n2,a;b;c\n", None),
+        ("csv", &utf16, Some("UTF-16")),
+        ("csv", b"1,2024-01-31,5\n2,2024-01-31,five\n", None),
+    ];
+    for (options, data, expected) in files {
+        // A title is recognized by the lines after it, which must have arrived.
+        let copy =
+            [query(&format!("copy sales from stdin {options}")), message('d', data), message('c', b"")];
+        let error =
+            raw.ask(&copy.concat()).await.1.into_iter().find(|message| message.tag == 'E').expect("an error");
+        let hint = error.field('H');
+        let is_expected =
+            expected.map_or(hint.is_none(), |part| hint.as_ref().is_some_and(|hint| hint.contains(part)));
+        assert!(is_expected, "{}: {hint:?}", String::from_utf8_lossy(data));
+    }
+    assert_eq!(rows(&mut raw, "table sales").await, "");
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn on_error_skips_invalid_values_but_not_malformed_rows() {
+    let (_front, mut raw) = session("create table t (a int primary key, b date)").await;
+    let copy = |more: &str| format!("copy t from stdin (format csv, on_error ignore{more})");
+    let data = b"1,2024-01-01\nx,2024-01-01\n3,never\n4,\n";
+    assert_eq!(copy_in(&mut raw, &copy(", reject_limit 1"), data).await.field('C').as_deref(), Some("22P02"));
+    assert_eq!(copy_in(&mut raw, &copy(""), data).await.text().trim_end_matches('\0'), "COPY 2");
+    assert_eq!(copy_in(&mut raw, &copy(""), b"5\n").await.field('C').as_deref(), Some("22P04"));
+    assert_eq!(copy_in(&mut raw, &copy(""), b"1,\n").await.field('C').as_deref(), Some("23505"));
+    assert_eq!(rows(&mut raw, "select a from t order by a").await, "1\n4\n");
 }

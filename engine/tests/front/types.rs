@@ -123,19 +123,66 @@ async fn copy_reads_and_writes_labels() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn a_domain_is_described_as_its_base_type() {
+async fn a_parameter_has_its_domain_and_a_result_column_its_base_type() {
     let front = Front::start().await;
     let client = front.connect().await;
     client.batch_execute("create domain posint as int check (value > 0)").await.unwrap();
     client.batch_execute("create table t (p posint, q varchar(7))").await.unwrap();
     let insert = client.prepare("insert into t values ($1, 'x')").await.unwrap();
-    assert_eq!(insert.params()[0], Type::INT4);
-    assert_eq!(client.execute(&insert, &[&3i32]).await.unwrap(), 1);
-    let error = client.execute(&insert, &[&0i32]).await.unwrap_err();
+    assert_eq!(insert.params()[0].name(), "posint");
+    let number = |n: i32| Binary(n.to_be_bytes().into());
+    assert_eq!(client.execute(&insert, &[&number(3)]).await.unwrap(), 1);
+    let error = client.execute(&insert, &[&number(0)]).await.unwrap_err();
     let error = error.as_db_error().expect("an error of the server");
     assert_eq!(error.code(), &SqlState::CHECK_VIOLATION);
     assert_eq!((error.datatype(), error.constraint()), (Some("posint"), Some("posint_check")));
-    let row = client.query_one("select p, $1::posint from t", &[&4i32]).await.unwrap();
+    let row = client.query_one("select p, $1::posint from t", &[&number(4)]).await.unwrap();
     assert_eq!(row.columns()[0].type_(), &Type::INT4);
     assert_eq!((row.get::<_, i32>(0), row.get::<_, i32>(1)), (3, 4));
+}
+
+/// The binary form of any value.
+#[derive(Debug)]
+struct Binary(Vec<u8>);
+
+impl ToSql for Binary {
+    fn to_sql(&self, _: &Type, out: &mut BytesMut) -> Result<IsNull, Box<dyn Error + Sync + Send>> {
+        out.extend_from_slice(&self.0);
+        Ok(IsNull::No)
+    }
+
+    fn accepts(_: &Type) -> bool {
+        true
+    }
+
+    to_sql_checked!();
+}
+
+impl FromSql<'_> for Binary {
+    fn from_sql(_: &Type, bytes: &[u8]) -> Result<Binary, Box<dyn Error + Sync + Send>> {
+        Ok(Binary(bytes.to_vec()))
+    }
+
+    fn accepts(_: &Type) -> bool {
+        true
+    }
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn binary_arrays_and_rows_name_their_parts_by_catalog_oid() {
+    let front = Front::start().await;
+    let client = front.connect().await;
+    let types = "create type pair as (a int, b int); create type nest as (p pair); create domain age as int; create type person as (years age)";
+    client.batch_execute(types).await.unwrap();
+    for (value, at, name) in [
+        ("array[(1, 2)::pair]", 8, "pair"),
+        ("row((1, 2))::nest", 4, "pair"),
+        ("row(3)::person", 4, "age"),
+        ("array[3::age]", 8, "age"),
+        ("row('x')", 4, "unknown"),
+    ] {
+        let row = client.query_one(&format!("select {value}, '{name}'::regtype::oid"), &[]).await.unwrap();
+        assert_eq!(row.get::<_, Binary>(0).0[at..at + 4], row.get::<_, u32>(1).to_be_bytes(), "{value}");
+    }
+    assert_eq!(client.prepare("select $1::age").await.unwrap().params()[0].name(), "age");
 }

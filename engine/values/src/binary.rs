@@ -4,10 +4,11 @@ use bytes::{BufMut, BytesMut};
 
 use super::text::{char_byte, char_of_byte};
 use super::{
-    Bits, Datum, FormatContext, Inet, Interval, Multirange, Numeric, Shape, SqlError, SqlResult, SqlType,
-    TimeTz, TsQuery, TsVector, TypeCategory, USECS_PER_DAY, array, coerce_length, decode_text, hstore, lsn,
-    oids, range, record, sqlstate, tid, to_text,
+    Bits, Datum, FormatContext, Inet, Interval, Multirange, NoCatalog, Numeric, Shape, SqlError, SqlResult,
+    SqlType, TimeTz, TsQuery, TsVector, TypeCatalog, TypeCategory, USECS_PER_DAY, array, coerce_length,
+    decode_text, hstore, lsn, oids, range, record, sqlstate, tid, to_text,
 };
+use crate::types::ARRAY_TYPE_OID_OFFSET;
 use crate::xid::PgSnapshot;
 
 const NUMERIC_NEGATIVE: u16 = 0x4000;
@@ -41,6 +42,7 @@ pub fn encode_binary(datum: &Datum, ty: SqlType, out: &mut BytesMut) {
         Datum::Text(s) if ty.oid == oids::CHAR => out.put_u8(char_byte(s)),
         Datum::Text(s) if ty.oid == oids::HSTORE => hstore::encode(s, out),
         Datum::Text(_) if ty.is_snapshot() => out.put_slice(&PgSnapshot::from_datum(datum).encode()),
+        Datum::Text(s) if ty.oid == oids::XML => out.put_slice(crate::xml::output(s).as_bytes()),
         Datum::Text(s) => out.put_slice(s.as_bytes()),
         Datum::Enum(label) => out.put_slice(label.name.as_bytes()),
         Datum::Bytea(b) => out.put_slice(b),
@@ -79,8 +81,26 @@ pub fn encode_binary(datum: &Datum, ty: SqlType, out: &mut BytesMut) {
         Datum::Shape(shape) => shape.encode(out),
         Datum::TsVector(vector) => vector.encode(out),
         Datum::TsQuery(query) => query.encode(out),
-        Datum::Array(items) => array::encode(items, out),
-        Datum::Record(row) => record::encode(row, out),
+        Datum::Array(_) | Datum::Record(_) => encode_binary_declared(datum, (ty, ty.oid), &NoCatalog, out),
+    }
+}
+
+/// Like [`encode_binary`], but arrays and rows name the types of their parts by `pg_type` OID, as drivers expect. `declared` is the
+/// `pg_type` OID of the value, which may be an array of a domain.
+#[inline]
+pub fn encode_binary_declared(
+    datum: &Datum,
+    (ty, declared): (SqlType, u32),
+    catalog: &dyn TypeCatalog,
+    out: &mut BytesMut,
+) {
+    match datum {
+        Datum::Array(items) => {
+            let element = declared.checked_sub(ARRAY_TYPE_OID_OFFSET).filter(|_| declared != ty.oid);
+            array::encode(items, element.unwrap_or_else(|| catalog.type_oid(items.element)), catalog, out);
+        }
+        Datum::Record(row) => record::encode(row, catalog, out),
+        _ => encode_binary(datum, ty, out),
     }
 }
 
@@ -179,7 +199,9 @@ pub fn decode_binary(bytes: &[u8], ty: SqlType, f: &FormatContext<'_>) -> SqlRes
         oids::HSTORE => hstore::decode(bytes).map(Datum::text).ok_or_else(|| bad(ty))?,
         oids::TEXT | oids::CITEXT | oids::REFCURSOR | oids::UNKNOWN => Datum::text(utf8(bytes)?),
         oids::VARCHAR | oids::BPCHAR => coerce_length(Datum::text(utf8(bytes)?), ty, false)?,
-        oids::JSON | oids::NAME => decode_text(utf8(bytes)?, ty, f)?,
+        oids::JSON | oids::NAME | oids::XML | oids::ACLITEM | oids::PG_NODE_TREE => {
+            decode_text(utf8(bytes)?, ty, f)?
+        }
         oids::JSONB | oids::JSONPATH => match bytes.split_first() {
             Some((&JSON_VERSION, text)) => decode_text(utf8(text)?, ty, f)?,
             Some((version, _)) => {
@@ -259,14 +281,8 @@ pub fn decode_binary(bytes: &[u8], ty: SqlType, f: &FormatContext<'_>) -> SqlRes
         _ if ty.is_oid() => Datum::Oid(u32::from_be_bytes(fixed(bytes, ty)?)),
         _ if ty.is_enum() => f.enum_type(ty)?.parse_value(utf8(bytes)?)?,
         _ if ty.is_row() => record::decode(bytes, ty, f)?,
-        _ if ty.range_element().is_some() => {
-            let element = ty.range_element().unwrap_or(ty);
-            Datum::Range(range::decode(bytes, ty, element, f)?.into())
-        }
-        _ if ty.multirange_element().is_some() => {
-            let element = ty.multirange_element().unwrap_or(ty);
-            Datum::Multirange(Multirange::decode(bytes, ty, element, f)?.into())
-        }
+        _ if ty.range_element().is_some() => Datum::Range(range::decode(bytes, ty, f)?.into()),
+        _ if ty.multirange_element().is_some() => Datum::Multirange(Multirange::decode(bytes, ty, f)?.into()),
         _ => match ty.element() {
             Some(element) => Datum::array(array::decode(bytes, element, f)?),
             None => return Err(SqlError::unsupported(format!("binary input for type {}", ty.name()))),

@@ -74,6 +74,8 @@ const CASTS: &[(u32, u32, Context)] = {
         (oids::JSONB, oids::JSON, A),
         (oids::JSONB, oids::BOOL, E),
         (oids::XID8, oids::XID, E),
+        // Releases showed privileges as text, so their views and queries apply string operators to them.
+        (oids::ACLITEM, oids::TEXT, I),
         (oids::HSTORE, oids::JSON, E),
         (oids::HSTORE, oids::JSONB, E),
         (SqlType::TEXT_ARRAY.oid, oids::HSTORE, E),
@@ -96,7 +98,7 @@ pub fn context(from: SqlType, to: SqlType) -> Option<Context> {
     if from.is_oid() && matches!(t, oids::INT4 | oids::INT8) {
         return Some(C::Assignment);
     }
-    if from.range_element().is_some() && from.range_element() == to.multirange_element() {
+    if from.range_family().is_some_and(|(_, multirange, _)| multirange.oid == t) {
         return Some(C::Explicit);
     }
     if f == oids::JSONB && numeric_promotion_rank(t).is_some() {
@@ -169,6 +171,7 @@ pub fn cast(
         (Datum::Jsonb(_), oids::JSON) => Datum::text(to_text(value, from, f)),
         (Datum::Jsonb(json), _) if !to.is_string() => from_json(json.root(), to)?,
         (Datum::Text(s), _) if to.is_string() => string_to_string(s, from, to),
+        (Datum::Text(s), oids::BIT | oids::VARBIT) => decode_text(s, to.without_modifier(), f)?,
         (Datum::Text(s), _) => return decode_text(s, to, f),
         (Datum::Bool(b), _) if to.is_string() => Datum::text(if *b { "true" } else { "false" }),
         (_, _) if to.is_string() => Datum::text(to_text(value, from, f)),

@@ -184,6 +184,12 @@ impl SqlError {
         )
     }
 
+    /// Whether the error says that a value is invalid for its type or domain. Callers that tolerate bad input catch only these.
+    #[must_use]
+    pub fn is_invalid_input(&self) -> bool {
+        self.sqlstate.starts_with("22") || matches!(self.sqlstate, "23502" | "23514")
+    }
+
     /// Whether the transaction may succeed if the client retries it.
     #[must_use]
     pub fn is_retryable(&self) -> bool {

@@ -5,6 +5,7 @@ use std::sync::Arc;
 use sextant_resources::Lazy;
 
 use crate::textsearch::Configuration;
+use crate::xml::XmlOption;
 use crate::{EnumType, RowShape, SqlError, SqlResult, SqlType, TimeZone, now_micros, sqlstate};
 
 /// The output format part of `DateStyle`.
@@ -64,6 +65,10 @@ pub struct FormatSettings {
     pub bytea_escape: bool,
     /// The OID of `default_text_search_config`, or 0 if that configuration does not exist.
     pub search_configuration: u32,
+    /// The `xmloption` setting.
+    pub xml_option: XmlOption,
+    /// Whether `xmlbinary` is `hex`.
+    pub xml_binary_hex: bool,
 }
 
 impl Default for FormatSettings {
@@ -76,13 +81,17 @@ impl Default for FormatSettings {
             float_digits: 1,
             bytea_escape: false,
             search_configuration: Configuration::ENGLISH,
+            xml_option: XmlOption::Content,
+            xml_binary_hex: false,
         }
     }
 }
 
 impl FormatSettings {
     /// The lowercase names of the settings that `FormatSettings` tracks.
-    pub const SETTINGS: [&str; 6] = [
+    pub const SETTINGS: [&str; 8] = [
+        "xmloption",
+        "xmlbinary",
         "timezone",
         "datestyle",
         "intervalstyle",
@@ -117,6 +126,8 @@ impl FormatSettings {
                 };
             }
             "extra_float_digits" => self.float_digits = value.parse().unwrap_or(1),
+            "xmloption" => self.xml_option = XmlOption::from_is_document(value == "document"),
+            "xmlbinary" => self.xml_binary_hex = value == "hex",
             "bytea_output" => self.bytea_escape = value == "escape",
             "default_text_search_config" => {
                 let named = Configuration::from_name(value.strip_prefix("pg_catalog.").unwrap_or(value));
@@ -160,6 +171,26 @@ pub trait TypeCatalog: Sync {
 
     /// Returns the fields of a composite type.
     fn row_shape(&self, oid: u32) -> Option<Arc<RowShape>>;
+
+    /// Returns the `pg_type` OID of a type.
+    fn type_oid(&self, ty: SqlType) -> u32 {
+        ty.oid
+    }
+
+    /// Returns the type of the values of a `pg_type` OID, which is the base type for a domain.
+    fn value_type(&self, oid: u32) -> SqlType {
+        SqlType::from_oid_unchecked(oid)
+    }
+
+    /// Returns the `pg_type` OIDs with which the fields of a composite type are declared, including domains. Empty for `record`.
+    fn declared_field_oids(&self, _row: SqlType) -> Vec<u32> {
+        Vec::new()
+    }
+
+    /// Validates an `aclitem` and returns its output form. Without a catalog, the text is kept.
+    fn normalize_acl_item(&self, item: &str) -> SqlResult<String> {
+        Ok(item.to_owned())
+    }
 
     /// Returns a partition or partitioned table followed by its ancestors, nearest first. Empty for other relations.
     fn partition_line(&self, _oid: u32) -> Vec<u32> {

@@ -7,6 +7,7 @@
 //! | `numeric`, `datetime`, `enumeration`, `array`, `record`, `uuid`, `bits`, `money`, `tid`, [`xid`] | individual data types |
 //! | `range`, `network` | ranges, and network and MAC addresses |
 //! | [`json`], `jsonpath` | json, jsonb and jsonpath |
+//! | [`xml`] | xml and XPath |
 //! | [`geometry`], [`hstore`] | geometric types and hstore |
 //! | [`textsearch`] | tsvector and tsquery |
 //! | `text`, `binary`, `formatting` | input and output in the wire formats |
@@ -69,9 +70,10 @@ pub mod trigrams;
 pub mod types;
 mod uuid;
 pub mod xid;
+pub mod xml;
 
 pub use array::{Array, Dimension, compare_nulls_last};
-pub use binary::{decode_binary, encode_binary};
+pub use binary::{decode_binary, encode_binary, encode_binary_declared};
 pub use bits::Bits;
 pub use collation::{Collation, TextOrder};
 pub use compare::{Comparison, compare, trim_blanks};

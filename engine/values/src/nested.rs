@@ -162,7 +162,7 @@ impl Rest<'_> {
         }
         let lower = Bound::lower(self.value(element)?, flags & HAS_LOWER != 0);
         let upper = Bound::upper(self.value(element)?, flags & HAS_UPPER != 0);
-        Range::new(element, lower, upper).map_err(|_| corrupt_row_error())
+        Range::as_given(element, lower, upper).map_err(|_| corrupt_row_error())
     }
 
     fn row(&mut self, ty: SqlType) -> SqlResult<Datum> {

@@ -8,8 +8,8 @@ use bytes::{BufMut, BytesMut};
 use crate::array::{compare_nulls_last, put_length_prefixed};
 use crate::binary::Reader;
 use crate::{
-    Datum, FormatContext, SqlError, SqlResult, SqlType, compare, decode_binary, decode_text, sqlstate,
-    to_text,
+    Datum, FormatContext, SqlError, SqlResult, SqlType, TypeCatalog, compare, decode_binary, decode_text,
+    sqlstate, to_text,
 };
 
 /// A field of a composite type.
@@ -213,11 +213,13 @@ fn anonymous(what: &str) -> SqlError {
 }
 
 /// Appends a row in PostgreSQL's binary format.
-pub(crate) fn encode(record: &Record, out: &mut BytesMut) {
+pub(crate) fn encode(record: &Record, catalog: &dyn TypeCatalog, out: &mut BytesMut) {
     out.put_i32(record.values.len() as i32);
-    for (value, field) in record.values.iter().zip(&record.shape.fields) {
-        out.put_u32(field.ty.oid);
-        put_length_prefixed(value, field.ty, out);
+    let declared = catalog.declared_field_oids(record.shape.ty);
+    for (n, (value, field)) in record.values.iter().zip(&record.shape.fields).enumerate() {
+        let oid = declared.get(n).copied().unwrap_or_else(|| catalog.type_oid(field.ty));
+        out.put_u32(oid);
+        put_length_prefixed(value, (field.ty, oid), catalog, out);
     }
 }
 
@@ -289,7 +291,7 @@ mod tests {
                 Ok(row) => {
                     assert_eq!(to_text(&row, ty, &f), wanted, "{text}");
                     let mut bytes = BytesMut::new();
-                    encode(row.as_record().unwrap(), &mut bytes);
+                    encode(row.as_record().unwrap(), &crate::formatting::NoCatalog, &mut bytes);
                     assert_eq!(decode(&bytes, ty, &f).unwrap(), row);
                 }
                 Err(error) => assert_eq!(error.detail.as_deref(), Some(wanted), "{text}"),

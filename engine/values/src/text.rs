@@ -7,7 +7,7 @@ use bytes::{BufMut, BytesMut};
 use super::{
     Bits, Datum, FormatContext, IntervalFields, JsonPath, Multirange, Numeric, Shape, SqlError, SqlResult,
     SqlType, TimeTz, TsQuery, TsVector, TypeCategory, array, datetime, hstore, json, lsn, money, network,
-    oids, range, record, sqlstate, tid, uuid, xid,
+    oids, range, record, sqlstate, tid, uuid, xid, xml,
 };
 
 /// Appends the text form of a value. Appends nothing for NULL, which the protocol encodes in the length field.
@@ -15,7 +15,7 @@ pub fn encode_text(datum: &Datum, ty: SqlType, f: &FormatContext<'_>, out: &mut 
     sextant_resources::checkpoint();
     match datum {
         // Strings and integers dominate query results, so write them without an intermediate `String`.
-        Datum::Text(s) => out.put_slice(s.as_bytes()),
+        Datum::Text(s) if ty.oid != oids::XML => out.put_slice(s.as_bytes()),
         Datum::Int4(n) => put_integer(i64::from(*n), out),
         Datum::Int8(n) if !matches!(ty.oid, oids::TID | oids::PG_LSN | oids::XID8) => put_integer(*n, out),
         _ => out.put_slice(to_text(datum, ty, f).as_bytes()),
@@ -63,6 +63,7 @@ pub fn to_text(datum: &Datum, ty: SqlType, f: &FormatContext<'_>) -> String {
         Datum::Float8(n) if f.styles.float_digits > 0 => s = float_text(*n, || format!("{n:e}"), 15),
         Datum::Float4(n) => s = rounded_text(f64::from(*n), 6 + f.styles.float_digits),
         Datum::Float8(n) => s = rounded_text(*n, 15 + f.styles.float_digits),
+        Datum::Text(t) if ty.oid == oids::XML => s.push_str(&xml::output(t)),
         Datum::Text(t) => s.push_str(t),
         Datum::Enum(label) => s.push_str(&label.name),
         Datum::Bytea(b) if f.styles.bytea_escape => s = escaped_bytes(b),
@@ -229,7 +230,9 @@ pub fn decode_text(text: &str, ty: SqlType, f: &FormatContext<'_>) -> SqlResult<
             })
         }
         oids::HSTORE => Datum::text(hstore::text(&hstore::parse(text)?)),
-        oids::TEXT | oids::CITEXT | oids::REFCURSOR | oids::UNKNOWN => Datum::text(text),
+        oids::TEXT | oids::CITEXT | oids::REFCURSOR | oids::PG_NODE_TREE | oids::UNKNOWN => Datum::text(text),
+        oids::XML => xml::parse(text, f.styles.xml_option)?,
+        oids::ACLITEM => Datum::text(f.catalog.normalize_acl_item(text)?),
         oids::VARCHAR | oids::BPCHAR => coerce_length(Datum::text(text), ty, false)?,
         oids::NAME => Datum::text(truncated(text, 63)),
         oids::CHAR => char_of_byte(char_byte(text)),
@@ -257,11 +260,11 @@ fn parse_container_or_catalog_type(text: &str, ty: SqlType, f: &FormatContext<'_
         }
         return array::parse(text, element, f).map(Datum::array);
     }
-    if let Some(element) = ty.range_element() {
-        return range::parse(text, element, f).map(|range| Datum::Range(range.into()));
+    if ty.range_element().is_some() {
+        return range::parse(text, ty, f).map(|range| Datum::Range(range.into()));
     }
-    if let Some(element) = ty.multirange_element() {
-        return Multirange::parse(text, element, f).map(|ranges| Datum::Multirange(ranges.into()));
+    if ty.multirange_element().is_some() {
+        return Multirange::parse(text, ty, f).map(|ranges| Datum::Multirange(ranges.into()));
     }
     match ty {
         _ if ty.is_row() => record::parse(text, ty, f),

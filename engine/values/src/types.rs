@@ -5,6 +5,7 @@
 //! | OID | type |
 //! | --- | --- |
 //! | [`FIRST_USER_OID`] and above | an enum type |
+//! | [`FIRST_USER_RANGE_OID`] + (subtype << 15) + (serial << 1) | a range type; the next OID is its multirange type |
 //! | the OID of a relation + [`ROW_TYPE_OID_OFFSET`] | the relation's row type, or a composite type |
 //! | any of these + [`ARRAY_TYPE_OID_OFFSET`] | the corresponding array type |
 //!
@@ -14,6 +15,8 @@ use crate::{Collation, IntervalFields, TextOrder};
 
 /// The first OID of user-defined objects, like PostgreSQL's `FirstNormalObjectId`.
 pub const FIRST_USER_OID: u32 = 16_384;
+/// The first OID of user-defined range types. The catalog allocates only lower OIDs.
+pub const FIRST_USER_RANGE_OID: u32 = 1 << 28;
 /// The offset added to a relation's OID to form the OID of its row type.
 pub const ROW_TYPE_OID_OFFSET: u32 = 1 << 29;
 /// The offset added to a user-defined type's OID to form the OID of its array type.
@@ -149,6 +152,9 @@ types! {
     CID = 29 "cid" "cid" 4 Other false [1012];
     OIDVECTOR = 30 "oidvector" "oidvector" -1 Array false [1013];
     JSON = 114 "json" "json" -1 Other false [199];
+    XML = 142 "xml" "xml" -1 Other false [143];
+    PG_NODE_TREE = 194 "pg_node_tree" "pg_node_tree" -1 String false [0];
+    ACLITEM = 1033 "aclitem" "aclitem" -1 Other false [1034];
     CIDR = 650 "cidr" "cidr" -1 Network false [651];
     POINT = 600 "point" "point" 16 Geometric false [1017];
     LSEG = 601 "lseg" "lseg" 32 Geometric false [1018];
@@ -252,6 +258,11 @@ impl SqlType {
     /// The type `text[]`.
     pub const TEXT_ARRAY: SqlType = SqlType::from_oid_unchecked(1009);
 
+    /// The type `aclitem[]`.
+    pub const ACLITEM_ARRAY: SqlType = SqlType::from_oid_unchecked(1034);
+    /// The type `xml[]`.
+    pub const XML_ARRAY: SqlType = SqlType::from_oid_unchecked(143);
+
     /// Returns the type with the given OID and no modifier.
     #[inline]
     #[must_use]
@@ -344,7 +355,9 @@ impl SqlType {
     pub fn array(self) -> Option<SqlType> {
         let oid = match known(self.oid) {
             Some((of, false)) if of.array != 0 => of.array,
-            None if self.is_enum() || self.is_composite() => self.oid + ARRAY_TYPE_OID_OFFSET,
+            None if (FIRST_USER_OID..ARRAY_TYPE_OID_OFFSET).contains(&self.oid) => {
+                self.oid + ARRAY_TYPE_OID_OFFSET
+            }
             _ => return None,
         };
         Some(SqlType { oid, ..self })
@@ -445,7 +458,14 @@ impl SqlType {
     #[inline]
     #[must_use]
     pub fn is_enum(self) -> bool {
-        (FIRST_USER_OID..ROW_TYPE_OID_OFFSET).contains(&self.oid)
+        (FIRST_USER_OID..FIRST_USER_RANGE_OID).contains(&self.oid)
+    }
+
+    /// Whether this is a user-defined range or multirange type.
+    #[inline]
+    #[must_use]
+    pub fn is_user_range(self) -> bool {
+        (FIRST_USER_RANGE_OID..ROW_TYPE_OID_OFFSET).contains(&self.oid)
     }
 
     /// Whether this is a named composite type, including the row type of a relation.
@@ -532,6 +552,7 @@ impl SqlType {
             Some((of, false)) => of.class,
             Some((_, true)) => TypeCategory::Array,
             None if self.is_enum() => TypeCategory::Enum,
+            None if self.is_user_range() => TypeCategory::Range,
             None if self.is_composite() => TypeCategory::Composite,
             None => TypeCategory::Array,
         }
@@ -606,8 +627,8 @@ impl SqlType {
         match self.element() {
             Some(element) => element.is_comparable(),
             None => {
-                let has_none =
-                    matches!(self.oid, oids::JSON | oids::JSONPATH | oids::REFCURSOR) || self.is_snapshot();
+                let has_none = matches!(self.oid, oids::JSON | oids::JSONPATH | oids::REFCURSOR | oids::XML)
+                    || self.is_snapshot();
                 !has_none && self.category() != TypeCategory::Geometric
             }
         }

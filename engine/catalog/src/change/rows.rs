@@ -388,6 +388,11 @@ pub(crate) fn category(ty: SqlType) -> &'static str {
     ty.category().letter()
 }
 
+/// Returns the `pg_type.typtype` letter of a range or multirange type.
+pub fn range_kind(ty: SqlType) -> &'static str {
+    if ty.range_element().is_some() { "r" } else { "m" }
+}
+
 /// Returns the catalog rows of a user-defined type, including its enum labels, domain constraints or fields.
 pub fn type_rows(info: &TypeInfo) -> Vec<CatalogRow> {
     let mut set = vec![
@@ -426,6 +431,11 @@ pub fn type_rows(info: &TypeInfo) -> Vec<CatalogRow> {
                 domain.default.as_deref().map_or(Datum::Null, |text| Datum::text(to_stored(text))),
             ));
             rows.extend(domain.checks.iter().map(|check| domain_check_row(info, check)));
+        }
+        TypeKind::Range => {
+            set.push(("typlen", Datum::Int2(-1)));
+            set.push(("typtype", Datum::text(range_kind(info.value_type()))));
+            set.push(("typcategory", Datum::text("R")));
         }
         TypeKind::Composite(fields) => {
             set.push(("typlen", Datum::Int2(-1)));

@@ -4,7 +4,7 @@ use std::sync::Arc;
 
 use sextant_tables::txn::Transaction;
 use sextant_values::types::ROW_TYPE_OID_OFFSET;
-use sextant_values::{Datum, EnumLabel, EnumType, SqlError, SqlResult, order_key, sqlstate};
+use sextant_values::{Datum, EnumLabel, EnumType, SqlError, SqlResult, SqlType, order_key, sqlstate};
 
 use super::rows;
 use crate::model::Change;
@@ -66,6 +66,30 @@ impl Catalog {
         let schema = self.view(Some(txn)).namespace_name(namespace).unwrap_or_default().to_owned();
         let kind = TypeKind::Composite(fields.into());
         self.create_type(txn, TypeInfo { oid: self.allocate_oid(), namespace, schema, name, kind }).await
+    }
+
+    /// Creates a range type over a built-in subtype, and its multirange type. Each name comes with the OID of its schema.
+    pub async fn create_range(
+        &self,
+        txn: &mut Transaction,
+        names: [(u32, String); 2],
+        subtype: SqlType,
+    ) -> SqlResult<()> {
+        self.require_level_31("have user-defined range types").await?;
+        let (view, first) = (self.view(Some(txn)), self.allocate_oid());
+        let mut candidates =
+            (0..SqlType::USER_RANGES_PER_SUBTYPE).map(|n| subtype.user_range_type(first + n).oid);
+        let range = candidates.find(|oid| view.type_info(*oid).is_none()).ok_or_else(|| {
+            let limit = SqlType::USER_RANGES_PER_SUBTYPE;
+            let message =
+                format!("a database cannot have more than {limit} range types over {}", subtype.name());
+            SqlError::new(sqlstate::PROGRAM_LIMIT, message)
+        })?;
+        for ((namespace, name), oid) in names.into_iter().zip(range..) {
+            let schema = view.namespace_name(namespace).unwrap_or_default().to_owned();
+            self.create_type(txn, TypeInfo { oid, namespace, schema, name, kind: TypeKind::Range }).await?;
+        }
+        Ok(())
     }
 
     async fn create_type(&self, txn: &mut Transaction, info: TypeInfo) -> SqlResult<()> {

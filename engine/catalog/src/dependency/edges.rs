@@ -318,6 +318,11 @@ impl Collector<'_> {
         self.add(ObjectId::Type(info.oid + ARRAY_TYPE_OID_OFFSET), object, Internal);
         match &info.kind {
             TypeKind::Enum(_) => {}
+            TypeKind::Range => match info.value_type().range_family() {
+                Some((range, _, subtype)) if range.oid == info.oid => self.on_type(object, subtype.oid),
+                Some((range, ..)) => self.add(object, ObjectId::Type(range.oid), Internal),
+                None => {}
+            },
             TypeKind::Composite(fields) => {
                 self.add(ObjectId::Relation(info.oid), object, Internal);
                 self.columns(info.oid, fields);
@@ -336,6 +341,9 @@ impl Collector<'_> {
 
     fn routine(&mut self, routine: &RoutineInfo) {
         let object = ObjectId::from_routine(routine);
+        if routine.is_range_constructor() {
+            return self.add(object, ObjectId::Type(routine.result.oid), Internal);
+        }
         self.in_schema(object, routine.namespace);
         let states = routine.aggregate().into_iter().flat_map(|of| of.modes()).map(|mode| mode.state);
         for declared in routine.parameters.iter().map(|one| one.of).chain([routine.result]).chain(states) {
@@ -395,11 +403,7 @@ impl Collector<'_> {
     /// Adds dependencies on the type and collation of a column, or on the base type and collation of a
     /// domain.
     fn on_declared_type(&mut self, object: ObjectId, ty: SqlType, declared: Option<&TypeInfo>) {
-        let oid = match declared {
-            Some(info) if info.is_element_of(ty) => info.oid + ARRAY_TYPE_OID_OFFSET,
-            Some(info) => info.oid,
-            None => ty.oid,
-        };
+        let oid = declared.map_or(ty.oid, |info| info.declared_oid(ty));
         self.on_type(object, oid);
         self.on_collation(object, ty.collation.oid);
     }

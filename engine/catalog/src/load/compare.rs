@@ -174,6 +174,7 @@ fn user_type(info: &TypeInfo) -> String {
             let below = domain.below.as_deref().map(user_type).unwrap_or_default();
             format!("{:?} over {below}", DomainInfo { below: None, ..DomainInfo::clone(domain) })
         }
+        TypeKind::Range => String::new(),
         TypeKind::Composite(fields) => fields.iter().map(column).collect::<Vec<_>>().join(", "),
     };
     format!("{} {}.{} ({definition})", info.oid, info.schema, info.name)

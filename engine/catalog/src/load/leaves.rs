@@ -43,12 +43,16 @@ pub(super) struct Reader {
 impl Reader {
     /// Creates a reader that sees the state at LSN `at`, or the current state if `at` is `None`.
     pub(super) fn new(system: &Arc<TransactionSystem>, at: Option<Lsn>) -> Reader {
-        let mut txn = system.begin(Isolation::RepeatableRead);
+        Reader::in_transaction(system.begin(Isolation::RepeatableRead), at)
+    }
+
+    /// Like [`Reader::new`], but also sees the changes that `txn` counts as its own.
+    pub(super) fn in_transaction(mut txn: Transaction, at: Option<Lsn>) -> Reader {
         txn.begin_statement();
         let mut snapshot = txn.snapshot();
         snapshot.lsn = at.unwrap_or(snapshot.lsn);
         let (visible, invisible) = (HashSet::new(), HashSet::new());
-        Reader { pool: system.shared_pool(), txn, snapshot, visible, invisible, rows_read: 0 }
+        Reader { pool: txn.system().shared_pool(), txn, snapshot, visible, invisible, rows_read: 0 }
     }
 
     pub(super) fn lsn(&self) -> Lsn {

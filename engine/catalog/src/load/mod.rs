@@ -40,10 +40,11 @@ use sextant_pages::btree::Tree;
 use sextant_redo::PageId;
 use sextant_tables::txn::TransactionSystem;
 use sextant_values::collation::DEFAULT_COLLATION;
-use sextant_values::types::ROW_TYPE_OID_OFFSET;
+use sextant_values::types::FIRST_USER_RANGE_OID;
 use sextant_values::{Collation, Datum, SqlError, SqlResult, SqlType, sqlstate};
 pub(crate) use stored_catalog::StoredCatalog;
 use types::{domains_and_composites, enum_types};
+pub(crate) use written::with_runtime_state;
 
 use super::broken::{DefinitionId, LoadFailures};
 use super::long_names::ShortNames;
@@ -58,7 +59,7 @@ use crate::privileges::ownership::OwnershipChange;
 use crate::privileges::role::RoleChange;
 use crate::rows::CatalogRow;
 use crate::system_tables::{SystemRow, SystemTable};
-use crate::{PG_EXTENSION, object_tables, system_tables};
+use crate::{object_tables, system_tables};
 
 type Rows = Vec<Vec<Datum>>;
 
@@ -181,10 +182,10 @@ fn build(loader: &Loader<'_>, pg_class: PageId, view: &mut CatalogSnapshot) -> S
     for change in ownership(loader) {
         let change = change?;
         // Another build may have dropped the object but left its ownership row. Count its OID as used, so
-        // that no new object inherits the privileges. Extensions are skipped, because their fixed OIDs are
+        // that no new object inherits the privileges. Extensions and range types are skipped, because their OIDs are
         // above the allocated range.
-        if let OwnershipChange::Object((class, oid, _), ..) = &change
-            && *class != PG_EXTENSION
+        if let OwnershipChange::Object((_, oid, _), ..) = &change
+            && *oid < FIRST_USER_RANGE_OID
         {
             last_oid = last_oid.max(*oid);
         }
@@ -254,7 +255,7 @@ fn build(loader: &Loader<'_>, pg_class: PageId, view: &mut CatalogSnapshot) -> S
         .collect();
     // A broken column may still refer to the OID of a missing type. A new type must not reuse that OID.
     let types = loader.rows(&system_tables::PG_ATTRIBUTE).map(|row| row.oid("atttypid"));
-    last_oid = types.filter(|oid| *oid < ROW_TYPE_OID_OFFSET).fold(last_oid, u32::max);
+    last_oid = types.filter(|oid| *oid < FIRST_USER_RANGE_OID).fold(last_oid, u32::max);
     for row in loader.rows(&system_tables::PG_CONSTRAINT) {
         last_oid = last_oid.max(row.oid("oid"));
     }

@@ -3,13 +3,15 @@
 //! Advancing it to a later LSN builds only the objects whose rows have changed. Opening a database is the same operation, starting
 //! from an empty snapshot, for which every row is new.
 
+use std::cell::RefCell;
 use std::collections::{BTreeMap, BTreeSet, HashMap};
 use std::sync::Arc;
 use std::sync::atomic::AtomicU64;
 
 use sextant_redo::{Lsn, PageId};
 use sextant_tables::table::RowId;
-use sextant_tables::txn::TransactionSystem;
+use sextant_tables::txn::{Transaction, TransactionSystem};
+use sextant_values::types::FIRST_USER_RANGE_OID;
 use sextant_values::{Datum, SqlError, SqlResult};
 
 use super::leaves::{Reader, TableLeaves};
@@ -91,8 +93,8 @@ impl StoredCatalog {
         (view.query_layer, view.work) = (Some(query_layer), work);
         view.count_work(reader.rows_read);
         reader.finish();
-        let last_oid = stored.build(system, batch, &mut view)?;
-        let types = view.types().map(|info| info.oid);
+        let last_oid = stored.build(system, batch, &mut view, None)?;
+        let types = view.types().map(|info| info.oid).filter(|oid| *oid < FIRST_USER_RANGE_OID);
         stored.next_oid = types.fold(last_oid, u32::max).max(view.max_oid_in_object_rows()) + 1;
         stored.set_view(builtin::add(view)?);
         Ok(stored)
@@ -126,6 +128,33 @@ impl StoredCatalog {
         if batch.owners.is_empty() || self.is_irregular {
             return Ok(batch.owners.is_empty());
         }
+        self.apply_batch(system, reader, batch, None).await?;
+        Ok(!self.is_irregular)
+    }
+
+    /// Returns the changes that lead from this catalog to the one that `observer` sees at the same LSN.
+    pub(crate) async fn changes_seen_by(
+        mut self,
+        system: &Arc<TransactionSystem>,
+        observer: Transaction,
+    ) -> SqlResult<Vec<Change>> {
+        let (mut reader, mut batch) = (Reader::in_transaction(observer, Some(self.at)), Batch::default());
+        for table in 0..self.tables.len() {
+            self.read_changes(table, &mut reader, &mut batch).await?;
+        }
+        let mut changes = Vec::new();
+        self.apply_batch(system, reader, batch, Some(&mut changes)).await?;
+        Ok(changes)
+    }
+
+    /// Replaces the objects of a batch in the snapshot. Appends the changes to `applied`, if that is given.
+    async fn apply_batch(
+        &mut self,
+        system: &Arc<TransactionSystem>,
+        mut reader: Reader,
+        mut batch: Batch,
+        mut applied: Option<&mut Vec<Change>>,
+    ) -> SqlResult<()> {
         self.complete(&mut reader, &mut batch).await?;
         let mut view = CatalogSnapshot::clone(&self.view);
         view.count_work(reader.rows_read);
@@ -136,11 +165,16 @@ impl StoredCatalog {
             // Remove dropped objects. Remove changed types too, so that a type that contains one is not
             // rebuilt from its old definition.
             let is_due = |change: &Change| !exists || matches!(change, Change::RemoveType(_));
-            owner.removal(&view).into_iter().filter(is_due).for_each(|change| view.apply(&change));
+            for change in owner.removal(&view).into_iter().filter(is_due) {
+                view.apply(&change);
+                if let Some(applied) = applied.as_mut().filter(|_| !exists) {
+                    applied.push(change);
+                }
+            }
         }
-        self.build(system, batch, &mut view)?;
+        self.build(system, batch, &mut view, applied)?;
         self.set_view(view);
-        Ok(!self.is_irregular)
+        Ok(())
     }
 
     fn set_view(&mut self, mut view: CatalogSnapshot) {
@@ -223,13 +257,18 @@ impl StoredCatalog {
         system: &Arc<TransactionSystem>,
         mut batch: Batch,
         view: &mut CatalogSnapshot,
+        applied: Option<&mut Vec<Change>>,
     ) -> SqlResult<u32> {
         let rows = self.tables.iter().flat_map(|table| {
             let own = batch.rows.remove(&table.def.oid).unwrap_or_default();
             own.into_values().map(move |values| (table.def, values))
         });
-        let loader = Loader::new(system, rows);
+        let loader =
+            Loader { applied: applied.as_ref().map(|_| RefCell::default()), ..Loader::new(system, rows) };
         let last_oid = build(&loader, self.root, view)?;
+        if let Some((applied, built)) = applied.zip(loader.applied.as_ref()) {
+            applied.append(&mut built.borrow_mut());
+        }
         self.is_irregular = loader.has_long_names.get() || !view.load_failures.is_empty();
         Ok(last_oid)
     }

@@ -16,15 +16,16 @@ use crate::stored_expr::from_stored;
 use crate::system_tables;
 use crate::system_tables::SystemRow;
 
-/// Adds the domains and composite types, each after the types that it is built on.
+/// Adds the domains, composite types and range types, each after the types that it is built on.
 pub(super) fn domains_and_composites(
     loader: &Loader<'_>,
     attributes: &Attributes<'_>,
     view: &mut CatalogSnapshot,
 ) {
     let checks = domain_checks(loader);
-    let rows =
-        loader.rows(&system_tables::PG_TYPE).filter(|row| matches!(row.text("typtype").as_str(), "c" | "d"));
+    let rows = loader
+        .rows(&system_tables::PG_TYPE)
+        .filter(|row| matches!(row.text("typtype").as_str(), "c" | "d" | "r" | "m"));
     let mut waiting: Vec<SystemRow<'_>> = rows.collect();
     waiting.sort_by_key(|row| row.oid("oid"));
     // Once a whole pass adds nothing, the remaining types get placeholders.
@@ -38,6 +39,7 @@ pub(super) fn domains_and_composites(
                     let (fields, failure) = attributes.fields(oid, view);
                     (TypeKind::Composite(fields.into()), failure)
                 }
+                "r" | "m" => (TypeKind::Range, None),
                 _ => domain(row, checks.get(&oid).cloned().unwrap_or_default(), view),
             };
             if failure.is_some() && !is_stuck {

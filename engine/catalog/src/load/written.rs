@@ -177,7 +177,7 @@ fn definition_ranges(oid: u32, view: &CatalogSnapshot) -> Vec<RowRange> {
 /// Copies the unstored state from an object's draft to its reloaded definition. For a table, this is its
 /// activity counters. For an enum, it is the uncommitted labels and the label list shared with running
 /// statements.
-fn with_runtime_state(mut change: Change, drafts: &CatalogSnapshot) -> Change {
+pub(crate) fn with_runtime_state(mut change: Change, drafts: &CatalogSnapshot) -> Change {
     match &mut change {
         Change::Put(Relation::Table(table)) => {
             if let Some(draft) = drafts.table(table.oid) {

@@ -1,5 +1,5 @@
 //! Index access methods. `hash` and `brin` indexes are stored as B-trees, which return the same results. A
-//! `gin` index has one entry per element of a value ([`super::inverted`]). `gist` and `spgist` indexes are
+//! `gin` index has one entry per element of a value ([`super::inverted`]). `gist`, `spgist` and `bloom` indexes are
 //! accepted and displayed but have no entries, because neither a B-tree nor GIN supports their searches.
 
 use sextant_values::inverted::GinOperatorClass;
@@ -15,6 +15,8 @@ pub enum AccessMethod {
     Gin,
     Spgist,
     Brin,
+    /// The method of the extension `bloom`.
+    Bloom,
 }
 
 /// The kind of entries that an index stores for each row.
@@ -38,6 +40,17 @@ impl AccessMethod {
         AccessMethod::Brin,
     ];
 
+    /// Returns the built-in methods and those of extensions.
+    pub fn with_extensions() -> impl Iterator<Item = AccessMethod> {
+        AccessMethod::ALL.into_iter().chain([AccessMethod::Bloom])
+    }
+
+    /// Whether the method is built in, or its extension is installed.
+    #[must_use]
+    pub fn is_available(self, view: &crate::CatalogSnapshot) -> bool {
+        self != AccessMethod::Bloom || view.has_extension("bloom")
+    }
+
     #[must_use]
     pub fn name(self) -> &'static str {
         match self {
@@ -47,6 +60,7 @@ impl AccessMethod {
             AccessMethod::Gin => "gin",
             AccessMethod::Spgist => "spgist",
             AccessMethod::Brin => "brin",
+            AccessMethod::Bloom => "bloom",
         }
     }
 
@@ -60,6 +74,7 @@ impl AccessMethod {
             AccessMethod::Gin => 2742,
             AccessMethod::Spgist => 4000,
             AccessMethod::Brin => 3580,
+            AccessMethod::Bloom => 11_100,
         }
     }
 
@@ -67,7 +82,7 @@ impl AccessMethod {
     /// default.
     #[must_use]
     pub fn from_oid(oid: u32) -> AccessMethod {
-        AccessMethod::ALL.into_iter().find(|method| method.oid() == oid).unwrap_or_default()
+        AccessMethod::with_extensions().find(|method| method.oid() == oid).unwrap_or_default()
     }
 
     /// Looks up an access method by name.
@@ -75,7 +90,7 @@ impl AccessMethod {
     /// # Errors
     /// 42704 if the method does not exist.
     pub fn from_name(name: &str) -> SqlResult<AccessMethod> {
-        AccessMethod::ALL.into_iter().find(|method| method.name() == name).ok_or_else(|| {
+        AccessMethod::with_extensions().find(|method| method.name() == name).ok_or_else(|| {
             SqlError::new(sqlstate::UNDEFINED_OBJECT, format!("access method \"{name}\" does not exist"))
         })
     }
@@ -86,7 +101,7 @@ impl AccessMethod {
         match self {
             AccessMethod::Btree | AccessMethod::Hash | AccessMethod::Brin => IndexEntryKind::Ordered,
             AccessMethod::Gin => IndexEntryKind::Inverted,
-            AccessMethod::Gist | AccessMethod::Spgist => IndexEntryKind::None,
+            AccessMethod::Gist | AccessMethod::Spgist | AccessMethod::Bloom => IndexEntryKind::None,
         }
     }
 
@@ -95,6 +110,7 @@ impl AccessMethod {
     pub fn has_default_opclass(self, ty: SqlType) -> bool {
         match self {
             AccessMethod::Btree | AccessMethod::Hash | AccessMethod::Brin => ty.is_comparable(),
+            AccessMethod::Bloom => false,
             AccessMethod::Gin => GinOperatorClass::default_for_type(ty).is_some(),
             AccessMethod::Gist => {
                 use SqlType as T;

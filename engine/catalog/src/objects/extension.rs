@@ -38,6 +38,7 @@ pub static EXTENSIONS: &[Extension] = &[
     extension(3, "pg_trgm", "1.6", "text similarity measurement and index searching based on trigrams"),
     extension(4, "unaccent", "1.1", "text search dictionary that removes accents"),
     extension(5, "fuzzystrmatch", "1.1", "determine similarities and distance between strings"),
+    extension(11, "bloom", "1.0", "bloom access method - signature file based index"),
     extension(10, "btree_gin", "1.3", "support for indexing common datatypes in GIN"),
     extension(9, "btree_gist", "1.7", "support for indexing common datatypes in GiST"),
     extension(8, "hstore", "1.8", "data type for storing sets of (key, value) pairs"),

@@ -221,7 +221,7 @@ fn reachable_types(mut pending: Vec<u32>, view: &CatalogSnapshot) -> Vec<Arc<Typ
             continue;
         };
         match &info.kind {
-            TypeKind::Enum(_) => {}
+            TypeKind::Enum(_) | TypeKind::Range => {}
             TypeKind::Domain(domain) => {
                 pending.extend(domain.below.iter().map(|below| below.oid));
                 pending.extend(domain.checks.iter().flat_map(|check| numbers(&check.condition)));

@@ -8,6 +8,7 @@ use std::sync::Arc;
 
 use imbl::OrdMap;
 use sextant_tables::txn::Transaction;
+use sextant_values::types::FIRST_USER_RANGE_OID;
 use sextant_values::{Datum, SqlError, SqlResult};
 
 use super::collation::PG_COLLATION;
@@ -114,8 +115,12 @@ impl CatalogSnapshot {
     /// Returns the highest allocated OID in any row's key. Earlier builds leave orphaned rows on DROP, so new
     /// objects must not reuse these OIDs.
     pub(crate) fn max_oid_in_object_rows(&self) -> u32 {
-        let allocated = self.object_rows.keys().filter(|key| key.table != PG_EXTENSION);
-        allocated.flat_map(|key| key.ids).max().unwrap_or(0)
+        self.object_rows
+            .keys()
+            .flat_map(|key| key.ids)
+            .filter(|oid| *oid < FIRST_USER_RANGE_OID)
+            .max()
+            .unwrap_or(0)
     }
 }
 

@@ -48,9 +48,7 @@ fn substitute(ty: SqlType) -> u32 {
         _ if ty.is_array() => oids::ANYARRAY,
         _ if ty.is_enum() => oids::ANYENUM,
         _ if ty.is_row() => oids::RECORD,
-        _ if ty.category() == TypeCategory::Range && ty.catalog_name().ends_with("multirange") => {
-            oids::ANYMULTIRANGE
-        }
+        _ if ty.multirange_element().is_some() => oids::ANYMULTIRANGE,
         _ if ty.category() == TypeCategory::Range => oids::ANYRANGE,
         oid => oid,
     }

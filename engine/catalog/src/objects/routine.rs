@@ -198,6 +198,15 @@ pub struct RoutineInfo {
 }
 
 impl RoutineInfo {
+    /// Whether CREATE TYPE ... AS RANGE created the function as a constructor of its result type.
+    #[must_use]
+    pub fn is_range_constructor(&self) -> bool {
+        let constructs =
+            |text: &String| text.contains("_range_constructor(") || text.contains("_multirange_constructor(");
+        self.result.ty.is_user_range()
+            && matches!(&self.body, RoutineBody::Statements(body, true) if body.iter().any(constructs))
+    }
+
     /// Returns the names and values of the routine's SET clauses.
     pub fn set_clauses(&self) -> impl Iterator<Item = (&str, &str)> {
         self.settings.iter().filter_map(|setting| setting.split_once('='))

@@ -7,12 +7,15 @@
 use sextant_values::SqlType;
 
 /// The types that older engines do not know, each with the type that is stored in its place.
-const MARKED: [(SqlType, SqlType); 5] = [
+const MARKED: [(SqlType, SqlType); 8] = [
     (SqlType::PG_LSN, SqlType::INT8),
     (SqlType::XID8, SqlType::INT8),
     (SqlType::PG_SNAPSHOT, SqlType::TEXT),
     (SqlType::TXID_SNAPSHOT, SqlType::TEXT),
     (SqlType::REFCURSOR, SqlType::TEXT),
+    (SqlType::XML, SqlType::TEXT),
+    (SqlType::ACLITEM, SqlType::TEXT),
+    (SqlType::PG_NODE_TREE, SqlType::TEXT),
 ];
 
 /// Returns the type to store in the catalog for `ty`.
@@ -42,7 +45,7 @@ mod tests {
 
     #[test]
     fn types_come_back() {
-        let marked = MARKED.iter().flat_map(|(ty, _)| [*ty, ty.array().unwrap()]);
+        let marked = MARKED.iter().flat_map(|(ty, _)| [Some(*ty), ty.array()]).flatten();
         for ty in marked.chain([SqlType::INT8, SqlType::TEXT, SqlType::VARCHAR.with_length(9)]) {
             assert_eq!(from_stored_type(to_stored_type(ty)), ty);
         }

@@ -1,8 +1,8 @@
-//! User-defined types: enums, domains and composite types.
+//! User-defined types: enums, domains, composite types and ranges.
 
 use std::sync::Arc;
 
-use sextant_values::types::ROW_TYPE_OID_OFFSET;
+use sextant_values::types::{ARRAY_TYPE_OID_OFFSET, ROW_TYPE_OID_OFFSET};
 use sextant_values::{EnumType, RowField, RowShape, SqlType};
 
 use super::domain::DomainInfo;
@@ -28,6 +28,8 @@ pub enum TypeKind {
     Domain(Arc<DomainInfo>),
     /// A composite type and its fields.
     Composite(Arc<[ColumnInfo]>),
+    /// A range or multirange type. Its OID holds its whole definition.
+    Range,
 }
 
 /// Whether a column's type is or contains a relation's row type whose fields are not resolved yet.
@@ -84,13 +86,19 @@ impl TypeInfo {
         own != ty.oid && ty.element().is_some_and(|element| element.oid == own)
     }
 
+    /// Returns the `pg_type` OID of values of type `ty` that are declared as this type or as an array of it.
+    #[must_use]
+    pub fn declared_oid(&self, ty: SqlType) -> u32 {
+        if self.is_element_of(ty) { self.oid + ARRAY_TYPE_OID_OFFSET } else { self.oid }
+    }
+
     /// Returns the enum type of the values, looking through domains.
     #[must_use]
     pub fn enum_type(&self) -> Option<&Arc<EnumType>> {
         match &self.kind {
             TypeKind::Enum(of) => Some(of),
             TypeKind::Domain(domain) => domain.below.as_ref()?.enum_type(),
-            TypeKind::Composite(_) => None,
+            TypeKind::Composite(_) | TypeKind::Range => None,
         }
     }
 
@@ -98,7 +106,7 @@ impl TypeInfo {
     #[must_use]
     pub fn row_shape(&self) -> Option<Arc<RowShape>> {
         match &self.kind {
-            TypeKind::Enum(_) => None,
+            TypeKind::Enum(_) | TypeKind::Range => None,
             TypeKind::Domain(domain) => domain.below.as_ref()?.row_shape(),
             TypeKind::Composite(fields) => {
                 let fields = fields.iter().map(|field| RowField { name: field.name.clone(), ty: field.ty });
@@ -125,7 +133,7 @@ impl TypeInfo {
                     None => rows.extend(self.row_shape()),
                 }
             }
-            TypeKind::Enum(_) => {}
+            TypeKind::Enum(_) | TypeKind::Range => {}
         }
     }
 
@@ -146,7 +154,7 @@ impl TypeInfo {
     pub fn domain(&self) -> Option<&Arc<DomainInfo>> {
         match &self.kind {
             TypeKind::Domain(domain) => Some(domain),
-            TypeKind::Enum(_) | TypeKind::Composite(_) => None,
+            TypeKind::Enum(_) | TypeKind::Composite(_) | TypeKind::Range => None,
         }
     }
 
@@ -172,7 +180,7 @@ impl TypeInfo {
     #[must_use]
     pub fn value_type(&self) -> SqlType {
         match &self.kind {
-            TypeKind::Enum(of) => SqlType::from_oid_unchecked(of.oid()),
+            TypeKind::Enum(_) | TypeKind::Range => SqlType::from_oid_unchecked(self.oid),
             TypeKind::Domain(domain) => domain.base,
             // The OID of a relation's row type already includes `ROW_TYPE_OID_OFFSET`.
             TypeKind::Composite(_) if self.oid >= ROW_TYPE_OID_OFFSET => {

@@ -271,6 +271,22 @@ impl AclItem {
         format!("{to}={}/{}", self.letters(), written(name(self.grantor)))
     }
 
+    pub(crate) fn invalid_text(text: &str) -> SqlError {
+        SqlError::new(sqlstate::INVALID_TEXT, format!("invalid input syntax for type aclitem: \"{text}\""))
+    }
+
+    /// Parses an `aclitem` without resolving its roles. Returns its output form and the names of the roles.
+    pub(crate) fn from_text_with_names(text: &str) -> SqlResult<(String, Vec<String>)> {
+        let names = std::cell::RefCell::new(Vec::new());
+        let number = |name: &str| {
+            names.borrow_mut().push(name.to_owned());
+            Some(names.borrow().len() as u32)
+        };
+        let item = AclItem::from_text(text.trim(), number).ok_or_else(|| AclItem::invalid_text(text))?;
+        let names = names.into_inner();
+        Ok((item.to_text(|n| names[n as usize - 1].clone()), names))
+    }
+
     /// Parses the text of an `aclitem`, using `role` to resolve role names. Returns `None` on invalid input.
     pub fn from_text(text: &str, role: impl Fn(&str) -> Option<u32>) -> Option<AclItem> {
         let (to, rest) = name_of(text)?;

@@ -7,7 +7,7 @@ use std::ops::{BitAnd, BitOr, Not};
 pub struct PrivilegeSet(u16);
 
 /// The ACL letter and keyword of each privilege, starting with the lowest bit.
-pub(crate) const PRIVILEGE_NAMES: [(char, &str); 12] = [
+pub(crate) const PRIVILEGE_NAMES: [(char, &str); 13] = [
     ('a', "INSERT"),
     ('r', "SELECT"),
     ('w', "UPDATE"),
@@ -20,6 +20,7 @@ pub(crate) const PRIVILEGE_NAMES: [(char, &str); 12] = [
     ('C', "CREATE"),
     ('T', "TEMPORARY"),
     ('c', "CONNECT"),
+    ('m', "MAINTAIN"),
 ];
 
 impl PrivilegeSet {
@@ -36,6 +37,8 @@ impl PrivilegeSet {
     pub const CREATE: PrivilegeSet = PrivilegeSet(1 << 9);
     pub const TEMPORARY: PrivilegeSet = PrivilegeSet(1 << 10);
     pub const CONNECT: PrivilegeSet = PrivilegeSet(1 << 11);
+    /// The privilege of PostgreSQL 17 for VACUUM, ANALYZE, CLUSTER, REINDEX, REFRESH and LOCK. Owners have it without a grant.
+    pub const MAINTAIN: PrivilegeSet = PrivilegeSet(1 << 12);
     /// The privileges that can be granted on both tables and columns.
     pub const COLUMN_PRIVILEGES: PrivilegeSet = PrivilegeSet(
         PrivilegeSet::INSERT.0 | PrivilegeSet::SELECT.0 | PrivilegeSet::UPDATE.0 | PrivilegeSet::REFERENCES.0,
@@ -126,7 +129,13 @@ pub enum AclObjectKind {
 }
 
 impl AclObjectKind {
-    /// Returns all privileges that apply to this kind of object.
+    /// Returns all privileges that can be granted on this kind of object.
+    pub fn known_privileges(self) -> PrivilegeSet {
+        self.all_privileges()
+            | if self == AclObjectKind::Table { PrivilegeSet::MAINTAIN } else { PrivilegeSet::NONE }
+    }
+
+    /// Returns the privileges that ALL stands for in PostgreSQL 15.
     pub const fn all_privileges(self) -> PrivilegeSet {
         use PrivilegeSet as R;
         PrivilegeSet(match self {

@@ -220,6 +220,15 @@ impl CatalogSnapshot {
             || self.authority_for(on).is_some_and(|view| view.inherits_privileges(role, view.owner_of(on)))
     }
 
+    /// Whether a role may run maintenance commands on a table or index.
+    pub fn may_maintain(&self, role: u32, on: ObjectAddress) -> bool {
+        let table = match self.relation(on.object_key().1) {
+            Some(crate::Relation::Index(index)) => ObjectAddress::Relation(index.table, 0),
+            _ => on,
+        };
+        self.has_ownership(role, table) || self.privileges_on(role, table).contains(PrivilegeSet::MAINTAIN)
+    }
+
     /// Returns the privileges that a role has on an object.
     pub fn privileges_on(&self, role: u32, on: ObjectAddress) -> PrivilegeSet {
         if self.is_superuser(role) {
@@ -246,6 +255,9 @@ impl CatalogSnapshot {
                 held = PrivilegeSet::SELECT;
             }
             ObjectAddress::Relation(_, 0) => {
+                if kind == AclObjectKind::Table && self.inherits_privileges(role, self.owner_of(on)) {
+                    held = held | PrivilegeSet::MAINTAIN;
+                }
                 if self.has_privs_of(role, READ_ALL_DATA) {
                     held = held | PrivilegeSet::SELECT;
                 }

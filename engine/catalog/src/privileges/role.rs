@@ -74,7 +74,16 @@ pub struct Membership {
     pub grantor: u32,
     /// Whether the member may grant the role to others (WITH ADMIN OPTION).
     pub admin: bool,
+    /// The INHERIT option, if the grant gave one. Otherwise the member's INHERIT attribute decides.
+    pub inherit: Option<bool>,
+    /// Whether the member may SET ROLE to the role.
+    pub may_set: bool,
 }
+
+/// The stored `grantor` holds the options of PostgreSQL 16 in these bits, which no role's OID has.
+const INHERIT_TRUE: u32 = 1 << 28;
+const INHERIT_FALSE: u32 = 1 << 29;
+const SET_FALSE: u32 = 1 << 30;
 
 /// The key of per-role settings: the database OID (0 for all) and the role OID (0 for all).
 pub type RoleSettingsKey = (u32, u32);
@@ -185,16 +194,23 @@ impl RoleInfo {
 }
 
 impl Membership {
+    /// Returns a membership with the default options.
+    #[must_use]
+    pub fn new(role: u32, member: u32, grantor: u32) -> Membership {
+        Membership { role, member, grantor, admin: false, inherit: None, may_set: true }
+    }
+
     pub(crate) fn from_row(row: &SystemRow<'_>) -> Membership {
+        let grantor = row.oid("grantor");
         Membership {
-            role: row.oid("roleid"),
-            member: row.oid("member"),
-            grantor: row.oid("grantor"),
             admin: row.flag("admin_option"),
+            inherit: (grantor & (INHERIT_TRUE | INHERIT_FALSE) != 0).then_some(grantor & INHERIT_TRUE != 0),
+            may_set: grantor & SET_FALSE == 0,
+            ..Membership::new(row.oid("roleid"), row.oid("member"), grantor % INHERIT_TRUE)
         }
     }
 
-    /// Returns the membership's `pg_auth_members` column values, for storage or display.
+    /// Returns the membership's `pg_auth_members` column values.
     pub fn catalog_values(&self) -> [(&'static str, Datum); 4] {
         [
             ("roleid", Datum::Oid(self.role)),
@@ -205,7 +221,12 @@ impl Membership {
     }
 
     pub fn to_catalog_row(&self) -> CatalogRow {
-        (&system_tables::PG_AUTH_MEMBERS, system_tables::PG_AUTH_MEMBERS.build_row(&self.catalog_values()))
+        let inherit = self.inherit.map_or(0, |inherit| if inherit { INHERIT_TRUE } else { INHERIT_FALSE });
+        let stored = Membership {
+            grantor: self.grantor | inherit | if self.may_set { 0 } else { SET_FALSE },
+            ..*self
+        };
+        (&system_tables::PG_AUTH_MEMBERS, system_tables::PG_AUTH_MEMBERS.build_row(&stored.catalog_values()))
     }
 }
 
@@ -217,11 +238,14 @@ pub(crate) fn missing_predefined_roles(view: &CatalogSnapshot) -> Vec<CatalogRow
     // A newly created pg_auth_members has none of the predefined memberships.
     let is_new = view.table(system_tables::PG_AUTH_MEMBERS.oid).is_none();
     let monitored = [ROLE_PG_READ_ALL_SETTINGS, READ_ALL_STATS, SCAN_TABLES].into_iter();
-    let memberships = monitored.filter(|role| is_new || lacks(MONITOR) || lacks(*role)).map(|role| {
-        Membership { role, member: MONITOR, grantor: BOOTSTRAP_SUPERUSER_OID, admin: false }.to_catalog_row()
-    });
+    let memberships = monitored
+        .filter(|role| is_new || lacks(MONITOR) || lacks(*role))
+        .map(|role| Membership::new(role, MONITOR, BOOTSTRAP_SUPERUSER_OID).to_catalog_row());
     roles.chain(memberships).collect()
 }
+
+/// Whether a search follows a membership of a role.
+type Passes = fn(&RoleInfo, &Membership) -> bool;
 
 impl Roles {
     pub(crate) fn apply(&mut self, change: &RoleChange) {
@@ -247,14 +271,13 @@ impl Roles {
         }
     }
 
-    /// Returns the roles granted directly to `member`.
-    fn granted(&self, member: u32) -> impl Iterator<Item = u32> {
-        self.memberships.range((member, 0)..=(member, u32::MAX)).map(|((_, role), _)| *role)
+    /// Returns the direct memberships of `member`.
+    fn granted(&self, member: u32) -> impl Iterator<Item = &Membership> {
+        self.memberships.range((member, 0)..=(member, u32::MAX)).map(|(_, one)| one)
     }
 
-    /// Whether `member` is a direct or indirect member of `of`, following only the memberships of roles for which `passes` is
-    /// true.
-    fn reaches(&self, member: u32, of: u32, passes: impl Fn(&RoleInfo) -> bool) -> bool {
+    /// Whether `member` is a direct or indirect member of `of`, following only the memberships that `passes` accepts.
+    fn reaches(&self, member: u32, of: u32, passes: Passes) -> bool {
         // Fast path: usually the roles are the same, or the member has no memberships.
         if member == of || self.granted(member).next().is_none() {
             return member == of;
@@ -264,8 +287,9 @@ impl Roles {
             if one == of {
                 return true;
             }
-            if self.by_oid.get(&one).is_some_and(|role| passes(role)) {
-                next.extend(self.granted(one).filter(|role| seen.insert(*role)));
+            if let Some(role) = self.by_oid.get(&one) {
+                let granted = self.granted(one).filter(|membership| passes(role, membership));
+                next.extend(granted.map(|membership| membership.role).filter(|role| seen.insert(*role)));
             }
         }
         false
@@ -297,7 +321,13 @@ impl CatalogSnapshot {
         self.authority().role(role).map_or(role == BOOTSTRAP_SUPERUSER_OID, |role| role.superuser)
     }
 
-    /// Whether `role` may SET ROLE to `of`: it is that role, a member of it, or a superuser.
+    /// Whether `role` may SET ROLE to `of`.
+    #[must_use]
+    pub fn can_set_role(&self, role: u32, of: u32) -> bool {
+        self.is_superuser(role) || self.reaches_role(role, of, |_, membership| membership.may_set)
+    }
+
+    /// Whether `role` is `of`, a member of it, or a superuser.
     #[must_use]
     pub fn is_member(&self, role: u32, of: u32) -> bool {
         self.is_superuser(role) || self.is_member_ignoring_superuser(role, of)
@@ -306,23 +336,27 @@ impl CatalogSnapshot {
     /// Whether `role` is `of` or a direct or indirect member of it. Superusers get no special treatment.
     #[must_use]
     pub fn is_member_ignoring_superuser(&self, role: u32, of: u32) -> bool {
-        self.reaches_role(role, of, |_| true)
+        self.reaches_role(role, of, |_, _| true)
     }
 
     /// Whether `role` has the privileges of `of` without SET ROLE.
     #[must_use]
     pub fn has_privs_of(&self, role: u32, of: u32) -> bool {
-        self.is_superuser(role) || self.reaches_role(role, of, |role| role.inherit)
+        self.is_superuser(role)
+            || self.reaches_role(role, of, |role, membership| membership.inherit.unwrap_or(role.inherit))
     }
 
-    /// Follows the memberships of the roles that `passes` accepts. The database's owner is the only member of pg_database_owner.
-    fn reaches_role(&self, role: u32, of: u32, passes: fn(&RoleInfo) -> bool) -> bool {
+    /// Follows the memberships that `passes` accepts. The database's owner is the only member of pg_database_owner.
+    fn reaches_role(&self, role: u32, of: u32, passes: Passes) -> bool {
         let view = self.authority();
         if of != ROLE_PG_DATABASE_OWNER || role == of {
             return view.roles.reaches(role, of, passes);
         }
         let owner = view.owner_of(view.current_database_address());
-        view.roles.by_oid.get(&owner).is_some_and(|owner| passes(owner))
+        view.roles
+            .by_oid
+            .get(&owner)
+            .is_some_and(|role| passes(role, &Membership::new(of, owner, BOOTSTRAP_SUPERUSER_OID)))
             && view.roles.reaches(role, owner, passes)
     }
 

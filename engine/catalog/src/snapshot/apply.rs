@@ -320,7 +320,7 @@ fn type_links(info: Option<&TypeInfo>) -> Vec<Link> {
         (LinkKind::TypeNamed, name_hash(&info.name), info.oid),
     ];
     let held: Vec<u32> = match &info.kind {
-        TypeKind::Enum(_) => Vec::new(),
+        TypeKind::Enum(_) | TypeKind::Range => Vec::new(),
         TypeKind::Domain(domain) => domain.below.iter().map(|below| below.oid).collect(),
         TypeKind::Composite(fields) => fields.iter().filter_map(held_by).collect(),
     };

@@ -186,6 +186,13 @@ impl CatalogSnapshot {
         }
     }
 
+    /// Returns the type of the values of a user-defined type or its array type, given the `pg_type` OID.
+    #[must_use]
+    pub fn user_value_type(&self, oid: u32) -> Option<SqlType> {
+        let ty = self.type_info(oid & !ARRAY_TYPE_OID_OFFSET)?.value_type();
+        if oid & ARRAY_TYPE_OID_OFFSET == 0 { Some(ty) } else { ty.array() }
+    }
+
     /// Looks up a user-defined type by schema OID and name.
     #[must_use]
     pub fn find_type(&self, namespace: u32, name: &str) -> Option<&Arc<TypeInfo>> {

@@ -21,6 +21,7 @@ use std::time::Duration;
 use sextant_catalog::{ExtendedStatistics, JointStatistics, TableInfo, TableStatistics};
 use sextant_pages::btree::Tree;
 use sextant_query::OpenDatabase;
+use sextant_tables::stats::RelationCounter;
 use sextant_tables::txn::{Isolation, LockWait, Snapshot, TableLock, Transaction, TxnError};
 use sextant_values::{SqlError, SqlResult, now_micros};
 
@@ -94,6 +95,11 @@ impl TableSample {
     ) -> SqlResult<ComputedStatistics> {
         let TableSample { table, changes, ids, drawn } = self;
         let (oid, tree) = (table.oid, table.store.tree);
+        table
+            .store
+            .stats
+            .table
+            .add(if by_itself { RelationCounter::AutoAnalyzes } else { RelationCounter::Analyzes }, 1);
         // Sorting a column's values takes too long to run on a session's thread.
         let summary = tokio::task::spawn_blocking(move || {
             let joint = objects
@@ -116,11 +122,16 @@ pub async fn analyze_in_transaction(db: &OpenDatabase, txn: &mut Transaction, oi
     txn.begin_statement();
     let view = db.catalog.view(Some(txn));
     let Some(table) = view.table(oid).filter(|table| is_analyzable(table)).cloned() else { return Ok(()) };
-    let (activity, objects) = (table.activity.clone(), view.statistics_objects_to_analyze(&table));
-    let learned = TableSample::of(table, txn.snapshot()).await?.learned(objects, false).await?;
+    let objects = view.statistics_objects_to_analyze(&table);
+    let learned = TableSample::of(table.clone(), txn.snapshot()).await?.learned(objects, false).await?;
     db.catalog.put_object(txn, learned.statistics.to_catalog_row_with(oid, &learned.joint)).await?;
-    activity.subtract_changes(learned.changes);
+    forget_analyzed_changes(&table, learned.changes);
     Ok(())
+}
+
+fn forget_analyzed_changes(table: &TableInfo, changes: u64) {
+    table.activity.subtract_changes(changes);
+    table.store.forget_deletions();
 }
 
 fn summary(table: &TableInfo, drawn: sample::RowSample) -> (f64, Vec<sextant_catalog::ColumnStatistics>) {
@@ -152,9 +163,9 @@ pub async fn store_statistics(db: &OpenDatabase, learned: &[ComputedStatistics])
             continue;
         };
         db.catalog.put_object(&mut txn, one.statistics.to_catalog_row_with(table.oid, &one.joint)).await?;
-        kept.push((table.activity.clone(), one.changes));
+        kept.push((table.clone(), one.changes));
     }
     txn.commit().await?;
-    kept.iter().for_each(|(activity, changes)| activity.subtract_changes(*changes));
+    kept.iter().for_each(|(table, changes)| forget_analyzed_changes(table, *changes));
     Ok(())
 }

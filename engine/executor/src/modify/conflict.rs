@@ -76,7 +76,7 @@ impl ModifyTable {
             let Some(other) = relation::insert_or_find(cx.txn, table, arbiters, &row).await? else {
                 let mut one = RowBatch::new(row.len());
                 one.push(row);
-                return self.after_insert(leaf, one, cx, changed).await;
+                return self.after_insert(leaf, (one, &[]), cx, changed).await;
             };
             match &conflict.do_update {
                 None => return check_conflict_visible(table, other, cx).await,

@@ -41,6 +41,8 @@ pub struct ModifyTable {
     pub foreign_key_graph: ForeignKeyGraph,
     /// The RETURNING expressions, over the target row followed by the joined columns. Empty without RETURNING.
     pub returning: Vec<Expr>,
+    /// Whether the old row, the new row and the action's name precede the columns that RETURNING reads.
+    pub(super) returns_versions: bool,
     /// The RETURNING expressions for rows updated by ON CONFLICT. Empty unless they use `xmax`, which distinguishes updated from
     /// inserted rows.
     pub(super) replaced: Vec<Expr>,
@@ -327,11 +329,11 @@ impl ModifyTable {
         cx: &mut ExecCx<'_>,
         changed: &mut ModifyProgress,
     ) -> SqlResult<()> {
-        let (old, beside) = old.split_at(self.table.columns.len());
+        let (before, beside) = old.split_at(self.table.columns.len());
         let leaf = self.leaf_tables.get(from);
         check_unchanged(&leaf.table, id, self.verb(), cx).await?;
         self.record_modified(leaf, id, cx);
-        let old = leaf.to_leaf_layout_with_stored_columns(id, old, cx).await?;
+        let old = leaf.to_leaf_layout_with_stored_columns(id, before, cx).await?;
         let mut place = None;
         if from == to {
             capture::update(&leaf.table, id, &old, &new, cx).await?;
@@ -379,7 +381,7 @@ impl ModifyTable {
                 row.iter_mut().skip(self.table.columns.len()).zip(place).for_each(|(was, is)| *was = is);
             }
             let returning = if self.replaced.is_empty() { &self.returning } else { &self.replaced };
-            returned_one(returning, row, cx, changed).await
+            returned_one(returning, self.with_versions(RowAction::Update, before, row), cx, changed).await
         })
         .await
     }
@@ -400,7 +402,21 @@ impl ModifyTable {
         changed.count += 1;
         self.note(from, changed, Some(&own), None, cx).await?;
         drop(own);
-        returned_one(&self.returning, old, cx, changed).await
+        returned_one(&self.returning, self.with_versions(RowAction::Delete, &[], old), cx, changed).await
+    }
+
+    /// Puts the versions of a changed row before it, if RETURNING reads them. `before` is the row that an update replaced.
+    fn with_versions(&self, action: RowAction, before: &[Datum], row: Vec<Datum>) -> Vec<Datum> {
+        if !self.returns_versions {
+            return row;
+        }
+        let (own, none) = (&row[..self.table.columns.len()], vec![Datum::Null; self.table.columns.len()]);
+        let (old, new, name) = match action {
+            RowAction::Update => (before, own, "UPDATE"),
+            RowAction::Delete => (own, &none[..], "DELETE"),
+            _ => (&none[..], own, "INSERT"),
+        };
+        [old, new, &[Datum::text(name)], &row].concat()
     }
 
     async fn note(
@@ -481,17 +497,17 @@ impl ModifyTable {
                 let most = cx.ctx.maintenance_memory();
                 Box::pin(bulk_insert::insert(cx.txn, table, &rows, None, most)).await?;
             }
-            self.after_insert(leaf, rows, cx, changed).await?;
+            self.after_insert(leaf, (rows, &[]), cx, changed).await?;
         }
         Ok(())
     }
 
     /// Does the work that follows an insertion: counts the rows, queues foreign key checks and triggers, checks view options and
-    /// evaluates RETURNING.
+    /// evaluates RETURNING. `beside` holds the joined columns of MERGE.
     pub(crate) async fn after_insert(
         &self,
         leaf: usize,
-        rows: RowBatch,
+        (rows, beside): (RowBatch, &[Datum]),
         cx: &mut ExecCx<'_>,
         changed: &mut ModifyProgress,
     ) -> SqlResult<()> {
@@ -508,11 +524,17 @@ impl ModifyTable {
         if self.returning.is_empty() {
             return Ok(());
         }
-        if !self.leaf_tables.has_child_tables() {
+        if !self.leaf_tables.has_child_tables() && !self.returns_versions {
             return returned(&self.returning, &rows, cx, changed).await;
         }
-        let mut shared = RowBatch::new(self.table.columns.len());
-        rows.into_rows().for_each(|row| shared.push(self.leaf_tables.get(leaf).to_target_layout(row)));
+        let width = self.table.columns.len();
+        let mut shared =
+            RowBatch::new(if self.returns_versions { 3 * width + 1 + beside.len() } else { width });
+        for row in rows.into_rows() {
+            let mut row = self.leaf_tables.get(leaf).to_target_layout(row);
+            row.extend_from_slice(beside);
+            shared.push(self.with_versions(RowAction::Insert, &[], row));
+        }
         returned(&self.returning, &shared, cx, changed).await
     }
 

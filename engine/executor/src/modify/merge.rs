@@ -6,7 +6,7 @@
 use std::sync::Arc;
 
 use sextant_catalog::{RowBatch, TableInfo, TriggerEventSet, relation};
-use sextant_query::bind::{MergeAction, MergeWhenClause, TargetRowSource, Triggers};
+use sextant_query::bind::{MergeAction, MergeWhenClause, SourcePresence, TargetRowSource, Triggers};
 use sextant_query::expr::Expr;
 use sextant_query::plan::Instrumentation;
 use sextant_query::session::debug_switches::RewriteMode;
@@ -24,7 +24,16 @@ use crate::ExecCx;
 pub struct Merge {
     /// The source rows, each preceded by the target row that it matches, if any.
     pub joined_rows: TargetRows,
-    whens: Vec<(bool, Option<Expr>, Action)>,
+    whens: Vec<(Sides, Option<Expr>, Action)>,
+    source_presence: Option<SourcePresence>,
+}
+
+/// The sides of the join that a row has.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+enum Sides {
+    Both,
+    SourceOnly,
+    TargetOnly,
 }
 
 /// The action of a WHEN clause.
@@ -41,6 +50,7 @@ impl Merge {
         table: &Arc<TableInfo>,
         found: TargetRowSource,
         whens: Vec<MergeWhenClause>,
+        source_presence: Option<SourcePresence>,
         rewrites: RewriteMode,
     ) -> Merge {
         let action = |action| match action {
@@ -49,8 +59,17 @@ impl Merge {
             MergeAction::Delete => Action::Delete,
             MergeAction::Nothing => Action::Nothing,
         };
-        let whens = whens.into_iter().map(|when| (when.is_matched, when.condition, action(when.action)));
-        Merge { joined_rows: TargetRows::new(table, found, None, rewrites), whens: whens.collect() }
+        let sides = |when: &MergeWhenClause| match (when.is_matched, when.is_by_source) {
+            (true, _) => Sides::Both,
+            (_, true) => Sides::TargetOnly,
+            _ => Sides::SourceOnly,
+        };
+        let whens = whens.into_iter().map(|when| (sides(&when), when.condition, action(when.action)));
+        Merge {
+            joined_rows: TargetRows::new(table, found, None, rewrites),
+            whens: whens.collect(),
+            source_presence,
+        }
     }
 
     /// Returns the SET clauses of the UPDATE actions.
@@ -80,9 +99,31 @@ impl Merge {
         }
     }
 
+    fn has_source(&self, row: &[Datum]) -> bool {
+        self.source_presence.is_none() || row.last().is_some_and(|marker| !marker.is_null())
+    }
+
+    /// Removes the source columns from the newest version of a target row if it no longer joins. Returns whether it did so.
+    async fn unjoin(&self, newest: &mut [Datum], cx: &mut ExecCx<'_>) -> SqlResult<bool> {
+        let Some(source) = self.source_presence.as_ref().filter(|_| self.has_source(newest)) else {
+            return Ok(false);
+        };
+        let joins = cx.eval_with_retry(&mut |eval| source.condition.is_true(newest, eval)).await?;
+        if !joins {
+            newest[source.first_column..].fill(Datum::Null);
+        }
+        Ok(!joins)
+    }
+
     /// Returns the action of the first WHEN clause that applies to a joined row.
-    async fn action(&self, matched: bool, row: &[Datum], cx: &mut ExecCx<'_>) -> SqlResult<&Action> {
-        for (_, condition, action) in self.whens.iter().filter(|(of, ..)| *of == matched) {
+    async fn action(&self, has_target: bool, row: &[Datum], cx: &mut ExecCx<'_>) -> SqlResult<&Action> {
+        let sides = match (has_target, self.has_source(row)) {
+            (true, true) => Sides::Both,
+            (true, false) => Sides::TargetOnly,
+            (false, true) => Sides::SourceOnly,
+            (false, false) => return Ok(&Action::Nothing),
+        };
+        for (_, condition, action) in self.whens.iter().filter(|(of, ..)| *of == sides) {
             let applies = match condition {
                 Some(condition) => cx.eval_with_retry(&mut |eval| condition.is_true(row, eval)).await?,
                 None => true,
@@ -130,7 +171,7 @@ impl ModifyTable {
         check_policies(&self.table, checks, (row, PolicyRowKind::Target), cx).await
     }
 
-    /// Applies the WHEN MATCHED clauses to a row. Returns false if the row was deleted or no longer matches.
+    /// Applies the clauses for a target row. Returns false if the row was deleted or no longer matches.
     async fn merge_matched(
         &self,
         merge: &Merge,
@@ -140,7 +181,7 @@ impl ModifyTable {
         changed: &mut ModifyProgress,
     ) -> SqlResult<bool> {
         let mut row = seen.to_vec();
-        let mut held = None;
+        let (mut held, mut still_joins) = (None, true);
         loop {
             let action = merge.action(true, &row, cx).await?;
             self.ask_target(action, &row, cx).await?;
@@ -152,7 +193,8 @@ impl ModifyTable {
             let triggers =
                 self.before_row_triggers(at.0, event).filter(|_| !matches!(action, Action::Nothing)).cloned();
             if let Some(triggers) = triggers {
-                return self.merge_triggered(merge, &triggers, at, (&row, action), cx, changed).await;
+                return Ok(self.merge_triggered(merge, &triggers, at, (&row, action), cx, changed).await?
+                    && still_joins);
             }
             let (new, lock) = match action {
                 Action::Update(sets) => {
@@ -161,7 +203,7 @@ impl ModifyTable {
                     (Some(new), lock)
                 }
                 Action::Delete => (None, RowLock::Update),
-                Action::Insert(_) | Action::Nothing => return Ok(true),
+                Action::Insert(_) | Action::Nothing => return Ok(still_joins),
             };
             // A row that is already locked in a sufficient mode cannot have changed.
             if held != Some(RowLock::Update) && held != Some(lock) {
@@ -177,6 +219,7 @@ impl ModifyTable {
                     TargetVersion::Seen => {}
                     TargetVersion::Newest(newest) if held.is_none() => {
                         (row, held) = (newest, Some(lock));
+                        still_joins = !merge.unjoin(&mut row, cx).await?;
                         continue;
                     }
                     TargetVersion::Newest(_) => {}
@@ -188,7 +231,7 @@ impl ModifyTable {
                 Some(new) => self.update_locked_row(at, &row, new, cx, changed).await?,
                 None => self.delete_locked_row(at, row, cx, changed).await?,
             }
-            return Ok(true);
+            return Ok(still_joins);
         }
     }
 
@@ -212,9 +255,11 @@ impl ModifyTable {
             verb: self.verb(),
         };
         let lock = if matches!(action, Action::Delete) { RowLock::Update } else { RowLock::NoKeyUpdate };
+        let mut still_joins = true;
         let (row, action) = match target.lock_version(lock, &mut Vec::new(), cx).await? {
             TargetVersion::Seen => (seen.to_vec(), action),
-            TargetVersion::Newest(newest) => {
+            TargetVersion::Newest(mut newest) => {
+                still_joins = !merge.unjoin(&mut newest, cx).await?;
                 let action = merge.action(true, &newest, cx).await?;
                 self.ask_target(action, &newest, cx).await?;
                 (newest, action)
@@ -233,7 +278,7 @@ impl ModifyTable {
             }
             Action::Insert(_) | Action::Nothing => {}
         }
-        Ok(true)
+        Ok(still_joins)
     }
 
     async fn merge_missing(
@@ -258,7 +303,8 @@ impl ModifyTable {
         relation::insert(cx.txn, &self.leaf_tables.get(leaf).table, &row).await?;
         let mut one = RowBatch::new(row.len());
         one.push(row);
-        self.after_insert(leaf, one, cx, changed).await
+        let joined = if self.returning.is_empty() { &[] } else { &beside[self.table.columns.len()..] };
+        self.after_insert(leaf, (one, joined), cx, changed).await
     }
 }
 

@@ -40,6 +40,7 @@ impl ModifyTable {
             BoundModifyingCte::Insert(bound) => ModifyTable::plan_insert(bound, rewrites),
             BoundModifyingCte::Update(bound) => ModifyTable::plan_update(bound, rewrites),
             BoundModifyingCte::Delete(bound) => ModifyTable::plan_delete(bound, rewrites),
+            BoundModifyingCte::Merge(bound) => ModifyTable::plan_merge(bound, rewrites),
         }
     }
 
@@ -61,12 +62,8 @@ impl ModifyTable {
                 let checks = (&bound.view_checks[..], &bound.policy_checks);
                 let mut columns =
                     columns_read_by_update(&bound.table, &bound.foreign_key_graph, &leaves, sets, checks);
-                bound
-                    .returning
-                    .exprs
-                    .iter()
-                    .chain(filter)
-                    .for_each(|expr| expr.collect_columns(&mut columns));
+                bound.returning.collect_input_columns(width, &mut columns);
+                filter.iter().for_each(|filter| filter.collect_columns(&mut columns));
                 columns
             });
             OnConflictPlan { arbiters: arbiters.collect(), do_update, fetched_columns }
@@ -78,6 +75,7 @@ impl ModifyTable {
             foreign_key_graph: bound.foreign_key_graph,
             replaced: replaced(&bound.returning.exprs),
             returning: bound.returning.exprs,
+            returns_versions: bound.returning.has_versions,
             view_checks: bound.view_checks,
             policy_checks: bound.policy_checks,
         }
@@ -90,7 +88,7 @@ impl ModifyTable {
         let checks = (&bound.view_checks[..], &bound.policy_checks);
         let mut looked_at =
             columns_read_by_update(&bound.table, &bound.foreign_key_graph, &leaves, &sets, checks);
-        bound.returning.exprs.iter().for_each(|expr| expr.collect_columns(&mut looked_at));
+        bound.returning.collect_input_columns(bound.table.columns.len(), &mut looked_at);
         ModifyTable {
             kind: ModifyKind::Update(
                 TargetRows::new(&bound.table, bound.row_source, (!sees_all).then_some(&looked_at), rewrites),
@@ -100,6 +98,7 @@ impl ModifyTable {
             leaf_tables: leaves,
             foreign_key_graph: bound.foreign_key_graph,
             returning: bound.returning.exprs,
+            returns_versions: bound.returning.has_versions,
             replaced: Vec::new(),
             view_checks: bound.view_checks,
             policy_checks: bound.policy_checks,
@@ -109,7 +108,7 @@ impl ModifyTable {
     pub fn plan_delete(bound: BoundDelete, rewrites: RewriteMode) -> ModifyTable {
         let sees_all = sees_all(&bound.table, &bound.foreign_key_graph);
         let mut looked_at = constraint_columns(&bound.table, &bound.foreign_key_graph);
-        bound.returning.exprs.iter().for_each(|expr| expr.collect_columns(&mut looked_at));
+        bound.returning.collect_input_columns(bound.table.columns.len(), &mut looked_at);
         ModifyTable {
             kind: ModifyKind::Delete(TargetRows::new(
                 &bound.table,
@@ -121,6 +120,7 @@ impl ModifyTable {
             leaf_tables: TargetLeafTables::new(bound.leaf_tables),
             foreign_key_graph: bound.foreign_key_graph,
             returning: bound.returning.exprs,
+            returns_versions: bound.returning.has_versions,
             replaced: Vec::new(),
             view_checks: Vec::new(),
             policy_checks: RowSecurityChecks::default(),
@@ -128,13 +128,15 @@ impl ModifyTable {
     }
 
     pub fn plan_merge(bound: BoundMerge, rewrites: RewriteMode) -> ModifyTable {
-        let merge = Merge::new(&bound.table, bound.row_source, bound.when_clauses, rewrites);
+        let merge =
+            Merge::new(&bound.table, bound.row_source, bound.when_clauses, bound.source_presence, rewrites);
         ModifyTable {
             table: bound.table,
             kind: ModifyKind::Merge(Box::new(merge)),
             leaf_tables: TargetLeafTables::new(bound.leaf_tables),
             foreign_key_graph: bound.foreign_key_graph,
-            returning: Vec::new(),
+            returning: bound.returning.exprs,
+            returns_versions: bound.returning.has_versions,
             replaced: Vec::new(),
             view_checks: Vec::new(),
             policy_checks: bound.policy_checks,
@@ -152,7 +154,7 @@ impl ModifyTable {
             ModifyKind::Merge(merge) => ("Merge", &merge.joined_rows),
         };
         match rows {
-            TargetRows::Scan(scan, _) | TargetRows::Current(scan, _) => {
+            TargetRows::Scan(scan, _) | TargetRows::Current(scan, ..) => {
                 shown.add_modify_table(verb, &self.table.name, self.place(), &Plan::Scan(scan.clone()));
             }
             TargetRows::Joined(plan, ..) => {

@@ -25,7 +25,8 @@ pub enum TargetRows {
     /// A scan of the target table alone.
     Scan(Arc<Scan>, SemiJoinRecheck),
     /// WHERE CURRENT OF: the row of the target table on which the named cursor is positioned.
-    Current(Arc<Scan>, String),
+    /// The scan is only shown by EXPLAIN. The condition is that of policies and views.
+    Current(Arc<Scan>, String, Option<Expr>),
     /// A plan that returns the target's columns, the row id and any extra columns. The expression over those columns
     /// rechecks a concurrently updated row.
     Joined(Plan, Option<Expr>, TargetRowExtraColumns, SemiJoinRecheck),
@@ -45,7 +46,7 @@ pub enum TargetRowReader {
     Scan(Box<Scanner>, Option<Arc<NodeStatistics>>),
     Joined(Node, usize, bool),
     /// WHERE CURRENT OF. The cursor name becomes `None` once its row has been returned.
-    Current(Arc<Scan>, Option<String>),
+    Current(Arc<TableInfo>, Option<String>, Option<Expr>),
 }
 
 impl TargetRows {
@@ -68,7 +69,7 @@ impl TargetRows {
                 TargetRows::Scan(scan(table, alias, filter, semi_joins.columns().collect()), semi_joins)
             }
             TargetRowSource::CurrentOf { cursor, alias, filter } => {
-                TargetRows::Current(scan(table.clone(), alias, filter, Vec::new()), cursor)
+                TargetRows::Current(scan(table.clone(), alias, None, Vec::new()), cursor, filter)
             }
             TargetRowSource::Joined { rel, mut condition, semi_joins, divided } => {
                 let mut columns: Vec<usize> = looked_at.map(<[usize]>::to_vec).unwrap_or_default();
@@ -102,7 +103,9 @@ impl TargetRows {
                 seen.iter().for_each(|seen| seen.begin_loop());
                 TargetRowReader::Scan(Box::new(Scanner::new(scan.clone())), seen)
             }
-            TargetRows::Current(scan, cursor) => TargetRowReader::Current(scan.clone(), Some(cursor.clone())),
+            TargetRows::Current(scan, cursor, filter) => {
+                TargetRowReader::Current(scan.table.clone(), Some(cursor.clone()), filter.clone())
+            }
             TargetRows::Joined(plan, _, beside, _) => {
                 TargetRowReader::Joined(Node::instrumented(plan, watch), table.columns.len(), beside.table)
             }
@@ -135,21 +138,30 @@ impl TargetRows {
         cx: &mut ExecCx<'_>,
     ) -> SqlResult<Option<Vec<Datum>>> {
         let condition = match self {
-            TargetRows::Scan(scan, _) | TargetRows::Current(scan, _) => {
+            TargetRows::Scan(scan, _) => {
                 let mut newest = RowBatch::new(seen.len());
                 let is_meant = scan.decode_newest(id, bytes, cx, &mut newest).await?;
                 return Ok(is_meant.then(|| newest.row(0).to_vec()));
             }
-            TargetRows::Joined(_, condition, ..) => condition,
+            TargetRows::Joined(_, condition, ..) | TargetRows::Current(_, _, condition) => condition,
         };
         let mut row = leaf.to_target_layout(decode_newest(&leaf.table, id, bytes, cx).await?);
         row.extend_from_slice(&seen[row.len()..]);
-        let is_meant = match condition {
-            Some(condition) => cx.eval_with_retry(&mut |eval| condition.is_true(&row, eval)).await?,
-            None => true,
-        };
-        Ok(is_meant.then_some(row))
+        if_meets(row, condition.as_ref(), cx).await
     }
+}
+
+/// Returns the row if it meets the condition.
+async fn if_meets(
+    row: Vec<Datum>,
+    condition: Option<&Expr>,
+    cx: &mut ExecCx<'_>,
+) -> SqlResult<Option<Vec<Datum>>> {
+    let is_meant = match condition {
+        Some(condition) => cx.eval_with_retry(&mut |eval| condition.is_true(&row, eval)).await?,
+        None => true,
+    };
+    Ok(is_meant.then_some(row))
 }
 
 impl TargetRowReader {
@@ -171,13 +183,19 @@ impl TargetRowReader {
                 ids.extend(scanner.batch_row_ids.iter().map(|id| Some((0, *id))));
                 Ok(rows)
             }
-            TargetRowReader::Current(scan, cursor) => {
+            TargetRowReader::Current(table, cursor, filter) => {
                 let Some(cursor) = cursor.take() else { return Ok(None) };
-                let id = current_row(cx, &cursor, &scan.table, leaves.has_child_tables())?;
-                let (mut bytes, mut found) = (Vec::new(), RowBatch::new(scan.width()));
-                let there = scan.table.store.get(cx.snapshot, id, &mut bytes).await?;
-                if there && scan.decode(id, &bytes, cx, &mut found).await? {
-                    ids.push(Some((0, id)));
+                let Some((at, id)) = current_row(cx, &cursor, table, leaves)? else { return Ok(None) };
+                let (leaf, mut bytes) = (leaves.get(at), Vec::new());
+                if !leaf.table.store.get(cx.snapshot, id, &mut bytes).await? {
+                    return Ok(None);
+                }
+                let mut row = leaf.to_target_layout(decode_newest(&leaf.table, id, &bytes, cx).await?);
+                row.extend([Datum::Int8(id.0.cast_signed()), Datum::Int8(leaf.table.oid.into())]);
+                let mut found = RowBatch::new(row.len());
+                if let Some(row) = if_meets(row, filter.as_ref(), cx).await? {
+                    found.push(row);
+                    ids.push(Some((at, id)));
                 }
                 Ok(Some(found))
             }
@@ -213,8 +231,14 @@ fn reject_ctid_matches(condition: &mut Expr, id: usize) {
     }
 }
 
-/// Returns the id of the row of `table` on which a cursor is positioned.
-fn current_row(cx: &ExecCx<'_>, cursor: &str, table: &TableInfo, has_children: bool) -> SqlResult<RowId> {
+/// Returns the leaf and the id of the row on which a cursor is positioned, or `None` if that row is in another partition or child
+/// table than those of the target.
+fn current_row(
+    cx: &ExecCx<'_>,
+    cursor: &str,
+    table: &TableInfo,
+    leaves: &TargetLeafTables,
+) -> SqlResult<Option<(usize, RowId)>> {
     const INVALID_CURSOR_NAME: &str = "34000";
     const INVALID_CURSOR_STATE: &str = "24000";
     let own = cx.ctx.declared_cursor(cursor).cloned();
@@ -223,19 +247,26 @@ fn current_row(cx: &ExecCx<'_>, cursor: &str, table: &TableInfo, has_children: b
     };
     let wrong = |message: String| Err(SqlError::new(INVALID_CURSOR_STATE, message));
     let not_on_row = || wrong(format!("cursor \"{cursor}\" is not positioned on a row"));
-    if !info.tables.contains(&table.oid) {
-        if has_children {
-            return Err(SqlError::unsupported("WHERE CURRENT OF on a table with child tables"));
-        }
+    let leaf_of = |oid: u32| leaves.as_slice().iter().position(|leaf| leaf.table.oid == oid);
+    let is_current = info.at.iter().flatten().any(|place| leaf_of(place.table).is_some());
+    let is_below =
+        || cx.db.catalog.view(None).parents_of(table).iter().any(|parent| info.tables.contains(&parent.oid));
+    if !is_current
+        && !info.tables.iter().any(|oid| *oid == table.oid || leaf_of(*oid).is_some())
+        && !is_below()
+    {
         return wrong(format!(
             "cursor \"{cursor}\" is not a simply updatable scan of table \"{}\"",
             table.name
         ));
     }
     let Some(at) = &info.at else { return not_on_row() };
-    match at.iter().find(|place| place.table == table.oid).and_then(|place| place.row) {
-        Some(row) => Ok(RowId(row as u64)),
-        None => not_on_row(),
+    match at.iter().find_map(|place| {
+        Some((leaf_of(place.table), place.row)).filter(|(leaf, _)| leaf.is_some() || place.table == table.oid)
+    }) {
+        Some((Some(leaf), Some(row))) => Ok(Some((leaf, RowId(row as u64)))),
+        Some(_) => not_on_row(),
+        None => Ok(None),
     }
 }
 

@@ -3,6 +3,7 @@
 use sextant_catalog::{EntryDecoder, RowBatch};
 use sextant_pages::btree::PositionHint;
 use sextant_query::plan::{AccessPath, IndexAccess, Scan};
+use sextant_tables::stats::RelationCounter;
 use sextant_tables::table;
 use sextant_tables::table::{EntryValues, IndexScan, RowId};
 use sextant_values::row::has_large_values;
@@ -178,6 +179,7 @@ impl IndexState {
         if !scan.table.store.get_with_hint(cx.snapshot, id, &mut self.near, bytes).await? {
             return Ok(None);
         }
+        self.current.iter().for_each(|range| range.count(RelationCounter::RowsFetched, 1));
         // Entries of other versions also point to the row until they are vacuumed.
         let row_key = &mut self.row_key;
         let mut has_key = |row: &[Datum]| {

@@ -18,6 +18,7 @@ use sextant_query::bind::RowLocking;
 use sextant_query::expr::{EvalCx, Expr};
 use sextant_query::plan::{AccessPath, IndexAccess, KeyValues, Scan};
 use sextant_query::session::debug_switches::ExecutionPathSwitch;
+use sextant_tables::stats::RelationCounter;
 use sextant_tables::table::{RowId, TableScan};
 use sextant_tables::yielding::YieldCheck;
 use sextant_tables::{table, yielding};
@@ -428,6 +429,7 @@ async fn fetch_row(
     if !scan.table.store.get_with_hint(cx.snapshot, id, near, bytes).await? {
         return Ok(None);
     }
+    scan.table.store.stats.table.add(RelationCounter::RowsFetched, 1);
     match has_large_values(bytes) {
         true => scan.decode_large(id, bytes, cx, out).await,
         false => Ok(scan.decode_whole(id, bytes, cx, out)?.then_some(0)),

@@ -13,12 +13,12 @@ use parking_lot::RwLock;
 use sextant_catalog::{Catalog, TableInfo, stored};
 use sextant_redo::Lsn;
 use sextant_tables::table::RowId;
-use sextant_tables::txn::{Isolation, Transaction};
+use sextant_tables::txn::{Isolation, PreparedTransaction, Transaction};
 use sextant_values::{Datum, SqlError, SqlResult};
 use table::CapturedTable;
 
 use crate::ChangeLog;
-use crate::log::{PendingChanges, Scope};
+use crate::log::{PendingChanges, Scope, saved_pieces};
 use crate::record::{self, Message, RowAction, Value};
 
 /// The number of cached tables above which the cache is emptied.
@@ -62,6 +62,23 @@ impl ChangeCapture {
 
     pub fn database_oid(&self) -> u32 {
         self.database
+    }
+
+    /// Writes the changes of a transaction that is being prepared, and returns the bytes to store with it.
+    pub async fn state_for_prepare(&self, txn: &mut Transaction) -> SqlResult<Vec<u8>> {
+        match txn.id().zip(txn.attached_mut::<PendingChanges>()) {
+            Some((id, pending)) => Ok(pending.save(id).await?),
+            None => Ok(Vec::new()),
+        }
+    }
+
+    /// Gives a prepared transaction of an earlier writer its changes back.
+    pub fn restore_prepared(&self, prepared: &mut PreparedTransaction) -> SqlResult<()> {
+        let (id, pieces) = (prepared.info.id, saved_pieces(&prepared.state)?);
+        if !pieces.is_empty() {
+            PendingChanges::of(prepared.transaction(), &self.log, self.database).restore(id, pieces);
+        }
+        Ok(())
     }
 
     /// Returns the text that identifies this database of this volume. A copy of either has another one.

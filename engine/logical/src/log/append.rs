@@ -5,13 +5,14 @@ use std::sync::atomic::Ordering::Relaxed;
 
 use sextant_pages::buffer::StorageError;
 use sextant_redo::Lsn;
-use sextant_redo::codec::put_varint;
-use sextant_tables::txn::{Transaction, TransactionAttachment, TxId, TxnError};
-use sextant_values::now_micros;
+use sextant_redo::codec::{DecodeError, Reader as Fields, put_varint};
+use sextant_tables::txn::{PreparedState, Transaction, TransactionAttachment, TxId, TxnError};
+use sextant_values::{SqlResult, now_micros};
 use sextant_volume::BoxFuture;
 
 use super::ChangeLog;
 use super::segment::{EntryKey, EntryKind, Segment, description_key};
+use crate::record::damaged;
 
 /// The amount of changes that a transaction holds in memory before it writes them as a piece.
 const PIECE_BYTES: usize = 256 << 10;
@@ -73,13 +74,43 @@ impl PendingChanges {
     /// Writes a piece if the records have grown too long. Call it between records.
     pub(crate) async fn write_if_full(&mut self, txn: TxId) -> Result<(), TxnError> {
         if self.records.len() >= PIECE_BYTES {
-            let position = Box::pin(self.write(txn, EntryKind::Piece, Vec::new())).await?;
-            self.pieces.push((position, self.records.len()));
-            self.written += self.records.len();
-            self.records.clear();
-            self.tables.clear();
+            Box::pin(self.write_piece(txn)).await?;
         }
         Ok(())
+    }
+
+    async fn write_piece(&mut self, txn: TxId) -> Result<(), TxnError> {
+        let position = self.write(txn, EntryKind::Piece, Vec::new()).await?;
+        self.pieces.push((position, self.records.len()));
+        self.written += self.records.len();
+        self.records.clear();
+        self.tables.clear();
+        Ok(())
+    }
+
+    /// Writes all changes as pieces, and returns the list of pieces to store with a prepared transaction.
+    pub(crate) async fn save(&mut self, txn: TxId) -> Result<Vec<u8>, TxnError> {
+        if !self.records.is_empty() {
+            self.write_piece(txn).await?;
+        }
+        let mut saved = Vec::new();
+        self.put_pieces(&mut saved);
+        Ok(saved)
+    }
+
+    /// Takes over the pieces that an earlier writer saved.
+    pub(crate) fn restore(&mut self, txn: TxId, pieces: Vec<(Lsn, usize)>) {
+        self.running = pieces.first().map(|(position, _)| (*position, txn));
+        self.written = pieces.iter().map(|(_, length)| length).sum();
+        self.pieces = pieces;
+    }
+
+    fn put_pieces(&self, out: &mut Vec<u8>) {
+        put_varint(out, self.pieces.len() as u64);
+        for (position, length) in &self.pieces {
+            put_varint(out, position.0);
+            put_varint(out, *length as u64);
+        }
     }
 
     /// Writes an entry that starts with `entry` and continues with the tables and records in memory. Returns its position.
@@ -112,7 +143,11 @@ impl PendingChanges {
                     let member = (self.log.pool().store().last(), txn);
                     match kind {
                         EntryKind::Piece => state.running.insert(*self.running.get_or_insert(member)),
-                        EntryKind::Last => state.committing.insert(*self.committing.insert(member)),
+                        EntryKind::Last => {
+                            // COMMIT PREPARED may be repeated after an error.
+                            self.committing.map(|failed| state.committing.remove(&failed));
+                            state.committing.insert(*self.committing.insert(member))
+                        }
                     };
                     let segment = state.segments.last().expect(
                         "a segment is created before the first slot, and the last one is never freed",
@@ -125,6 +160,19 @@ impl PendingChanges {
     }
 }
 
+/// Reads a list of pieces, each with its position and valid length.
+pub(crate) fn read_pieces(fields: &mut Fields<'_>) -> Result<Vec<(Lsn, usize)>, DecodeError> {
+    (0..fields.varint()?).map(|_| Ok((Lsn(fields.varint()?), fields.varint()? as usize))).collect()
+}
+
+/// Returns the pieces of a prepared transaction.
+pub(crate) fn saved_pieces(state: &PreparedState) -> SqlResult<Vec<(Lsn, usize)>> {
+    match &state.change_log[..] {
+        [] => Ok(Vec::new()),
+        saved => read_pieces(&mut Fields::new(saved)).map_err(damaged),
+    }
+}
+
 impl TransactionAttachment for PendingChanges {
     fn before_commit(&mut self, id: TxId) -> Option<BoxFuture<'_, Result<(), TxnError>>> {
         if self.mark() == 0 {
@@ -133,17 +181,21 @@ impl TransactionAttachment for PendingChanges {
         let mut header = Vec::with_capacity(64 + self.records.len());
         put_varint(&mut header, self.database.into());
         header.extend_from_slice(&now_micros().to_le_bytes());
-        put_varint(&mut header, self.pieces.len() as u64);
-        for (position, length) in &self.pieces {
-            put_varint(&mut header, position.0);
-            put_varint(&mut header, *length as u64);
-        }
+        self.put_pieces(&mut header);
         Some(Box::pin(async move { Ok(self.write(id, EntryKind::Last, header).await.map(drop)?) }))
     }
 
     fn committed(&mut self, lsn: Lsn) {
         self.log.last_commit.fetch_max(lsn.0, Relaxed);
         self.log.committed.notify_waiters();
+    }
+
+    fn prepared(&mut self) -> bool {
+        true
+    }
+
+    fn abandoned(&mut self) {
+        self.running = None;
     }
 
     fn mark(&self) -> usize {

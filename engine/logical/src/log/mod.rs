@@ -25,7 +25,7 @@ use std::sync::Arc;
 use std::sync::atomic::Ordering::Relaxed;
 use std::sync::atomic::{AtomicU8, AtomicU64};
 
-pub(crate) use append::{Description, PendingChanges};
+pub(crate) use append::{Description, PendingChanges, saved_pieces};
 use directory::Directory;
 use parking_lot::Mutex;
 pub(crate) use read::{Committed, Reader, Search};
@@ -102,6 +102,13 @@ impl ChangeLog {
                 contents.segments.into_iter().map(Arc::new).partition(|segment| segment.stored.is_retired);
             state.slots =
                 contents.slots.into_iter().map(|(name, stored)| (name, Slot::loaded(stored))).collect();
+        }
+        // The pieces of prepared transactions must be retained from now on, although their databases are opened later.
+        for (info, state) in log.txns.unclaimed_prepared_states() {
+            log.state
+                .lock()
+                .running
+                .extend(saved_pieces(&state)?.first().map(|(position, _)| (*position, info.id)));
         }
         tokio::spawn(maintain::run(Arc::downgrade(&log), Arc::clone(&log.maintenance_wanted)));
         Ok(log)

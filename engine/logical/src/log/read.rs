@@ -11,6 +11,7 @@ use sextant_redo::codec::{DecodeError, Reader as Fields};
 use sextant_tables::txn::{Outcome, TxId};
 use sextant_values::{SqlError, SqlResult, sqlstate};
 
+use super::append::read_pieces;
 use super::segment::{self, EntryKey, EntryKind, Segment, description_key};
 use super::{ChangeLog, storage_error};
 use crate::description::TableDescription;
@@ -81,10 +82,7 @@ impl Committed {
         if fields.varint()? != u64::from(database) {
             return Ok(None);
         }
-        let (time, count) = (fields.u64()?.cast_signed(), fields.varint()?);
-        let pieces = (0..count)
-            .map(|_| Ok((Lsn(fields.varint()?), fields.varint()? as usize)))
-            .collect::<Result<_, DecodeError>>()?;
+        let (time, pieces) = (fields.u64()?.cast_signed(), read_pieces(&mut fields)?.into());
         Ok(Some(Committed {
             id: key.txn,
             end,
@@ -185,7 +183,8 @@ impl Reader {
             segment::scan(&pool, segment.tree(), first.to_bytes(), collect).await.map_err(storage_error)?;
         }
         for (key, entry) in entries {
-            // No transaction below the bound is still committing, so one that is in progress is being rolled back.
+            // No transaction below the bound is still committing, so one that is in progress is being rolled back, or is
+            // prepared and will write another last entry.
             if let Some(Outcome::Committed(end)) = self.log.txns.read_outcome(key.txn.0).await?
                 && end > self.position
             {

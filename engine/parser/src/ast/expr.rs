@@ -1,6 +1,6 @@
 //! Syntax trees of expressions.
 
-use super::{FunctionCall, ObjectName, Operator, Query, SourcePosition, TypeName, XmlFunction};
+use super::{FunctionCall, JsonCall, ObjectName, Operator, Query, SourcePosition, TypeName, XmlFunction};
 
 /// An expression with its source position.
 #[derive(Debug, Clone, PartialEq)]
@@ -157,6 +157,8 @@ pub enum ExprKind {
     Keyword(SqlValueFunction),
     /// An SQL/XML function such as XMLELEMENT.
     Xml(Box<XmlFunction>),
+    /// An SQL/JSON construct such as JSON_OBJECT.
+    Json(Box<JsonCall>),
     Coalesce(Vec<Expr>),
     NullIf(Box<Expr>, Box<Expr>),
     Greatest(Vec<Expr>),

@@ -8,6 +8,7 @@
 mod alter_table;
 mod expr;
 mod function;
+mod json;
 mod name;
 mod object;
 mod query;
@@ -25,6 +26,7 @@ mod xml;
 pub use alter_table::*;
 pub use expr::*;
 pub use function::*;
+pub use json::*;
 pub use name::*;
 pub use object::*;
 pub use query::*;

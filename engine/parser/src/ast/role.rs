@@ -121,6 +121,8 @@ pub struct GrantRole {
     pub roles: Vec<RoleName>,
     /// WITH ADMIN OPTION in GRANT, or ADMIN OPTION FOR in REVOKE.
     pub admin_option: bool,
+    /// The options of PostgreSQL 16 with their values, such as `INHERIT FALSE`. `REVOKE SET OPTION FOR` gives the value false.
+    pub options: Vec<(String, bool)>,
     /// The GRANTED BY clause.
     pub granted_by: Option<RoleName>,
     /// Whether CASCADE is specified.

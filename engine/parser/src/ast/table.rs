@@ -95,6 +95,8 @@ pub enum TableElement {
     Column(ColumnDefinition),
     Constraint(TableConstraint),
     Like(LikeClause),
+    /// `NOT NULL column`, written as a table constraint.
+    NotNull(String),
 }
 
 /// The clause `LIKE table [INCLUDING | EXCLUDING ...]` of CREATE TABLE.
@@ -147,6 +149,8 @@ pub enum ColumnConstraintKind {
     },
     /// GENERATED ALWAYS AS (x) STORED.
     Generated(Expr),
+    /// GENERATED ALWAYS AS (value) [VIRTUAL].
+    VirtualGenerated(Expr),
     /// GENERATED ... AS IDENTITY.
     Identity {
         /// True for ALWAYS, false for BY DEFAULT.

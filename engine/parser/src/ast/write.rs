@@ -21,6 +21,7 @@ pub struct Insert {
     pub on_conflict: Option<OnConflict>,
     /// The RETURNING clause.
     pub returning: Vec<Target>,
+    pub returning_names: RowVersionNames,
 }
 
 /// A target column of INSERT or UPDATE, or an element or field of one.
@@ -97,6 +98,7 @@ pub struct Update {
     pub filter: Option<Expr>,
     /// The RETURNING clause.
     pub returning: Vec<Target>,
+    pub returning_names: RowVersionNames,
 }
 
 /// The syntax tree of DELETE.
@@ -112,6 +114,7 @@ pub struct Delete {
     pub filter: Option<Expr>,
     /// The RETURNING clause.
     pub returning: Vec<Target>,
+    pub returning_names: RowVersionNames,
 }
 
 /// The syntax tree of MERGE.
@@ -128,6 +131,16 @@ pub struct Merge {
     pub on: Expr,
     /// The WHEN clauses in the order written.
     pub whens: Vec<MergeWhen>,
+    /// The RETURNING clause.
+    pub returning: Vec<Target>,
+    pub returning_names: RowVersionNames,
+}
+
+/// The names that `RETURNING WITH (OLD AS o, NEW AS n)` gives to the versions of a row.
+#[derive(Debug, Clone, Default, PartialEq, Eq)]
+pub struct RowVersionNames {
+    pub old: Option<String>,
+    pub new: Option<String>,
 }
 
 /// WHEN [NOT] MATCHED [AND condition] THEN action.
@@ -135,6 +148,8 @@ pub struct Merge {
 pub struct MergeWhen {
     /// True for WHEN MATCHED, false for WHEN NOT MATCHED.
     pub matched: bool,
+    /// WHEN NOT MATCHED BY SOURCE, which applies to target rows without a source row.
+    pub by_source: bool,
     /// The additional condition after AND.
     pub condition: Option<Expr>,
     pub action: MergeAction,

@@ -59,7 +59,7 @@ pub enum XmlStandalone {
 #[derive(Debug, Clone, PartialEq)]
 pub struct XmlAttribute {
     pub value: Expr,
-    /// The name after AS. If it is omitted, the name of the referenced column is used.
+    /// The name after AS, or else the name of the referenced column.
     pub name: Option<String>,
 }
 
@@ -92,4 +92,20 @@ pub struct XmlTableColumn {
     pub default: Option<Expr>,
     /// Whether NOT NULL is specified.
     pub not_null: bool,
+}
+
+impl XmlFunction {
+    /// Returns the function's name in lower case.
+    #[must_use]
+    pub fn name(&self) -> &'static str {
+        match self {
+            XmlFunction::Concat(_) => "xmlconcat",
+            XmlFunction::Element { .. } => "xmlelement",
+            XmlFunction::Forest(_) => "xmlforest",
+            XmlFunction::Parse { .. } => "xmlparse",
+            XmlFunction::ProcessingInstruction { .. } => "xmlpi",
+            XmlFunction::Root { .. } => "xmlroot",
+            XmlFunction::Serialize { .. } => "xmlserialize",
+        }
+    }
 }

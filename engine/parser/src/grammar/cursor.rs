@@ -136,6 +136,25 @@ impl<'a> Parser<'a> {
         words.iter().try_for_each(|&word| self.expect(word))
     }
 
+    /// Whether the token `ahead` is the unquoted `word`. It need not be a keyword, as the words of later PostgreSQL versions are not.
+    pub(crate) fn is_word_at(&self, ahead: usize, word: &str) -> bool {
+        matches!(self.kind_at(ahead), TokenKind::Identifier | TokenKind::Keyword(_))
+            && self.text_at(ahead).eq_ignore_ascii_case(word)
+    }
+
+    /// Consumes the unquoted `word` if it is next.
+    pub(crate) fn eat_word(&mut self, word: &str) -> bool {
+        let found = self.is_word_at(0, word);
+        if found {
+            self.advance();
+        }
+        found
+    }
+
+    pub(crate) fn expect_word(&mut self, word: &str) -> Parse<()> {
+        if self.eat_word(word) { Ok(()) } else { Err(self.unexpected()) }
+    }
+
     /// Whether the next token is the punctuation `sign`.
     pub(crate) fn is_sign(&self, sign: Sign) -> bool {
         self.kind() == TokenKind::Sign(sign)
@@ -171,7 +190,7 @@ impl<'a> Parser<'a> {
     }
 
     /// Returns the number of tokens consumed so far.
-    pub(super) fn tokens_read(&self) -> usize {
+    pub(crate) fn tokens_read(&self) -> usize {
         self.next
     }
 

@@ -17,29 +17,34 @@ impl Parser<'_> {
         while self.is(K::When) {
             whens.push(self.merge_when()?);
         }
-        Ok(Merge { with, table, alias, source, on, whens })
+        let (returning_names, returning) = self.returning()?;
+        Ok(Merge { with, table, alias, source, on, whens, returning, returning_names })
     }
 
-    /// Parses `WHEN [NOT] MATCHED [AND condition] THEN action` (merge_when_clause).
+    /// Parses `WHEN [NOT] MATCHED [BY SOURCE | BY TARGET] [AND condition] THEN action` (merge_when_clause).
     fn merge_when(&mut self) -> Parse<MergeWhen> {
         self.expect(K::When)?;
         let matched = !self.eat(K::Not);
         self.expect(K::Matched)?;
+        let by_source = !matched
+            && self.eat(K::By)
+            && (self.eat_word("source") || self.expect_word("target").map(|()| false)?);
+        let has_target = matched || by_source;
         let condition = if self.eat(K::And) { Some(self.expression()?) } else { None };
         self.expect(K::Then)?;
         let action = if self.eat(K::Do) {
             self.expect(K::Nothing)?;
             MergeAction::Nothing
-        } else if matched && self.eat(K::Delete) {
+        } else if has_target && self.eat(K::Delete) {
             MergeAction::Delete
-        } else if matched {
+        } else if has_target {
             self.expect_all(&[K::Update, K::Set])?;
             MergeAction::Update(self.comma_list(Self::assignment)?)
         } else {
             self.expect(K::Insert)?;
             self.merge_insert()?
         };
-        Ok(MergeWhen { matched, condition, action })
+        Ok(MergeWhen { matched, by_source, condition, action })
     }
 
     /// Parses the rest of a MERGE action after INSERT.

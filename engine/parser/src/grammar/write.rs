@@ -3,7 +3,7 @@
 use super::cursor::{Keyword as K, Parse, Parser, Sign, TokenKind};
 use crate::ast::{
     Alias, Assignment, ColumnTarget, ConflictTarget, ConflictUpdate, Delete, Expr, ExprKind, FromItem,
-    IndirectionStep, Insert, OnConflict, RelationName, SourcePosition, Target, Update, With,
+    IndirectionStep, Insert, OnConflict, RelationName, RowVersionNames, SourcePosition, Target, Update, With,
 };
 
 impl Parser<'_> {
@@ -22,6 +22,7 @@ impl Parser<'_> {
             source: None,
             on_conflict: None,
             returning: Vec::new(),
+            returning_names: RowVersionNames::default(),
         };
         if self.eat(K::Default) {
             self.expect(K::Values)?;
@@ -34,7 +35,7 @@ impl Parser<'_> {
             insert.source = Some(self.query()?);
         }
         insert.on_conflict = self.on_conflict()?;
-        insert.returning = self.returning()?;
+        (insert.returning_names, insert.returning) = self.returning()?;
         Ok(insert)
     }
 
@@ -131,8 +132,26 @@ impl Parser<'_> {
     }
 
     /// Parses RETURNING, if present (returning_clause).
-    fn returning(&mut self) -> Parse<Vec<Target>> {
-        if self.eat(K::Returning) { self.comma_list(Self::target) } else { Ok(Vec::new()) }
+    pub(super) fn returning(&mut self) -> Parse<(RowVersionNames, Vec<Target>)> {
+        let mut names = RowVersionNames::default();
+        if !self.eat(K::Returning) {
+            return Ok((names, Vec::new()));
+        }
+        if self.eat(K::With) {
+            self.parenthesised_list(|p| {
+                let (at, is_old) = (p.next_token_position(), p.eat(K::Old));
+                if !is_old {
+                    p.expect(K::New)?;
+                }
+                p.expect(K::As)?;
+                let (name, word) = if is_old { (&mut names.old, "OLD") } else { (&mut names.new, "NEW") };
+                match name.replace(p.identifier()?) {
+                    Some(_) => Err(p.error_at(format!("{word} cannot be specified multiple times"), at)),
+                    None => Ok(()),
+                }
+            })?;
+        }
+        Ok((names, self.comma_list(Self::target)?))
     }
 
     /// Parses `a = 1`, `(a, b) = (1, 2)` (set_clause).
@@ -156,7 +175,8 @@ impl Parser<'_> {
         let assignments = self.comma_list(Self::assignment)?;
         let from = if self.eat(K::From) { self.comma_list(Self::table_reference)? } else { Vec::new() };
         let filter = self.where_or_current()?;
-        Ok(Update { with, table, alias, assignments, from, filter, returning: self.returning()? })
+        let (returning_names, returning) = self.returning()?;
+        Ok(Update { with, table, alias, assignments, from, filter, returning, returning_names })
     }
 
     /// Parses DELETE (DeleteStmt).
@@ -167,7 +187,8 @@ impl Parser<'_> {
         let using: Vec<FromItem> =
             if self.eat(K::Using) { self.comma_list(Self::table_reference)? } else { Vec::new() };
         let filter = self.where_or_current()?;
-        Ok(Delete { with, table, alias, using, filter, returning: self.returning()? })
+        let (returning_names, returning) = self.returning()?;
+        Ok(Delete { with, table, alias, using, filter, returning, returning_names })
     }
 
     /// Parses the target table of UPDATE, DELETE or MERGE, and its alias (relation_expr_opt_alias).

@@ -28,6 +28,11 @@ pub(super) fn plain(f: &mut Formatter<'_>, call: &FunctionCall) -> Result {
     if !call.order_by.is_empty() {
         write!(f, " ORDER BY {}", Joined(&call.order_by, ", "))?;
     }
+    clauses(f, call)
+}
+
+/// Writes the closing parenthesis of a call and the clauses that follow it.
+pub(super) fn clauses(f: &mut Formatter<'_>, call: &FunctionCall) -> Result {
     f.write_str(")")?;
     if !call.within_group.is_empty() {
         write!(f, " WITHIN GROUP (ORDER BY {})", Joined(&call.within_group, ", "))?;

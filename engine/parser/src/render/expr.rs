@@ -159,6 +159,7 @@ impl Display for Expr {
             ExprKind::Call(call) => call.fmt(f),
             ExprKind::Keyword(value) => value.fmt(f),
             ExprKind::Xml(function) => function.fmt(f),
+            ExprKind::Json(call) => call.pieces().fmt(f),
             ExprKind::Coalesce(args) => write!(f, "COALESCE({})", Joined(args, ", ")),
             ExprKind::NullIf(left, right) => write!(f, "NULLIF({left}, {right})"),
             ExprKind::Greatest(args) => write!(f, "GREATEST({})", Joined(args, ", ")),

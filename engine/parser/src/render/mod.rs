@@ -7,6 +7,8 @@ mod call;
 mod ddl;
 mod expr;
 mod from;
+mod json;
+mod pieces;
 mod query;
 mod statement;
 mod types;
@@ -15,5 +17,6 @@ mod words;
 mod write;
 mod xml;
 
+pub use pieces::{Piece, Pieces};
 pub use words::quote_identifier;
 pub(crate) use words::{Body, Clause, Joined, ListClause, Name, NameClause, Names, NamesClause, Text, when};

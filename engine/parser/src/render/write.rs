@@ -5,7 +5,7 @@ use std::fmt::{Display, Formatter, Result};
 use super::{Clause, Joined, ListClause, Name, NameClause, when};
 use crate::ast::{
     Assignment, ColumnTarget, ConflictTarget, Delete, IndirectionStep, Insert, Merge, MergeAction, MergeWhen,
-    OnConflict, Target, Update, With,
+    OnConflict, RowVersionNames, Target, Update, With,
 };
 
 impl Display for Insert {
@@ -18,7 +18,7 @@ impl Display for Insert {
             None => f.write_str(" DEFAULT VALUES"),
         }?;
         Clause(" ", &self.on_conflict).fmt(f)?;
-        returning(f, &self.returning)
+        returning(f, &self.returning_names, &self.returning)
     }
 }
 
@@ -28,8 +28,18 @@ fn with(f: &mut Formatter<'_>, with: &Option<With>) -> Result {
 }
 
 /// Writes the RETURNING clause, if any.
-fn returning(f: &mut Formatter<'_>, targets: &[Target]) -> Result {
-    if targets.is_empty() { Ok(()) } else { write!(f, " RETURNING {}", Joined(targets, ", ")) }
+/// Renders the WITH clause of RETURNING after a space, or nothing.
+impl Display for RowVersionNames {
+    fn fmt(&self, f: &mut Formatter<'_>) -> Result {
+        let named = [("OLD", &self.old), ("NEW", &self.new)].into_iter();
+        let named: Vec<String> =
+            named.filter_map(|(word, name)| Some(format!("{word} AS {}", Name(name.as_ref()?)))).collect();
+        ListClause(" WITH ", &named).fmt(f)
+    }
+}
+
+fn returning(f: &mut Formatter<'_>, names: &RowVersionNames, targets: &[Target]) -> Result {
+    if targets.is_empty() { Ok(()) } else { write!(f, " RETURNING{names} {}", Joined(targets, ", ")) }
 }
 
 /// Returns the OVERRIDING clause, or an empty string.
@@ -87,7 +97,7 @@ impl Display for Update {
         write!(f, "UPDATE {}{} SET ", self.table, Clause(" AS ", &self.alias))?;
         write!(f, "{}{}", Joined(&self.assignments, ", "), when(!self.from.is_empty(), " FROM "))?;
         write!(f, "{}{}", Joined(&self.from, ", "), Clause(" WHERE ", &self.filter))?;
-        returning(f, &self.returning)
+        returning(f, &self.returning_names, &self.returning)
     }
 }
 
@@ -97,7 +107,7 @@ impl Display for Delete {
         write!(f, "DELETE FROM {}{}", self.table, Clause(" AS ", &self.alias))?;
         write!(f, "{}{}", when(!self.using.is_empty(), " USING "), Joined(&self.using, ", "))?;
         Clause(" WHERE ", &self.filter).fmt(f)?;
-        returning(f, &self.returning)
+        returning(f, &self.returning_names, &self.returning)
     }
 }
 
@@ -106,14 +116,21 @@ impl Display for Merge {
         with(f, &self.with)?;
         write!(f, "MERGE INTO {}{}", self.table, Clause(" AS ", &self.alias))?;
         write!(f, " USING {} ON {}", self.source, self.on)?;
-        self.whens.iter().try_for_each(|when| write!(f, " {when}"))
+        self.whens.iter().try_for_each(|when| write!(f, " {when}"))?;
+        returning(f, &self.returning_names, &self.returning)
     }
 }
 
 impl Display for MergeWhen {
     fn fmt(&self, f: &mut Formatter<'_>) -> Result {
         let not = when(!self.matched, "NOT ");
-        write!(f, "WHEN {not}MATCHED{} THEN {}", Clause(" AND ", &self.condition), self.action)
+        write!(
+            f,
+            "WHEN {not}MATCHED{}{} THEN {}",
+            when(self.by_source, " BY SOURCE"),
+            Clause(" AND ", &self.condition),
+            self.action
+        )
     }
 }
 

@@ -2,80 +2,110 @@
 
 use std::fmt::{Display, Formatter, Result};
 
-use super::expr::{PrimaryExpr, Restricted};
-use super::{Clause, Joined, Name, when};
+use super::pieces::{Piece, Pieces};
+use super::{Clause, Name, when};
 use crate::ast::{XmlAttribute, XmlFunction, XmlStandalone, XmlTable, XmlTableColumn};
 
-impl Display for XmlFunction {
-    fn fmt(&self, f: &mut Formatter<'_>) -> Result {
-        let document = |document: &bool| if *document { "DOCUMENT" } else { "CONTENT" };
+impl XmlFunction {
+    /// Returns the text of the call.
+    #[must_use]
+    pub fn pieces(&self) -> Pieces<'_> {
+        let kind = |is_document: &bool| if *is_document { "DOCUMENT " } else { "CONTENT " };
+        let mut out = Pieces::default();
+        out.text(self.name().to_ascii_uppercase()).text("(");
         match self {
-            XmlFunction::Concat(values) => write!(f, "XMLCONCAT({})", Joined(values, ", ")),
+            XmlFunction::Concat(values) => out.list(values, Pieces::expr),
             XmlFunction::Element { name, attributes, content } => {
-                write!(f, "XMLELEMENT(NAME {}", Name(name))?;
+                out.text("NAME ").text(Name(name));
                 if !attributes.is_empty() {
-                    write!(f, ", XMLATTRIBUTES({})", Joined(attributes, ", "))?;
+                    out.text(", XMLATTRIBUTES(").list(attributes, attribute).text(")");
                 }
-                content.iter().try_for_each(|value| write!(f, ", {value}"))?;
-                f.write_str(")")
+                out.text(when(!content.is_empty(), ", ")).list(content, Pieces::expr)
             }
-            XmlFunction::Forest(values) => write!(f, "XMLFOREST({})", Joined(values, ", ")),
-            XmlFunction::Parse { document: whole, text, preserve_whitespace } => {
-                let preserve = when(*preserve_whitespace, " PRESERVE WHITESPACE");
-                write!(f, "XMLPARSE({} {text}{preserve})", document(whole))
-            }
-            XmlFunction::ProcessingInstruction { name, content } => {
-                write!(f, "XMLPI(NAME {}{})", Name(name), Clause(", ", content))
-            }
+            XmlFunction::Forest(values) => out.list(values, attribute),
+            XmlFunction::Parse { document, text, preserve_whitespace } => out
+                .text(kind(document))
+                .expr(text)
+                .text(if *preserve_whitespace { " PRESERVE WHITESPACE" } else { " STRIP WHITESPACE" }),
+            XmlFunction::ProcessingInstruction { name, content } => out
+                .text("NAME ")
+                .text(Name(name))
+                .text(when(content.is_some(), ", "))
+                .list(content, Pieces::expr),
             XmlFunction::Root { value, version, standalone } => {
-                write!(f, "XMLROOT({value}, VERSION ")?;
-                match version {
-                    Some(version) => write!(f, "{version}"),
-                    None => f.write_str("NO VALUE"),
-                }?;
-                f.write_str(match standalone {
-                    None => ")",
-                    Some(XmlStandalone::Yes) => ", STANDALONE YES)",
-                    Some(XmlStandalone::No) => ", STANDALONE NO)",
-                    Some(XmlStandalone::NoValue) => ", STANDALONE NO VALUE)",
+                out.expr(value)
+                    .text(", VERSION ")
+                    .text(when(version.is_none(), "NO VALUE"))
+                    .list(version, Pieces::expr);
+                out.text(match standalone {
+                    None => "",
+                    Some(XmlStandalone::Yes) => ", STANDALONE YES",
+                    Some(XmlStandalone::No) => ", STANDALONE NO",
+                    Some(XmlStandalone::NoValue) => ", STANDALONE NO VALUE",
                 })
             }
-            XmlFunction::Serialize { document: whole, value, ty } => {
-                write!(f, "XMLSERIALIZE({} {value} AS {ty})", document(whole))
+            XmlFunction::Serialize { document, value, ty } => {
+                out.text(kind(document)).expr(value).text(" AS ").push(Piece::Type(ty))
             }
         }
+        .text(")");
+        out
     }
 }
 
-impl Display for XmlAttribute {
+fn attribute<'a, 'o>(out: &'o mut Pieces<'a>, attribute: &'a XmlAttribute) -> &'o mut Pieces<'a> {
+    out.expr(&attribute.value).text(Clause(" AS ", &attribute.name.as_ref().map(|name| Name(name))))
+}
+
+impl XmlTable {
+    /// Returns the text of the call, without LATERAL and the alias.
+    #[must_use]
+    pub fn pieces(&self) -> Pieces<'_> {
+        let mut out = Pieces::default();
+        out.text("XMLTABLE(");
+        if !self.namespaces.is_empty() {
+            out.text("XMLNAMESPACES(").list(&self.namespaces, |out, (uri, prefix)| match prefix {
+                Some(prefix) => out.push(Piece::Operand(uri)).text(" AS ").text(Name(prefix)),
+                None => out.text("DEFAULT ").push(Piece::Operand(uri)),
+            });
+            out.text("), ");
+        }
+        out.push(Piece::Operand(&self.rows)).text(" PASSING ").push(Piece::Operand(&self.document));
+        out.text(" COLUMNS ").list(&self.columns, column).text(")");
+        out
+    }
+}
+
+fn column<'a, 'o>(out: &'o mut Pieces<'a>, column: &'a XmlTableColumn) -> &'o mut Pieces<'a> {
+    out.text(Name(&column.name)).text(" ");
+    let Some(ty) = &column.ty else { return out.text("FOR ORDINALITY") };
+    out.push(Piece::Type(ty));
+    for (word, value) in [(" DEFAULT ", &column.default), (" PATH ", &column.path)] {
+        out.list(value, |out, value| out.text(word).push(Piece::Operand(value)));
+    }
+    out.text(when(column.not_null, " NOT NULL"))
+}
+
+impl Display for XmlFunction {
     fn fmt(&self, f: &mut Formatter<'_>) -> Result {
-        let name = self.name.as_ref().map(|name| Name(name));
-        write!(f, "{}{}", self.value, Clause(" AS ", &name))
+        self.pieces().fmt(f)
     }
 }
 
 impl Display for XmlTable {
     fn fmt(&self, f: &mut Formatter<'_>) -> Result {
-        write!(f, "{}XMLTABLE(", when(self.lateral, "LATERAL "))?;
-        for (place, (uri, name)) in self.namespaces.iter().enumerate() {
-            f.write_str(if place == 0 { "XMLNAMESPACES(" } else { ", " })?;
-            match name {
-                Some(name) => write!(f, "{} AS {}", Restricted(uri), Name(name)),
-                None => write!(f, "DEFAULT {}", Restricted(uri)),
-            }?;
-        }
-        f.write_str(when(!self.namespaces.is_empty(), "), "))?;
-        write!(f, "{} PASSING {} COLUMNS ", PrimaryExpr(&self.rows), PrimaryExpr(&self.document))?;
-        write!(f, "{}){}", Joined(&self.columns, ", "), Clause(" AS ", &self.alias))
+        write!(f, "{}{}{}", when(self.lateral, "LATERAL "), self.pieces(), Clause(" AS ", &self.alias))
+    }
+}
+
+impl Display for XmlAttribute {
+    fn fmt(&self, f: &mut Formatter<'_>) -> Result {
+        attribute(&mut Pieces::default(), self).fmt(f)
     }
 }
 
 impl Display for XmlTableColumn {
     fn fmt(&self, f: &mut Formatter<'_>) -> Result {
-        let Some(ty) = &self.ty else { return write!(f, "{} FOR ORDINALITY", Name(&self.name)) };
-        let path = self.path.as_ref().map(Restricted);
-        let default = self.default.as_ref().map(Restricted);
-        write!(f, "{} {ty}{}{}", Name(&self.name), Clause(" PATH ", &path), Clause(" DEFAULT ", &default))?;
-        f.write_str(when(self.not_null, " NOT NULL"))
+        column(&mut Pieces::default(), self).fmt(f)
     }
 }

@@ -3,8 +3,8 @@
 use super::query::{from_columns, query, sort_by};
 use super::{Node, Visit};
 use crate::ast::{
-    Expr, ExprKind, FrameBound, FunctionCall, OverClause, QuantifiedOperand, Subscript, TypeName, Window,
-    XmlFunction,
+    Expr, ExprKind, FrameBound, FunctionCall, JsonBehavior, JsonCall, JsonFunction, JsonTableColumn,
+    OverClause, QuantifiedOperand, Subscript, TypeName, Window, XmlFunction,
 };
 
 /// Visits an expression and then its children.
@@ -94,6 +94,7 @@ fn rare(kind: &mut ExprKind, visit: &mut Visit<'_>) {
         }
         ExprKind::Call(inner) => call(inner, visit),
         ExprKind::Xml(function) => xml(function, visit),
+        ExprKind::Json(call) => json(call, visit),
         _ => {}
     }
 }
@@ -139,6 +140,32 @@ pub(super) fn window(window: &mut Window, visit: &mut Visit<'_>) {
     for bound in window.frame.iter_mut().flat_map(|frame| [&mut frame.start, &mut frame.end]) {
         if let FrameBound::Preceding(distance) | FrameBound::Following(distance) = bound {
             expression(distance, visit);
+        }
+    }
+}
+
+fn json(call: &mut JsonCall, visit: &mut Visit<'_>) {
+    expressions(&mut call.args, visit);
+    call.passing.iter_mut().for_each(|(value, _)| expression(value, visit));
+    if let Some(ty) = &mut call.returning {
+        type_name(ty, visit);
+    }
+    for behavior in [&mut call.on_empty, &mut call.on_error] {
+        if let Some(JsonBehavior::Default(value)) = behavior {
+            expression(value, visit);
+        }
+    }
+    if let JsonFunction::Table(path) = &mut call.function {
+        json_columns(&mut path.columns, visit);
+    }
+}
+
+fn json_columns(columns: &mut [JsonTableColumn], visit: &mut Visit<'_>) {
+    for column in columns {
+        match column {
+            JsonTableColumn::Ordinality(_) => {}
+            JsonTableColumn::Value(_, _, call) => json(call, visit),
+            JsonTableColumn::Nested(path) => json_columns(&mut path.columns, visit),
         }
     }
 }

@@ -77,6 +77,7 @@ fn merge(merge: &mut Merge, visit: &mut Visit<'_>) {
             MergeAction::Delete | MergeAction::Nothing => {}
         }
     }
+    targets(&mut merge.returning, visit);
 }
 
 fn assignments(assignments: &mut [Assignment], visit: &mut Visit<'_>) {

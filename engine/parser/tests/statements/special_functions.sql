@@ -59,10 +59,10 @@ select a is normalized is normalized
 --> SELECT (a IS NORMALIZED) IS NORMALIZED
 
 select xmlelement(name foo, xmlattributes(a as b, c), 'x')
---> SELECT XMLELEMENT(NAME foo, XMLATTRIBUTES(a AS b, c), 'x')
+--> SELECT XMLELEMENT(NAME foo, XMLATTRIBUTES(a AS b, c AS c), 'x')
 
 select xmlparse(document 'x'), xmlparse(content 'x' strip whitespace)
---> SELECT XMLPARSE(DOCUMENT 'x'), XMLPARSE(CONTENT 'x')
+--> SELECT XMLPARSE(DOCUMENT 'x' STRIP WHITESPACE), XMLPARSE(CONTENT 'x' STRIP WHITESPACE)
 
 select xmlparse('x')
 --! 42601 at 16: syntax error at or near "'x'"

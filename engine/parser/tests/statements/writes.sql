@@ -140,7 +140,7 @@ merge into x using a join b on true on a=b when matched then delete
 --> MERGE INTO x USING a JOIN b ON true ON a = b WHEN MATCHED THEN DELETE
 
 merge into x using y on true when matched then delete returning 1
---! 42601 at 54: syntax error at or near "returning"
+--> MERGE INTO x USING y ON true WHEN MATCHED THEN DELETE RETURNING 1
 
 merge into x using y on true when not matched then insert values (1), (2)
 --! 42601 at 68: syntax error at or near ","
@@ -149,7 +149,7 @@ merge into x set using y on true when not matched then insert overriding system 
 --! 42601 at 13: syntax error at or near "set"
 
 merge into x using y on true when not matched by source then delete
---! 42601 at 46: syntax error at or near "by"
+--> MERGE INTO x USING y ON true WHEN NOT MATCHED BY SOURCE THEN DELETE
 
 delete from x set where a
 --! 42601 at 14: syntax error at or near "set"

@@ -1,4 +1,4 @@
-//! Aggregates that keep all values: array_agg, string_agg.
+//! Aggregates that keep their input values: array_agg, string_agg, xmlagg and any_value.
 
 use sextant_values::{Array, Datum, Dimension, SqlError, SqlResult, function, oids, sqlstate};
 
@@ -9,6 +9,8 @@ pub(super) const ALL: &[Aggregate] = &[
     function!(nullable "array_agg", [ANYARRAY] -> ANYARRAY, in_order(|| Box::new(Arrays(Vec::new())))),
     function!(nullable "string_agg", [TEXT, TEXT] -> TEXT, in_order(|| Box::new(Joined(None)))),
     function!(nullable "string_agg", [BYTEA, BYTEA] -> BYTEA, in_order(|| Box::new(Joined(None)))),
+    function!("xmlagg", [XML] -> XML, in_order(|| Box::new(Fragments(Items(Vec::new()))))),
+    function!("any_value", [ANYELEMENT] -> ANYELEMENT, in_order(|| Box::new(First(Datum::Null)))),
 ];
 
 fn retained_bytes(value: &Datum) -> usize {
@@ -27,6 +29,34 @@ impl TransitionState for Items {
         let (Some(ty), false) = (cx.types.first(), self.0.is_empty()) else { return Ok(Datum::Null) };
         let dim = Dimension { len: i32::try_from(self.0.len()).unwrap_or(i32::MAX), lower: 1 };
         Array::with_dims(*ty, vec![dim], self.0.clone()).map(Datum::array)
+    }
+}
+
+/// The state of `xmlagg`.
+struct Fragments(Items);
+
+impl TransitionState for Fragments {
+    fn add(&mut self, args: &[Datum], cx: &AggregateContext<'_>) -> SqlResult<usize> {
+        self.0.add(args, cx)
+    }
+
+    fn result(&self, _: &AggregateContext<'_>) -> SqlResult<Datum> {
+        Ok(sextant_values::xml::concatenate(&self.0.0))
+    }
+}
+
+/// The state of `any_value`.
+struct First(Datum);
+
+impl TransitionState for First {
+    fn add(&mut self, args: &[Datum], _: &AggregateContext<'_>) -> SqlResult<usize> {
+        let Some(value) = args.first().filter(|_| self.0.is_null()) else { return Ok(0) };
+        self.0 = value.clone();
+        Ok(value.heap_bytes())
+    }
+
+    fn result(&self, _: &AggregateContext<'_>) -> SqlResult<Datum> {
+        Ok(self.0.clone())
     }
 }
 

@@ -1,7 +1,10 @@
 //! The aggregates that build JSON arrays and objects.
 
+use std::collections::HashSet;
+
+use sextant_values::functions::sql_json::duplicate_key;
 use sextant_values::json::{append_json, json_key};
-use sextant_values::{Datum, Jsonb, SqlError, SqlResult, SqlType, function, sqlstate};
+use sextant_values::{Datum, Jsonb, SqlError, SqlResult, SqlType, decode_text, function, sqlstate};
 
 use super::{Aggregate, AggregateContext, TransitionState, in_order};
 
@@ -10,6 +13,16 @@ pub(super) const ALL: &[Aggregate] = &[
     function!(nullable "jsonb_agg", [ANYELEMENT] -> JSONB, in_order(|| Box::new(Items(Vec::new())))),
     function!(nullable "json_object_agg", [ANY, ANY] -> JSON, in_order(|| Box::new(ObjectText(String::new())))),
     function!(nullable "jsonb_object_agg", [ANY, ANY] -> JSONB, in_order(|| Box::new(Members(Vec::new())))),
+    function!(nullable "json_agg_strict", [ANYELEMENT] -> JSON, in_order(|| Filtered::start(Text(String::new()), true, false))),
+    function!(nullable "jsonb_agg_strict", [ANYELEMENT] -> JSONB, in_order(|| Filtered::start(Items(Vec::new()), true, false))),
+    function!(nullable "json_arrayagg", [ANYELEMENT] -> JSON, in_order(|| Filtered::start(Text(String::new()), true, false))),
+    function!(nullable "json_arrayagg", [JSONB] -> JSONB, in_order(|| Filtered::start(Items(Vec::new()), true, false))),
+    function!(nullable "json_object_agg_strict", [ANY, ANY] -> JSON, in_order(|| Filtered::start(ObjectText(String::new()), true, false))),
+    function!(nullable "json_object_agg_unique", [ANY, ANY] -> JSON, in_order(|| Filtered::start(ObjectText(String::new()), false, true))),
+    function!(nullable "json_object_agg_unique_strict", [ANY, ANY] -> JSON, in_order(|| Filtered::start(ObjectText(String::new()), true, true))),
+    function!(nullable "jsonb_object_agg_strict", [ANY, ANY] -> JSONB, in_order(|| Filtered::start(Members(Vec::new()), true, false))),
+    function!(nullable "jsonb_object_agg_unique", [ANY, ANY] -> JSONB, in_order(|| Filtered::start(Members(Vec::new()), false, true))),
+    function!(nullable "jsonb_object_agg_unique_strict", [ANY, ANY] -> JSONB, in_order(|| Filtered::start(Members(Vec::new()), true, true))),
 ];
 
 fn type_of(cx: &AggregateContext<'_>, n: usize) -> SqlType {
@@ -90,5 +103,45 @@ impl TransitionState for Members {
 
     fn result(&self, _: &AggregateContext<'_>) -> SqlResult<Datum> {
         if self.0.is_empty() { Ok(Datum::Null) } else { Jsonb::object(&self.0).map(Datum::Jsonb) }
+    }
+}
+
+/// The state of the `_strict` and `_unique` variants, which skip NULL values and reject duplicate keys.
+struct Filtered<S> {
+    state: S,
+    skips_null: bool,
+    /// The keys so far, if they must be unique.
+    keys: Option<HashSet<String>>,
+    has_rows: bool,
+}
+
+impl<S: TransitionState + 'static> Filtered<S> {
+    fn start(state: S, skips_null: bool, unique_keys: bool) -> Box<dyn TransitionState> {
+        Box::new(Filtered { state, skips_null, keys: unique_keys.then(HashSet::new), has_rows: false })
+    }
+}
+
+impl<S: TransitionState> TransitionState for Filtered<S> {
+    fn add(&mut self, args: &[Datum], cx: &AggregateContext<'_>) -> SqlResult<usize> {
+        self.has_rows = true;
+        let mut kept = 0;
+        if let Some(keys) = &mut self.keys {
+            let key = key(args, cx)?;
+            kept = size_of::<String>() + key.len();
+            keys.replace(key).map_or(Ok(()), |key| Err(duplicate_key(&key)))?;
+        }
+        match self.skips_null && args.last().is_some_and(Datum::is_null) {
+            true => Ok(kept),
+            false => Ok(kept + self.state.add(args, cx)?),
+        }
+    }
+
+    fn result(&self, cx: &AggregateContext<'_>) -> SqlResult<Datum> {
+        match self.state.result(cx)? {
+            Datum::Null if self.has_rows => {
+                decode_text(if cx.types.len() == 1 { "[]" } else { "{  }" }, cx.result, cx)
+            }
+            result => Ok(result),
+        }
     }
 }

@@ -6,7 +6,7 @@
 //! | `counts` | count, and the boolean and bitwise aggregates |
 //! | `sums` | sum, avg |
 //! | `extremes` | min, max |
-//! | `collect` | array_agg, string_agg |
+//! | `collect` | array_agg, string_agg, xmlagg, any_value |
 //! | `deviation` | variance and standard deviation |
 //! | `regression` | regression, covariance and correlation |
 //! | `percentiles`, `hypothetical` | ordered-set and hypothetical-set aggregates (WITHIN GROUP) |

@@ -33,7 +33,8 @@ impl Binder<'_> {
         };
         self.reject_subqueries_and_params(subqueries, &value.expr, "transform expression")?;
         let shown = self.type_display_name(to);
-        let spelled = if to.is_enum() { shown.clone() } else { to.name_with_modifier() };
+        let spelled =
+            if to.is_enum() || to.is_user_range() { shown.clone() } else { to.name_with_modifier() };
         let cannot = |_| {
             let name = &column.name;
             match using {

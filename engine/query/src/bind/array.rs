@@ -215,7 +215,7 @@ impl Binder<'_> {
     pub(super) fn row(&mut self, fields: &[ast::Expr], scope: &Scope) -> SqlResult<TypedExpr> {
         let mut values = Vec::with_capacity(fields.len());
         for field in self.fields(fields, scope)? {
-            values.push(self.unknown_to_text(field)?);
+            values.push(if self.is_untyped_field(field.at) { field } else { self.unknown_to_text(field)? });
         }
         let types: Vec<SqlType> =
             values.iter().map(|of| self.with_default_collation(of.ty).unwrap_or(of.ty)).collect();

@@ -11,6 +11,7 @@ use super::coerce::convert;
 use super::operator::is_integer;
 use super::routine::RoutineResolution;
 use super::set_returning::{ARRAY_BACKED_FUNCTIONS, wrap_in_unnest};
+use super::sql_json::plain_json_call;
 use super::{Binder, Scope, TypedExpr, ValueDomain};
 use crate::aggregates::WindowFunction;
 use crate::expr::cast::Context;
@@ -102,7 +103,7 @@ impl Binder<'_> {
         }
         match (name, call.spelled) {
             (_, Some(spelling)) if !functions::exists(name) => Err(SqlError::unsupported(words(spelling))),
-            (_, Some(SpecialCallSyntax::IsNotNormalized)) => {
+            (_, Some(SpecialCallSyntax::IsNotNormalized | SpecialCallSyntax::IsNotDocument)) => {
                 Ok(TypedExpr::new(Expr::Not(Box::new(self.call(name, args)?.expr)), SqlType::BOOL))
             }
             // These two convert their argument like an operand of `||`.
@@ -112,6 +113,7 @@ impl Binder<'_> {
                     args.into_iter().map(|arg| self.concatenation_operand(arg)).collect::<SqlResult<_>>()?;
                 self.call(name, args)
             }
+            ("merge_action", _) if args.is_empty() => self.merge_action_call(scope),
             ("nextval", _) => self.next_value(args),
             ("setval", _) => self.set_value(args),
             ("pg_typeof", _) => self.pg_typeof(args),
@@ -119,6 +121,9 @@ impl Binder<'_> {
             ("enum_first" | "enum_last", _) => self.enum_first_or_last(name, args),
             ("enum_range", _) => self.enum_range(args),
             _ if call.variadic => self.call_variadic(name, args),
+            _ if let Some(plain) = plain_json_call(name, args.len()) => {
+                self.lower_json_call(&plain, args, scope)
+            }
             _ => self.call(name, args),
         }
     }
@@ -181,6 +186,14 @@ impl Binder<'_> {
     ) -> SqlResult<TypedExpr> {
         let ResolvedBuiltin { function, mut types, result } = call;
         self.use_builtin(function.name, function.args);
+        // These functions accept values of any type, so they cannot give a parameter one.
+        if matches!(function.name, "concat" | "concat_ws") {
+            for (n, arg) in args.iter().enumerate().filter(|(_, arg)| arg.ty.oid == oids::UNKNOWN) {
+                if let (Expr::Param(param), Some(SqlType::ANY)) = (&arg.expr, function.arg_type(n)) {
+                    return Err(super::undetermined_parameter(*param));
+                }
+            }
+        }
         let collated = self.common_collation(&args)?;
         let collation = self.collation_of_call(function.name, collated)?;
         types.iter_mut().for_each(|ty| *ty = ty.with_collation(collation));
@@ -271,7 +284,10 @@ impl Binder<'_> {
 
     fn pg_typeof(&mut self, args: Vec<TypedExpr>) -> SqlResult<TypedExpr> {
         let Some(arg) = args.first() else { return Err(self.undefined_function("pg_typeof", &[])) };
-        Ok(TypedExpr::new(Expr::Const(Datum::Oid(arg.ty.oid)), SqlType::REGTYPE))
+        let domain = arg.domain.for_column(arg.ty, &self.catalog_snapshot);
+        let oid =
+            domain.map_or_else(|| self.catalog_snapshot.type_oid(arg.ty), |info| info.declared_oid(arg.ty));
+        Ok(TypedExpr::new(Expr::Const(Datum::Oid(oid)), SqlType::REGTYPE))
     }
 
     /// Binds setval(). A sequence named by a literal is locked, so that the call waits for a concurrent ALTER SEQUENCE, which

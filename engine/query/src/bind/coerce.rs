@@ -16,6 +16,31 @@ use crate::expr::{Cast, Expr, cast};
 use crate::functions::common_type;
 use crate::parse::refuse_reserved_names;
 
+impl TypedExpr {
+    pub(super) fn constant(value: Datum, ty: SqlType) -> TypedExpr {
+        TypedExpr::new(Expr::Const(value), ty)
+    }
+
+    pub(super) fn text_constant(text: impl AsRef<str>) -> TypedExpr {
+        TypedExpr::constant(Datum::text(text.as_ref()), SqlType::TEXT)
+    }
+
+    pub(super) fn int_constant(number: i32) -> TypedExpr {
+        TypedExpr::constant(Datum::Int4(number), SqlType::INT4)
+    }
+
+    pub(super) fn bool_constant(truth: bool) -> TypedExpr {
+        TypedExpr::constant(Datum::Bool(truth), SqlType::BOOL)
+    }
+}
+
+/// Returns `converted`, a value of type `to` that is built from the fields of `row`, or NULL if `row` itself is NULL.
+fn unless_null(row: &TypedExpr, converted: Expr, to: SqlType) -> TypedExpr {
+    let null = || Expr::Const(Datum::Null);
+    let is_there = Expr::Distinct(false, row.ty, Box::new((row.expr.clone(), null())));
+    TypedExpr::new(Expr::Case(vec![(is_there, converted)], Box::new(null())), to)
+}
+
 impl Binder<'_> {
     /// Coerces a value to type `to`, if the cast is allowed in `context`.
     pub(super) fn coerce(&mut self, typed: TypedExpr, to: SqlType, context: Context) -> SqlResult<TypedExpr> {
@@ -34,6 +59,16 @@ impl Binder<'_> {
         }
         if let (Expr::Row(shape, fields), true) = (&typed.expr, to.is_composite() && typed.ty != to) {
             return self.row_as(&shape.clone(), (fields.clone(), typed.at), to, context);
+        }
+        // The whole row of a subquery, in an enclosing query or on the nullable side of a join.
+        if typed.ty.oid == oids::RECORD
+            && to.is_composite()
+            && matches!(typed.expr, Expr::Outer(_) | Expr::Case(..))
+            && let Some(shape) = self.shape_of(&typed)
+        {
+            let fields = (0..shape.fields.len()).map(|n| Expr::Field(Box::new(typed.expr.clone()), n));
+            let converted = self.row_as(&shape, (fields.collect(), None), to, context)?;
+            return Ok(unless_null(&typed, converted.expr, to));
         }
         if typed.ty.oid != to.oid {
             self.note_cast(&typed, to, context);
@@ -85,12 +120,7 @@ impl Binder<'_> {
             Some(Expr::Field(Box::new(row.expr.clone()), n))
         };
         let fields = shape.fields.iter().map(field).collect::<Option<_>>()?;
-        let null = || Expr::Const(Datum::Null);
-        let is_there = Expr::Distinct(false, row.ty, Box::new((row.expr.clone(), null())));
-        Some(TypedExpr::new(
-            Expr::Case(vec![(is_there, Expr::Row(shape.into(), fields))], Box::new(null())),
-            to,
-        ))
+        Some(unless_null(row, Expr::Row(shape.into(), fields), to))
     }
 
     /// Records the source positions of a row constructor's fields, so that a later coercion can be attributed
@@ -168,6 +198,7 @@ impl Binder<'_> {
             Expr::Param(n) => {
                 if self.param_types[n].is_none() && to.oid != oids::UNKNOWN {
                     self.param_types[n] = Some(to_kind);
+                    self.last_inferred_param = Some(n);
                 }
                 // An earlier use may have given the parameter another type. In that case, cast from that type.
                 let known = self.param_types[n].unwrap_or(to_kind);
@@ -235,6 +266,12 @@ impl Binder<'_> {
                 let invalid = || SqlError::syntax(format!("invalid type name \"{text}\""));
                 let named = sextant_parser::parse_types(text).map_err(|_| invalid())?;
                 let [ty] = &named[..] else { return Err(invalid()) };
+                // No value can be declared with the row type of a system relation.
+                if let Some(system) = crate::system::find(ty.name.schema(), ty.name.name())
+                    && ty.array_bounds.is_empty()
+                {
+                    return Ok(system.oid + sextant_values::types::ROW_TYPE_OID_OFFSET);
+                }
                 let declared = self.declared_type(ty)?;
                 match declared.user_type {
                     Some(user) if !user.is_element_of(declared.ty) => user.oid,

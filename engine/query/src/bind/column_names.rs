@@ -34,6 +34,7 @@ fn figure(expr: &Expr) -> Option<(String, bool)> {
         ExprKind::Column(names) => names.last().and_then(|name| good(name)),
         ExprKind::Field { field, .. } => good(field),
         ExprKind::Subscript { arg, .. } | ExprKind::Collate { arg, .. } => figure(arg),
+        ExprKind::Call(call) if call.name.name() == "xml_is_document" && call.spelled.is_some() => None,
         ExprKind::Call(call) => good(call.name.name()),
         ExprKind::Cast { arg, .. } if let ExprKind::Star(names) = &arg.kind => {
             names.last().and_then(|name| good(name))
@@ -47,6 +48,8 @@ fn figure(expr: &Expr) -> Option<(String, bool)> {
             _ => weak("case"),
         },
         ExprKind::Literal(Literal::Bool(_)) => weak("bool"),
+        ExprKind::Json(call) => call.function.name().and_then(good),
+        ExprKind::Xml(function) => good(function.name()),
         ExprKind::Exists(_) => good("exists"),
         ExprKind::Array(_) | ExprKind::ArrayQuery(_) => good("array"),
         ExprKind::Row { .. } => good("row"),

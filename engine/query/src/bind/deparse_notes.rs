@@ -109,7 +109,7 @@ pub(crate) fn from_item_position(item: &FromItem) -> SourcePosition {
             functions.first().map_or(SourcePosition(0), |(function, _)| function.at)
         }
         FromItem::Query { at, .. } | FromItem::Join { at, .. } => *at,
-        FromItem::XmlTable(_) => SourcePosition(0),
+        FromItem::XmlTable(table) => table.rows.at,
     }
 }
 

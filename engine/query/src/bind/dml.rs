@@ -1,4 +1,4 @@
-//! Binds UPDATE, DELETE and RETURNING.
+//! Binds UPDATE and DELETE.
 
 use std::sync::Arc;
 
@@ -6,7 +6,7 @@ use sextant_catalog::{ColumnInfo, PolicyCommand as Command, TableInfo, TriggerEv
 use sextant_parser::ast;
 use sextant_parser::ast::{ExprKind, FromItem};
 use sextant_tables::txn::TableLock;
-use sextant_values::{SqlError, SqlResult, sqlstate};
+use sextant_values::{Datum, SqlError, SqlResult, sqlstate};
 
 use super::assign::DmlScope;
 use super::foreign_keys::ForeignKeyGraph;
@@ -14,19 +14,11 @@ use super::from::joined;
 use super::locking::{Locks, id_column, table_column};
 use super::partition::LeafTables;
 use super::rel::{JoinKind, Rel};
-use super::select::{Output, returning_columns};
+use super::returning::Returning;
 use super::view::{DmlKind, DmlTarget};
 use super::{Binder, BoundCheck, RowSecurityChecks, Scope, TypedExpr, undefined_column};
-use crate::Column;
 use crate::expr::Expr;
 use crate::plan::SemiJoinRecheck;
-
-/// A bound RETURNING list: expressions over the target row and any joined columns, and the description of the result columns.
-#[derive(Debug, Default)]
-pub struct Returning {
-    pub exprs: Vec<Expr>,
-    pub columns: Vec<Column>,
-}
 
 /// How a data-modifying statement finds its target rows.
 #[derive(Debug)]
@@ -94,7 +86,8 @@ impl Binder<'_> {
             let (dml_scope, others) = binder.bind_extra_relations(&target, &update.from)?;
             let sets = binder.assignments(&update.assignments, &target, &dml_scope)?;
             let wanted = binder.wanted(update.filter.as_ref(), &target, &dml_scope, &others)?;
-            let returning = binder.returning(&update.returning, &target, &dml_scope)?;
+            let returning =
+                binder.returning((&update.returning_names, &update.returning), &target, &dml_scope, false)?;
             let policy_checks = binder.apply_target_policies(&mut target, Command::Update)?;
             let found = binder.found(wanted, &target, others)?;
             let leaves = binder.bind_leaf_tables(&target.table, target.parts.clone())?;
@@ -122,7 +115,8 @@ impl Binder<'_> {
             binder.uses_system_columns |= target.uses_system_columns();
             let (dml_scope, others) = binder.bind_extra_relations(&target, &delete.using)?;
             let wanted = binder.wanted(delete.filter.as_ref(), &target, &dml_scope, &others)?;
-            let returning = binder.returning(&delete.returning, &target, &dml_scope)?;
+            let returning =
+                binder.returning((&delete.returning_names, &delete.returning), &target, &dml_scope, false)?;
             binder.apply_target_policies(&mut target, Command::Delete)?;
             let found = binder.found(wanted, &target, others)?;
             let leaves = binder.bind_leaf_tables(&target.table, target.parts.clone())?;
@@ -178,11 +172,8 @@ impl Binder<'_> {
         others: &Option<Rel>,
     ) -> SqlResult<RowSelection> {
         if let Some(ast::Expr { kind: ExprKind::CurrentOf(cursor), .. }) = condition {
-            let is_spread = target.parts.as_ref().is_some_and(|parts| !parts.is_inheritance);
-            if others.is_some() || is_spread || target.uses_system_columns() {
-                return Err(SqlError::unsupported(
-                    "WHERE CURRENT OF with a join, on a partitioned table, or on a view that uses ctid",
-                ));
+            if others.is_some() {
+                return Err(SqlError::unsupported("WHERE CURRENT OF with a join"));
             }
             return Ok(RowSelection::Current(cursor.clone()));
         }
@@ -199,11 +190,9 @@ impl Binder<'_> {
     ) -> SqlResult<TargetRowSource> {
         let own = match wanted {
             RowSelection::Current(cursor) => {
-                let (alias, filter) = (target.alias.clone(), target.conditions());
-                if filter.as_ref().is_some_and(Expr::may_suspend) {
-                    return Err(SqlError::unsupported(
-                        "WHERE CURRENT OF under a policy or view that needs a subquery or a routine for each row",
-                    ));
+                let (alias, mut filter) = (target.alias.clone(), target.conditions());
+                if target.only && target.parts.is_some() {
+                    filter = Some(Expr::Const(Datum::Bool(false)));
                 }
                 return Ok(TargetRowSource::CurrentOf { cursor, alias, filter });
             }
@@ -257,23 +246,34 @@ impl Binder<'_> {
     pub(super) fn filter(&mut self, condition: Option<&ast::Expr>, scope: &Scope) -> SqlResult<Option<Expr>> {
         let Some(condition) = condition else { return Ok(None) };
         let typed = self.expr(condition, scope)?;
-        let condition = self.condition(typed, "WHERE")?;
+        let condition = self.where_condition(typed)?;
         Ok(Some(self.with_parameter_values(condition)))
     }
 
-    pub(super) fn returning(
-        &mut self,
-        items: &[ast::Target],
-        target: &DmlTarget,
-        dml_scope: &DmlScope,
-    ) -> SqlResult<Returning> {
-        if items.is_empty() {
-            return Ok(Returning::default());
+    pub(super) fn where_condition(&mut self, typed: super::TypedExpr) -> SqlResult<Expr> {
+        let condition = self.condition(typed, "WHERE")?;
+        if self.may_be_stopped() && !self.is_conditional && self.recorder.is_none() && self.notes.is_none() {
+            self.evaluate_constant_arithmetic(&condition)?;
         }
-        let outputs: Vec<Output> = self.outputs(items, &dml_scope.scope)?;
-        let columns = returning_columns(&outputs, &dml_scope.scope);
-        let exprs = outputs.into_iter().map(|o| dml_scope.to_runtime_row(target, o.typed.expr)).collect();
-        Ok(Returning { exprs, columns })
+        Ok(condition)
+    }
+
+    /// Raises the error of arithmetic on constants that a condition always evaluates, even if no row reaches it.
+    fn evaluate_constant_arithmetic(&self, expr: &Expr) -> SqlResult<()> {
+        match expr {
+            Expr::Binary(_, sides) if matches!(**sides, (Expr::Const(_), Expr::Const(_))) => {
+                expr.eval(&[], &self.eval_cx()).map(drop)
+            }
+            Expr::Binary(_, sides) | Expr::Compare(_, _, sides) => {
+                [&sides.0, &sides.1].into_iter().try_for_each(|side| self.evaluate_constant_arithmetic(side))
+            }
+            // A constant operand may decide the result before the others are evaluated.
+            Expr::And(parts) => {
+                let reached = parts.iter().position(Expr::is_runtime_constant).map_or(parts.len(), |n| n + 1);
+                parts[..reached].iter().try_for_each(|part| self.evaluate_constant_arithmetic(part))
+            }
+            _ => Ok(()),
+        }
     }
 }
 

@@ -196,8 +196,15 @@ impl Binder<'_> {
         typed: TypedExpr,
         declared: Option<&TypeInfo>,
     ) -> SqlResult<TypedExpr> {
+        let inferred = self.last_inferred_param.take();
         let Some(info) = declared else { return Ok(typed) };
         self.catalog_snapshot.require_loaded(DefinitionId::Type(info.oid))?;
+        let uncast = if let Expr::Cast(cast) = &typed.expr { &cast.expr } else { &typed.expr };
+        if let Some(n) =
+            inferred.filter(|n| info.domain().is_some() && matches!(uncast, Expr::Param(own) if own == n))
+        {
+            self.param_domains.push((n, info.declared_oid(typed.ty)));
+        }
         let rules = self.declared_rules(typed.ty, declared)?;
         // A domain with a COLLATE clause passes that collation to its values.
         let own = info.domain().filter(|_| !info.is_element_of(typed.ty)).map(|domain| domain.base.collation);

@@ -97,6 +97,8 @@ impl Binder<'_> {
                 self.cast(arg, ty, scope).map(|cast| self.mark_session_format(cast))
             }
             ExprKind::Call(call) => self.function(call, scope),
+            ExprKind::Json(call) => self.json_call(call, scope),
+            ExprKind::Xml(function) => self.xml_function(function, scope),
             ExprKind::Keyword(value) => self.keyword(*value),
             ExprKind::Subquery(query) => self.scalar_subquery(query, scope),
             ExprKind::ArrayQuery(query) => self.array_of_query(query, scope),
@@ -165,7 +167,7 @@ impl Binder<'_> {
         }
     }
 
-    fn column_of_rows(&mut self, names: &[String], scope: &Scope) -> SqlResult<TypedExpr> {
+    pub(super) fn column_of_rows(&mut self, names: &[String], scope: &Scope) -> SqlResult<TypedExpr> {
         let (table, column) = match names {
             [column] => (None, column),
             [table, column] | [_, table, column] | [_, _, table, column] => (Some(table.as_str()), column),
@@ -180,9 +182,12 @@ impl Binder<'_> {
             match scope.resolve_column(table, column) {
                 Ok(n) => {
                     binder.note_column(&scope.columns[n]);
-                    Ok(scope.column_ref(n))
+                    binder.column_in_reported_version(scope, n)
                 }
-                Err(error) => match binder.system_column((table, column), scope) {
+                Err(error) => match binder
+                    .system_column((table, column), scope)
+                    .or_else(|| binder.later_catalog_column((table, column), scope))
+                {
                     Some(found) => found,
                     None => binder.resolve_outer_or_whole_row((table, column), scope, error),
                 },
@@ -249,14 +254,17 @@ impl Binder<'_> {
     }
 
     fn cast(&mut self, arg: &ast::Expr, ty: &ast::TypeName, scope: &Scope) -> SqlResult<TypedExpr> {
-        let of = self.resolve_type_or_row_type(ty)?;
-        self.note_in(|notes| {
-            notes.declared.insert(ty.name.at.0, of.clone());
-        });
+        let of = self.written_type(ty)?;
         let typed = match (&arg.kind, of.ty.element()) {
             (ExprKind::Array(items), Some(element)) => self.array_as(items, element, scope)?,
             _ => self.expr(arg, scope)?,
         };
+        // A cast to a polymorphic type only checks that the value is of such a type.
+        if of.ty.oid == SqlType::ANYELEMENT.oid
+            || of.ty.oid == SqlType::ANYARRAY.oid && typed.ty.element().is_some()
+        {
+            return Ok(typed);
+        }
 
         let is_assignment = matches!(&ty.name.parts[..], [first, _, _] if first == super::ASSIGNMENT_CAST);
         // A parameter, and the elements of an array literal, are input of their domain, which rejects what a cast would truncate.

@@ -113,6 +113,12 @@ impl Binder<'_> {
                 {
                     return aliased(of_system(relation, &self.catalog_snapshot, call.name.name()), alias);
                 }
+                if let ([(function, _)], false, []) = (&functions[..], *ordinality, &columns[..])
+                    && let ExprKind::Json(call) = &function.kind
+                    && let ast::JsonFunction::Table(root) = &call.function
+                {
+                    return self.json_table(call, root, (function.at, alias));
+                }
                 let functions = TableFunctions { functions, ordinality: *ordinality, alias, columns };
                 self.table_functions(&functions)
             }
@@ -124,7 +130,7 @@ impl Binder<'_> {
                 let found = if *lateral { rows(self)? } else { self.without_lateral(rows)? };
                 self.alias_item(*at, found, Vec::new(), alias.as_ref())
             }
-            FromItem::XmlTable(_) => Err(SqlError::unsupported("XMLTABLE")),
+            FromItem::XmlTable(table) => self.xml_table(table),
             FromItem::Join { .. } => self.joins(item, locks),
         }
     }
@@ -565,10 +571,10 @@ fn add_lateral_hint(error: SqlError, left: &Scope) -> SqlError {
 /// Whether a FROM item may reference the preceding items. Functions may do so even without LATERAL.
 fn is_lateral(item: &FromItem) -> bool {
     match item {
-        FromItem::Function { .. } => true,
+        FromItem::Function { .. } | FromItem::XmlTable(_) => true,
         FromItem::Query { lateral, .. } => *lateral,
         FromItem::Join { left, right, .. } => is_lateral(left) || is_lateral(right),
-        FromItem::Table { .. } | FromItem::XmlTable(_) => false,
+        FromItem::Table { .. } => false,
     }
 }
 

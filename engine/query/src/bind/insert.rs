@@ -9,12 +9,13 @@ use sextant_values::{Datum, SqlError, SqlResult, SqlType, oids, sqlstate};
 
 use super::assign::{AssignmentTarget, DmlScope, partial_default_error};
 use super::conflict::OnConflict;
-use super::dml::{Returning, ValueOrDefault, reject_generated_always, undefined_column_in};
+use super::dml::{ValueOrDefault, reject_generated_always, undefined_column_in};
 use super::foreign_keys::ForeignKeyGraph;
 use super::operands::NodeKey;
 use super::partition::LeafTables;
 use super::privileges::WritePath;
 use super::rel::Rel;
+use super::returning::Returning;
 use super::set::{NO_SETS, is_bare, output_expr, output_position};
 use super::set_returning::SetReturningCalls;
 use super::view::{DmlKind, DmlTarget};
@@ -196,7 +197,12 @@ impl Binder<'_> {
         let conflict = insert.on_conflict.as_ref().map(|conflict| self.on_conflict(conflict, &target));
         let conflict = conflict.transpose()?;
         self.sees_inserted = true;
-        let returning = self.returning(&insert.returning, &target, &DmlScope::for_target(&target));
+        let returning = self.returning(
+            (&insert.returning_names, &insert.returning),
+            &target,
+            &DmlScope::for_target(&target),
+            false,
+        );
         self.sees_inserted = false;
         let returning = returning?;
         let table = target.table.clone();

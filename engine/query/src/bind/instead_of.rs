@@ -9,11 +9,11 @@ use sextant_tables::txn::TableLock;
 use sextant_values::{SqlError, SqlResult, sqlstate};
 
 use super::assign::{AssignmentTarget, DmlScope};
-use super::dml::Returning;
 use super::insert::InsertSource;
 use super::locking::Locks;
 use super::privileges::WritePath;
 use super::rel::Rel;
+use super::returning::Returning;
 use super::select::returning_columns;
 use super::view::DmlTarget;
 use super::{Binder, Scope, Triggers, ValueDomain};
@@ -244,6 +244,10 @@ impl Binder<'_> {
         }
         let outputs = self.outputs(items, scope)?;
         let columns = returning_columns(&outputs, scope);
-        Ok(Returning { exprs: outputs.into_iter().map(|output| output.typed.expr).collect(), columns })
+        Ok(Returning {
+            exprs: outputs.into_iter().map(|output| output.typed.expr).collect(),
+            columns,
+            has_versions: false,
+        })
     }
 }

@@ -130,7 +130,7 @@ impl<'a> Locks<'a> {
 
     /// Whether rows of a partitioned or inherited table carry their row ID and table OID.
     pub(super) fn needs_table_oids(&self) -> bool {
-        self.named
+        self.named || self.places
     }
 
     /// Rejects a clause whose OF list names a relation that cannot be locked. A clause without OF skips such relations.

@@ -1,10 +1,11 @@
 //! Binds MERGE.
 
+use std::collections::BTreeSet;
 use std::sync::Arc;
 
 use sextant_catalog::{PrivilegeSet, TableInfo};
 use sextant_parser::ast;
-use sextant_values::{SqlError, SqlResult, sqlstate};
+use sextant_values::{Datum, SqlError, SqlResult, sqlstate};
 
 use super::assign::DmlScope;
 use super::dml::TargetRowSource;
@@ -13,8 +14,9 @@ use super::insert::InsertColumns;
 use super::locking::Locks;
 use super::partition::LeafTables;
 use super::rel::{JoinKind, Rel};
+use super::returning::Returning;
 use super::view::{DmlKind, DmlTarget};
-use super::{Binder, RowSecurityChecks, Scope};
+use super::{Binder, RowSecurityChecks};
 use crate::expr::Expr;
 use crate::plan::SemiJoinRecheck;
 
@@ -26,12 +28,26 @@ pub struct BoundMerge {
     pub row_source: TargetRowSource,
     pub when_clauses: Vec<MergeWhenClause>,
     pub policy_checks: RowSecurityChecks,
+    pub returning: Returning,
+    /// Present if a clause applies to target rows without a source row.
+    pub source_presence: Option<SourcePresence>,
+}
+
+/// Tells whether a joined row of MERGE has a source row.
+#[derive(Debug)]
+pub struct SourcePresence {
+    /// The position of the source columns. They extend to the end of the row, whose last column is NULL without a source row.
+    pub first_column: usize,
+    /// The join condition, which a concurrently updated row may no longer meet.
+    pub condition: Expr,
 }
 
 /// A WHEN clause of MERGE. Its expressions are over the target row, its row ID and the source columns.
 #[derive(Debug)]
 pub struct MergeWhenClause {
     pub is_matched: bool,
+    /// Whether the clause is WHEN NOT MATCHED BY SOURCE.
+    pub is_by_source: bool,
     pub condition: Option<Expr>,
     pub action: MergeAction,
 }
@@ -72,30 +88,64 @@ impl Binder<'_> {
                 .detail("The name is used both as MERGE target table and data source."));
         }
         let mut both = target.joined_with(columns)?;
-        let source_alone =
-            DmlScope { scope: hidden(&both.scope, &target), extra_columns: both.extra_columns.clone() };
+        let (own, all) = (target.scope.columns.len(), both.scope.columns.len());
+        let source_alone = hiding(&both, 0..own);
         self.add_target_row_id(&target, &mut both);
+        let target_alone = hiding(&both, own..all);
         let on = self.expr(&merge.on, &both.scope)?;
         let on = self.condition(on, "JOIN/ON")?;
         let on = both.to_runtime_row(&target, on);
         let mut whens = Vec::with_capacity(merge.whens.len());
         for when in &merge.whens {
-            let dml_scope = if when.matched { &both } else { &source_alone };
+            let dml_scope = match (when.matched, when.by_source) {
+                (true, _) => &both,
+                (_, true) => &target_alone,
+                _ => &source_alone,
+            };
             let bound = self.filter(when.condition.as_ref(), &dml_scope.scope).and_then(|condition| {
                 let action = self.merge_action(&when.action, &target, dml_scope)?;
                 Ok((condition, action))
             });
             let (condition, action) = bound.map_err(|error| add_not_matched_hint(error, &target))?;
             let condition = condition.map(|condition| dml_scope.to_runtime_row(&target, condition));
-            whens.push(MergeWhenClause { is_matched: when.matched, condition, action });
+            whens.push(MergeWhenClause {
+                is_matched: when.matched,
+                is_by_source: when.by_source,
+                condition,
+                action,
+            });
         }
-        let (seen, policy_checks) = self.merge_policy_checks(&target)?;
+        // `RETURNING *` lists the source's columns first.
+        let listed = both.scope.star_columns();
+        both.scope.order = Some(
+            listed
+                .iter()
+                .filter(|n| **n >= own)
+                .chain(listed.iter().filter(|n| **n < own))
+                .copied()
+                .collect(),
+        );
+        if merge.whens.iter().any(|when| when.by_source) {
+            let sources = both.scope.columns[own..all].iter().map(|column| column.table_alias.clone());
+            let sources: BTreeSet<String> = sources.collect();
+            both.scope.nullable_tables.extend(sources);
+        }
+        let returning = self.returning((&merge.returning_names, &merge.returning), &target, &both, true)?;
+        let (seen, policy_checks) = self.merge_policy_checks(&target, !merge.returning.is_empty())?;
         target.policy_filters = seen;
-        let is_outer = merge.whens.iter().any(|when| !when.matched);
+        let is_outer = merge.whens.iter().any(|when| !when.matched && !when.by_source);
+        let rows = self.rows_to_change(&target);
+        let source_presence = merge
+            .whens
+            .iter()
+            .any(|when| when.by_source)
+            .then(|| SourcePresence { first_column: rows.width(), condition: on.clone() });
         // In an outer join, a subquery is a semi join only if its condition reads nothing but the target.
         let mut is_source = |part: &Expr| matches!(part, Expr::Column(n) if *n > target.table.columns.len());
         let (mut rechecked, mut semi_joins) = (Vec::new(), SemiJoinRecheck::default());
-        on.clone().collect_conjuncts(&mut rechecked);
+        if source_presence.is_none() {
+            on.clone().collect_conjuncts(&mut rechecked);
+        }
         let rechecked =
             rechecked.into_iter().filter_map(|part| match is_outer && part.any_subexpr(&mut is_source) {
                 true => Some(part),
@@ -103,7 +153,11 @@ impl Binder<'_> {
             });
         let condition = target.filter(Expr::from_conjuncts(rechecked.collect()));
         let found = TargetRowSource::Joined {
-            rel: matches(self.rows_to_change(&target), source, on, is_outer),
+            rel: if source_presence.is_some() {
+                all_target_rows(rows, source, on, is_outer)
+            } else {
+                matches(rows, source, on, is_outer)
+            },
             condition,
             semi_joins,
             divided: target.parts.is_some(),
@@ -117,6 +171,8 @@ impl Binder<'_> {
             row_source: found,
             when_clauses: whens,
             policy_checks,
+            returning,
+            source_presence,
         })
     }
 
@@ -172,6 +228,13 @@ fn matches(table: Rel, source: Rel, on: Expr, all: bool) -> Rel {
     Rel::Project(Box::new(join), order)
 }
 
+/// Like [`matches`], but includes the target rows that have no match, and adds a column that is NULL in those.
+fn all_target_rows(table: Rel, source: Rel, on: Expr, all: bool) -> Rel {
+    let marked = (0..source.width()).map(Expr::Column).chain([Expr::Const(Datum::Bool(true))]).collect();
+    let (left, right) = (Box::new(table), Box::new(Rel::Project(Box::new(source), marked)));
+    Rel::Join { kind: if all { JoinKind::Full } else { JoinKind::Left }, left, right, on: Some(on) }
+}
+
 /// Improves the error for a reference to the target table in WHEN NOT MATCHED, where there is no target row.
 fn add_not_matched_hint(error: SqlError, target: &DmlTarget) -> SqlError {
     let name = &target.alias;
@@ -186,21 +249,24 @@ fn add_not_matched_hint(error: SqlError, target: &DmlTarget) -> SqlError {
     error.position.map_or(named.clone(), |at| named.position(at))
 }
 
-/// Returns the scope with the target's columns hidden, for WHEN NOT MATCHED.
-fn hidden(scope: &Scope, target: &DmlTarget) -> Scope {
-    let mut scope = scope.clone();
-    for column in &mut scope.columns[..target.scope.columns.len()] {
+/// Returns the scope without the columns of the side that WHEN NOT MATCHED lacks.
+fn hiding(both: &DmlScope, columns: std::ops::Range<usize>) -> DmlScope {
+    let mut scope = both.scope.clone();
+    for column in &mut scope.columns[columns] {
         column.table_alias.clear();
         column.name.clear();
         column.is_qualified_only = true;
     }
-    scope
+    DmlScope { scope, extra_columns: both.extra_columns.clone() }
 }
 
 fn refuse_unreachable(whens: &[ast::MergeWhen]) -> SqlResult<()> {
-    let mut is_complete = [false; 2];
+    let mut is_complete = [false; 3];
     for when in whens {
-        if std::mem::replace(&mut is_complete[usize::from(when.matched)], when.condition.is_none()) {
+        if std::mem::replace(
+            &mut is_complete[usize::from(when.matched) + 2 * usize::from(when.by_source)],
+            when.condition.is_none(),
+        ) {
             let message = "unreachable WHEN clause specified after unconditional WHEN clause";
             return Err(SqlError::syntax(message));
         }

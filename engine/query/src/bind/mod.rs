@@ -50,6 +50,7 @@ mod assign;
 mod body;
 mod bypass;
 mod call;
+mod client_result;
 mod coerce;
 mod collation;
 mod column_aliases;
@@ -73,6 +74,7 @@ mod inline_body;
 mod insert;
 mod instead_of;
 mod key_text;
+mod later_columns;
 mod locking;
 mod merge;
 mod named;
@@ -93,6 +95,7 @@ mod recursive;
 mod redefine;
 mod rel;
 mod renamed;
+mod returning;
 mod retype;
 mod routine;
 mod row_fields;
@@ -102,9 +105,11 @@ mod rule_names;
 mod select;
 mod set;
 mod set_returning;
-pub mod subquery;
+pub mod sql_json;
+mod subquery;
 mod system_columns;
 mod system_trigger;
+mod table_constructs;
 mod trigger;
 mod types;
 mod used_columns;
@@ -117,6 +122,7 @@ mod view;
 mod view_rows;
 mod window;
 mod with;
+mod xml;
 
 use std::cell::{OnceCell, RefCell};
 use std::collections::{BTreeMap, HashMap, HashSet};
@@ -135,7 +141,7 @@ pub use foreign_keys::{ForeignKeyGraph, ForeignKeyLink, TableForeignKeys, are_ke
 pub use frame::{Frame, FrameEdge, FrameOffset, RangeOffsetExprs};
 pub use insert::{BoundInsert, InsertSource, resolve_column_positions};
 pub use instead_of::BoundInsteadOfDml;
-pub use merge::{BoundMerge, MergeAction, MergeWhenClause};
+pub use merge::{BoundMerge, MergeAction, MergeWhenClause, SourcePresence};
 pub use partition::LeafTables;
 pub use policy::{PolicyCheck, RowSecurityChecks};
 pub(crate) use predicate::mixes_bpchar_and_citext;
@@ -288,6 +294,12 @@ pub struct Binder<'a> {
     pub parameter_values: &'a [sextant_values::Datum],
     /// For each parameter, its declared type if that is user-defined.
     declared: Vec<Option<Arc<TypeInfo>>>,
+    /// The parameter that has just received its type from its context, which may go on to make it a domain.
+    last_inferred_param: Option<usize>,
+    /// The parameters whose inferred type is a domain or an array of one, each with that type's OID.
+    pub param_domains: Vec<(usize, u32)>,
+    /// The positions of the literals in row constructors that keep the type `unknown`.
+    untyped_fields: Vec<u32>,
     /// The subqueries collected during binding.
     pub subqueries: Vec<Subquery>,
     /// The tables that the statement uses, with the lock mode that each needs.
@@ -392,6 +404,12 @@ pub struct Binder<'a> {
     pub is_replica: OnceCell<bool>,
 }
 
+/// Returns the error (42P18) for the parameter at index `n`, whose type nothing determines.
+fn undetermined_parameter(n: usize) -> SqlError {
+    let message = format!("could not determine data type of parameter ${}", n + 1);
+    SqlError::new(sqlstate::INDETERMINATE_DATATYPE, message)
+}
+
 impl<'a> Binder<'a> {
     pub fn new(
         db: &'a OpenDatabase,
@@ -399,16 +417,11 @@ impl<'a> Binder<'a> {
         view: Arc<CatalogSnapshot>,
         declared: &[u32],
     ) -> SqlResult<Binder<'a>> {
-        let of_user = |oid: u32| view.type_info(oid).map(|info| info.value_type());
-        let of_array = |oid: u32| of_user(oid.checked_sub(ARRAY_TYPE_OID_OFFSET)?)?.array();
         let known = |oid: &u32| match *oid {
             0 | sextant_values::oids::UNKNOWN => Ok(None),
-            oid => of_array(oid)
-                .or_else(|| SqlType::from_stored_oid(oid).or_else(|| of_user(oid)))
-                .map(Some)
-                .ok_or_else(|| {
-                    SqlError::new(sqlstate::UNDEFINED_OBJECT, format!("type with OID {oid} does not exist"))
-                }),
+            oid => view.user_value_type(oid).or_else(|| SqlType::from_stored_oid(oid)).map(Some).ok_or_else(
+                || SqlError::new(sqlstate::UNDEFINED_OBJECT, format!("type with OID {oid} does not exist")),
+            ),
         };
         let params = declared.iter().map(known).collect::<SqlResult<_>>()?;
         let declared =
@@ -434,6 +447,9 @@ impl<'a> Binder<'a> {
             uses_system_columns: false,
             sees_inserted: false,
             param_types: Vec::new(),
+            last_inferred_param: None,
+            param_domains: Vec::new(),
+            untyped_fields: Vec::new(),
             parameter_values: &[],
             declared: Vec::new(),
             subqueries: Vec::new(),
@@ -560,15 +576,11 @@ impl<'a> Binder<'a> {
 
     /// Returns the types of all parameters. Fails with 42P18 if one is still undetermined.
     pub fn finish_param_types(&self) -> SqlResult<Vec<SqlType>> {
-        let all = self.param_types.iter().enumerate().map(|(n, ty)| {
-            ty.ok_or_else(|| {
-                SqlError::new(
-                    sqlstate::INDETERMINATE_DATATYPE,
-                    format!("could not determine data type of parameter ${}", n + 1),
-                )
-            })
-        });
-        all.collect()
+        self.param_types
+            .iter()
+            .enumerate()
+            .map(|(n, ty)| ty.ok_or_else(|| undetermined_parameter(n)))
+            .collect()
     }
 
     /// Looks up a relation in the named schema, or else in pg_catalog and then along the search path.
@@ -742,11 +754,6 @@ impl Scope {
         self.columns.extend(right.columns);
         self.nullable_tables.extend(right.nullable_tables);
         self
-    }
-
-    /// Whether the named table is scanned with the hidden column that identifies each row's partition or child table.
-    fn has_table_oid_column(&self, table: &str) -> bool {
-        self.hidden(Some(table), locking::is_table).is_some()
     }
 
     /// Finds a hidden column of a table, if the scan includes it.

@@ -20,7 +20,7 @@ use crate::expr::Expr;
 
 /// An enclosing query level, or the FROM items that precede a LATERAL item.
 pub(super) struct OuterLevel {
-    scope: Scope,
+    pub(super) scope: Scope,
     /// The values that the inner query uses from this level, as expressions over this level's columns or arguments.
     args: Vec<Expr>,
     /// Whether name resolution currently skips this level.
@@ -286,7 +286,8 @@ impl Binder<'_> {
             return Some(row);
         }
         for level in (0..self.around.len()).rev().filter(|n| !self.around[*n].hidden).collect::<Vec<_>>() {
-            if let Some(row) = self.row_of(table, &self.around[level].scope) {
+            if let Some(mut row) = self.row_of(table, &self.around[level].scope) {
+                self.register_record_type(&mut row);
                 return Some(TypedExpr { expr: self.outer_reference(level, row.expr), ..row });
             }
         }

@@ -302,6 +302,7 @@ impl Binder<'_> {
     pub(super) fn merge_policy_checks(
         &mut self,
         target: &DmlTarget,
+        has_returning: bool,
     ) -> SqlResult<(Vec<Expr>, RowSecurityChecks)> {
         let (mut found, mut guards) = (Vec::new(), RowSecurityChecks::default());
         let Some(mut policies) = self.policies(&target.table)? else { return Ok((found, guards)) };
@@ -312,6 +313,9 @@ impl Binder<'_> {
         policies.checks(self, Command::Update, false, &mut guards.pre_update_checks)?;
         policies.checks(self, Command::Delete, false, &mut guards.pre_delete_checks)?;
         policies.checks(self, Command::Insert, true, &mut guards.inserted_row_checks)?;
+        if reads && has_returning {
+            policies.checks(self, Command::Select, false, &mut guards.inserted_row_checks)?;
+        }
         self.guard_updated(&mut policies, reads, &mut guards)?;
         Ok((found, guards))
     }

@@ -470,7 +470,6 @@ fn unsupported_expression_name(kind: &ExprKind) -> &'static str {
     match kind {
         ExprKind::AllFields(_) => "all fields of a composite value",
         ExprKind::CurrentOf(_) => "WHERE CURRENT OF",
-        ExprKind::Xml(_) => "type xml",
         _ => "this expression",
     }
 }

@@ -302,6 +302,7 @@ fn name_cte_results(action: &mut Statement, notes: &DeparseNotes) {
             Statement::Insert(insert) => &mut insert.returning,
             Statement::Update(update) => &mut update.returning,
             Statement::Delete(delete) => &mut delete.returning,
+            Statement::Merge(merge) => &mut merge.returning,
             _ => continue,
         };
         expand_targets(returning, notes);

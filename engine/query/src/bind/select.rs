@@ -9,7 +9,7 @@ use sextant_values::key::KeyOrder;
 use sextant_values::{Collation, SqlError, SqlResult, SqlType, sqlstate};
 
 use super::column_names::output_name;
-use super::locking::{Locks, is_hidden, is_id, skip_updated_rows};
+use super::locking::{Locks, is_hidden, is_id, is_table, skip_updated_rows};
 use super::operator::symbol_of;
 use super::rel::{Rel, SortKey};
 use super::set_returning::SetReturningCalls;
@@ -72,7 +72,7 @@ impl Binder<'_> {
             let no_sets = "set-returning functions are not allowed in WHERE";
             let typed = self.without_sets(no_sets, |binder| binder.expr(condition, &scope))?;
             self.no_aggregate = why;
-            let mut condition = self.condition(typed, "WHERE")?;
+            let mut condition = self.where_condition(typed)?;
             if locks.is_empty() {
                 self.prefer_semi_joins(&mut condition);
             }
@@ -164,10 +164,12 @@ impl Binder<'_> {
         let first_id = outputs.len();
         // After grouping or DISTINCT, an output row no longer corresponds to a single table row.
         let is_row = !is_grouped && select.distinct.is_none() && locks.needs_cursor_row_ids();
-        let ids = scope.columns.iter().enumerate().filter(|(_, column)| is_row && is_id(column));
-        // A cursor can locate rows only in a plain table, not in one with partitions or child tables.
-        let table_of =
-            |id: &ScopeColumn| if scope.has_table_oid_column(&id.table_alias) { 0 } else { id.table_oid };
+        let ids = scope
+            .columns
+            .iter()
+            .enumerate()
+            .filter(|(_, column)| is_row && (is_id(column) || is_table(column)));
+        let table_of = |column: &ScopeColumn| if is_table(column) { 0 } else { column.table_oid };
         let places = locks.needs_cursor_row_ids().then(|| ids.clone().map(|(_, id)| table_of(id)).collect());
         let hidden = ids.map(|(n, _)| n);
         outputs.extend(hidden.map(|n| Output { typed: scope.column_ref(n), name: String::new() }));

@@ -8,7 +8,7 @@ use super::{Binder, Scope, TypedExpr};
 use crate::expr::Expr;
 use crate::expr::cast::Context;
 
-const NAMES: [&str; 6] = ["ctid", "tableoid", "xmin", "xmax", "cmin", "cmax"];
+pub(super) const NAMES: [&str; 6] = ["ctid", "tableoid", "xmin", "xmax", "cmin", "cmax"];
 
 /// Whether `name` is the name of a system column, which no table column may use.
 pub fn is_system_column(name: &str) -> bool {
@@ -24,10 +24,12 @@ pub fn may_mention_system_columns(source: &str) -> bool {
 impl Binder<'_> {
     /// Returns the aliases of the FROM items that have system columns and match the qualifier `table`.
     fn tables_with_system_columns<'s>(&self, table: Option<&str>, scope: &'s Scope) -> Vec<&'s str> {
-        let named = scope
-            .columns
-            .iter()
-            .filter(|c| !c.name.is_empty() && table.is_none_or(|table| c.table_alias == table));
+        // OLD and NEW in RETURNING do not make an unqualified name ambiguous.
+        let is_row_version =
+            |c: &super::ScopeColumn| c.is_qualified_only && scope.nullable_tables.contains(&c.table_alias);
+        let named = scope.columns.iter().filter(|c| {
+            !c.name.is_empty() && table.map_or_else(|| !is_row_version(c), |table| c.table_alias == table)
+        });
         let mut items: Vec<_> = named
             .filter(|c| c.item_oid != 0 && c.item_oid == c.table_oid)
             .map(|c| (c.table_alias.as_str(), c.item_oid))

@@ -134,6 +134,13 @@ impl Binder<'_> {
         })
     }
 
+    /// Resolves a type that an expression names, and records it for the deparser.
+    pub(super) fn written_type(&self, name: &TypeName) -> SqlResult<ResolvedType> {
+        let resolved = self.resolve_type_or_row_type(name)?;
+        self.note_in(|notes| _ = notes.declared.insert(name.name.at.0, resolved.clone()));
+        Ok(resolved)
+    }
+
     /// Returns a relation's row type, given the OID of that type.
     fn row_type(&self, oid: u32) -> Option<Arc<TypeInfo>> {
         self.catalog_snapshot.row_type(oid.checked_sub(ROW_TYPE_OID_OFFSET)?)
@@ -163,7 +170,7 @@ impl Binder<'_> {
 
     /// Returns a type's name as error messages spell it.
     pub fn type_display_name(&self, ty: SqlType) -> String {
-        let of_user = |ty: &SqlType| ty.is_enum() || ty.is_composite();
+        let of_user = |ty: &SqlType| ty.oid >= FIRST_USER_OID;
         let of = ty.element().filter(of_user).unwrap_or(ty);
         let brackets = if of == ty { "" } else { "[]" };
         match self.catalog_snapshot.user_type_info(of) {

@@ -80,6 +80,17 @@ impl Binder<'_> {
         Ok((if view.is_security_barrier() { Rel::SecurityBarrier(Box::new(rel), shown) } else { rel }, scope))
     }
 
+    /// Returns a view's columns, each with the column of a table or view that it shows.
+    pub(crate) fn view_column_origins(&mut self, view: &Arc<ViewInfo>) -> Vec<Column> {
+        self.describe_only = true;
+        let bound = self.inside_view(view, |binder| binder.bind_query(view.definition.query()?));
+        let named =
+            |(found, own): (Column, &sextant_catalog::ColumnInfo)| Column { name: own.name.clone(), ..found };
+        bound
+            .map(|bound| bound.columns.into_iter().zip(&view.columns).map(named).collect())
+            .unwrap_or_default()
+    }
+
     /// Converts a view's rows to the types that its columns were created with. An earlier release may have inferred other types.
     fn with_column_types(&mut self, rel: Rel, found: &Scope, declared: &Scope) -> Rel {
         let differs =

@@ -23,6 +23,7 @@ pub enum BoundModifyingCte {
     Insert(BoundInsert),
     Update(BoundUpdate),
     Delete(BoundDelete),
+    Merge(super::BoundMerge),
 }
 
 /// A CTE name that is in scope.
@@ -200,9 +201,14 @@ impl Binder<'_> {
                 let columns = std::mem::take(&mut bound.returning.columns);
                 (BoundModifyingCte::Delete(bound), columns)
             }
+            Statement::Merge(merge) => {
+                let mut bound = self.bind_merge(merge)?;
+                let columns = std::mem::take(&mut bound.returning.columns);
+                (BoundModifyingCte::Merge(bound), columns)
+            }
             _ => {
                 return Err(SqlError::unsupported(
-                    "a statement other than SELECT, INSERT, UPDATE or DELETE in WITH",
+                    "a statement other than SELECT, INSERT, UPDATE, DELETE or MERGE in WITH",
                 ));
             }
         };

@@ -1,6 +1,7 @@
 //! An open database: its transaction system and its catalog.
 
 pub(crate) mod name;
+mod prepared;
 pub mod sessions;
 pub mod statement_stats;
 
@@ -46,6 +47,7 @@ pub struct OpenDatabase {
     replication: OnceLock<Arc<dyn Replication>>,
     pub siblings: DatabaseSiblings,
     pub(crate) users: Connections,
+    prepared: prepared::PreparedTransactions,
     on_open: DatabaseOpenHook,
 }
 
@@ -74,8 +76,8 @@ impl OpenDatabase {
             name::write(&pool, name::DEFAULT).await?;
         }
         let name = name::read(&pool).await?.map(Arc::from);
-        let spill = Spill::new(temp_dir);
-        let txns = TransactionSystem::open_with_spill(pool, spill.clone()).await?;
+        let txns = TransactionSystem::open_with_spill(pool, Spill::new(temp_dir)).await?;
+        let spill = txns.spill().clone();
         let catalog = BoundCatalog(Catalog::open_at_level(txns.clone(), query_layer, level).await?);
         let changes = ChangeCapture::new(ChangeLog::open(txns.clone()).await?, &catalog);
         let database = Arc::new(OpenDatabase {
@@ -89,9 +91,18 @@ impl OpenDatabase {
             replication: OnceLock::new(),
             siblings: DatabaseSiblings::First(Databases::default()),
             users: Connections::default(),
+            prepared: Default::default(),
             on_open,
         });
         database.clean_up().await?;
+        // Prepared transactions may hold locks on roles and databases, so their databases are opened before any session starts.
+        for info in database.txns.prepared_transactions() {
+            if let Some(listed) = database.catalog.view(None).database(info.database)
+                && let Err(error) = database.open_sibling(listed).await
+            {
+                tracing::warn!(%error, database = listed.name, "a database with a prepared transaction cannot be opened");
+            }
+        }
         if database.catalog.view(None).has_database_list() {
             tokio::spawn(OpenDatabase::open_all(Arc::downgrade(&database)));
         }
@@ -108,7 +119,7 @@ impl OpenDatabase {
                 .hint("Restart the engine. It reopens only the databases that still exist.")
         })?;
         let catalog = BoundCatalog(first.catalog.open_other_database(txns.clone(), database).await?);
-        let replication = OnceLock::new();
+        let (replication, spill) = (OnceLock::new(), txns.spill().clone());
         if let Some(known) = first.replication() {
             let _ = catalog.replication.set(known.clone());
             let _ = replication.set(known.clone());
@@ -117,13 +128,14 @@ impl OpenDatabase {
             changes: ChangeCapture::new(first.changes.log.clone(), &catalog),
             txns,
             catalog,
-            spill: first.spill.clone(),
+            spill,
             statements: StatementStatsTable::default(),
             started: first.started,
             name: RwLock::new(None),
             replication,
             siblings: DatabaseSiblings::Secondary(Arc::downgrade(first)),
             users: Connections::default(),
+            prepared: Default::default(),
             on_open: first.on_open,
         });
         if !first.is_replica() {
@@ -132,8 +144,9 @@ impl OpenDatabase {
         Ok(opened)
     }
 
-    /// Removes objects left over from earlier sessions, logs unusable definitions, and starts subscriptions and background vacuum.
+    /// Recovers prepared transactions, removes objects left over from earlier sessions, logs unusable definitions, and starts subscriptions and background vacuum.
     async fn clean_up(self: &Arc<OpenDatabase>) -> SqlResult<()> {
+        self.recover_prepared()?;
         (self.on_open)(self).await?;
         self.warn_about_stale_collations();
         self.log_broken_definitions();
@@ -206,8 +219,8 @@ impl OpenDatabase {
     ) -> BoxFuture<'static, SqlResult<Arc<OpenDatabase>>> {
         Box::pin(async move {
             let name = name::read(&pool).await?.map(Arc::from);
-            let spill = Spill::new(temp_dir);
-            let txns = TransactionSystem::open_replica(pool, spill.clone()).await?;
+            let txns = TransactionSystem::open_replica(pool, Spill::new(temp_dir)).await?;
+            let spill = txns.spill().clone();
             let catalog = BoundCatalog(Catalog::open_replica(txns.clone(), at, query_layer).await?);
             let statements = StatementStatsTable::default();
             let (name, replication, started) = (RwLock::new(name), OnceLock::new(), now_micros());
@@ -223,6 +236,7 @@ impl OpenDatabase {
                 replication,
                 siblings: around,
                 users,
+                prepared: Default::default(),
                 on_open,
             }))
         })

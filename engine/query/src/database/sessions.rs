@@ -301,6 +301,22 @@ impl OpenDatabase {
         Ok(bytes)
     }
 
+    /// Like [`OpenDatabase::block_connections`], but fails with 55006 and `message` if other sessions or prepared transactions use
+    /// the database.
+    pub async fn take_over(
+        self: &Arc<OpenDatabase>,
+        own: usize,
+        message: String,
+    ) -> SqlResult<BlockConnectionsGuard> {
+        let blocked = self.block_connections(own).await;
+        let detail = match (self.prepared_count(), blocked) {
+            (0, blocked) => return blocked.map_err(|others| database_in_use(message, others)),
+            (1, _) => "There is 1 prepared transaction using the database.".to_owned(),
+            (more, _) => format!("There are {more} prepared transactions using the database."),
+        };
+        Err(SqlError::new(sqlstate::OBJECT_IN_USE, message).detail(detail))
+    }
+
     /// Blocks new connections and waits until no more than `own` sessions (the caller's) remain. On timeout, returns the number of
     /// other sessions.
     pub async fn block_connections(

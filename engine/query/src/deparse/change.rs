@@ -3,7 +3,7 @@
 use sextant_catalog::{AccessMethod, OperatorClass, quote_if_needed};
 use sextant_parser::ast::{
     Alias, Assignment, ColumnTarget, ConflictTarget, Delete, ExprKind, FromItem, IndirectionStep, Insert,
-    Merge, MergeAction, ObjectName, OnConflict, QueryBody, Statement, Target, Update,
+    Merge, MergeAction, ObjectName, OnConflict, QueryBody, RowVersionNames, Statement, Target, Update,
 };
 
 use super::Deparser;
@@ -136,7 +136,7 @@ impl Deparser<'_> {
         if let Some(conflict) = &insert.on_conflict {
             self.on_conflict(conflict);
         }
-        self.returning(&insert.returning);
+        self.returning(&insert.returning_names, &insert.returning);
         self.levels.pop();
     }
 
@@ -246,7 +246,7 @@ impl Deparser<'_> {
         self.assignments(&update.assignments);
         self.put_from(" FROM ", &update.from);
         self.condition(" WHERE ", update.filter.as_ref(), 1);
-        self.returning(&update.returning);
+        self.returning(&update.returning_names, &update.returning);
         self.levels.pop();
     }
 
@@ -296,7 +296,7 @@ impl Deparser<'_> {
         self.target(delete.alias.as_ref(), " ");
         self.put_from(" USING ", &delete.using);
         self.condition(" WHERE ", delete.filter.as_ref(), 1);
-        self.returning(&delete.returning);
+        self.returning(&delete.returning_names, &delete.returning);
         self.levels.pop();
     }
 
@@ -311,9 +311,13 @@ impl Deparser<'_> {
         self.condition(" ON ", Some(&merge.on), 2);
         for when in &merge.whens {
             // A row that is not matched cannot refer to the target table.
-            let hidden =
-                self.levels.last_mut().filter(|_| !when.matched).map(|level| level.visible.remove(0));
+            let hidden = self
+                .levels
+                .last_mut()
+                .filter(|_| !when.matched && !when.by_source)
+                .map(|level| level.visible.remove(0));
             self.clause(if when.matched { " WHEN MATCHED" } else { " WHEN NOT MATCHED" }, 2);
+            self.text.push_str(if when.by_source { " BY SOURCE" } else { "" });
             self.condition(" AND ", when.condition.as_ref(), 3);
             self.clause(" THEN ", 3);
             match &when.action {
@@ -337,12 +341,14 @@ impl Deparser<'_> {
                 level.visible.insert(0, target);
             }
         }
+        self.returning(&merge.returning_names, &merge.returning);
         self.levels.pop();
     }
 
-    fn returning(&mut self, targets: &[Target]) {
+    fn returning(&mut self, names: &RowVersionNames, targets: &[Target]) {
         if !targets.is_empty() {
             self.clause(" RETURNING", 1);
+            self.text.push_str(&names.to_string());
             let outputs = self.outputs(targets);
             self.targets(&outputs, None);
         }

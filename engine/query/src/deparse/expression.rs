@@ -3,8 +3,10 @@
 
 use sextant_catalog::quote_if_needed;
 use sextant_parser::ast::{
-    Frame, FrameBound, FrameExclusion, FrameUnits, OverClause, SortBy, SpecialCallSyntax, Subscript, Window,
+    Frame, FrameBound, FrameExclusion, FrameUnits, FunctionCall, OverClause, SortBy, SpecialCallSyntax,
+    Subscript, Window,
 };
+use sextant_parser::{Piece, Pieces};
 use sextant_values::{Datum, SqlType};
 
 use super::Deparser;
@@ -37,7 +39,7 @@ fn is_product(symbol: &str) -> bool {
 /// Whether `term` parses correctly without parentheses inside the parent `around`.
 fn is_simple(term: &Term<'_>, around: ParentKind<'_>) -> bool {
     match &term.kind {
-        Kind::Named(_) | Kind::Constant(..) | Kind::Word(_) => true,
+        Kind::Named(_) | Kind::Constant(..) | Kind::Word(_) | Kind::Pieces(_) => true,
         Kind::Call(_) | Kind::SpecialSyntax(..) | Kind::Subscript(..) | Kind::Array(_) | Kind::Row(_) => true,
         Kind::RowCall(..) | Kind::List(..) | Kind::Case(_) | Kind::Field(..) => true,
         Kind::Cast(arg, to) => to.by_function || is_simple(arg, ParentKind::Other),
@@ -70,6 +72,7 @@ impl Deparser<'_> {
             Kind::Word(word) => self.text.push_str(word),
             Kind::Call(call) => self.called(call),
             Kind::SpecialSyntax(spelling, args) => self.spelled(*spelling, args),
+            Kind::Pieces(pieces) => self.write_pieces(pieces),
             Kind::RowCall(name, row) => {
                 self.text.push_str(name);
                 self.in_parentheses(true, |this| this.write(row, true));
@@ -333,6 +336,11 @@ impl Deparser<'_> {
             self.text.push_str(" ORDER BY ");
             self.sorted_by(&source.order_by);
         }
+        self.call_end(source);
+    }
+
+    /// Writes the closing parenthesis of a call and the clauses that follow it.
+    fn call_end(&mut self, source: &FunctionCall) {
         if !source.within_group.is_empty() {
             self.text.push_str(") WITHIN GROUP (ORDER BY ");
             self.sorted_by(&source.within_group);
@@ -350,6 +358,25 @@ impl Deparser<'_> {
                 self.window(window);
             }
             None => {}
+        }
+    }
+
+    pub(super) fn write_pieces(&mut self, pieces: &Pieces<'_>) {
+        for piece in &pieces.0 {
+            match piece {
+                Piece::Text(text) => self.text.push_str(text),
+                Piece::Expr(expr) => self.write(&self.term(expr), false),
+                Piece::Operand(expr) => {
+                    let term = self.term(expr);
+                    self.in_parentheses(!term.is_column(), |this| this.write(&term, false));
+                }
+                Piece::Type(ty) => self.text.push_str(&self.type_name_shown(ty)),
+                Piece::Query(query) => {
+                    _ = self.hiding_names(true, |this| this.query(query, None, Vec::new()))
+                }
+                Piece::SortKeys(keys) => self.sorted_by(keys),
+                Piece::CallEnd(call) => self.call_end(call),
+            }
         }
     }
 
@@ -504,7 +531,9 @@ impl Deparser<'_> {
                 self.with_words(&[("((", arg(0))]);
                 let form = word(arg(1));
                 let form = if form.is_empty() { form } else { format!(" {form}") };
-                self.text.push_str(&format!(") IS{form} NORMALIZED"));
+                let is_xml =
+                    matches!(spelling, SpecialCallSyntax::IsDocument | SpecialCallSyntax::IsNotDocument);
+                self.text.push_str(&format!(") IS{form} {}", if is_xml { "DOCUMENT" } else { "NORMALIZED" }));
                 self.text.push_str(if is_not { ")" } else { "" });
             }
             SpecialCallSyntax::Normalize => {
@@ -539,7 +568,10 @@ impl Deparser<'_> {
                 });
                 self.with_words(&[(" ", arg(1)), (" FROM ", arg(0))]);
             }
-            SpecialCallSyntax::XmlExists => self.with_words(&[("XMLEXISTS(", arg(0)), (" PASSING ", arg(1))]),
+            SpecialCallSyntax::XmlExists => {
+                self.with_words(&[("XMLEXISTS((", arg(0)), (") PASSING (", arg(1))]);
+                self.text.push(')');
+            }
         }
         if spelling != SpecialCallSyntax::AtTimeZone {
             self.text.push(')');

@@ -1,6 +1,7 @@
 //! Deparses FROM clauses.
 
 use sextant_catalog::quote_if_needed;
+use sextant_parser::ast::TypeName;
 use sextant_parser::ast::{
     ColumnDeclaration, Expr, ExprKind, FromItem, JoinCondition, JoinKind, TableSample,
 };
@@ -36,8 +37,10 @@ impl Deparser<'_> {
         let FromItem::Join { kind, left, right, condition, alias, .. } = item else {
             let entry = *next;
             *next += 1;
-            let is_lateral =
-                matches!(item, FromItem::Query { lateral: true, .. } | FromItem::Function { .. });
+            let is_lateral = matches!(
+                item,
+                FromItem::Query { lateral: true, .. } | FromItem::Function { .. } | FromItem::XmlTable(_)
+            );
             let before = self.levels.last().filter(|_| is_lateral).map(|level| level.items_before(entry));
             return self.with_visible(before.unwrap_or_default(), |this| this.plain_item(item, entry));
         };
@@ -128,6 +131,11 @@ impl Deparser<'_> {
                     self.text.push_str(&format!(" {}", quote_if_needed(&name.unwrap_or_default())));
                     self.declared(declared);
                 }
+            }
+            FromItem::XmlTable(table) => {
+                self.text.push_str("LATERAL ");
+                self.write_pieces(&table.pieces());
+                self.alias(entry);
             }
             other => self.text.push_str(&other.to_string()),
         }
@@ -246,7 +254,10 @@ impl Deparser<'_> {
             Part::Function(function) => *function,
         };
         let term = self.term(function);
-        if matches!(term.kind, Kind::Call(_) | Kind::SpecialSyntax(..) | Kind::List(..) | Kind::Word(_)) {
+        if matches!(
+            term.kind,
+            Kind::Call(_) | Kind::SpecialSyntax(..) | Kind::Pieces(_) | Kind::List(..) | Kind::Word(_)
+        ) {
             return self.write(&term, true);
         }
         let ty = self.type_shown(term.ty);
@@ -255,13 +266,18 @@ impl Deparser<'_> {
         self.text.push_str(&format!(" AS {ty})"));
     }
 
+    /// Returns the current name of the type that a definition names.
+    pub(super) fn type_name_shown(&self, name: &TypeName) -> String {
+        self.notes
+            .declared
+            .get(&name.name.at.0)
+            .map_or_else(|| name.to_string(), |of| self.declared_shown(of))
+    }
+
     fn declared(&mut self, columns: &[ColumnDeclaration]) {
         self.text.push('(');
         for (n, column) in columns.iter().enumerate() {
-            let ty = match self.notes.declared.get(&column.ty.name.at.0) {
-                Some(of) => self.declared_shown(of),
-                None => column.ty.to_string(),
-            };
+            let ty = self.type_name_shown(&column.ty);
             self.text.push_str(if n > 0 { ", " } else { "" });
             self.text.push_str(&format!("{} {ty}", quote_if_needed(&column.name)));
             if let Some(collation) = &column.collation {

@@ -357,9 +357,10 @@ impl Deparser<'_> {
                 )
             }
             FromItem::Query { alias, .. } => RangeEntry::new(Source::Query, String::new(), alias.as_ref()),
-            FromItem::Join { .. } | FromItem::XmlTable(_) => {
-                RangeEntry::new(Source::Query, String::new(), None)
+            FromItem::XmlTable(table) => {
+                RangeEntry::new(Source::Function, "xmltable".to_owned(), table.alias.as_ref())
             }
+            FromItem::Join { .. } => RangeEntry::new(Source::Query, String::new(), None),
         }
     }
 }

@@ -4,6 +4,7 @@
 use sextant_catalog::operators;
 use sextant_catalog::stored_expr::is_derived_collation;
 use sextant_catalog::{DeclaredType, RoutineInfo};
+use sextant_parser::Pieces;
 use sextant_parser::ast::{
     Expr, ExprKind, FunctionCall, InfixOperation, Literal, Operator, Query, SourcePosition,
     SpecialCallSyntax, Subscript, TypeName,
@@ -35,6 +36,8 @@ pub(super) enum Kind<'q> {
     Call(Box<Call<'q>>),
     /// A function call with special SQL syntax, such as `EXTRACT(... FROM ...)`.
     SpecialSyntax(SpecialCallSyntax, Vec<Term<'q>>),
+    /// A construct of SQL/JSON or SQL/XML.
+    Pieces(Pieces<'q>),
     /// A keyword with an argument list, such as COALESCE or GREATEST.
     List(&'static str, Vec<Term<'q>>),
     /// A call that was written as a field of its argument.
@@ -206,6 +209,8 @@ impl Deparser<'_> {
                 self.operator(op, expr.at, vec![arg], known)
             }
             ExprKind::Call(call) => self.call(call, known),
+            ExprKind::Json(call) => Term::new(Kind::Pieces(call.pieces()), known),
+            ExprKind::Xml(function) => Term::new(Kind::Pieces(function.pieces()), known),
             ExprKind::Coalesce(args) => self.list("COALESCE", args, known),
             ExprKind::Greatest(args) => self.list("GREATEST", args, known),
             ExprKind::Least(args) => self.list("LEAST", args, known),

@@ -234,8 +234,13 @@ impl<'b> Rest<'b> {
             34 => Datum::MacAddr8(self.fixed()?),
             kind @ (35 | 36) => {
                 let element = SqlType::from_oid_unchecked(u32::from_le_bytes(self.fixed()?));
-                let ty = if kind == 35 { element.range_type() } else { element.multirange_type() };
-                decode_value(self.string()?, ty.ok_or_else(damaged)?, &UserTypes::default())?
+                // All range types with one subtype share a storage format.
+                let (range, multirange, _) = element.user_range_type(0).range_family().ok_or_else(damaged)?;
+                decode_value(
+                    self.string()?,
+                    if kind == 35 { range } else { multirange },
+                    &UserTypes::default(),
+                )?
             }
             _ => return Err(damaged()),
         })

@@ -28,6 +28,7 @@ const SUSPENDING_FUNCTIONS: &[&str] = &[
     "pg_indexes_size",
     "pg_total_relation_size",
     "pg_database_size",
+    "pg_tablespace_size",
     "lo_create",
     "lo_from_bytea",
     "lo_get",

@@ -23,7 +23,7 @@ fn until_today(cx: &EvalCx<'_>, since: &Datum) -> Datum {
 }
 
 /// Fills `bytes` from the operating system's random number generator.
-fn random(bytes: &mut [u8]) -> SqlResult<&[u8]> {
+pub(super) fn random(bytes: &mut [u8]) -> SqlResult<&[u8]> {
     getrandom::fill(bytes)
         .map_err(|error| SqlError::internal(format!("could not generate random values: {error}")))?;
     Ok(bytes)
@@ -46,30 +46,6 @@ fn salt(kind: &Datum, rounds: Option<i64>) -> SqlResult<Datum> {
     let mut bytes = [0; 16];
     random(&mut bytes)?;
     crypt::gen_salt(kind.as_str().unwrap_or_default(), rounds, &bytes).map(Datum::text)
-}
-
-/// Generates a version 1 UUID from the current time, with random bytes in place of a MAC address.
-fn time_uuid() -> SqlResult<Datum> {
-    /// Microseconds from the start of the Gregorian calendar to 2000-01-01.
-    const GREGORIAN: i64 = 13_165_977_600_000_000;
-    let mut id = [0; 16];
-    random(&mut id)?;
-    let time = (now_micros() + GREGORIAN) as u64 * 10 + u64::from(id[0] % 10);
-    id[..4].copy_from_slice(&(time as u32).to_be_bytes());
-    id[4..6].copy_from_slice(&((time >> 32) as u16).to_be_bytes());
-    id[6..8].copy_from_slice(&((time >> 48) as u16 & 0x0fff | 0x1000).to_be_bytes());
-    id[8] = id[8] & 0x3f | 0x80;
-    id[10] |= 1;
-    Ok(Datum::Uuid(id))
-}
-
-/// Generates a version 4 (random) UUID.
-fn random_uuid() -> SqlResult<Datum> {
-    let mut id = [0; 16];
-    random(&mut id)?;
-    id[6] = (id[6] & 0x0f) | 0x40;
-    id[8] = (id[8] & 0x3f) | 0x80;
-    Ok(Datum::Uuid(id))
 }
 
 /// Implements `timeofday`, which returns the current time as text.
@@ -106,11 +82,6 @@ pub(super) static ALL: &[SessionFunction] = &[
     }),
     function!(stable "age", [TIMESTAMP] -> INTERVAL, |cx, a| Ok(until_today(cx, &a[0]))),
     function!(stable "age", [TIMESTAMPTZ] -> INTERVAL, |cx, a| Ok(until_today(cx, &a[0]))),
-    function!(volatile "gen_random_uuid", [] -> UUID, |cx, _| volatile_memo::memoize_volatile(cx, "gen_random_uuid", random_uuid)),
-    // These functions belong to the uuid-ossp and pgcrypto extensions, which frameworks expect to be available.
-    function!(volatile "uuid_generate_v4", [] -> UUID, |cx, _| volatile_memo::memoize_volatile(cx, "uuid_generate_v4", random_uuid)),
-    function!(volatile "uuid_generate_v1", [] -> UUID, |cx, _| volatile_memo::memoize_volatile(cx, "uuid_generate_v1", time_uuid)),
-    function!(volatile "uuid_generate_v1mc", [] -> UUID, |cx, _| volatile_memo::memoize_volatile(cx, "uuid_generate_v1mc", time_uuid)),
     function!(volatile "gen_random_bytes", [INT4] -> BYTEA, |cx, a| match a[0].as_i64() {
         Some(count @ 1..=1024) => volatile_memo::memoize_volatile(cx, "gen_random_bytes", || {
             Ok(Datum::Bytea(random(&mut vec![0; count as usize])?.into()))

@@ -1,45 +1,68 @@
-//! PostgreSQL's table statistics functions (`pg_stat_get_*`), which administration tools call. Counters that Sextant does not
-//! track are NULL, as in the views of `system::statistics`.
+//! The functions that read and reset cumulative statistics (`pg_stat_get_*`, `pg_stat_reset*`).
 
+use sextant_catalog::Relation;
+use sextant_tables::stats::{RelationCounter as R, RelationStats};
 use sextant_values::{Datum, SqlResult, function};
 
 use super::SessionFunction;
 use super::privileges::require_execute;
 use crate::expr::EvalCx;
 
-fn uncounted(_: &EvalCx<'_>, _: &[Datum]) -> SqlResult<Datum> {
-    Ok(Datum::Null)
+fn oid(a: &[Datum]) -> u32 {
+    a[0].as_i64().unwrap_or_default() as u32
 }
 
-/// Does nothing, because there are no counters to reset or flush.
+/// Calls `read` with the counters of the table or index in the first argument. Other objects count as 0.
+fn with_stats(cx: &EvalCx<'_>, a: &[Datum], read: impl FnOnce(&RelationStats) -> u64) -> SqlResult<Datum> {
+    let view = cx.catalog_snapshot()?;
+    let count = match view.relation(oid(a)) {
+        Some(Relation::Table(table)) => read(&table.store.stats.table),
+        Some(Relation::Index(index)) => {
+            view.table(index.table).map_or(0, |table| read(&table.store.stats.index(index.oid)))
+        }
+        _ => 0,
+    };
+    Ok(Datum::Int8(count.cast_signed()))
+}
+
+fn sum(cx: &EvalCx<'_>, a: &[Datum], counters: &[R]) -> SqlResult<Datum> {
+    with_stats(cx, a, |stats| counters.iter().map(|counter| stats.get(*counter)).sum())
+}
+
+/// Returns `void`. Counters are always current, so there is nothing to flush.
 fn done(_: &EvalCx<'_>, _: &[Datum]) -> SqlResult<Datum> {
     Ok(Datum::text(""))
 }
 
-/// Like [`done`], but only for superusers.
-fn reset(cx: &EvalCx<'_>, function: &str) -> SqlResult<Datum> {
-    require_execute(cx, function)?;
-    done(cx, &[])
-}
-
 pub(super) static ALL: &[SessionFunction] = &[
     function!(stable "pg_stat_get_live_tuples", [OID] -> INT8, |cx, a| {
-        let (view, table) = (cx.catalog_snapshot()?, a[0].as_i64().unwrap_or_default() as u32);
-        Ok(Datum::Int8(view.table(table).map_or(0, |table| table.estimated_row_count() as i64)))
+        Ok(Datum::Int8(cx.catalog_snapshot()?.table(oid(a)).map_or(0, |table| table.estimated_row_count() as i64)))
     }),
-    function!(stable "pg_stat_get_dead_tuples", [OID] -> INT8, uncounted),
-    function!(stable "pg_stat_get_numscans", [OID] -> INT8, uncounted),
-    function!(stable "pg_stat_get_tuples_returned", [OID] -> INT8, uncounted),
-    function!(stable "pg_stat_get_tuples_fetched", [OID] -> INT8, uncounted),
-    function!(stable "pg_stat_get_tuples_inserted", [OID] -> INT8, uncounted),
-    function!(stable "pg_stat_get_tuples_updated", [OID] -> INT8, uncounted),
-    function!(stable "pg_stat_get_tuples_hot_updated", [OID] -> INT8, uncounted),
-    function!(stable "pg_stat_get_tuples_deleted", [OID] -> INT8, uncounted),
-    function!(stable "pg_stat_get_blocks_fetched", [OID] -> INT8, uncounted),
-    function!(stable "pg_stat_get_blocks_hit", [OID] -> INT8, uncounted),
-    function!(volatile "pg_stat_reset", [] -> VOID, |cx, _| reset(cx, "pg_stat_reset")),
-    function!(volatile "pg_stat_reset_single_table_counters", [OID] -> VOID, |cx, _| {
-        reset(cx, "pg_stat_reset_single_table_counters")
+    function!(stable "pg_stat_get_dead_tuples", [OID] -> INT8, |cx, a| {
+        Ok(Datum::Int8(cx.catalog_snapshot()?.table(oid(a)).map_or(0, |table| table.store.garbage_count().cast_signed())))
+    }),
+    function!(stable "pg_stat_get_numscans", [OID] -> INT8, |cx, a| sum(cx, a, &[R::Scans])),
+    function!(stable "pg_stat_get_tuples_returned", [OID] -> INT8, |cx, a| sum(cx, a, &[R::RowsRead])),
+    function!(stable "pg_stat_get_tuples_fetched", [OID] -> INT8, |cx, a| sum(cx, a, &[R::RowsFetched])),
+    function!(stable "pg_stat_get_tuples_inserted", [OID] -> INT8, |cx, a| sum(cx, a, &[R::Inserted])),
+    function!(stable "pg_stat_get_tuples_updated", [OID] -> INT8, |cx, a| sum(cx, a, &[R::Updated])),
+    function!(stable "pg_stat_get_tuples_hot_updated", [OID] -> INT8, |cx, a| sum(cx, a, &[R::Updated])),
+    function!(stable "pg_stat_get_tuples_deleted", [OID] -> INT8, |cx, a| sum(cx, a, &[R::Deleted])),
+    function!(stable "pg_stat_get_blocks_fetched", [OID] -> INT8, |cx, a| sum(cx, a, &[R::BlocksHit, R::BlocksRead])),
+    function!(stable "pg_stat_get_blocks_hit", [OID] -> INT8, |cx, a| sum(cx, a, &[R::BlocksHit])),
+    function!(volatile "pg_stat_reset", [] -> VOID, |cx, a| {
+        require_execute(cx, "pg_stat_reset")?;
+        cx.db()?.txns.stats().reset();
+        done(cx, a)
+    }),
+    function!(volatile "pg_stat_reset_single_table_counters", [OID] -> VOID, |cx, a| {
+        require_execute(cx, "pg_stat_reset_single_table_counters")?;
+        let database = cx.db()?.txns.stats();
+        with_stats(cx, a, |stats| {
+            database.reset_relation(stats);
+            0
+        })?;
+        done(cx, a)
     }),
     function!(volatile "pg_stat_clear_snapshot", [] -> VOID, done),
     function!(volatile "pg_stat_force_next_flush", [] -> VOID, done),

@@ -7,6 +7,7 @@ mod clock;
 mod counters;
 mod definitions;
 mod information_schema;
+mod input;
 mod keywords;
 mod large_objects;
 mod objects;
@@ -21,6 +22,7 @@ pub mod session;
 pub mod system;
 mod transactions;
 mod trigrams;
+mod uuids;
 
 use std::collections::HashMap;
 
@@ -66,6 +68,8 @@ static BY_NAME: Lazy<HashMap<&'static str, Vec<Function>>> = Lazy::new(|| {
         .chain(large_objects::ALL)
         .chain(transactions::ALL)
         .chain(trigrams::ALL)
+        .chain(input::ALL)
+        .chain(uuids::ALL)
         .chain(routines::ALL);
     let session =
         session.chain(session::ALL).chain(advisory::ALL.iter().flatten()).chain(advisory::UNLOCK_ALL);

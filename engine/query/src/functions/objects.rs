@@ -19,8 +19,12 @@ static IDENTITY_SHAPE: Lazy<Arc<RowShape>> = Lazy::new(|| {
 
 /// Returns the OUT parameters of a call of a built-in function that returns a single record.
 pub(crate) fn out_parameters(expr: &Expr) -> Option<Arc<RowShape>> {
-    matches!(expr, Expr::Call(call) if call.function.name == "pg_identify_object")
-        .then(|| IDENTITY_SHAPE.clone())
+    let Expr::Call(call) = expr else { return None };
+    match call.function.name {
+        "pg_identify_object" => Some(IDENTITY_SHAPE.clone()),
+        "pg_input_error_info" => Some(super::input::ERROR_SHAPE.clone()),
+        _ => None,
+    }
 }
 
 fn key(args: &[Datum]) -> ObjectKey {

@@ -4,15 +4,12 @@ use sextant_catalog::{
     Acl, AclItem, AclObjectKind, BOOTSTRAP_SUPERUSER_OID, CatalogSnapshot, Language, ObjectAddress,
     PUBLIC_GRANTEE, PrivilegeSet, Relation,
 };
-use sextant_values::functions::Function;
 use sextant_values::{Array, Datum, SqlError, SqlResult, SqlType, function, sqlstate};
 
 use super::SessionFunction;
 use crate::database::sessions::undefined_database;
 use crate::expr::EvalCx;
 use crate::{SessionContext, SessionState};
-
-const TEXT_ARRAY: SqlType = SqlType::from_oid_unchecked(1009);
 
 fn text(datum: &Datum) -> &str {
     datum.as_str().unwrap_or_default()
@@ -103,7 +100,7 @@ fn has_privilege(
     let view = cx.catalog_snapshot()?;
     let role = role(cx, &view, of)?;
     let found = find(cx, &view, object)?;
-    let wanted = parse_privilege_list(text(privileges), kind.all_privileges())?;
+    let wanted = parse_privilege_list(text(privileges), kind.known_privileges())?;
     Ok(found.map_or(Datum::Null, |on| Datum::Bool(has(&view, role, on, wanted))))
 }
 
@@ -189,19 +186,25 @@ fn has_on_tablespace(
 ) -> SqlResult<Datum> {
     let view = cx.catalog_snapshot()?;
     let role = role(cx, &view, of)?;
-    let is_there = match object {
-        Datum::Text(name) if !matches!(&**name, "pg_default" | "pg_global") => {
-            return Err(undefined("tablespace", name));
-        }
-        Datum::Text(_) => true,
-        number => matches!(oid(number), 1663 | 1664),
-    };
+    let is_there = tablespace_oid(object)?.is_some();
     parse_privilege_list(text(privileges), PrivilegeSet::CREATE)?;
     Ok(if is_there {
         Datum::Bool(view.inherits_privileges(role, BOOTSTRAP_SUPERUSER_OID))
     } else {
         Datum::Null
     })
+}
+
+/// Finds a tablespace by name or OID. Only an unknown name is an error.
+pub(super) fn tablespace_oid(object: &Datum) -> SqlResult<Option<u32>> {
+    let mut all = crate::system::TABLESPACES.into_iter();
+    let found = match object {
+        Datum::Text(name) => {
+            Some(all.find(|(_, own)| *own == &**name).ok_or_else(|| undefined("tablespace", name))?)
+        }
+        number => all.find(|(own, _)| *own == oid(number)),
+    };
+    Ok(found.map(|(oid, _)| oid))
 }
 
 /// The lookup for object kinds that Sextant does not have, which never finds anything.
@@ -223,11 +226,18 @@ fn has_on_column(
     let role = role(cx, &view, of)?;
     let Some(on) = relation(cx, &view, table)? else { return Ok(Datum::Null) };
     let oid = on.object_key().1;
-    let columns = view.relation(oid).map_or(&[][..], Relation::columns);
-    let live = |n: &usize| columns.get(*n).is_some_and(|column| !column.dropped);
+    // A dropped column has no name.
+    let columns: Vec<Option<&str>> = match crate::system::all().find(|system| system.oid == oid) {
+        Some(system) => system.columns.iter().map(|(name, _)| Some(*name)).collect(),
+        None => {
+            let columns = view.relation(oid).map_or(&[][..], Relation::columns);
+            columns.iter().map(|column| (!column.dropped).then_some(column.name.as_str())).collect()
+        }
+    };
+    let live = |n: &usize| columns.get(*n).is_some_and(Option::is_some);
     let n = match column {
         Datum::Text(name) => {
-            let found = columns.iter().position(|column| !column.dropped && column.name == **name);
+            let found = columns.iter().position(|column| *column == Some(&**name));
             Some(found.ok_or_else(|| {
                 let message =
                     format!("column \"{name}\" of relation \"{}\" does not exist", view.kind_and_name(on).1);
@@ -268,8 +278,7 @@ fn has_on_setting(cx: &EvalCx<'_>, of: Option<&Datum>, privileges: &Datum) -> Sq
     Ok(Datum::Bool(view.is_superuser(role)))
 }
 
-/// Implements `pg_has_role`. MEMBER means that the role may SET ROLE to the other, and USAGE that it inherits the other's
-/// privileges.
+/// Implements `pg_has_role`. SET means that the role may SET ROLE to the other, and USAGE that it inherits the other's privileges.
 fn has_role(cx: &EvalCx<'_>, of: Option<&Datum>, other: &Datum, how: &Datum) -> SqlResult<Datum> {
     let view = cx.catalog_snapshot()?;
     let (role, other) = (role(cx, &view, of)?, role_of(cx, &view, other)?);
@@ -278,6 +287,7 @@ fn has_role(cx: &EvalCx<'_>, of: Option<&Datum>, other: &Datum, how: &Datum) -> 
         is_any |= match word.to_ascii_uppercase().as_str() {
             "USAGE" => view.inherits_privileges(role, other),
             "MEMBER" => view.is_member(role, other),
+            "SET" => view.can_set_role(role, other),
             "USAGE WITH GRANT OPTION"
             | "USAGE WITH ADMIN OPTION"
             | "MEMBER WITH GRANT OPTION"
@@ -341,7 +351,7 @@ pub(crate) fn format_acl(cx: &EvalCx<'_>, view: &CatalogSnapshot, acl: &Acl) -> 
         false => role.to_string(),
     };
     let items = acl.0.iter().map(|given| Datum::text(given.to_text(name))).collect();
-    Datum::array(Array::from_items(SqlType::TEXT, items))
+    Datum::array(Array::from_items(SqlType::ACLITEM, items))
 }
 
 fn acl_default(cx: &EvalCx<'_>, kind: &Datum, owner: &Datum) -> SqlResult<Datum> {
@@ -438,9 +448,11 @@ pub(super) static ALL: &[SessionFunction] = &[
     function!(stable "pg_has_role", [OID, OID, TEXT] -> BOOL, |cx, a| has_role(cx, Some(&a[0]), &a[1], &a[2])),
     function!(stable "pg_has_role", [NAME, TEXT] -> BOOL, |cx, a| has_role(cx, None, &a[0], &a[1])),
     function!(stable "pg_has_role", [OID, TEXT] -> BOOL, |cx, a| has_role(cx, None, &a[0], &a[1])),
-    Function {
-        result: TEXT_ARRAY,
-        ..function!(stable "acldefault", [CHAR, OID] -> TEXT, |cx, a| acl_default(cx, &a[0], &a[1]))
-    },
-    function!(stable "makeaclitem", [OID, OID, TEXT, BOOL] -> TEXT, make_item),
+    function!(stable "acldefault", [CHAR, OID] -> ACLITEM_ARRAY, |cx, a| acl_default(cx, &a[0], &a[1])),
+    function!(stable "_membership_option", [OID, OID, TEXT] -> BOOL, |cx, a| {
+        let view = cx.catalog_snapshot()?;
+        let Some((membership, member)) = view.membership(oid(&a[0]), oid(&a[1])).zip(view.role(oid(&a[1]))) else { return Ok(Datum::Null) };
+        Ok(Datum::Bool(if text(&a[2]) == "set" { membership.may_set } else { membership.inherit.unwrap_or(member.inherit) }))
+    }),
+    function!(stable "makeaclitem", [OID, OID, TEXT, BOOL] -> ACLITEM, make_item),
 ];

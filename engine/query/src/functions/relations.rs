@@ -66,10 +66,10 @@ fn column_property(index: &IndexInfo, column: i64, property: &str) -> Option<boo
 
 /// Returns a property of a whole index, or of its access method if `of_method` is set. Returns `None` for an unknown property.
 fn property(method: AccessMethod, property: &str, of_method: bool) -> Option<bool> {
-    use AccessMethod::{Brin, Btree, Gin, Gist, Hash, Spgist};
+    use AccessMethod::{Bloom, Brin, Btree, Gin, Gist, Hash, Spgist};
     Some(match (property.to_ascii_lowercase().as_str(), of_method) {
         ("clusterable", false) => matches!(method, Btree | Gist),
-        ("index_scan", false) | ("can_exclude", true) => !matches!(method, Gin | Brin),
+        ("index_scan", false) | ("can_exclude", true) => !matches!(method, Gin | Brin | Bloom),
         ("bitmap_scan", false) => true,
         ("backward_scan", false) => matches!(method, Btree | Hash),
         ("can_order" | "can_unique", true) => method == Btree,
@@ -111,7 +111,7 @@ pub(super) static ALL: &[SessionFunction] = &[
         Ok(property(index.display_method(), a[1].as_str().unwrap_or_default(), false).map_or(Datum::Null, Datum::Bool))
     }),
     function!(stable "pg_indexam_has_property", [OID, TEXT] -> BOOL, |_, a| {
-        let method = AccessMethod::ALL.into_iter().find(|method| method.oid() == oid(&a[0]));
+        let method = AccessMethod::with_extensions().find(|method| method.oid() == oid(&a[0]));
         let has = method.and_then(|method| property(method, a[1].as_str().unwrap_or_default(), true));
         Ok(has.map_or(Datum::Null, Datum::Bool))
     }),

@@ -117,6 +117,21 @@ fn database_size(cx: &EvalCx<'_>, database: u32) -> SqlResult<Datum> {
     volatile_memo::database_size(cx, database).map(Datum::Int8)
 }
 
+/// Returns the size of a tablespace. All databases are in the default one.
+fn tablespace_size(cx: &EvalCx<'_>, tablespace: &Datum) -> SqlResult<Datum> {
+    match super::privileges::tablespace_oid(tablespace)? {
+        Some(crate::system::DEFAULT_TABLESPACE) => {
+            let view = cx.catalog_snapshot()?;
+            let only = (!view.has_database_list()).then(|| view.current_database_oid());
+            let all = only.into_iter().chain(view.databases().map(|database| database.oid));
+            let sizes = all.map(|database| volatile_memo::database_size(cx, database));
+            sizes.sum::<SqlResult<i64>>().map(Datum::Int8)
+        }
+        Some(_) => Ok(Datum::Int8(0)),
+        None => Ok(Datum::Null),
+    }
+}
+
 /// Implements `pg_blocking_pids`: returns the sessions that block the session `pid`.
 fn blocking(cx: &EvalCx<'_>, pid: i64) -> SqlResult<Datum> {
     let sessions = cx.ctx.sessions().map(|sessions| sessions.all()).unwrap_or_default();
@@ -234,6 +249,8 @@ pub(super) static ALL: &[SessionFunction] = &[
         let found = cx.ctx.database_oid_by_name(&*cx.catalog_snapshot()?, text(&a[0]));
         database_size(cx, found.ok_or_else(|| undefined_database(text(&a[0])))?)
     }),
+    function!(volatile "pg_tablespace_size", [OID] -> INT8, |cx, a| tablespace_size(cx, &a[0])),
+    function!(volatile "pg_tablespace_size", [NAME] -> INT8, |cx, a| tablespace_size(cx, &a[0])),
     Function {
         result: INT4_ARRAY,
         ..function!(volatile "pg_blocking_pids", [INT4] -> INT4, |cx, a| blocking(cx, a[0].as_i64().unwrap_or_default()))

@@ -218,7 +218,9 @@ pub(super) static ALL: &[SessionFunction] = &[
         Ok(view.table(oid(&a[0])).and_then(|table| view.replica_identity_key(table)).map_or(Datum::Null, |index| Datum::Oid(index.oid)))
     }),
     definition_function!("pg_get_partkeydef", [OID], |cx, a| partition_key(cx, oid(&a[0]))),
-    function!(stable "version", [] -> TEXT, |_, _| Ok(Datum::text(VERSION))),
+    function!(stable "version", [] -> TEXT, |cx, _| {
+        Ok(Datum::text(VERSION.replacen("15", if cx.ctx.reports_version_17() { "17" } else { "15" }, 1)))
+    }),
     function!(stable "current_schema", [] -> NAME, |cx, _| current_schema(cx)),
     function!(stable "current_database", [] -> NAME, |cx, _| Ok(Datum::text(cx.ctx.session().database.as_str()))),
     function!(stable "current_catalog", [] -> NAME, |cx, _| Ok(Datum::text(cx.ctx.session().database.as_str()))),

@@ -12,7 +12,7 @@ use sextant_values::{SqlError, SqlResult, sqlstate};
 use super::char_position;
 use super::kind::{boolean_option, selecting};
 use crate::encoding::CopyEncoding;
-use crate::statement::{CopyFilter, CopyFormat, CopySpec, StatementKind};
+use crate::statement::{CopyErrorSkipping, CopyFilter, CopyFormat, CopySpec, StatementKind};
 
 /// The COPY options as written. The defaults of missing ones depend on the format.
 #[derive(Default)]
@@ -25,8 +25,12 @@ struct Options {
     escape: Option<String>,
     encoding: Option<CopyEncoding>,
     force_quote: Option<Forced>,
-    force_not_null: Option<Vec<String>>,
-    force_null: Option<Vec<String>>,
+    force_not_null: Option<Forced>,
+    force_null: Option<Forced>,
+    /// Whether ON_ERROR is `ignore`.
+    ignores_errors: bool,
+    reject_limit: Option<u64>,
+    log_verbosity: Option<String>,
 }
 
 #[derive(Clone, Copy, PartialEq, Eq)]
@@ -36,10 +40,18 @@ enum Header {
     Match,
 }
 
-/// The columns of FORCE_QUOTE.
+/// The columns of FORCE_QUOTE, FORCE_NULL or FORCE_NOT_NULL.
 enum Forced {
     All,
     Columns(Vec<String>),
+}
+
+/// Returns the listed columns, and whether the option applies to all.
+fn split_forced(forced: Option<Forced>) -> (Vec<String>, bool) {
+    match forced {
+        Some(Forced::Columns(columns)) => (columns, false),
+        forced => (Vec::new(), forced.is_some()),
+    }
 }
 
 /// Classifies a COPY statement. For COPY TO, also returns the statement that produces the rows.
@@ -76,7 +88,11 @@ pub(super) fn classify_copy(source: &str, copy: Copy) -> SqlResult<(StatementKin
         }
         CopySource::Statement(tree, _) => {
             match &tree {
-                Statement::Query(_) | Statement::Insert(_) | Statement::Update(_) | Statement::Delete(_) => {}
+                Statement::Query(_)
+                | Statement::Insert(_)
+                | Statement::Update(_)
+                | Statement::Delete(_)
+                | Statement::Merge(_) => {}
                 _ => return Err(SqlError::unsupported("COPY of this kind of statement")),
             }
             Ok((StatementKind::CopyTo(spec), Some(tree)))
@@ -131,10 +147,21 @@ fn set(options: &mut Options, option: &DefinitionOption, from: bool) -> SqlResul
         "null" => options.null = Some(text()?),
         "quote" => options.quote = Some(text()?),
         "escape" => options.escape = Some(text()?),
-        "force_quote" if matches!(value, Some(OptionValue::Star)) => options.force_quote = Some(Forced::All),
-        "force_quote" => options.force_quote = Some(Forced::Columns(columns(name, value.as_ref())?)),
+        "force_quote" => options.force_quote = Some(columns(name, value.as_ref())?),
         "force_not_null" => options.force_not_null = Some(columns(name, value.as_ref())?),
         "force_null" => options.force_null = Some(columns(name, value.as_ref())?),
+        "on_error" if !from => return Err(invalid("COPY ON_ERROR cannot be used with COPY TO")),
+        "on_error" => options.ignores_errors = one_of(text()?, "ON_ERROR", &["stop", "ignore"])? == "ignore",
+        "log_verbosity" => {
+            options.log_verbosity = Some(one_of(text()?, "LOG_VERBOSITY", &["silent", "default", "verbose"])?)
+        }
+        "reject_limit" => {
+            let limit: i64 =
+                text()?.parse().map_err(|_| SqlError::syntax(format!("{name} requires a numeric value")))?;
+            let too_low = || invalid(format!("REJECT_LIMIT ({limit}) must be greater than zero"));
+            options.reject_limit =
+                Some(u64::try_from(limit).ok().filter(|limit| *limit > 0).ok_or_else(too_low)?);
+        }
         _ => return Err(SqlError::syntax(format!("option \"{name}\" not recognized"))),
     }
     Ok(())
@@ -157,10 +184,26 @@ fn header(value: Option<&OptionValue>, from: bool) -> SqlResult<Header> {
     }
 }
 
-fn columns(name: &str, value: Option<&OptionValue>) -> SqlResult<Vec<String>> {
+fn one_of(word: String, option: &str, choices: &[&str]) -> SqlResult<String> {
+    let lower = word.to_ascii_lowercase();
+    if choices.contains(&&*lower) {
+        Ok(lower)
+    } else {
+        Err(invalid(format!("COPY {option} \"{word}\" not recognized")))
+    }
+}
+
+fn columns(name: &str, value: Option<&OptionValue>) -> SqlResult<Forced> {
     let wrong = || invalid(format!("argument to option \"{name}\" must be a list of column names"));
-    let Some(OptionValue::List(names)) = value else { return Err(wrong()) };
-    names.iter().map(|name| name.text().map(str::to_owned).ok_or_else(wrong)).collect()
+    match value {
+        Some(OptionValue::Star) => Ok(Forced::All),
+        Some(OptionValue::List(names)) => names
+            .iter()
+            .map(|name| name.text().map(str::to_owned).ok_or_else(wrong))
+            .collect::<SqlResult<_>>()
+            .map(Forced::Columns),
+        _ => Err(wrong()),
+    }
 }
 
 fn one_byte(value: Option<String>, default: u8, what: &str) -> SqlResult<u8> {
@@ -230,10 +273,21 @@ fn finish(options: Options, from: bool) -> SqlResult<CopySpec> {
     if is_csv && null.as_bytes().contains(&quote) {
         return Err(refused("CSV quote character must not appear in the NULL specification"));
     }
-    let (force_quote, force_quote_all) = match options.force_quote {
-        Some(Forced::Columns(columns)) => (columns, false),
-        forced => (Vec::new(), forced.is_some()),
-    };
+    if is_binary && options.ignores_errors {
+        return Err(SqlError::syntax("only ON_ERROR STOP is allowed in BINARY mode"));
+    }
+    if options.reject_limit.is_some() && !options.ignores_errors {
+        return Err(invalid("COPY REJECT_LIMIT requires ON_ERROR to be set to IGNORE"));
+    }
+    let verbosity = options.log_verbosity.as_deref();
+    let skips_errors = options.ignores_errors.then_some(CopyErrorSkipping {
+        limit: options.reject_limit,
+        reports_rows: verbosity == Some("verbose"),
+        reports_count: verbosity != Some("silent"),
+    });
+    let (force_quote, force_quote_all) = split_forced(options.force_quote);
+    let (force_not_null, force_not_null_all) = split_forced(options.force_not_null);
+    let (force_null, force_null_all) = split_forced(options.force_null);
     Ok(CopySpec {
         format,
         delimiter,
@@ -245,8 +299,11 @@ fn finish(options: Options, from: bool) -> SqlResult<CopySpec> {
         encoding: options.encoding,
         force_quote,
         force_quote_all,
-        force_not_null: options.force_not_null.unwrap_or_default(),
-        force_null: options.force_null.unwrap_or_default(),
+        force_not_null,
+        force_null,
+        force_not_null_all,
+        force_null_all,
+        skips_errors,
         table: None,
         columns: Vec::new(),
         filter: None,

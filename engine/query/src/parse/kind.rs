@@ -235,6 +235,9 @@ fn utility_kind(tree: &Statement) -> SqlResult<Kind> {
             };
             Kind::RenameDatabase { from: from.name().to_owned(), to: rename.new_name.clone() }
         }
+        Statement::PrepareTransaction(gid) => Kind::PrepareTransaction(gid.clone()),
+        Statement::CommitPrepared(gid) => Kind::FinishPrepared { gid: gid.clone(), commits: true },
+        Statement::RollbackPrepared(gid) => Kind::FinishPrepared { gid: gid.clone(), commits: false },
         Statement::Savepoint(name) => Kind::Savepoint(name.clone()),
         Statement::ReleaseSavepoint(name) => Kind::Release(name.clone()),
         Statement::RollbackToSavepoint(name) => Kind::RollbackTo(name.clone()),

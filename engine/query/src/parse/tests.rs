@@ -136,7 +136,6 @@ fn syntax_errors_name_the_place() {
 fn what_is_not_implemented_is_refused_by_its_name() {
     for (sql, name) in [
         ("create tablespace s location 'x'", "CREATE TABLESPACE"),
-        ("prepare transaction 'x'", "two-phase commit"),
         ("copy t to '/tmp/x'", "COPY with a file or a program"),
         ("vacuum; create server s foreign data wrapper w", "CREATE SERVER"),
     ] {

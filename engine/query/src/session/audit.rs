@@ -81,6 +81,12 @@ impl TransactionAttachment for Changes {
         self.report_from(0, "committed");
     }
 
+    /// The outcome may be decided by another engine, which would have no record to report.
+    fn prepared(&mut self) -> bool {
+        self.report_from(0, "prepared");
+        false
+    }
+
     fn mark(&self) -> usize {
         self.pending.len()
     }

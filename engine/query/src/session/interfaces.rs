@@ -133,6 +133,8 @@ pub struct SessionState {
     pub query: Option<String>,
     /// The session's identity in the lock table.
     pub owner: Option<LockOwner>,
+    /// The progress of a running COPY, CREATE INDEX or VACUUM.
+    pub progress: Option<sextant_tables::stats::progress::Progress>,
 }
 
 /// The TLS parameters of a connection, as shown in `pg_stat_ssl`.

@@ -12,6 +12,7 @@ pub(crate) mod privileges;
 pub mod random;
 pub(crate) mod roles;
 mod sequences;
+pub mod transaction_timer;
 
 use std::collections::BTreeMap;
 use std::hash::{BuildHasher, RandomState};
@@ -94,6 +95,8 @@ pub struct SessionContext {
     switched_role_name: Option<Arc<str>>,
     /// The transaction's start time for `now()`, in microseconds since 2000-01-01 UTC.
     pub transaction_start: i64,
+    /// Present if the transaction has a timeout.
+    pub transaction_timer: Option<Arc<transaction_timer::TransactionTimer>>,
     /// The time at which the statement arrived, for `statement_timestamp()`.
     pub statement_start: i64,
 }
@@ -236,6 +239,7 @@ impl SessionContext {
             routine_path: None,
             switched_role_name: None,
             transaction_start: now,
+            transaction_timer: None,
             statement_start: now,
         }
     }
@@ -569,6 +573,22 @@ impl TypeCatalog for SessionContext {
 
     fn row_shape(&self, oid: u32) -> Option<Arc<RowShape>> {
         self.name_resolver().row_shape(oid)
+    }
+
+    fn type_oid(&self, ty: SqlType) -> u32 {
+        self.name_resolver().type_oid(ty)
+    }
+
+    fn value_type(&self, oid: u32) -> SqlType {
+        self.name_resolver().value_type(oid)
+    }
+
+    fn declared_field_oids(&self, row: SqlType) -> Vec<u32> {
+        self.name_resolver().declared_field_oids(row)
+    }
+
+    fn normalize_acl_item(&self, item: &str) -> SqlResult<String> {
+        self.name_resolver().normalize_acl_item(item)
     }
 
     fn object_name(&self, ty: SqlType, oid: u32) -> Option<String> {

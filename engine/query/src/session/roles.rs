@@ -182,7 +182,7 @@ impl SessionContext {
             .role_oid_by_name(view, name)
             .map_err(|error| SqlError::new(sqlstate::INVALID_PARAMETER_VALUE, error.message.as_str()))?;
         let refused = match is_role {
-            true if !view.is_member(session.session_role, role) => {
+            true if !view.can_set_role(session.session_role, role) => {
                 Some(format!("permission denied to set role \"{name}\""))
             }
             false if role != session.login_role && !view.is_superuser(session.login_role) => {
@@ -255,6 +255,11 @@ impl SessionContext {
             Some(settings) => settings.show(name).ok(),
             None => self.session().settings.get(name).cloned(),
         }
+    }
+
+    /// Whether `sextant.postgres_version` is 17.
+    pub fn reports_version_17(&self) -> bool {
+        self.setting("sextant.postgres_version").as_deref() == Some("17")
     }
 
     /// Whether `session_replication_role` is `replica`.

@@ -36,6 +36,9 @@ fn is_listed(from: SqlType, to: SqlType) -> bool {
     let is_string = |ty: SqlType| ty.category() == TypeCategory::String;
     let pair = (from.oid, to.oid);
     match (is_string(from), is_string(to)) {
+        _ if [from, to].iter().any(|ty| matches!(ty.oid, oids::PG_NODE_TREE | oids::ACLITEM)) => {
+            pair == (oids::PG_NODE_TREE, oids::TEXT)
+        }
         _ if from.oid == to.oid => OF_LENGTH.contains(&from.oid),
         (true, true) => !matches!(pair, (oids::CHAR, oids::NAME) | (oids::NAME, oids::CHAR)),
         (false, true) => {

@@ -16,13 +16,13 @@ pub(super) const ALL: &[Definition] = &[
         "pg_database",
         "oid oid, datname name, datdba oid, encoding int4, datlocprovider char, datistemplate bool, datallowconn bool, \
          datconnlimit int4, datfrozenxid xid, datminmxid xid, dattablespace oid, datcollate text, datctype text, \
-         daticulocale text, datcollversion text, datacl _text",
+         daticulocale text, datcollversion text, datacl _aclitem",
         databases,
     ),
     (
         1213,
         "pg_tablespace",
-        "oid oid, spcname name, spcowner oid, spcacl _text, spcoptions _text",
+        "oid oid, spcname name, spcowner oid, spcacl _aclitem, spcoptions _text",
         |relation, _| {
             let row = |(oid, name): (u32, &str)| {
                 relation.row(&[
@@ -31,21 +31,23 @@ pub(super) const ALL: &[Definition] = &[
                     ("spcowner", Datum::Oid(BOOTSTRAP_OWNER)),
                 ])
             };
-            Ok([(1663, "pg_default"), (1664, "pg_global")].map(row).to_vec())
+            Ok(super::TABLESPACES.map(row).to_vec())
         },
     ),
-    (2601, "pg_am", "oid oid, amname name, amhandler regproc, amtype char", |relation, _| {
+    (2601, "pg_am", "oid oid, amname name, amhandler regproc, amtype char", |relation, seen| {
         let row = |(oid, name, kind): (u32, &str, &str)| {
             relation.row(&[("oid", Datum::Oid(oid)), ("amname", Datum::text(name)), ("amtype", char(kind))])
         };
-        let of_indexes = AccessMethod::ALL.map(|method| (method.oid(), method.name(), "i"));
+        let of_indexes = AccessMethod::with_extensions()
+            .filter(|method| method.is_available(&seen.view))
+            .map(|method| (method.oid(), method.name(), "i"));
         Ok([(2, "heap", "t")].into_iter().chain(of_indexes).map(row).collect())
     }),
     (
         2612,
         "pg_language",
         "oid oid, lanname name, lanowner oid, lanispl bool, lanpltrusted bool, lanplcallfoid oid, laninline oid, \
-         lanvalidator oid, lanacl _text",
+         lanvalidator oid, lanacl _aclitem",
         |relation, seen| {
             let row = |(oid, name): (u32, &str)| {
                 let is_own = name == "plpgsql";
@@ -161,7 +163,7 @@ fn databases(relation: &SystemRelation, seen: &SystemScanContext<'_>) -> SqlResu
             ("datconnlimit", Datum::Int4(listed.map_or(-1, |database| database.connection_limit))),
             ("datfrozenxid", Datum::Oid(frozen)),
             ("datminmxid", Datum::Oid(FIRST_MULTIXACT_ID)),
-            ("dattablespace", Datum::Oid(1663)),
+            ("dattablespace", Datum::Oid(super::DEFAULT_TABLESPACE)),
             ("datcollate", Datum::text(locale.lc_collate)),
             ("datctype", Datum::text(locale.lc_ctype)),
             ("daticulocale", text(locale.icu_locale_option)),

@@ -5,12 +5,12 @@ pub(super) const ALL: &[(u32, &str, &str)] = &[
     (
         1417,
         "pg_foreign_server",
-        "oid oid, srvname name, srvowner oid, srvfdw oid, srvtype text, srvversion text, srvacl _text, srvoptions _text",
+        "oid oid, srvname name, srvowner oid, srvfdw oid, srvtype text, srvversion text, srvacl _aclitem, srvoptions _text",
     ),
     (
         2328,
         "pg_foreign_data_wrapper",
-        "oid oid, fdwname name, fdwowner oid, fdwhandler oid, fdwvalidator oid, fdwacl _text, fdwoptions _text",
+        "oid oid, fdwname name, fdwowner oid, fdwhandler oid, fdwvalidator oid, fdwacl _aclitem, fdwoptions _text",
     ),
     (
         2602,
@@ -31,7 +31,7 @@ pub(super) const ALL: &[(u32, &str, &str)] = &[
     ),
     (2753, "pg_opfamily", "oid oid, opfmethod oid, opfname name, opfnamespace oid, opfowner oid"),
     (2613, "pg_largeobject", "loid oid, pageno int4, data bytea"),
-    (2995, "pg_largeobject_metadata", "oid oid, lomowner oid, lomacl _text"),
+    (2995, "pg_largeobject_metadata", "oid oid, lomowner oid, lomacl _aclitem"),
     (3118, "pg_foreign_table", "ftrelid oid, ftserver oid, ftoptions _text"),
     (3576, "pg_transform", "oid oid, trftype oid, trflang oid, trffromsql regproc, trftosql regproc"),
     (3592, "pg_shseclabel", "objoid oid, classoid oid, provider text, label text"),
@@ -41,35 +41,11 @@ pub(super) const ALL: &[(u32, &str, &str)] = &[
         "pg_seclabels",
         "objoid oid, classoid oid, objsubid int4, objtype text, objnamespace oid, objname text, provider text, label text",
     ),
-    (6243, "pg_parameter_acl", "oid oid, parname text, paracl _text"),
-    (
-        12_090,
-        "pg_prepared_xacts",
-        "transaction xid, gid text, prepared timestamptz, owner name, database name",
-    ),
-    (
-        12_271,
-        "pg_stat_database_conflicts",
-        "datid oid, datname name, confl_tablespace int8, confl_lock int8, confl_snapshot int8, confl_bufferpin int8, \
-         confl_deadlock int8",
-    ),
+    (6243, "pg_parameter_acl", "oid oid, parname text, paracl _aclitem"),
     (
         12_275,
         "pg_stat_user_functions",
         "funcid oid, schemaname name, funcname name, calls int8, total_time float8, self_time float8",
-    ),
-    (
-        12_302,
-        "pg_stat_progress_vacuum",
-        "pid int4, datid oid, datname name, relid oid, phase text, heap_blks_total int8, heap_blks_scanned int8, \
-         heap_blks_vacuumed int8, index_vacuum_count int8, max_dead_tuples int8, num_dead_tuples int8",
-    ),
-    (
-        12_312,
-        "pg_stat_progress_create_index",
-        "pid int4, datid oid, datname name, relid oid, index_relid oid, command text, phase text, lockers_total int8, \
-         lockers_done int8, current_locker_pid int8, blocks_total int8, blocks_done int8, tuples_total int8, \
-         tuples_done int8, partitions_total int8, partitions_done int8",
     ),
     (1418, "pg_user_mapping", "oid oid, umuser oid, umserver oid, umoptions _text"),
     (6000, "pg_replication_origin", "roident oid, roname text"),
@@ -126,12 +102,6 @@ pub(super) const ALL: &[(u32, &str, &str)] = &[
         12_317,
         "pg_stat_progress_basebackup",
         "pid int4, phase text, backup_total int8, backup_streamed int8, tablespaces_total int8, tablespaces_streamed int8",
-    ),
-    (
-        12_322,
-        "pg_stat_progress_copy",
-        "pid int4, datid oid, datname name, relid oid, command text, type text, bytes_processed int8, bytes_total int8, \
-         tuples_processed int8, tuples_excluded int8",
     ),
     (
         12_327,

@@ -1,9 +1,9 @@
-//! The `pg_locks` and `pg_stat_statements` views.
+//! The `pg_locks`, `pg_prepared_xacts` and `pg_stat_statements` views.
 
 use std::collections::HashMap;
 
 use sextant_catalog::rows::BOOTSTRAP_OWNER;
-use sextant_tables::txn::{LockEntry, LockTarget};
+use sextant_tables::txn::{LockEntry, LockTarget, PreparedInfo};
 use sextant_values::{Datum, SqlResult};
 
 use super::cluster::INSUFFICIENT_PRIVILEGE_TEXT;
@@ -17,6 +17,12 @@ pub(super) const ALL: &[Definition] = &[
          objid oid, objsubid int2, virtualtransaction text, pid int4, mode text, granted bool, fastpath bool, \
          waitstart timestamptz",
         locks,
+    ),
+    (
+        12_090,
+        "pg_prepared_xacts",
+        "transaction xid, gid text, prepared timestamptz, owner name, database name",
+        prepared,
     ),
     (
         12_300,
@@ -68,6 +74,25 @@ fn locks(relation: &SystemRelation, seen: &SystemScanContext<'_>) -> SqlResult<V
         relation.row(&set)
     };
     Ok(seen.cx.db()?.txns.lock_entries().into_iter().map(row).collect())
+}
+
+fn prepared(_: &SystemRelation, seen: &SystemScanContext<'_>) -> SqlResult<Vec<Vec<Datum>>> {
+    let row = |info: PreparedInfo| {
+        let database =
+            seen.view.database(info.database).map_or(&seen.cx.ctx.session().database, |listed| &listed.name);
+        let owner = seen
+            .view
+            .role(info.owner)
+            .map(|_| Datum::text(seen.cx.ctx.role_display_name(&seen.view, info.owner)));
+        vec![
+            Datum::Oid(info.id.0 as u32),
+            Datum::text(info.gid),
+            Datum::TimestampTz(info.time),
+            owner.unwrap_or_default(),
+            Datum::text(database.as_str()),
+        ]
+    };
+    Ok(seen.cx.db()?.txns.prepared_transactions().into_iter().map(row).collect())
 }
 
 fn statements(relation: &SystemRelation, seen: &SystemScanContext<'_>) -> SqlResult<Vec<Vec<Datum>>> {

@@ -23,13 +23,15 @@
 //! | `ownership` | ownership and privileges |
 //! | `replication` | replicas, replication slots and their lag |
 //! | `publications`, `subscriptions` | logical replication |
-//! | `locks` | locks and statement statistics |
+//! | `locks` | locks, prepared transactions and statement statistics |
 //! | `text_search` | text search configurations and dictionaries |
-//! | `statistics` | table and index statistics |
+//! | `statistics` | the planner's statistics |
+//! | `activity_counters`, `progress` | cumulative statistics, and the progress of long commands |
 //! | `views` | the system views defined in SQL |
 //! | `typed_views`, `privilege_views`, `usage_views` | more `information_schema` views: data types, privileges, usage |
 //! | `empty` | empty relations for features that Sextant lacks |
 
+mod activity_counters;
 pub mod aggregates;
 pub(crate) mod casts;
 mod cluster;
@@ -42,10 +44,12 @@ mod host_rules;
 mod joint_statistics;
 pub(crate) mod keys;
 mod locks;
+mod node_tree;
 mod ownership;
 mod policies;
 pub(crate) mod privilege_views;
 pub mod procedures;
+mod progress;
 mod properties;
 pub mod publications;
 mod relations;
@@ -91,6 +95,10 @@ pub struct SystemRelationSize {
     schemas: f64,
 }
 
+pub(crate) const DEFAULT_TABLESPACE: u32 = 1663;
+/// The OID and name of each tablespace.
+pub(crate) const TABLESPACES: [(u32, &str); 2] = [(DEFAULT_TABLESPACE, "pg_default"), (1664, "pg_global")];
+
 /// The function that computes the rows of a system relation.
 type Rows = fn(&SystemRelation, &SystemScanContext<'_>) -> SqlResult<Vec<Vec<Datum>>>;
 
@@ -124,6 +132,8 @@ static ALL: Lazy<BTreeMap<&'static str, SystemRelation>> = Lazy::new(|| {
         policies::ALL,
         text_search::ALL,
         statistics::ALL,
+        activity_counters::ALL,
+        progress::ALL,
         locks::ALL,
         replication::ALL,
         publications::ALL,
@@ -253,6 +263,7 @@ fn nothing(ty: SqlType) -> Datum {
         oids::INT4 => Datum::Int4(0),
         oids::INT8 => Datum::Int8(0),
         oids::FLOAT4 => Datum::Float4(0.0),
+        oids::FLOAT8 => Datum::Float8(0.0),
         oids::CHAR => Datum::text(""),
         oids::XID => Datum::Null,
         _ if ty.is_oid() => Datum::Oid(0),

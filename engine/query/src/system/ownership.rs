@@ -21,13 +21,13 @@ pub(super) const ALL: &[Definition] = &[
     (
         826,
         "pg_default_acl",
-        "oid oid, defaclrole oid, defaclnamespace oid, defaclobjtype char, defaclacl _text",
+        "oid oid, defaclrole oid, defaclnamespace oid, defaclobjtype char, defaclacl _aclitem",
         default_acls,
     ),
     (
         3394,
         "pg_init_privs",
-        "objoid oid, classoid oid, objsubid int4, privtype char, initprivs _text",
+        "objoid oid, classoid oid, objsubid int4, privtype char, initprivs _aclitem",
         initial,
     ),
 ];

@@ -10,8 +10,8 @@ use super::Definition;
 pub(super) const ALL: &[Definition] = &[(
     3256,
     "pg_policy",
-    "oid oid, polname name, polrelid oid, polcmd char, polpermissive bool, polroles _oid, polqual text, \
-     polwithcheck text",
+    "oid oid, polname name, polrelid oid, polcmd char, polpermissive bool, polroles _oid, polqual pg_node_tree, \
+     polwithcheck pg_node_tree",
     |relation, seen| {
         let row = |policy: &Arc<PolicyInfo>| {
             let roles = policy.roles.iter().map(|role| Datum::Oid(*role)).collect();

@@ -26,8 +26,8 @@ pub(super) const ALL: &[Definition] = &[
         "oid oid, proname name, pronamespace oid, proowner oid, prolang oid, procost float4, prorows float4, provariadic oid, \
      prosupport regproc, prokind char, prosecdef bool, proleakproof bool, proisstrict bool, proretset bool, \
      provolatile char, proparallel char, pronargs int2, pronargdefaults int2, prorettype oid, proargtypes oidvector, \
-     proallargtypes _oid, proargmodes _char, proargnames _text, proargdefaults text, protrftypes _oid, prosrc text, \
-     probin text, prosqlbody text, proconfig _text, proacl _text",
+     proallargtypes _oid, proargmodes _char, proargnames _text, proargdefaults pg_node_tree, protrftypes _oid, prosrc text, \
+     probin text, prosqlbody pg_node_tree, proconfig _text, proacl _aclitem",
         procedures,
     ),
     (
@@ -35,7 +35,7 @@ pub(super) const ALL: &[Definition] = &[
         "pg_trigger",
         "oid oid, tgrelid oid, tgparentid oid, tgname name, tgfoid oid, tgtype int2, tgenabled char, tgisinternal bool, \
      tgconstrrelid oid, tgconstrindid oid, tgconstraint oid, tgdeferrable bool, tginitdeferred bool, tgnargs int2, \
-     tgattr int2vector, tgargs bytea, tgqual text, tgoldtable name, tgnewtable name",
+     tgattr int2vector, tgargs bytea, tgqual pg_node_tree, tgoldtable name, tgnewtable name",
         triggers,
     ),
 ];

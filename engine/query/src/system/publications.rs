@@ -34,7 +34,7 @@ pub(super) const ALL: &[Definition] = &[
     (
         6106,
         "pg_publication_rel",
-        "oid oid, prpubid oid, prrelid oid, prqual text, prattrs int2vector",
+        "oid oid, prpubid oid, prrelid oid, prqual pg_node_tree, prattrs int2vector",
         |_, seen| {
             let row = |one: PublishedTable| {
                 let [columns, filter] = columns_and_filter(Some(&one))?;

@@ -18,6 +18,7 @@ use sextant_resources::Lazy;
 use sextant_values::types::ROW_TYPE_OID_OFFSET;
 use sextant_values::{Array, Datum, SqlResult, SqlType, to_text};
 
+use super::node_tree;
 use super::types::collation_of;
 use super::{Definition, SystemRelation, SystemScanContext, all, char, properties, put};
 use crate::bind::{Binder, Scope, implied_column_name};
@@ -32,8 +33,8 @@ pub(super) const ALL: &[Definition] = &[
          reltablespace oid, relpages int4, reltuples float4, relallvisible int4, reltoastrelid oid, relhasindex bool, \
          relisshared bool, relpersistence char, relkind char, relnatts int2, relchecks int2, relhasrules bool, \
          relhastriggers bool, relhassubclass bool, relrowsecurity bool, relforcerowsecurity bool, relispopulated bool, \
-         relreplident char, relispartition bool, relrewrite oid, relfrozenxid xid, relminmxid xid, relacl _text, \
-         reloptions _text, relpartbound text",
+         relreplident char, relispartition bool, relrewrite oid, relfrozenxid xid, relminmxid xid, relacl _aclitem, \
+         reloptions _text, relpartbound pg_node_tree",
         classes,
     ),
     (
@@ -42,18 +43,18 @@ pub(super) const ALL: &[Definition] = &[
         "attrelid oid, attname name, atttypid oid, attstattarget int4, attlen int2, attnum int2, attndims int4, \
          attcacheoff int4, atttypmod int4, attbyval bool, attalign char, attstorage char, attcompression char, \
          attnotnull bool, atthasdef bool, atthasmissing bool, attidentity char, attgenerated char, attisdropped bool, \
-         attislocal bool, attinhcount int4, attcollation oid, attacl _text, attoptions _text, attfdwoptions _text, \
+         attislocal bool, attinhcount int4, attcollation oid, attacl _aclitem, attoptions _text, attfdwoptions _text, \
          attmissingval _text",
         attributes,
     ),
-    (2604, "pg_attrdef", "oid oid, adrelid oid, adnum int2, adbin text", defaults),
+    (2604, "pg_attrdef", "oid oid, adrelid oid, adnum int2, adbin pg_node_tree", defaults),
     (
         2610,
         "pg_index",
         "indexrelid oid, indrelid oid, indnatts int2, indnkeyatts int2, indisunique bool, indnullsnotdistinct bool, \
          indisprimary bool, indisexclusion bool, indimmediate bool, indisclustered bool, indisvalid bool, \
          indcheckxmin bool, indisready bool, indislive bool, indisreplident bool, indkey int2vector, \
-         indcollation oidvector, indclass oidvector, indoption int2vector, indexprs text, indpred text",
+         indcollation oidvector, indclass oidvector, indoption int2vector, indexprs pg_node_tree, indpred pg_node_tree",
         indexes,
     ),
     (
@@ -62,7 +63,7 @@ pub(super) const ALL: &[Definition] = &[
         "oid oid, conname name, connamespace oid, contype char, condeferrable bool, condeferred bool, convalidated bool, \
          conrelid oid, contypid oid, conindid oid, conparentid oid, confrelid oid, confupdtype char, confdeltype char, \
          confmatchtype char, conislocal bool, coninhcount int4, connoinherit bool, conkey _int2, confkey _int2, \
-         conpfeqop _oid, conppeqop _oid, conffeqop _oid, confdelsetcols _int2, conexclop _oid, conbin text",
+         conpfeqop _oid, conppeqop _oid, conffeqop _oid, confdelsetcols _int2, conexclop _oid, conbin pg_node_tree",
         constraints,
     ),
     (
@@ -75,17 +76,17 @@ pub(super) const ALL: &[Definition] = &[
     (
         2618,
         "pg_rewrite",
-        "oid oid, rulename name, ev_class oid, ev_type char, ev_enabled char, is_instead bool, ev_qual text, \
-         ev_action text",
+        "oid oid, rulename name, ev_class oid, ev_type char, ev_enabled char, is_instead bool, ev_qual pg_node_tree, \
+         ev_action pg_node_tree",
         rules,
     ),
-    (2615, "pg_namespace", "oid oid, nspname name, nspowner oid, nspacl _text", namespaces),
+    (2615, "pg_namespace", "oid oid, nspname name, nspowner oid, nspacl _aclitem", namespaces),
     (2611, "pg_inherits", "inhrelid oid, inhparent oid, inhseqno int4, inhdetachpending bool", inheritance),
     (
         3350,
         "pg_partitioned_table",
         "partrelid oid, partstrat char, partnatts int2, partdefid oid, partattrs int2vector, partclass oidvector, \
-         partcollation oidvector, partexprs text",
+         partcollation oidvector, partexprs pg_node_tree",
         partitioned_tables,
     ),
     (2609, "pg_description", "objoid oid, classoid oid, objsubid int4, description text", comments),
@@ -179,6 +180,17 @@ fn of_system_view(relation: &SystemRelation, view: &ViewInfo) -> SqlResult<Arc<[
 /// Computes `pg_rewrite`: the rules that define views, and user-defined rules.
 fn rules(relation: &SystemRelation, seen: &SystemScanContext<'_>) -> SqlResult<Vec<Vec<Datum>>> {
     let mut rows = stored(relation, seen)?;
+    if seen.reads("ev_action") {
+        for row in &mut rows {
+            // The rule of a view has the view's OID.
+            if let Datum::Oid(oid) = row[0]
+                && let Some(Relation::View(view)) = seen.view.relation(oid)
+            {
+                let columns = Binder::detached(seen.cx.ctx, seen.view.clone()).view_column_origins(view);
+                put(relation, row, "ev_action", Datum::text(node_tree::query(&columns)));
+            }
+        }
+    }
     for routine in seen.rules() {
         let Some(rule) = routine.rule() else { continue };
         rows.push(relation.row(&[
@@ -249,7 +261,11 @@ fn classes(relation: &SystemRelation, seen: &SystemScanContext<'_>) -> SqlResult
         }
     }
     // A composite type has its own `pg_class` entry, which holds its attributes.
-    for info in seen.types().filter(|info| info.domain().is_none() && info.enum_type().is_none()) {
+    for info in seen.types().filter(|info| {
+        info.domain().is_none()
+            && info.enum_type().is_none()
+            && !SqlType::from_oid_unchecked(info.oid).is_user_range()
+    }) {
         rows.push(relation.row(&[
             ("oid", Datum::Oid(info.oid)),
             ("relname", Datum::text(info.name.as_str())),
@@ -286,7 +302,7 @@ fn classes(relation: &SystemRelation, seen: &SystemScanContext<'_>) -> SqlResult
 }
 
 /// Returns the system relations that `pg_class` lists, which excludes those that only supply the rows of a function.
-fn listed() -> impl Iterator<Item = &'static SystemRelation> {
+pub(super) fn listed() -> impl Iterator<Item = &'static SystemRelation> {
     all().filter(|system| super::relation_of_function(None, system.name).is_none())
 }
 
@@ -297,6 +313,7 @@ fn builtin_classes(relation: &SystemRelation) -> Vec<Vec<Datum>> {
             ("relname", Datum::text(system.name)),
             ("relnamespace", Datum::Oid(PG_CATALOG)),
             ("relowner", Datum::Oid(rows::BOOTSTRAP_OWNER)),
+            ("reltype", Datum::Oid(system.oid + ROW_TYPE_OID_OFFSET)),
             ("relam", Datum::Oid(2)),
             ("reltuples", Datum::Float4(-1.0)),
             ("relpersistence", char("p")),

@@ -1,13 +1,14 @@
 //! The catalogs of types, enum labels, ranges, operator classes and collations.
 
 use sextant_catalog::stored_expr::to_stored;
-use sextant_catalog::{ObjectAddress, OperatorClass, PG_CATALOG, Relation, is_name_type, rows};
+use sextant_catalog::{AccessMethod, ObjectAddress, OperatorClass, PG_CATALOG, Relation, is_name_type, rows};
 use sextant_values::collation::{C_COLLATION, DEFAULT_COLLATION, ICU_VERSION, known};
 
 use sextant_values::types::{ARRAY_TYPE_OID_OFFSET, ROW_TYPE_OID_OFFSET};
-use sextant_values::{Datum, SqlResult, SqlType, TypeCategory, oids};
+use sextant_values::{Datum, SqlResult, SqlType, TypeCategory};
 
 use super::procedures::Direction;
+use super::relations::listed;
 use super::{Definition, SystemRelation, SystemScanContext, char, extensions, procedures};
 use crate::deparse;
 
@@ -26,8 +27,8 @@ pub(super) const ALL: &[Definition] = &[
          typcategory char, typispreferred bool, typisdefined bool, typdelim char, typrelid oid, typsubscript regproc, \
          typelem oid, typarray oid, typinput regproc, typoutput regproc, typreceive regproc, typsend regproc, \
          typmodin regproc, typmodout regproc, typanalyze regproc, typalign char, typstorage char, typnotnull bool, \
-         typbasetype oid, typtypmod int4, typndims int4, typcollation oid, typdefaultbin text, typdefault text, \
-         typacl _text",
+         typbasetype oid, typtypmod int4, typndims int4, typcollation oid, typdefaultbin pg_node_tree, typdefault text, \
+         typacl _aclitem",
         types,
     ),
     (3501, "pg_enum", "oid oid, enumtypid oid, enumsortorder float4, enumlabel name", labels),
@@ -70,7 +71,11 @@ fn types(relation: &SystemRelation, seen: &SystemScanContext<'_>) -> SqlResult<V
     };
     let builtin = |oid: u32| SqlType::from_oid(oid).map(|ty| (ty, ty.catalog_name()));
     for (ty, name) in seen.select(SqlType::all, builtin) {
-        let kind = if ty.category() == TypeCategory::Pseudo || ty.oid == oids::UNKNOWN { "p" } else { "b" };
+        let kind = match ty.category() {
+            TypeCategory::Pseudo | TypeCategory::Unknown => "p",
+            TypeCategory::Range => rows::range_kind(ty),
+            _ => "b",
+        };
         let array = ty.array().map_or(0, |array| array.oid);
         let Some(namespace) = extensions::type_schema(&seen.view, ty) else { continue };
         show(&TypeDescription { ty, name: name.to_owned(), namespace, kind, array }, &[]);
@@ -82,15 +87,13 @@ fn types(relation: &SystemRelation, seen: &SystemScanContext<'_>) -> SqlResult<V
         let own =
             |ty, name, kind, array| TypeDescription { ty, name, namespace: info.namespace, kind, array };
         match info.domain() {
+            None if ty.is_user_range() => show(&own(ty, name(""), rows::range_kind(ty), array.oid), &[]),
             None if info.enum_type().is_none() => {
                 show(&own(ty, name(""), "c", array.oid), &[("typrelid", Datum::Oid(info.oid))]);
             }
             None => show(&own(ty, name(""), "e", array.oid), &[]),
             Some(domain) => {
                 let base = domain.base;
-                let array_offset = |below: &sextant_catalog::TypeInfo| {
-                    if below.is_element_of(base) { ARRAY_TYPE_OID_OFFSET } else { 0 }
-                };
                 let default = domain
                     .default
                     .as_deref()
@@ -98,7 +101,7 @@ fn types(relation: &SystemRelation, seen: &SystemScanContext<'_>) -> SqlResult<V
                 let shown = default.as_ref().filter(|_| seen.reads("typdefault")).map(|(_, text)| {
                     deparse::value(seen.cx, &seen.view, text, base).unwrap_or_else(|_| (*text).to_owned())
                 });
-                let below = domain.below.as_ref().map_or(base.oid, |below| below.oid + array_offset(below));
+                let below = domain.below.as_ref().map_or(base.oid, |below| below.declared_oid(base));
                 show(
                     &own(ty, name(""), "d", array.oid),
                     &[
@@ -122,16 +125,18 @@ fn types(relation: &SystemRelation, seen: &SystemScanContext<'_>) -> SqlResult<V
         }
         show(&own(array, name("_"), "b", 0), &[("typcollation", collation_of(info.value_type()))]);
     }
-    for of in seen.relations() {
-        let (Relation::Table(_) | Relation::View(_)) = of else { continue };
-        let (namespace, name) = of.name();
-        if namespace == PG_CATALOG {
-            continue;
-        }
-        let row = SqlType::from_oid_unchecked(of.oid() + ROW_TYPE_OID_OFFSET);
+    // The stored system tables are shown with PostgreSQL's definitions instead.
+    let stored = seen.relations().filter(|of| match of {
+        Relation::Table(table) => table.namespace != PG_CATALOG,
+        other => matches!(other, Relation::View(_)),
+    });
+    let system = seen.select(listed, |oid| listed().find(|system| system.oid == oid));
+    let system = system.map(|system| (system.oid, (PG_CATALOG, system.name)));
+    for (oid, (namespace, name)) in stored.map(|of| (of.oid(), of.name())).chain(system) {
+        let row = SqlType::from_oid_unchecked(oid + ROW_TYPE_OID_OFFSET);
         let array = row.array().map_or(0, |array| array.oid);
         let own = |ty, name, kind, array| TypeDescription { ty, name, namespace, kind, array };
-        show(&own(row, name.to_owned(), "c", array), &[("typrelid", Datum::Oid(of.oid()))]);
+        show(&own(row, name.to_owned(), "c", array), &[("typrelid", Datum::Oid(oid))]);
         show(&own(SqlType::from_oid_unchecked(array), format!("_{name}"), "b", 0), &[]);
     }
     Ok(rows)
@@ -275,21 +280,22 @@ pub(super) fn collation_of(ty: SqlType) -> Datum {
 }
 
 /// Computes `pg_range`: each range type with its subtype and multirange type.
-fn ranges(relation: &SystemRelation, _: &SystemScanContext<'_>) -> SqlResult<Vec<Vec<Datum>>> {
-    let types = [
-        (3904, 23, 4451),
-        (3906, 1700, 4532),
-        (3908, 1114, 4533),
-        (3910, 1184, 4534),
-        (3912, 1082, 4535),
-        (3926, 20, 4536),
-    ];
-    let row = |(range, bound, multirange)| {
+fn ranges(relation: &SystemRelation, seen: &SystemScanContext<'_>) -> SqlResult<Vec<Vec<Datum>>> {
+    let all = SqlType::all()
+        .map(|(ty, _)| ty)
+        .chain(seen.view.types().map(|info| SqlType::from_oid_unchecked(info.oid)));
+    let families = all.filter(|ty| ty.range_element().is_some()).filter_map(SqlType::range_family);
+    let row = |(range, multirange, subtype): (SqlType, SqlType, SqlType)| {
+        let class = OperatorClass::default_for(AccessMethod::Btree, subtype);
+        // Ranges compare strings by their bytes.
+        let is_c = subtype.is_collatable() && !seen.view.default_collation().order.is_byte_order();
         relation.row(&[
-            ("rngtypid", Datum::Oid(range)),
-            ("rngsubtype", Datum::Oid(bound)),
-            ("rngmultitypid", Datum::Oid(multirange)),
+            ("rngtypid", Datum::Oid(range.oid)),
+            ("rngsubtype", Datum::Oid(subtype.oid)),
+            ("rngmultitypid", Datum::Oid(multirange.oid)),
+            ("rngcollation", if is_c { Datum::Oid(C_COLLATION) } else { collation_of(subtype) }),
+            ("rngsubopc", Datum::Oid(class.map_or(0, |class| class.oid))),
         ])
     };
-    Ok(types.map(row).to_vec())
+    Ok(families.map(row).collect())
 }

@@ -9,9 +9,7 @@ use sextant_parser::ast::{
     Statement,
 };
 use sextant_query::bind::char_position;
-use sextant_query::database::sessions::{
-    BlockConnectionsGuard, DropDatabaseGuard, database_in_use, undefined_database,
-};
+use sextant_query::database::sessions::{BlockConnectionsGuard, DropDatabaseGuard, undefined_database};
 use sextant_query::functions::check_may_signal_session;
 use sextant_query::parse::boolean_option;
 use sextant_query::{CopyEncoding, Notice, OpenDatabase, SessionContext};
@@ -326,12 +324,12 @@ impl Ddl<'_> {
                 .hint("Use the same collation as in the template database, or use template0 as template."));
         }
         let is_own = Arc::ptr_eq(&source, self.db);
-        let kept_out = source.block_connections(usize::from(is_own)).await.map_err(|others| {
-            database_in_use(
+        let kept_out = source
+            .take_over(
+                usize::from(is_own),
                 format!("source database \"{template}\" is being accessed by other users"),
-                others,
             )
-        })?;
+            .await?;
         source.catalog.wait_until_durable().await?;
         let copied = source.catalog.copy_database(self.txn, self.ctx.maintenance_memory()).await?;
         let mut new = DatabaseInfo {
@@ -398,9 +396,8 @@ impl Ddl<'_> {
         if drop.force {
             self.end_sessions(name)?;
         }
-        let kept_out = dropped.block_connections(0).await.map_err(|others| {
-            database_in_use(format!("database \"{name}\" is being accessed by other users"), others)
-        })?;
+        let kept_out =
+            dropped.take_over(0, format!("database \"{name}\" is being accessed by other users")).await?;
         self.db.catalog.lock_database(self.txn, database.oid).await?;
         self.db.catalog.drop_database(self.txn, &database, &dropped.catalog).await?;
         for slot in self.db.changes.log.slots().iter().filter(|slot| slot.database == database.oid) {
@@ -435,9 +432,8 @@ impl Ddl<'_> {
             return Err(SqlError::new(sqlstate::FEATURE_NOT_SUPPORTED, message));
         }
         let renamed = self.db.open_sibling(database).await?;
-        let kept_out = renamed.block_connections(0).await.map_err(|others| {
-            database_in_use(format!("database \"{from}\" is being accessed by other users"), others)
-        })?;
+        let kept_out =
+            renamed.take_over(0, format!("database \"{from}\" is being accessed by other users")).await?;
         self.db.catalog.lock_database(self.txn, database.oid).await?;
         let view = self.view();
         let database = view.database(database.oid).ok_or_else(|| undefined_database(from))?;

@@ -132,6 +132,9 @@ impl Ddl<'_> {
         self.require_create(namespace)?;
         self.refuse_foreign_users(extension)?;
         self.check_member_names(extension, namespace)?;
+        if extension.name == "bloom" {
+            self.db.catalog.require_level_31("have the extension bloom").await?;
+        }
         self.db.catalog.create_extension(self.txn, extension, namespace, self.ctx.role()).await?;
         // Release 0.2.0 would not enforce the privileges on the functions of extensions.
         if !self.view().has_object_tables() {

@@ -384,6 +384,14 @@ impl Ddl<'_> {
             .await
     }
 
+    /// Like [`Ddl::lock`], for a command that the MAINTAIN privilege allows too.
+    async fn lock_to_maintain(&mut self, name: &ObjectName, lock: TableLock) -> SqlResult<Arc<TableInfo>> {
+        self.lock_with_check(name, lock, |ddl, table| {
+            ddl.must_maintain(ObjectAddress::Relation(table.oid, 0))
+        })
+        .await
+    }
+
     /// Locks a table and returns its current definition. The permission check `ask` runs both before and after locking.
     async fn lock_with_check(
         &mut self,

@@ -51,6 +51,7 @@ pub(crate) async fn bind_old_definitions(db: &Arc<OpenDatabase>) -> SqlResult<()
     }
     let (count, mut notices) = (all.len(), Vec::new());
     let mut txn = db.txns.begin(Isolation::ReadCommitted);
+    txn.set_lock_timeout(Some(crate::handle::STARTUP_LOCK_TIMEOUT));
     txn.begin_statement();
     for one in all {
         let (savepoint, oid) = (txn.set_savepoint(), one.lock_target());

@@ -64,7 +64,9 @@ impl Ddl<'_> {
             return match old {
                 Some(Relation::View(old)) if create.or_replace => {
                     let binder = self.binder()?;
-                    refuse_change(&view, &old.columns, &columns, &|ty| match ty.is_enum() {
+                    refuse_change(&view, &old.columns, &columns, &|ty| match ty.is_enum()
+                        || ty.is_user_range()
+                    {
                         true => binder.type_display_name(ty),
                         false => ty.name_with_modifier(),
                     })?;

@@ -42,6 +42,7 @@ pub(super) fn check_copied(statement: &ParsedStatement, tree: &ast::Statement) -
         ast::Statement::Insert(insert) => &insert.returning,
         ast::Statement::Update(update) => &update.returning,
         ast::Statement::Delete(delete) => &delete.returning,
+        ast::Statement::Merge(merge) => &merge.returning,
         _ => return Ok(()),
     };
     if matches!(statement.kind, StatementKind::CopyTo(_)) && returning.is_empty() {

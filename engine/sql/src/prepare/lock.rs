@@ -21,9 +21,10 @@ pub(super) fn lock_targets(binder: &Binder<'_>, lock: &ast::LockTable) -> SqlRes
         Mode::AccessExclusive => TableLock::AccessExclusive,
     };
     // Any one of these privileges is sufficient.
-    let changes = PrivilegeSet::UPDATE | PrivilegeSet::DELETE | PrivilegeSet::TRUNCATE;
+    let changes =
+        PrivilegeSet::UPDATE | PrivilegeSet::DELETE | PrivilegeSet::TRUNCATE | PrivilegeSet::MAINTAIN;
     let wanted = match mode {
-        TableLock::AccessShare => PrivilegeSet::SELECT,
+        TableLock::AccessShare => PrivilegeSet::SELECT | PrivilegeSet::MAINTAIN,
         TableLock::RowExclusive => PrivilegeSet::INSERT | changes,
         _ => changes,
     };

@@ -53,7 +53,7 @@ use self::rule_steps::{RuleParameters, RuleSteps};
 pub struct PreparedPlan {
     /// The types of the parameters `$1`, `$2` and so on.
     pub parameters: Vec<SqlType>,
-    /// The OIDs of the parameter types that the client declared, which may be domains.
+    /// The OIDs of the parameter types that the client declared, and of the domains that were inferred.
     declared: Box<[u32]>,
     /// The result columns. Empty for statements that return no rows.
     pub columns: Vec<Column>,
@@ -61,7 +61,8 @@ pub struct PreparedPlan {
     pub kind: StatementKind,
     task: Task,
     before: InitPlans,
-    /// For a cursor query, the tables whose row IDs follow the result columns in each row.
+    /// For a cursor query, the tables whose row IDs follow the result columns in each row. An entry of 0 stands for a column with
+    /// the OID of the partition or child table that holds the preceding row.
     source_row_locations: Vec<u32>,
     /// The table locks to take before anything is read.
     tables: Vec<(u32, TableLock)>,
@@ -138,17 +139,22 @@ impl PreparedPlan {
     /// Returns the table rows that a result row of a cursor's query came from.
     #[must_use]
     pub fn source_row_locations(&self, row: &[Datum]) -> Vec<RowLocation> {
-        let ids = row.iter().skip(self.columns.len()).map(Datum::as_i64);
-        self.source_row_locations
-            .iter()
-            .zip(ids)
-            .map(|(table, row)| RowLocation { table: *table, row })
-            .collect()
+        let mut locations: Vec<RowLocation> = Vec::new();
+        for (table, value) in self.source_row_locations.iter().zip(row.iter().skip(self.columns.len())) {
+            match (table, locations.last_mut()) {
+                (0, Some(last)) => last.table = value.as_i64().map_or(last.table, |leaf| leaf as u32),
+                _ => locations.push(RowLocation { table: *table, row: value.as_i64() }),
+            }
+        }
+        locations
     }
 
     /// Returns the `pg_type` OIDs of the parameter types.
     pub fn parameter_oids(&self) -> impl Iterator<Item = u32> {
-        self.parameters.iter().map(|ty| self.view.type_oid(*ty))
+        self.parameters
+            .iter()
+            .enumerate()
+            .map(|(n, ty)| self.parameter_domain(n).unwrap_or_else(|| self.view.type_oid(*ty)))
     }
 
     /// Whether the statement has a data-modifying CTE.
@@ -262,11 +268,13 @@ impl PreparedPlan {
 
     /// Returns the parameter types with which to plan the statement again: each declared domain, and otherwise the resolved type.
     pub fn parameter_types_for_replanning(&self) -> Vec<u32> {
-        let is_domain = |oid: &u32| {
-            self.view.type_info(oid & !ARRAY_TYPE_OID_OFFSET).is_some_and(|info| info.domain().is_some())
-        };
-        let types = self.parameters.iter().enumerate();
-        types.map(|(n, ty)| self.declared.get(n).copied().filter(is_domain).unwrap_or(ty.oid)).collect()
+        self.parameters.iter().enumerate().map(|(n, ty)| self.parameter_domain(n).unwrap_or(ty.oid)).collect()
+    }
+
+    /// Returns the OID of a parameter's type if that is a domain or an array of one.
+    fn parameter_domain(&self, n: usize) -> Option<u32> {
+        let oid = *self.declared.get(n)?;
+        self.view.type_info(oid & !ARRAY_TYPE_OID_OFFSET)?.domain().map(|_| oid)
     }
 
     /// Checks that a newer plan of the same statement has the column names and types that were already described to the client.
@@ -428,6 +436,11 @@ async fn bind(
         _ => (named.clone(), LockWait::Block),
     };
     let parameters = binder.finish_param_types()?;
+    let mut declared = declared.to_vec();
+    for (n, domain) in &binder.param_domains {
+        declared.resize(declared.len().max(n + 1), 0);
+        declared[*n] = *domain;
+    }
     let watched_row_types = binder.row_types_to_watch();
     let denied = binder.check_privileges().err();
     // If any rule exists, the plan depends on `session_replication_role`, which decides whether rules fire.
@@ -438,7 +451,9 @@ async fn bind(
         .or_else(|| view.has_rules().then(|| ctx.has_replica_replication_role()));
     let places = std::mem::take(&mut binder.cursor_table_oids);
     let used = std::mem::take(&mut binder.used_variables);
-    columns.iter_mut().for_each(|column| column.type_oid = view.type_oid(column.ty));
+    for column in columns.iter_mut().filter(|column| column.type_oid == column.ty.oid) {
+        column.type_oid = view.type_oid(column.ty);
+    }
     let before = interruptible(|| {
         InitPlans::new(binder.subqueries, binder.modifying_ctes, ctx.execution_paths().rewrites)
     })?;

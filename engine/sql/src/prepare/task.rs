@@ -44,7 +44,7 @@ pub(super) fn task(binder: &mut Binder<'_>, tree: &ast::Statement) -> SqlResult<
     let rewrites = binder.ctx.execution_paths().rewrites;
     Ok(match tree {
         ast::Statement::Query(query) => {
-            let bound = binder.bind_query(query)?;
+            let bound = binder.bind_client_query(query)?;
             (Task::Query(plan::plan(bound.rel, rewrites)), bound.columns)
         }
         ast::Statement::Insert(insert) => {
@@ -72,7 +72,9 @@ pub(super) fn task(binder: &mut Binder<'_>, tree: &ast::Statement) -> SqlResult<
             (Task::Change(Box::new(ModifyTable::plan_delete(bound, rewrites))), columns)
         }
         ast::Statement::Merge(merge) => {
-            (Task::Change(Box::new(ModifyTable::plan_merge(binder.bind_merge(merge)?, rewrites))), Vec::new())
+            let mut bound = binder.bind_merge(merge)?;
+            let columns = std::mem::take(&mut bound.returning.columns);
+            (Task::Change(Box::new(ModifyTable::plan_merge(bound, rewrites))), columns)
         }
         ast::Statement::Explain(explain) => {
             let options = ExplainOptions::parse(&explain.options)?;

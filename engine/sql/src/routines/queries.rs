@@ -38,6 +38,8 @@ pub(super) fn disallowed_statement_error(kind: &StatementKind) -> Option<SqlErro
     let message = match kind {
         K::Commit { .. }
         | K::Rollback { .. }
+        | K::PrepareTransaction(_)
+        | K::FinishPrepared { .. }
         | K::Begin(..)
         | K::Savepoint(_)
         | K::Release(_)

@@ -9,7 +9,7 @@ use super::conditions::code_of;
 use super::runner::Runner;
 
 impl Runner<'_> {
-    pub(super) async fn raise(&mut self, raise: &Raise) -> SqlResult<()> {
+    pub(super) async fn raise(&mut self, raise: &Raise, line: u32) -> SqlResult<()> {
         let is_bare = raise.condition.is_none() && raise.format.is_none() && raise.options.is_empty();
         if is_bare {
             return Err(self.caught.last().cloned().unwrap_or_else(|| {
@@ -47,7 +47,8 @@ impl Runner<'_> {
         });
         let quiet = if raise.level == Level::Warning { sqlstate::WARNING } else { "00000" };
         let code = code.unwrap_or(if is_error { sqlstate::RAISE_EXCEPTION } else { quiet });
-        let mut error = SqlError::new(code, message);
+        // Clients tell the messages of RAISE from those of the server by this name.
+        let mut error = SqlError::new(code, message).routine("exec_stmt_raise");
         for (option, text) in fields {
             error = match option {
                 RaiseOption::Detail => error.detail(text),
@@ -68,7 +69,8 @@ impl Runner<'_> {
             // By default these levels are not sent to the client, so they are discarded.
             Level::Log | Level::Debug => return Ok(()),
         };
-        self.ctx.queue_notice(Notice { severity, fields: error });
+        let fields = error.with_context_line(format!("PL/pgSQL function {} line {line} at RAISE", self.name));
+        self.ctx.queue_notice(Notice { severity, fields });
         self.ctx.wait_for_notice_room().await;
         Ok(())
     }

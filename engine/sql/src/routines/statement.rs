@@ -65,7 +65,7 @@ impl Runner<'_> {
                 self.returned(value.as_ref()).await?;
                 return Ok(Flow::Return);
             }
-            _ => return Box::pin(self.uncommon_statement(&statement.kind)).await,
+            _ => return Box::pin(self.uncommon_statement(statement)).await,
         }
         Ok(Flow::Next)
     }
@@ -75,7 +75,8 @@ impl Runner<'_> {
         Box::pin(self.statements(body))
     }
 
-    async fn uncommon_statement(&mut self, kind: &K) -> SqlResult<Flow> {
+    async fn uncommon_statement(&mut self, statement: &Statement) -> SqlResult<Flow> {
+        let kind = &statement.kind;
         match kind {
             K::Case { operand, whens, otherwise } => {
                 return self.case(operand.as_ref(), whens, otherwise).await;
@@ -88,7 +89,7 @@ impl Runner<'_> {
                 let run = self.return_text(&text, values, &types).await;
                 run.map_err(|error| within_statement(error, &text))?;
             }
-            K::Raise(raise) => self.raise(raise).await?,
+            K::Raise(raise) => self.raise(raise, statement.line).await?,
             K::Assert { condition, message } => {
                 let is_off =
                     |value: String| ["off", "false", "no", "0"].contains(&value.to_lowercase().as_str());

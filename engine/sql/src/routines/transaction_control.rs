@@ -40,6 +40,7 @@ impl Runner<'_> {
         }
         self.end_settings(commit);
         self.ctx.record_transaction_start_time();
+        self.ctx.transaction_timer.iter().for_each(|timer| timer.restart());
         self.restart_with_modes(chained.or(self.modes("default_")))
     }
 

@@ -168,8 +168,8 @@ async fn errors_say_where_they_are() {
 #[tokio::test]
 async fn what_is_not_implemented_is_refused_by_its_name() {
     let mut c = fresh().await;
-    let e = c.err("create type span as range (subtype = int4)").await;
-    assert_eq!((e.sqlstate, e.message.as_str()), ("0A000", "CREATE TYPE of a range type is not supported"));
+    let e = c.err("create function f() returns int language c as 'library', 'symbol'").await;
+    assert_eq!((e.sqlstate, e.message.as_str()), ("0A000", "LANGUAGE c is not supported"));
 }
 
 /// Runs a test with the stack size of the engine's threads.

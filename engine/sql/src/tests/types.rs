@@ -54,8 +54,6 @@ async fn details_and_hints_of_enums_are_postgresqls() {
     assert_eq!(e.message, "operator does not exist: mood > integer");
     let e = c.err("insert into t (a, m) values (1, 2)").await;
     assert_eq!(e.message, "column \"m\" is of type mood but expression is of type integer");
-    let e = c.err("create type range as range (subtype = int4)").await;
-    assert_eq!((e.sqlstate, e.message.as_str()), ("0A000", "CREATE TYPE of a range type is not supported"));
     c.begin(Isolation::ReadCommitted);
     c.run(&["alter type mood add value 'new' before 'sad'"]).await;
     let e = c.err("select 'new'::mood").await;

@@ -5,6 +5,7 @@
 //! | `encoding` | converts character encodings |
 //! | `lines` | splits text into lines |
 //! | `text`, `csv` | split lines into fields and write fields |
+//! | `hints` | explains why input was refused |
 //! | `binary` | the binary format |
 //!
 //! Invariants: the result does not depend on how the stream is split into CopyData messages, and memory use is bounded by the
@@ -13,6 +14,7 @@
 mod binary;
 mod csv;
 pub(super) mod encoding;
+mod hints;
 mod lines;
 mod text;
 
@@ -20,6 +22,7 @@ use sextant_sql::{CopyEncoding, CopyFormat, CopySpec};
 use sextant_values::SqlResult;
 
 pub(super) use binary::{Binary, write_header, write_trailer};
+pub(super) use hints::{Diagnosis, Refusal};
 pub(super) use lines::Lines;
 
 /// The line format of COPY data.

@@ -77,7 +77,7 @@ impl Session {
         self.check_may_replicate()?;
         self.activity.mark_running(&text.into());
         // As in PostgreSQL, `statement_timeout` does not apply.
-        self.guard.start(None, self.derived.client_check);
+        self.guard.start((None, None), self.derived.client_check);
         let pid = self.context.session().backend_pid;
         let tag = match command {
             Command::IdentifySystem => {

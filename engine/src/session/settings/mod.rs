@@ -23,10 +23,7 @@ use std::collections::BTreeMap;
 use std::time::Duration;
 
 use sextant_sql::{Identity, SettingInfo, TransactionModes};
-use sextant_values::textsearch::Configuration;
-use sextant_values::{
-    DateOrder, DateStyle, FormatSettings, IntervalStyle, SqlError, SqlResult, TimeZone, sqlstate,
-};
+use sextant_values::{FormatSettings, SqlError, SqlResult, sqlstate};
 
 pub(super) use routed::ReportedSettings;
 pub(super) use shared::SharedSettings;
@@ -346,6 +343,18 @@ impl Settings {
             self.changed = self.changed.map(|_| true);
             self.generation += 1;
             self.modes = None;
+            if key.setting().is_some_and(|setting| setting.name == "sextant.postgres_version") {
+                self.follow_postgres_version(key);
+            }
+        }
+    }
+
+    /// Replaces the major version in the settings that report the server's version.
+    fn follow_postgres_version(&mut self, key: &Key) {
+        let major = self.value(key).to_owned();
+        for name in ["server_version", "server_version_num"] {
+            let Some(reported) = table::find(name).map(Key::Known) else { continue };
+            self.set_server_setting(name, &reported.default().replacen("15", &major, 1));
         }
     }
 
@@ -433,35 +442,9 @@ impl Settings {
     /// Returns the settings that control input and output formats.
     #[must_use]
     pub fn format_settings(&self) -> FormatSettings {
-        let date_style = self.get("DateStyle");
-        let is = |part: &str| date_style.split(", ").any(|word| word == part);
-        FormatSettings {
-            timezone: TimeZone::parse(self.get("TimeZone")).unwrap_or_default(),
-            date_style: match () {
-                () if is("SQL") => DateStyle::Sql,
-                () if is("Postgres") => DateStyle::Postgres,
-                () if is("German") => DateStyle::German,
-                () => DateStyle::Iso,
-            },
-            date_order: match () {
-                () if is("DMY") => DateOrder::Dmy,
-                () if is("YMD") => DateOrder::Ymd,
-                () => DateOrder::Mdy,
-            },
-            interval_style: match self.get("IntervalStyle") {
-                "postgres_verbose" => IntervalStyle::PostgresVerbose,
-                "sql_standard" => IntervalStyle::SqlStandard,
-                "iso_8601" => IntervalStyle::Iso8601,
-                _ => IntervalStyle::Postgres,
-            },
-            float_digits: self.get("extra_float_digits").parse().unwrap_or(1),
-            bytea_escape: self.get("bytea_output") == "escape",
-            search_configuration: {
-                let name = self.get("default_text_search_config");
-                let name = name.strip_prefix("pg_catalog.").unwrap_or(name);
-                Configuration::from_name(name).map_or(0, |configuration| configuration.oid)
-            },
-        }
+        let mut settings = FormatSettings::default();
+        FormatSettings::SETTINGS.into_iter().for_each(|name| settings.set(name, self.get(name)));
+        settings
     }
 
     /// Returns the schemas in `search_path`.

@@ -130,7 +130,9 @@ fn text(setting: &Setting, value: &str, now: &str) -> SqlResult<String> {
     match name {
         "client_encoding" => {
             let encoding = CopyEncoding::from_name(value).ok_or_else(|| invalid(name, value))?;
-            Ok(encoding.name().to_owned())
+            // Drivers take SQL_ASCII as a request to pass text on as bytes.
+            let is_ascii = value.replace(['_', '-'], "").eq_ignore_ascii_case("sqlascii");
+            Ok(if is_ascii { "SQL_ASCII" } else { encoding.name() }.to_owned())
         }
         "application_name" => Ok(printable_ascii(value)),
         "DateStyle" => date_style(value, now),

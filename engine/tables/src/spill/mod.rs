@@ -26,6 +26,8 @@ use std::sync::{Arc, LazyLock};
 use prometheus::{IntCounter, IntGauge, register_int_counter, register_int_gauge};
 use sextant_values::{SqlError, sqlstate};
 
+use crate::stats::{DatabaseCounter, DatabaseStats};
+
 pub use file::{Run, RunReader, RunWriter, SpillFile};
 pub use set::{InsertOutcome, KeySet, KeySetBuilder};
 pub use sorter::{Payload, SortedReader, Sorter};
@@ -56,6 +58,8 @@ pub struct Spill {
     dir: PathBuf,
     /// The parent `Spill`, whose counters include this one's usage.
     whole: Option<Arc<Spill>>,
+    /// The statistics of the database that this `Spill` serves.
+    stats: Option<Arc<DatabaseStats>>,
     /// The most memory that any one operator has used so far, in bytes.
     peak: AtomicUsize,
     bytes: AtomicUsize,
@@ -87,10 +91,19 @@ impl Spill {
         Arc::new(Spill::counting(self.dir.clone(), Some(self.clone())))
     }
 
+    /// Like [`Spill::child_with_own_counters`], for a database whose statistics count the files.
+    pub(crate) fn for_database(self: &Arc<Spill>, stats: &Arc<DatabaseStats>) -> Arc<Spill> {
+        Arc::new(Spill {
+            stats: Some(stats.clone()),
+            ..Spill::counting(self.dir.clone(), Some(self.clone()))
+        })
+    }
+
     fn counting(dir: PathBuf, whole: Option<Arc<Spill>>) -> Spill {
         Spill {
             dir,
             whole,
+            stats: None,
             peak: AtomicUsize::new(0),
             bytes: AtomicUsize::new(0),
             files_now: AtomicUsize::new(0),
@@ -120,6 +133,7 @@ impl Spill {
 
     fn made(&self) {
         self.files_now.fetch_add(1, Ordering::Relaxed);
+        self.stats.iter().for_each(|stats| stats.add(DatabaseCounter::TempFiles, 1));
         if let Some(whole) = &self.whole {
             return whole.made();
         }
@@ -130,6 +144,7 @@ impl Spill {
     fn wrote(&self, bytes: usize) {
         self.bytes.fetch_add(bytes, Ordering::Relaxed);
         self.bytes_now.fetch_add(bytes, Ordering::Relaxed);
+        self.stats.iter().for_each(|stats| stats.add(DatabaseCounter::TempBytes, bytes as u64));
         if let Some(whole) = &self.whole {
             return whole.wrote(bytes);
         }

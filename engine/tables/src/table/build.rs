@@ -15,9 +15,13 @@ use super::scan::row_of;
 use super::values::is_value;
 use super::{Index, KeyBuffer, KeyExtractor, RowBatch, RowId, Table, TableScan};
 use crate::spill::{Budget, Payload, SortedReader, Sorter};
+use crate::stats::progress::{self, Command};
 use crate::txn::version::Header;
 use crate::txn::{Outcome, Transaction, TxId, TxnError};
 use crate::yielding;
+
+const SCANNING: &str = "building index: scanning table";
+const LOADING: &str = "building index: loading tuples in tree";
 
 /// An index entry that is waiting to be written.
 struct Entry {
@@ -78,10 +82,13 @@ impl Index {
         memory: usize,
     ) -> Result<u64, BuildError> {
         txn.pinned();
+        let command = Command::CreateIndex { index: self.oid, is_concurrent: false };
+        let _reporting = progress::begin(command, table.system.database_oid(), table.oid, SCANNING);
         if let Some(count) = self.build_in_memory(table, memory).await? {
             return Ok(count);
         }
         let mut sorted = self.sorted_entries(table, memory).await?;
+        progress::enter_phase(LOADING);
         let mut entries = Vec::new();
         let (mut count, mut last, mut claimed) = (0, Vec::new(), None);
         loop {
@@ -103,12 +110,14 @@ impl Index {
         table: &Table,
         memory: usize,
     ) -> Result<SortedReader<NeedsUniqueCheck>, BuildError> {
+        table.begin_reported_scan(SCANNING).await?;
         let mut sorter = Sorter::new(Budget::new(&table.system.spill, memory), usize::MAX);
         let mut entries = Vec::new();
         let (mut from, mut ahead) = (Some(Bound::Unbounded), TreePrefetch::default());
         while let Some(start) = from {
             ahead.next(&table.system, &table.tree, &start);
             let (rows, next) = copy_rows(table.system.pool(), &table.tree, start).await?;
+            table.report_leaf(rows.iter().filter_map(|(key, _)| row_of(key)));
             for (key, value) in rows {
                 if let Some(row) = row_of(&key) {
                     self.keys_of(table, row, &value, &mut entries).await?;
@@ -128,10 +137,14 @@ impl Index {
     /// index.
     pub async fn build_concurrently(&self, txn: &mut Transaction, table: &Table) -> Result<(), TxnError> {
         txn.pinned();
+        let command = Command::CreateIndex { index: self.oid, is_concurrent: true };
+        let _reporting = progress::begin(command, table.system.database_oid(), table.oid, SCANNING);
+        table.begin_reported_scan(SCANNING).await?;
         let (mut from, mut ahead) = (Some(Bound::Unbounded), TreePrefetch::default());
         while let Some(start) = from {
             ahead.next(&table.system, &table.tree, &start);
             let (rows, next) = copy_rows(table.system.pool(), &table.tree, start).await?;
+            table.report_leaf(rows.iter().filter_map(|(key, _)| row_of(key)));
             let mut entries = Vec::new();
             for (key, value) in rows {
                 if let Some(row) = row_of(&key) {
@@ -174,6 +187,7 @@ impl Index {
     /// writes them again.
     async fn build_in_memory(&self, table: &Table, memory: usize) -> Result<Option<u64>, BuildError> {
         let KeyExtractor::One(key_of) = &self.key_of else { return Ok(None) };
+        table.begin_reported_scan(SCANNING).await?;
         let (mut leaf, mut from) = (LeafRows::default(), Some(Bound::Unbounded));
         let (mut keys, mut ordered, mut found) =
             (KeyBuffer::default(), OrderedWriteProgress::default(), Vec::new());
@@ -181,6 +195,7 @@ impl Index {
         let mut writer = None;
         while let Some(start) = from {
             from = leaf.read(table, start).await?;
+            table.report_leaf(leaf.rows().map(|(row, _)| row));
             for (row, value) in leaf.rows() {
                 yielding::yield_if_due_amortized().await;
                 if let Some((header, bytes)) = Header::split(value)
@@ -209,10 +224,12 @@ impl Index {
                 self.put_ordered(table, &std::mem::take(&mut keys), &mut ordered).await?;
             }
         }
+        progress::enter_phase("building index: sorting live tuples");
         keys.sort().await;
         if !ordered.precedes(&keys) {
             return Ok(None);
         }
+        progress::enter_phase(LOADING);
         self.put_ordered(table, &keys, &mut ordered).await?;
         Ok(Some(ordered.count))
     }

@@ -2,6 +2,7 @@
 //! queue that writers fill (`garbage`), so its cost depends on the number of changes and not on the table's size. It runs a
 //! full-table vacuum only if that queue overflowed.
 
+use std::sync::atomic::Ordering;
 use std::sync::{Arc, Weak};
 use std::time::Duration;
 
@@ -55,7 +56,24 @@ impl Table {
     /// remove.
     #[must_use]
     pub fn has_garbage(&self) -> bool {
-        self.shared.garbage.len() > 0 || self.shared.garbage.overflow_count() > 0
+        self.garbage_count() > 0
+    }
+
+    /// Returns the number of deleted rows, obsolete index entries and large values that await cleanup.
+    #[must_use]
+    pub fn garbage_count(&self) -> u64 {
+        self.shared.garbage.len() as u64 + self.shared.garbage.overflow_count()
+    }
+
+    /// Returns the number of rows deleted since [`Table::forget_deletions`], whether or not the deletions have committed.
+    #[must_use]
+    pub fn recent_deletions(&self) -> u64 {
+        self.shared.recent_deletions.load(Ordering::Relaxed)
+    }
+
+    /// Restarts the count of deletions, once new statistics reflect them.
+    pub fn forget_deletions(&self) {
+        self.shared.recent_deletions.store(0, Ordering::Relaxed);
     }
 }
 
@@ -92,6 +110,9 @@ impl TransactionSystem {
             }
             let sweep = Sweep { table: &table, owner: txn.owner(), horizon: self.horizon() };
             let report = sweep.candidates(&indexes).await?;
+            if whole || report != VacuumReport::default() {
+                table.stats.record_vacuum(true);
+            }
             total.rows_removed += report.rows_removed;
             total.entries_removed += report.entries_removed;
             total.values_removed += report.values_removed;

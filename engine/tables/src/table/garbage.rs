@@ -71,6 +71,8 @@ pub(crate) struct Shared {
     pub(crate) row_ids: RowIds,
     pub(super) garbage: Garbage,
     pub(super) visibility: VisibilityMaps,
+    /// See `Table::recent_deletions`.
+    pub(super) recent_deletions: AtomicU64,
 }
 
 impl Garbage {

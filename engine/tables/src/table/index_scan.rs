@@ -9,6 +9,7 @@ use sextant_values::key::prefix_successor;
 
 use super::index::{entry_key, split_entry};
 use super::{Index, RowBatch, Table};
+use crate::stats::{RelationCounter, RelationStats};
 use crate::txn::{KeyRange, Snapshot, SsiHandle, TxnError};
 use crate::yielding;
 
@@ -28,6 +29,8 @@ pub struct IndexScan {
     tracked: Option<Arc<SsiHandle>>,
     /// The most entries in the next batch.
     batch_entries: usize,
+    /// The statistics of the index, from the first batch on.
+    stats: Option<Arc<RelationStats>>,
 }
 
 /// What an index-only scan knows about the entries of a batch, besides their keys.
@@ -88,6 +91,7 @@ impl IndexScan {
             until,
             tracked: snapshot.tracked.clone(),
             batch_entries: usize::MAX,
+            stats: None,
         }
     }
 
@@ -128,6 +132,11 @@ impl IndexScan {
             out.clear();
             return Ok(false);
         };
+        self.stats.get_or_insert_with(|| {
+            let stats = table.stats.index(self.oid);
+            stats.add(RelationCounter::Scans, 1);
+            stats
+        });
         let mut resume = self.read_leaf(table.system.pool(), &from, out, values.as_deref_mut()).await?;
         if let Some(tracked) = &self.tracked {
             // SSI requires a key range to be registered before it is read, but a leaf's range is known only
@@ -141,6 +150,7 @@ impl IndexScan {
                 }
             }
         }
+        self.count(RelationCounter::RowsRead, out.len() as u64);
         yielding::yield_if_due().await;
         self.from = match resume {
             Resume::Continue(next) => Some(next),
@@ -160,6 +170,17 @@ impl IndexScan {
         self.from.is_none()
     }
 
+    /// Adds to a statistic of the index.
+    #[inline]
+    pub fn count(&self, counter: RelationCounter, count: u64) {
+        self.stats.iter().for_each(|stats| stats.add(counter, count));
+    }
+
+    /// Makes this the continuation of an earlier scan, so that the statistics count no new one.
+    pub(super) fn continue_earlier_scan(&mut self, table: &Table) {
+        self.stats = Some(table.stats.index(self.oid));
+    }
+
     async fn read_leaf(
         &self,
         pool: &BufferPool,
@@ -175,8 +196,10 @@ impl IndexScan {
             (Bound::Included(end), Direction::Backward) => entry >= end.as_slice(),
             (Bound::Excluded(end), Direction::Backward) => entry > end.as_slice(),
         };
+        let mut attempts = 0;
         let resume = pool
             .run(|| {
+                attempts += 1;
                 out.clear();
                 values.iter_mut().for_each(|values| values.clear());
                 let from = from.as_ref().map(Vec::as_slice);
@@ -194,6 +217,7 @@ impl IndexScan {
                 })
             })
             .await?;
+        self.stats.iter().for_each(|stats| stats.count_block(attempts == 1));
         Ok(resume)
     }
 

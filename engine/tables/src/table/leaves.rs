@@ -6,6 +6,8 @@ use sextant_pages::btree::{Direction, Resume, Tree};
 use sextant_pages::buffer::BufferPool;
 
 use super::values::is_value;
+use super::{RowId, Table};
+use crate::stats::progress;
 use crate::txn::TxnError;
 
 /// The copied keys and values of one leaf, and the bound at which the next leaf starts.
@@ -24,6 +26,21 @@ pub(super) async fn copy_rows(
         next = None;
     }
     Ok((rows, next))
+}
+
+impl Table {
+    /// Starts a phase of the session's command that reads the whole table.
+    pub(super) async fn begin_reported_scan(&self, phase: &'static str) -> Result<(), TxnError> {
+        progress::begin_table_scan(phase);
+        self.row_count_upper_bound().await.map(drop)
+    }
+
+    /// Reports that the session's command has read a leaf with these rows.
+    pub(super) fn report_leaf(&self, rows: impl Iterator<Item = RowId>) {
+        if let Some((before, RowId(last))) = rows.enumerate().last() {
+            progress::count_leaf(before + 1, last, self.allocated_row_id_count());
+        }
+    }
 }
 
 /// Copies all entries of one leaf, starting at `from`.

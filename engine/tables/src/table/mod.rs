@@ -63,6 +63,7 @@ pub use sextant_redo::excerpt;
 pub use vacuum::VacuumReport;
 pub use values::MAX_INDEXED_VALUE_BYTES;
 
+use crate::stats::TableStats;
 use crate::txn::version::HEADER_SIZE;
 use crate::txn::{TransactionSystem, TxId};
 
@@ -94,6 +95,8 @@ pub struct Table {
     /// The transaction system of the table's database.
     pub(crate) system: Arc<TransactionSystem>,
     pub(crate) shared: Arc<Shared>,
+    /// The cumulative statistics of the table and its indexes.
+    pub stats: Arc<TableStats>,
     /// If set, the transaction id stored in rows inserted through this handle. See [`Table::with_frozen_inserts`].
     pub(crate) frozen_as: Option<TxId>,
 }

@@ -2,6 +2,7 @@
 
 use std::ops::ControlFlow;
 use std::ops::ControlFlow::{Break, Continue};
+use std::sync::atomic::Ordering;
 
 use sextant_pages::btree::Edit;
 use sextant_pages::buffer::{Step, StorageError};
@@ -10,6 +11,7 @@ use sextant_redo::Lsn;
 
 use super::garbage::{Candidate, GarbageKind};
 use super::{RowBytes, RowId, Table, row_key};
+use crate::stats::RelationCounter;
 use crate::txn::undo::{NewerVersion, UndoSlot, append, encode};
 use crate::txn::version::Header;
 use crate::txn::{KeyRange, LockWait, Outcome, OwnTxIds, RowLock, Transaction, TxId, TxnError};
@@ -281,6 +283,13 @@ impl Table {
             self.shared.visibility.on_row_change(row);
             match changed {
                 Changed::Done { was_large } => {
+                    self.stats.table.add(
+                        if new.is_some() { RelationCounter::Updated } else { RelationCounter::Deleted },
+                        1,
+                    );
+                    if new.is_none() {
+                        self.shared.recent_deletions.fetch_add(1, Ordering::Relaxed);
+                    }
                     let what = match new {
                         None => Some(GarbageKind::Row),
                         Some(_) => was_large.then_some(GarbageKind::Values),

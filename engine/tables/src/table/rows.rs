@@ -1,12 +1,14 @@
 //! Inserts rows, and fetches single rows by id.
 
 use std::ops::ControlFlow::{Break, Continue};
+use std::ops::Range;
 
 use sextant_pages::btree::{Edit, PositionHint, RunEntry};
 use sextant_pages::mtr::MiniTxn;
 
 use super::run::put_run;
 use super::{RowBytes, RowId, Table, row_key};
+use crate::stats::RelationCounter;
 use crate::txn::version::{HEADER_SIZE, Header};
 use crate::txn::visibility::VisibilityResult;
 use crate::txn::{KeyRange, Outcome, Snapshot, Transaction, TxId, TxnError};
@@ -52,8 +54,15 @@ impl Table {
     ) -> Result<(), TxnError> {
         let header = self.first_version(txn, row).await?;
         self.put_new(id, &header.encode_with_row(row.bytes)).await?;
-        txn.record_write(self.oid, || KeyRange::numbers(id..id + 1))?;
-        txn.record_inserted_rows(&self.tree, id..id + 1);
+        self.record_insertion(txn, id..id + 1)
+    }
+
+    fn record_insertion(&self, txn: &mut Transaction, rows: Range<u64>) -> Result<(), TxnError> {
+        for counter in [RelationCounter::Inserted, RelationCounter::InsertedSinceVacuum] {
+            self.stats.table.add(counter, rows.end - rows.start);
+        }
+        txn.record_write(self.oid, || KeyRange::numbers(rows.clone()))?;
+        txn.record_inserted_rows(&self.tree, rows);
         Ok(())
     }
 
@@ -87,9 +96,7 @@ impl Table {
             left = behind;
         }
         put_run(self.system.pool(), &self.tree, &run).await?;
-        txn.record_write(self.oid, || KeyRange::numbers(first..first + count))?;
-        txn.record_inserted_rows(&self.tree, first..first + count);
-        Ok(())
+        self.record_insertion(txn, first..first + count)
     }
 
     async fn put_new(&self, id: u64, value: &[u8]) -> Result<(), TxnError> {
@@ -123,11 +130,12 @@ impl Table {
             tracked.reads(self.oid, &KeyRange::numbers(row.0..row.0 + 1))?;
         }
         let key = row_key(row.0);
-        let mut value = Vec::new();
-        let dml_scope = self
+        let (mut value, mut attempts) = (Vec::new(), 0);
+        let found = self
             .system
             .pool()
             .run(|| {
+                attempts += 1;
                 value.clear();
                 // Visibility can usually be decided under the latch, so that the row is copied only once.
                 let at_once = self.tree.lookup_near(self.system.pool(), &key, near, |found| {
@@ -153,10 +161,11 @@ impl Table {
                 }
             })
             .await?;
-        if let (Some(tracked), Some(by)) = (&snapshot.tracked, dml_scope.skipped_writer) {
+        self.stats.table.count_block(attempts == 1);
+        if let (Some(tracked), Some(by)) = (&snapshot.tracked, found.skipped_writer) {
             tracked.skipped_version(self.oid, by)?;
         }
-        Ok(dml_scope.visible.is_some())
+        Ok(found.visible.is_some())
     }
 
     /// Returns the transaction and command that wrote the row version that a statement is working with. That is the transaction's

@@ -13,6 +13,7 @@ use super::prefetch::ReadAhead;
 use super::pushdown::PushdownScan;
 use super::values::is_value;
 use super::{RowBatch, RowId, Table, row_key};
+use crate::stats::RelationCounter;
 use crate::txn::version::Header;
 use crate::txn::{KeyRange, Outcome, Snapshot, TransactionSystem, TxId, TxnError};
 use crate::yielding;
@@ -130,6 +131,12 @@ impl TableScan {
         if let (Some(tracked), Some(Bound::Unbounded)) = (&self.snapshot.tracked, &self.from) {
             tracked.reads(table.oid, &KeyRange::all())?;
         }
+        // A scan in several ranges counts once, with its first range.
+        if self.from.as_ref().is_some_and(|from| {
+            matches!(from, Bound::Unbounded) || self.end != u64::MAX && first_id(from) <= 1
+        }) {
+            table.stats.table.add(RelationCounter::Scans, 1);
+        }
         while let Some(from) = self.from.take() {
             if self.selecting.is_none() || !Box::pin(self.read_excerpt(table, first_id(&from), out)).await? {
                 self.read_leaf(table, from, out).await?;
@@ -145,6 +152,7 @@ impl TableScan {
             Box::pin(self.resolve_visibility(table, out)).await?;
         }
         // A scan of cached pages never waits, so it must yield explicitly.
+        table.stats.table.add(RelationCounter::RowsRead, out.len() as u64);
         yielding::yield_if_due().await;
         Ok(true)
     }
@@ -166,6 +174,7 @@ impl TableScan {
         let what = "storage returned a filtered page that cannot be decoded";
         let unpacked = excerpt.unpack(&selecting.selection, arena, enter);
         unpacked.map_err(|_| StorageError::Corrupt { page: table.tree.root, what })?;
+        table.stats.table.count_block(false);
         let next = excerpt.ids.end;
         self.from = ours.contains(&next).then(|| Bound::Included(row_key(next).to_vec()));
         Ok(true)
@@ -187,7 +196,9 @@ impl TableScan {
             let from = from.as_ref().map(Vec::as_slice);
             table.tree.copy_leaf(system.pool(), from, out.arena())
         };
-        let CopiedLeaf { first, next, guest } = match copy(out) {
+        let at_once = copy(out);
+        table.stats.table.count_block(at_once.as_ref().is_ok_and(|leaf| leaf.guest.is_none()));
+        let CopiedLeaf { first, next, guest } = match at_once {
             Ok(copied) => copied,
             Err(_) if self.selecting.is_some() => Box::pin(system.pool().run(|| copy(out))).await?,
             // On a cache miss, read the leaf and prefetch the following ones.

@@ -11,6 +11,7 @@ use super::scan::row_of;
 use super::sweep::{Sweep, SweepOutcome};
 use super::values::{end_of_rows, last_of_row};
 use super::{CoveringIndex, Index, KeyExtractor, Table};
+use crate::stats::progress::{self, Command};
 use crate::txn::version::Header;
 use crate::txn::{Isolation, METRICS, Outcome, TxnError};
 
@@ -58,6 +59,8 @@ impl Table {
         indexes: &[Index],
         covering: &[CoveringIndex],
     ) -> Result<VacuumReport, TxnError> {
+        let _reporting =
+            progress::begin(Command::Vacuum, self.system.database_oid(), self.oid, "vacuuming indexes");
         self.shared.visibility.retain(indexes);
         let mut txn = self.system.begin(Isolation::RepeatableRead);
         txn.begin_statement();
@@ -71,7 +74,9 @@ impl Table {
                 KeyExtractor::Several(_) => sweep.index_of_several(index, &mut report).await?,
             }
         }
+        self.begin_reported_scan("scanning heap").await?;
         sweep.table(indexes, &mut report).await?;
+        progress::enter_phase("performing final cleanup");
         sweep.all_values(&mut report).await?;
         self.shared.garbage.clear_overflow(lost);
         report.count();
@@ -129,6 +134,7 @@ impl Sweep<'_> {
         while let Some(start) = from {
             ahead.next(&self.table.system, &self.table.tree, &start);
             let (rows, next) = copy_rows(self.pool(), &self.table.tree, start).await?;
+            self.table.report_leaf(rows.iter().filter_map(|(key, _)| row_of(key)));
             for (key, value) in rows {
                 report.rows_seen += 1;
                 if self.is_alive(&value) {

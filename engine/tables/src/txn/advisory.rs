@@ -7,11 +7,13 @@
 //! evaluation for the current row restarts afterward. The locks that it had already acquired are remembered as *credits*, so that
 //! the retry does not count them twice.
 
+use std::collections::BTreeSet;
 use std::sync::Arc;
-use std::sync::atomic::{AtomicBool, Ordering};
+use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
 use std::time::Duration;
 
 use parking_lot::Mutex;
+use sextant_values::{SqlError, SqlResult, sqlstate};
 
 use super::lock::{AcquiredLock, Mode};
 use super::{DatabaseNumber, LockKey, LockOwner, LockWait, TransactionSystem, TxnError};
@@ -62,7 +64,8 @@ struct Counts {
 /// A session's advisory locks and its identity in the lock table. Dropping it releases all the locks.
 pub struct SessionLocks {
     system: Arc<TransactionSystem>,
-    owner: LockOwner,
+    /// The [`LockOwner`], which changes when a prepared transaction takes it along.
+    owner: AtomicU64,
     counts: Mutex<Counts>,
     /// False until the first advisory lock, so that sessions without any pay only an atomic load.
     used: AtomicBool,
@@ -76,13 +79,13 @@ impl std::fmt::Debug for SessionLocks {
 
 impl SessionLocks {
     pub(super) fn new(system: Arc<TransactionSystem>, owner: LockOwner) -> SessionLocks {
-        SessionLocks { system, owner, counts: Mutex::default(), used: AtomicBool::new(false) }
+        SessionLocks { system, owner: owner.0.into(), counts: Mutex::default(), used: AtomicBool::new(false) }
     }
 
     /// Returns the session's identity in the lock table.
     #[must_use]
     pub fn owner(&self) -> LockOwner {
-        self.owner
+        LockOwner(self.owner.load(Ordering::Relaxed))
     }
 
     /// Whether the session has ever requested an advisory lock.
@@ -106,7 +109,7 @@ impl SessionLocks {
             return true;
         }
         let is_given =
-            self.system.locks.try_acquire(self.owner, request.key(self.system.number), request.mode());
+            self.system.locks.try_acquire(self.owner(), request.key(self.system.number), request.mode());
         if is_given {
             counts.held.push(request);
             counts.given.push(request);
@@ -127,7 +130,7 @@ impl SessionLocks {
         }
         let locks = &self.system.locks;
         let got = locks
-            .acquire(self.owner, request.key(self.system.number), request.mode(), LockWait::Block, timeout)
+            .acquire(self.owner(), request.key(self.system.number), request.mode(), LockWait::Block, timeout)
             .await;
         let mut counts = self.counts.lock();
         match got {
@@ -181,6 +184,31 @@ impl SessionLocks {
         }
     }
 
+    /// Leaves the session's identity and its transaction-level locks to a prepared transaction, and returns those locks. The session
+    /// continues as `owner`. Others may be waiting for the transaction under its identity, so it is the session that gets a new one.
+    pub(super) fn leave_to_transaction(&self, owner: LockOwner) -> SqlResult<Vec<AcquiredLock>> {
+        self.finish_row_evaluation();
+        let (mut counts, locks, former) = (self.counts.lock(), &self.system.locks, self.owner());
+        let keys = |scope: Scope| -> BTreeSet<LockKey> {
+            counts
+                .held
+                .iter()
+                .filter(|held| held.scope == scope)
+                .map(|held| held.key(self.system.number))
+                .collect()
+        };
+        let (kept, left) = (keys(Scope::Session), keys(Scope::Transaction));
+        if !kept.is_disjoint(&left) {
+            let message = "cannot PREPARE while holding both session-level and transaction-level locks on the same object";
+            return Err(SqlError::new(sqlstate::FEATURE_NOT_SUPPORTED, message));
+        }
+        kept.iter().for_each(|key| locks.restore(owner, *key, locks.modes_of(former, *key)));
+        locks.release(former, kept);
+        counts.held.retain(|held| held.scope == Scope::Session);
+        self.owner.store(owner.0, Ordering::Relaxed);
+        Ok(left.into_iter().map(|key| AcquiredLock { key, before: 0 }).collect())
+    }
+
     /// Returns the number of transaction-level locks, as a mark for a savepoint.
     pub(super) fn mark(&self) -> usize {
         match self.used.load(Ordering::Relaxed) {
@@ -219,7 +247,7 @@ impl SessionLocks {
             modes.entry(held.key(self.system.number)).and_modify(|bits| *bits |= held.mode().bit);
         }
         let left = modes.into_iter().map(|(key, before)| AcquiredLock { key, before });
-        self.system.locks.retract(self.owner, &left.collect::<Vec<_>>());
+        self.system.locks.retract(self.owner(), &left.collect::<Vec<_>>());
     }
 }
 

@@ -21,6 +21,14 @@ pub trait TransactionAttachment: Any + Send + Sync {
     /// Called instead of [`TransactionAttachment::committed`] if the transaction commits without having written anything.
     fn committed_without_writes(&mut self) {}
 
+    /// Called when the transaction has been prepared for two-phase commit. The state stays attached only if this returns true.
+    fn prepared(&mut self) -> bool {
+        false
+    }
+
+    /// Called before the state of a prepared transaction is dropped because its database closes. The transaction has not ended.
+    fn abandoned(&mut self) {}
+
     /// Whether committing this state changes the catalog, which replicas must then reload before they make the commit visible.
     fn changes_catalog(&self) -> bool {
         false

@@ -8,7 +8,8 @@
 //! has no effect.
 //!
 //! Invariants: a block's page exists before any of its ids is assigned. [`RootSlots::TXID_HIGH_WATER`] is above every assigned id, so
-//! ids restart above it after a crash and are never reused. A transaction that is not running and whose slot is 0 has aborted.
+//! ids restart above it after a crash and are never reused. A transaction that is neither running nor prepared, and whose slot is 0,
+//! has aborted.
 
 use std::sync::Arc;
 use std::sync::atomic::{AtomicU64, Ordering};
@@ -144,13 +145,23 @@ impl CommitTable {
                 continue;
             }
             let Some(started) = self.take(next) else { continue };
-            let id = started.id;
-            let page = pool.run(|| self.page_of(pool, id)).await?;
-            let active = ActiveTxn::new(id, owner, (page, slot_offset(id)));
-            self.active.insert(active.clone());
+            let active = self.register(pool, started.id, owner).await?;
             std::mem::forget(started);
             return Ok(active);
         }
+    }
+
+    /// Registers an assigned id as in progress.
+    pub(super) async fn register(
+        &self,
+        pool: &BufferPool,
+        id: TxId,
+        owner: LockOwner,
+    ) -> Result<Arc<ActiveTxn>, StorageError> {
+        let page = pool.run(|| self.page_of(pool, id)).await?;
+        let active = ActiveTxn::new(id, owner, (page, slot_offset(id)));
+        self.active.insert(active.clone());
+        Ok(active)
     }
 
     /// Claims the id `next`. Returns `None` if the claim fails and must be retried.
@@ -230,15 +241,20 @@ impl CommitTable {
         if let Some(outcome) = self.active.outcome(id) {
             return Ok(outcome);
         }
-        let outcome = match self.slot(pool, id)? {
-            0 => self.unwritten,
-            link if link & LINK != 0 => self.outcome(pool, TxId(link & !LINK))?,
-            lsn => Outcome::Committed(Lsn(lsn)),
-        };
+        let outcome = self.stored_outcome(pool, id)?;
         if outcome != Outcome::InProgress {
             self.old.put(id, outcome);
         }
         Ok(outcome)
+    }
+
+    /// Returns the outcome that a transaction's slot shows, which is right unless the transaction is in the active set.
+    pub(super) fn stored_outcome(&self, pool: &BufferPool, id: TxId) -> Step<Outcome> {
+        Ok(match self.slot(pool, id)? {
+            0 => self.unwritten,
+            link if link & LINK != 0 => self.outcome(pool, TxId(link & !LINK))?,
+            lsn => Outcome::Committed(Lsn(lsn)),
+        })
     }
 
     /// Returns the outcome of any id, or `None` if it is above all ids that an engine may have assigned. An id that was skipped at a

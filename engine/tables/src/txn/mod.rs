@@ -23,6 +23,7 @@
 //! | `advisory` | advisory locks |
 //! | `savepoint`, `own` | subtransactions, and which ids belong to a transaction |
 //! | `transaction`, `system`, `attached` | one transaction; the shared state; state attached by higher layers |
+//! | `prepared` | two-phase commit |
 //! | `drops` | transactional creation and dropping of trees |
 //! | `sizes` | the sizes of trees and of the volume |
 //! | `background`, `clock` | background tasks that reclaim undo, free dropped trees and log the time |
@@ -54,6 +55,7 @@ mod lookaside;
 mod metrics;
 mod moves;
 mod own;
+mod prepared;
 mod running;
 mod savepoint;
 mod sizes;
@@ -78,6 +80,7 @@ pub use lock::{LockWait, RowLock, TableLock};
 pub use lock_status::{LockEntry, LockTarget};
 pub(crate) use metrics::METRICS;
 pub(crate) use own::OwnTxIds;
+pub use prepared::{PREPARED_TRANSACTIONS_MAX, PreparedInfo, PreparedState, PreparedTransaction};
 pub use running::RunningTransactions;
 pub use snapshot::Snapshot;
 pub(crate) use ssi::{KeyRange, SsiHandle};

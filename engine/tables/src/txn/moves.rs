@@ -18,6 +18,11 @@ impl Moves {
         self.0.lock().entry(by).or_default().insert((table, row));
     }
 
+    /// Returns the moves of one transaction.
+    pub(super) fn of(&self, by: TxId) -> Vec<(TxId, u32, u64)> {
+        self.0.lock().get(&by).into_iter().flatten().map(|(table, row)| (by, *table, *row)).collect()
+    }
+
     pub(crate) fn contains(&self, by: TxId, table: u32, row: u64) -> bool {
         self.0.lock().get(&by).is_some_and(|rows| rows.contains(&(table, row)))
     }

@@ -30,7 +30,7 @@ pub struct RunningTransactions {
 }
 
 impl XminHistory {
-    /// Creates the initial state, in which no transaction is running and `first` is the next id.
+    /// Creates the initial state, in which all transactions below the id `first` have ended.
     pub(super) fn before(first: u64) -> XminHistory {
         XminHistory(VecDeque::from([(Lsn::ZERO, first)]))
     }
@@ -77,7 +77,8 @@ impl TransactionSystem {
             }
             let outcome = match self.cached_outcome(TxId(id)) {
                 Some(outcome) => outcome,
-                None => self.pool().run(|| self.outcome(TxId(id))).await?,
+                // The ids after a recovered prepared transaction include those that the restart skipped.
+                None => self.read_outcome(id).await?.unwrap_or(Outcome::Aborted),
             };
             let has_ended = match outcome {
                 Outcome::Committed(lsn) => lsn <= snapshot.lsn,

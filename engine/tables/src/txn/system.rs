@@ -19,12 +19,14 @@ use super::drops::PendingDrops;
 use super::exported::Exports;
 use super::lock::LockManager;
 use super::moves::Moves;
+use super::prepared::PreparedTransactions;
 use super::running::XminHistory;
 use super::snapshot::{Pin, Snapshots};
 use super::ssi::{SsiHandle, SsiManager};
 use super::undo::UndoSpace;
 use super::{DatabaseNumber, Isolation, LockOwner, ReplicaRegistry, SessionLocks, Transaction, TxnError};
 use crate::spill::Spill;
+use crate::stats::DatabaseStats;
 use crate::table::{Shared, Table};
 
 /// The number of striped mutexes that serialize unique checks.
@@ -38,8 +40,10 @@ pub struct TransactionSystem {
     /// The number that identifies this database in lock keys.
     pub(crate) number: DatabaseNumber,
     /// The SSI state. It is per database, because transactions in different databases never read each other's writes.
-    serializable: Arc<SsiManager>,
+    pub(super) serializable: Arc<SsiManager>,
     pub(super) exports: Exports,
+    stats: Arc<DatabaseStats>,
+    pub(crate) spill: Arc<Spill>,
 }
 
 /// The transaction state shared by all databases of a volume.
@@ -53,6 +57,9 @@ pub struct SharedTxnState {
     snapshots: Arc<Snapshots>,
     /// Maps the number of each open database to its OID.
     pub(super) databases: Mutex<BTreeMap<DatabaseNumber, u32>>,
+    /// The statistics of each open database.
+    all_stats: Mutex<BTreeMap<DatabaseNumber, Arc<DatabaseStats>>>,
+    pub(super) prepared: PreparedTransactions,
     pub(super) ages: Mutex<SnapshotAges>,
     pub(super) ended: Mutex<XminHistory>,
     unique_gates: Vec<tokio::sync::Mutex<()>>,
@@ -61,7 +68,8 @@ pub struct SharedTxnState {
     hasher: RandomState,
     tables: Mutex<HashMap<PageId, Arc<Shared>>>,
     next_owner: AtomicU64,
-    pub(crate) spill: Arc<Spill>,
+    /// The temporary storage of all databases.
+    all_spill: Arc<Spill>,
     pub(super) drops: PendingDrops,
     /// Serializes background passes, and holds the VDL that the previous pass observed.
     pub(super) tidying: tokio::sync::Mutex<Lsn>,
@@ -82,13 +90,14 @@ impl Deref for TransactionSystem {
 
 impl Drop for TransactionSystem {
     fn drop(&mut self) {
+        self.common.all_stats.lock().remove(&self.number);
         self.common.databases.lock().remove(&self.number);
     }
 }
 
 impl TransactionSystem {
     /// Opens the transaction system of a formatted volume ([`sextant_pages::space::format_if_new`]). It reads only a few pages,
-    /// however much was written before, because nothing is replayed, rolled back or scanned.
+    /// however much was written before, because nothing is replayed, rolled back or scanned but the list of prepared transactions.
     pub async fn open(pool: Arc<BufferPool>) -> Result<Arc<TransactionSystem>, TxnError> {
         TransactionSystem::open_with_spill(pool, Spill::new(std::env::temp_dir())).await
     }
@@ -120,7 +129,16 @@ impl TransactionSystem {
         commits: CommitTable,
         is_replica: bool,
     ) -> Result<Arc<TransactionSystem>, TxnError> {
-        let ended = Mutex::new(XminHistory::before(commits.next_id()));
+        let next_owner = AtomicU64::new(1);
+        let prepared = match is_replica {
+            true => PreparedTransactions::default(),
+            false => {
+                let new_owner = || LockOwner(next_owner.fetch_add(1, Ordering::Relaxed));
+                PreparedTransactions::load(&pool, &commits, new_owner).await?
+            }
+        };
+        let oldest = commits.active.ids().into_iter().min().map_or(commits.next_id(), |id| id.0);
+        let (ended, stats) = (Mutex::new(XminHistory::before(oldest)), DatabaseStats::new());
         let undo = UndoSpace::open(&pool).await?;
         let drops = PendingDrops::open(&pool).await?;
         let common = Arc::new(SharedTxnState {
@@ -131,6 +149,8 @@ impl TransactionSystem {
             undo,
             snapshots: Arc::default(),
             databases: Mutex::new(BTreeMap::from([(DatabaseNumber::FIRST, 0)])),
+            all_stats: Mutex::new(BTreeMap::from([(DatabaseNumber::FIRST, stats.clone())])),
+            prepared,
             ages: Mutex::default(),
             ended,
             unique_gates: (0..UNIQUE_CHECK_STRIPES).map(|_| tokio::sync::Mutex::new(())).collect(),
@@ -138,8 +158,8 @@ impl TransactionSystem {
             moves: Moves::default(),
             hasher: RandomState::new(),
             tables: Mutex::default(),
-            next_owner: AtomicU64::new(1),
-            spill,
+            next_owner,
+            all_spill: spill.clone(),
             drops,
             tidying: tokio::sync::Mutex::new(Lsn::ZERO),
             followers: Arc::default(),
@@ -151,6 +171,8 @@ impl TransactionSystem {
             number: DatabaseNumber::FIRST,
             serializable: SsiManager::new(),
             exports: Exports::default(),
+            spill: spill.for_database(&stats),
+            stats,
         }))
     }
 
@@ -162,8 +184,40 @@ impl TransactionSystem {
         databases.insert(number, database);
         drop(databases);
         let (common, serializable) = (self.common.clone(), SsiManager::new());
-        let exports = Exports::default();
-        Some(Arc::new(TransactionSystem { common, number, serializable, exports }))
+        let (exports, stats) = (Exports::default(), DatabaseStats::new());
+        self.all_stats.lock().insert(number, stats.clone());
+        let spill = self.all_spill.for_database(&stats);
+        Some(Arc::new(TransactionSystem { common, number, serializable, exports, stats, spill }))
+    }
+
+    /// Returns the temporary storage of this database.
+    #[must_use]
+    pub fn spill(&self) -> &Arc<Spill> {
+        &self.spill
+    }
+
+    /// Returns the OID of the database that this system serves.
+    #[must_use]
+    pub fn database_oid(&self) -> u32 {
+        self.databases.lock().get(&self.number).copied().unwrap_or_default()
+    }
+
+    /// Returns the statistics of this database.
+    #[inline]
+    #[must_use]
+    pub fn stats(&self) -> &Arc<DatabaseStats> {
+        &self.stats
+    }
+
+    /// Returns the statistics of any open database of the volume.
+    #[must_use]
+    pub fn stats_of_database(&self, oid: u32) -> Option<Arc<DatabaseStats>> {
+        let number = self.databases.lock().iter().find(|(_, own)| **own == oid).map(|(number, _)| *number)?;
+        self.all_stats.lock().get(&number).cloned()
+    }
+
+    pub(super) fn new_owner(&self) -> LockOwner {
+        LockOwner(self.next_owner.fetch_add(1, Ordering::Relaxed))
     }
 
     /// Sets the OID of the database that this system serves.
@@ -187,15 +241,13 @@ impl TransactionSystem {
     /// Begins a transaction. It gets no snapshot or id until it reads or writes.
     #[must_use]
     pub fn begin(self: &Arc<Self>, isolation: Isolation) -> Transaction {
-        let owner = LockOwner(self.next_owner.fetch_add(1, Ordering::Relaxed));
-        Transaction::new(self.clone(), owner, isolation)
+        Transaction::new(self.clone(), self.new_owner(), isolation)
     }
 
     /// Creates a session's identity in the lock table, with which its transactions are begun.
     #[must_use]
     pub fn new_session_locks(self: &Arc<Self>) -> Arc<SessionLocks> {
-        let owner = LockOwner(self.next_owner.fetch_add(1, Ordering::Relaxed));
-        Arc::new(SessionLocks::new(self.clone(), owner))
+        Arc::new(SessionLocks::new(self.clone(), self.new_owner()))
     }
 
     /// Like [`TransactionSystem::begin`], but the transaction shares the session's lock identity and advisory locks.
@@ -214,7 +266,7 @@ impl TransactionSystem {
     #[must_use]
     pub fn table(self: &Arc<Self>, oid: u32, tree: Tree) -> Table {
         let shared = self.tables.lock().entry(tree.root).or_default().clone();
-        Table { oid, tree, system: self.clone(), shared, frozen_as: None }
+        Table { oid, tree, system: self.clone(), shared, stats: self.stats.table(oid), frozen_as: None }
     }
 
     /// Discards the shared state of a tree's handles. Call this before freeing its root, because a new tree on that page needs its

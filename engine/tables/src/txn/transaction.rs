@@ -31,13 +31,13 @@ pub struct Transaction {
     pub(super) session: Option<Arc<SessionLocks>>,
     /// A guard that registers this transaction with the log store as open, meaning that a commit record may
     /// follow.
-    open: OpenTransaction,
-    active: Option<Arc<ActiveTxn>>,
+    pub(super) open: OpenTransaction,
+    pub(super) active: Option<Arc<ActiveTxn>>,
     /// The subtransactions that have written and are not rolled back.
     pub(super) subs: Vec<Arc<ActiveTxn>>,
     pub(super) own_ids: OwnTxIds,
     pub(super) savepoints: Vec<Savepoint>,
-    command: u32,
+    pub(super) command: u32,
     /// The command number at which the outermost statement began. Changes since then count as that statement's own.
     statement: u32,
     pub(super) pin: Option<Arc<Pin>>,
@@ -52,13 +52,13 @@ pub struct Transaction {
     read_only: bool,
     /// Whether the transaction waits for a safe snapshot (DEFERRABLE).
     deferrable: bool,
-    tracked: Option<Arc<SsiHandle>>,
+    pub(super) tracked: Option<Arc<SsiHandle>>,
     /// The lock modes acquired, in acquisition order.
     pub(super) locks: Vec<AcquiredLock>,
     /// The most recently acquired table lock, while it is held. It saves a lock table lookup when planning
     /// and then execution request the same lock.
     pub(super) last_table: Option<(u32, TableLock)>,
-    undo: Option<UndoSlot>,
+    pub(super) undo: Option<UndoSlot>,
     /// The LSN of the newest commit that this transaction depends on or whose data it returned. That commit
     /// may not be durable yet.
     observed: Lsn,
@@ -561,7 +561,7 @@ impl Transaction {
         if let Some(tracked) = &self.tracked {
             tracked.prepare()?;
         }
-        let Some(active) = self.active.clone() else {
+        if self.active.is_none() {
             let observed = self.observed;
             if let Some(tracked) = self.tracked.take() {
                 tracked.committed(None);
@@ -575,7 +575,16 @@ impl Transaction {
                 durable.map_err(|e| TxnError::Storage(e.into()))?;
             }
             return Ok(Lsn::ZERO);
-        };
+        }
+        let lsn = self.log_commit().await?;
+        self.wait_for_commit(lsn).await
+    }
+
+    /// Appends the commit record of a transaction that has an id, and ends the transaction. If the record cannot be appended, the
+    /// transaction stays in progress.
+    pub(super) async fn log_commit(&mut self) -> Result<Lsn, TxnError> {
+        let Some(active) = self.active.clone() else { return Ok(Lsn::ZERO) };
+        let system = &self.system;
         for attached in &mut self.attached {
             if let Some(writes) = attached.before_commit(active.id) {
                 writes.await?;
@@ -584,13 +593,16 @@ impl Transaction {
         let changes_catalog = self.attached.iter().any(|attached| attached.changes_catalog());
         let append = system.commits.commit(system.pool(), &active, &self.subs, changes_catalog);
         let appended = in_flight::noted(append, || active.commit_lsn()).await;
+        if active.commit_lsn().is_none() {
+            return Ok(appended?);
+        }
         self.finish();
-        let lsn = match (appended, active.commit_lsn()) {
-            (Ok(lsn), _) => lsn,
-            (Err(error), Some(_)) => return Err(TxnError::CommitUnknown(error)),
-            (Err(error), None) => return Err(TxnError::Storage(error)),
-        };
-        let durable = in_flight::noted(store.durable(lsn), || Some(lsn)).await;
+        appended.map_err(TxnError::CommitUnknown)
+    }
+
+    /// Waits until the record that decides the transaction's outcome is durable.
+    pub(super) async fn wait_for_commit(&self, lsn: Lsn) -> Result<Lsn, TxnError> {
+        let durable = in_flight::noted(self.system.pool().store().durable(lsn), || Some(lsn)).await;
         durable.map_err(|e| TxnError::CommitUnknown(e.into()))?;
         Ok(lsn)
     }
@@ -614,7 +626,7 @@ impl Transaction {
     }
 
     /// Releases all of the transaction's resources, after its outcome has been decided. Calling it again has no effect.
-    fn finish(&mut self) {
+    pub(super) fn finish(&mut self) {
         let system = &self.system;
         self.open = OpenTransaction::default();
         if let Some(slot) = self.undo.take() {

@@ -4,28 +4,36 @@ use bytes::{BufMut, BytesMut};
 
 use super::{Array, Dimension, check_dimensions};
 use crate::binary::Reader;
-use crate::{Datum, FormatContext, SqlError, SqlResult, SqlType, decode_binary, encode_binary, sqlstate};
+use crate::{
+    Datum, FormatContext, SqlError, SqlResult, SqlType, TypeCatalog, decode_binary, encode_binary_declared,
+    sqlstate,
+};
 
 /// Appends an array in binary format, like `array_send`.
-pub(crate) fn encode(array: &Array, out: &mut BytesMut) {
+pub(crate) fn encode(array: &Array, element_oid: u32, catalog: &dyn TypeCatalog, out: &mut BytesMut) {
     out.put_i32(array.dims.len() as i32);
     out.put_i32(i32::from(array.items.iter().any(Datum::is_null)));
-    out.put_u32(array.element.oid);
+    out.put_u32(element_oid);
     for dim in &array.dims {
         out.put_i32(dim.len);
         out.put_i32(dim.lower);
     }
     for item in &array.items {
-        put_length_prefixed(item, array.element, out);
+        put_length_prefixed(item, (array.element, element_oid), catalog, out);
     }
 }
 
 /// Appends a 32-bit length followed by the value in binary format. NULL is the length -1 alone.
-pub(crate) fn put_length_prefixed(datum: &Datum, ty: SqlType, out: &mut BytesMut) {
+pub(crate) fn put_length_prefixed(
+    datum: &Datum,
+    ty: (SqlType, u32),
+    catalog: &dyn TypeCatalog,
+    out: &mut BytesMut,
+) {
     let start = out.len();
     out.put_i32(-1);
     if !datum.is_null() {
-        encode_binary(datum, ty, out);
+        encode_binary_declared(datum, ty, catalog, out);
         let len = (out.len() - start - 4) as u32;
         out[start..start + 4].copy_from_slice(&len.to_be_bytes());
     }

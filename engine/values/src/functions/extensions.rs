@@ -260,4 +260,10 @@ pub(super) static ALL: &[Function<ScalarBody>] = &[
     function!("<->>", [TEXT, TEXT] -> FLOAT4, |_, a| {
         likeness(1.0 - word_similarity(text(&a[1]), text(&a[0]), false))
     }),
+    function!("<<<->", [TEXT, TEXT] -> FLOAT4, |_, a| {
+        likeness(1.0 - word_similarity(text(&a[0]), text(&a[1]), true))
+    }),
+    function!("<->>>", [TEXT, TEXT] -> FLOAT4, |_, a| {
+        likeness(1.0 - word_similarity(text(&a[1]), text(&a[0]), true))
+    }),
 ];

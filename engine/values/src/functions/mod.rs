@@ -38,8 +38,10 @@ pub mod resolve;
 mod send;
 mod series;
 mod snapshots;
+pub mod sql_json;
 mod strings;
 mod textsearch;
+mod xml;
 
 use std::ops::Deref;
 use std::sync::Arc;
@@ -183,14 +185,18 @@ pub fn all() -> impl Iterator<Item = &'static Function<ScalarBody>> {
         patterns::ALL,
         ranges::ALL,
         ranges::CONSTRUCTORS,
+        ranges::USER_CONSTRUCTORS,
         ranges::ACCESSORS,
         ranges::BOOLEAN_OPERATORS,
         regexp::ALL,
         send::ALL,
         snapshots::ALL,
+        sql_json::ALL,
+        acl::ALL,
         strings::ALL,
         textsearch::ALL,
         textsearch::WITH_REGCONFIG,
+        xml::ALL,
     ]
     .into_iter()
     .chain(
@@ -217,7 +223,9 @@ pub fn all_set_returning() -> impl Iterator<Item = &'static SetReturningFunction
         regexp::ROWS,
         series::ROWS,
         snapshots::ROWS,
+        sql_json::ROWS,
         textsearch::ROWS,
+        xml::ROWS,
     ]
     .into_iter()
     .flatten()

@@ -48,7 +48,6 @@ fn all_of(element: SqlType, ranges: Vec<Range>) -> SqlResult<Datum> {
 
 /// Implements the range constructors, such as `int4range(1, 5, '[]')`.
 fn construct(cx: &CallContext<'_>, a: &[Datum]) -> SqlResult<Datum> {
-    let element = cx.result.range_element().ok_or_else(wrong)?;
     let (low, high) = match a.get(2) {
         None => (true, false),
         Some(flags) => match flags.as_str() {
@@ -66,7 +65,7 @@ fn construct(cx: &CallContext<'_>, a: &[Datum]) -> SqlResult<Datum> {
             }
         },
     };
-    made(Range::new(element, Bound::lower(a[0].clone(), low), Bound::upper(a[1].clone(), high)))
+    made(Range::of_type(cx.result, Bound::lower(a[0].clone(), low), Bound::upper(a[1].clone(), high)))
 }
 
 /// Implements the multirange constructors, such as `int4multirange(a, b)`.
@@ -78,6 +77,31 @@ fn collect(cx: &CallContext<'_>, a: &[Datum]) -> SqlResult<Datum> {
     }
     all_of(element, a.iter().map(|one| range(one).cloned()).collect::<SqlResult<_>>()?)
 }
+
+/// Implements the constructors of user-defined multirange types, whose argument is one range or an array of ranges.
+fn collect_argument(cx: &CallContext<'_>, members: &Datum) -> SqlResult<Datum> {
+    let given = cx.types.get(1).map(|ty| ty.element().unwrap_or(*ty).oid);
+    match members {
+        Datum::Null => Ok(Datum::Null),
+        _ if given != cx.result.range_family().map(|(range, ..)| range.oid) => Err(SqlError::new(
+            sqlstate::DATATYPE_MISMATCH,
+            "the members of a multirange must have its range type",
+        )),
+        Datum::Array(array) if array.dims.len() > 1 => {
+            let message = "multiranges cannot be constructed from multidimensional arrays";
+            Err(SqlError::new(sqlstate::CARDINALITY_VIOLATION, message))
+        }
+        Datum::Array(array) => collect(cx, &array.items),
+        one => collect(cx, std::slice::from_ref(one)),
+    }
+}
+
+/// The functions that the constructors of user-defined types call. The first argument is a NULL of the result type.
+pub(super) static USER_CONSTRUCTORS: &[Function<ScalarBody>] = &[
+    function!(nullable "_range_constructor", [ANYRANGE, ANYELEMENT, ANYELEMENT, TEXT] -> ANYRANGE, |cx, a| construct(cx, &a[1..])),
+    function!(nullable "_multirange_constructor", [ANYMULTIRANGE] -> ANYMULTIRANGE, |cx, _| collect(cx, &[])),
+    function!(nullable "_multirange_constructor", [ANYMULTIRANGE, ANY] -> ANYMULTIRANGE, |cx, a| collect_argument(cx, &a[1])),
+];
 
 /// Returns the overall lower and upper bound of a range or multirange, or `None` if it is empty.
 fn ends(datum: &Datum) -> SqlResult<Option<(&Bound, &Bound)>> {

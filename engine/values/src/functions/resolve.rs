@@ -217,6 +217,9 @@ fn typed<'f, F: Callable>(function: &'f F, given: &[SqlType]) -> Option<Resolved
 pub struct PolymorphicTypes {
     exact: Option<SqlType>,
     compatible: Option<SqlType>,
+    /// The range type of each family's range and multirange arguments. Several range types can have the same subtype.
+    exact_range: Option<SqlType>,
+    compatible_range: Option<SqlType>,
 }
 
 impl PolymorphicTypes {
@@ -224,7 +227,16 @@ impl PolymorphicTypes {
     #[must_use]
     pub fn infer(declared: &[SqlType], given: &[SqlType]) -> Option<PolymorphicTypes> {
         let exact = element(declared, given, Family::Same)?;
-        Some(PolymorphicTypes { exact, compatible: element(declared, given, Family::Compatible)? })
+        Some(PolymorphicTypes {
+            exact,
+            compatible: element(declared, given, Family::Compatible)?,
+            exact_range: range(declared, given, [oids::ANYRANGE, oids::ANYMULTIRANGE])?,
+            compatible_range: range(
+                declared,
+                given,
+                [oids::ANYCOMPATIBLERANGE, oids::ANYCOMPATIBLEMULTIRANGE],
+            )?,
+        })
     }
 
     /// Returns the actual type for a declared type. A non-polymorphic type is returned unchanged.
@@ -233,12 +245,14 @@ impl PolymorphicTypes {
         match ty.oid {
             oids::ANYELEMENT | oids::ANYNONARRAY | oids::ANYENUM => self.exact,
             oids::ANYARRAY => self.exact.and_then(SqlType::array),
-            oids::ANYRANGE => self.exact.and_then(SqlType::range_type),
-            oids::ANYMULTIRANGE => self.exact.and_then(SqlType::multirange_type),
+            oids::ANYRANGE => self.exact_range.or_else(|| self.exact?.range_type()),
+            oids::ANYMULTIRANGE => Some(self.actual_type(SqlType::ANYRANGE)?.range_family()?.1),
             oids::ANYCOMPATIBLE | oids::ANYCOMPATIBLENONARRAY => self.compatible,
             oids::ANYCOMPATIBLEARRAY => self.compatible.and_then(SqlType::array),
-            oids::ANYCOMPATIBLERANGE => self.compatible.and_then(SqlType::range_type),
-            oids::ANYCOMPATIBLEMULTIRANGE => self.compatible.and_then(SqlType::multirange_type),
+            oids::ANYCOMPATIBLERANGE => self.compatible_range.or_else(|| self.compatible?.range_type()),
+            oids::ANYCOMPATIBLEMULTIRANGE => {
+                Some(self.actual_type(SqlType::ANYCOMPATIBLERANGE)?.range_family()?.1)
+            }
             _ => Some(ty),
         }
     }
@@ -322,6 +336,15 @@ fn element(declared: &[SqlType], given: &[SqlType], family: Family) -> Option<Op
             common_type(all).filter(|common| fixed.is_none_or(|fixed| fixed == *common)).map(Some)
         }
     }
+}
+
+/// Returns the range type of the arguments that are declared as one of `pseudo_types`. Returns `Some(None)` if there are none, and
+/// `None` if they conflict.
+fn range(declared: &[SqlType], given: &[SqlType], pseudo_types: [u32; 2]) -> Option<Option<SqlType>> {
+    let arguments = declared.iter().zip(given).filter(|(declared, _)| pseudo_types.contains(&declared.oid));
+    let mut ranges = arguments.filter_map(|(_, given)| given.range_family()).map(|(range, ..)| range);
+    let first = ranges.next();
+    ranges.all(|other| Some(other) == first).then_some(first)
 }
 
 // Names that release 0.2.0 exported.

@@ -372,6 +372,8 @@ pub(super) static WITH_REGCONFIG: &[Function<ScalarBody>] = configured! {
 pub(super) static ALL: &[Function<ScalarBody>] = &[
     function!("@@", [TSVECTOR, TSQUERY] -> BOOL, |_, a| matches(&a[0], &a[1])),
     function!("@@", [TSQUERY, TSVECTOR] -> BOOL, |_, a| matches(&a[1], &a[0])),
+    function!("@@@", [TSVECTOR, TSQUERY] -> BOOL, |_, a| matches(&a[0], &a[1])),
+    function!("@@@", [TSQUERY, TSVECTOR] -> BOOL, |_, a| matches(&a[1], &a[0])),
     function!(stable "@@", [TEXT, TSQUERY] -> BOOL, text_matches),
     function!(stable "@@", [TEXT, TEXT] -> BOOL, text_matches),
     function!("||", [TSVECTOR, TSVECTOR] -> TSVECTOR, |_, a| {

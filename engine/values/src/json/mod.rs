@@ -37,7 +37,7 @@ pub(crate) use node::Node;
 pub(crate) use order::{compare, compare_numbers, contains, encode_key};
 pub(crate) use scan::{Event, Scanner, validate_json};
 pub(crate) use string::quote;
-pub(crate) use to_sql::populate_record;
+pub(crate) use to_sql::{json_to_datum, populate_record};
 pub(crate) use write::{pretty, write};
 
 /// The maximum nesting depth of JSON objects and arrays.

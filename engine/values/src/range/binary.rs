@@ -3,10 +3,10 @@
 
 use bytes::{BufMut, BytesMut};
 
-use super::{Bound, Multirange, Range};
+use super::{Bound, Multirange, Range, subtype};
 use crate::array::put_length_prefixed;
 use crate::binary::Reader;
-use crate::{Datum, FormatContext, SqlResult, SqlType, decode_binary};
+use crate::{Datum, FormatContext, NoCatalog, SqlResult, SqlType, decode_binary};
 
 const EMPTY: u8 = 1;
 const LOWER_INCLUSIVE: u8 = 2;
@@ -27,11 +27,12 @@ pub(crate) fn encode(range: &Range, out: &mut BytesMut) {
     [lower, upper]
         .into_iter()
         .flat_map(|bound| &bound.value)
-        .for_each(|value| put_length_prefixed(value, range.element, out));
+        .for_each(|value| put_length_prefixed(value, (range.element, range.element.oid), &NoCatalog, out));
 }
 
 /// Decodes a range of type `ty` from binary format.
-pub(crate) fn decode(bytes: &[u8], ty: SqlType, element: SqlType, f: &FormatContext<'_>) -> SqlResult<Range> {
+pub(crate) fn decode(bytes: &[u8], ty: SqlType, f: &FormatContext<'_>) -> SqlResult<Range> {
+    let element = subtype(ty)?;
     let mut rest = Reader::new(bytes.get(1..).unwrap_or_default(), ty);
     let Some(flags) = bytes.first() else { return Err(rest.bad()) };
     if flags & EMPTY != 0 {
@@ -49,7 +50,7 @@ pub(crate) fn decode(bytes: &[u8], ty: SqlType, element: SqlType, f: &FormatCont
         return Err(rest.bad());
     }
     let lower = Bound::lower(lower, flags & LOWER_INCLUSIVE != 0);
-    Range::new(element, lower, Bound::upper(upper, flags & UPPER_INCLUSIVE != 0))
+    Range::of_type(ty, lower, Bound::upper(upper, flags & UPPER_INCLUSIVE != 0))
 }
 
 impl Multirange {
@@ -65,18 +66,13 @@ impl Multirange {
     }
 
     /// Decodes a multirange of type `ty` from binary format.
-    pub(crate) fn decode(
-        bytes: &[u8],
-        ty: SqlType,
-        element: SqlType,
-        f: &FormatContext<'_>,
-    ) -> SqlResult<Multirange> {
+    pub(crate) fn decode(bytes: &[u8], ty: SqlType, f: &FormatContext<'_>) -> SqlResult<Multirange> {
         let mut rest = Reader::new(bytes, ty);
         let mut ranges = Vec::new();
         for _ in 0..rest.count()? {
             let range = rest.field()?.ok_or_else(|| rest.bad())?;
-            ranges.push(decode(range, ty, element, f)?);
+            ranges.push(decode(range, ty, f)?);
         }
-        if rest.is_empty() { Ok(Multirange::new(element, ranges)) } else { Err(rest.bad()) }
+        if rest.is_empty() { Ok(Multirange::new(subtype(ty)?, ranges)) } else { Err(rest.bad()) }
     }
 }

@@ -6,7 +6,7 @@
 //! | `set` | multiranges, and set operations on sorted lists of ranges |
 //! | `text`, `binary` | input and output |
 //!
-//! Invariants: an integer or date range has an inclusive lower bound and an exclusive upper bound, so equal ranges have equal
+//! Invariants: a built-in integer or date range has an inclusive lower bound and an exclusive upper bound, so equal ranges have equal
 //! bounds. The ranges of a multirange are sorted and non-empty, and they neither overlap nor touch.
 
 mod binary;
@@ -15,6 +15,7 @@ mod text;
 
 use std::cmp::Ordering;
 
+use crate::types::FIRST_USER_RANGE_OID;
 use crate::{Datum, SqlError, SqlResult, SqlType, compare, sqlstate};
 
 pub(crate) use binary::{decode, encode};
@@ -104,6 +105,26 @@ impl Range {
 
     /// Creates the range between two bounds, in canonical form.
     pub fn new(element: SqlType, lower: Bound, upper: Bound) -> SqlResult<Range> {
+        match Range::as_given(element, lower, upper)?.bounds {
+            Some((lower, upper)) => {
+                Ok(Range::between(element, canonical(lower, true)?, canonical(upper, false)?))
+            }
+            None => Ok(Range::empty(element)),
+        }
+    }
+
+    /// Creates a value of the range type `ty`. User-defined range types have no canonical form.
+    pub(crate) fn of_type(ty: SqlType, lower: Bound, upper: Bound) -> SqlResult<Range> {
+        let element = subtype(ty)?;
+        if ty.is_user_range() {
+            Range::as_given(element, lower, upper)
+        } else {
+            Range::new(element, lower, upper)
+        }
+    }
+
+    /// Creates the range between two bounds and keeps them as they are.
+    pub(crate) fn as_given(element: SqlType, lower: Bound, upper: Bound) -> SqlResult<Range> {
         if let (Some(low), Some(high)) = (&lower.value, &upper.value) {
             match compare(low, high, element) {
                 Some(Ordering::Greater) => {
@@ -115,10 +136,6 @@ impl Range {
                 }
                 _ => {}
             }
-        }
-        let (lower, upper) = (canonical(lower, true)?, canonical(upper, false)?);
-        if upper.compare(&lower, element).is_lt() {
-            return Ok(Range::empty(element));
         }
         Ok(Range { element, bounds: Some((lower, upper)) })
     }
@@ -225,26 +242,59 @@ const TYPES: [(SqlType, SqlType, SqlType); 6] = [
     (SqlType::TSTZRANGE, SqlType::TSTZMULTIRANGE, SqlType::TIMESTAMPTZ),
 ];
 
+/// The bits of a user-defined range type's OID below its subtype: a serial number and the multirange flag.
+const SERIAL_BITS: u32 = 15;
+
+/// Returns the subtype of a range or multirange type.
+fn subtype(ty: SqlType) -> SqlResult<SqlType> {
+    let element = ty.range_element().or_else(|| ty.multirange_element());
+    element.ok_or_else(|| SqlError::internal(format!("type {} is not a range type", ty.oid)))
+}
+
 impl SqlType {
+    /// The number of range types that one database can define for each subtype.
+    pub const USER_RANGES_PER_SUBTYPE: u32 = 1 << (SERIAL_BITS - 1);
+
+    /// Returns the user-defined range type with this built-in subtype and a serial number, which wraps around.
+    #[must_use]
+    pub fn user_range_type(self, serial: u32) -> SqlType {
+        let serial = serial % SqlType::USER_RANGES_PER_SUBTYPE;
+        SqlType::from_oid_unchecked(FIRST_USER_RANGE_OID + (self.oid << SERIAL_BITS) + (serial << 1))
+    }
+
+    /// Returns the range type, multirange type and subtype that belong to this range or multirange type.
+    #[must_use]
+    pub fn range_family(self) -> Option<(SqlType, SqlType, SqlType)> {
+        if !self.is_user_range() {
+            return TYPES
+                .into_iter()
+                .find(|(range, multirange, _)| [range.oid, multirange.oid].contains(&self.oid));
+        }
+        let element = SqlType::from_oid((self.oid - FIRST_USER_RANGE_OID) >> SERIAL_BITS)?;
+        Some((SqlType::from_oid_unchecked(self.oid & !1), SqlType::from_oid_unchecked(self.oid | 1), element))
+    }
+
     /// Returns the subtype of a range type.
     #[must_use]
     pub fn range_element(self) -> Option<SqlType> {
-        TYPES.iter().find(|(range, ..)| range.oid == self.oid).map(|(.., element)| *element)
+        self.range_family().filter(|(range, ..)| range.oid == self.oid).map(|(.., element)| element)
     }
 
     /// Returns the subtype of a multirange type.
     #[must_use]
     pub fn multirange_element(self) -> Option<SqlType> {
-        TYPES.iter().find(|(_, multirange, _)| multirange.oid == self.oid).map(|(.., element)| *element)
+        self.range_family()
+            .filter(|(_, multirange, _)| multirange.oid == self.oid)
+            .map(|(.., element)| element)
     }
 
-    /// Returns the range type that has this subtype.
+    /// Returns the built-in range type that has this subtype.
     #[must_use]
     pub fn range_type(self) -> Option<SqlType> {
         TYPES.iter().find(|(.., element)| element.oid == self.oid).map(|(range, ..)| *range)
     }
 
-    /// Returns the multirange type that has this subtype.
+    /// Returns the built-in multirange type that has this subtype.
     #[must_use]
     pub fn multirange_type(self) -> Option<SqlType> {
         TYPES.iter().find(|(.., element)| element.oid == self.oid).map(|(_, multirange, _)| *multirange)

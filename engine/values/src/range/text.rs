@@ -1,6 +1,6 @@
 //! Text input and output for ranges, such as `[1,5)`, and multiranges, such as `{[1,5),[7,9)}`.
 
-use super::{Bound, Multirange, Range};
+use super::{Bound, Multirange, Range, subtype};
 use crate::{Datum, FormatContext, SqlError, SqlResult, SqlType, decode_text, sqlstate, to_text};
 
 /// Appends the text form of a range.
@@ -36,8 +36,9 @@ fn quote(text: &str, out: &mut String) {
     out.push('"');
 }
 
-/// Parses a range literal.
-pub(crate) fn parse(text: &str, element: SqlType, f: &FormatContext<'_>) -> SqlResult<Range> {
+/// Parses a literal of the range type `ty`, or a member of the multirange type `ty`.
+pub(crate) fn parse(text: &str, ty: SqlType, f: &FormatContext<'_>) -> SqlResult<Range> {
+    let element = subtype(ty)?;
     sextant_resources::checkpoint();
     let malformed = |detail: &str| {
         SqlError::new(sqlstate::INVALID_TEXT, format!("malformed range literal: \"{text}\"")).detail(detail)
@@ -65,7 +66,7 @@ pub(crate) fn parse(text: &str, element: SqlType, f: &FormatContext<'_>) -> SqlR
     let value = |text: Option<String>| text.map_or(Ok(Datum::Null), |text| decode_text(&text, element, f));
     let lower = Bound::lower(value(low)?, trimmed.starts_with('['));
     let upper = Bound::upper(value(high)?, rest.starts_with(']'));
-    Range::new(element, lower, upper)
+    Range::of_type(ty, lower, upper)
 }
 
 /// Parses one bound, and returns its text (`None` if unbounded) with the remaining input. Returns `None` if the bound is
@@ -100,7 +101,7 @@ impl Multirange {
     }
 
     /// Parses a multirange literal.
-    pub(crate) fn parse(text: &str, element: SqlType, f: &FormatContext<'_>) -> SqlResult<Multirange> {
+    pub(crate) fn parse(text: &str, ty: SqlType, f: &FormatContext<'_>) -> SqlResult<Multirange> {
         let malformed = |detail: &str| {
             SqlError::new(sqlstate::INVALID_TEXT, format!("malformed multirange literal: \"{text}\""))
                 .detail(detail)
@@ -122,7 +123,7 @@ impl Multirange {
                 Some(_) if is_empty => 5,
                 Some(_) => return Err(malformed("Expected range start.")),
             };
-            ranges.push(parse(&rest[..end], element, f)?);
+            ranges.push(parse(&rest[..end], ty, f)?);
             rest = rest[end..].trim_start();
             if let Some(next) = rest.strip_prefix(',') {
                 rest = next;
@@ -139,7 +140,7 @@ impl Multirange {
         if !rest.trim_start().is_empty() {
             return Err(malformed("Junk after closing right brace."));
         }
-        Ok(Multirange::new(element, ranges))
+        Ok(Multirange::new(subtype(ty)?, ranges))
     }
 }
 

@@ -74,6 +74,9 @@ impl Parser<'_> {
     fn add_action(&mut self) -> Parse<Action> {
         self.expect(K::Add)?;
         let column = self.eat(K::Column);
+        if !column && let Some(column) = self.not_null_constraint()? {
+            return Ok(Action::SetNotNull { column });
+        }
         if !column && self.is_table_constraint() {
             return Ok(Action::AddConstraint(self.table_constraint()?));
         }

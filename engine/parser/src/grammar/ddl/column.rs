@@ -230,11 +230,15 @@ impl Parser<'_> {
             return Ok(ColumnConstraintKind::Identity { always, options });
         }
         let value = self.parenthesised(Self::expression)?;
-        self.expect(K::Stored)?;
+        let is_stored = !self.eat_word("virtual") && self.eat(K::Stored);
         if !always {
             return Err(self.error_at("for a generated column, GENERATED ALWAYS must be specified", at));
         }
-        Ok(ColumnConstraintKind::Generated(value))
+        Ok(if is_stored {
+            ColumnConstraintKind::Generated(value)
+        } else {
+            ColumnConstraintKind::VirtualGenerated(value)
+        })
     }
 
     /// Parses ALWAYS (true) or BY DEFAULT (generated_when).

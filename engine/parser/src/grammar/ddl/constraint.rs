@@ -22,6 +22,7 @@ pub(crate) struct Attributes {
 /// The set of attributes that a kind of constraint accepts.
 #[derive(Clone, Copy, PartialEq, Eq)]
 pub(crate) enum AllowedAttributes {
+    None,
     /// Only DEFERRABLE.
     Deferrable,
     /// NOT VALID and DEFERRABLE.
@@ -35,8 +36,14 @@ impl Attributes {
     pub(crate) fn timing(self, of: &str, allowed: AllowedAttributes) -> Parse<(ConstraintTiming, bool)> {
         let deferrable = self.deferrable || self.initially_deferred;
         for (refused, words) in [
-            (deferrable && allowed == AllowedAttributes::Check, "DEFERRABLE"),
-            (self.not_valid && allowed == AllowedAttributes::Deferrable, "NOT VALID"),
+            (
+                deferrable && matches!(allowed, AllowedAttributes::Check | AllowedAttributes::None),
+                "DEFERRABLE",
+            ),
+            (
+                self.not_valid && matches!(allowed, AllowedAttributes::Deferrable | AllowedAttributes::None),
+                "NOT VALID",
+            ),
             (self.no_inherit && allowed != AllowedAttributes::Check, "NO INHERIT"),
         ] {
             if refused {
@@ -62,6 +69,22 @@ impl Parser<'_> {
             Some(K::Exclude) => self.is_at(1, K::Using) || self.is_sign_at(1, Sign::LeftParen),
             _ => false,
         }
+    }
+
+    /// Parses `[CONSTRAINT name] NOT NULL column` if it follows, and returns the column.
+    pub(crate) fn not_null_constraint(&mut self) -> Parse<Option<String>> {
+        let is_named = self.is(K::Constraint);
+        if !self.is_at(if is_named { 2 } else { 0 }, K::Not) {
+            return Ok(None);
+        }
+        if is_named {
+            self.advance();
+            self.identifier()?;
+        }
+        self.expect_not_null()?;
+        let column = self.identifier()?;
+        self.constraint_timing("NOT NULL", AllowedAttributes::None)?;
+        Ok(Some(column))
     }
 
     /// Parses a table constraint with its optional name (TableConstraint).

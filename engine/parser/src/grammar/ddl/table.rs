@@ -122,8 +122,8 @@ impl Parser<'_> {
 
     /// Parses a column, a constraint or LIKE (TableElement).
     fn table_element(&mut self) -> Parse<TableElement> {
-        if self.is_table_constraint() {
-            return Ok(TableElement::Constraint(self.table_constraint()?));
+        if let Some(constraint) = self.constraint_element()? {
+            return Ok(constraint);
         }
         if !self.eat(K::Like) {
             return Ok(TableElement::Column(self.column_definition()?));
@@ -135,6 +135,15 @@ impl Parser<'_> {
             options.push((including, self.like_option()?));
         }
         Ok(TableElement::Like(LikeClause { table, options }))
+    }
+
+    /// Parses a table constraint if one follows.
+    fn constraint_element(&mut self) -> Parse<Option<TableElement>> {
+        Ok(match self.not_null_constraint()? {
+            Some(column) => Some(TableElement::NotNull(column)),
+            None if self.is_table_constraint() => Some(TableElement::Constraint(self.table_constraint()?)),
+            None => None,
+        })
     }
 
     /// Parses the keyword after INCLUDING or EXCLUDING in a LIKE clause.
@@ -164,12 +173,9 @@ impl Parser<'_> {
         if !self.is_sign(Sign::LeftParen) {
             return Ok(Vec::new());
         }
-        self.parenthesised_list(|p| {
-            if p.is_table_constraint() {
-                Ok(TableElement::Constraint(p.table_constraint()?))
-            } else {
-                Ok(TableElement::Column(p.typed_column()?))
-            }
+        self.parenthesised_list(|p| match p.constraint_element()? {
+            Some(constraint) => Ok(constraint),
+            None => Ok(TableElement::Column(p.typed_column()?)),
         })
     }
 

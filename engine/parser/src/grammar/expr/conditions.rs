@@ -6,6 +6,7 @@ use crate::ast::{
     SpecialCallSyntax,
 };
 use crate::grammar::cursor::{Keyword as K, Parse, Parser, Sign, TokenKind};
+use crate::grammar::types::system_name;
 
 impl Parser<'_> {
     /// Parses the keyword operator `word` applied to the operand `left`.
@@ -82,6 +83,7 @@ impl Parser<'_> {
             Some(K::True) => Some(true),
             Some(K::False) => Some(false),
             Some(K::Unknown) => None,
+            _ if self.is_word_at(0, "json") => return self.is_json(left, negated, at),
             _ => return self.is_normalized(left, negated, at),
         };
         self.advance();
@@ -98,12 +100,19 @@ impl Parser<'_> {
         Ok(FunctionCall::spelled("is_normalized", args, spelling, at).into_expr())
     }
 
-    /// Parses `left AT TIME ZONE right`.
+    /// Parses `left AT TIME ZONE right` or `left AT LOCAL`.
     #[inline(never)]
     fn at_time_zone(&mut self, left: Expr) -> Parse<Expr> {
         let at = self.next_token_position();
-        self.expect_all(&[K::At, K::Time, K::Zone])?;
-        let zone = self.operation(Precedence::TimeZone, false)?;
+        self.expect(K::At)?;
+        let zone = if self.eat(K::Local) {
+            let setting =
+                Expr { kind: ExprKind::Literal(crate::ast::Literal::String("TimeZone".to_owned())), at };
+            FunctionCall::plain(system_name("current_setting", at), vec![setting]).into_expr()
+        } else {
+            self.expect_all(&[K::Time, K::Zone])?;
+            self.operation(Precedence::TimeZone, false)?
+        };
         self.deepen_subtree()?;
         Ok(FunctionCall::spelled("timezone", vec![zone, left], SpecialCallSyntax::AtTimeZone, at).into_expr())
     }

@@ -6,6 +6,7 @@
 
 mod call;
 mod conditions;
+mod json;
 mod names;
 mod operand;
 mod parentheses;

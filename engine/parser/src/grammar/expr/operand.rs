@@ -22,6 +22,7 @@ impl Parser<'_> {
                 Ok(Expr { kind: ExprKind::Not(arg), at })
             }
             TokenKind::Keyword(word) => self.keyword_operand(word, restricted),
+            TokenKind::Identifier if self.is_json_function() => self.json_function(false),
             TokenKind::Identifier | TokenKind::QuotedIdentifier => self.named_operand(),
             TokenKind::Parameter => self.parameter(),
             _ => Ok(Expr { kind: ExprKind::Literal(self.literal()?), at }),

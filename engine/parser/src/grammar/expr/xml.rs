@@ -34,7 +34,12 @@ impl<'a> Parser<'a> {
     fn xml_attributes(&mut self) -> Parse<Vec<XmlAttribute>> {
         self.comma_list(|p| {
             let value = p.expression()?;
-            let name = if p.eat(K::As) { Some(p.column_label()?) } else { None };
+            // The name stays when a view's column is renamed.
+            let name = match &value.kind {
+                _ if p.eat(K::As) => Some(p.column_label()?),
+                ExprKind::Column(names) => names.last().cloned(),
+                _ => None,
+            };
             Ok(XmlAttribute { value, name })
         })
     }
@@ -105,7 +110,12 @@ impl<'a> Parser<'a> {
         let document = self.is_document()?;
         let value = self.expression()?;
         self.expect(K::As)?;
-        Ok(XmlFunction::Serialize { document, value, ty: self.simple_type_name()? })
+        let ty = self.simple_type_name()?;
+        // PostgreSQL 18 prints this default in its dumps.
+        if self.eat(K::No) {
+            self.expect_word("indent")?;
+        }
+        Ok(XmlFunction::Serialize { document, value, ty })
     }
 
     /// Parses `path PASSING document` in XMLEXISTS.

@@ -49,6 +49,9 @@ impl Parser<'_> {
 
     /// Parses a function call without FILTER and OVER, including functions with special syntax (func_expr_windowless).
     pub(crate) fn function_expression(&mut self) -> Parse<Expr> {
+        if self.is_json_function() {
+            return self.json_function(true);
+        }
         if let Some(word) = self.keyword()
             && let Some(expr) = self.special_function(word, self.is_sign_at(1, Sign::LeftParen))?
         {

@@ -15,13 +15,16 @@ impl Parser<'_> {
         if !privileges.is_empty() && self.eat(K::To) {
             let granted = self.granted_roles(privileges);
             let roles = self.roles()?;
-            let admin_option = self.eat_plain_keyword(K::With);
-            if admin_option {
-                self.expect_all(&[K::Admin, K::Option])?;
-            }
+            let mut options = if self.eat_plain_keyword(K::With) {
+                self.comma_list(Self::membership_option)?
+            } else {
+                Vec::new()
+            };
+            let admin_option = options.iter().any(|(name, value)| name == "admin" && *value);
+            options.retain(|(name, _)| name != "admin" || !admin_option);
             let granted_by = self.granted_by()?;
             let cascade = false;
-            let grant = GrantRole { grant: true, granted, roles, admin_option, granted_by, cascade };
+            let grant = GrantRole { grant: true, granted, roles, admin_option, options, granted_by, cascade };
             return Ok(Statement::GrantRole(Box::new(grant)));
         }
         self.expect(K::On)?;
@@ -33,6 +36,15 @@ impl Parser<'_> {
         Ok(Statement::Grant(Box::new(grant)))
     }
 
+    /// Parses `name {OPTION | TRUE | FALSE}` (grant_role_opt).
+    fn membership_option(&mut self) -> Parse<(String, bool)> {
+        if !matches!(self.keyword(), Some(K::Admin | K::Inherit | K::Set)) {
+            return Err(self.unexpected());
+        }
+        let name = self.column_label()?;
+        Ok((name, self.eat(K::Option) || self.eat(K::True) || self.expect(K::False).map(|()| false)?))
+    }
+
     /// Parses REVOKE.
     pub(crate) fn revoke(&mut self) -> Parse<Statement> {
         self.expect(K::Revoke)?;
@@ -40,15 +52,22 @@ impl Parser<'_> {
         if admin_option {
             self.expect(K::For)?;
         }
-        let grant_option = !admin_option && self.grant_option_for()?;
+        let mut options = Vec::new();
+        if matches!(self.keyword(), Some(K::Inherit | K::Set)) && self.is_at(1, K::Option) {
+            options.push((self.column_label()?, false));
+            self.expect_all(&[K::Option, K::For])?;
+        }
+        let is_of_role = admin_option || !options.is_empty();
+        let grant_option = !is_of_role && self.grant_option_for()?;
         let privileges = self.privileges()?;
-        if !grant_option && !privileges.is_empty() && (admin_option || self.is(K::From)) {
+        if !grant_option && !privileges.is_empty() && (is_of_role || self.is(K::From)) {
             self.expect(K::From)?;
             let granted = self.granted_roles(privileges);
             let roles = self.roles()?;
             let granted_by = self.granted_by()?;
             let cascade = self.cascade();
-            let revoke = GrantRole { grant: false, granted, roles, admin_option, granted_by, cascade };
+            let revoke =
+                GrantRole { grant: false, granted, roles, admin_option, options, granted_by, cascade };
             return Ok(Statement::GrantRole(Box::new(revoke)));
         }
         self.expect(K::On)?;

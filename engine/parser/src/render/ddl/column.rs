@@ -38,6 +38,9 @@ impl Display for ColumnConstraint {
                 write!(f, "CHECK ({condition}){}", when(*no_inherit, " NO INHERIT"))
             }
             ColumnConstraintKind::Generated(value) => write!(f, "GENERATED ALWAYS AS ({value}) STORED"),
+            ColumnConstraintKind::VirtualGenerated(value) => {
+                write!(f, "GENERATED ALWAYS AS ({value}) VIRTUAL")
+            }
             ColumnConstraintKind::Identity { always, options } => {
                 let when = if *always { "ALWAYS" } else { "BY DEFAULT" };
                 write!(f, "GENERATED {when} AS IDENTITY")?;

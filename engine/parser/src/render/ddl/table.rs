@@ -58,6 +58,7 @@ impl Display for TableElement {
             TableElement::Column(column) => column.fmt(f),
             TableElement::Constraint(constraint) => constraint.fmt(f),
             TableElement::Like(like) => like.fmt(f),
+            TableElement::NotNull(column) => write!(f, "NOT NULL {}", crate::render::Name(column)),
         }
     }
 }

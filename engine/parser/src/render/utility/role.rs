@@ -139,9 +139,16 @@ impl Display for GrantRole {
     fn fmt(&self, f: &mut Formatter<'_>) -> Result {
         f.write_str(if self.grant { "GRANT " } else { "REVOKE " })?;
         f.write_str(when(!self.grant && self.admin_option, "ADMIN OPTION FOR "))?;
+        for (name, _) in self.options.iter().filter(|_| !self.grant) {
+            write!(f, "{} OPTION FOR ", name.to_ascii_uppercase())?;
+        }
         let to = if self.grant { "TO" } else { "FROM" };
         write!(f, "{} {to} {}", Names(&self.granted), Joined(&self.roles, ", "))?;
         f.write_str(when(self.grant && self.admin_option, " WITH ADMIN OPTION"))?;
+        for (n, (name, value)) in self.options.iter().filter(|_| self.grant).enumerate() {
+            let before = if n == 0 && !self.admin_option { " WITH" } else { "," };
+            write!(f, "{before} {}", format!("{name} {value}").to_ascii_uppercase())?;
+        }
         write!(f, "{}{}", Clause(" GRANTED BY ", &self.granted_by), when(self.cascade, " CASCADE"))
     }
 }

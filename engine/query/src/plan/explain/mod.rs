@@ -272,15 +272,7 @@ fn show(plan: &Plan, depth: usize, shown: &mut ExplainOutput<'_>) {
             shown.detail("One-Time Filter", Value::Text("false".into()));
         }
         Plan::Values(..) => shown.operator(depth, Name::new("Values Scan"), place),
-        Plan::System(scan) => {
-            let (relation, keys) = (scan.relation.name, scan.key_names());
-            let kind = if keys.is_empty() { "Seq Scan" } else { "Index Scan" };
-            let name = Name::new(kind).with("Relation Name", relation);
-            shown.operator(depth, name.spelled(format!("{kind} on {relation}")), place);
-            if !keys.is_empty() {
-                shown.detail("Catalog Key", Value::Texts(keys));
-            }
-        }
+        Plan::System(scan) => show_system_scan(scan, place, depth, shown),
         Plan::Functions(items, _) => {
             let names: Vec<&str> = items.iter().map(|item| item.source.name()).collect();
             let names = names.join(", ");
@@ -292,9 +284,14 @@ fn show(plan: &Plan, depth: usize, shown: &mut ExplainOutput<'_>) {
             show(input, depth + 1, shown);
         }
         Plan::Filter(input, filter) => {
-            shown.operator(depth, Name::new("Filter"), place);
+            match &**input {
+                Plan::System(scan) => show_system_scan(scan, place, depth, shown),
+                _ => shown.operator(depth, Name::new("Filter"), place),
+            }
             shown.detail("Filter", Value::Text(shown.columns(input).show(filter)));
-            show(input, depth + 1, shown);
+            if !matches!(**input, Plan::System(_)) {
+                show(input, depth + 1, shown);
+            }
             show_subplans(std::slice::from_ref(filter), depth + 1, shown);
         }
         // A projection is too cheap to get a line of its own.
@@ -424,6 +421,16 @@ fn show_group_keys(input: &Plan, keys: &[(Expr, SqlType)], shown: &mut ExplainOu
     if !keys.is_empty() {
         let columns = shown.columns(input);
         shown.detail("Group Key", Value::Texts(keys.iter().map(|(key, _)| columns.show(key)).collect()));
+    }
+}
+
+fn show_system_scan(scan: &super::SystemScan, place: usize, depth: usize, shown: &mut ExplainOutput<'_>) {
+    let (relation, keys) = (scan.relation.name, scan.key_names());
+    let kind = if keys.is_empty() { "Seq Scan" } else { "Index Scan" };
+    let name = Name::new(kind).with("Relation Name", relation);
+    shown.operator(depth, name.spelled(format!("{kind} on {relation}")), place);
+    if !keys.is_empty() {
+        shown.detail("Catalog Key", Value::Texts(keys));
     }
 }
 

@@ -204,14 +204,11 @@ pub(super) fn array_types(finder: &Finder<'_>, oid: u32) -> Found {
 }
 
 pub(super) fn types_named(finder: &Finder<'_>, name: &NamePattern) -> Found {
-    let mut sources = finder.relations_and_types_named(name);
+    let mut sources = classes_named(finder, name)?;
     // An array type is named like its element type, with a leading underscore.
     if let Some(start) = name.start.strip_prefix('_') {
-        sources.extend(finder.relations_and_types_named(&NamePattern {
-            start: start.to_owned(),
-            is_whole: name.is_whole,
-            like: None,
-        }));
+        let element = NamePattern { start: start.to_owned(), is_whole: name.is_whole, like: None };
+        sources.extend(classes_named(finder, &element)?);
     }
     sources.extend(SqlType::all().filter(|(_, own)| name.matches(own)).map(|(ty, _)| ty.oid));
     Some(sources)
@@ -220,7 +217,7 @@ pub(super) fn types_named(finder: &Finder<'_>, name: &NamePattern) -> Found {
 pub(super) fn types_in_schema(finder: &Finder<'_>, schema: u32) -> Found {
     let builtin = SqlType::all().map(|(ty, _)| ty.oid);
     let builtin = builtin.filter(|oid| schema == PG_CATALOG || Extension::providing_type(*oid).is_some());
-    Some(builtin.chain(finder.relations_and_types_in(schema)).collect())
+    Some(builtin.chain(classes_in_schema(finder, schema)?).collect())
 }
 
 pub(super) fn collations_named(finder: &Finder<'_>, name: &NamePattern) -> Found {

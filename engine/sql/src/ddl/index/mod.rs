@@ -145,7 +145,7 @@ impl KeySpec {
     ) -> SqlResult<KeySpec> {
         check_column_count(elements.len())?;
         let method = method.map_or(Ok(AccessMethod::Btree), AccessMethod::from_name)?;
-        if matches!(method, AccessMethod::Gin | AccessMethod::Brin) {
+        if matches!(method, AccessMethod::Gin | AccessMethod::Brin | AccessMethod::Bloom) {
             let message =
                 format!("access method \"{}\" does not support exclusion constraints", method.name());
             return Err(SqlError::new(sqlstate::FEATURE_NOT_SUPPORTED, message));
@@ -245,7 +245,7 @@ fn refuse_for_method(method: AccessMethod, create: &ast::CreateIndex) -> SqlResu
         M::Btree => return Ok(()),
         _ if create.unique => "unique indexes",
         M::Hash | M::Spgist if create.columns.len() > 1 => "multicolumn indexes",
-        M::Hash | M::Gin | M::Brin if !create.include.is_empty() => "included columns",
+        M::Hash | M::Gin | M::Brin | M::Bloom if !create.include.is_empty() => "included columns",
         _ if create.columns.iter().any(|column| column.descending) => "ASC/DESC options",
         _ if create.columns.iter().any(ordered) => "NULLS FIRST/LAST options",
         _ => return Ok(()),
@@ -510,6 +510,10 @@ impl Ddl<'_> {
         self.require_create(table.namespace)?;
         let method =
             create.access_method.as_deref().map_or(Ok(AccessMethod::Btree), AccessMethod::from_name)?;
+        if !method.is_available(&self.view()) {
+            let message = format!("access method \"{}\" does not exist", method.name());
+            return Err(SqlError::new(sqlstate::UNDEFINED_OBJECT, message));
+        }
         refuse_for_method(method, create)?;
         refuse_tablespace(create.tablespace.as_ref())?;
         let options = merge_storage_options(Vec::new(), &create.options, ParameterOwner::Index(method))?;

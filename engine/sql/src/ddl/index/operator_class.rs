@@ -29,7 +29,7 @@ pub(crate) fn check_default_class(
         || match method {
             AccessMethod::Gist if is_sortable_with("btree_gist") => true,
             AccessMethod::Gin if is_sortable_with("btree_gin") => true,
-            AccessMethod::Gist | AccessMethod::Gin => {
+            AccessMethod::Gist | AccessMethod::Gin | AccessMethod::Bloom => {
                 OperatorClass::default_for(method, ty).is_some_and(|class| is_available(view, class))
             }
             _ => false,

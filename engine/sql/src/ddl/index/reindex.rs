@@ -126,7 +126,7 @@ fn tables_of(
         table.partitioning.is_none()
             && !ctx.is_others_temporary_schema(view, table.namespace)
             && schema.is_none_or(|schema| schema == table.namespace)
-            && view.has_ownership(ctx.role(), ObjectAddress::Relation(table.oid, 0))
+            && view.may_maintain(ctx.role(), ObjectAddress::Relation(table.oid, 0))
     };
     Ok(tables.filter(is_meant).map(|table| (Some(table.schema.clone()), table.name.clone())).collect())
 }
@@ -177,7 +177,7 @@ impl Ddl<'_> {
                 self.refuse_others_temporary(table)?;
             }
             let named = ObjectAddress::Relation(found.as_ref().map_or(oid, Relation::oid), 0);
-            self.must_own(named)?;
+            self.must_maintain(named)?;
             self.lock_with_partitions(oid, lock).await?;
             // Look the relation up again now that the lock is held.
             let view = self.view();
@@ -185,7 +185,7 @@ impl Ddl<'_> {
             let same = again.as_ref().map(Relation::oid) == found.as_ref().map(Relation::oid);
             let (true, Some(table)) = (same, view.table(oid)) else { continue };
             refuse_system(table)?;
-            self.must_own(named)?;
+            self.must_maintain(named)?;
             let leaves: Vec<Arc<TableInfo>> = match view.partitions(table) {
                 Some(partitions) => partitions.leaf_partitions().into_iter().map(|(leaf, _)| leaf).collect(),
                 None => vec![table.clone()],

@@ -45,6 +45,12 @@ impl Ddl<'_> {
         }
     }
 
+    /// Fails like [`Ddl::must_own`] unless the current role owns a table or index, or has the MAINTAIN privilege on the table.
+    pub(crate) fn must_maintain(&mut self, on: ObjectAddress) -> SqlResult<()> {
+        self.must_own(on)
+            .or_else(|error| if self.view().may_maintain(self.ctx.role(), on) { Ok(()) } else { Err(error) })
+    }
+
     /// Returns the partitions of a table at every level, for privilege checks.
     pub(crate) fn partitions_below(&mut self, table: u32) -> Vec<ObjectAddress> {
         let view = self.view_unless_superuser().filter(|view| view.is_partitioned(table));
@@ -196,7 +202,7 @@ impl Ddl<'_> {
     /// Fails with 42501 unless the current role is a member of the role `of`.
     pub(crate) fn must_be_member(&mut self, of: u32) -> SqlResult<()> {
         let view = self.view();
-        if view.is_member(self.ctx.role(), of) {
+        if view.can_set_role(self.ctx.role(), of) {
             return Ok(());
         }
         Err(denied(format!("must be member of role \"{}\"", self.ctx.role_display_name(&view, of))))

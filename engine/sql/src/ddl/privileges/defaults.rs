@@ -24,14 +24,15 @@ impl Ddl<'_> {
         };
         let to = self.grantees(&grant.roles)?;
         let mut privileges =
-            if grant.privileges.is_empty() { kind.all_privileges() } else { PrivilegeSet::NONE };
+            if grant.privileges.is_empty() { self.meaning_of_all(grant, kind) } else { PrivilegeSet::NONE };
         for privilege in &grant.privileges {
             if !privilege.columns.is_empty() {
                 let message = "default privileges cannot be set for columns";
                 return Err(SqlError::new(INVALID_GRANT_OPERATION, message));
             }
-            privileges = privileges | parse_privilege(&privilege.name, kind.all_privileges(), word)?;
+            privileges = privileges | parse_privilege(&privilege.name, kind.known_privileges(), word)?;
         }
+        self.allow_maintain(grant, privileges).await?;
         let mut owners = vec![self.ctx.role()];
         if !alter.roles.is_empty() {
             owners = self.resolve_roles(&alter.roles)?;

@@ -78,7 +78,7 @@ impl<'a> RequestedPrivileges<'a> {
             if privilege.columns.is_empty() {
                 // `GRANT ... ON t` may also name a sequence.
                 let all = if of == AclObjectKind::Table {
-                    of.all_privileges() | AclObjectKind::Sequence.all_privileges()
+                    of.known_privileges() | AclObjectKind::Sequence.all_privileges()
                 } else {
                     of.all_privileges()
                 };
@@ -344,7 +344,8 @@ impl Ddl<'_> {
             wanted.whole = wanted.whole & of.all_privileges();
         }
         if !wanted.whole.is_empty() {
-            self.update_acl(grant, on, (wanted.whole, wanted.is_all), to, &format!("\"{name}\"")).await?;
+            let whole = if wanted.is_all { self.meaning_of_all(grant, of) } else { wanted.whole };
+            self.update_acl(grant, on, (whole, wanted.is_all), to, &format!("\"{name}\"")).await?;
         }
         let ObjectAddress::Relation(oid, _) = on else { return Ok(()) };
         let columns = view.relation(oid).map_or(&[][..], Relation::columns);
@@ -402,6 +403,7 @@ impl Ddl<'_> {
             });
         }
         let given = privileges & may;
+        self.allow_maintain(grant, given).await?;
         if given.is_empty() || !is_all && given != privileges {
             let (code, how) = match grant.grant {
                 true => ("01007", "were granted"),
@@ -425,6 +427,23 @@ impl Ddl<'_> {
         }
         let after = Some(after).filter(|acl| of != AclObjectKind::Column || *acl != Acl::default());
         self.db.catalog.set_acl(self.txn, on, after).await
+    }
+
+    /// Returns the privileges that ALL stands for. GRANT includes MAINTAIN only in a session that reports version 17.
+    pub(super) fn meaning_of_all(&self, grant: &Grant, of: AclObjectKind) -> PrivilegeSet {
+        if !grant.grant || self.ctx.reports_version_17() {
+            of.known_privileges()
+        } else {
+            of.all_privileges()
+        }
+    }
+
+    /// Raises the volume's format before an ACL gets MAINTAIN, which older builds cannot read.
+    pub(super) async fn allow_maintain(&self, grant: &Grant, privileges: PrivilegeSet) -> SqlResult<()> {
+        match grant.grant && privileges.contains(PrivilegeSet::MAINTAIN) {
+            true => self.db.catalog.require_level_31("have the privilege MAINTAIN").await,
+            false => Ok(()),
+        }
     }
 
     pub(super) fn warn(&mut self, code: &'static str, message: String) {

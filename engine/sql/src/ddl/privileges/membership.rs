@@ -8,6 +8,15 @@ use sextant_values::{SqlError, SqlResult};
 use super::role::denied;
 use crate::ddl::Ddl;
 
+/// Applies the options `admin`, `inherit` and `set` to a membership.
+fn with_options(membership: Membership, options: &[(&str, bool)]) -> Membership {
+    options.iter().fold(membership, |membership, &(name, value)| match name {
+        "admin" => Membership { admin: value, ..membership },
+        "inherit" => Membership { inherit: Some(value), ..membership },
+        _ => Membership { may_set: value, ..membership },
+    })
+}
+
 impl Ddl<'_> {
     pub(crate) fn resolve_roles(&mut self, roles: &[RoleName]) -> SqlResult<Vec<u32>> {
         let view = self.view();
@@ -18,13 +27,16 @@ impl Ddl<'_> {
         let view = self.view();
         let by = grant.granted_by.as_ref().map(|by| self.ctx.resolve_role(&view, by)).transpose()?;
         let members = self.resolve_roles(&grant.roles)?;
+        let admin = grant.admin_option.then_some(("admin", grant.grant));
+        let options: Vec<(&str, bool)> =
+            grant.options.iter().map(|(name, value)| (name.as_str(), *value)).chain(admin).collect();
         for name in &grant.granted {
             let view = self.view();
             let oid = self.ctx.role_oid_by_name(&view, name)?;
             let Some(role) = view.role(oid) else { continue };
             match grant.grant {
-                true => self.add_members(role, &members, grant.admin_option, by).await?,
-                false => self.remove_members(role, &members, grant.admin_option).await?,
+                true => self.add_members(role, &members, &options, by).await?,
+                false => self.remove_members(role, &members, &options).await?,
             }
         }
         Ok(())
@@ -50,7 +62,7 @@ impl Ddl<'_> {
         &mut self,
         role: &RoleInfo,
         members: &[u32],
-        admin: bool,
+        options: &[(&str, bool)],
         by: Option<u32>,
     ) -> SqlResult<()> {
         if members.is_empty() {
@@ -75,23 +87,24 @@ impl Ddl<'_> {
                 let message = format!("role \"{}\" is a member of role \"{shown}\"", role.name);
                 return Err(SqlError::new(INVALID_GRANT_OPERATION, message));
             }
-            if view.membership(role.oid, *member).is_some_and(|known| known.admin || !admin) {
+            let known = view.membership(role.oid, *member).copied();
+            let new = with_options(known.unwrap_or(Membership::new(role.oid, *member, grantor)), options);
+            if known == Some(new) {
                 let message = format!("role \"{shown}\" is already a member of role \"{}\"", role.name);
                 self.notices.push(Notice::new(message));
                 continue;
             }
-            let new = Membership { role: role.oid, member: *member, grantor, admin };
-            self.db.catalog.grant_membership(self.txn, new).await?;
+            self.db.catalog.grant_membership(self.txn, Membership { grantor, ..new }).await?;
         }
         Ok(())
     }
 
-    /// Removes `members` from `role`, or with `admin_only` revokes only their ADMIN OPTION.
+    /// Removes `members` from `role`, or only changes `options` if there are any.
     pub(crate) async fn remove_members(
         &mut self,
         role: &RoleInfo,
         members: &[u32],
-        admin_only: bool,
+        options: &[(&str, bool)],
     ) -> SqlResult<()> {
         if members.is_empty() {
             return Ok(());
@@ -105,11 +118,9 @@ impl Ddl<'_> {
                 self.notices.push(Notice::warning(message));
                 continue;
             };
-            match admin_only {
-                true => {
-                    self.db.catalog.grant_membership(self.txn, Membership { admin: false, ..*known }).await?;
-                }
-                false => self.db.catalog.revoke_membership(self.txn, role.oid, *member).await?,
+            match options {
+                [] => self.db.catalog.revoke_membership(self.txn, role.oid, *member).await?,
+                _ => self.db.catalog.grant_membership(self.txn, with_options(*known, options)).await?,
             }
         }
         Ok(())

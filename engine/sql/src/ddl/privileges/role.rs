@@ -152,16 +152,16 @@ impl Ddl<'_> {
                 RoleOption::InRole(roles) => {
                     for role in roles {
                         let role = self.require_role(role)?;
-                        self.add_members(&role, &[new.oid], false, None).await?;
+                        self.add_members(&role, &[new.oid], &[], None).await?;
                     }
                 }
                 RoleOption::Members(members) => {
                     let members = self.resolve_roles(members)?;
-                    self.add_members(&new, &members, false, None).await?;
+                    self.add_members(&new, &members, &[], None).await?;
                 }
                 RoleOption::Admins(members) => {
                     let members = self.resolve_roles(members)?;
-                    self.add_members(&new, &members, true, None).await?;
+                    self.add_members(&new, &members, &[("admin", true)], None).await?;
                 }
                 _ => {}
             }
@@ -194,11 +194,11 @@ impl Ddl<'_> {
             match option {
                 RoleOption::Members(members) => {
                     let members = self.resolve_roles(members)?;
-                    self.add_members(&new, &members, false, None).await?;
+                    self.add_members(&new, &members, &[], None).await?;
                 }
                 RoleOption::RemoveMembers(members) => {
                     let members = self.resolve_roles(members)?;
-                    self.remove_members(&new, &members, false).await?;
+                    self.remove_members(&new, &members, &[]).await?;
                 }
                 _ => {}
             }

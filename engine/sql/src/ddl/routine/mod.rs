@@ -92,6 +92,20 @@ impl FunctionOptions {
         ctx: &SessionContext,
         view: &CatalogSnapshot,
     ) -> SqlResult<FunctionOptions> {
+        // A hosted PostgreSQL answers in this way, and scripts fall back on other languages.
+        for option in options {
+            if let FunctionOption::Language(name) = option
+                && matches!(name.as_str(), "c" | "internal")
+            {
+                return Err(match view.is_superuser(ctx.role()) {
+                    true => SqlError::unsupported(format!("LANGUAGE {name}")),
+                    false => SqlError::new(
+                        sqlstate::INSUFFICIENT_PRIVILEGE,
+                        format!("permission denied for language {name}"),
+                    ),
+                });
+            }
+        }
         let mut said = FunctionOptions::default();
         for option in options {
             match option {
@@ -316,7 +330,15 @@ impl Ddl<'_> {
             Some(FunctionResult::Table(columns)) => {
                 for column in columns {
                     let of = self.routine_type(&column.ty)?;
-                    if parameters.iter().any(|other| other.name.as_ref() == Some(&column.name)) {
+                    // PL/pgSQL would have two variables of this name.
+                    let is_sql = create.body.is_some()
+                        || create.options.iter().any(
+                            |option| matches!(option, ast::FunctionOption::Language(name) if name == "sql"),
+                        );
+                    let conflicts = |other: &Parameter| {
+                        other.name.as_ref() == Some(&column.name) && (other.way.is_output() || !is_sql)
+                    };
+                    if parameters.iter().any(conflicts) {
                         let message = format!("parameter name \"{}\" used more than once", column.name);
                         return Err(invalid(message));
                     }
@@ -357,7 +379,7 @@ impl Ddl<'_> {
         Ok((language, body))
     }
 
-    pub(super) async fn create_function(&mut self, create: &CreateFunction) -> SqlResult<()> {
+    pub(crate) async fn create_function(&mut self, create: &CreateFunction) -> SqlResult<()> {
         let (namespace, name) = self.object_namespace(&create.name).await?;
         refuse_for_procedure(create.procedure, &create.options)?;
         let said = FunctionOptions::of(&create.options, self.ctx, &self.view())?;

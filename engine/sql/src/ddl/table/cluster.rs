@@ -26,7 +26,7 @@ impl Ddl<'_> {
         let (view, ctx, role) = (self.view(), self.ctx, self.ctx.role());
         let is_meant = |table: &&Arc<TableInfo>| {
             marked(table).is_some()
-                && view.has_ownership(role, ObjectAddress::Relation(table.oid, 0))
+                && view.may_maintain(role, ObjectAddress::Relation(table.oid, 0))
                 && !ctx.is_others_temporary_schema(&view, table.namespace)
         };
         let tables = view.relations().filter_map(|relation| match relation {
@@ -41,7 +41,7 @@ impl Ddl<'_> {
     }
 
     async fn cluster_table(&mut self, name: &ObjectName, index: Option<&str>) -> SqlResult<()> {
-        let table = self.lock(name, TableLock::AccessExclusive).await?;
+        let table = self.lock_to_maintain(name, TableLock::AccessExclusive).await?;
         self.refuse_pending("CLUSTER", &table).await?;
         let index = match index {
             Some(index) => to_cluster_by(&table, index)?,

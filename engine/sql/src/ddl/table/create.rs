@@ -13,6 +13,7 @@ use sextant_parser::ast::{
     ColumnConstraintKind as Kind, CreateTable, Expr, SequenceOption, TableConstraint, TableConstraintKind,
     TableElement, TypeName,
 };
+use sextant_query::Notice;
 use sextant_query::bind::{ResolvedType, is_system_column};
 use sextant_tables::txn::TableLock;
 use sextant_values::{SqlError, SqlResult, SqlType, TypeCategory, oids, sqlstate};
@@ -123,6 +124,7 @@ impl Ddl<'_> {
         let inherits = self.add_parents(&create.inherits, (namespace, &name), &mut pieces).await?;
         let inherited_checks = pieces.checks.len();
         let mut refined: Vec<&str> = Vec::new();
+        let mut not_null = Vec::new();
         for element in &create.elements {
             match element {
                 TableElement::Column(column) if column.ty.is_none() && (parent.is_some() || of_type != 0) => {
@@ -138,7 +140,15 @@ impl Ddl<'_> {
                 }
                 TableElement::Like(like) => self.add_like(like, (namespace, &name), &mut pieces).await?,
                 TableElement::Constraint(constraint) => add_constraint(constraint, &mut pieces)?,
+                TableElement::NotNull(column) => not_null.push(column),
             }
+        }
+        for column in not_null {
+            let own = pieces.columns.iter_mut().find(|own| own.name == *column).ok_or_else(|| {
+                let message = format!("column \"{column}\" of relation \"{name}\" does not exist");
+                SqlError::new(sqlstate::UNDEFINED_COLUMN, message)
+            })?;
+            own.not_null = true;
         }
         if let Some(column) = pieces.conflicting_defaults.first() {
             let message = format!("column \"{column}\" inherits conflicting default values");
@@ -239,9 +249,9 @@ impl Ddl<'_> {
                     let key = ForeignKeySpec::new(&constraint.name, columns, references, constraint.timing);
                     pieces.foreign_keys.push(key);
                 }
-                Kind::Identity { .. } | Kind::Generated(_) => {
+                Kind::Identity { .. } | Kind::Generated(_) | Kind::VirtualGenerated(_) => {
                     let what =
-                        if let Kind::Generated(_) = constraint.kind { "generated" } else { "identity" };
+                        if let Kind::Identity { .. } = constraint.kind { "identity" } else { "generated" };
                     let message = format!("{what} columns are not supported on {of}");
                     return Err(SqlError::new(sqlstate::FEATURE_NOT_SUPPORTED, message));
                 }
@@ -481,13 +491,19 @@ impl Ddl<'_> {
                     definition.column.not_null = true;
                     definition.sequence = Some(options);
                 }
-                Kind::Generated(_) if generation.is_some() => {
+                Kind::Generated(_) | Kind::VirtualGenerated(_) if generation.is_some() => {
                     let message = format!(
                         "multiple generation clauses specified for column \"{name}\" of table \"{table}\""
                     );
                     return Err(SqlError::syntax(message));
                 }
-                Kind::Generated(value) => {
+                Kind::Generated(value) | Kind::VirtualGenerated(value) => {
+                    if matches!(constraint.kind, Kind::VirtualGenerated(_)) {
+                        let message = format!(
+                            "virtual generated column \"{name}\" is computed when a row is written, like a stored one"
+                        );
+                        self.notices.push(Notice::new(message));
+                    }
                     definition.column.generated = true;
                     generation = Some(value);
                 }

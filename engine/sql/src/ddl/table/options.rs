@@ -43,6 +43,8 @@ impl ParameterOwner {
             (Index(M::Gist), "buffering") => Switch,
             (Index(M::Gin), "gin_pending_list_limit") => Integer(64, i32::MAX),
             (Index(M::Brin), "pages_per_range") => Integer(1, 131_072),
+            (Index(M::Bloom), "length") => Integer(1, 4096),
+            (Index(M::Bloom), _) if (1..=32).any(|n| name == format!("col{n}")) => Integer(1, 4095),
             (OperatorClass(class), _) => return class_values(class.access_method, class.name, name),
             _ => return None,
         })

@@ -55,7 +55,7 @@ impl Ddl<'_> {
                         }
                     }
                 }
-                TableElement::Constraint(_) => {}
+                TableElement::Constraint(_) | TableElement::NotNull(_) => {}
             }
         }
         Ok(())

@@ -4,6 +4,7 @@
 //! They are dropped when the session ends or, after a crash, when the database is next opened.
 
 use std::sync::Arc;
+use std::time::Duration;
 
 use sextant_catalog::{
     BOOTSTRAP_SUPERUSER_OID, ObjectId, PrivilegeSet, TEMP_SCHEMA_PREFIX, TableInfo, is_temporary,
@@ -17,6 +18,7 @@ use sextant_volume::BoxFuture;
 
 use crate::ddl::Ddl;
 use crate::ddl::cascade::DropBehavior;
+use crate::handle::STARTUP_LOCK_TIMEOUT;
 
 impl Ddl<'_> {
     /// Returns the schema and name of a new routine or type. Creates the session's temporary schema if the name is in `pg_temp`.
@@ -201,8 +203,9 @@ impl Ddl<'_> {
                 continue;
             }
             self.refuse_keeping_references(&table)?;
-            let mut scan = TableScan::new(self.txn.unbounded_snapshot());
-            if scan.next_batch(&table.store, &mut RowBatch::new()).await? {
+            let (mut scan, mut rows) = (TableScan::new(self.txn.unbounded_snapshot()), RowBatch::new());
+            while rows.is_empty() && scan.next_batch(&table.store, &mut rows).await? {}
+            if !rows.is_empty() {
                 self.db.catalog.truncate(self.txn, &table).await?;
             }
         }
@@ -234,7 +237,7 @@ pub fn drop_temporary_tables<'a>(
         if db.catalog.view(None).namespace(ctx.temporary_schema()).is_none() {
             return Ok(());
         }
-        drop_schema_of(db, ctx, ctx.temporary_schema()).await
+        drop_schema_of(db, ctx, ctx.temporary_schema(), None).await
     })
 }
 
@@ -259,13 +262,27 @@ pub(crate) async fn drop_orphaned_temp_schemas(db: &Arc<OpenDatabase>) -> SqlRes
     let ctx = SessionContext::new("", "");
     let view = db.catalog.view(None);
     for (schema, _) in view.namespaces().filter(|(name, _)| name.starts_with(TEMP_SCHEMA_PREFIX)) {
-        drop_schema_of(db, &ctx, schema).await?;
+        match drop_schema_of(db, &ctx, schema, Some(STARTUP_LOCK_TIMEOUT)).await {
+            Err(error) if error.sqlstate == sqlstate::LOCK_NOT_AVAILABLE => {
+                tracing::warn!(
+                    schema,
+                    "a prepared transaction blocks the removal of leftover temporary tables; the next start tries again"
+                );
+            }
+            dropped => dropped?,
+        }
     }
     Ok(())
 }
 
-async fn drop_schema_of(db: &Arc<OpenDatabase>, ctx: &SessionContext, schema: &str) -> SqlResult<()> {
+async fn drop_schema_of(
+    db: &Arc<OpenDatabase>,
+    ctx: &SessionContext,
+    schema: &str,
+    lock_timeout: Option<Duration>,
+) -> SqlResult<()> {
     let mut txn = db.txns.begin(Isolation::ReadCommitted);
+    txn.set_lock_timeout(lock_timeout);
     txn.begin_statement();
     let mut notices = Vec::new();
     let mut ddl = Ddl::new(db, ctx, &mut txn, &mut notices);

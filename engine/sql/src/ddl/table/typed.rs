@@ -39,7 +39,7 @@ fn has_rows_of(column: &ColumnInfo, table: u32) -> bool {
     let of_type = |info: &Arc<TypeInfo>| match &info.kind {
         TypeKind::Composite(fields) => fields.iter().any(|field| has_rows_of(field, table)),
         TypeKind::Domain(domain) => domain.base.oid == row || domain.base.oid == row + ARRAY_TYPE_OID_OFFSET,
-        TypeKind::Enum(_) => false,
+        TypeKind::Enum(_) | TypeKind::Range => false,
     };
     column.ty.oid == row
         || column.ty.oid == row + ARRAY_TYPE_OID_OFFSET

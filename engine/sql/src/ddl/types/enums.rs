@@ -24,7 +24,7 @@ impl Ddl<'_> {
                 self.refuse_type_name(namespace, &name)?;
                 return self.create_composite((namespace, name), attributes).await;
             }
-            TypeDefinition::Range(_) => return Err(SqlError::unsupported("CREATE TYPE of a range type")),
+            TypeDefinition::Range(options) => return self.create_range(&create.name, options).await,
             TypeDefinition::Base(_) | TypeDefinition::Shell => {
                 return Err(SqlError::unsupported("CREATE TYPE of a base type"));
             }
@@ -190,7 +190,7 @@ pub(crate) fn with_labels(info: &TypeInfo, of: &EnumType, labels: Vec<EnumLabel>
 pub(crate) fn enum_of(info: &TypeInfo) -> SqlResult<&Arc<EnumType>> {
     match &info.kind {
         TypeKind::Enum(of) => Ok(of),
-        TypeKind::Domain(_) | TypeKind::Composite(_) => {
+        TypeKind::Domain(_) | TypeKind::Composite(_) | TypeKind::Range => {
             let message = format!("{} is not an enum", TypeInfo::format_name(&info.schema, &info.name));
             Err(SqlError::new(sqlstate::WRONG_OBJECT_TYPE, message))
         }

@@ -4,3 +4,4 @@ pub(crate) mod composite;
 pub(crate) mod domain;
 pub(crate) mod enums;
 pub(crate) mod labels;
+mod range;

@@ -65,7 +65,7 @@ async fn finds_all_rows(client: &mut Client, relation: &str, columns: &str, cond
 fn every_key_finds_every_row() {
     with_every_kind_of_object(async |mut client| {
         let candidates = "select c.relname, a.attname, a.atttypid = 'name'::regtype from pg_class c \
-                      join pg_attribute a on a.attrelid = c.oid where c.relnamespace = 11 and c.reltype = 0 and c.relkind <> 'i' \
+                      join pg_attribute a on a.attrelid = c.oid where c.relnamespace = 11 and c.relkind <> 'i' and not c.relhasrules \
                       and a.atttypid in ('oid'::regtype, 'regproc'::regtype, 'name'::regtype)";
         let mut keys = 0;
         for line in client.sql(candidates).await.lines() {

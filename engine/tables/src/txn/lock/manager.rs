@@ -148,6 +148,16 @@ impl LockManager {
         })
     }
 
+    /// Returns the modes that `owner` holds on a lock.
+    pub(crate) fn modes_of(&self, owner: LockOwner, key: LockKey) -> u8 {
+        self.with_queue(key, |queue| queue.held(owner))
+    }
+
+    /// Gives `owner` modes that are known to be free, or that it takes over from another owner.
+    pub(crate) fn restore(&self, owner: LockOwner, key: LockKey, modes: u8) {
+        self.with_queue(key, |queue| queue.add_modes(owner, modes));
+    }
+
     /// Waits for `ended`, which signals the end of another transaction, with deadlock detection.
     pub(crate) async fn wait_for_end(
         &self,

@@ -60,9 +60,14 @@ impl Queue {
     }
 
     fn grant(&mut self, owner: LockOwner, mode: Mode) {
+        self.add_modes(owner, mode.bit);
+    }
+
+    /// Gives `owner` these modes, whatever others hold.
+    pub(super) fn add_modes(&mut self, owner: LockOwner, modes: u8) {
         match self.holders.iter_mut().find(|h| h.owner == owner) {
-            Some(holder) => holder.modes |= mode.bit,
-            None => self.holders.push(Holder { owner, modes: mode.bit }),
+            Some(holder) => holder.modes |= modes,
+            None => self.holders.push(Holder { owner, modes }),
         }
     }
 

@@ -50,6 +50,16 @@ impl SsiManager {
         (pin, begun.map(|id| Arc::new(SsiHandle { all: self.clone(), id })))
     }
 
+    /// Registers a prepared transaction of an earlier writer, which wrote with `ids` and read the relations `reads`.
+    pub(crate) fn recover(
+        self: &Arc<Self>,
+        snapshot: Lsn,
+        ids: impl Iterator<Item = TxId>,
+        reads: &[u32],
+    ) -> Arc<SsiHandle> {
+        Arc::new(SsiHandle { all: self.clone(), id: self.core.lock().recover(snapshot, ids, reads) })
+    }
+
     /// Promotes all reads of a dropped index to reads of its whole table.
     pub(crate) fn index_dropped(&self, index: u32, table: u32) {
         self.core.lock().index_dropped(index, table);
@@ -92,6 +102,11 @@ impl SsiHandle {
     /// Checks a written range of a table or index for conflicts with readers. Call this after writing.
     pub(crate) fn wrote(&self, relation: u32, range: &KeyRange) -> Result<(), TxnError> {
         self.ask(|core, me| core.wrote(me, relation, range))
+    }
+
+    /// Returns the OIDs of the tables and indexes that the transaction has read.
+    pub(crate) fn relations_read(&self) -> Vec<u32> {
+        self.all.core.lock().relations_read(self.id)
     }
 
     /// Runs the pre-commit check. Call this before appending the commit record.

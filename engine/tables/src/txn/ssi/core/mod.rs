@@ -115,11 +115,33 @@ impl Ssi {
         if read_only && self.txns.values().all(is_over) {
             return None;
         }
+        Some(self.insert(Entry::new(snapshot, read_only, Phase::Active)))
+    }
+
+    fn insert(&mut self, entry: Entry) -> Sxact {
         self.last += 1;
         let id = Sxact(self.last);
-        self.txns.insert(id, Entry::new(snapshot, read_only, Phase::Active));
-        self.running.insert((snapshot, id));
-        Some(id)
+        self.running.insert((entry.snapshot, id));
+        self.txns.insert(id, entry);
+        id
+    }
+
+    /// Registers a transaction that was prepared before a restart. Its conflicts are lost, so, as in PostgreSQL, it is assumed to
+    /// have missed an earlier commit. It counts as having read all of the relations `reads`.
+    pub(crate) fn recover(&mut self, snapshot: Lsn, ids: impl Iterator<Item = TxId>, reads: &[u32]) -> Sxact {
+        self.order += 1;
+        let mut entry = Entry::new(snapshot, false, Phase::Prepared { order: self.order });
+        entry.note_missed_before(0);
+        for relation in reads {
+            add_read(&mut entry.reads, *relation, &KeyRange::all(), &mut self.ranges, self.limits);
+        }
+        let me = self.insert(entry);
+        ids.for_each(|id| self.writes_as(me, id));
+        me
+    }
+
+    pub(crate) fn relations_read(&self, me: Sxact) -> Vec<u32> {
+        self.txns.get(&me).map(|entry| entry.reads.keys().copied().collect()).unwrap_or_default()
     }
 
     /// Records that `me` writes with the transaction id `id`.

@@ -1,0 +1,102 @@
+//! The catalog changes of a prepared transaction.
+//!
+//! The changes in memory do not survive a restart, so PREPARE keeps only the OIDs of the changed objects. COMMIT PREPARED loads these
+//! objects from the rows that the transaction has written, as a replica would.
+
+use std::collections::HashSet;
+
+use sextant_redo::codec::{Reader, put_varint};
+use sextant_tables::txn::{PreparedTransaction, Transaction};
+use sextant_values::{SqlError, SqlResult, sqlstate};
+
+use crate::load::{StoredCatalog, with_runtime_state};
+use crate::snapshot::{Change, Overlay};
+use crate::{Catalog, FIRST_USER_OID, TEMP_SCHEMA_PREFIX, is_temporary, system_tables};
+
+/// Returns the next free OID at the time of PREPARE, and the subjects of the changes.
+fn decode(state: &[u8]) -> SqlResult<(u32, HashSet<u32>)> {
+    let (mut fields, mut numbers) = (Reader::new(state), Vec::new());
+    while !fields.is_empty() {
+        let number = fields
+            .varint()
+            .map_err(|_| SqlError::corrupt("the record of a prepared transaction is damaged"))?;
+        numbers.push(number as u32);
+    }
+    Ok((numbers.pop().unwrap_or_default(), numbers.into_iter().collect()))
+}
+
+impl Catalog {
+    /// Returns the bytes to store with a transaction that is being prepared. Fails with 0A000 if it has used a temporary object.
+    pub fn state_for_prepare(&self, txn: &Transaction) -> SqlResult<Vec<u8>> {
+        let refused = |what: &str| {
+            SqlError::new(
+                sqlstate::FEATURE_NOT_SUPPORTED,
+                format!("cannot PREPARE a transaction that has {what}"),
+            )
+        };
+        let changes = txn.attached::<Overlay>().map_or(&[][..], |overlay| &overlay.changes);
+        let views = [self.snapshot_for(Some(txn)), self.snapshot_for(None)];
+        let is_temporary_object = |oid: u32| {
+            views.iter().any(|view| {
+                let schema = view
+                    .routine(oid)
+                    .map(|routine| routine.namespace)
+                    .or(view.type_info(oid).map(|info| info.namespace));
+                is_temporary(view, oid)
+                    || schema
+                        .and_then(|oid| view.namespace_name(oid))
+                        .is_some_and(|name| name.starts_with(TEMP_SCHEMA_PREFIX))
+            })
+        };
+        let creates_temporary_schema = |change: &Change| matches!(change, Change::PutNamespace(name, _) if name.starts_with(TEMP_SCHEMA_PREFIX));
+        if txn.locked_relations().chain(changes.iter().map(Change::subject)).any(is_temporary_object)
+            || changes.iter().any(creates_temporary_schema)
+        {
+            return Err(refused("operated on temporary objects"));
+        }
+        if changes
+            .iter()
+            .any(|change| matches!(change, Change::Put(relation) if relation.oid() < FIRST_USER_OID))
+        {
+            return Err(refused("created a system table")
+                .hint("Create the database's first object of this kind in an ordinary transaction."));
+        }
+        // Rows may hold OIDs too, such as those of large objects.
+        let mut state = Vec::new();
+        let subjects: HashSet<u32> = changes.iter().map(Change::subject).collect();
+        subjects
+            .into_iter()
+            .chain([self.shared.next_oid()])
+            .for_each(|number| put_varint(&mut state, number.into()));
+        Ok(state)
+    }
+
+    /// Keeps new objects from getting the OIDs of a prepared transaction of an earlier writer, whose rows are not visible.
+    pub fn reserve_oids_of_prepared(&self, state: &[u8]) -> SqlResult<()> {
+        self.shared.skip_oids_below(decode(state)?.0);
+        Ok(())
+    }
+
+    /// Gives a prepared transaction its catalog changes back, just before it commits.
+    pub async fn restore_prepared_changes(&self, prepared: &mut PreparedTransaction) -> SqlResult<()> {
+        let (_, subjects) = decode(&prepared.state.catalog)?;
+        if subjects.is_empty() || prepared.transaction().attached::<Overlay>().is_some() {
+            return Ok(());
+        }
+        let (mut observer, committed) = (prepared.begin_observer(), self.view(None));
+        let root = self.system_table(&system_tables::PG_CLASS, &mut observer)?.store.tree.root;
+        let stored = StoredCatalog::load(
+            &self.system,
+            root,
+            Some(observer.latest_snapshot().lsn),
+            committed.query_layer()?,
+        )
+        .await?;
+        let changes = stored.changes_seen_by(&self.system, observer).await?;
+        // The objects that were loaded along with the changed ones are not locked, so others may be changing them.
+        for change in changes.into_iter().filter(|change| subjects.contains(&change.subject())) {
+            self.change(prepared.transaction(), with_runtime_state(change, &committed));
+        }
+        Ok(())
+    }
+}

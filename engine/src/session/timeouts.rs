@@ -1,0 +1,60 @@
+//! The timeouts of statements, transactions and idle sessions.
+
+use std::sync::Arc;
+use std::time::{Duration, Instant};
+
+use sextant_sql::TransactionTimer;
+use sextant_values::SqlError;
+
+use super::{Session, codes};
+use crate::wire::backend::TransactionStatus;
+
+impl Session {
+    /// Restarts `statement_timeout`, which applies separately to each statement of a query string. The first statement of a
+    /// transaction also starts `transaction_timeout`.
+    pub(super) fn restart_statement_timeout(&mut self) {
+        self.follow_present();
+        let is_open = self.block.status() != TransactionStatus::Idle || self.block.txn.is_some();
+        let running = self.context.transaction_timer.take().filter(|_| is_open);
+        let start = |limit| running.unwrap_or_else(|| Arc::new(TransactionTimer::start(limit)));
+        self.context.transaction_timer = self.derived.transaction_timeout.map(start);
+        let limits = (self.derived.statement_timeout, self.context.transaction_timer.clone());
+        self.guard.start(limits, self.derived.client_check);
+    }
+
+    fn transaction_deadline(&self) -> Option<Instant> {
+        self.context.transaction_timer.as_ref().map(|timer| timer.deadline())
+    }
+
+    /// Shortens a limit to the time that the transaction has left.
+    fn within_transaction_timeout(&self, limit: Option<Duration>) -> Option<Duration> {
+        let left =
+            self.transaction_deadline().map(|deadline| deadline.saturating_duration_since(Instant::now()));
+        limit.into_iter().chain(left).min()
+    }
+
+    /// Returns the error that ends the session if `transaction_timeout` has expired.
+    pub(super) fn expired_transaction(&self) -> Option<SqlError> {
+        self.transaction_deadline().filter(|deadline| *deadline <= Instant::now())?;
+        Some(SqlError::new(codes::TRANSACTION_TIMEOUT, "terminating connection due to transaction timeout"))
+    }
+
+    /// Returns how long the session may wait for the client's next message.
+    #[must_use]
+    pub fn idle_timeout(&self) -> Option<Duration> {
+        match self.block.status() {
+            TransactionStatus::Idle => self.derived.idle_session_timeout,
+            _ => self.within_transaction_timeout(self.derived.idle_timeout),
+        }
+    }
+
+    /// Returns the error that ends the session when its idle timeout expires.
+    pub(crate) fn idle_timeout_error(&self) -> SqlError {
+        let (code, timeout) = match (self.block.status(), self.expired_transaction()) {
+            (TransactionStatus::Idle, _) => (codes::IDLE_SESSION_TIMEOUT, "idle-session"),
+            (_, Some(error)) => return error,
+            _ => (codes::IDLE_IN_TRANSACTION_TIMEOUT, "idle-in-transaction"),
+        };
+        SqlError::new(code, format!("terminating connection due to {timeout} timeout"))
+    }
+}

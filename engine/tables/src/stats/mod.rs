@@ -1,0 +1,216 @@
+//! The cumulative statistics that `pg_stat_*` shows, and the progress of long statements.
+//!
+//! Counters live in the memory of one engine, and start at zero with it. A relation's counters are found by its OID, so they outlast
+//! TRUNCATE. When the last handle of a table is dropped, they remain in the totals of its database.
+
+pub mod progress;
+
+use std::sync::atomic::Ordering::Relaxed;
+use std::sync::atomic::{AtomicI64, AtomicU64};
+use std::sync::{Arc, Weak};
+
+use foldhash::HashMap;
+use parking_lot::{Mutex, RwLock};
+use sextant_values::now_micros;
+
+/// A statistic of a table or index.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub enum RelationCounter {
+    Scans,
+    /// The rows that sequential scans have returned, or the entries that index scans have.
+    RowsRead,
+    /// The visible rows that were looked up through the index, or through the row ids from several indexes of the table.
+    RowsFetched,
+    Inserted,
+    Updated,
+    Deleted,
+    InsertedSinceVacuum,
+    /// The accesses to leaf pages that were in the cache.
+    BlocksHit,
+    /// The accesses to leaf pages that came from storage.
+    BlocksRead,
+    Vacuums,
+    AutoVacuums,
+    Analyzes,
+    AutoAnalyzes,
+    /// The time of the last VACUUM in microseconds since 2000-01-01 UTC, or 0.
+    LastVacuum,
+    /// The time of the last background cleanup.
+    LastAutoVacuum,
+}
+
+/// A statistic of a database that belongs to no relation.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub enum DatabaseCounter {
+    Commits,
+    Rollbacks,
+    Deadlocks,
+    /// The statements on a replica that were cancelled by a conflict with recovery.
+    Conflicts,
+    TempFiles,
+    TempBytes,
+    Sessions,
+    ActiveMicros,
+    IdleMicros,
+    IdleInTransactionMicros,
+}
+
+/// The counters of one table or index.
+#[derive(Debug, Default)]
+pub struct RelationStats([AtomicU64; RelationCounter::LastAutoVacuum as usize + 1]);
+
+impl RelationStats {
+    #[inline]
+    pub fn add(&self, counter: RelationCounter, count: u64) {
+        self.0[counter as usize].fetch_add(count, Relaxed);
+    }
+
+    #[must_use]
+    pub fn get(&self, counter: RelationCounter) -> u64 {
+        self.0[counter as usize].load(Relaxed)
+    }
+
+    pub(crate) fn set(&self, counter: RelationCounter, value: u64) {
+        self.0[counter as usize].store(value, Relaxed);
+    }
+
+    #[inline]
+    pub(crate) fn count_block(&self, was_cached: bool) {
+        self.add(if was_cached { RelationCounter::BlocksHit } else { RelationCounter::BlocksRead }, 1);
+    }
+
+    fn add_all(&self, other: &RelationStats) {
+        self.0.iter().zip(&other.0).for_each(|(own, other)| _ = own.fetch_add(other.load(Relaxed), Relaxed));
+    }
+
+    pub fn reset(&self) {
+        self.0.iter().for_each(|counter| counter.store(0, Relaxed));
+    }
+}
+
+/// The counters of a table and of its indexes.
+#[derive(Debug)]
+pub struct TableStats {
+    pub table: RelationStats,
+    indexes: RwLock<Vec<(u32, Arc<RelationStats>)>>,
+    /// The totals of the database's dropped tables.
+    dropped: Arc<RelationStats>,
+}
+
+impl TableStats {
+    /// Returns the counters of an index of the table.
+    #[must_use]
+    pub fn index(&self, oid: u32) -> Arc<RelationStats> {
+        let find = |all: &[(u32, Arc<RelationStats>)]| {
+            all.iter().rfind(|(own, _)| *own == oid).map(|(_, stats)| stats.clone())
+        };
+        if let Some(stats) = find(&self.indexes.read()) {
+            return stats;
+        }
+        let mut all = self.indexes.write();
+        find(&all).unwrap_or_else(|| {
+            let stats = Arc::<RelationStats>::default();
+            all.push((oid, stats.clone()));
+            stats
+        })
+    }
+
+    fn add_to(&self, totals: &RelationStats) {
+        totals.add_all(&self.table);
+        self.indexes.read().iter().for_each(|(_, index)| totals.add_all(index));
+    }
+
+    /// Records a finished VACUUM, or a finished pass of the background cleaner.
+    pub fn record_vacuum(&self, is_automatic: bool) {
+        use RelationCounter as C;
+        let (count, last) =
+            if is_automatic { (C::AutoVacuums, C::LastAutoVacuum) } else { (C::Vacuums, C::LastVacuum) };
+        self.table.add(count, 1);
+        self.table.set(last, now_micros().cast_unsigned());
+        self.table.set(C::InsertedSinceVacuum, 0);
+    }
+}
+
+impl Drop for TableStats {
+    fn drop(&mut self) {
+        self.add_to(&self.dropped);
+    }
+}
+
+/// The counters of one database and its relations.
+#[derive(Debug, Default)]
+pub struct DatabaseStats {
+    counters: [AtomicU64; DatabaseCounter::IdleInTransactionMicros as usize + 1],
+    tables: Mutex<HashMap<u32, Weak<TableStats>>>,
+    dropped: Arc<RelationStats>,
+    reset_at: AtomicI64,
+}
+
+impl DatabaseStats {
+    pub(crate) fn new() -> Arc<DatabaseStats> {
+        Arc::new(DatabaseStats { reset_at: now_micros().into(), ..DatabaseStats::default() })
+    }
+
+    #[inline]
+    pub fn add(&self, counter: DatabaseCounter, count: u64) {
+        self.counters[counter as usize].fetch_add(count, Relaxed);
+    }
+
+    #[must_use]
+    pub fn get(&self, counter: DatabaseCounter) -> u64 {
+        self.counters[counter as usize].load(Relaxed)
+    }
+
+    /// Returns the time since which the counters count, in microseconds since 2000-01-01 UTC.
+    #[must_use]
+    pub fn reset_at(&self) -> i64 {
+        self.reset_at.load(Relaxed)
+    }
+
+    pub(crate) fn table(&self, oid: u32) -> Arc<TableStats> {
+        let mut tables = self.tables.lock();
+        if let Some(stats) = tables.get(&oid).and_then(Weak::upgrade) {
+            return stats;
+        }
+        // The entries of dropped tables are removed whenever the map would have to grow.
+        if tables.len() == tables.capacity() {
+            tables.retain(|_, stats| stats.strong_count() > 0);
+            let live = tables.len();
+            tables.reserve(live);
+        }
+        let (table, indexes) = Default::default();
+        let stats = Arc::new(TableStats { table, indexes, dropped: self.dropped.clone() });
+        tables.insert(oid, Arc::downgrade(&stats));
+        stats
+    }
+
+    fn live_tables(&self) -> Vec<Arc<TableStats>> {
+        self.tables.lock().values().filter_map(Weak::upgrade).collect()
+    }
+
+    /// Returns the sums over all tables and indexes, including dropped ones.
+    #[must_use]
+    pub fn relation_totals(&self) -> RelationStats {
+        let (totals, tables) = (RelationStats::default(), self.live_tables());
+        totals.add_all(&self.dropped);
+        tables.iter().for_each(|table| table.add_to(&totals));
+        totals
+    }
+
+    /// Sets the counters of a table or index to zero. The totals of the database keep what they had counted.
+    pub fn reset_relation(&self, stats: &RelationStats) {
+        self.dropped.add_all(stats);
+        stats.reset();
+    }
+
+    /// Sets all counters to zero.
+    pub fn reset(&self) {
+        self.counters.iter().for_each(|counter| counter.store(0, Relaxed));
+        self.dropped.reset();
+        for stats in self.live_tables() {
+            stats.table.reset();
+            stats.indexes.read().iter().for_each(|(_, index)| index.reset());
+        }
+        self.reset_at.store(now_micros(), Relaxed);
+    }
+}

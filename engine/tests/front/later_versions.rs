@@ -1,0 +1,49 @@
+//! Tests the session features of PostgreSQL 17: `transaction_timeout`, and reporting that version.
+
+use crate::copy::{rows, session};
+use crate::raw::{Raw, query};
+
+#[tokio::test(flavor = "multi_thread")]
+async fn transaction_timeout_ends_a_busy_or_idle_transaction() {
+    let (front, mut raw) = session("create table t (id int)").await;
+    for last in ["select pg_sleep(60)", "select 1"] {
+        let (mut slow, _) = Raw::session(front.addr, &[("transaction_timeout", "1s")]).await;
+        slow.send(&query(&format!("begin; insert into t values (1); {last}"))).await;
+        let fatal = slow.until_closed().await.pop().expect("an error");
+        assert_eq!(
+            [fatal.field('S'), fatal.field('C')],
+            ["FATAL", "25P04"].map(|text| Some(text.to_owned()))
+        );
+    }
+    // Each transaction has its own time.
+    raw.ask(&query("set transaction_timeout = '2s'")).await;
+    for _ in 0..5 {
+        assert_eq!(rows(&mut raw, "select count(t) from pg_sleep(0.5) left join t on true").await, "0\n");
+    }
+    raw.ask(&query("begin")).await;
+    for _ in 0..5 {
+        raw.ask(&query("select pg_sleep(0.5)")).await;
+        raw.ask(&query("commit and chain")).await;
+    }
+    raw.ask(&query("commit")).await;
+    let batches = "do $$ begin for n in 1..5 loop perform pg_sleep(0.5); insert into t values (n); commit; end loop; end $$";
+    raw.ask(&query(batches)).await;
+    assert_eq!(rows(&mut raw, "select count(*) from t").await, "5\n");
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn a_setting_makes_new_sessions_report_version_17() {
+    let (front, mut old) = session("alter role all set sextant.postgres_version = 17").await;
+    let (mut new, startup) = Raw::session(front.addr, &[]).await;
+    assert!(
+        startup
+            .iter()
+            .any(|message| message.tag == 'S' && message.text().starts_with("server_version\x0017.0"))
+    );
+    let version = "select left(version(), 13), current_setting('server_version_num')::int / 10000";
+    assert_eq!(rows(&mut new, version).await, "PostgreSQL 17\t17\n");
+    assert_eq!(rows(&mut old, version).await, "PostgreSQL 15\t15\n");
+    let later = "select d.datlocale, daticurules, dathasloginevt from pg_database d limit 1";
+    assert_eq!(rows(&mut new, later).await, "\\N\t\\N\tf\n");
+    assert_eq!(old.ask(&query(later)).await.1[0].field('C').as_deref(), Some("42703"));
+}

@@ -1,0 +1,47 @@
+//! Tests the cumulative statistics and the progress views.
+
+use crate::copy::{rows, session};
+use crate::harness::in_time;
+use crate::raw::{Raw, message, query};
+
+#[tokio::test(flavor = "multi_thread")]
+async fn tables_and_indexes_count_their_scans_and_changes() {
+    let (_front, mut raw) = session("create table t (id int primary key, n int)").await;
+    let database =
+        "select xact_commit, xact_rollback from pg_stat_database where datname = current_database()";
+    let before = rows(&mut raw, database).await;
+    for statement in [
+        "insert into t select g, 0 from generate_series(1, 1000) g",
+        "update t set n = 1 where id = 5",
+        "delete from t where id = 6",
+        "select count(*) from t where n = 1",
+        "select 1 / 0",
+    ] {
+        raw.ask(&query(statement)).await;
+    }
+    let table = "select seq_scan, seq_tup_read, idx_scan, idx_tup_fetch, n_tup_ins, n_tup_upd, n_tup_del, n_live_tup from pg_stat_user_tables";
+    assert_eq!(rows(&mut raw, table).await, "1\t999\t2\t2\t1000\t1\t1\t999\n");
+    assert_eq!(
+        rows(&mut raw, "select indexrelname, idx_scan from pg_stat_user_indexes").await,
+        "t_pkey\t2\n"
+    );
+    assert_eq!(
+        rows(&mut raw, "select heap_blks_hit > 0, idx_blks_hit > 0 from pg_statio_user_tables").await,
+        "t\tt\n"
+    );
+    let numbers =
+        |text: &str| text.split_whitespace().map(|n| n.parse().expect("a number")).collect::<Vec<u64>>();
+    let (before, after) = (numbers(&before), numbers(&rows(&mut raw, database).await));
+    assert!(after[0] >= before[0] + 4 && after[1] == before[1] + 1, "{before:?} {after:?}");
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn another_session_sees_the_progress_of_copy() {
+    let (front, mut loader) = session("create table t (id int)").await;
+    let (mut watcher, _) = Raw::session(front.addr, &[]).await;
+    loader.send(&[query("copy t from stdin"), message('d', &b"1\n".repeat(200_000))].concat()).await;
+    let progress = "select relid::regclass, command, bytes_processed > 0, tuples_processed > 0 from pg_stat_progress_copy where pid <> pg_backend_pid()";
+    in_time(async { while rows(&mut watcher, progress).await != "t\tCOPY FROM\tt\tt\n" {} }).await;
+    loader.ask(&message('c', b"")).await;
+    assert_eq!(rows(&mut watcher, progress).await, "");
+}
