@@ -1,7 +1,7 @@
 //! Tests that the router's clients keep working while the engine changes.
 
 use std::io::{Read, Write};
-use std::net::TcpStream;
+use std::net::{Shutdown, TcpStream};
 use std::process::Command;
 use std::time::{Duration, Instant};
 
@@ -110,6 +110,9 @@ fn the_router_answers_and_closes_the_connection_after_terminate() {
             received.extend(byte);
         }
         client.write_all(&[query, b"X\0\0\0\x04"].concat()).expect("sent");
+        if !query.is_empty() {
+            client.shutdown(Shutdown::Write).expect("a half-closed connection");
+        }
         received.clear();
         client.read_to_end(&mut received).expect("the end of the connection");
         assert_eq!(received.ends_with(b"SELECT 1\0Z\0\0\0\x05I"), !query.is_empty());

@@ -208,6 +208,8 @@ impl Session {
             }
             let engine_is_behind =
                 self.backend.as_ref().is_some_and(|backend| backend.conn.has_pending_output());
+            // After Terminate, the client may shut down its sending side and still wait for replies.
+            let reads_client = !engine_is_behind && !self.has_terminated;
             let event = tokio::select! {
                 biased;
                 ready = engine_ready(self.backend.as_deref(), !self.client.has_pending_output()) => {
@@ -215,7 +217,7 @@ impl Session {
                     let _ = ready;
                     Event::Engine
                 }
-                ready = self.client.ready(!engine_is_behind) => {
+                ready = self.client.ready(reads_client) => {
                     ready?;
                     Event::Client
                 }
@@ -234,7 +236,7 @@ impl Session {
                         self.return_connection();
                     }
                 }
-                Event::Client if !engine_is_behind => {
+                Event::Client if reads_client => {
                     if self.client.try_read()? == Some(0) {
                         return Err(SessionEnd::Disconnected);
                     }
