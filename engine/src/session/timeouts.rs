@@ -18,7 +18,11 @@ impl Session {
         let running = self.context.transaction_timer.take().filter(|_| is_open);
         let start = |limit| running.unwrap_or_else(|| Arc::new(TransactionTimer::start(limit)));
         self.context.transaction_timer = self.derived.transaction_timeout.map(start);
-        let limits = (self.derived.statement_timeout, self.context.transaction_timer.clone());
+        // As in PostgreSQL, only a `statement_timeout` that is shorter than `transaction_timeout` applies.
+        let is_shorter =
+            |limit: &Duration| self.derived.transaction_timeout.is_none_or(|other| *limit < other);
+        let limits =
+            (self.derived.statement_timeout.filter(is_shorter), self.context.transaction_timer.clone());
         self.guard.start(limits, self.derived.client_check);
     }
 

@@ -27,6 +27,7 @@ async fn transaction_timeout_ends_a_busy_or_idle_transaction() {
     }
     raw.ask(&query("commit")).await;
     let batches = "do $$ begin for n in 1..5 loop perform pg_sleep(0.5); insert into t values (n); commit; end loop; end $$";
+    raw.ask(&query("set statement_timeout = '2s'")).await;
     raw.ask(&query(batches)).await;
     assert_eq!(rows(&mut raw, "select count(*) from t").await, "5\n");
 }
