@@ -238,6 +238,12 @@ impl Binder<'_> {
 
     /// Binds the built-in binary operator `left symbol right`.
     pub(super) fn binary(&mut self, symbol: &str, left: TypedExpr, right: TypedExpr) -> SqlResult<TypedExpr> {
+        let ty = functions::privileges_as_text(left.ty);
+        if left.ty.oid != right.ty.oid && ty.oid == functions::privileges_as_text(right.ty).oid {
+            let (left, right) =
+                (self.coerce(left, ty, Context::Explicit)?, self.coerce(right, ty, Context::Explicit)?);
+            return self.binary(symbol, left, right);
+        }
         if let Some(op) = Comparison::from_symbol(symbol) {
             return self.compare(op, left, right);
         }

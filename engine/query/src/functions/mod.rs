@@ -4,6 +4,7 @@
 mod advisory;
 mod assign;
 mod clock;
+mod common_type;
 mod counters;
 mod definitions;
 mod information_schema;
@@ -27,6 +28,7 @@ mod uuids;
 use std::collections::HashMap;
 
 pub(crate) use assign::{ASSIGN_ELEMENT, ASSIGN_MEMBER, ASSIGN_SLICE};
+pub(crate) use common_type::{common_type, privileges_as_text};
 pub(crate) use information_schema::is_information_schema_function;
 pub(crate) use objects::out_parameters;
 pub use privileges::check_may_signal_session;
@@ -35,7 +37,6 @@ pub use routines::format_sql_body as routine_body;
 pub(crate) use routines::is_routine_visible;
 pub(crate) use sequences::{IS_CALLED, LAST_VALUE};
 use sextant_resources::Lazy;
-pub(crate) use sextant_values::cast::common_type;
 use sextant_values::functions::resolve::{OverloadError, ResolvedBuiltin, resolve};
 use sextant_values::functions::{ScalarBody, SetReturningFunction};
 use sextant_values::{

@@ -175,3 +175,13 @@ async fn a_role_stores_a_point_in_time_only_for_itself() {
     client.run(&["create role anna createrole", "create role bert", "set role anna"]).await;
     assert_eq!(client.err("alter role bert set sextant.as_of = '2026-01-01'").await.sqlstate, "42501");
 }
+
+#[tokio::test]
+async fn privileges_mix_with_text_as_in_release_0_2_0() {
+    let mut c = fresh().await;
+    let acl = "array['=r/postgres'::aclitem]";
+    let mixed = format!(
+        "select {acl} || array['x'], {acl} = array['=r/postgres'], coalesce({acl}, array['x']), ({acl})[1] union select array['y'], false, null, 'z'::text order by 2 desc"
+    );
+    assert_eq!(c.sql(&format!("{mixed} limit 1")).await, "{=r/postgres,x}|t|{=r/postgres}|=r/postgres");
+}
