@@ -67,7 +67,8 @@ fn a_database_under_load_moves_in_and_back_as_the_manual_says() {
         );
     };
     old.sql(
-        "alter database shop owner to app; revoke connect on database shop from public; create type span as range (subtype = float8);
+        "alter database shop owner to app; revoke connect on database shop from public;
+        create type step as enum ('one'); create type span as range (subtype = step);
         create table old (n int primary key); insert into old values (-1); alter table old add check (n > 0) not valid;
         create trigger again before update on old for each row execute function suppress_redundant_updates_trigger();
         alter table old enable always trigger again",
@@ -79,7 +80,7 @@ fn a_database_under_load_moves_in_and_back_as_the_manual_says() {
         "TRIGGER again ON",
     ];
     run(check, false, &obstacles.map(|text| format!("obstacle: {text}")).each_ref().map(String::as_str));
-    old.sql("drop type span; drop table old");
+    old.sql("drop type span, step; drop table old");
     // The client writes wherever it may, and counts what was acknowledged.
     let both = Database(format!(
         "host=127.0.0.1,127.0.0.1 port={},{} user=postgres dbname=shop target_session_attrs=read-write",
