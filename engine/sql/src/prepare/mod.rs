@@ -355,12 +355,16 @@ pub async fn prepare_again(
 ) -> SqlResult<Arc<PreparedPlan>> {
     loop {
         let view = db.catalog.view(txn.as_deref_mut());
+        let declared: Vec<u32> = declared
+            .iter()
+            .map(|oid| base_of_dropped_domain(*oid, first_catalog.as_deref(), &view).unwrap_or(*oid))
+            .collect();
         let mut named = Vec::new();
         let bound = bind(
             db,
             ctx,
             (txn.as_deref_mut(), view.clone()),
-            BindInput { statement, declared, parameter_values: &[] },
+            BindInput { statement, declared: &declared, parameter_values: &[] },
             first_catalog.clone(),
             &mut named,
         )
@@ -377,6 +381,13 @@ pub async fn prepare_again(
             return bound;
         }
     }
+}
+
+/// Returns the type that a parameter has after its domain was dropped, if that happened between two snapshots.
+fn base_of_dropped_domain(oid: u32, then: Option<&CatalogSnapshot>, now: &CatalogSnapshot) -> Option<u32> {
+    let (then, domain) = (then?, oid & !ARRAY_TYPE_OID_OFFSET);
+    then.type_info(domain)?.domain().filter(|_| now.type_info(domain).is_none())?;
+    Some(then.user_value_type(oid)?.oid)
 }
 
 /// A statement with what is known about its parameters.
