@@ -99,3 +99,7 @@ create type points as range (subtype = point);
 
 select count(*) from pg_class c join pg_type t on t.oid = c.reltype where t.typtype in ('r', 'm');
 --> 0
+
+-- The constructors keep their names, so a dump restores only under the first name, in PostgreSQL too.
+alter type stretch rename to span;
+--> ALTER TYPE
