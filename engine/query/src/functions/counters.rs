@@ -1,6 +1,6 @@
 //! The functions that read and reset cumulative statistics (`pg_stat_get_*`, `pg_stat_reset*`).
 
-use sextant_catalog::Relation;
+use sextant_catalog::{Relation, TableInfo};
 use sextant_tables::stats::{RelationCounter as R, RelationStats};
 use sextant_values::{Datum, SqlResult, function};
 
@@ -10,6 +10,12 @@ use crate::expr::EvalCx;
 
 fn oid(a: &[Datum]) -> u32 {
     a[0].as_i64().unwrap_or_default() as u32
+}
+
+/// Returns the estimate that `n_live_tup` and `pg_stat_get_live_tuples` show.
+pub(crate) fn live_tuples(table: &TableInfo) -> Datum {
+    let rows = (table.estimated_row_count() as u64).saturating_sub(table.store.recent_deletions());
+    Datum::Int8(rows.cast_signed())
 }
 
 /// Calls `read` with the counters of the table or index in the first argument. Other objects count as 0.
@@ -36,7 +42,7 @@ fn done(_: &EvalCx<'_>, _: &[Datum]) -> SqlResult<Datum> {
 
 pub(super) static ALL: &[SessionFunction] = &[
     function!(stable "pg_stat_get_live_tuples", [OID] -> INT8, |cx, a| {
-        Ok(Datum::Int8(cx.catalog_snapshot()?.table(oid(a)).map_or(0, |table| table.estimated_row_count() as i64)))
+        Ok(cx.catalog_snapshot()?.table(oid(a)).map_or(Datum::Int8(0), |table| live_tuples(table)))
     }),
     function!(stable "pg_stat_get_dead_tuples", [OID] -> INT8, |cx, a| {
         Ok(Datum::Int8(cx.catalog_snapshot()?.table(oid(a)).map_or(0, |table| table.store.garbage_count().cast_signed())))

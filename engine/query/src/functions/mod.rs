@@ -29,6 +29,7 @@ use std::collections::HashMap;
 
 pub(crate) use assign::{ASSIGN_ELEMENT, ASSIGN_MEMBER, ASSIGN_SLICE};
 pub(crate) use common_type::{common_type, privileges_as_text};
+pub(crate) use counters::live_tuples;
 pub(crate) use information_schema::is_information_schema_function;
 pub(crate) use objects::out_parameters;
 pub use privileges::check_may_signal_session;

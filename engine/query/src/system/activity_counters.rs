@@ -111,7 +111,7 @@ pub(super) const ALL: &[Definition] = &[
     ),
 ];
 
-fn count(n: u64) -> Datum {
+pub(super) fn count(n: u64) -> Datum {
     Datum::Int8(n.cast_signed())
 }
 
@@ -241,10 +241,7 @@ fn tables(relation: &SystemRelation, seen: &SystemScanContext<'_>) -> SqlResult<
         }
         put("last_vacuum", time(stats.get(R::LastVacuum).cast_signed()));
         put("last_autovacuum", time(stats.get(R::LastAutoVacuum).cast_signed()));
-        put(
-            "n_live_tup",
-            count((table.estimated_row_count() as u64).saturating_sub(table.store.recent_deletions())),
-        );
+        put("n_live_tup", crate::functions::live_tuples(table));
         put("n_dead_tup", count(table.store.garbage_count()));
         let known = table.table_statistics();
         let inserted =

@@ -4,6 +4,7 @@ use sextant_catalog::rows::BOOTSTRAP_OWNER;
 use sextant_tables::stats::progress::{Command, Progress};
 use sextant_values::{Datum, SqlResult};
 
+use super::activity_counters::count;
 use super::statistics::null_padded_row;
 use super::{Definition, SystemRelation, SystemScanContext};
 
@@ -33,10 +34,6 @@ pub(super) const ALL: &[Definition] = &[
         |relation, seen| rows(relation, seen, copy),
     ),
 ];
-
-fn count(n: u64) -> Datum {
-    Datum::Int8(n.cast_signed())
-}
 
 fn vacuum(progress: &Progress) -> Option<Columns> {
     let (total, done) = (count(progress.blocks_total), count(progress.blocks_done));

@@ -45,6 +45,7 @@ async fn what_it_learns_is_kept_and_shown() {
     c.run(&["insert into t select n from generate_series(4001, 4100) n", "delete from t where id <= 30"])
         .await;
     assert_eq!(c.sql("select n_live_tup, n_mod_since_analyze from pg_stat_user_tables").await, "4070|130");
+    assert_eq!(c.sql("select pg_stat_get_live_tuples('t'::regclass)").await, "4070");
     drop(c);
     let mut c = open(&store).await;
     c.check(&shown[..3]).await;
