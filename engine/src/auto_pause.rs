@@ -3,7 +3,7 @@
 //!
 //! | engine | extra condition for pausing after `pause_after_s` without clients |
 //! | --- | --- |
-//! | the writer | no replica follows it, no subscription is enabled, and no pages are being copied from an archive |
+//! | the writer | no replica follows it, no subscription is enabled, no scheduled job is active, and no pages are being copied from an archive |
 //! | a replica of tier 0 or 1 (a failover target) | the writer has no clients either |
 //! | any other replica | none |
 //!

@@ -385,9 +385,10 @@ pub(crate) async fn serve_with_pool(
     *probe.state.lock() = State { phase: "writer", open: Some(open), is_writer: true };
     metrics::WRITER.set(1);
     tracing::info!(listen = %config.listen, volume = config.volume, "serving SQL");
-    let copies = AtomicBool::new(false);
+    let (copies, has_jobs) = (AtomicBool::new(false), AtomicBool::new(false));
     let is_needed = || {
         copies.load(Relaxed)
+            || has_jobs.load(Relaxed)
             || !change_log.workers.running().is_empty()
             || source.as_ref().is_some_and(|source| !source.replicas().is_empty())
     };
@@ -397,6 +398,7 @@ pub(crate) async fn serve_with_pool(
         () = prewarm::run_prewarmer(prewarmer.as_ref()) => StopReason::Asked,
         () = server.run_metrics_loop() => StopReason::Asked,
         () = server.run_subscriptions() => StopReason::Asked,
+        () = crate::scheduler::launch(&server, &has_jobs) => StopReason::Asked,
         () = probe.capacity().run_autoscaler(&sized, &server, source.as_deref()) => StopReason::Asked,
         () = copy_origin(copied, &copies) => StopReason::Asked,
         () = auto_pause::wait_until_idle(config, &server, is_needed) => StopReason::Rests,

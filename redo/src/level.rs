@@ -133,8 +133,12 @@ impl FeatureLevel {
     /// engines read them, and older engines refuse the volume based on its control page.
     pub const PREPARED_TRANSACTIONS: FeatureLevel = FeatureLevel(31);
 
+    /// A volume has GiST or vector indexes, text search configurations, or an extension such as `vector` or `ltree`. Only engines read
+    /// them, and older engines refuse the volume based on its control page.
+    pub const EXTENSIONS: FeatureLevel = FeatureLevel(32);
+
     /// The feature level of this build: the highest level defined in this module.
-    pub const CURRENT: FeatureLevel = FeatureLevel::PREPARED_TRANSACTIONS;
+    pub const CURRENT: FeatureLevel = FeatureLevel::EXTENSIONS;
 
     /// Whether a build of this level supports `feature`.
     #[must_use]

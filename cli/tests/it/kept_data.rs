@@ -503,6 +503,32 @@ async fn a_data_folder_of_format_20_has_its_prepared_transaction_types_and_privi
     cluster.stop();
 }
 
+#[tokio::test(flavor = "multi_thread")]
+async fn a_data_folder_of_format_21_has_its_extensions_and_their_indexes() {
+    let mut cluster = unpacked("format-21.tar.gz", 22400);
+    cluster.start(&["--no-archive"]);
+    let answers = [
+        ("set enable_seqscan = off", ""),
+        ("select findings from sextant_check_rows('t', 0, 1000)", "[]"),
+        ("select sum(id) from t where during @> 50", "99"),
+        ("select id from t order by at <-> '(7,-7)' limit 1", "7"),
+        ("select id from t where path <@ 'top.3' and c @> '(10.5)'", "10"),
+        ("select id from t order by words <-> 'word123' limit 1", "123"),
+        ("select v from t order by v <-> '[9,1,2]' limit 1", "[9,1,2]"),
+        ("select id from t order by long <-> array_fill(33, array[70])::halfvec limit 1", "33"),
+        ("select s from t order by s <+> '{2:150}/9' limit 1", "{2:150}/9"),
+        ("table queries", "*.3|top & !x|1 & ( 2 | 3 )|(6378168, 0, 0)"),
+        ("table members", "2|1|3|1"),
+        ("select to_tsvector('plain', 'the cats')", "'cats':2"),
+        (
+            "select jobname, schedule, (select count(*) from normal_rand(3, 0, 1)) from cron.job",
+            "yearly|0 0 1 1 *|3",
+        ),
+    ];
+    check(&cluster.connect().await, &answers).await;
+    cluster.stop();
+}
+
 pub(crate) async fn database(cluster: &Cluster, name: &str) -> Client {
     let url = format!("postgresql://postgres@127.0.0.1:{}/{name}", cluster.port());
     let (client, connection) = tokio_postgres::connect(&url, NoTls).await.expect(name);

@@ -87,6 +87,7 @@ mod replicas;
 mod router_tls;
 mod routing;
 mod scaling;
+mod scheduled_jobs;
 mod status;
 mod tails;
 mod tenants;

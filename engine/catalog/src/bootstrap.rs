@@ -141,7 +141,7 @@ pub(super) async fn tables(
                 store: index::store(
                     def_index.oid,
                     root,
-                    (IndexEntryKind::Ordered, true, false),
+                    (IndexEntryKind::Ordered, None, true, false),
                     &columns,
                     None,
                     &table.columns,

@@ -47,6 +47,7 @@ impl Catalog {
         }
         let mut own = system_tables::per_database_tables(view.has_object_tables());
         own.extend(crate::replication_tables::ALL.into_iter().filter(|_| view.has_replication_tables()));
+        own.extend(crate::objects::text_search::TABLES.into_iter().filter(|_| view.has_text_search_tables()));
         own.retain(|def| !system_tables::is_read_on_demand(def.oid));
         let tables = bootstrap::tables(txn, &own).await?;
         for table in tables.values() {

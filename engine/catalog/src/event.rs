@@ -176,6 +176,7 @@ impl CatalogSnapshot {
                 ObjectId::Policy(..)
                     | ObjectId::Statistics(..)
                     | ObjectId::Collation(_)
+                    | ObjectId::TextSearch(..)
                     | ObjectId::Extension(_)
                     | ObjectId::Publication(_)
             )
@@ -192,6 +193,7 @@ impl CatalogSnapshot {
             ObjectId::Policy(..) => "policy",
             ObjectId::Statistics(..) => "statistics object",
             ObjectId::Collation(_) => "collation",
+            ObjectId::TextSearch(kind, _) => kind.name(),
             ObjectId::Publication(_) => "publication",
             _ => "extension",
         };
@@ -211,6 +213,14 @@ impl CatalogSnapshot {
         for (name, oid) in schemas.filter(|(_, oid)| other.namespace_name(*oid).is_none()) {
             let place = (system_tables::PG_NAMESPACE.oid, oid, 0);
             found.push((true, EventObject::new(place, "schema", vec![name.to_owned()])));
+        }
+        for object in oids.iter().filter_map(|oid| self.text_search_object(*oid)) {
+            if other.text_search_object(object.oid).is_some_and(|old| old != object) {
+                found.extend(
+                    self.part_for_event(ObjectId::TextSearch(object.kind(), object.oid))
+                        .map(|one| (false, one)),
+                );
+            }
         }
         for relation in oids.iter().filter_map(|oid| self.relation(*oid)) {
             let (namespace, name) = relation.name();

@@ -112,7 +112,8 @@ pub fn resolve_builtin_type(name: &TypeName) -> SqlResult<Option<SqlType>> {
     }
     let Some(ty) = SqlType::from_name(name.name.name()) else {
         // The parser qualifies types spelled with keywords, such as INTERVAL, with pg_catalog, so they are never user-defined.
-        return match schema {
+        // The row types of system relations begin with `pg_`.
+        return match schema.filter(|_| !name.name.name().trim_start_matches('_').starts_with("pg_")) {
             Some(_) => Err(SqlError::unsupported(format!("type {}", name.name.name()))),
             None => Ok(None),
         };
@@ -124,7 +125,7 @@ pub fn resolve_builtin_type(name: &TypeName) -> SqlResult<Option<SqlType>> {
 /// Returns the array type of `ty` if the type name has brackets, and otherwise `ty`. Bounds and dimensions are ignored, as in
 /// PostgreSQL.
 pub fn apply_array_bounds(ty: SqlType, name: &TypeName) -> SqlResult<SqlType> {
-    if name.array_bounds.is_empty() || ty.is_array() {
+    if name.array_bounds.is_empty() || ty.is_array() && !ty.is_int2vector_or_oidvector() {
         return Ok(ty);
     }
     ty.array().ok_or_else(|| {
@@ -160,11 +161,15 @@ fn interval(name: &TypeName) -> SqlResult<SqlType> {
     })
 }
 
-fn with_modifiers(ty: SqlType, modifiers: &[Expr]) -> SqlResult<SqlType> {
+/// Applies the modifiers of a type name to a built-in type other than `interval`.
+pub fn with_modifiers(ty: SqlType, modifiers: &[Expr]) -> SqlResult<SqlType> {
     if modifiers.is_empty() {
         return Ok(ty);
     }
     let numbers = modifiers.iter().map(modifier).collect::<SqlResult<Vec<i64>>>()?;
+    if let Some(typmod) = ty.descriptor().and_then(|descriptor| (descriptor.parse_modifier)(ty, &numbers)) {
+        return Ok(SqlType { typmod: typmod?, ..ty });
+    }
     match (ty.oid, &numbers[..]) {
         (oids::VARCHAR | oids::BPCHAR, [length]) => with_length(ty, *length),
         (oids::NUMERIC, [precision]) => with_precision(*precision, 0),

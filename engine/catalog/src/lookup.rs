@@ -5,7 +5,7 @@ use std::sync::Arc;
 
 use sextant_values::collation::known;
 use sextant_values::functions::UNACCENT_DICTIONARY;
-use sextant_values::textsearch::Configuration;
+use sextant_values::textsearch::{Configuration, Dictionary};
 use sextant_values::types::ARRAY_TYPE_OID_OFFSET;
 use sextant_values::types::ROW_TYPE_OID_OFFSET;
 use sextant_values::{
@@ -17,9 +17,9 @@ use super::{
     AclItem, BOOTSTRAP_SUPERUSER_OID, CatalogSnapshot, DeclaredType, Extension, PG_CATALOG, PrivilegeSet,
     Relation, RoutineInfo, TableInfo,
 };
-use crate::TypeKind;
 use crate::identifiers::{quote_if_needed, resolve_builtin_type, split_qualified_name};
 use crate::operators;
+use crate::{TextSearchKind, TextSearchObject, TypeKind};
 
 /// The OID of the row type that `_pg_expandarray` returns. The type needs an OID because drivers select its
 /// fields in an outer query. No relation has this OID.
@@ -155,6 +155,41 @@ impl<'a> NameResolver<'a> {
         Some(self.finds(view, relation.name(), |n, name| view.find_relation(n, name).is_some()))
     }
 
+    /// Returns the OID of the text search object with this name, which may have a schema.
+    pub fn text_search_named(&self, kind: TextSearchKind, parts: &[String]) -> Option<u32> {
+        let view = self.view?;
+        match parts {
+            [name] => {
+                self.permanent_namespaces(view).find_map(|n| view.find_text_search_object(kind, n, name))
+            }
+            [schema, name] if schema == "pg_catalog" => view.find_text_search_object(kind, PG_CATALOG, name),
+            [schema, name] if schema == "pg_temp" => {
+                let own = self.path.iter().find(|schema| schema.starts_with(TEMP_SCHEMA_PREFIX))?;
+                view.find_text_search_object(kind, view.namespace(own)?, name)
+            }
+            [schema, name] => view.find_text_search_object(kind, view.namespace(schema)?, name),
+            _ => None,
+        }
+    }
+
+    /// Whether the search path finds a text search object. Returns `None` if the OID does not exist.
+    pub fn text_search_is_visible(&self, kind: TextSearchKind, oid: u32) -> Option<bool> {
+        let object = self.view?.text_search_object(oid).filter(|one| one.kind() == kind)?;
+        Some(self.text_search_named(kind, &[object.name]) == Some(oid))
+    }
+
+    /// Returns the quoted name of a text search object, schema-qualified unless the search path finds it.
+    pub fn text_search_name(&self, kind: TextSearchKind, oid: u32) -> Option<String> {
+        let view = self.view?;
+        let object = view.text_search_object(oid).or_else(|| TextSearchObject::builtin(oid).cloned());
+        let object = object.filter(|one| one.kind() == kind)?;
+        let name = quote_if_needed(&object.name);
+        if self.text_search_is_visible(kind, oid).unwrap_or(true) {
+            return Some(name);
+        }
+        Some(format!("{}.{name}", quote_if_needed(view.namespace_name(object.namespace)?)))
+    }
+
     /// Returns the parts of a collation's name, including the schema unless the search path finds the collation.
     pub(crate) fn collation_parts(&self, oid: u32) -> Option<Vec<String>> {
         let view = self.view?;
@@ -223,13 +258,30 @@ impl<'a> NameResolver<'a> {
         {
             return Ok(crate::identifiers::apply_array_bounds(ty, name)?.oid);
         }
+        let installed = Extension::installable_type(bare)
+            .and_then(|(extension, ty)| Some((view.extension_schema(extension)?, ty)));
+        if let Some((own, ty)) = installed {
+            let has_other = |n: u32| {
+                view.find_type(n, bare).is_some()
+                    || view.find_relation(n, bare).is_some_and(Relation::has_row_type)
+            };
+            let found_in = match name.name.schema() {
+                Some(schema) => view.namespace(schema),
+                None => self.namespaces(view).find(|n| *n == own || has_other(*n)),
+            };
+            if found_in == Some(own) {
+                return Ok(crate::identifiers::apply_array_bounds(ty, name)?.oid);
+            }
+        }
+        if let Some(row) = view.builtin_row_type(name.name.schema(), bare) {
+            return Ok(crate::identifiers::apply_array_bounds(row, name)?.oid);
+        }
         let in_schema = |n: u32, bare: &str| {
             // Each relation has a row type of the same name.
             let row = || {
                 view.find_relation(n, bare)
                     .filter(|found| found.has_row_type())
                     .map(Relation::oid)
-                    .or_else(|| view.query_layer.filter(|_| n == PG_CATALOG)?.relation_oid(None, bare))
                     .map(|oid| oid + ROW_TYPE_OID_OFFSET)
             };
             view.find_type(n, bare).map(|info| info.oid).or_else(row)
@@ -414,7 +466,11 @@ impl TypeCatalog for NameResolver<'_> {
                 fields,
             }));
         }
-        let view = self.view?;
+        let (view, ty) = (self.view?, SqlType::from_oid_unchecked(oid));
+        if let Some(columns) = view.builtin_row_fields(ty).filter(|_| ty.is_composite()) {
+            let fields = columns.iter().map(|(name, ty)| RowField { name: (*name).to_owned(), ty: *ty });
+            return Some(Arc::new(RowShape { ty, fields: fields.collect() }));
+        }
         if let Some(info) =
             view.user_type_info(SqlType::from_oid_unchecked(oid)).filter(|_| oid >= ROW_TYPE_OID_OFFSET)
         {
@@ -441,6 +497,9 @@ impl TypeCatalog for NameResolver<'_> {
 
     fn declared_field_oids(&self, row: SqlType) -> Vec<u32> {
         let Some(view) = self.view.filter(|_| row.is_composite()) else { return Vec::new() };
+        if let Some(columns) = view.builtin_row_fields(row) {
+            return columns.iter().map(|(_, ty)| ty.oid).collect();
+        }
         let fields = match view.user_type_info(row).map(|info| &info.kind) {
             Some(TypeKind::Composite(fields)) => fields,
             _ => view.relation(row.oid - ROW_TYPE_OID_OFFSET).map_or(&[][..], Relation::columns),
@@ -488,6 +547,14 @@ impl TypeCatalog for NameResolver<'_> {
         Ok(given.privileges.iter().map(one).collect())
     }
 
+    fn search_configuration(&self, oid: u32) -> Option<&Configuration> {
+        self.view?.text_search.configuration(oid)
+    }
+
+    fn search_dictionary(&self, oid: u32) -> Option<Dictionary> {
+        self.view?.text_search.dictionary(oid)
+    }
+
     fn object_name(&self, ty: SqlType, oid: u32) -> Option<String> {
         let view = self.view?;
         match ty.oid {
@@ -501,10 +568,8 @@ impl TypeCatalog for NameResolver<'_> {
             oids::REGTYPE => self.type_name(view, SqlType::from_oid_unchecked(oid)),
             oids::REGNAMESPACE => view.namespace_name(oid).map(quote_if_needed),
             oids::REGROLE => view.role(oid).map(|role| quote_if_needed(&role.name)),
-            oids::REGCONFIG => Configuration::from_oid(oid).map(|of| of.name.to_owned()),
-            oids::REGDICTIONARY => {
-                dictionary_name(oid).map(|name| self.qualify_builtin(Extension::by_name(&name), &name))
-            }
+            oids::REGCONFIG => self.text_search_name(TextSearchKind::Configuration, oid),
+            oids::REGDICTIONARY => self.text_search_name(TextSearchKind::Dictionary, oid),
             oids::REGOPER | oids::REGOPERATOR => self.operator_name(view, oid, ty.oid == oids::REGOPERATOR),
             oids::REGPROC | oids::REGPROCEDURE if view.routine(oid).is_some() => {
                 let routine = view.routine(oid)?;
@@ -547,33 +612,14 @@ impl TypeCatalog for NameResolver<'_> {
             oids::REGTYPE => self.type_named(view, name),
             oids::REGCONFIG | oids::REGDICTIONARY => {
                 let parts = split_qualified_name(name).unwrap_or_default();
-                // The unaccent dictionary is in whichever schema its extension was created in.
-                if ty.oid == oids::REGDICTIONARY && parts.last().is_some_and(|bare| bare == "unaccent") {
-                    return Ok(UNACCENT_DICTIONARY);
-                }
-                let bare = match &parts[..] {
-                    [bare] => Some(bare),
-                    [schema, bare] if schema == "pg_catalog" => Some(bare),
-                    _ => None,
-                };
-                let (what, found) = match ty.oid {
-                    oids::REGCONFIG => {
-                        ("configuration", bare.and_then(|name| Configuration::from_name(name)))
-                    }
-                    _ => (
-                        "dictionary",
-                        bare.and_then(|name| {
-                            Configuration::from_name(name.strip_suffix("_stem").unwrap_or(name))
-                                .filter(|of| of.has_stemmer() == name.ends_with("_stem"))
-                        }),
-                    ),
-                };
-                let missing = || {
-                    let message = format!("text search {what} \"{name}\" does not exist");
-                    SqlError::new(sqlstate::UNDEFINED_OBJECT, message)
-                };
-                let found = found.ok_or_else(missing)?;
-                Ok(if ty.oid == oids::REGCONFIG { found.oid } else { found.dictionary_oid() })
+                let is_dictionary = ty.oid == oids::REGDICTIONARY;
+                let kind =
+                    if is_dictionary { TextSearchKind::Dictionary } else { TextSearchKind::Configuration };
+                // Like the other members of extensions, the unaccent dictionary is found in any case.
+                let is_unaccent = is_dictionary && parts.last().is_some_and(|bare| bare == "unaccent");
+                self.text_search_named(kind, &parts)
+                    .or(is_unaccent.then_some(UNACCENT_DICTIONARY))
+                    .ok_or_else(|| kind.undefined(&parts.join(".")))
             }
             oids::REGOPER | oids::REGOPERATOR => self.operator_named(view, name, ty.oid == oids::REGOPERATOR),
             oids::REGPROC | oids::REGPROCEDURE => {
@@ -618,15 +664,6 @@ impl TypeCatalog for NameResolver<'_> {
             _ => sextant_values::NoCatalog.object_named(ty, name),
         }
     }
-}
-
-/// Returns the name of a built-in text search dictionary.
-fn dictionary_name(oid: u32) -> Option<String> {
-    if oid == UNACCENT_DICTIONARY {
-        return Some("unaccent".to_owned());
-    }
-    let of = Configuration::all().find(|of| of.dictionary_oid() == oid)?;
-    Some(if of.has_stemmer() { format!("{}_stem", of.name) } else { of.name.to_owned() })
 }
 
 fn no_function(name: &str) -> SqlError {

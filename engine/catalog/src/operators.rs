@@ -8,9 +8,11 @@ use std::collections::HashMap;
 
 use sextant_resources::Lazy;
 use sextant_values::SqlType;
+use sextant_values::extensions::{self, ExtensionDefinition};
 use sextant_values::functions::resolve::{Callable, ResolvedCall, resolve};
 
 use crate::Extension;
+use crate::objects::extension::MEMBER_OID_OFFSET;
 
 /// A built-in operator, parsed from one line of `operators.txt`.
 #[derive(Debug)]
@@ -50,8 +52,39 @@ impl Callable for Operator {
 static ALL: Lazy<Vec<Operator>> =
     Lazy::new(|| include_str!("operators.txt").lines().filter_map(read).collect());
 
-static OF_EXTENSIONS: Lazy<Vec<Operator>> =
-    Lazy::new(|| include_str!("extension_operators.txt").lines().filter_map(read).collect());
+static OF_EXTENSIONS: Lazy<Vec<Operator>> = Lazy::new(|| {
+    let listed = include_str!("extension_operators.txt").lines().filter_map(read);
+    let mut all: Vec<_> =
+        listed.chain(extensions::ALL.iter().flat_map(|definition| defined_by(definition))).collect();
+    all.sort_by_key(|operator| operator.oid);
+    all
+});
+
+/// Returns the operators of an extension, including the comparisons of its types.
+fn defined_by(definition: &'static ExtensionDefinition) -> impl Iterator<Item = Operator> {
+    let own = definition
+        .operator_functions()
+        .map(|(symbol, function)| (symbol, function.args.to_vec(), function.result, function.name));
+    let comparable = definition.types.iter().filter(|ty| ty.is_comparable);
+    let comparisons =
+        comparable.flat_map(|ty| ["=", "<>", "<", "<=", ">", ">="].map(|symbol| (symbol, ty.sql_type())));
+    let built_in = comparisons.chain(definition.redefined_operators.iter().copied());
+    let all = own.chain(built_in.map(|(symbol, ty)| (symbol, vec![ty; 2], SqlType::BOOL, "")));
+    all.zip(definition.first_oid + MEMBER_OID_OFFSET..).map(
+        |((symbol, operand_types, result_type, function_name), oid)| Operator {
+            oid,
+            symbol,
+            operand_types,
+            result_type,
+            function_name,
+            commutator_oid: 0,
+            negator_oid: 0,
+            can_merge: symbol == "=",
+            can_hash: false,
+            extension: Extension::by_name(definition.name),
+        },
+    )
+}
 
 static BY_FUNCTION: Lazy<HashMap<&'static str, Vec<&'static Operator>>> = Lazy::new(|| {
     let mut by_function: HashMap<_, Vec<_>> = HashMap::new();
@@ -101,12 +134,19 @@ pub fn resolve_in_extensions(symbol: &str, given: &[SqlType]) -> Option<&'static
 }
 
 impl Operator {
-    /// Whether the operator is a candidate for these operands. If its extension defines a type, one operand
-    /// must have that type.
+    /// Whether the operator is a candidate for these operands. If it takes a type of an extension, one operand must have such a type.
     pub fn may_apply_to(&self, given: &[SqlType]) -> bool {
-        self.extension
-            .and_then(Extension::defined_type)
-            .is_none_or(|own| given.iter().any(|ty| ty.oid == own.oid))
+        let is_own = |ty: &SqlType| match self.extension.and_then(Extension::defined_type) {
+            Some(own) => ty.oid == own.oid,
+            None => extensions::defining(*ty).is_some(),
+        };
+        !self.depends_through_type() || given.iter().any(is_own)
+    }
+
+    /// Whether a definition that uses the operator also depends on a type of its extension.
+    pub fn depends_through_type(&self) -> bool {
+        self.extension.and_then(Extension::defined_type).is_some()
+            || self.operand_types.iter().any(|ty| extensions::defining(*ty).is_some())
     }
 }
 

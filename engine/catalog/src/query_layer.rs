@@ -5,6 +5,7 @@ use std::fmt::Debug;
 use std::sync::Arc;
 
 use sextant_parser::ast::Query;
+use sextant_values::types::ROW_TYPE_OID_OFFSET;
 use sextant_values::{Datum, SqlError, SqlResult, SqlType};
 
 use super::{CatalogSnapshot, ColumnInfo, RoutineInfo, RuleInfo};
@@ -39,6 +40,8 @@ pub struct BoundRowExpr {
     pub named_schemas: Vec<u32>,
     /// The OIDs of the functions of extensions that `expr` calls.
     pub extension_functions: Vec<u32>,
+    /// Whether `expr` holds the user-defined text search objects, because it may use one.
+    pub holds_text_search: bool,
 }
 
 /// The names that a stored expression can refer to.
@@ -98,6 +101,9 @@ pub trait QueryLayer: Debug + Sync {
     /// Returns the name of a built-in relation whose rows are computed, such as `pg_locks`.
     fn relation_name(&self, oid: u32) -> Option<&'static str>;
 
+    /// Returns the names and types of the columns of a built-in relation whose rows are computed.
+    fn relation_columns(&self, oid: u32) -> Option<&'static [(&'static str, SqlType)]>;
+
     /// Returns the OID of a built-in relation whose rows are computed.
     fn relation_oid(&self, schema: Option<&str>, name: &str) -> Option<u32>;
 
@@ -123,5 +129,31 @@ impl CatalogSnapshot {
     /// Returns the name of a built-in relation whose rows are computed.
     pub(crate) fn builtin_relation_name(&self, oid: u32) -> Option<&'static str> {
         self.query_layer?.relation_name(oid)
+    }
+
+    /// Looks up the row type of a built-in relation whose rows are computed. With a leading underscore, it is the array type.
+    #[must_use]
+    pub fn builtin_row_type(&self, schema: Option<&str>, name: &str) -> Option<SqlType> {
+        let element = name.strip_prefix('_');
+        let relation = self.query_layer?.relation_oid(schema, element.unwrap_or(name))?;
+        let row = SqlType::from_oid_unchecked(relation + ROW_TYPE_OID_OFFSET);
+        if element.is_some() { row.array() } else { Some(row) }
+    }
+
+    /// Returns the fields of a type from [`CatalogSnapshot::builtin_row_type`], or of its elements. They are PostgreSQL's columns,
+    /// even if a stored system table has the same OID.
+    #[must_use]
+    pub fn builtin_row_fields(&self, ty: SqlType) -> Option<&'static [(&'static str, SqlType)]> {
+        let relation = ty.element().unwrap_or(ty).oid.checked_sub(ROW_TYPE_OID_OFFSET);
+        self.query_layer?.relation_columns(relation.filter(|oid| *oid < crate::FIRST_USER_OID)?)
+    }
+
+    /// Fails with 0A000 for a type from [`CatalogSnapshot::builtin_row_type`], whose fields may change in an upgrade.
+    pub fn refuse_storing_builtin_rows(&self, ty: SqlType) -> SqlResult<()> {
+        match self.builtin_row_fields(ty) {
+            Some(_) => Err(SqlError::unsupported("a column or domain with the row type of a system catalog")
+                .hint("Store the columns themselves, or the row as jsonb.")),
+            None => Ok(()),
+        }
     }
 }

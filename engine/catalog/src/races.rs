@@ -174,6 +174,7 @@ impl CatalogSnapshot {
                     || self.routine(oid).is_some()
                     || self.namespace_name(oid).is_some()
                     || self.collation_name(oid).is_some()
+                    || self.text_search_object(oid).is_some()
                     || EXTENSIONS.iter().any(|one| one.oid == oid && self.extension_schema(one).is_some())
             }
         }

@@ -14,7 +14,7 @@ use super::model::TableInfo;
 use super::stored;
 use crate::deferred::{DeferredChecks, UniqueCheck};
 use crate::objects::index::{IndexColumn, IndexInfo};
-use crate::objects::inverted;
+use crate::objects::index_method;
 
 /// Inserts a row and its index entries. A duplicate key fails with 23505, which names the constraint.
 pub async fn insert(txn: &mut Transaction, table: &TableInfo, row: &[Datum]) -> SqlResult<RowId> {
@@ -28,8 +28,8 @@ pub async fn insert(txn: &mut Transaction, table: &TableInfo, row: &[Datum]) -> 
             insert_index_entry(txn, table, index, &key, has_null, id, row).await?;
         }
     }
-    if inverted::has_gin_indexes(table) {
-        Box::pin(inverted::insert(txn, table, vec![(id, row)])).await?;
+    if index_method::has_indexes(table) {
+        Box::pin(index_method::insert(txn, table, vec![(id, row)])).await?;
     }
     Ok(id)
 }
@@ -82,8 +82,8 @@ pub async fn insert_or_find(
                 continue 'again;
             }
         }
-        if inverted::has_gin_indexes(table) {
-            Box::pin(inverted::insert(txn, table, vec![(id, row)])).await?;
+        if index_method::has_indexes(table) {
+            Box::pin(index_method::insert(txn, table, vec![(id, row)])).await?;
         }
         return Ok(None);
     }
@@ -121,17 +121,17 @@ pub async fn insert_unindexed(
     Ok(first)
 }
 
-/// Adds newly inserted rows, whose ids start at `first`, to the table's GIN indexes.
-pub async fn insert_gin_entries(
+/// Adds newly inserted rows, whose ids start at `first`, to the table's indexes that have an index method.
+pub async fn insert_method_entries(
     txn: &mut Transaction,
     table: &TableInfo,
     first: RowId,
     rows: &crate::RowBatch,
 ) -> SqlResult<()> {
-    if !inverted::has_gin_indexes(table) {
+    if !index_method::has_indexes(table) {
         return Ok(());
     }
-    inverted::insert(txn, table, (first.0..).map(RowId).zip(rows.rows()).collect()).await
+    index_method::insert(txn, table, (first.0..).map(RowId).zip(rows.rows()).collect()).await
 }
 
 /// Updates a row that the transaction has locked. Only indexes whose keys changed are modified.
@@ -158,8 +158,8 @@ pub async fn update(
             None => {}
         }
     }
-    if inverted::has_gin_indexes(table) {
-        Box::pin(inverted::update(txn, table, id, (old, new))).await?;
+    if index_method::has_indexes(table) {
+        Box::pin(index_method::update(txn, table, id, (old, new))).await?;
     }
     Ok(())
 }

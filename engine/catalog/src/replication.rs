@@ -61,9 +61,14 @@ pub trait Replication: std::fmt::Debug + Send + Sync {
 
 impl Catalog {
     /// Raises the volume's format for a feature of [`FeatureLevel::PREPARED_TRANSACTIONS`]. `what` completes "this cluster cannot".
-    pub async fn require_level_31(&self, what: &'static str) -> SqlResult<()> {
+    pub async fn require_two_phase_format(&self, what: &'static str) -> SqlResult<()> {
         self.raise_format(space::FORMAT_WITH_PREPARED_TRANSACTIONS, FeatureLevel::PREPARED_TRANSACTIONS, what)
             .await
+    }
+
+    /// Raises the volume's format for a feature of [`FeatureLevel::EXTENSIONS`]. `what` completes "this cluster cannot".
+    pub async fn require_extensions_format(&self, what: &'static str) -> SqlResult<()> {
+        self.raise_format(space::FORMAT_WITH_EXTENSIONS, FeatureLevel::EXTENSIONS, what).await
     }
 
     /// Raises the cluster to `level` and then the volume to `format`, so that older builds refuse it.

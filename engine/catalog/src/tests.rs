@@ -41,6 +41,10 @@ impl QueryLayer for NoQueryLayer {
         unreachable!()
     }
 
+    fn relation_columns(&self, _: u32) -> Option<&'static [(&'static str, SqlType)]> {
+        None
+    }
+
     fn rule_uses(&self, _: &crate::RuleInfo, _: &CatalogSnapshot) -> BoundUses {
         unreachable!()
     }

@@ -74,6 +74,12 @@ impl IncrementalNode {
         Some(IncrementalNode { operator, input: InputSlot(Arc::new(Mutex::new(Some(input)))), running: None })
     }
 
+    pub(super) fn hint_row_limit(&mut self, count: usize) {
+        let mut input = self.input.replace(None);
+        input.iter_mut().flat_map(|input| &mut input.node).for_each(|node| node.hint_row_limit(count));
+        self.input.replace(input);
+    }
+
     /// Returns the next batch. `keep` is the number of rows that the consumer still needs.
     pub(super) async fn next(
         &mut self,

@@ -39,6 +39,7 @@ impl Limit {
                 if let Ok(count @ 1..=BATCH) = usize::try_from(skip.saturating_add(give)) {
                     self.input.hint_row_count(count);
                 }
+                self.input.hint_row_limit(usize::try_from(skip.saturating_add(give)).unwrap_or(usize::MAX));
                 (skip, give)
             }
         };

@@ -33,6 +33,10 @@ struct Input {
 }
 
 impl MergeAppendNode {
+    pub(super) fn hint_row_limit(&mut self, count: usize) {
+        self.inputs.iter_mut().for_each(|input| input.node.hint_row_limit(count));
+    }
+
     pub(super) fn new(
         inputs: Vec<Node>,
         pruning: Option<Arc<PartitionPruning>>,

@@ -274,6 +274,21 @@ impl Node {
         }
     }
 
+    /// Tells the scans whose order reaches a LIMIT how many rows it reads, so that an approximate search finds as many before it
+    /// returns any.
+    pub(super) fn hint_row_limit(&mut self, count: usize) {
+        match self {
+            Node::Scan(scanner) => scanner.row_limit = count,
+            Node::Project(projection) => projection.input.hint_row_limit(count),
+            Node::Filter(input, _) | Node::OneTimeFilter(input, _) => input.hint_row_limit(count),
+            Node::Choice(choice) => choice.inputs.iter_mut().for_each(|input| input.hint_row_limit(count)),
+            Node::MergeAppend(merge) => merge.hint_row_limit(count),
+            Node::Incremental(incremental) => incremental.hint_row_limit(count),
+            Node::Instrumented(watched) => watched.node.hint_row_limit(count),
+            _ => {}
+        }
+    }
+
     /// Lets a scan discard rows that sort after `last` by `keys`. This applies only to plain column keys: computed keys may raise
     /// errors, so they must be evaluated for all rows.
     pub(super) fn discard_rows_after(&mut self, last: &[Datum], keys: &[SortKey]) {

@@ -55,6 +55,9 @@ pub const FORMAT_WITH_LOGICAL_REPLICATION: u32 = 8;
 /// The format version of a volume with prepared transactions, which earlier builds would roll back, or with catalog objects that they
 /// would misread.
 pub const FORMAT_WITH_PREPARED_TRANSACTIONS: u32 = 9;
+/// The format version of a volume with GiST or vector indexes, which earlier builds would not maintain, or with the types and objects
+/// of extensions that they do not know.
+pub const FORMAT_WITH_EXTENSIONS: u32 = 10;
 
 const FORMAT_AT: usize = 28;
 const MAGIC_AT: usize = 32;
@@ -280,8 +283,8 @@ fn check(page: &[u8; PAGE_SIZE]) -> Result<(), StorageError> {
         return corrupt("the first page of the volume is not a control page");
     }
     match format_of(page) {
-        INITIAL_FORMAT_VERSION..=FORMAT_WITH_PREPARED_TRANSACTIONS => Ok(()),
-        found => Err(StorageError::Format { found, known: FORMAT_WITH_PREPARED_TRANSACTIONS }),
+        INITIAL_FORMAT_VERSION..=FORMAT_WITH_EXTENSIONS => Ok(()),
+        found => Err(StorageError::Format { found, known: FORMAT_WITH_EXTENSIONS }),
     }
 }
 
@@ -468,6 +471,7 @@ mod tests {
             FORMAT_WITH_OBJECT_TABLES,
             FORMAT_WITH_LOGICAL_REPLICATION,
             FORMAT_WITH_PREPARED_TRANSACTIONS,
+            FORMAT_WITH_EXTENSIONS,
             FORMAT_WITH_LARGE_OBJECTS,
             FORMAT_WITH_COLLATIONS,
             FORMAT_WITH_DATABASES,
@@ -479,9 +483,9 @@ mod tests {
             raise_format(&pool, version).await.unwrap();
             assert!(!format_if_new(&pool).await.unwrap());
         }
-        raise_format(&pool, FORMAT_WITH_PREPARED_TRANSACTIONS + 1).await.unwrap();
+        raise_format(&pool, FORMAT_WITH_EXTENSIONS + 1).await.unwrap();
         let refused = format_if_new(&pool).await.unwrap_err();
-        assert!(matches!(refused, StorageError::Format { found: 10, known: 9 }), "{refused}");
+        assert!(matches!(refused, StorageError::Format { found: 11, known: 10 }), "{refused}");
     }
 
     #[tokio::test]

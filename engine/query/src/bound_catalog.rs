@@ -18,7 +18,7 @@ use crate::bind::{
 };
 use crate::database::BoundCatalog;
 use crate::deparse::DeparseScope;
-use crate::expr::immutable::DETACHED_SESSION;
+use crate::expr::immutable::{DETACHED_SESSION, WithTextSearch, may_use_user_text_search};
 use crate::expr::{EvalCx, Expr};
 use crate::system::{privilege_views, procedures, typed_views, usage_views, views};
 use crate::{deparse, system};
@@ -105,8 +105,13 @@ impl QueryLayer for BuiltinQueryLayer {
         inputs.dedup();
         let cx = EvalCx::detached(&DETACHED_SESSION).with_view(&types);
         let shown = deparse::index_key(&cx, &types, DeparseScope::Columns(0, table, columns), text, true)?;
+        let holds_text_search = may_use_user_text_search(&expr);
         Ok(BoundRowExpr {
-            expr: Box::new(expr),
+            expr: match holds_text_search {
+                true => Box::new(WithTextSearch { expr, objects: view.only_text_search() }),
+                false => Box::new(expr),
+            },
+            holds_text_search,
             ty,
             input_columns: inputs,
             display_text: shown,
@@ -144,6 +149,10 @@ impl QueryLayer for BuiltinQueryLayer {
 
     fn relation_name(&self, oid: u32) -> Option<&'static str> {
         system::all().find(|relation| relation.oid == oid).map(|relation| relation.name)
+    }
+
+    fn relation_columns(&self, oid: u32) -> Option<&'static [(&'static str, SqlType)]> {
+        system::all().find(|relation| relation.oid == oid).map(|relation| &relation.columns[..])
     }
 
     fn relation_oid(&self, schema: Option<&str>, name: &str) -> Option<u32> {

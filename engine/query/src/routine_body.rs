@@ -74,6 +74,7 @@ pub fn parse_body(routine: &RoutineInfo) -> SqlResult<Arc<ParsedBody>> {
         (RoutineBody::Cast(of), _) => {
             ParsedBody::from_stored(&[format!("SELECT {}", of.call.as_deref().unwrap_or("$1"))])
         }
+        (RoutineBody::Text(_), Language::Internal) => ParsedBody::from_stored(&[]),
         (RoutineBody::Text(text), Language::PlPgSql) => parse_plpgsql_block(text),
         (RoutineBody::Text(text), Language::Sql) => {
             parse(text).map(|all| Arc::new(ParsedBody::new(BodyKind::Sql(all), false)))

@@ -1,5 +1,7 @@
 //! Cursors opened by routines. They belong to the transaction, not to the call, so a client or another routine that knows a
 //! cursor's name can continue fetching where the routine stopped.
+//!
+//! While a statement runs, the session lends its own cursors to the transaction, so that routines find all cursors in one place.
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -15,14 +17,19 @@ use sextant_values::{Datum, SqlError, SqlResult, now_micros, sqlstate};
 use crate::PreparedPlan;
 use crate::prepare::Execution;
 
-/// A cursor opened by a routine.
+/// An open cursor that routines can use: one of their own, or one of the session.
 pub struct RoutineCursor {
     /// The running query, or `None` once it has returned all rows.
     pub execution: Option<Execution>,
     /// The cursor's query.
     pub prepared: Arc<PreparedPlan>,
-    /// The cursor options. Only `scroll` is ever set.
+    /// The text that `pg_cursors` shows.
+    statement: Arc<str>,
     pub options: CursorOptions,
+    /// Whether the cursor is materialized and its transaction has committed (WITH HOLD).
+    pub is_held: bool,
+    /// Whether the session has lent the cursor to the transaction.
+    is_lent: bool,
     /// The time the cursor was opened, in microseconds since 2000-01-01 UTC.
     pub created: i64,
     /// The rows fetched so far.
@@ -31,7 +38,7 @@ pub struct RoutineCursor {
     pub at: u64,
     /// The table rows that the current row came from, for WHERE CURRENT OF.
     pub places: Option<Vec<RowLocation>>,
-    /// The variable through which the cursor was opened. WHERE CURRENT OF may use this name.
+    /// The variable through which the cursor was opened or last updated. WHERE CURRENT OF may use this name.
     variable: Box<str>,
     /// The number of cursors that the transaction had opened before this one.
     serial: usize,
@@ -53,7 +60,7 @@ impl TransactionAttachment for OpenCursors {
     }
 
     fn rollback_to(&mut self, mark: usize) {
-        self.all.get_mut().retain(|_, cursor| cursor.serial < mark);
+        self.all.get_mut().retain(|_, cursor| cursor.serial < mark || cursor.is_lent || cursor.is_held);
     }
 }
 
@@ -64,15 +71,22 @@ pub fn forward_only_error() -> SqlError {
         .hint("Declare it with SCROLL option to enable backward scan.")
 }
 
+/// Returns the error for a cursor name that is not in use.
+#[must_use]
+pub fn undefined_cursor(name: &str) -> SqlError {
+    SqlError::new(sqlstate::UNDEFINED_CURSOR, format!("cursor \"{name}\" does not exist"))
+}
+
 impl RoutineCursor {
     /// Creates a cursor positioned before its first row.
-    pub(crate) fn new(
+    #[must_use]
+    pub fn new(
         (db, ctx): (&Arc<OpenDatabase>, &SessionContext),
         (prepared, execution): (Arc<PreparedPlan>, Execution),
-        scroll: Option<bool>,
-        variable: &str,
+        options: CursorOptions,
+        statement: Arc<str>,
     ) -> RoutineCursor {
-        let keeping = match scroll {
+        let keeping = match options.scroll {
             Some(true) => CursorRetention::All,
             Some(false) => CursorRetention::Last,
             None => CursorRetention::InMemory,
@@ -80,14 +94,21 @@ impl RoutineCursor {
         RoutineCursor {
             execution: Some(execution),
             prepared,
-            options: CursorOptions { scroll, ..CursorOptions::default() },
+            statement,
+            options,
+            is_held: false,
+            is_lent: false,
             created: now_micros(),
             rows: CursorRows::new(db, ctx, keeping),
             at: 0,
             places: None,
-            variable: variable.into(),
+            variable: Box::default(),
             serial: 0,
         }
+    }
+
+    pub(crate) fn opened_through(self, variable: &str) -> RoutineCursor {
+        RoutineCursor { variable: variable.into(), ..self }
     }
 
     /// Fetches until `count` rows have been read. Returns false if the query has fewer.
@@ -146,29 +167,108 @@ impl RoutineCursor {
         Ok((passed, Some(row[..self.prepared.columns.len()].to_vec())))
     }
 
+    /// Returns the single move that a FETCH repeats, and how often. It returns the row that each move reaches.
+    pub(crate) fn steps_of(to: To) -> (To, u64) {
+        let (forward, backward) = (To::Forward(Some(1)), To::Backward(Some(1)));
+        match to {
+            To::Forward(None) => (forward, u64::MAX),
+            To::Backward(None) => (backward, u64::MAX),
+            To::Forward(Some(count)) if count != 0 => {
+                (if count > 0 { forward } else { backward }, count.unsigned_abs())
+            }
+            To::Backward(Some(count)) if count != 0 => {
+                (if count > 0 { backward } else { forward }, count.unsigned_abs())
+            }
+            once => (once, 1),
+        }
+    }
+
     /// Returns the cursor's row for `pg_cursors`.
-    fn info(&self, name: &str) -> CursorInfo {
+    #[must_use]
+    pub fn info(&self, name: &str) -> CursorInfo {
         CursorInfo {
             name: name.to_owned(),
-            statement: self.prepared.text().clone(),
+            statement: self.statement.clone(),
             options: self.options,
             tables: self.prepared.cursor_source_tables().to_vec(),
             created: self.created,
             at: self.places.clone(),
-            of_routine: true,
+            of_routine: !self.variable.is_empty(),
         }
     }
 }
 
-/// Registers a new cursor with the transaction.
-pub(crate) fn open(txn: &mut Transaction, name: &str, cursor: RoutineCursor) {
+fn attached(txn: &mut Transaction) -> Option<&mut OpenCursors> {
     if txn.attached::<OpenCursors>().is_none() {
         txn.attach(Box::new(OpenCursors::default()));
     }
-    if let Some(open) = txn.attached_mut::<OpenCursors>() {
+    txn.attached_mut()
+}
+
+/// Registers a new cursor with the transaction.
+pub(crate) fn open(txn: &mut Transaction, name: &str, cursor: RoutineCursor) {
+    if let Some(open) = attached(txn) {
         let serial = open.opened;
         open.opened += 1;
         open.all.get_mut().insert(name.into(), RoutineCursor { serial, ..cursor });
+    }
+}
+
+/// Removes the cursors for which `is_meant` holds.
+fn take_all(
+    txn: &mut Transaction,
+    is_meant: impl Fn(&RoutineCursor) -> bool,
+) -> Vec<(Box<str>, RoutineCursor)> {
+    let Some(open) = txn.attached_mut::<OpenCursors>() else { return Vec::new() };
+    open.all.get_mut().extract_if(.., |_, cursor| is_meant(cursor)).collect()
+}
+
+/// Lets routines use a cursor of the session until [`reclaim_cursors`].
+pub fn lend_cursor(txn: &mut Transaction, name: &str, cursor: RoutineCursor) {
+    if let Some(open) = attached(txn) {
+        open.all.get_mut().insert(name.into(), RoutineCursor { is_lent: true, ..cursor });
+    }
+}
+
+/// Removes the cursors that belong to the session: the lent ones that are still open, and those that routines have declared WITH
+/// HOLD. Each comes with its name and whether it was lent.
+pub fn reclaim_cursors(
+    txn: &mut Transaction,
+) -> impl Iterator<Item = (Box<str>, RoutineCursor, bool)> + use<> {
+    take_all(txn, |cursor| cursor.is_lent || cursor.options.hold).into_iter().map(|(name, mut cursor)| {
+        cursor.variable = Box::default();
+        let was_lent = std::mem::take(&mut cursor.is_lent);
+        (name, cursor, was_lent)
+    })
+}
+
+/// Reads the remaining rows of the WITH HOLD cursors before a procedure commits. Returns whether there were such cursors.
+pub(crate) async fn materialize_holdable(ctx: &SessionContext, txn: &mut Transaction) -> SqlResult<bool> {
+    let holdable = take_all(txn, |cursor| cursor.options.hold && !cursor.is_held);
+    let has_any = !holdable.is_empty();
+    for (name, mut cursor) in holdable {
+        cursor.execution.iter_mut().for_each(|execution| execution.continue_as(ctx));
+        cursor.rows.keep_all();
+        cursor.reach(u64::MAX, txn).await?;
+        cursor.places = None;
+        put_back(txn, &name, cursor);
+    }
+    Ok(has_any)
+}
+
+/// Moves the cursors that outlive a procedure's transaction to its next one.
+pub(crate) fn carry_over(
+    from: &mut Transaction,
+    to: &mut Transaction,
+    survives: impl Fn(&RoutineCursor) -> bool,
+) {
+    take_all(from, survives).into_iter().for_each(|(name, cursor)| open(to, &name, cursor));
+}
+
+/// Records that the transaction from which the cursors were carried over has committed.
+pub(crate) fn mark_held(txn: &mut Transaction) {
+    if let Some(open) = txn.attached_mut::<OpenCursors>() {
+        open.all.get_mut().values_mut().for_each(|cursor| cursor.is_held = true);
     }
 }
 
@@ -208,6 +308,18 @@ pub fn close_cursors(txn: &mut Transaction) {
 pub fn routine_cursors(txn: &Transaction) -> Vec<CursorInfo> {
     let Some(open) = txn.attached::<OpenCursors>() else { return Vec::new() };
     open.all.lock().iter().map(|(name, cursor)| cursor.info(name)).collect()
+}
+
+/// Records that a variable now holds the name of this cursor and of no other.
+pub(crate) fn assign_variable(txn: &mut Transaction, variable: &str, name: &str) {
+    let Some(open) = txn.attached_mut::<OpenCursors>() else { return };
+    for (own, cursor) in open.all.get_mut() {
+        if **own == *name {
+            cursor.variable = variable.into();
+        } else if *cursor.variable == *variable {
+            cursor.variable = Box::default();
+        }
+    }
 }
 
 /// Resolves a name in WHERE CURRENT OF: the cursor with that name, or else the newest cursor opened through a variable with that

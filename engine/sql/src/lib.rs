@@ -7,6 +7,7 @@
 //! | catalog changes | `ddl` |
 //! | functions, procedures and triggers | `routines`; the cursors that they open: `cursors` |
 //! | the functions for replication slots | `replication_functions` |
+//! | the tables and functions of `pg_cron` | `cron` |
 //! | row values whose type has been altered | `row_layouts` |
 //! | COPY FROM, VACUUM and ANALYZE | `copy`, `vacuum` |
 //! | consistency checks of definitions, rows and indexes | `check` |
@@ -20,6 +21,7 @@
 mod check;
 mod commit;
 mod copy;
+pub mod cron;
 mod cursors;
 mod ddl;
 mod deprecated;
@@ -44,7 +46,8 @@ pub mod catalog {
 pub use commit::{run_pre_commit, set_constraints};
 pub use copy::{CopyErrorLocation, CopyIn};
 pub use cursors::{
-    RoutineCursor, close_cursors, cursor_query, forward_only_error, has_cursor, routine_cursors, take_cursor,
+    RoutineCursor, close_cursors, cursor_query, forward_only_error, has_cursor, lend_cursor, reclaim_cursors,
+    routine_cursors, take_cursor, undefined_cursor,
 };
 pub use ddl::{
     connect_to_publisher, drop_temporary_tables, has_temporary_objects, has_temporary_relations, reindex,

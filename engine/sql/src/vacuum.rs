@@ -39,9 +39,14 @@ async fn run(
     for (schema, name) in &spec.tables {
         match find_relation(&view, ctx, schema.as_deref(), name)? {
             Some(Relation::Table(table)) => {
-                let partitions = view.partitions(&table).map(|of| of.leaf_partitions()).unwrap_or_default();
+                let mut next = tables.len();
                 tables.push(table);
-                tables.extend(partitions.into_iter().map(|(partition, _)| partition));
+                while let Some(parent) = tables.get(next).cloned() {
+                    if parent.partitioning.is_some() {
+                        tables.extend(view.direct_partitions(parent.oid));
+                    }
+                    next += 1;
+                }
             }
             Some(_) => {
                 let message = format!("\"{name}\" is not a table");
@@ -75,6 +80,12 @@ async fn run(
                 format!("skipping \"{}\" --- only table or database owner can {verb} it", table.name);
             let fields = SqlError::new(sqlstate::WARNING, message);
             ctx.queue_notice(Notice { severity: "WARNING", fields });
+            continue;
+        }
+        if table.partitioning.is_some() {
+            if spec.analyze {
+                table.store.stats.record_partitioned_analyze();
+            }
             continue;
         }
         if spec.vacuum {

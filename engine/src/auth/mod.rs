@@ -71,6 +71,7 @@ pub struct Authenticator {
     secret: Key,
     /// The audit trail that records failed logins.
     trail: Arc<Trail>,
+    reload_request: tokio::sync::Notify,
 }
 
 impl Authenticator {
@@ -107,6 +108,7 @@ impl Authenticator {
             opened: Instant::now(),
             secret,
             trail,
+            reload_request: tokio::sync::Notify::new(),
         };
         authenticator.set_tls(tls);
         Ok(Arc::new(authenticator))
@@ -125,6 +127,7 @@ impl Authenticator {
             opened: Instant::now(),
             secret: Key::default(),
             trail: Trail::new("", AuditClasses::default()),
+            reload_request: tokio::sync::Notify::new(),
         })
     }
 
@@ -148,7 +151,12 @@ impl Authenticator {
         *self.tls.write() = tls.map(Arc::new);
     }
 
-    /// Reloads all files on SIGHUP, and the certificates whenever they change. Never returns.
+    /// Makes [`Authenticator::watch_files`] reload all files.
+    pub(crate) fn request_reload(&self) {
+        self.reload_request.notify_one();
+    }
+
+    /// Reloads all files on SIGHUP or on request, and the certificates whenever they change. Never returns.
     pub async fn watch_files(self: Arc<Authenticator>) -> Infallible {
         let mut hangups = signal(SignalKind::hangup()).ok();
         let mut seen = self.files.stamps();
@@ -161,6 +169,7 @@ impl Authenticator {
             };
             let asked = tokio::select! {
                 _ = hangup => true,
+                () = self.reload_request.notified() => true,
                 () = tokio::time::sleep(CERTIFICATE_POLL_INTERVAL) => false,
             };
             let authenticator = Arc::clone(&self);
@@ -208,7 +217,7 @@ impl Authenticator {
             }
         }
         if asked && self.files == AuthFilePaths::default() {
-            tracing::warn!("ignoring SIGHUP: neither hba_file nor a certificate is configured");
+            tracing::warn!("nothing to reload: neither hba_file nor a certificate is configured");
         }
         now
     }

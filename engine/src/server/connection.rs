@@ -199,13 +199,24 @@ async fn session(wire: Wire, came: Arrival, server: &Arc<Server>, parameters: Pa
         session.allow_client_switches(&mut wire.out);
     }
     session.write_startup_response(&mut wire.out);
+    run_to_end(session, database, wire, peer, &ticket).await;
+}
+
+/// Handles a session's messages, and then closes the session and its connection.
+pub(super) async fn run_to_end(
+    mut session: Session,
+    database: DatabaseConnection,
+    mut wire: Wire,
+    peer: SocketAddr,
+    ticket: &Ticket,
+) {
     session.configure_connection(&mut wire);
     let account = session.account();
     let conversation = waits::track_wait_times(ticket.activity.progress.scope(converse(
         &mut session,
         &database,
         &mut wire,
-        &ticket,
+        ticket,
     )));
     let result = accounted(account, statement::with_statement_ids(conversation)).await;
     session.close();
@@ -220,7 +231,7 @@ async fn session(wire: Wire, came: Arrival, server: &Arc<Server>, parameters: Pa
 }
 
 /// Opens the requested database, unless the session is terminated first.
-async fn enter(
+pub(super) async fn enter(
     server: &Server,
     parameters: &Parameters,
     login: &LoginInfo,

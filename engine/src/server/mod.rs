@@ -6,6 +6,7 @@
 pub mod activity;
 mod connection;
 mod gate;
+mod jobs;
 mod metrics;
 mod poll_on_wake;
 mod polling;

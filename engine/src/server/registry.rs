@@ -84,6 +84,10 @@ impl Sessions for Registry {
     fn host_rules(&self) -> Vec<HostRule> {
         self.authenticator.host_rules()
     }
+
+    fn request_reload(&self) {
+        self.authenticator.request_reload();
+    }
 }
 
 /// A session's slot in the registry, released on drop.

@@ -1,10 +1,10 @@
-//! Sessions without a client, in which the workers of subscriptions run. They are listed, limited and ended like all others.
+//! Sessions without a client, in which the workers of subscriptions and the schedulers of jobs run. They are listed, limited and ended like all others.
 
 use std::sync::Arc;
 
 use sextant_node::statement;
 use sextant_pages::waits;
-use sextant_sql::DatabaseConnection;
+use sextant_sql::{DatabaseConnection, LoginInfo};
 use sextant_values::SqlResult;
 
 use super::activity::Client;
@@ -55,15 +55,40 @@ impl Server {
         self.registry.is_ending()
     }
 
-    /// Opens a session of the role `user` in the database `database`.
+    /// Opens a subscription's session of the role `user` in the database `database`.
     pub(crate) async fn open_worker_session(
         self: &Arc<Server>,
         user: &str,
         database: &str,
         application: &str,
     ) -> SqlResult<WorkerSession> {
-        let mut login = sextant_sql::lookup_login(&self.database, user, database)?;
+        let login = sextant_sql::lookup_login(&self.database, user, database)?;
+        let mut worker = self.open_without_client(login, database, application).await?;
+        worker.session.become_subscription_worker();
+        Ok(worker)
+    }
+
+    /// Opens a session in which a scheduler records the runs of jobs. The role's own connection limit does not apply.
+    pub(crate) async fn open_scheduler_session(
+        self: &Arc<Server>,
+        user: &str,
+        database: &str,
+    ) -> SqlResult<WorkerSession> {
+        let login = LoginInfo {
+            connection_limit: None,
+            ..sextant_sql::lookup_login(&self.database, user, database)?
+        };
+        self.open_without_client(login, database, "pg_cron scheduler").await
+    }
+
+    async fn open_without_client(
+        self: &Arc<Server>,
+        mut login: LoginInfo,
+        database: &str,
+        application: &str,
+    ) -> SqlResult<WorkerSession> {
         login.can_login = true;
+        let user = login.name.as_str();
         let client = Client {
             user: user.to_owned(),
             database: database.to_owned(),
@@ -83,7 +108,7 @@ impl Server {
         for (name, value) in SETTINGS.into_iter().chain([("application_name", application)]) {
             session.apply_server_default(name, value)?;
         }
-        session.become_subscription_worker();
+        session.refresh_settings();
         Ok(WorkerSession { session, database: connection, ticket })
     }
 }

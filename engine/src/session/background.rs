@@ -4,8 +4,11 @@
 
 use std::ops::Deref;
 use std::sync::Arc;
+use std::time::Duration;
 
-use sextant_sql::{CopyIn, Database, ParsedStatement, PreparedPlan, SessionContext, StatementKind};
+use sextant_sql::{
+    CopyIn, Database, OpenDatabase, ParsedStatement, PreparedPlan, SessionContext, StatementKind,
+};
 use sextant_tables::txn::Transaction;
 use sextant_values::{Datum, SqlError, SqlResult};
 
@@ -29,6 +32,23 @@ impl Session {
     pub(crate) fn become_subscription_worker(&mut self) {
         self.context.applies_subscription = true;
         self.refresh();
+    }
+
+    /// Makes statements see the settings that were applied since the session was opened.
+    pub(crate) fn refresh_settings(&mut self) {
+        self.refresh();
+    }
+
+    /// Returns what the SQL layer needs to run statements of its own in the open transaction, which is started if necessary.
+    pub(crate) fn work(
+        &mut self,
+        lock_timeout: Duration,
+    ) -> SqlResult<(&Arc<OpenDatabase>, &SessionContext, &mut Transaction)> {
+        self.begin_request();
+        self.begin_statement(&StatementKind::Query)?;
+        let txn = self.block.txn.as_mut().ok_or_else(no_transaction)?;
+        txn.set_lock_timeout(Some(lock_timeout));
+        Ok((&self.db, &self.context, txn))
     }
 
     /// Returns the open transaction, and starts one if necessary.

@@ -379,12 +379,14 @@ impl Session {
     pub(super) async fn run_deferred(&mut self, wire: &Wire) -> SqlResult<()> {
         self.refresh();
         self.publish_transaction_settings();
+        let lent = self.lend_cursors();
         let Some(mut txn) = self.block.txn.take() else { return Ok(()) };
         let settled = {
             let asked = pin!(sextant_sql::run_pre_commit(&self.db, &self.context, &mut txn));
             self.guard.run(wire, asked).await
         };
         self.block.txn = Some(txn);
+        self.follow_routines(lent);
         settled
     }
 
@@ -450,6 +452,7 @@ impl Session {
     }
 
     pub(super) fn leave(&mut self, committed: bool) {
+        self.statements.follow_routines();
         self.portals.end_transaction(committed);
         self.mailbox.rollback_to(0);
         if self.block.state != State::Idle {

@@ -3,18 +3,20 @@
 //! Rows already read are stored for backward fetches: all of them with SCROLL or WITH HOLD, none with NO SCROLL, and by default as
 //! long as they fit in `work_mem`.
 //!
-//! A cursor that a routine left open in the transaction becomes a session cursor at its first FETCH.
+//! A cursor that a routine left open in the transaction becomes a session cursor at its first FETCH. While a statement runs,
+//! the session lends its cursors to the transaction, where routines find them.
 
 use std::borrow::Cow;
+use std::collections::BTreeMap;
 use std::sync::Arc;
 
 use sextant_parser::ast::FetchDirection as To;
+pub(super) use sextant_sql::RoutineCursor as Cursor;
 use sextant_sql::catalog::NameResolver;
 use sextant_sql::{
-    CursorInfo, CursorOptions, CursorRetention, CursorRows, ParsedStatement, RowBatch, RowLocation,
-    StatementKind, forward_only_error,
+    CursorOptions, ParsedStatement, RowBatch, StatementKind, forward_only_error, undefined_cursor,
 };
-use sextant_values::{Datum, FormatContext, SqlError, SqlResult, now_micros, sqlstate};
+use sextant_values::{Datum, FormatContext, SqlError, SqlResult, sqlstate};
 
 use super::portal::{Portal, Progress, Running, Statement};
 use super::rows::{self, Formats};
@@ -22,46 +24,13 @@ use super::run::{PortalOutcome, Tag};
 use super::{Failure, Session, codes, metrics};
 use crate::wire::Wire;
 
-/// The state of an SQL cursor.
-pub(super) struct Cursor {
-    pub(super) options: CursorOptions,
-    /// Whether the cursor is materialized and its transaction has committed (WITH HOLD).
-    pub(super) is_held: bool,
-    /// The text of the DECLARE statement.
-    statement: Arc<str>,
-    created: i64,
-    /// The running query, or `None` once it has returned all rows.
-    running: Option<Running>,
-    rows: CursorRows,
-    /// The 1-based number of the current row, or 0 before the first row.
-    at: u64,
-    /// The locations of the table rows behind the current row, for WHERE CURRENT OF.
-    places: Option<Vec<RowLocation>>,
+/// Returns the position after a cursor's last row.
+fn end_of(cursor: &Cursor) -> u64 {
+    cursor.rows.count() + 1
 }
 
-fn no_cursor(name: &str) -> SqlError {
-    SqlError::new(codes::INVALID_CURSOR_NAME, format!("cursor \"{name}\" does not exist"))
-}
-
-impl Cursor {
-    /// Returns the cursor's row for `pg_cursors`.
-    pub(super) fn info(&self, name: &str, portal: &Portal) -> CursorInfo {
-        CursorInfo {
-            name: name.to_owned(),
-            statement: self.statement.clone(),
-            options: self.options,
-            tables: portal.plan.as_ref().map_or(Vec::new(), |plan| plan.cursor_source_tables().to_vec()),
-            created: self.created,
-            at: self.places.clone(),
-            of_routine: false,
-        }
-    }
-
-    /// Returns the position after the last row.
-    fn end(&self) -> u64 {
-        self.rows.count() + 1
-    }
-}
+/// The portals whose cursors are lent to the transaction, by name.
+pub(super) type LentPortals = BTreeMap<Box<str>, Portal>;
 
 /// The destination of the rows that FETCH or MOVE visits.
 struct Reader<'a> {
@@ -86,16 +55,18 @@ impl Session {
             return Err(SqlError::new(sqlstate::NO_ACTIVE_TRANSACTION, message).into());
         }
         self.portals.check_free(name)?;
+        if self.block.txn.as_ref().is_some_and(|txn| sextant_sql::has_cursor(txn, name)) {
+            return Err(
+                SqlError::new(codes::DUPLICATE_CURSOR, format!("cursor \"{name}\" already exists")).into()
+            );
+        }
         let known = outer.statement.of_cursor.clone().filter(|plan| !self.is_stale(plan));
         let types: Vec<u32> = outer.statement.parameters().iter().map(|ty| ty.oid).collect();
         let mut plan = match known {
             Some(plan) => plan,
             None => self.plan(query, &types).await?,
         };
-        if plan.has_modifying_cte() {
-            let message = "DECLARE CURSOR must not contain data-modifying statements in WITH";
-            return Err(SqlError::new(sqlstate::FEATURE_NOT_SUPPORTED, message).into());
-        }
+        plan.check_cursor_query()?;
         let parameters = match &outer.progress {
             Progress::Ready(parameters) => parameters.clone(),
             _ => Vec::new(),
@@ -115,14 +86,15 @@ impl Session {
         };
         let statement = Arc::new(Statement {
             parsed: Some(ParsedStatement::clone(query)),
-            plan: Some(plan),
+            plan: Some(plan.clone()),
             of_cursor: None,
             declared: Box::new([]),
         });
         let mut portal = Portal::new(&statement, Vec::new(), Formats::Text);
         portal.serial = self.block.serial;
         let text = outer.statement.parsed.as_ref().map_or_else(|| "".into(), |parsed| parsed.text.clone());
-        portal.progress = Progress::Cursor(Box::new(self.cursor(options, text, running)));
+        let cursor = Cursor::new((&self.db, &self.context), (plan, running.execution), options, text);
+        portal.progress = Progress::Cursor(Box::new(cursor));
         self.portals.put(name, portal);
         Ok(Cow::Borrowed("DECLARE CURSOR"))
     }
@@ -130,39 +102,41 @@ impl Session {
     /// Converts the cursor `name`, if a function or procedure left it open, into a portal of this session.
     fn of_routine(&mut self, name: &str) -> Option<Portal> {
         let left = sextant_sql::take_cursor(self.block.txn.as_mut()?, name)?;
-        let running =
-            left.execution.map(|execution| Running { execution, batch: RowBatch::default(), next: 0 });
-        let statement = Arc::new(Statement { plan: Some(left.prepared.clone()), ..Statement::empty() });
-        let mut portal = Portal::new(&statement, Vec::new(), Formats::Text);
-        portal.serial = self.block.serial;
-        portal.progress = Progress::Cursor(Box::new(Cursor {
-            options: left.options,
-            is_held: false,
-            statement: left.prepared.text().clone(),
-            created: left.created,
-            running,
-            rows: left.rows,
-            at: left.at,
-            places: left.places,
-        }));
-        Some(portal)
+        Some(self.portal_of(left))
     }
 
-    fn cursor(&self, options: CursorOptions, statement: Arc<str>, running: Running) -> Cursor {
-        let keeping = match options.scroll {
-            Some(true) => CursorRetention::All,
-            Some(false) => CursorRetention::Last,
-            None => CursorRetention::InMemory,
+    fn portal_of(&self, cursor: Cursor) -> Portal {
+        let statement = Arc::new(Statement { plan: Some(cursor.prepared.clone()), ..Statement::empty() });
+        let mut portal = Portal::new(&statement, Vec::new(), Formats::Text);
+        portal.serial = self.block.serial;
+        portal.progress = Progress::Cursor(Box::new(cursor));
+        portal
+    }
+
+    /// Lends the cursors to the transaction before work that may call routines. [`Session::follow_routines`] must come after it.
+    pub(super) fn lend_cursors(&mut self) -> LentPortals {
+        let Some(txn) = self.block.txn.as_mut().filter(|_| self.portals.has_named()) else {
+            return LentPortals::default();
         };
-        Cursor {
-            options,
-            is_held: false,
-            statement,
-            created: now_micros(),
-            running: Some(running),
-            rows: CursorRows::new(&self.db, &self.context, keeping),
-            at: 0,
-            places: None,
+        let mut lent = self.portals.take_cursors();
+        for (name, portal) in &mut lent {
+            if let Progress::Cursor(cursor) = std::mem::replace(&mut portal.progress, Progress::Done) {
+                sextant_sql::lend_cursor(txn, name, *cursor);
+            }
+        }
+        lent
+    }
+
+    /// Takes the lent cursors back, and adopts the routines' changes to the cursors and prepared statements.
+    pub(super) fn follow_routines(&mut self, mut lent: LentPortals) {
+        self.statements.follow_routines();
+        let Some(txn) = self.block.txn.as_mut() else { return };
+        for (name, cursor, was_lent) in sextant_sql::reclaim_cursors(txn) {
+            let portal = match lent.remove(&name).filter(|_| was_lent) {
+                Some(portal) => Portal { progress: Progress::Cursor(Box::new(cursor)), ..portal },
+                None => self.portal_of(cursor),
+            };
+            self.portals.put(&name, portal);
         }
     }
 
@@ -176,7 +150,7 @@ impl Session {
     ) -> Result<Tag, Failure> {
         let mut portal = match self.portals.take(name) {
             Ok(portal) => portal,
-            Err(_) => self.of_routine(name).ok_or_else(|| no_cursor(name))?,
+            Err(_) => self.of_routine(name).ok_or_else(|| undefined_cursor(name))?,
         };
         let mut cursor = self.as_cursor(&mut portal, wire).await?;
         let formats = if cursor.options.binary { &Formats::Binary } else { &outer.formats };
@@ -225,7 +199,7 @@ impl Session {
             Progress::Cursor(cursor) => return Ok(cursor),
             Progress::Running(running) => *running,
             Progress::Ready(parameters) => {
-                let plan = portal.plan.clone().ok_or_else(|| no_cursor("without a query"))?;
+                let plan = portal.plan.clone().ok_or_else(|| undefined_cursor("without a query"))?;
                 let mut running = self.start(&plan, portal.kind(), parameters)?;
                 self.open(&mut running, wire).await?;
                 running
@@ -236,14 +210,12 @@ impl Session {
         };
         let options = CursorOptions { scroll: Some(false), ..CursorOptions::default() };
         let text = portal.statement.parsed.as_ref().map_or_else(|| "".into(), |parsed| parsed.text.clone());
-        let mut cursor = self.cursor(options, text, running);
-        if let Some(running) = &mut cursor.running {
-            // Position the cursor after the rows that were already sent.
-            cursor.at = running.next as u64;
-            let batch = std::mem::take(&mut running.batch);
-            if !batch.is_empty() {
-                cursor.rows.push(batch).await?;
-            }
+        let plan = portal.plan.clone().ok_or_else(|| undefined_cursor("without a query"))?;
+        let mut cursor = Cursor::new((&self.db, &self.context), (plan, running.execution), options, text);
+        // Position the cursor after the rows that were already sent.
+        cursor.at = running.next as u64;
+        if !running.batch.is_empty() {
+            cursor.rows.push(running.batch).await?;
         }
         Ok(Box::new(cursor))
     }
@@ -270,8 +242,8 @@ impl Session {
             To::Absolute(n) if n >= 0 => self.jump(cursor, n.unsigned_abs(), reader, wire).await,
             To::Absolute(n) => {
                 while self.draw(cursor, wire).await? {}
-                cursor.at = cursor.end();
-                let target = cursor.end().saturating_sub(n.unsigned_abs());
+                cursor.at = end_of(cursor);
+                let target = end_of(cursor).saturating_sub(n.unsigned_abs());
                 self.jump(cursor, target, reader, wire).await
             }
             To::Relative(n) => {
@@ -300,7 +272,7 @@ impl Session {
     ) -> Result<(), Failure> {
         while count.is_none_or(|count| reader.count < count) {
             if !self.read(cursor, cursor.at + 1, reader, wire).await? {
-                cursor.at = cursor.end();
+                cursor.at = end_of(cursor);
                 break;
             }
             cursor.at += 1;
@@ -340,7 +312,7 @@ impl Session {
             return Err(forward_only_error().into());
         }
         let is_there = self.read(cursor, target, reader, wire).await?;
-        cursor.at = if is_there || target == 0 { target } else { cursor.end() };
+        cursor.at = if is_there || target == 0 { target } else { end_of(cursor) };
         Ok(())
     }
 
@@ -381,13 +353,14 @@ impl Session {
 
     /// Pulls the next batch of rows from the query. Returns false if there are no more.
     async fn draw(&mut self, cursor: &mut Cursor, wire: &Wire) -> SqlResult<bool> {
-        let Some(running) = &mut cursor.running else { return Ok(false) };
-        running.execution.continue_as(&self.context);
-        if !self.pull(running, wire).await? {
-            cursor.running = None;
+        let Some(mut execution) = cursor.execution.take() else { return Ok(false) };
+        execution.continue_as(&self.context);
+        let mut running = Running { execution, batch: RowBatch::default(), next: 0 };
+        if !self.pull(&mut running, wire).await? {
             return Ok(false);
         }
-        cursor.rows.push(std::mem::take(&mut running.batch)).await?;
+        cursor.execution = Some(running.execution);
+        cursor.rows.push(running.batch).await?;
         Ok(true)
     }
 
@@ -417,7 +390,7 @@ impl Session {
             }
             Some(name) => match self.portals.remove(name) || self.of_routine(name).is_some() {
                 true => Ok(Cow::Borrowed("CLOSE CURSOR")),
-                false => Err(no_cursor(name)),
+                false => Err(undefined_cursor(name)),
             },
         }
     }

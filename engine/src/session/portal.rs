@@ -11,7 +11,7 @@ use sextant_sql::{
 use sextant_values::{Datum, SqlError, SqlResult, now_micros};
 
 use super::codes;
-use super::cursors::Cursor;
+use super::cursors::{Cursor, LentPortals};
 use super::rows::Formats;
 
 /// A prepared statement.
@@ -239,7 +239,24 @@ impl Statements {
             "" => self.unnamed = Some(statement),
             name => {
                 self.changes([name]);
+                statement.plan.iter().for_each(|plan| self.listed.set_plan(name, plan.clone()));
                 self.named.insert(name.into(), statement);
+            }
+        }
+    }
+
+    /// Adopts the statements that routines have prepared, and forgets those that they have deallocated.
+    pub(super) fn follow_routines(&mut self) {
+        for name in self.listed.take_routine_changes() {
+            self.changes([&*name]);
+            self.unprepared.remove(&name);
+            self.named.remove(&name);
+            if let Some(plan) = self.listed.plan::<PreparedPlan>(&name) {
+                let (parsed, declared) =
+                    (Some(plan.statement().clone()), plan.parameter_types_for_replanning());
+                let statement =
+                    Statement { parsed, plan: Some(plan), of_cursor: None, declared: declared.into() };
+                self.named.insert(name, Arc::new(statement));
             }
         }
     }
@@ -347,9 +364,14 @@ impl Portals {
     pub(super) fn cursors(&self) -> Vec<CursorInfo> {
         let named = self.named.iter();
         let mut cursors: Vec<CursorInfo> =
-            named.filter_map(|(name, portal)| Some(portal.cursor()?.info(name, portal))).collect();
+            named.filter_map(|(name, portal)| Some(portal.cursor()?.info(name))).collect();
         cursors.sort_by(|a, b| a.name.cmp(&b.name));
         cursors
+    }
+
+    /// Removes the named portals that are SQL cursors.
+    pub(super) fn take_cursors(&mut self) -> LentPortals {
+        self.named.extract_if(|_, portal| portal.cursor().is_some()).collect()
     }
 
     /// Whether any WITH HOLD cursor has outlived its transaction.

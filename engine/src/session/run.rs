@@ -236,9 +236,11 @@ impl Session {
 
     /// Takes the locks and the snapshot of a query, whose rows are pulled later.
     pub(super) async fn open(&mut self, running: &mut Running, wire: &Wire) -> SqlResult<()> {
+        let lent = self.lend_cursors();
         let txn = self.block.txn.as_mut().ok_or_else(no_transaction)?;
-        let work = pin!(running.execution.open(txn));
-        self.guard.run(wire, work).await
+        let opened = self.guard.run(wire, pin!(running.execution.open(txn))).await;
+        self.follow_routines(lent);
+        opened
     }
 
     /// Takes the snapshot of a portal's query, so that its rows do not depend on what runs between Bind and Execute.
@@ -264,8 +266,8 @@ impl Session {
     async fn pull_for(&mut self, running: &mut Running, client: Connection<'_>) -> SqlResult<bool> {
         yielding::yield_if_due_amortized().await;
         self.guard.check()?;
+        let lent = self.lend_cursors();
         let txn = self.block.txn.as_mut().ok_or_else(no_transaction)?;
-        let work = pin!(running.execution.next_batch(txn));
         let (context, derived) = (&self.context, &self.derived);
         let write_notices = |wire: &mut Wire| {
             let notices = context.take_notices();
@@ -280,8 +282,9 @@ impl Session {
             Connection::Exclusive(wire) => Client::Notified(wire, &write_notices),
         };
         context.set_streams_notices(matches!(client, Client::Notified(..)));
-        let batch = self.guard.run_for(client, work).await;
+        let batch = self.guard.run_for(client, pin!(running.execution.next_batch(txn))).await;
         context.set_streams_notices(false);
+        self.follow_routines(lent);
         match batch? {
             Some(batch) => {
                 running.batch = batch;

@@ -60,6 +60,7 @@ impl Session {
             // Boxed, so that the futures of frequent statements do not include the state of rare ones.
             _ => {
                 let done = Box::pin(self.run_other_utility(kind, portal, describe, wire)).await;
+                self.statements.follow_routines();
                 self.audit_standalone(&statement, &done);
                 let tag = done?;
                 self.end_statement();
@@ -124,7 +125,12 @@ impl Session {
             K::CreateIndexConcurrently | K::DropIndexConcurrently => {
                 self.index_concurrently(kind, portal, wire).await
             }
-            K::CopyFrom(spec) => self.copy_in(spec, wire).await,
+            K::CopyFrom(spec) => {
+                let lent = self.lend_cursors();
+                let copied = self.copy_in(spec, wire).await;
+                self.follow_routines(lent);
+                copied
+            }
             K::Listen(channel) => {
                 self.mailbox.listen(channel);
                 Ok("LISTEN".into())
@@ -199,9 +205,14 @@ impl Session {
         }
         self.ensure_transaction()?;
         self.publish_transaction_settings();
+        let lent = self.lend_cursors();
         let Some(txn) = self.block.txn.as_mut() else { return Ok("SET CONSTRAINTS".into()) };
-        let work = pin!(sextant_sql::set_constraints(&self.db, &self.context, txn, settings));
-        self.guard.run(wire, work).await?;
+        let done = self
+            .guard
+            .run(wire, pin!(sextant_sql::set_constraints(&self.db, &self.context, txn, settings)))
+            .await;
+        self.follow_routines(lent);
+        done?;
         Ok("SET CONSTRAINTS".into())
     }
 
@@ -237,7 +248,14 @@ impl Session {
                     Some(value) => self.check_role_setting(name, value)?,
                     None => self.context.check_set_privilege(&self.catalog_snapshot(), name)?,
                 }
-                self.settings.lock().set(name, value, local)?;
+                let qualified =
+                    match value.filter(|_| name.eq_ignore_ascii_case("default_text_search_config")) {
+                        Some(value) => Some(
+                            self.context.qualified_search_configuration(&self.catalog_snapshot(), value)?,
+                        ),
+                        None => None,
+                    };
+                self.settings.lock().set(name, qualified.as_deref().or(value), local)?;
                 self.context.apply_seed_setting(name, value);
                 if value.is_some() && self.settings.lock().has_ignored_value(name) {
                     let message = format!("this value of \"{name}\" is not supported and has no effect");

@@ -6,7 +6,7 @@ use std::task::{Context, Poll};
 
 use rustls::pki_types::CertificateDer;
 use rustls::{CipherSuite, ProtocolVersion};
-use tokio::io::{AsyncRead, AsyncWrite, ReadBuf};
+use tokio::io::{AsyncRead, AsyncWrite, DuplexStream, ReadBuf};
 use tokio::net::TcpStream;
 use tokio_rustls::TlsAcceptor;
 use tokio_rustls::server::TlsStream;
@@ -15,6 +15,8 @@ use tokio_rustls::server::TlsStream;
 pub(super) enum Socket {
     Plain(TcpStream),
     Encrypted(Box<TlsStream<TcpStream>>),
+    /// A connection within this process.
+    InMemory(DuplexStream),
     /// The TLS handshake failed or was cancelled.
     Closed,
 }
@@ -39,7 +41,7 @@ impl Socket {
         match self {
             Socket::Plain(stream) => Some(stream),
             Socket::Encrypted(stream) => Some(stream.get_ref().0),
-            Socket::Closed => None,
+            Socket::InMemory(_) | Socket::Closed => None,
         }
     }
 
@@ -75,6 +77,7 @@ impl AsyncRead for Socket {
     fn poll_read(self: Pin<&mut Self>, cx: &mut Context<'_>, buf: &mut ReadBuf<'_>) -> Poll<io::Result<()>> {
         match self.get_mut() {
             Socket::Plain(stream) => Pin::new(stream).poll_read(cx, buf),
+            Socket::InMemory(stream) => Pin::new(stream).poll_read(cx, buf),
             Socket::Encrypted(stream) => match Pin::new(stream).poll_read(cx, buf) {
                 // Clients often disconnect without close_notify. That is safe, because every message has a length, so truncation
                 // is detected.
@@ -90,6 +93,7 @@ impl AsyncWrite for Socket {
     fn poll_write(self: Pin<&mut Self>, cx: &mut Context<'_>, buf: &[u8]) -> Poll<io::Result<usize>> {
         match self.get_mut() {
             Socket::Plain(stream) => Pin::new(stream).poll_write(cx, buf),
+            Socket::InMemory(stream) => Pin::new(stream).poll_write(cx, buf),
             Socket::Encrypted(stream) => Pin::new(stream).poll_write(cx, buf),
             Socket::Closed => Poll::Ready(Err(ErrorKind::BrokenPipe.into())),
         }
@@ -98,6 +102,7 @@ impl AsyncWrite for Socket {
     fn poll_flush(self: Pin<&mut Self>, cx: &mut Context<'_>) -> Poll<io::Result<()>> {
         match self.get_mut() {
             Socket::Plain(stream) => Pin::new(stream).poll_flush(cx),
+            Socket::InMemory(stream) => Pin::new(stream).poll_flush(cx),
             Socket::Encrypted(stream) => Pin::new(stream).poll_flush(cx),
             Socket::Closed => Poll::Ready(Ok(())),
         }
@@ -106,6 +111,7 @@ impl AsyncWrite for Socket {
     fn poll_shutdown(self: Pin<&mut Self>, cx: &mut Context<'_>) -> Poll<io::Result<()>> {
         match self.get_mut() {
             Socket::Plain(stream) => Pin::new(stream).poll_shutdown(cx),
+            Socket::InMemory(stream) => Pin::new(stream).poll_shutdown(cx),
             Socket::Encrypted(stream) => Pin::new(stream).poll_shutdown(cx),
             Socket::Closed => Poll::Ready(Ok(())),
         }

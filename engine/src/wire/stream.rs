@@ -95,8 +95,17 @@ impl Wire {
     /// Wraps a socket, limiting frames to `frame_bytes_max` bytes.
     #[must_use]
     pub fn new(stream: TcpStream, frame_bytes_max: usize) -> Wire {
+        Wire::over(Socket::Plain(stream), frame_bytes_max)
+    }
+
+    /// Like [`Wire::new`], for a client within this process.
+    pub(crate) fn in_memory(stream: tokio::io::DuplexStream, frame_bytes_max: usize) -> Wire {
+        Wire::over(Socket::InMemory(stream), frame_bytes_max)
+    }
+
+    fn over(stream: Socket, frame_bytes_max: usize) -> Wire {
         Wire {
-            stream: Socket::Plain(stream),
+            stream,
             input: BytesMut::with_capacity(READ_BYTES),
             out: BytesMut::with_capacity(READ_BYTES),
             ready: BytesMut::new(),
@@ -264,7 +273,7 @@ impl Wire {
 
     /// Whether the client is known to have closed its side. Data that it sent earlier can still be read.
     pub async fn is_closed(&self) -> bool {
-        let Some(stream) = self.stream.tcp() else { return true };
+        let Some(stream) = self.stream.tcp() else { return matches!(self.stream, Socket::Closed) };
         tokio::select! {
             biased;
             ready = stream.ready(Interest::READABLE) => ready.is_ok_and(|ready| ready.is_read_closed()),

@@ -30,6 +30,19 @@ pub(crate) async fn session(table: &str) -> (Front, Raw) {
     (front, raw)
 }
 
+#[tokio::test(flavor = "multi_thread")]
+async fn a_trigger_sees_the_cursors_of_the_session() {
+    let (_front, mut raw) = session(
+        "create table t (a int); create function next_a() returns trigger language plpgsql as \
+         $$ declare c refcursor := 'numbers'; begin fetch c into new.a; return new; end $$; \
+         create trigger next_a before insert on t for each row execute function next_a(); \
+         declare numbers cursor with hold for select generate_series(7, 9)",
+    )
+    .await;
+    assert_eq!(copy_in(&mut raw, "copy t from stdin", b"0\n0\n").await.tag, 'C');
+    assert_eq!(rows(&mut raw, "table t").await, "7\n8\n");
+}
+
 /// The expected results are PostgreSQL's.
 #[tokio::test(flavor = "multi_thread")]
 async fn errors_name_table_line_column_and_value() {

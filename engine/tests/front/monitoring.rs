@@ -45,3 +45,18 @@ async fn another_session_sees_the_progress_of_copy() {
     loader.ask(&message('c', b"")).await;
     assert_eq!(rows(&mut watcher, progress).await, "");
 }
+
+#[tokio::test(flavor = "multi_thread")]
+async fn maintenance_is_counted_as_in_postgresql() {
+    let (_front, mut raw) = session("create table p (id int) partition by range (id)").await;
+    for statement in [
+        "create table p1 partition of p default",
+        "insert into p values (1), (2)",
+        "alter table p alter id set not null, add r float8 default random()",
+        "vacuum analyze p",
+    ] {
+        raw.ask(&query(statement)).await;
+    }
+    let counters = "select relname, n_tup_ins, vacuum_count, analyze_count, last_analyze is not null from pg_stat_user_tables order by 1";
+    assert_eq!(rows(&mut raw, counters).await, "p\t0\t0\t1\tt\np1\t2\t1\t1\tt\n");
+}

@@ -4,9 +4,9 @@ use bytes::{BufMut, BytesMut};
 
 use super::text::{char_byte, char_of_byte};
 use super::{
-    Bits, Datum, FormatContext, Inet, Interval, Multirange, NoCatalog, Numeric, Shape, SqlError, SqlResult,
-    SqlType, TimeTz, TsQuery, TsVector, TypeCatalog, TypeCategory, USECS_PER_DAY, array, coerce_length,
-    decode_text, hstore, lsn, oids, range, record, sqlstate, tid, to_text,
+    Bits, Datum, FormatContext, Inet, Interval, Multirange, NoCatalog, Numeric, SqlError, SqlResult, SqlType,
+    TimeTz, TypeCatalog, USECS_PER_DAY, array, coerce_length, decode_text, described_datum, hstore, lsn,
+    oids, range, record, sqlstate, tid, to_text,
 };
 use crate::types::ARRAY_TYPE_OID_OFFSET;
 use crate::xid::PgSnapshot;
@@ -17,8 +17,8 @@ const NUMERIC_INFINITY: u16 = 0xD000;
 const NUMERIC_MINUS_INFINITY: u16 = 0xF000;
 /// The address family codes that PostgreSQL uses for IPv4 and IPv6.
 const FAMILIES: [u8; 2] = [2, 3];
-/// The version byte that precedes the text in the binary format of jsonb and jsonpath.
-const JSON_VERSION: u8 = 1;
+/// The version byte that precedes the text in the binary format of jsonb, jsonpath and ltree.
+pub(crate) const TEXT_FORMAT_VERSION: u8 = 1;
 
 /// Appends the binary form of a value. Appends nothing for NULL, which the protocol encodes in the length field.
 pub fn encode_binary(datum: &Datum, ty: SqlType, out: &mut BytesMut) {
@@ -73,14 +73,11 @@ pub fn encode_binary(datum: &Datum, ty: SqlType, out: &mut BytesMut) {
         Datum::MacAddr8(address) => out.put_slice(address),
         Datum::Range(of) => range::encode(of, out),
         Datum::Multirange(of) => of.encode(out),
-        Datum::Jsonb(_) | Datum::JsonPath(_) => {
-            let text = to_text(datum, ty, &FormatContext::default());
-            out.put_u8(JSON_VERSION);
-            out.put_slice(text.as_bytes());
+        Datum::Jsonb(_) => {
+            out.put_u8(TEXT_FORMAT_VERSION);
+            out.put_slice(to_text(datum, ty, &FormatContext::default()).as_bytes());
         }
-        Datum::Shape(shape) => shape.encode(out),
-        Datum::TsVector(vector) => vector.encode(out),
-        Datum::TsQuery(query) => query.encode(out),
+        described_datum!() => datum.described().into_iter().for_each(|value| value.write_binary(out)),
         Datum::Array(_) | Datum::Record(_) => encode_binary_declared(datum, (ty, ty.oid), &NoCatalog, out),
     }
 }
@@ -122,7 +119,7 @@ fn encode_numeric(n: &Numeric, out: &mut BytesMut) {
     }
 }
 
-fn bad(ty: SqlType) -> SqlError {
+pub(crate) fn invalid_binary(ty: SqlType) -> SqlError {
     SqlError::new(sqlstate::INVALID_BINARY, format!("incorrect binary data format for type {}", ty.name()))
 }
 
@@ -142,11 +139,11 @@ impl<'b> Reader<'b> {
     }
 
     pub(crate) fn bad(&self) -> SqlError {
-        bad(self.ty)
+        invalid_binary(self.ty)
     }
 
     pub(crate) fn int(&mut self) -> SqlResult<i32> {
-        let (head, rest) = self.rest.split_first_chunk().ok_or_else(|| bad(self.ty))?;
+        let (head, rest) = self.rest.split_first_chunk().ok_or_else(|| invalid_binary(self.ty))?;
         self.rest = rest;
         Ok(i32::from_be_bytes(*head))
     }
@@ -164,14 +161,14 @@ impl<'b> Reader<'b> {
         }
         let len = usize::try_from(len).ok();
         let parts = len.and_then(|len| self.rest.split_at_checked(len));
-        let (field, rest) = parts.ok_or_else(|| bad(self.ty))?;
+        let (field, rest) = parts.ok_or_else(|| invalid_binary(self.ty))?;
         self.rest = rest;
         Ok(Some(field))
     }
 }
 
 fn fixed<const N: usize>(bytes: &[u8], ty: SqlType) -> SqlResult<[u8; N]> {
-    bytes.try_into().map_err(|_| bad(ty))
+    bytes.try_into().map_err(|_| invalid_binary(ty))
 }
 
 pub(crate) fn utf8(bytes: &[u8]) -> SqlResult<&str> {
@@ -187,6 +184,17 @@ pub(crate) fn utf8(bytes: &[u8]) -> SqlResult<&str> {
     Ok(text)
 }
 
+/// Returns the text of a binary format that consists of a version byte and the text format.
+pub(crate) fn versioned_text(bytes: &[u8], ty: SqlType) -> SqlResult<&str> {
+    match bytes.split_first() {
+        Some((&TEXT_FORMAT_VERSION, text)) => utf8(text),
+        Some((version, _)) => {
+            Err(SqlError::internal(format!("unsupported {} version number {version}", ty.name())))
+        }
+        None => Err(invalid_binary(ty)),
+    }
+}
+
 /// Reads a value from its binary form.
 pub fn decode_binary(bytes: &[u8], ty: SqlType, f: &FormatContext<'_>) -> SqlResult<Datum> {
     Ok(match ty.oid {
@@ -196,29 +204,14 @@ pub fn decode_binary(bytes: &[u8], ty: SqlType, f: &FormatContext<'_>) -> SqlRes
         oids::INT8 => Datum::Int8(i64::from_be_bytes(fixed(bytes, ty)?)),
         oids::FLOAT4 => Datum::Float4(f32::from_be_bytes(fixed(bytes, ty)?)),
         oids::FLOAT8 => Datum::Float8(f64::from_be_bytes(fixed(bytes, ty)?)),
-        oids::HSTORE => hstore::decode(bytes).map(Datum::text).ok_or_else(|| bad(ty))?,
+        oids::HSTORE => hstore::decode(bytes).map(Datum::text).ok_or_else(|| invalid_binary(ty))?,
         oids::TEXT | oids::CITEXT | oids::REFCURSOR | oids::UNKNOWN => Datum::text(utf8(bytes)?),
         oids::VARCHAR | oids::BPCHAR => coerce_length(Datum::text(utf8(bytes)?), ty, false)?,
         oids::JSON | oids::NAME | oids::XML | oids::ACLITEM | oids::PG_NODE_TREE => {
             decode_text(utf8(bytes)?, ty, f)?
         }
-        oids::JSONB | oids::JSONPATH => match bytes.split_first() {
-            Some((&JSON_VERSION, text)) => decode_text(utf8(text)?, ty, f)?,
-            Some((version, _)) => {
-                return Err(SqlError::internal(format!(
-                    "unsupported {} version number {version}",
-                    ty.name()
-                )));
-            }
-            None => return Err(bad(ty)),
-        },
-        _ if ty.category() == TypeCategory::Geometric => {
-            Shape::decode(bytes, ty).map(|shape| Datum::Shape(shape.into())).ok_or_else(|| bad(ty))?
-        }
-        oids::TSVECTOR => {
-            TsVector::decode(bytes).map(|v| Datum::TsVector(v.into())).ok_or_else(|| bad(ty))?
-        }
-        oids::TSQUERY => TsQuery::decode(bytes).map(|q| Datum::TsQuery(q.into())).ok_or_else(|| bad(ty))?,
+        oids::JSONB => decode_text(versioned_text(bytes, ty)?, ty, f)?,
+        _ if let Some(descriptor) = ty.descriptor() => (descriptor.receive)(bytes, ty)?,
         oids::CHAR => char_of_byte(fixed::<1>(bytes, ty)?[0]),
         oids::TID => {
             let [a, b, c, d, e, f] = fixed(bytes, ty)?;
@@ -233,9 +226,10 @@ pub fn decode_binary(bytes: &[u8], ty: SqlType, f: &FormatContext<'_>) -> SqlRes
         oids::MACADDR => Datum::MacAddr(fixed(bytes, ty)?),
         oids::MACADDR8 => Datum::MacAddr8(fixed(bytes, ty)?),
         oids::INET | oids::CIDR => {
-            let [family, bits, _is_cidr, len, address @ ..] = bytes else { return Err(bad(ty)) };
+            let [family, bits, _is_cidr, len, address @ ..] = bytes else { return Err(invalid_binary(ty)) };
             let is_sound = usize::from(*len) == address.len() && FAMILIES.contains(family);
-            let inet = Inet::from_bytes(address, *bits).filter(|_| is_sound).ok_or_else(|| bad(ty))?;
+            let inet =
+                Inet::from_bytes(address, *bits).filter(|_| is_sound).ok_or_else(|| invalid_binary(ty))?;
             if ty.oid == oids::CIDR && inet.network() != inet {
                 let error = SqlError::new(sqlstate::INVALID_BINARY, "invalid external \"cidr\" value");
                 return Err(error.detail("Value has bits set to right of mask."));
@@ -250,7 +244,7 @@ pub fn decode_binary(bytes: &[u8], ty: SqlType, f: &FormatContext<'_>) -> SqlRes
         }
         oids::TIME => coerce_length(Datum::Time(time_of_day(bytes, ty)?), ty, false)?,
         oids::TIMETZ => {
-            let (time, west) = bytes.split_at_checked(8).ok_or_else(|| bad(ty))?;
+            let (time, west) = bytes.split_at_checked(8).ok_or_else(|| invalid_binary(ty))?;
             let west = i32::from_be_bytes(fixed(west, ty)?);
             if west.unsigned_abs() >= 16 * 3600 {
                 return Err(SqlError::new("22009", "time zone displacement out of range"));
@@ -266,9 +260,9 @@ pub fn decode_binary(bytes: &[u8], ty: SqlType, f: &FormatContext<'_>) -> SqlRes
         }
         oids::MONEY => Datum::Money(i64::from_be_bytes(fixed(bytes, ty)?)),
         oids::BIT | oids::VARBIT => {
-            let (len, digits) = bytes.split_at_checked(4).ok_or_else(|| bad(ty))?;
+            let (len, digits) = bytes.split_at_checked(4).ok_or_else(|| invalid_binary(ty))?;
             let bits = Bits::new(u32::from_be_bytes(fixed(len, ty)?), digits.to_vec());
-            coerce_length(Datum::bits(bits.ok_or_else(|| bad(ty))?), ty, false)?
+            coerce_length(Datum::bits(bits.ok_or_else(|| invalid_binary(ty))?), ty, false)?
         }
         oids::NUMERIC => {
             let n = decode_numeric(bytes, ty)?;
@@ -298,16 +292,16 @@ fn time_of_day(bytes: &[u8], ty: SqlType) -> SqlResult<i64> {
 
 fn decode_numeric(bytes: &[u8], ty: SqlType) -> SqlResult<Numeric> {
     let word = |at: usize| -> SqlResult<u16> {
-        let pair = bytes.get(at..at + 2).ok_or_else(|| bad(ty))?;
+        let pair = bytes.get(at..at + 2).ok_or_else(|| invalid_binary(ty))?;
         Ok(u16::from_be_bytes([pair[0], pair[1]]))
     };
     let (count, weight, sign, scale) = (word(0)? as usize, word(2)? as i16, word(4)?, word(6)?);
     if bytes.len() != 8 + 2 * count || scale > 0x3fff {
-        return Err(bad(ty));
+        return Err(invalid_binary(ty));
     }
     let groups = (0..count).map(|n| word(8 + 2 * n)).collect::<SqlResult<Vec<u16>>>()?;
     if groups.iter().any(|g| *g > 9999) {
-        return Err(bad(ty));
+        return Err(invalid_binary(ty));
     }
     match sign {
         0 => Ok(Numeric::from_digits(false, i32::from(weight), &groups, u32::from(scale))),
@@ -315,7 +309,7 @@ fn decode_numeric(bytes: &[u8], ty: SqlType) -> SqlResult<Numeric> {
         NUMERIC_NAN => Ok(Numeric::NAN),
         NUMERIC_INFINITY => Ok(Numeric::INFINITY),
         NUMERIC_MINUS_INFINITY => Ok(Numeric::MINUS_INFINITY),
-        _ => Err(bad(ty)),
+        _ => Err(invalid_binary(ty)),
     }
 }
 

@@ -6,7 +6,7 @@ use crate::operators::checked_float4;
 use crate::text::{char_byte, char_of_byte};
 use crate::{
     Array, Bits, Datum, FormatContext, Multirange, Numeric, SqlError, SqlResult, SqlType, TypeCategory,
-    coerce_length, decode_text, hstore, network, oids, sqlstate, to_text, trim_blanks, xid,
+    coerce_length, decode_text, extensions, hstore, network, oids, sqlstate, to_text, trim_blanks, xid,
 };
 
 /// The context in which a cast may be applied, like `pg_cast.castcontext`.
@@ -107,6 +107,9 @@ pub fn context(from: SqlType, to: SqlType) -> Option<Context> {
     if let Some((.., context)) = CASTS.iter().find(|(from, to, _)| (*from, *to) == (f, t)) {
         return Some(*context);
     }
+    if let Some(cast) = extensions::cast_between(from, to) {
+        return Some(cast.context);
+    }
     if let (Some(from), Some(to)) = (from.element(), to.element()) {
         return context(from, to);
     }
@@ -133,6 +136,10 @@ pub fn cast(
     f: &FormatContext<'_>,
 ) -> SqlResult<Datum> {
     let converted = match (value, to.oid) {
+        (Datum::Array(_) | Datum::Custom(_), _) if let Some(cast) = extensions::cast_between(from, to) => {
+            return coerce_length((cast.convert)(value, to)?, to, explicit);
+        }
+        (Datum::Custom(_), _) if from.oid == to.oid => return coerce_length(value.clone(), to, explicit),
         (Datum::Int4(n), oids::CHAR) if explicit => {
             let byte = i8::try_from(*n).map_err(|_| SqlError::out_of_range("\"char\""))?;
             return Ok(char_of_byte(byte as u8));

@@ -38,14 +38,14 @@ pub fn compare(a: &Datum, b: &Datum, ty: SqlType) -> Option<Ordering> {
         (Datum::Uuid(a), Datum::Uuid(b)) => a.cmp(b),
         (Datum::Jsonb(a), Datum::Jsonb(b)) => json::compare(a.root(), b.root(), ty.text_order()),
         (Datum::Inet(a), Datum::Inet(b)) => a.compare(b),
-        (Datum::TsVector(a), Datum::TsVector(b)) => a.compare(b),
-        (Datum::TsQuery(a), Datum::TsQuery(b)) => a.compare(b),
         (Datum::MacAddr(a), Datum::MacAddr(b)) => a.cmp(b),
         (Datum::MacAddr8(a), Datum::MacAddr8(b)) => a.cmp(b),
         (Datum::Range(a), Datum::Range(b)) => a.compare(b),
         (Datum::Multirange(a), Datum::Multirange(b)) => a.compare(b),
         (Datum::Array(a), Datum::Array(b)) => a.compare(b, ty.collation),
         (Datum::Record(a), Datum::Record(b)) => a.compare(b),
+        (Datum::JsonPath(_) | Datum::Shape(_), _) => return None,
+        (a, b) if let Some(a) = a.described() => a.compare_to(b.described()?)?,
         // Integers of different widths are compared without a cast, so that an index on either side stays usable.
         (a, b) => a.as_i64()?.cmp(&b.as_i64()?),
     })

@@ -4,8 +4,8 @@ use std::sync::Arc;
 
 use super::large::LargeRef;
 use super::{
-    Array, Bits, EnumLabel, Inet, Interval, JsonPath, Jsonb, Multirange, Numeric, Range, Record, Shape,
-    TimeTz, TsQuery, TsVector,
+    Array, Bits, DescribedValue, EnumLabel, Inet, Interval, JsonPath, Jsonb, Multirange, Numeric, Range,
+    Record, Shape, TimeTz, TsQuery, TsVector,
 };
 
 /// A SQL value. It does not carry its SQL type, which the plan supplies. All string types (text, varchar, char(n), name, "char")
@@ -60,6 +60,8 @@ pub enum Datum {
     Shape(Arc<Shape>),
     TsVector(Arc<TsVector>),
     TsQuery(Arc<TsQuery>),
+    /// A value of a type that an extension defines.
+    Custom(Arc<dyn DescribedValue>),
     /// An `inet` or `cidr` value.
     Inet(Inet),
     MacAddr([u8; 6]),
@@ -100,9 +102,6 @@ impl PartialEq for Datum {
             (D::Bits(a), D::Bits(b)) => a == b,
             (D::Numeric(a), D::Numeric(b)) => a == b,
             (D::Uuid(a), D::Uuid(b)) => a == b,
-            (D::JsonPath(a), D::JsonPath(b)) => a == b,
-            (D::TsVector(a), D::TsVector(b)) => a == b,
-            (D::TsQuery(a), D::TsQuery(b)) => a == b,
             (D::Inet(a), D::Inet(b)) => a == b,
             (D::MacAddr(a), D::MacAddr(b)) => a == b,
             (D::MacAddr8(a), D::MacAddr8(b)) => a == b,
@@ -111,7 +110,7 @@ impl PartialEq for Datum {
             (D::Array(a), D::Array(b)) => a == b,
             (D::Record(a), D::Record(b)) => a == b,
             (D::Large(a), D::Large(b)) => a == b,
-            _ => false,
+            _ => self.described().zip(other.described()).is_some_and(|(a, b)| a.is_identical(b)),
         }
     }
 }
@@ -149,15 +148,15 @@ impl Datum {
             Datum::Bits(bits) => bits.bytes().len(),
             Datum::Numeric(n) => n.memory(),
             Datum::Jsonb(json) => json.bytes().len(),
-            Datum::Shape(shape) => shape.memory_bytes(),
-            Datum::TsVector(vector) => vector.memory_bytes(),
+            // The size of a path or query is costly to find, and is small.
+            Datum::JsonPath(_) | Datum::TsQuery(_) => 0,
             Datum::Range(range) => in_range(range),
             Datum::Multirange(of) => {
                 of.ranges().iter().map(|range| size_of::<Range>() + in_range(range)).sum()
             }
             Datum::Array(array) => inside(&array.items),
             Datum::Record(record) => inside(&record.values),
-            _ => 0,
+            other => other.described().map_or(0, DescribedValue::size_bytes),
         }
     }
 
@@ -185,7 +184,6 @@ impl Datum {
     }
 }
 
-/// Returns the heap bytes used by the bounds of a range.
 impl Datum {
     /// Estimates the size of the value in bytes, without visiting the elements of an array.
     #[inline]
@@ -243,6 +241,7 @@ const CHECKED_BYTES_MIN: usize = 1 << 20;
 /// The maximum nesting depth of rows in a value, which is compared, printed and dropped recursively.
 const ROW_DEPTH_MAX: usize = 2000;
 
+/// Returns the heap bytes used by the bounds of a range.
 fn in_range(range: &Range) -> usize {
     let bounds = range.bounds.iter().flat_map(|(lower, upper)| [&lower.value, &upper.value]).flatten();
     bounds.map(Datum::heap_bytes).sum()

@@ -4,7 +4,7 @@ use std::sync::Arc;
 
 use sextant_resources::Lazy;
 
-use crate::textsearch::Configuration;
+use crate::textsearch::{Configuration, Dictionary};
 use crate::xml::XmlOption;
 use crate::{EnumType, RowShape, SqlError, SqlResult, SqlType, TimeZone, now_micros, sqlstate};
 
@@ -63,8 +63,10 @@ pub struct FormatSettings {
     pub float_digits: i32,
     /// Whether `bytea_output` is `escape`.
     pub bytea_escape: bool,
-    /// The OID of `default_text_search_config`, or 0 if that configuration does not exist.
+    /// The OID of `default_text_search_config`, or 0 if that configuration is not built in.
     pub search_configuration: u32,
+    /// The value of `default_text_search_config` if that configuration is not built in. It is looked up at each use.
+    pub user_search_configuration: Option<Arc<str>>,
     /// The `xmloption` setting.
     pub xml_option: XmlOption,
     /// Whether `xmlbinary` is `hex`.
@@ -81,6 +83,7 @@ impl Default for FormatSettings {
             float_digits: 1,
             bytea_escape: false,
             search_configuration: Configuration::ENGLISH,
+            user_search_configuration: None,
             xml_option: XmlOption::Content,
             xml_binary_hex: false,
         }
@@ -132,6 +135,7 @@ impl FormatSettings {
             "default_text_search_config" => {
                 let named = Configuration::from_name(value.strip_prefix("pg_catalog.").unwrap_or(value));
                 self.search_configuration = named.map_or(0, |configuration| configuration.oid);
+                self.user_search_configuration = named.is_none().then(|| value.into());
             }
             _ => {}
         }
@@ -206,6 +210,16 @@ pub trait TypeCatalog: Sync {
     fn rights_given(&self, item: &str) -> SqlResult<Vec<GrantedPrivilege>> {
         let message = format!("ACL items cannot be resolved in this context: \"{item}\"");
         Err(SqlError::new(sqlstate::FEATURE_NOT_SUPPORTED, message))
+    }
+
+    /// Looks up a user-defined text search configuration by OID.
+    fn search_configuration(&self, _oid: u32) -> Option<&Configuration> {
+        None
+    }
+
+    /// Looks up a user-defined text search dictionary by OID.
+    fn search_dictionary(&self, _oid: u32) -> Option<Dictionary> {
+        None
     }
 
     /// Returns the output text of a regclass or other reg* value, or `None` if no object has the OID.

@@ -5,6 +5,7 @@
 //! have equal bytes (1.0 and 1.00, 0 and -0, char(n) with different padding), which hash aggregation also relies on.
 
 use super::{Bound, Datum, Numeric, Range, SqlType, TextOrder, json, oids, trim_blanks};
+use crate::described_datum;
 
 /// The sort direction and NULL placement of one key column.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Hash, Default)]
@@ -183,16 +184,7 @@ fn encode_value(datum: &Datum, ty: SqlType, out: &mut Vec<u8>) {
             }
             out.push(END);
         }
-        // jsonpath has no ordering, so this case exists only for completeness.
-        Datum::JsonPath(path) => encode_bytes(path.to_string().as_bytes(), out),
-        // Geometric types have no ordering, so this case exists only for completeness.
-        Datum::Shape(shape) => {
-            let mut bytes = bytes::BytesMut::new();
-            shape.encode(&mut bytes);
-            encode_bytes(&bytes, out);
-        }
-        Datum::TsVector(vector) => encode_bytes(&vector.sort_key(), out),
-        Datum::TsQuery(query) => encode_bytes(&query.sort_key(), out),
+        described_datum!() => datum.described().into_iter().for_each(|value| value.write_key(out)),
         Datum::Jsonb(value) => json::encode_key(value.root(), ty.text_order(), out),
         Datum::Array(array) => {
             let element = SqlType { collation: ty.collation, ..array.element };
@@ -242,11 +234,23 @@ pub(crate) fn encode_bytes(bytes: &[u8], out: &mut Vec<u8>) {
     out.extend_from_slice(&[0, 0]);
 }
 
-fn encode_float(f: f64, out: &mut Vec<u8>) {
+pub(crate) fn encode_float(f: f64, out: &mut Vec<u8>) {
     let f = if f.is_nan() { f64::NAN.abs() } else { f + 0.0 };
     let bits = f.to_bits();
     let ordered = if bits >> 63 == 1 { !bits } else { bits | 1 << 63 };
     out.extend_from_slice(&ordered.to_be_bytes());
+}
+
+/// Appends a sequence of numbers, given as its elements with their positions, so that it sorts as if it continued with zeros.
+pub(crate) fn encode_zero_padded(elements: impl Iterator<Item = (u32, f64)>, out: &mut Vec<u8>) {
+    for (position, value) in elements.filter(|(_, value)| *value != 0.0) {
+        // Where two sequences first differ in position, the earlier element is compared with a zero.
+        let (sign, position) = if value < 0.0 { (0, position) } else { (2, !position) };
+        out.push(sign);
+        out.extend_from_slice(&position.to_be_bytes());
+        encode_float(value, out);
+    }
+    out.push(1);
 }
 
 pub(crate) fn encode_numeric(n: &Numeric, out: &mut Vec<u8>) {

@@ -4,6 +4,8 @@
 //! | module | purpose |
 //! | --- | --- |
 //! | `datum`, [`types`] | values and their types |
+//! | `descriptor` | the interface of a data type |
+//! | [`extensions`] | the types, functions and operator classes of extensions |
 //! | `numeric`, `datetime`, `enumeration`, `array`, `record`, `uuid`, `bits`, `money`, `tid`, [`xid`] | individual data types |
 //! | `range`, `network` | ranges, and network and MAC addresses |
 //! | [`json`], `jsonpath` | json, jsonb and jsonpath |
@@ -12,7 +14,7 @@
 //! | [`textsearch`] | tsvector and tsquery |
 //! | `text`, `binary`, `formatting` | input and output in the wire formats |
 //! | `compare`, [`key`], [`order_key`], [`collation`] | comparison and sort keys |
-//! | [`inverted`] | key extraction for GIN indexes |
+//! | [`inverted`], [`gist`] | the operator classes of GIN and GiST indexes |
 //! | [`row`], `nested`, [`large`] | the storage format of rows, nested values and out-of-line values |
 //! | [`cast`] | casts |
 //! | [`operators`], `like`, `regular`, `patterns`, [`functions`] | built-in operators and functions |
@@ -35,11 +37,14 @@ pub mod crypt;
 mod datetime;
 mod datum;
 mod deprecated;
+mod descriptor;
 mod enumeration;
 mod error;
+pub mod extensions;
 mod formatting;
 pub mod functions;
 pub mod geometry;
+pub mod gist;
 pub mod hstore;
 pub mod inverted;
 pub mod json;
@@ -82,6 +87,7 @@ pub use datetime::{
     round_to_precision, unix_to_pg_micros,
 };
 pub use datum::Datum;
+pub use descriptor::{DataType, DescribedValue, ExtensionType, TypeDescriptor};
 pub use enumeration::{EnumLabel, EnumType};
 pub use error::{SqlError, SqlResult};
 pub use formatting::{

@@ -13,10 +13,11 @@ use sextant_layout::row::{
 
 use super::large::{self, LargeValueLocation, POINTER_BYTES};
 use super::{
-    Datum, FormatContext, Inet, Interval, JsonPath, Jsonb, SqlError, SqlResult, SqlType, TimeTz,
-    TypeCategory, UserTypes, decode_binary, encode_binary, nested, oids, text::pad_stored, trim_blanks,
+    Datum, FormatContext, Inet, Interval, Jsonb, SqlError, SqlResult, SqlType, TimeTz, TypeCategory,
+    UserTypes, decode_binary, encode_binary, nested, oids, text::pad_stored, trim_blanks,
 };
 use crate::TypeCatalog;
+use crate::described_datum;
 
 /// The largest column count that the row header can hold. Table creation enforces PostgreSQL's lower limit of 1600.
 const MAX_COLUMNS: usize = !FLAGS_MASK as usize;
@@ -291,11 +292,8 @@ fn var_size(datum: &Datum, ty: SqlType) -> usize {
         Datum::Text(s) => s.len(),
         Datum::Bytea(b) => b.len(),
         Datum::Jsonb(json) => json.bytes().len(),
-        Datum::JsonPath(path) => path.to_string().len(),
-        Datum::TsQuery(query) => query.sort_key().len(),
         // These sizes are overestimates. At worst, the row uses wider column offsets than it needs.
-        Datum::Shape(shape) => shape.memory_bytes(),
-        Datum::TsVector(vector) => vector.memory_bytes(),
+        described_datum!() => datum.described().map_or(0, |value| value.size_bytes()),
         Datum::Numeric(n) => 8 + 2 * n.digits().groups.len(),
         Datum::Range(_) | Datum::Multirange(_) | Datum::Array(_) | Datum::Record(_) => {
             nested::estimated_stored_size(datum)
@@ -331,8 +329,7 @@ pub(crate) fn put_fixed(datum: &Datum, out: &mut [u8]) {
         Datum::MacAddr(address) => out[..6].copy_from_slice(address),
         Datum::MacAddr8(address) => out[..8].copy_from_slice(address),
         Datum::Null | Datum::Text(_) | Datum::Bytea(_) | Datum::Numeric(_) | Datum::Large(_) => {}
-        Datum::Jsonb(_) | Datum::JsonPath(_) | Datum::Inet(_) | Datum::Bits(_) => {}
-        Datum::Shape(_) | Datum::TsVector(_) | Datum::TsQuery(_) => {}
+        Datum::Jsonb(_) | Datum::Inet(_) | Datum::Bits(_) | described_datum!() => {}
         Datum::Range(_) | Datum::Multirange(_) | Datum::Array(_) | Datum::Record(_) => {}
     }
 }
@@ -388,8 +385,8 @@ pub(crate) fn put_var(datum: &Datum, ty: SqlType, out: &mut Vec<u8>) {
         // A tid is the only `Int8` datum that is stored as a variable-length column.
         Datum::Int8(n) => out.extend_from_slice(&n.to_le_bytes()),
         Datum::Jsonb(json) => out.extend_from_slice(json.bytes()),
-        Datum::JsonPath(path) => out.extend_from_slice(path.to_string().as_bytes()),
-        Datum::Numeric(_) | Datum::Bits(_) | Datum::Shape(_) | Datum::TsVector(_) | Datum::TsQuery(_) => {
+        described_datum!() => datum.described().into_iter().for_each(|value| value.write_stored(out)),
+        Datum::Numeric(_) | Datum::Bits(_) => {
             let mut bytes = BytesMut::new();
             encode_binary(datum, ty, &mut bytes);
             out.extend_from_slice(&bytes);
@@ -410,26 +407,16 @@ pub(crate) fn get_var(bytes: &[u8], ty: SqlType, user_types: &UserTypes) -> SqlR
         oids::BYTEA => Ok(Datum::Bytea(bytes.into())),
         oids::TID => Ok(Datum::Int8(i64::from_le_bytes(head(bytes)?))),
         oids::JSONB => Jsonb::from_stored(bytes).map(Datum::Jsonb).ok_or_else(corrupt_row_error),
-        oids::NUMERIC
-        | oids::BIT
-        | oids::VARBIT
-        | oids::TSVECTOR
-        | oids::TSQUERY
-        | oids::POINT
-        | oids::LINE
-        | oids::LSEG
-        | oids::BOX
-        | oids::PATH
-        | oids::POLYGON
-        | oids::CIRCLE => decode_binary(bytes, ty.without_modifier(), &FormatContext::default())
-            .map_err(|_| corrupt_row_error()),
+        oids::NUMERIC | oids::BIT | oids::VARBIT => {
+            decode_binary(bytes, ty.without_modifier(), &FormatContext::default())
+                .map_err(|_| corrupt_row_error())
+        }
         oids::INET | oids::CIDR => {
             let (bits, address) = bytes.split_first().ok_or_else(corrupt_row_error)?;
             Inet::from_bytes(address, *bits).map(Datum::Inet).ok_or_else(corrupt_row_error)
         }
-        oids::JSONPATH => {
-            let text = std::str::from_utf8(bytes).map_err(|_| corrupt_row_error())?;
-            Ok(Datum::JsonPath(JsonPath::parse(text).map_err(|_| corrupt_row_error())?.into()))
+        _ if let Some(descriptor) = ty.descriptor() => {
+            (descriptor.load)(bytes, ty).ok_or_else(corrupt_row_error)
         }
         _ if ty.is_array() || ty.is_row() => nested::decode_nested(bytes, ty, user_types),
         _ if ty.category() == TypeCategory::Range => nested::decode_stored_range(bytes, ty),

@@ -57,6 +57,7 @@ codes! {
     DUPLICATE_TABLE = "42P07", "a relation of that name exists";
     DUPLICATE_FUNCTION = "42723", "a function of that name and those arguments exists";
     DUPLICATE_OBJECT = "42710", "an object of that name exists";
+    NAME_TOO_LONG = "42622", "a name is too long";
     INVALID_NAME = "42602", "invalid name syntax";
     INVALID_FOREIGN_KEY = "42830", "a foreign key that matches no unique key";
     INVALID_OBJECT_DEFINITION = "42P17", "an invalid object definition";

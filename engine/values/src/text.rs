@@ -5,9 +5,9 @@ use std::fmt::Write;
 use bytes::{BufMut, BytesMut};
 
 use super::{
-    Bits, Datum, FormatContext, IntervalFields, JsonPath, Multirange, Numeric, Shape, SqlError, SqlResult,
-    SqlType, TimeTz, TsQuery, TsVector, TypeCategory, array, datetime, hstore, json, lsn, money, network,
-    oids, range, record, sqlstate, tid, uuid, xid, xml,
+    Bits, Datum, FormatContext, IntervalFields, Multirange, Numeric, SqlError, SqlResult, SqlType, TimeTz,
+    array, datetime, described_datum, hstore, json, lsn, money, network, oids, range, record, sqlstate, tid,
+    uuid, xid, xml,
 };
 
 /// Appends the text form of a value. Appends nothing for NULL, which the protocol encodes in the length field.
@@ -58,9 +58,9 @@ pub fn to_text(datum: &Datum, ty: SqlType, f: &FormatContext<'_>) -> String {
         Datum::Int8(n) => s = n.to_string(),
         Datum::Oid(n) => s = oid_text(*n, ty, f),
         Datum::Float4(n) if f.styles.float_digits > 0 => {
-            s = float_text(f64::from(*n), || format!("{n:e}"), 6);
+            s = float_text(f64::from(*n), || shortest_digits(*n), 6);
         }
-        Datum::Float8(n) if f.styles.float_digits > 0 => s = float_text(*n, || format!("{n:e}"), 15),
+        Datum::Float8(n) if f.styles.float_digits > 0 => s = float_text(*n, || shortest_digits(*n), 15),
         Datum::Float4(n) => s = rounded_text(f64::from(*n), 6 + f.styles.float_digits),
         Datum::Float8(n) => s = rounded_text(*n, 15 + f.styles.float_digits),
         Datum::Text(t) if ty.oid == oids::XML => s.push_str(&xml::output(t)),
@@ -86,10 +86,7 @@ pub fn to_text(datum: &Datum, ty: SqlType, f: &FormatContext<'_>) -> String {
         Datum::Uuid(id) => uuid::write(id, &mut s),
         Datum::Array(items) if ty.is_int2vector_or_oidvector() => array::write_vector(items, f, &mut s),
         Datum::Jsonb(value) => json::write(value.root(), &mut s),
-        Datum::JsonPath(path) => s = path.to_string(),
-        Datum::Shape(shape) => shape.write(f, &mut s),
-        Datum::TsVector(vector) => vector.write(&mut s),
-        Datum::TsQuery(query) => query.write(&mut s),
+        described_datum!() => datum.described().into_iter().for_each(|value| value.write_text(f, &mut s)),
         Datum::Inet(inet) => network::write(*inet, ty.oid == oids::CIDR, &mut s),
         Datum::MacAddr(address) => network::write_mac(address, &mut s),
         Datum::MacAddr8(address) => network::write_mac(address, &mut s),
@@ -161,6 +158,26 @@ pub(crate) fn char_byte(text: &str) -> u8 {
     }
 }
 
+/// Returns the shortest scientific notation that reads back as `n`. Of two that are equally near, it has the even last digit, as in
+/// PostgreSQL. Rust chooses the greater one.
+fn shortest_digits<F: Copy + PartialEq + Into<f64> + std::fmt::LowerExp + std::str::FromStr>(n: F) -> String {
+    let shortest = format!("{n:e}");
+    let decimals = shortest.split_once('.').and_then(|(_, rest)| rest.find('e')).unwrap_or(0);
+    // A tie has at most 18 exact digits, which 26 binary places already exceed.
+    if decimals < 6 || (n.into() * f64::from(1 << 25)).fract() != 0.0 {
+        return shortest;
+    }
+    Some(format!("{n:.decimals$e}")).filter(|even| even.parse::<F>().ok() == Some(n)).unwrap_or(shortest)
+}
+
+/// Converts each character to lower case by itself, as the C library does for PostgreSQL's text search and extensions.
+pub(crate) fn lowercase_letters(text: &str) -> String {
+    if text.is_ascii() {
+        return text.to_ascii_lowercase();
+    }
+    text.chars().filter_map(|letter| letter.to_lowercase().next()).collect()
+}
+
 /// Formats a float from its digits in scientific notation. As in PostgreSQL 12 and later, values from 1e-4 up to 10^`plain_digits`
 /// are written in plain notation, and others with an exponent of at least two digits.
 fn float_text(f: f64, scientific: impl Fn() -> String, plain_digits: i32) -> String {
@@ -216,10 +233,6 @@ pub fn decode_text(text: &str, ty: SqlType, f: &FormatContext<'_>) -> SqlResult<
         oids::CIDR => Datum::Inet(network::parse_cidr(text)?),
         oids::MACADDR => Datum::MacAddr(network::parse_macaddr(text)?),
         oids::MACADDR8 => Datum::MacAddr8(network::parse_macaddr8(text)?),
-        oids::JSONPATH => Datum::JsonPath(JsonPath::parse(text)?.into()),
-        _ if ty.category() == TypeCategory::Geometric => Datum::Shape(Shape::parse(text, ty)?.into()),
-        oids::TSVECTOR => Datum::TsVector(TsVector::parse(text)?.into()),
-        oids::TSQUERY => Datum::TsQuery(TsQuery::parse(text)?.into()),
         oids::FLOAT4 => Datum::Float4(parse_float4(text)?),
         oids::FLOAT8 => Datum::Float8(parse_float8(text)?),
         oids::NUMERIC => {
@@ -248,6 +261,7 @@ pub fn decode_text(text: &str, ty: SqlType, f: &FormatContext<'_>) -> SqlResult<
         oids::BIT | oids::VARBIT => coerce_length(Datum::bits(Bits::parse(text)?), ty, false)?,
         oids::MONEY => Datum::Money(money::parse(text)?),
         oids::VOID => Datum::Null,
+        _ if let Some(descriptor) = ty.descriptor() => (descriptor.input)(text, ty)?,
         _ => return parse_container_or_catalog_type(text, ty, f),
     })
 }
@@ -294,6 +308,9 @@ fn truncated(text: &str, bytes: usize) -> &str {
 /// `char(n)` loses trailing spaces and otherwise raises 22001, unless the cast is explicit, which truncates (SQL:2016 6.13).
 /// Times, intervals, numerics and bit strings are coerced to their declared precision or length. Other types are unchanged.
 pub fn coerce_length(datum: Datum, ty: SqlType, explicit: bool) -> SqlResult<Datum> {
+    if let Datum::Custom(value) = &datum {
+        return value.check_against(ty).map(|()| datum.clone());
+    }
     if let Some(digits) = ty.time_precision() {
         return Ok(match datum {
             Datum::Timestamp(us) => Datum::Timestamp(datetime::round_to_precision(us, digits)),

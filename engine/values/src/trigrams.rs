@@ -1,10 +1,12 @@
 //! Trigram extraction and similarity, as in `pg_trgm`. Each word is lowercased and padded with two leading spaces and one trailing
 //! space.
 
+use crate::text::lowercase_letters;
+
 /// Returns the trigrams of a text in order of occurrence, including duplicates.
 pub(crate) fn trigrams_in_order(text: &str) -> Vec<String> {
     let mut all = Vec::new();
-    let lower = text.to_lowercase();
+    let lower = lowercase_letters(text);
     for word in lower.split(|c: char| !c.is_alphanumeric()).filter(|word| !word.is_empty()) {
         push(&format!("  {word} "), &mut all);
     }
@@ -87,7 +89,7 @@ pub(crate) fn like_pattern_trigrams(pattern: &str) -> Vec<String> {
     let mut end = |word: &mut String, is_start: bool, is_end: bool| {
         if !word.is_empty() {
             let (before, behind) = (if is_start { "  " } else { "" }, if is_end { " " } else { "" });
-            push(&format!("{before}{word}{behind}").to_lowercase(), &mut all);
+            push(&lowercase_letters(&format!("{before}{word}{behind}")), &mut all);
             word.clear();
         }
     };
@@ -104,7 +106,11 @@ pub(crate) fn like_pattern_trigrams(pattern: &str) -> Vec<String> {
             },
             c => c,
         };
-        if literal.is_alphanumeric() {
+        // ILIKE and earlier builds lowercase these letters by their neighbours or into two, so they count as wildcards.
+        if matches!(literal, 'İ' | '\u{307}' | 'Σ' | 'σ' | 'ς') {
+            end(&mut word, is_start, false);
+            is_start = false;
+        } else if literal.is_alphanumeric() {
             word.push(literal);
         } else {
             end(&mut word, is_start, true);

@@ -11,7 +11,7 @@
 //!
 //! A value of a domain has the domain's base type.
 
-use crate::{Collation, IntervalFields, TextOrder};
+use crate::{Collation, IntervalFields, TextOrder, extensions};
 
 /// The first OID of user-defined objects, like PostgreSQL's `FirstNormalObjectId`.
 pub const FIRST_USER_OID: u32 = 16_384;
@@ -92,8 +92,9 @@ impl TypeCategory {
 }
 
 /// The description of a built-in type and its array type.
-struct BuiltinType {
-    oid: u32,
+#[derive(Debug, Clone, Copy)]
+pub(crate) struct BuiltinType {
+    pub(crate) oid: u32,
     /// The name in `pg_type.typname`.
     name: &'static str,
     array_name: &'static str,
@@ -107,6 +108,26 @@ struct BuiltinType {
     preferred: bool,
     /// The OID of the array type, or 0 if there is none.
     array: u32,
+}
+
+impl BuiltinType {
+    pub(crate) const fn of_extension(
+        oid: u32,
+        [name, array_name, array_spelled]: [&'static str; 3],
+    ) -> BuiltinType {
+        let class = TypeCategory::Other;
+        BuiltinType {
+            oid,
+            name,
+            array_name,
+            spelled: name,
+            array_spelled,
+            len: -1,
+            class,
+            preferred: false,
+            array: oid + 1,
+        }
+    }
 }
 
 macro_rules! types {
@@ -232,14 +253,28 @@ types! {
     ANYCOMPATIBLEMULTIRANGE = 4538 "anycompatiblemultirange" "anycompatiblemultirange" -1 Pseudo false [0];
 }
 
-/// Maps a built-in type's OID to its 1-based index in `KNOWN`. The top bit is set for array types.
-static BUILTIN_INDEX_BY_OID: [u8; 6200] = {
-    let mut places = [0; 6200];
+/// The entries of `KNOWN`, followed by the types of [`extensions::ALL`].
+static WITH_EXTENSIONS: [BuiltinType; KNOWN.len() + extensions::TYPE_COUNT] = {
+    let mut all = [KNOWN[0]; KNOWN.len() + extensions::TYPE_COUNT];
     let mut n = 0;
-    while n < KNOWN.len() {
-        places[KNOWN[n].oid as usize] = n as u8 + 1;
-        if KNOWN[n].array != 0 {
-            places[KNOWN[n].array as usize] = (n as u8 + 1) | 0x80;
+    while n < all.len() {
+        all[n] = if n < KNOWN.len() { KNOWN[n] } else { extensions::nth_type(n - KNOWN.len()).names };
+        n += 1;
+    }
+    all
+};
+
+/// Maps a type's OID to its 1-based index in `WITH_EXTENSIONS`. The top bit is set for array types.
+static BUILTIN_INDEX_BY_OID: [u8; FIRST_USER_OID as usize] = {
+    assert!(WITH_EXTENSIONS.len() < 0x80);
+    let mut places = [0; FIRST_USER_OID as usize];
+    let mut n = 0;
+    while n < WITH_EXTENSIONS.len() {
+        let BuiltinType { oid, array, .. } = WITH_EXTENSIONS[n];
+        assert!(places[oid as usize] == 0, "two types have the same OID");
+        places[oid as usize] = n as u8 + 1;
+        if array != 0 {
+            places[array as usize] = (n as u8 + 1) | 0x80;
         }
         n += 1;
     }
@@ -251,7 +286,7 @@ static BUILTIN_INDEX_BY_OID: [u8; 6200] = {
 fn known(oid: u32) -> Option<(&'static BuiltinType, bool)> {
     let place = *BUILTIN_INDEX_BY_OID.get(oid as usize)?;
     let n = usize::from(place & 0x7f).checked_sub(1)?;
-    Some((&KNOWN[n], place & 0x80 != 0))
+    Some((&WITH_EXTENSIONS[n], place & 0x80 != 0))
 }
 
 impl SqlType {
@@ -260,6 +295,14 @@ impl SqlType {
 
     /// The type `aclitem[]`.
     pub const ACLITEM_ARRAY: SqlType = SqlType::from_oid_unchecked(1034);
+    /// The type `integer[]`.
+    pub const INT4_ARRAY: SqlType = SqlType::from_oid_unchecked(1007);
+    /// The type `real[]`.
+    pub const FLOAT4_ARRAY: SqlType = SqlType::from_oid_unchecked(1021);
+    /// The type `double precision[]`.
+    pub const FLOAT8_ARRAY: SqlType = SqlType::from_oid_unchecked(1022);
+    /// The type `numeric[]`.
+    pub const NUMERIC_ARRAY: SqlType = SqlType::from_oid_unchecked(1231);
     /// The type `xml[]`.
     pub const XML_ARRAY: SqlType = SqlType::from_oid_unchecked(143);
 
@@ -284,7 +327,8 @@ impl SqlType {
             .then_some(SqlType::from_oid_unchecked(oid)))
     }
 
-    /// Looks up a built-in type by its `pg_type` name, such as `int4`, `bpchar` or `_int4`.
+    /// Looks up a built-in type by its `pg_type` name, such as `int4`, `bpchar` or `_int4`. The types of [`extensions::ALL`] are
+    /// not found, because their names are free until the extension is installed.
     #[must_use]
     pub fn from_name(name: &str) -> Option<SqlType> {
         let by_name = |k: &&BuiltinType| k.name == name || (k.array != 0 && k.array_name == name);
@@ -299,6 +343,13 @@ impl SqlType {
             .filter(|k| k.array != 0)
             .map(|k| (SqlType::from_oid_unchecked(k.array), k.array_name));
         KNOWN.iter().map(|k| (SqlType::from_oid_unchecked(k.oid), k.name)).chain(arrays)
+    }
+
+    /// Like [`SqlType::all`], followed by the types of [`extensions::ALL`].
+    pub fn all_with_extensions() -> impl Iterator<Item = (SqlType, &'static str)> {
+        let defined =
+            extensions::types().flat_map(|(_, ty)| [Some(ty.sql_type()), ty.sql_type().array()]).flatten();
+        SqlType::all().chain(defined.map(|ty| (ty, ty.catalog_name())))
     }
 
     /// Returns the type without its modifier.
@@ -596,6 +647,9 @@ impl SqlType {
         if let Some(n) = self.bit_length() {
             return format!("{}({n})", self.name());
         }
+        if self.typmod >= 0 && self.descriptor().is_some() {
+            return format!("{}({})", self.name(), self.typmod);
+        }
         if self.oid == oids::INTERVAL {
             return format!("interval{}", IntervalFields::of(self).type_name_suffix());
         }
@@ -628,7 +682,8 @@ impl SqlType {
             Some(element) => element.is_comparable(),
             None => {
                 let has_none = matches!(self.oid, oids::JSON | oids::JSONPATH | oids::REFCURSOR | oids::XML)
-                    || self.is_snapshot();
+                    || self.is_snapshot()
+                    || extensions::type_by_oid(self.oid).is_some_and(|(_, ty)| !ty.is_comparable);
                 !has_none && self.category() != TypeCategory::Geometric
             }
         }
@@ -636,7 +691,7 @@ impl SqlType {
 
     /// Whether binary data that names the type `sent` may be read as this type. Only built-in types have the same OID in all servers.
     pub(crate) fn accepts_binary_oid(self, sent: u32) -> bool {
-        sent == self.oid || sent.max(self.oid) >= FIRST_USER_OID
+        sent == self.oid || sent.max(self.oid) >= extensions::FIRST_TYPE_OID
     }
 }
 

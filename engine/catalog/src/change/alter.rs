@@ -140,8 +140,11 @@ impl Catalog {
             self.view(Some(txn)).require_loaded(DefinitionId::Index(index.oid))?;
             let tree = self.fresh_tree(txn, index.store.tree).await?;
             let entries = self.prepare_entry_kind(index.method, &index.columns).await?;
-            let fresh = IndexInfo { entries, ..IndexInfo::clone(index) }
-                .with_root_and_columns(tree.root, &table.columns);
+            let fresh = IndexInfo { entries, ..IndexInfo::clone(index) }.with_storage(
+                tree.root,
+                &table.columns,
+                self.view(Some(txn)).index_definition_clauses(index.oid),
+            );
             // The validity of a partitioned table's index depends on the partitions' indexes.
             let valid = index.valid || table.partitioning.is_none();
             let fresh = IndexInfo { valid, ready: true, ..IndexInfo::clone(&fresh) };

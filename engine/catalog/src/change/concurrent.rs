@@ -3,12 +3,17 @@
 
 use std::sync::Arc;
 
+use sextant_tables::table::{BuildError, Index};
 use sextant_tables::txn::{Transaction, TxnError};
 use sextant_values::SqlResult;
 
 use super::{Catalog, NewIndex};
+use crate::IndexClauses;
 use crate::model::TableInfo;
 use crate::objects::index::IndexInfo;
+
+/// The default of `maintenance_work_mem`.
+const DEFAULT_BUILD_MEMORY: usize = 64 << 20;
 
 impl Catalog {
     /// Registers an empty index and returns its OID. After this transaction commits, writers maintain the index, but queries do
@@ -19,10 +24,20 @@ impl Catalog {
         table: &TableInfo,
         new: NewIndex,
     ) -> SqlResult<u32> {
-        let index = self.new_index(txn, table, new, false).await?;
-        let oid = index.oid;
-        self.register_index(txn, table, index).await?;
-        Ok(oid)
+        self.register_concurrent_index_with_clauses(txn, table, (new, IndexClauses::default())).await
+    }
+
+    /// Like [`Catalog::register_concurrent_index`], and stores the index's clauses.
+    pub async fn register_concurrent_index_with_clauses(
+        &self,
+        txn: &mut Transaction,
+        table: &TableInfo,
+        (new, clauses): (NewIndex, IndexClauses),
+    ) -> SqlResult<u32> {
+        let index = self.new_index(txn, table, (new, &clauses), false).await?;
+        self.register_index(txn, table, index.clone()).await?;
+        self.set_index_clauses(txn, &index, clauses).await?;
+        Ok(index.oid)
     }
 
     /// Indexes the rows written before the index was registered, and marks the index valid for queries once this transaction
@@ -33,9 +48,22 @@ impl Catalog {
         table: &TableInfo,
         index: &IndexInfo,
     ) -> SqlResult<()> {
+        self.finish_concurrent_index_within(txn, (table, index), DEFAULT_BUILD_MEMORY).await
+    }
+
+    /// Like [`Catalog::finish_concurrent_index`], with the memory in bytes that an index method may use.
+    pub async fn finish_concurrent_index_within(
+        &self,
+        txn: &mut Transaction,
+        (table, index): (&TableInfo, &IndexInfo),
+        memory: usize,
+    ) -> SqlResult<()> {
         self.require_owner_may_build(txn, table, index).await?;
         self.check_index_expressions(txn, table, index).await?;
-        index.store.build_concurrently(txn, &table.store).await?;
+        index.store.build_beside_writers(txn, &table.store, memory).await.map_err(|error| match error {
+            BuildError::Txn(error) => error.into(),
+            BuildError::Spill(error) => error,
+        })?;
         if index.unique {
             // From now on, writers see all index entries and detect duplicates themselves. This pass finds duplicates written
             // earlier.
@@ -85,7 +113,11 @@ impl Catalog {
                 oid if oid == other.oid => one,
                 _ => continue,
             };
-            let taken = IndexInfo { entries: from.entries, ..IndexInfo::clone(index) };
+            let taken = IndexInfo {
+                entries: from.entries,
+                store: Index { oid: index.oid, tree: index.store.tree, ..from.store.clone() },
+                ..IndexInfo::clone(index)
+            };
             let taken = taken.with_root_and_columns(from.store.tree.root, &table.columns);
             *index = Arc::new(IndexInfo { valid: from.valid, ready: from.ready, ..IndexInfo::clone(&taken) });
         }

@@ -37,6 +37,7 @@ use crate::object_tables::legacy;
 use crate::objects::exclusion::Exclusion;
 use crate::objects::index::{IndexColumn, IndexInfo};
 use crate::objects::index_clauses::IndexClauses;
+use crate::objects::index_method;
 use crate::objects::{collation, exclusion, index};
 use crate::system_tables::SystemTable;
 use crate::{IndexExpr, system_tables};
@@ -272,6 +273,17 @@ impl Catalog {
         new: NewIndex,
         memory: usize,
     ) -> SqlResult<Arc<TableInfo>> {
+        self.create_index_with_clauses(txn, table, (new, &IndexClauses::default()), memory).await
+    }
+
+    /// Like [`Catalog::create_index`], with the clauses that configure the index method. The caller stores them.
+    pub async fn create_index_with_clauses(
+        &self,
+        txn: &mut Transaction,
+        table: &TableInfo,
+        new: (NewIndex, &IndexClauses),
+        memory: usize,
+    ) -> SqlResult<Arc<TableInfo>> {
         let index = self.new_index(txn, table, new, true).await?;
         self.require_owner_may_build(txn, table, &index).await?;
         self.build_index(txn, table, &index, memory).await?;
@@ -286,7 +298,7 @@ impl Catalog {
         &self,
         txn: &mut Transaction,
         table: &TableInfo,
-        new: NewIndex,
+        (new, clauses): (NewIndex, &IndexClauses),
         valid: bool,
     ) -> SqlResult<Arc<IndexInfo>> {
         self.view(Some(txn)).require_readable(table)?;
@@ -297,7 +309,12 @@ impl Catalog {
         let store = index::store(
             oid,
             tree.root,
-            (entries, new.unique, new.nulls_equal),
+            (
+                entries,
+                index_method::configure(new.method, &new.columns, clauses),
+                new.unique,
+                new.nulls_equal,
+            ),
             &new.columns,
             predicate,
             &table.columns,
@@ -403,7 +420,7 @@ impl Catalog {
                 let wanted = |n| index.store.reads.contains(&n);
                 let row = stored::decode(table, id, bytes, wanted).await?;
                 index.encode_key(&row, &mut key)?;
-                index.gin_keys(table, &row)?;
+                index.method_keys(table, &row)?;
                 // Computing a single key may take a long time.
                 yielding::yield_if_due().await;
             }

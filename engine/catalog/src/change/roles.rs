@@ -49,7 +49,7 @@ impl Catalog {
     /// Grants a role membership, or changes the options of an existing one.
     pub async fn grant_membership(&self, txn: &mut Transaction, one: Membership) -> SqlResult<()> {
         if one.inherit.is_some() || !one.may_set {
-            self.require_level_31("have the options INHERIT and SET of a role membership").await?;
+            self.require_two_phase_format("have the options INHERIT and SET of a role membership").await?;
         }
         let key = [Datum::Oid(one.role), Datum::Oid(one.member)];
         self.delete(txn, &system_tables::PG_AUTH_MEMBERS, 0, &key).await?;

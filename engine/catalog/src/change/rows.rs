@@ -8,7 +8,7 @@ use crate::objects::index::{IndexColumn, IndexInfo};
 use crate::objects::stored_type::to_stored_type;
 use crate::objects::types::{TypeInfo, TypeKind};
 use crate::objects::view::{ViewDefinition, ViewInfo};
-use crate::objects::{collation, inverted};
+use crate::objects::{collation, index_method};
 use crate::partition::{PartitionOf, Partitioning, bound};
 use crate::stored_expr::{list_to_stored, to_stored};
 use crate::system_tables::SystemTable;
@@ -256,7 +256,7 @@ pub fn index_rows(index: &IndexInfo, clauses: &IndexClauses) -> Vec<CatalogRow> 
     let all = vector(index.columns.iter().map(|c| c.column().map_or(0, |n| n as i64 + 1)).chain(included));
     let option = |part: &IndexColumn| {
         let order = i64::from(part.order.descending) | i64::from(part.order.nulls_first) << 1;
-        order | inverted::option(index, part)
+        order | index_method::option(index, part)
     };
     let row = system_tables::PG_INDEX.build_row(&[
         ("indexrelid", Datum::Oid(index.oid)),

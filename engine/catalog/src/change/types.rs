@@ -75,7 +75,7 @@ impl Catalog {
         names: [(u32, String); 2],
         subtype: SqlType,
     ) -> SqlResult<()> {
-        self.require_level_31("have user-defined range types").await?;
+        self.require_two_phase_format("have user-defined range types").await?;
         let (view, first) = (self.view(Some(txn)), self.allocate_oid());
         let mut candidates =
             (0..SqlType::USER_RANGES_PER_SUBTYPE).map(|n| subtype.user_range_type(first + n).oid);
@@ -137,6 +137,7 @@ impl Catalog {
     pub async fn drop_type(&self, txn: &mut Transaction, info: &TypeInfo) -> SqlResult<()> {
         self.drop_comments_and_privileges(txn, ObjectAddress::Type(info.oid)).await?;
         self.set_property(txn, (info.oid, 0), Property::ArraysInSignatures, "").await?;
+        self.set_property(txn, (info.oid, 0), Property::RangeCollation, "").await?;
         // All attributes of a composite type share the same leading key, so one delete removes them all.
         let mut done: Vec<(u32, Datum)> = Vec::new();
         for (def, row) in rows::type_rows(info) {

@@ -76,6 +76,9 @@ impl CatalogSnapshot {
                     self.describe_object(member, names)?
                 )
             }
+            ObjectId::TextSearch(kind, oid) => {
+                format!("{} {}", kind.name(), names.text_search_name(kind, oid)?)
+            }
             ObjectId::Collation(oid) => format!("collation {}", names.collation_display_name(oid)?),
             ObjectId::Schema(_)
             | ObjectId::Extension(_)
@@ -206,6 +209,10 @@ impl CatalogSnapshot {
                 let (namespace, name) = self.collation_name(oid)?;
                 named("collation", (namespace, &name))
             }
+            ObjectId::TextSearch(kind, oid) => {
+                let one = self.text_search_object(oid).filter(|one| one.kind() == kind)?;
+                named(kind.name(), (one.namespace, &one.name))
+            }
             ObjectId::Schema(_)
             | ObjectId::Extension(_)
             | ObjectId::EventTrigger(_)
@@ -232,6 +239,9 @@ impl CatalogSnapshot {
             }
             ObjectId::Collation(oid) => {
                 return self.collation_name(oid).and_then(|(schema, name)| within((schema, &name)));
+            }
+            ObjectId::TextSearch(_, oid) => {
+                return self.text_search_object(oid).and_then(|one| within((one.namespace, &one.name)));
             }
             ObjectId::Extension(_) | ObjectId::Publication(_) => {
                 return Some(vec![self.kind_and_own_name(object)?.1]);

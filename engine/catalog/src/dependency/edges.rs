@@ -6,6 +6,7 @@ use sextant_values::{SqlType, TypeCategory};
 use super::DependencyKind::{Auto, Internal, Normal, PartitionPrimary, PartitionSecondary};
 use super::object::defining_oid;
 use super::{Dependency, DependencyKind, ObjectId};
+use crate::objects::text_search::{self, TextSearchDefinition, TextSearchKind, TextSearchObject};
 use crate::query_layer::ExpressionScope;
 use crate::{
     CatalogSnapshot, ColumnInfo, EXTENSIONS, Extension, FIRST_USER_OID, ForeignKeyInfo, IndexColumn,
@@ -53,7 +54,13 @@ impl Collector<'_> {
         if object.object_key().1 < FIRST_USER_OID {
             return None;
         }
+        let extension =
+            (self.detail == Detail::Exact).then(|| catalog.extension_of_script_member(object)).flatten();
+        if let Some(extension) = extension {
+            self.add(object, ObjectId::Extension(extension.oid), DependencyKind::Extension);
+        }
         match object {
+            ObjectId::Schema(_) if extension.is_some() => {}
             ObjectId::Relation(oid) => self.relation(catalog.relation(oid)?)?,
             ObjectId::Type(oid) => self.user_type(catalog.type_info(oid)?),
             ObjectId::Routine(oid) => self.routine(catalog.routine(oid)?),
@@ -91,9 +98,13 @@ impl Collector<'_> {
                 self.add(object, ObjectId::Schema(entry.schema), Auto);
             }
             ObjectId::Collation(oid) => self.in_schema(object, catalog.user_collation(oid)?.namespace_oid),
+            ObjectId::TextSearch(_, oid) => self.text_search(&catalog.text_search_object(oid)?),
             ObjectId::Extension(oid) => {
                 let extension = EXTENSIONS.iter().find(|one| one.oid == oid)?;
                 self.in_schema(object, catalog.extension_schema(extension)?);
+                extension
+                    .required()
+                    .for_each(|required| self.add(object, ObjectId::Extension(required.oid), Normal));
                 if self.detail == Detail::Exact {
                     self.members(extension);
                 }
@@ -370,6 +381,26 @@ impl Collector<'_> {
         }
     }
 
+    fn text_search(&mut self, info: &TextSearchObject) {
+        let object = ObjectId::TextSearch(info.kind(), info.oid);
+        self.in_schema(object, info.namespace);
+        let (kind, used) = match &info.definition {
+            TextSearchDefinition::Configuration(mappings) => {
+                (TextSearchKind::Dictionary, mappings.values().flatten().copied().collect())
+            }
+            TextSearchDefinition::Dictionary(template, _) => (TextSearchKind::Template, vec![template.oid()]),
+            TextSearchDefinition::Parser | TextSearchDefinition::Template(_) => return,
+        };
+        for oid in used {
+            let referenced = ObjectId::TextSearch(kind, oid);
+            match TextSearchObject::builtin(oid).map(TextSearchObject::extension) {
+                None => self.add(object, referenced, Normal),
+                Some(Some(extension)) => self.on_member(object, Some(referenced), extension),
+                Some(None) => {}
+            }
+        }
+    }
+
     fn in_schema(&mut self, object: ObjectId, namespace: u32) {
         if namespace != PG_CATALOG {
             self.add(object, ObjectId::Schema(namespace), Normal);
@@ -432,13 +463,15 @@ impl Collector<'_> {
         let classes = OperatorClass::all().iter().filter(|class| is_own(class.extension));
         let all = functions
             .map(ObjectId::Routine)
+            .chain(self.catalog.script_members(extension))
             .chain(operators.map(|operator| ObjectId::Operator(operator.oid)))
             .chain(classes.map(|class| ObjectId::OperatorClass(class.oid)))
-            .chain(extension.defined_type().map(|ty| ObjectId::Type(ty.oid)));
+            .chain(text_search::members_of(extension).map(|one| ObjectId::TextSearch(one.kind(), one.oid)))
+            .chain(extension.types().map(|ty| ObjectId::Type(ty.oid)));
         all.for_each(|member| {
             self.add(member, ObjectId::Extension(extension.oid), DependencyKind::Extension)
         });
-        if let Some((ty, array)) = extension.defined_type().and_then(|ty| Some((ty, ty.array()?))) {
+        for (ty, array) in extension.types().filter_map(|ty| Some((ty, ty.array()?))) {
             self.add(ObjectId::Type(array.oid), ObjectId::Type(ty.oid), Internal);
         }
     }
@@ -455,7 +488,7 @@ impl Collector<'_> {
         self.add(member, whole, DependencyKind::Extension);
     }
 
-    /// Adds a dependency on the user-defined relation, routine, collation, schema or type that has this OID.
+    /// Adds a dependency on the user-defined relation, routine, collation, schema, type or text search object that has this OID.
     pub(super) fn on_oid(&mut self, object: ObjectId, oid: u32) {
         let catalog = self.catalog;
         if oid >= ROW_TYPE_OID_OFFSET || catalog.type_info(oid).is_some() {
@@ -468,9 +501,12 @@ impl Collector<'_> {
                 }
                 None if catalog.collation_name(oid).is_some() => ObjectId::Collation(oid),
                 None if catalog.namespace_name(oid).is_some() => ObjectId::Schema(oid),
-                // The referenced object is missing. Add no edge, so that the broken definition can still be
-                // dropped.
-                None => return,
+                None => match catalog.text_search_object(oid) {
+                    Some(one) => ObjectId::TextSearch(one.kind(), oid),
+                    // The referenced object is missing. Add no edge, so that the broken definition can still be
+                    // dropped.
+                    None => return,
+                },
             };
             self.add(object, referenced, Normal);
         }

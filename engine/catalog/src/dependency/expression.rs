@@ -27,6 +27,7 @@ fn may_name_object(text: &str) -> bool {
             || matches!(word, "currval" | "nextval" | "setval")
             || word.starts_with("reg") && SqlType::from_name(word).is_some()
             || Extension::providing_type_name(word).is_some()
+            || Extension::installable_type(word).is_some()
             || Extension::providing_all_overloads_of(word).is_some()
     })
 }
@@ -76,8 +77,8 @@ impl Collector<'_> {
         let matching =
             operators::extension_operators().iter().filter(|operator| text.contains(operator.symbol));
         let mut extensions = matching
-            .filter_map(|operator| operator.extension)
-            .filter(|extension| extension.defined_type().is_none());
+            .filter(|operator| !operator.depends_through_type())
+            .filter_map(|operator| operator.extension);
         if self.detail == Detail::Exact {
             return extensions.any(|extension| self.catalog.has_extension(extension.name));
         }
@@ -213,6 +214,13 @@ impl Collector<'_> {
                     self.on_type(object, if is_array { oid | ARRAY_TYPE_OID_OFFSET } else { oid });
                 } else if let Some(oid) = Extension::providing_type_name(ty.name.name())
                     .and_then(Extension::defined_type)
+                    .or_else(|| {
+                        Some(
+                            Extension::installable_type(ty.name.name())
+                                .filter(|_| !is_recorded(ty.name.to_string()))?
+                                .1,
+                        )
+                    })
                     .map(|ty| ty.oid)
                 {
                     let array = SqlType::from_oid_unchecked(oid).array().filter(|_| is_array);

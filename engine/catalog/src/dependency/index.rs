@@ -10,6 +10,7 @@ use super::edges::Detail;
 use crate::model::Change;
 use crate::objects::collation::PG_COLLATION;
 use crate::objects::event_trigger::PG_EVENT_TRIGGER;
+use crate::objects::text_search::{PG_TS_CONFIG, PG_TS_DICT, TextSearchKind};
 use crate::{CatalogSnapshot, PG_EXTENSION, PG_STATISTIC_EXT, Relation};
 
 /// The placeholder OID under which the index lists definitions that refer to a sequence by name instead of by
@@ -47,6 +48,8 @@ pub(crate) fn changed_definition(change: &Change) -> Option<ObjectId> {
         Change::RemovePolicy(oid) => ObjectId::Policy(0, *oid),
         Change::ObjectRow(key, _) => match key.table {
             PG_COLLATION => ObjectId::Collation(key.ids[0]),
+            PG_TS_CONFIG => ObjectId::TextSearch(TextSearchKind::Configuration, key.ids[0]),
+            PG_TS_DICT => ObjectId::TextSearch(TextSearchKind::Dictionary, key.ids[0]),
             PG_EXTENSION => ObjectId::Extension(key.ids[0]),
             PG_EVENT_TRIGGER => ObjectId::EventTrigger(key.ids[0]),
             PG_STATISTIC_EXT => ObjectId::Statistics(key.ids[0], key.ids[1]),

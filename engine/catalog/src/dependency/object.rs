@@ -5,6 +5,7 @@ use sextant_values::types::ROW_TYPE_OID_OFFSET;
 
 use crate::objects::collation::PG_COLLATION;
 use crate::objects::event_trigger::PG_EVENT_TRIGGER;
+use crate::objects::text_search::{PG_TS_CONFIG, PG_TS_DICT, PG_TS_PARSER, PG_TS_TEMPLATE, TextSearchKind};
 use crate::{
     CatalogSnapshot, ObjectKey, PG_EXTENSION, PG_PUBLICATION, PG_PUBLICATION_NAMESPACE, PG_PUBLICATION_REL,
     PG_STATISTIC_EXT, PG_SUBSCRIPTION, Relation, RoutineBody, RoutineInfo,
@@ -60,6 +61,7 @@ pub enum ObjectId {
     /// The entry of a schema in a publication.
     PublishedSchema(u32),
     Subscription(u32),
+    TextSearch(TextSearchKind, u32),
 }
 
 /// Derives the `pg_attrdef` OID of a default from its relation and its zero-based column.
@@ -75,7 +77,7 @@ pub(super) fn defining_oid(oid: u32) -> u32 {
 
 impl ObjectId {
     /// The OIDs of the system catalogs that list the objects.
-    pub const CLASSES: [u32; 20] = [
+    pub const CLASSES: [u32; 24] = [
         PG_TYPE,
         PG_PROC,
         PG_CLASS,
@@ -96,6 +98,10 @@ impl ObjectId {
         PG_PUBLICATION_REL,
         PG_PUBLICATION_NAMESPACE,
         PG_SUBSCRIPTION,
+        PG_TS_CONFIG,
+        PG_TS_DICT,
+        PG_TS_PARSER,
+        PG_TS_TEMPLATE,
     ];
 
     /// Returns the function, operator, cast or rule that a routine stores.
@@ -132,6 +138,7 @@ impl ObjectId {
             ObjectId::PublishedTable(_, oid) => (PG_PUBLICATION_REL, oid, 0),
             ObjectId::PublishedSchema(oid) => (PG_PUBLICATION_NAMESPACE, oid, 0),
             ObjectId::Subscription(oid) => (PG_SUBSCRIPTION, oid, 0),
+            ObjectId::TextSearch(kind, oid) => (kind.class(), oid, 0),
         }
     }
 
@@ -211,6 +218,10 @@ impl CatalogSnapshot {
             PG_PUBLICATION => ObjectId::Publication(oid),
             PG_PUBLICATION_NAMESPACE => ObjectId::PublishedSchema(oid),
             PG_SUBSCRIPTION => ObjectId::Subscription(oid),
+            PG_TS_CONFIG => ObjectId::TextSearch(TextSearchKind::Configuration, oid),
+            PG_TS_DICT => ObjectId::TextSearch(TextSearchKind::Dictionary, oid),
+            PG_TS_PARSER => ObjectId::TextSearch(TextSearchKind::Parser, oid),
+            PG_TS_TEMPLATE => ObjectId::TextSearch(TextSearchKind::Template, oid),
             _ => return None,
         })
     }

@@ -14,10 +14,10 @@ use crate::model::{CatalogSnapshot, ColumnInfo, ConstraintTiming};
 use crate::objects::access_method::{AccessMethod, IndexEntryKind};
 use crate::objects::exclusion::Exclusion;
 use crate::objects::index::{IndexColumn, IndexInfo, KeySource};
-use crate::objects::{collation, index, inverted};
+use crate::objects::{collation, index, index_method};
 use crate::stored_expr::from_stored;
 use crate::system_tables::SystemRow;
-use crate::{IndexExpr, object_tables, system_tables};
+use crate::{IndexClauses, IndexExpr, object_tables, system_tables};
 
 /// Returns the indexes by table OID.
 pub(super) fn indexes(
@@ -78,12 +78,15 @@ pub(super) fn indexes(
         let unique = row.flag("indisunique");
         let nulls_equal = row.flag("indnullsnotdistinct");
         let method = AccessMethod::from_oid(class.oid("relam"));
-        let entries = inverted::read_options(method, &options, &mut parts);
+        let entries = index_method::read_options(method, &options, &mut parts);
         let exclusion = exclusions.get(&oid).map(|text| Exclusion::from_json(text, &parts, view));
         let exclusion = exclusion.and_then(|read| loader.attempt(definition, read)).map(Arc::new);
         // Neither queries nor vacuum touch the entries of an index whose keys cannot be computed.
         let entries = if loader.has_failed(definition) { IndexEntryKind::None } else { entries };
-        let kind = (entries, unique, nulls_equal);
+        let clauses = || IndexClauses::from_stored(super::options(class), &parts);
+        let configured =
+            entries.has_method().then(|| index_method::configure(method, &parts, &clauses())).flatten();
+        let kind = (entries, configured, unique, nulls_equal);
         let index = IndexInfo {
             oid,
             namespace: class.oid("relnamespace"),

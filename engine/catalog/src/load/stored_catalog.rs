@@ -188,9 +188,13 @@ impl StoredCatalog {
         let roots: HashMap<u32, PageId> =
             listed.map(|row| (row.oid("oid"), PageId(row.number("relroot") as u64))).collect();
         // A volume may predate a system table, which is then created after loading.
-        let later =
-            [&system_tables::MULTI_DATABASE_TABLES[..], &object_tables::ALL, &crate::replication_tables::ALL]
-                .concat();
+        let later = [
+            &system_tables::MULTI_DATABASE_TABLES[..],
+            &object_tables::ALL,
+            &crate::replication_tables::ALL,
+            &crate::objects::text_search::TABLES,
+        ]
+        .concat();
         let optional = [system_tables::added_after_first_format(), &later].concat();
         for def in system_tables::ALL.into_iter().chain(later) {
             match roots.get(&def.oid) {

@@ -1,6 +1,5 @@
-//! Index access methods. `hash` and `brin` indexes are stored as B-trees, which return the same results. A
-//! `gin` index has one entry per element of a value ([`super::inverted`]). `gist`, `spgist` and `bloom` indexes are
-//! accepted and displayed but have no entries, because neither a B-tree nor GIN supports their searches.
+//! Index access methods. `hash` and `brin` indexes are stored as B-trees, which return the same results, and `spgist` indexes as GiST.
+//! [`super::index_method`] connects the others to their implementations. `bloom` indexes are accepted and displayed but have no entries.
 
 use sextant_values::inverted::GinOperatorClass;
 use sextant_values::{SqlError, SqlResult, SqlType, TypeCategory, sqlstate};
@@ -17,6 +16,10 @@ pub enum AccessMethod {
     Brin,
     /// The method of the extension `bloom`.
     Bloom,
+    /// A method of the extension `vector`.
+    Hnsw,
+    /// A method of the extension `vector`.
+    Ivfflat,
 }
 
 /// The kind of entries that an index stores for each row.
@@ -28,6 +31,18 @@ pub enum IndexEntryKind {
     Ordered,
     /// The index stores one entry per element of the indexed values, as GIN does.
     Inverted,
+    /// The index stores the bounds of each row's values, and unions of them, as GiST does.
+    Summarized,
+    /// The index stores each row's vector.
+    Vectors,
+}
+
+impl IndexEntryKind {
+    /// Whether an index method maintains the entries.
+    #[must_use]
+    pub fn has_method(self) -> bool {
+        !matches!(self, IndexEntryKind::None | IndexEntryKind::Ordered)
+    }
 }
 
 impl AccessMethod {
@@ -42,13 +57,17 @@ impl AccessMethod {
 
     /// Returns the built-in methods and those of extensions.
     pub fn with_extensions() -> impl Iterator<Item = AccessMethod> {
-        AccessMethod::ALL.into_iter().chain([AccessMethod::Bloom])
+        AccessMethod::ALL.into_iter().chain([AccessMethod::Bloom, AccessMethod::Hnsw, AccessMethod::Ivfflat])
     }
 
     /// Whether the method is built in, or its extension is installed.
     #[must_use]
     pub fn is_available(self, view: &crate::CatalogSnapshot) -> bool {
-        self != AccessMethod::Bloom || view.has_extension("bloom")
+        match self {
+            AccessMethod::Bloom => view.has_extension("bloom"),
+            AccessMethod::Hnsw | AccessMethod::Ivfflat => view.has_extension("vector"),
+            _ => true,
+        }
     }
 
     #[must_use]
@@ -61,6 +80,8 @@ impl AccessMethod {
             AccessMethod::Spgist => "spgist",
             AccessMethod::Brin => "brin",
             AccessMethod::Bloom => "bloom",
+            AccessMethod::Hnsw => "hnsw",
+            AccessMethod::Ivfflat => "ivfflat",
         }
     }
 
@@ -75,6 +96,8 @@ impl AccessMethod {
             AccessMethod::Spgist => 4000,
             AccessMethod::Brin => 3580,
             AccessMethod::Bloom => 11_100,
+            AccessMethod::Hnsw => 11_110,
+            AccessMethod::Ivfflat => 11_111,
         }
     }
 
@@ -101,7 +124,9 @@ impl AccessMethod {
         match self {
             AccessMethod::Btree | AccessMethod::Hash | AccessMethod::Brin => IndexEntryKind::Ordered,
             AccessMethod::Gin => IndexEntryKind::Inverted,
-            AccessMethod::Gist | AccessMethod::Spgist | AccessMethod::Bloom => IndexEntryKind::None,
+            AccessMethod::Gist | AccessMethod::Spgist => IndexEntryKind::Summarized,
+            AccessMethod::Hnsw | AccessMethod::Ivfflat => IndexEntryKind::Vectors,
+            AccessMethod::Bloom => IndexEntryKind::None,
         }
     }
 
@@ -110,7 +135,7 @@ impl AccessMethod {
     pub fn has_default_opclass(self, ty: SqlType) -> bool {
         match self {
             AccessMethod::Btree | AccessMethod::Hash | AccessMethod::Brin => ty.is_comparable(),
-            AccessMethod::Bloom => false,
+            AccessMethod::Bloom | AccessMethod::Hnsw | AccessMethod::Ivfflat => false,
             AccessMethod::Gin => GinOperatorClass::default_for_type(ty).is_some(),
             AccessMethod::Gist => {
                 use SqlType as T;

@@ -8,6 +8,7 @@ use sextant_values::Datum;
 use super::collation::PG_COLLATION;
 use super::event_trigger::PG_EVENT_TRIGGER;
 use super::extension::PG_EXTENSION;
+use super::text_search::TextSearchKind;
 use crate::model::CatalogSnapshot;
 use crate::rows::CatalogRow;
 use crate::snapshot::Lookup;
@@ -47,6 +48,7 @@ pub enum ObjectAddress {
     Statistics(u32),
     Publication(u32),
     Subscription(u32),
+    TextSearch(TextSearchKind, u32),
 }
 
 impl ObjectAddress {
@@ -64,6 +66,8 @@ impl ObjectAddress {
             ObjectAddress::EventTrigger(oid),
             ObjectAddress::Publication(oid),
             ObjectAddress::Subscription(oid),
+            ObjectAddress::TextSearch(TextSearchKind::Configuration, oid),
+            ObjectAddress::TextSearch(TextSearchKind::Dictionary, oid),
         ];
         all.into_iter().find(|on| on.object_key() == (class, oid, part))
     }
@@ -87,6 +91,7 @@ impl ObjectAddress {
             ObjectAddress::Statistics(oid) => (crate::PG_STATISTIC_EXT, oid, 0),
             ObjectAddress::Publication(oid) => (crate::PG_PUBLICATION, oid, 0),
             ObjectAddress::Subscription(oid) => (crate::PG_SUBSCRIPTION, oid, 0),
+            ObjectAddress::TextSearch(kind, oid) => (kind.class(), oid, 0),
         }
     }
 }

@@ -103,6 +103,12 @@ impl CatalogSnapshot {
         self.databases.values()
     }
 
+    /// Returns the OIDs of all databases of the volume, whether or not it has a database list.
+    pub fn database_oids(&self) -> impl Iterator<Item = u32> {
+        let only = (!self.has_database_list()).then_some(self.database);
+        only.into_iter().chain(self.databases().map(|database| database.oid))
+    }
+
     /// Looks up a database in `pg_database` by OID.
     #[must_use]
     pub fn database(&self, oid: u32) -> Option<&Arc<DatabaseInfo>> {

@@ -1,8 +1,8 @@
 //! Exclusion constraints, which forbid two rows for which all of the given operators return true.
 //!
-//! The constraint's index puts the columns compared with `=` first, so the rows that may conflict with a new row are adjacent. If
-//! one further column holds ranges that must not overlap, they are sorted and disjoint, so a new row is compared only with its
-//! neighbours. Columns without a sort order require a table scan.
+//! A GiST index is searched with the constraint's operators. Otherwise the index is a B-tree with the columns that are compared with `=`
+//! first, so the rows that may conflict with a new row are adjacent. If one further column holds ranges that must not overlap, they
+//! are sorted and disjoint, so a new row is compared only with its neighbours. An index without entries requires a table scan.
 //!
 //! Invariant: a transaction that checks a row holds a lock on the row's equality columns until it ends. If two transactions write
 //! conflicting rows, the second waits and then sees the first one's row.
@@ -15,6 +15,7 @@ use std::sync::Arc;
 
 use serde_json::json;
 use sextant_pages::btree::Direction;
+use sextant_tables::table::method::{IndexCondition, IndexMethod, IndexOperation, IndexQuery, IndexStorage};
 use sextant_tables::table::{IndexScan, RowBatch, RowId, TableScan};
 use sextant_tables::txn::{LockWait, RowLock, Snapshot, Transaction};
 use sextant_tables::yielding;
@@ -179,6 +180,49 @@ impl Search<'_> {
         Ok(())
     }
 
+    /// Examines the rows that the index method finds for the constraint's operators.
+    async fn through_method(&mut self, method: &dyn IndexMethod) -> SqlResult<()> {
+        let (table, index) = (self.table, self.index);
+        let condition = |(column, (symbol, value)): (usize, (&String, &Datum))| {
+            // For these operators, a value that conflicts with itself finds itself too.
+            let operator =
+                ["=", "&&", "~="].into_iter().find(|own| own == symbol && method.supports(column, own))?;
+            Some(IndexCondition::One(IndexOperation { column, operator, operand: value.clone() }))
+        };
+        let condition = IndexCondition::All(
+            self.of.operators.iter().zip(self.values).enumerate().filter_map(condition).collect(),
+        );
+        let query = IndexQuery {
+            condition,
+            order: None,
+            wanted_rows: 0,
+            setting: &|_| None,
+            threshold: &|_| Ok(0.0),
+        };
+        let at = IndexStorage { index: &index.store, table: &table.store };
+        let Some(mut scan) = method.scan(at, self.newest, &query).await? else {
+            return self.through_table().await;
+        };
+        let (mut candidates, mut bytes) = (Vec::new(), Vec::new());
+        while scan.next_batch(at, &mut candidates).await?.is_some() {}
+        let mut rows: Vec<RowId> = candidates.into_iter().map(|candidate| candidate.row).collect();
+        rows.sort_unstable();
+        rows.dedup();
+        for id in rows {
+            yielding::yield_if_due_amortized().await;
+            if table.store.get(self.newest, id, &mut bytes).await? {
+                self.examine_row(
+                    id,
+                    &stored::decode(table, id, &bytes, |n| index.store.reads.contains(&n)).await?,
+                )?;
+            }
+            if self.found.has_own && self.found.other.is_some() {
+                break;
+            }
+        }
+        Ok(())
+    }
+
     async fn through_table(&mut self) -> SqlResult<()> {
         let (table, index) = (self.table, self.index);
         let mut scan = TableScan::new(self.newest.clone());
@@ -285,9 +329,10 @@ async fn search(
         _ => false,
     };
     match () {
-        () if index.entries != IndexEntryKind::Ordered => search.through_table().await?,
         // Nothing overlaps an empty range.
         () if is_of_ranges && !excludes_itself => return Ok(None),
+        () if let Some(method) = index.store.method() => search.through_method(method).await?,
+        () if index.entries != IndexEntryKind::Ordered => search.through_table().await?,
         () if is_of_ranges => {
             let mut own = Vec::new();
             index.encode_key(row, &mut own)?;

@@ -1,6 +1,8 @@
-//! Extensions. The features of the supported PostgreSQL extensions are built in, and work with or without CREATE EXTENSION.
+//! Extensions. All are built in. The members of those with an [`ExtensionDefinition`] exist only while it is installed, and those of the
+//! others work with or without CREATE EXTENSION.
 
 use sextant_tables::txn::Transaction;
+use sextant_values::extensions::{self, ExtensionDefinition};
 use sextant_values::{Datum, SqlResult};
 
 use super::comment::ObjectAddress;
@@ -30,8 +32,27 @@ const fn extension(n: u32, name: &'static str, version: &'static str, about: &'s
 pub const PLPGSQL: Extension =
     Extension { oid: 13_576, name: "plpgsql", version: "1.0", description: "PL/pgSQL procedural language" };
 
-/// All available extensions, with their versions in PostgreSQL 15.
-pub static EXTENSIONS: &[Extension] = &[
+/// The offset from a definition's `first_oid` to the OIDs of its operators and operator classes.
+pub(crate) const MEMBER_OID_OFFSET: u32 = 4000;
+
+/// All available extensions.
+pub static EXTENSIONS: &[Extension] = &{
+    let mut all = [PLPGSQL; WITHOUT_DEFINITION.len() + extensions::ALL.len()];
+    let mut n = 0;
+    while n < all.len() {
+        all[n] = match n.checked_sub(WITHOUT_DEFINITION.len()) {
+            None => WITHOUT_DEFINITION[n],
+            Some(defined) => {
+                let of = extensions::ALL[defined];
+                extension(of.number, of.name, of.version, of.description)
+            }
+        };
+        n += 1;
+    }
+    all
+};
+
+const WITHOUT_DEFINITION: &[Extension] = &[
     PLPGSQL,
     extension(1, "pgcrypto", "1.3", "cryptographic functions"),
     extension(2, "uuid-ossp", "1.1", "generate universally unique identifiers (UUIDs)"),
@@ -40,7 +61,6 @@ pub static EXTENSIONS: &[Extension] = &[
     extension(5, "fuzzystrmatch", "1.1", "determine similarities and distance between strings"),
     extension(11, "bloom", "1.0", "bloom access method - signature file based index"),
     extension(10, "btree_gin", "1.3", "support for indexing common datatypes in GIN"),
-    extension(9, "btree_gist", "1.7", "support for indexing common datatypes in GiST"),
     extension(8, "hstore", "1.8", "data type for storing sets of (key, value) pairs"),
     extension(7, "citext", "1.6", "data type for case-insensitive character strings"),
     extension(
@@ -55,6 +75,19 @@ impl Extension {
     /// Looks up an available extension by name.
     pub fn by_name(name: &str) -> Option<&'static Extension> {
         EXTENSIONS.iter().find(|extension| extension.name == name)
+    }
+
+    /// Returns the definition, if the extension's members exist only while it is installed.
+    pub fn definition(&self) -> Option<&'static ExtensionDefinition> {
+        extensions::ALL.iter().copied().find(|definition| definition.name == self.name)
+    }
+
+    /// Returns the extensions that must be installed before this one.
+    pub fn required(&self) -> impl Iterator<Item = &'static Extension> + use<> {
+        self.definition()
+            .into_iter()
+            .flat_map(|definition| definition.requires)
+            .filter_map(|name| Extension::by_name(name))
     }
 
     /// Returns the row for [`Catalog::put_object`]. An empty comment stands for none.
@@ -83,9 +116,15 @@ impl CatalogSnapshot {
     }
 
     /// Whether `namespace` is a valid qualifier for the extension's members. Any schema is valid if the
-    /// extension is not installed.
+    /// members work although the extension is not installed.
     pub fn accepts_extension_qualifier(&self, extension: &Extension, namespace: u32) -> bool {
-        self.extension_schema(extension).is_none_or(|own| own == namespace)
+        self.extension_schema(extension)
+            .map_or_else(|| extension.definition().is_none(), |own| own == namespace)
+    }
+
+    /// Whether statements can use the members of an extension.
+    pub fn has_members_of(&self, extension: &Extension) -> bool {
+        extension.definition().is_none() || self.extension_schema(extension).is_some()
     }
 
     /// Returns the schema in which the catalogs show a built-in object of `extension`, or `None` if the

@@ -1,14 +1,14 @@
 //! The types and functions that belong to each extension. Its operators are in [`crate::operators`], and its operator classes in
 //! [`super::operator_class`].
 //!
-//! Members are built in and work without CREATE EXTENSION. While their extension is installed, they are in its schema.
+//! While an extension is installed, its members are in its schema.
 
 use sextant_parser::ast::ObjectName;
-use sextant_values::{SqlType, oids};
+use sextant_values::{SqlType, extensions, oids};
 
 use super::extension::Extension;
 
-/// The types that extensions define. Each has the same name as its extension.
+/// The types that work without their extension. Each has the same name as its extension.
 const TYPES: [SqlType; 2] = [SqlType::HSTORE, SqlType::CITEXT];
 
 /// The functions of `pg_catalog` to which `citext` adds overloads.
@@ -26,6 +26,10 @@ const CITEXT_OVERLOADS: [&str; 11] = [
     "translate",
 ];
 
+fn is_identifier_start(c: char) -> bool {
+    c.is_ascii_alphabetic() || c == '_'
+}
+
 impl Extension {
     /// The schema name with which stored SQL calls an extension's copy of a function of `pg_catalog`. No user can create this schema.
     pub const QUALIFIER: &str = "pg_extension";
@@ -40,13 +44,31 @@ impl Extension {
         if name == "gen_random_uuid" { Extension::by_name("pgcrypto") } else { None }
     }
 
-    /// Returns the type that the extension defines.
+    /// Returns the types that the extension defines, without their array types.
+    pub fn types(&self) -> impl Iterator<Item = SqlType> + use<> {
+        let defined = self.definition().into_iter().flat_map(|definition| definition.types);
+        self.defined_type().into_iter().chain(defined.map(|ty| ty.sql_type()))
+    }
+
+    /// Looks up a type or array type that exists only while its extension is installed.
+    pub fn installable_type(name: &str) -> Option<(&'static Extension, SqlType)> {
+        extensions::types().find_map(|(definition, ty)| {
+            let ty =
+                [ty.sql_type(), ty.sql_type().array()?].into_iter().find(|ty| ty.catalog_name() == name)?;
+            Some((Extension::by_name(definition.name)?, ty))
+        })
+    }
+
+    /// Returns the extension's type if that works without the extension.
     pub fn defined_type(&self) -> Option<SqlType> {
         TYPES.into_iter().find(|ty| ty.catalog_name() == self.name)
     }
 
     /// Returns the extension that has the type `oid`, which may be an array type.
     pub fn providing_type(oid: u32) -> Option<&'static Extension> {
+        if let Some(definition) = extensions::defining(SqlType::from_oid_unchecked(oid)) {
+            return Extension::by_name(definition.name);
+        }
         let is_it = |ty: &SqlType| ty.oid == oid || ty.array().is_some_and(|array| array.oid == oid);
         Extension::by_name(TYPES.into_iter().find(is_it)?.catalog_name())
     }
@@ -109,13 +131,26 @@ impl Extension {
             | "skeys"
             | "slice"
             | "svals" => "hstore",
-            _ => return None,
+            _ => {
+                extensions::members_named(name)
+                    .first()
+                    .filter(|_| name.starts_with(is_identifier_start))?
+                    .extension
+                    .name
+            }
         })
     }
 
     /// Returns the extension that has the built-in function with this name and these parameter types.
     pub fn providing_function(name: &str, parameters: &[SqlType]) -> Option<&'static Extension> {
+        if let Some(member) = extensions::member(name, parameters) {
+            return Extension::by_name(member.extension.name);
+        }
         match parameters.first() {
+            // Aggregates and input and output functions belong to the extension of their type.
+            Some(first) if let Some(definition) = extensions::defining(*first) => {
+                Extension::by_name(definition.name)
+            }
             Some(first) if first.oid == oids::CITEXT && CITEXT_OVERLOADS.contains(&name) => {
                 Extension::by_name("citext")
             }
@@ -125,7 +160,8 @@ impl Extension {
 
     /// Returns the extension that has at least one function of this name, possibly beside those of `pg_catalog`.
     pub fn providing_any_overload_of(name: &str) -> Option<&'static Extension> {
-        Extension::providing_copy_of(name).or_else(|| Extension::providing_function(name, &[SqlType::CITEXT]))
+        let parameter = if matches!(name, "avg" | "sum") { SqlType::VECTOR } else { SqlType::CITEXT };
+        Extension::providing_copy_of(name).or_else(|| Extension::providing_function(name, &[parameter]))
     }
 }
 

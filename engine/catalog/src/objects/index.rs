@@ -7,6 +7,7 @@ use std::sync::Arc;
 
 use sextant_pages::btree::Tree;
 use sextant_redo::PageId;
+use sextant_tables::table::method::IndexMethod;
 use sextant_tables::table::{Index, IndexKey, KeyExtractor};
 use sextant_values::collation::ICU_VERSION;
 use sextant_values::inverted::GinOperatorClass;
@@ -15,9 +16,9 @@ use sextant_values::{Collation, Datum, SqlResult, SqlType, key};
 
 use super::access_method::{AccessMethod, IndexEntryKind};
 use super::exclusion::Exclusion;
-use super::{collation, inverted};
+use super::{collation, index_method};
 use crate::model::{CatalogSnapshot, ColumnInfo, ConstraintTiming, TableInfo};
-use crate::{IndexExpr, quote_if_needed};
+use crate::{IndexClauses, IndexExpr, quote_if_needed};
 
 /// The source of an index column's values.
 #[derive(Debug, Clone)]
@@ -52,7 +53,7 @@ pub struct IndexInfo {
     /// The table's OID.
     pub table: u32,
     pub method: AccessMethod,
-    /// The kind of entries stored for each row. GIN indexes created by older builds have none.
+    /// The kind of entries stored for each row. GIN and GiST indexes created by older builds have none.
     pub entries: IndexEntryKind,
     /// Whether keys must be unique. NULLs are distinct unless `nulls_equal` is set.
     pub unique: bool,
@@ -273,14 +274,39 @@ impl IndexInfo {
             let again = Exclusion::new(of.method, operators, written, &new.columns, view)?;
             new.exclusion = Some(Arc::new(again));
         }
-        Ok(new.with_root_and_columns(self.store.tree.root, columns))
+        let clauses =
+            IndexClauses::from_stored(view.index_definition_clauses(self.oid).to_stored(), &new.columns);
+        Ok(new.with_storage(self.store.tree.root, columns, &clauses))
     }
 
     /// Returns a copy of the index with the given root page and table columns.
     #[must_use]
     pub fn with_root_and_columns(&self, root: PageId, columns: &[ColumnInfo]) -> Arc<IndexInfo> {
+        let method = match &self.store.key_of {
+            KeyExtractor::Method(_, method) => Some(method.clone()),
+            _ => index_method::configure(self.method, &self.columns, &IndexClauses::default()),
+        };
+        self.with_store(root, columns, method)
+    }
+
+    /// Like [`IndexInfo::with_root_and_columns`], but also configures the index method anew.
+    pub(crate) fn with_storage(
+        &self,
+        root: PageId,
+        columns: &[ColumnInfo],
+        clauses: &IndexClauses,
+    ) -> Arc<IndexInfo> {
+        self.with_store(root, columns, index_method::configure(self.method, &self.columns, clauses))
+    }
+
+    fn with_store(
+        &self,
+        root: PageId,
+        columns: &[ColumnInfo],
+        method: Option<Arc<dyn IndexMethod>>,
+    ) -> Arc<IndexInfo> {
         let predicate = self.predicate.as_ref();
-        let kind = (self.entries, self.unique, self.nulls_equal);
+        let kind = (self.entries, method, self.unique, self.nulls_equal);
         let store = store(self.oid, root, kind, &self.columns, predicate, columns);
         // A new tree is built with the current collation version.
         let version = if root == self.store.tree.root {
@@ -326,7 +352,7 @@ type OneKeyOf = Arc<dyn Fn(&[u8]) -> Option<IndexKey> + Send + Sync>;
 pub(crate) fn store(
     oid: u32,
     root: PageId,
-    (entries, unique, nulls_equal): (IndexEntryKind, bool, bool),
+    (entries, method, unique, nulls_equal): (IndexEntryKind, Option<Arc<dyn IndexMethod>>, bool, bool),
     parts: &[IndexColumn],
     predicate: Option<&Arc<IndexExpr>>,
     columns: &[ColumnInfo],
@@ -337,13 +363,15 @@ pub(crate) fn store(
         _ => of_expressions(parts.to_vec(), predicate.cloned(), columns),
     };
     let key_of = match entries {
-        IndexEntryKind::None => KeyExtractor::One(Arc::new(|_| None)),
-        IndexEntryKind::Inverted => inverted::keys_of(parts.to_vec(), predicate.cloned(), columns),
         IndexEntryKind::Ordered if nulls_equal => {
             let key_of = key_of();
             KeyExtractor::One(Arc::new(move |row| key_of(row).map(|key| IndexKey { distinct: true, ..key })))
         }
         IndexEntryKind::Ordered => KeyExtractor::One(key_of()),
+        _ => match method.filter(|_| entries.has_method()) {
+            Some(method) => index_method::key_extractor(method, parts.to_vec(), predicate.cloned(), columns),
+            None => KeyExtractor::One(Arc::new(|_| None)),
+        },
     };
     let reads = inputs(parts, predicate.map(|formula| &**formula)).into_iter().collect();
     Index { oid, tree: Tree { root }, unique, key_of, reads }

@@ -60,6 +60,13 @@ impl IndexClauses {
         self.key_clauses.get(n).unwrap_or(&NO_KEY_CLAUSES)
     }
 
+    /// Returns the value of a storage parameter that is a number.
+    pub fn integer_parameter(&self, name: &str) -> Option<usize> {
+        let value =
+            self.storage_parameters.iter().find_map(|entry| entry.strip_prefix(name)?.strip_prefix('='))?;
+        value.trim().parse::<f64>().ok().map(|number| number.round() as usize)
+    }
+
     /// Returns the stored form: a list of `name=value` entries.
     pub fn to_stored(&self) -> Vec<String> {
         let mut stored = self.storage_parameters.clone();

@@ -6,6 +6,7 @@ use std::sync::Arc;
 use sextant_values::{Datum, SqlError, SqlResult, SqlType};
 
 use super::body_names::{BodyNames, stored_types};
+use super::text_search::{PG_TS_CONFIG, UserTextSearch};
 use crate::query_layer::{BoundRowExpr, RowExpr};
 use crate::{
     CatalogSnapshot, ColumnInfo, IndexColumn, IndexInfo, KeySource, ObjectAddress, PrivilegeSet, RoutineInfo,
@@ -36,6 +37,8 @@ pub struct IndexExpr {
     body_names: BodyNames,
     /// The types that `body_names` denoted at binding time.
     named_types: Vec<u32>,
+    /// The text search objects that `expr` holds, if it may use a user-defined one.
+    text_search: Option<Arc<UserTextSearch>>,
 }
 
 impl IndexExpr {
@@ -54,6 +57,7 @@ impl IndexExpr {
             embedded_routines: mut routines,
             named_schemas,
             extension_functions,
+            holds_text_search,
         } = view.query_layer()?.bind_row_expr(text, table, columns, view)?;
         let mut seen = HashSet::new();
         routines.retain(|routine| seen.insert(routine.oid));
@@ -71,6 +75,7 @@ impl IndexExpr {
             overloads: count_overloads(&routines, view),
             body_names,
             named_types,
+            text_search: holds_text_search.then(|| view.text_search.clone()),
             text: text.to_owned(),
             expr: Ok(expr),
             ty,
@@ -98,6 +103,7 @@ impl IndexExpr {
             types: Vec::new(),
             body_names: BodyNames::default(),
             named_types: Vec::new(),
+            text_search: None,
         }
     }
 
@@ -158,10 +164,11 @@ impl IndexExpr {
         self.expr.is_err()
     }
 
-    /// Whether a routine or type that the expression uses has been altered since the expression was bound.
+    /// Whether a routine, type or text search object that the expression uses has been altered since the expression was bound.
     fn is_stale(&self, view: &CatalogSnapshot) -> bool {
         if self.named_types != self.body_names.types(view)
             || self.overloads != count_overloads(&self.routines, view)
+            || self.text_search.as_ref().is_some_and(|held| !Arc::ptr_eq(held, &view.text_search))
         {
             return true;
         }
@@ -174,9 +181,12 @@ impl IndexExpr {
                 .any(|bound| view.type_info(bound.oid).is_some_and(|now| !Arc::ptr_eq(bound, now)))
     }
 
-    /// Returns the OIDs of the routines and types whose change makes the expression stale.
+    /// Returns the OIDs of the routines and types whose change makes the expression stale. That of pg_ts_config stands for all
+    /// text search objects.
     pub(crate) fn bound_with(&self) -> impl Iterator<Item = u32> {
-        self.types.iter().map(|info| info.oid).chain(self.routines.iter().map(|routine| routine.oid))
+        let routines = self.routines.iter().map(|routine| routine.oid);
+        let text_search = self.text_search.as_ref().map(|_| PG_TS_CONFIG);
+        self.types.iter().map(|info| info.oid).chain(routines).chain(text_search)
     }
 
     /// Returns the names under which a new routine or type may make the expression stale.

@@ -13,6 +13,7 @@ use sextant_values::{Datum, SqlError, SqlResult};
 
 use super::collation::PG_COLLATION;
 use super::event_trigger::PG_EVENT_TRIGGER;
+use super::text_search::{CONFIGURATIONS, DICTIONARIES};
 use crate::model::Change;
 use crate::object_tables::{
     COLLATIONS, DATABASE_LOCALES, EVENT_TRIGGERS, EXTENSIONS, FOREIGN_KEY_STATES, PROPERTIES,
@@ -28,7 +29,7 @@ use crate::{Catalog, CatalogSnapshot, PG_EXTENSION};
 
 /// The system tables whose rows a snapshot holds, each with the class of the object that owns a row. A row's
 /// key starts with that object's OID, and the row is dropped with the object.
-pub(crate) static KINDS: [(&SystemTable, u32); 14] = [
+pub(crate) static KINDS: [(&SystemTable, u32); 16] = [
     (&COLLATIONS, PG_COLLATION),
     (&EXTENSIONS, PG_EXTENSION),
     (&EVENT_TRIGGERS, PG_EVENT_TRIGGER),
@@ -43,6 +44,8 @@ pub(crate) static KINDS: [(&SystemTable, u32); 14] = [
     (&PUBLISHED_SCHEMAS, PUBLISHED_SCHEMAS.oid),
     (&SUBSCRIPTIONS, SUBSCRIPTIONS.oid),
     (&SUBSCRIBED_TABLES, PG_CLASS.oid),
+    (&DICTIONARIES, DICTIONARIES.oid),
+    (&CONFIGURATIONS, CONFIGURATIONS.oid),
 ];
 
 /// The identity of a row: the OID of its table, and the columns of the table's first index, padded with zeros.
@@ -102,6 +105,15 @@ impl CatalogSnapshot {
     /// Returns a map with only the rows of one table.
     pub(crate) fn object_rows_of_table(&self, table: &SystemTable) -> ObjectRows {
         range(&self.object_rows, table, &[]).map(|(key, row)| (*key, row.clone())).collect()
+    }
+
+    /// Returns the rows of the extensions whose members exist only while they are installed.
+    pub(crate) fn rows_of_installable_extensions(&self) -> ObjectRows {
+        let installable = crate::EXTENSIONS.iter().filter(|extension| extension.definition().is_some());
+        installable
+            .flat_map(|extension| range(&self.object_rows, &EXTENSIONS, &[extension.oid]))
+            .map(|(key, row)| (*key, row.clone()))
+            .collect()
     }
 
     /// Replaces the rows of one table with those in another snapshot.

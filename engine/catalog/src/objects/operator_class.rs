@@ -1,13 +1,14 @@
 //! The operator classes of PostgreSQL and of the built-in extensions.
 //!
 //! `operator_classes.txt` has one line per class: OID, access method, name, input type, whether it is the type's default, and its
-//! extension, if any. Indexes store the OIDs, so these must not change.
+//! extension, if any. The others are in the definitions of [`sextant_values::extensions`]. Indexes store the OIDs, so these must not change.
 
 use sextant_resources::Lazy;
+use sextant_values::extensions::{self, ClassSupport};
 use sextant_values::{SqlType, TypeCategory, oids};
 
 use super::access_method::AccessMethod;
-use super::extension::Extension;
+use super::extension::{Extension, MEMBER_OID_OFFSET};
 
 /// A built-in operator class.
 #[derive(Debug)]
@@ -19,10 +20,31 @@ pub struct OperatorClass {
     pub input_type: SqlType,
     pub is_default: bool,
     pub extension: Option<&'static Extension>,
+    pub support: ClassSupport,
 }
 
-static ALL: Lazy<Vec<OperatorClass>> =
-    Lazy::new(|| include_str!("operator_classes.txt").lines().filter_map(read).collect());
+static ALL: Lazy<Vec<OperatorClass>> = Lazy::new(|| {
+    let mut all: Vec<_> = include_str!("operator_classes.txt").lines().filter_map(read).collect();
+    for extension in extensions::ALL {
+        all.extend(
+            extension.operator_classes.iter().zip(extension.first_oid + MEMBER_OID_OFFSET..).filter_map(
+                |(class, oid)| {
+                    Some(OperatorClass {
+                        oid,
+                        access_method: AccessMethod::from_name(class.access_method).ok()?,
+                        name: class.name,
+                        input_type: class.input_type,
+                        is_default: class.is_default,
+                        extension: Extension::by_name(extension.name),
+                        support: class.support,
+                    })
+                },
+            ),
+        );
+    }
+    all.sort_by_key(|class| class.oid);
+    all
+});
 
 fn read(line: &'static str) -> Option<OperatorClass> {
     let mut words = line.split(' ');
@@ -33,6 +55,7 @@ fn read(line: &'static str) -> Option<OperatorClass> {
         input_type: SqlType::from_name(words.next()?)?,
         is_default: words.next()? == "default",
         extension: words.next().and_then(Extension::by_name),
+        support: ClassSupport::OfType,
     })
 }
 
@@ -41,6 +64,7 @@ fn read(line: &'static str) -> Option<OperatorClass> {
 fn substitute(ty: SqlType) -> u32 {
     match ty.oid {
         oids::CIDR => oids::INET,
+        _ if ty.oid == SqlType::EARTH.oid => SqlType::CUBE.oid,
         oids::BIT => oids::VARBIT,
         oids::VARBIT => oids::BIT,
         _ if ty.is_string() => oids::TEXT,
@@ -98,7 +122,11 @@ mod tests {
 
     #[test]
     fn every_line_is_read_in_oid_order() {
-        assert_eq!(OperatorClass::all().len(), include_str!("operator_classes.txt").lines().count());
+        let defined: usize = extensions::ALL.iter().map(|extension| extension.operator_classes.len()).sum();
+        assert_eq!(
+            OperatorClass::all().len(),
+            include_str!("operator_classes.txt").lines().count() + defined
+        );
         assert!(OperatorClass::all().is_sorted_by_key(|class| class.oid));
     }
 }

@@ -36,6 +36,12 @@ pub enum Property {
     /// Set on a domain whose array type is kept in the signatures of routines. Routines name the arrays of an older domain by its base
     /// type, and must still be found by the signatures that created them.
     ArraysInSignatures = 10,
+    /// The name of the built-in collation that a range type was created with.
+    RangeCollation = 11,
+    /// On an extension: the objects that its script has created, as a comma-separated list of `classid:objid`.
+    ExtensionMembers = 14,
+    /// On `cron.job`: the volume and database in which its jobs run. They do not run in a copy of either.
+    JobsHome = 15,
 }
 
 impl CatalogSnapshot {

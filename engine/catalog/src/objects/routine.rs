@@ -14,6 +14,8 @@ use crate::{AggregateInfo, CacheSlot, CastInfo, CatalogSnapshot, OperatorInfo, R
 pub enum Language {
     Sql,
     PlPgSql,
+    /// The body names an implementation in the engine. Only the script of an extension can create such a function.
+    Internal,
 }
 
 impl Language {
@@ -32,6 +34,7 @@ impl Language {
         match self {
             Language::Sql => "sql",
             Language::PlPgSql => "plpgsql",
+            Language::Internal => "internal",
         }
     }
 
@@ -41,13 +44,16 @@ impl Language {
         match self {
             Language::Sql => 14,
             Language::PlPgSql => 13_500,
+            Language::Internal => 12,
         }
     }
 
     /// Looks up a language by its OID in pg_language.
     #[must_use]
     pub fn from_oid(oid: u32) -> Option<Language> {
-        [Language::Sql, Language::PlPgSql].into_iter().find(|language| language.oid() == oid)
+        [Language::Sql, Language::PlPgSql, Language::Internal]
+            .into_iter()
+            .find(|language| language.oid() == oid)
     }
 }
 

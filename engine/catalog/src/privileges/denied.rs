@@ -40,6 +40,9 @@ impl CatalogSnapshot {
                 let known = EXTENSIONS.iter().find(|extension| extension.oid == oid);
                 ("extension", known.map_or("", |extension| extension.name).to_owned())
             }
+            ObjectAddress::TextSearch(kind, oid) => {
+                (kind.name(), self.text_search_object(oid).map_or_else(|| oid.to_string(), |one| one.name))
+            }
             ObjectAddress::Collation(oid) => {
                 ("collation", self.collation_name(oid).map_or_else(|| oid.to_string(), |(_, name)| name))
             }

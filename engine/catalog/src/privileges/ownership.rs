@@ -306,6 +306,7 @@ impl CatalogSnapshot {
             | ObjectAddress::Publication(_)
             | ObjectAddress::Subscription(_)
             | ObjectAddress::Collation(_)
+            | ObjectAddress::TextSearch(..)
             | ObjectAddress::Role(_) => AclObjectKind::Type,
         }
     }

@@ -11,6 +11,7 @@ use super::{CatalogSnapshot, LinkKind, Lookup, name_hash};
 use crate::object_tables::{FOREIGN_KEY_STATES, STATISTICS_OBJECTS, TABLE_STATISTICS, TRIGGER_STATES};
 use crate::objects::database::DatabaseChange;
 use crate::objects::object_row::RowKey;
+use crate::objects::text_search::{PG_TS_CONFIG, PG_TS_DICT, UserTextSearch};
 use crate::privileges::ownership::OwnershipChange;
 use crate::privileges::role::RoleChange;
 use crate::system_tables::PG_CLASS;
@@ -208,7 +209,15 @@ impl CatalogSnapshot {
         } else if key.table == crate::PG_PUBLICATION {
             let has_any = self.publications().next().is_some();
             self.has_publications = has_any;
+        } else if matches!(key.table, PG_TS_CONFIG | PG_TS_DICT) {
+            self.set_text_search(self.text_search.with_row(key, row.map(|row| &row[..])));
         }
+    }
+
+    /// Replaces the text search objects, and rebinds the index expressions that hold the former ones.
+    fn set_text_search(&mut self, objects: UserTextSearch) {
+        self.text_search = Arc::new(objects);
+        self.rebind_tables_bound_with(PG_TS_CONFIG);
     }
 
     /// Returns the tables whose index expressions or partition key were bound with the definition of a routine or type.
@@ -233,7 +242,10 @@ impl CatalogSnapshot {
             return;
         };
         for index in &table.indexes {
-            self.store_relation(index.oid, Some(Relation::Index(index.clone())));
+            // The removal of an index may be applied before the change of its table.
+            if self.relation(index.oid).is_some() {
+                self.store_relation(index.oid, Some(Relation::Index(index.clone())));
+            }
         }
         self.store_relation(oid, Some(Relation::Table(Arc::new(table))));
     }
@@ -261,6 +273,7 @@ impl CatalogSnapshot {
             self.put_routine(&Arc::new(RoutineInfo::clone(&routine)));
             self.rebind_tables_bound_with(routine.oid);
         }
+        self.set_text_search(UserTextSearch::clone(&self.text_search));
     }
 
     /// Adds, replaces or removes a type, and updates the snapshot's lookup maps. Returns whether the type

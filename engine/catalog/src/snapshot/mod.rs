@@ -41,6 +41,7 @@ use crate::object_tables::COLLATIONS;
 use crate::objects::comment::Comments;
 use crate::objects::database::Databases;
 use crate::objects::object_row::ObjectRows;
+use crate::objects::text_search::UserTextSearch;
 use crate::privileges::ownership::Ownership;
 use crate::privileges::role::Roles;
 use crate::query_layer::QueryLayer;
@@ -75,6 +76,8 @@ pub struct CatalogSnapshot {
     pub(crate) policies_by_table: Groups<u32, PolicyInfo>,
     pub(crate) comments: Comments,
     pub(crate) object_rows: ObjectRows,
+    /// The text search objects among `object_rows`, decoded.
+    pub(crate) text_search: Arc<UserTextSearch>,
     /// The storage parameters, collations and operator classes of the indexes that specify any, by index OID.
     pub(crate) index_clauses: OrdMap<u32, Arc<IndexClauses>>,
     pub(crate) roles: Arc<Roles>,
@@ -233,7 +236,8 @@ impl CatalogSnapshot {
         self.linked(LinkKind::ConstraintNamed, name_hash(name)).filter(has_it).collect()
     }
 
-    /// Returns a copy of the snapshot with only its schemas, types, routines and collations, and no relations.
+    /// Returns a copy of the snapshot with only its schemas, types, routines, collations, text search objects and installable
+    /// extensions, and no relations.
     #[must_use]
     pub fn without_relations(&self) -> CatalogSnapshot {
         CatalogSnapshot {
@@ -245,11 +249,18 @@ impl CatalogSnapshot {
             routines: self.routines.clone(),
             routines_by_name: self.routines_by_name.clone(),
             rules: self.rules.clone(),
-            object_rows: self.object_rows_of_table(&COLLATIONS),
+            object_rows: self.object_rows_of_table(&COLLATIONS).union(self.rows_of_installable_extensions()),
+            text_search: self.text_search.clone(),
             default_collation: self.default_collation,
             query_layer: self.query_layer,
             ..CatalogSnapshot::default()
         }
+    }
+
+    /// Returns a snapshot with nothing but the text search objects, with which an index expression is evaluated.
+    #[must_use]
+    pub fn only_text_search(&self) -> CatalogSnapshot {
+        CatalogSnapshot { text_search: self.text_search.clone(), ..CatalogSnapshot::default() }
     }
 
     /// Returns the OID of the named schema.

@@ -132,6 +132,13 @@ pub fn relation_oid_from_pseudo_schema(schema: &str) -> Option<u32> {
     schema.strip_prefix(RELATION_BY_OID)?.parse().ok()
 }
 
+/// Returns a name that refers to a relation by its OID.
+#[must_use]
+pub fn relation_name_by_oid(oid: u32, name: &str) -> sextant_parser::ast::ObjectName {
+    let parts = vec![format!("{RELATION_BY_OID}{oid}"), name.to_owned()];
+    sextant_parser::ast::ObjectName { parts, at: sextant_parser::ast::SourcePosition(0) }
+}
+
 /// Whether two adjacent parts of a name refer to an object by its OID.
 pub fn is_oid_based_name(first: &str, second: &str) -> bool {
     [BY_OID, ROUTINE_BY_OID, COLLATION_BY_OID].contains(&first) && second.parse::<u32>().is_ok()

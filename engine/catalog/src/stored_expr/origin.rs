@@ -26,6 +26,9 @@ fn for_each_name(node: Node<'_>, mut visit: impl FnMut(&str, &mut SourcePosition
         Node::Type(ty) if let Some(extension) = Extension::providing_type_name(ty.name.name()) => {
             return visit(extension.name, &mut ty.name.at);
         }
+        Node::Type(ty) if let Some((_, own)) = Extension::installable_type(ty.name.name()) => {
+            return visit(own.catalog_name(), &mut ty.name.at);
+        }
         _ => return,
     };
     match &mut expr.kind {

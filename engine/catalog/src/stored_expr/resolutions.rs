@@ -47,7 +47,7 @@ struct ByPosition {
 
 /// Whether values of this type name objects that a user can create and rename in a database.
 pub(crate) fn names_objects(ty: SqlType) -> bool {
-    ty.is_oid_alias() && !matches!(ty.oid, oids::REGROLE | oids::REGCONFIG | oids::REGDICTIONARY)
+    ty.is_oid_alias() && ty.oid != oids::REGROLE
 }
 
 /// Returns a value of a type such as regclass or regtype[] written with OIDs, if it names a user-defined object.
@@ -137,7 +137,10 @@ impl BinderResolutions {
             name.parts = self.0.lock().shared_names.get(&key).cloned().unwrap_or_else(|| vec![key.1]);
         };
         match node {
-            Node::Type(ty) if Extension::providing_type_name(ty.name.name()).is_some() => {
+            Node::Type(ty)
+                if Extension::providing_type_name(ty.name.name()).is_some()
+                    || is_member(ty.name.name(), ty.name.at) =>
+            {
                 unqualify(&mut ty.name)
             }
             Node::Expr(Expr { kind, at }) => match kind {

@@ -156,7 +156,7 @@ pub async fn insert(
         return Err(error);
     }
     let is_much = loading.held() >= most.min(KeyBuffer::BYTES_MAX);
-    relation::insert_gin_entries(txn, table, first, rows).await?;
+    relation::insert_method_entries(txn, table, first, rows).await?;
     if is_much { Box::pin(enter_all(txn)).await } else { Ok(()) }
 }
 

@@ -156,14 +156,23 @@ pub(crate) async fn check_views(
     row: &[Datum],
     cx: &mut ExecCx<'_>,
 ) -> SqlResult<()> {
+    let violation = violated_check_option(checks, row, cx).await?;
+    violation.map_or(Ok(()), |error| Err(error.row_detail(table.oid, failing(table, row))))
+}
+
+/// Returns the error for the first WITH CHECK OPTION that a row violates.
+pub(super) async fn violated_check_option(
+    checks: &[BoundCheck],
+    row: &[Datum],
+    cx: &mut ExecCx<'_>,
+) -> SqlResult<Option<SqlError>> {
     for BoundCheck { name, condition } in checks {
         if !cx.eval_with_retry(&mut |eval| condition.is_true(row, eval)).await? {
             let message = format!("new row violates check option for view \"{name}\"");
-            return Err(SqlError::new(sqlstate::CHECK_OPTION_VIOLATION, message)
-                .row_detail(table.oid, failing(table, row)));
+            return Ok(Some(SqlError::new(sqlstate::CHECK_OPTION_VIOLATION, message)));
         }
     }
-    Ok(())
+    Ok(None)
 }
 
 fn forbidden(table: &TableInfo, check: &str, row: &[Datum]) -> SqlError {

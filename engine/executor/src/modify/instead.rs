@@ -3,7 +3,7 @@
 use std::sync::Arc;
 
 use sextant_catalog::{RowBatch, TriggerEventSet, TriggerFiringTime};
-use sextant_query::bind::{BoundInsteadOfDml, Triggers};
+use sextant_query::bind::{BoundCheck, BoundInsteadOfDml, Triggers};
 use sextant_query::expr::Expr;
 use sextant_query::plan;
 use sextant_query::plan::Plan;
@@ -11,6 +11,7 @@ use sextant_query::session::debug_switches::RewriteMode;
 use sextant_tables::yielding;
 use sextant_values::SqlResult;
 
+use super::constraints::violated_check_option;
 use super::dml::ModifyResult;
 use super::returned::ReturnedRowsBuilder;
 use super::triggers::FireTriggers;
@@ -26,17 +27,20 @@ pub struct InsteadOfPlan {
     assigned_columns: Vec<usize>,
     rows: Plan,
     returning: Vec<Expr>,
+    view_checks: Vec<BoundCheck>,
 }
 
 impl InsteadOfPlan {
     pub fn new(bound: BoundInsteadOfDml, rewrites: RewriteMode) -> InsteadOfPlan {
-        let BoundInsteadOfDml { triggers, event, assigned_columns, row_source: rel, returning } = bound;
+        let BoundInsteadOfDml { triggers, event, assigned_columns, row_source: rel, returning, view_checks } =
+            bound;
         InsteadOfPlan {
             triggers,
             event,
             assigned_columns,
             rows: plan::plan(rel, rewrites),
             returning: returning.exprs,
+            view_checks,
         }
     }
 
@@ -60,6 +64,9 @@ impl InsteadOfPlan {
                 let Some(mut made) = triggers.fire_instead_of_row(event, old, new, cx).await? else {
                     continue;
                 };
+                if let Some(violation) = violated_check_option(&self.view_checks, &made, cx).await? {
+                    return Err(violation);
+                }
                 count += 1;
                 if !self.returning.is_empty() {
                     made.extend_from_slice(beside);

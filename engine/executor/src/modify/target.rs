@@ -241,8 +241,7 @@ fn current_row(
 ) -> SqlResult<Option<(usize, RowId)>> {
     const INVALID_CURSOR_NAME: &str = "34000";
     const INVALID_CURSOR_STATE: &str = "24000";
-    let own = cx.ctx.declared_cursor(cursor).cloned();
-    let Some(info) = own.or_else(|| cx.routines.cursor(cx.txn, cursor)) else {
+    let Some(info) = cx.routines.cursor(cx.txn, cursor) else {
         return Err(SqlError::new(INVALID_CURSOR_NAME, format!("cursor \"{cursor}\" does not exist")));
     };
     let wrong = |message: String| Err(SqlError::new(INVALID_CURSOR_STATE, message));

@@ -1,7 +1,7 @@
 //! Sequential scans and index scans of a table, optionally with row locking.
 
 mod btree;
-pub(crate) mod inverted;
+mod method;
 pub(crate) mod range;
 mod row_ids;
 mod skip;
@@ -9,7 +9,7 @@ mod skip;
 use std::sync::Arc;
 
 use btree::IndexState;
-use inverted::InvertedScan;
+use method::MethodScan;
 use range::ranges;
 use row_ids::RowIdScan;
 use sextant_catalog::{RowBatch, stored};
@@ -53,6 +53,8 @@ pub struct Scanner {
     wanted: Option<Expr>,
     /// The number of rows that the consumer probably needs, if it has said so.
     first_rows: Option<usize>,
+    /// The number of rows that a LIMIT above reads, or 0 if that is unknown.
+    pub(super) row_limit: usize,
     /// The rows that an index-only scan has fetched from the table.
     pub(super) fetched_rows: u64,
     bytes: Vec<u8>,
@@ -62,7 +64,7 @@ enum State {
     Start,
     Table(Box<Reading>),
     Index(Box<IndexState>),
-    Inverted(Box<InvertedScan>),
+    Method(Box<MethodScan>),
     RowIds(Box<RowIdScan>),
     Done,
 }
@@ -97,6 +99,7 @@ impl Scanner {
             unlocked,
             wanted: None,
             first_rows: None,
+            row_limit: 0,
             fetched_rows: 0,
             bytes,
         }
@@ -136,7 +139,7 @@ impl Scanner {
     /// Ensures that the buffer has unconsumed rows. Returns false at the end of the table.
     pub(super) async fn fill(&mut self, cx: &mut ExecCx<'_>) -> SqlResult<bool> {
         if matches!(self.state, State::Start) {
-            self.state = start(&self.scan, self.first_rows, cx).await?;
+            self.state = start(&self.scan, (self.first_rows, self.row_limit), cx).await?;
         }
         while let State::Table(reading) = &mut self.state {
             if reading.taken < reading.batch.len() {
@@ -194,7 +197,7 @@ impl Scanner {
                     self.state = State::Done;
                     return Box::pin(epq_row(&self.scan, cx)).await;
                 }
-                State::Start => self.state = start(&self.scan, self.first_rows, cx).await?,
+                State::Start => self.state = start(&self.scan, (self.first_rows, self.row_limit), cx).await?,
                 State::Table(reading) => {
                     yielding::yield_if_due().await;
                     if reading.taken == reading.batch.len()
@@ -208,7 +211,7 @@ impl Scanner {
                         return Ok(Some(rows));
                     }
                 }
-                State::Index(_) | State::Inverted(_) | State::RowIds(_) => {
+                State::Index(_) | State::Method(_) | State::RowIds(_) => {
                     let (scan, mut out) = (&*self.scan, RowBatch::new(self.scan.width()));
                     self.batch_row_ids.clear();
                     let (bytes, found) = (&mut self.bytes, (&mut self.batch_row_ids, &mut out));
@@ -218,7 +221,7 @@ impl Scanner {
                             self.fetched_rows += index.take_fetched_rows();
                             has_more
                         }
-                        (State::Inverted(finder), AccessPath::Inverted(access)) => {
+                        (State::Method(finder), AccessPath::Method(access)) => {
                             Box::pin(finder.fill(scan, access, cx, bytes, found)).await?
                         }
                         (State::RowIds(listed), _) => Box::pin(listed.fill(scan, cx, bytes, found)).await?,
@@ -256,16 +259,20 @@ impl Scanner {
     }
 }
 
-async fn start(scan: &Scan, first_rows: Option<usize>, cx: &ExecCx<'_>) -> SqlResult<State> {
+async fn start(
+    scan: &Scan,
+    (first_rows, row_limit): (Option<usize>, usize),
+    cx: &ExecCx<'_>,
+) -> SqlResult<State> {
     if scan.table.materialized.as_ref().is_some_and(|of| !of.populated) {
         let message = format!("materialized view \"{}\" has not been populated", scan.table.name);
         return Err(SqlError::new(sqlstate::OBJECT_NOT_IN_STATE, message)
             .hint("Use the REFRESH MATERIALIZED VIEW command."));
     }
-    if let AccessPath::Inverted(access) = &scan.access
-        && let Some(finder) = Box::pin(InvertedScan::start(scan, access, cx)).await?
+    if let AccessPath::Method(access) = &scan.access
+        && let Some(finder) = Box::pin(MethodScan::start(scan, access, (first_rows, row_limit), cx)).await?
     {
-        return Ok(State::Inverted(Box::new(finder)));
+        return Ok(State::Method(Box::new(finder)));
     }
     if matches!(scan.access, AccessPath::Union { .. } | AccessPath::RowIds(_))
         && let Some(listed) = Box::pin(RowIdScan::start(scan, cx)).await?

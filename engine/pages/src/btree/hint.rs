@@ -5,9 +5,11 @@
 
 use sextant_redo::PageId;
 
+use super::PositionHint;
 use super::Tree;
 use super::descend::Target;
-use crate::buffer::BufferPool;
+use super::node::Node;
+use crate::buffer::{BufferPool, Step};
 
 /// A mask for the last byte of a key. Keys that differ only in these bits share a leaf hint.
 const RANGE: u8 = 0x0f;
@@ -32,6 +34,42 @@ impl Tree {
             pool.prefetch_hinted(hash(self.root, key));
         }
     }
+
+    /// Like [`Tree::lookup`], but remembers the place of the entry (`buffer/entry_hints.rs`) under `id`, which stands for the key.
+    #[inline]
+    pub fn lookup_remembered<R>(
+        &self,
+        pool: &BufferPool,
+        (key, id): (&[u8], u64),
+        f: impl FnOnce(Option<&[u8]>) -> R,
+    ) -> Step<R> {
+        let hash = mix(self.root.0.wrapping_mul(ODD), id);
+        if let Some((leaf, n)) = pool.read_hinted_entry(hash)
+            && let node = Node(&leaf)
+            && node.is_of(self.root)
+            && node.level() == 0
+            && node.has_key(n, key)
+        {
+            return Ok(f(Some(node.value(n))));
+        }
+        let (leaf, at) = self.find_near(pool, key, &mut PositionHint::default())?;
+        if let Ok(n) = at {
+            pool.set_entry_hint(hash, &leaf, n, Node(&leaf).cell(n).key_offset());
+        }
+        Ok(f(at.ok().map(|n| Node(&leaf).value(n))))
+    }
+
+    /// Issues CPU prefetches for the first `bytes` bytes of remembered entries.
+    #[inline]
+    pub fn prefetch_remembered(
+        &self,
+        pool: &BufferPool,
+        ids: impl Iterator<Item = u64> + Clone,
+        bytes: usize,
+    ) {
+        let salt = self.root.0.wrapping_mul(ODD);
+        pool.prefetch_entries(ids.map(move |id| mix(salt, id)), bytes);
+    }
 }
 
 /// Returns a hash that is equal for the keys of a tree that share a hint, and almost never for other keys.
@@ -54,6 +92,7 @@ fn hash(root: PageId, key: &[u8]) -> u64 {
 
 /// Mixes a word into a hash so that every input bit affects every output bit. The low bits select a slot, and the high bits
 /// distinguish entries.
+#[inline]
 fn mix(hash: u64, word: u64) -> u64 {
     let product = u128::from(hash ^ word ^ ODD).wrapping_mul(u128::from(ODD));
     let folded = product as u64 ^ (product >> 64) as u64;

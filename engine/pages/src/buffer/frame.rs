@@ -256,12 +256,24 @@ impl Arena {
     }
 
     /// Issues CPU prefetches for the descriptor of frame `n` and the start of its page.
+    #[inline]
     pub(super) fn prefetch(&self, n: u32) {
         if let Some(frame) = self.frames.get(n as usize) {
             prefetch(std::ptr::from_ref(frame).cast());
             let page = self.at(n).cast::<u8>();
             prefetch(page);
             prefetch(page.wrapping_add(LINE));
+        }
+    }
+
+    /// Like [`Arena::prefetch`], and also for the end of the page, which has the fences, and for `bytes` bytes from a line on.
+    #[inline]
+    pub(super) fn prefetch_entry(&self, n: u32, line: u8, bytes: usize) {
+        if (n as usize) < self.frames.len() {
+            self.prefetch(n);
+            let (page, first) = (self.at(n).cast::<u8>(), usize::from(line) * LINE);
+            prefetch(page.wrapping_add(PAGE_SIZE - LINE));
+            prefetch_range(page.wrapping_add(first), bytes + LINE);
         }
     }
 
@@ -303,9 +315,10 @@ impl Frame {
 }
 
 /// The size of a CPU cache line in bytes.
-const LINE: usize = 64;
+pub(super) const LINE: usize = 64;
 
 /// Prefetches the CPU cache line at `address`, which need not be valid.
+#[inline(always)]
 pub(super) fn prefetch(address: *const u8) {
     // SAFETY: a prefetch has no effect that the program can observe, and does not fault at any address.
     #[cfg(target_arch = "x86_64")]
@@ -315,6 +328,21 @@ pub(super) fn prefetch(address: *const u8) {
     }
     #[cfg(not(target_arch = "x86_64"))]
     let _ = address;
+}
+
+/// Prefetches all CPU cache lines of a slice.
+#[inline]
+pub fn prefetch_slice<T>(items: &[T]) {
+    prefetch_range(items.as_ptr().cast(), size_of_val(items));
+}
+
+#[inline(always)]
+fn prefetch_range(start: *const u8, bytes: usize) {
+    let mut offset = 0;
+    while offset < bytes + start.addr() % LINE {
+        prefetch(start.wrapping_add(offset));
+        offset += LINE;
+    }
 }
 
 /// A pin, which keeps a page in its frame but grants no access to its bytes.

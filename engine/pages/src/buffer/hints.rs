@@ -6,6 +6,7 @@
 //! That cannot detect pages of a freed tree whose root page a later tree reuses. All hints are therefore cleared when a root is
 //! freed, and only readers that keep their tree from being freed may add entries.
 
+use super::entry_hints::EntryHints;
 use crate::sync::{AtomicBool, AtomicU64, Ordering};
 
 /// The number of slots per cache frame. A leaf of 200-byte rows covers three or four key ranges with distinct hashes.
@@ -21,13 +22,20 @@ pub(super) struct FrameHints {
     slots: Box<[AtomicU64]>,
     /// Whether hints are temporarily disabled.
     paused: AtomicBool,
+    entries: EntryHints,
 }
 
 impl FrameHints {
     pub(super) fn new(frames: usize) -> FrameHints {
         let slots = (frames * SLOTS_PER_FRAME).next_power_of_two().min(SLOTS_MAX);
         let slots = (0..slots).map(|_| AtomicU64::new(0)).collect();
-        FrameHints { slots, paused: AtomicBool::new(false) }
+        FrameHints { slots, paused: AtomicBool::new(false), entries: EntryHints::new(frames) }
+    }
+
+    /// Returns the hints to single entries, unless hints are disabled.
+    #[inline]
+    pub(super) fn entries(&self) -> Option<&EntryHints> {
+        (!self.paused.load(Ordering::Relaxed)).then_some(&self.entries)
     }
 
     fn slot(&self, hash: u64) -> &AtomicU64 {
@@ -62,6 +70,7 @@ impl FrameHints {
 
     pub(super) fn clear(&self) {
         self.slots.iter().for_each(|slot| slot.store(0, Ordering::Relaxed));
+        self.entries.clear();
     }
 }
 

@@ -13,11 +13,12 @@
 //! | `replay` | applies the writer's log to a replica's resident pages |
 //! | `size` | resizes the cache while it is in use |
 //! | `ghost_list` | the ghost list of recently evicted pages |
-//! | `hints` | caches the leaves in which searches ended |
+//! | `hints`, `entry_hints` | cache the leaves in which searches ended, and the places of single entries |
 //! | `run` | retries steps, reserves log space and commits |
 //! | `step`, `error`, `metrics` | the reasons why a step stops; errors; statistics |
 
 mod bulk_read;
+mod entry_hints;
 mod error;
 mod excerpts;
 mod fetch;
@@ -39,6 +40,7 @@ mod usage;
 pub use error::StorageError;
 pub use excerpts::PendingFilteredPages;
 pub(crate) use frame::Exclusive;
+pub use frame::prefetch_slice;
 pub use metrics::PoolStats;
 pub(crate) use pool::Wait;
 pub use pool::{BufferPool, FrameLocation, Pin, ReadGuard};

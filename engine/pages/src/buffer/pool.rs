@@ -12,6 +12,7 @@ use std::time::Duration;
 use sextant_redo::{Lsn, PAGE_SIZE, PageId, page};
 use sextant_volume::LogStore;
 
+use super::entry_hints::EntryPlace;
 use super::frame::{Arena, Claimed, Exclusive, Pinned, Shared};
 use super::ghost_list::GhostList;
 use super::hints::FrameHints;
@@ -256,6 +257,32 @@ impl BufferPool {
     pub(crate) fn prefetch_hinted(&self, hash: u64) {
         if let Some(frame) = self.hints.get(hash) {
             self.arena.prefetch(frame);
+        }
+    }
+
+    /// Returns the page in which the entry with this hash was last found, and its position there. See [`BufferPool::read_hinted`].
+    #[inline]
+    pub(crate) fn read_hinted_entry(&self, hash: u64) -> Option<(ReadGuard<'_>, usize)> {
+        let place = self.hints.entries()?.get(hash)?;
+        let (_, pinned) = self.arena.pin_unmapped(place.frame)?;
+        Some((ReadGuard { shared: pinned.try_read()? }, place.position.into()))
+    }
+
+    /// Records the position and byte offset of the entry with this hash. The caller must keep the page's tree from being freed.
+    pub(crate) fn set_entry_hint(&self, hash: u64, page: &ReadGuard<'_>, position: usize, offset: usize) {
+        if let Some(hints) = self.hints.entries() {
+            let (frame, line) = (page.shared.frame(), (offset / frame::LINE) as u8);
+            hints.set(hash, EntryPlace { frame, position: position as u16, line });
+        }
+    }
+
+    /// Issues CPU prefetches for the first `bytes` bytes of the entries with these hashes.
+    #[inline]
+    pub(crate) fn prefetch_entries(&self, hashes: impl Iterator<Item = u64> + Clone, bytes: usize) {
+        let Some(hints) = self.hints.entries() else { return };
+        hashes.clone().for_each(|hash| hints.prefetch(hash));
+        for place in hashes.filter_map(|hash| hints.get(hash)) {
+            self.arena.prefetch_entry(place.frame, place.line, bytes);
         }
     }
 

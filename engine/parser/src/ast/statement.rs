@@ -48,6 +48,9 @@ pub enum Statement {
     CreateCollation(Box<CreateCollation>),
     /// ALTER COLLATION ... REFRESH VERSION.
     RefreshCollationVersion(ObjectName),
+    CreateTextSearch(Box<super::CreateTextSearch>),
+    AlterTextSearchDictionary(Box<super::AlterTextSearchDictionary>),
+    AlterTextSearchMapping(Box<super::AlterTextSearchMapping>),
     CreateExtension(Box<CreateExtension>),
     AlterExtension(Box<AlterExtension>),
     CreatePublication(Box<CreatePublication>),

@@ -341,7 +341,9 @@ impl Reader<'_> {
         let is_query =
             ["select", "with", "values", "table", "insert", "update", "delete", "explain", "show", "("];
         let head = first.trim_start().to_ascii_lowercase();
-        if let ([variable], false) = (&targets[..], is_query.iter().any(|word| head.starts_with(word))) {
+        let is_query = is_query.iter().any(|word| head.starts_with(word))
+            || head.split_whitespace().next() == Some("fetch");
+        if let ([variable], false) = (&targets[..], is_query) {
             let (variable, (cursor, args)) = (variable.name.clone(), self.cursor_call(&first)?);
             let body = self.loop_body(label.as_deref())?;
             return Ok(StatementKind::ForCursor { label, variable, cursor, args, body });

@@ -13,6 +13,7 @@
 //! | `operator_fold` | aggregates that fold their input with an operator |
 //! | `json` | json_agg and related aggregates |
 //! | `ranges` | range_agg, range_intersect_agg |
+//! | `vectors` | sum and avg of vectors |
 //! | `user_defined` | user-defined aggregates |
 //! | `window` | window functions that are not aggregates |
 //!
@@ -31,6 +32,7 @@ mod ranges;
 mod regression;
 mod sums;
 mod user_defined;
+mod vectors;
 mod window;
 
 use std::collections::HashMap;
@@ -159,6 +161,7 @@ static BY_NAME: Lazy<HashMap<&'static str, Vec<Aggregate>>> = Lazy::new(|| {
         percentiles::ALL,
         hypothetical::ALL,
         ranges::ALL,
+        vectors::ALL,
         json::ALL,
         operator_fold::ALL,
     ];

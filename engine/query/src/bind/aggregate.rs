@@ -174,7 +174,8 @@ impl Binder<'_> {
         if given.is_empty() && !function.star && has_plain_star {
             return Err(needs_star(name));
         }
-        let call = aggregates::find(name, &given).map_err(|why| self.unresolved(name, &given, why))?;
+        let call = aggregates::find(&self.aggregate_name(&function.name, &given), &given)
+            .map_err(|why| self.unresolved(name, &given, why))?;
         let ResolvedBuiltin { function: aggregate, mut types, mut result } = call;
         self.use_builtin(aggregate.name, aggregate.args);
         let collation = self.common_collation(&args)?.collation;

@@ -72,7 +72,8 @@ impl Binder<'_> {
             }
             None => self.unify(items, "ARRAY")?,
         };
-        let result = if element.is_array() { Some(element) } else { element.array() };
+        let is_nested = element.is_array() && !element.is_int2vector_or_oidvector();
+        let result = if is_nested { Some(element) } else { element.array() };
         let result = result.ok_or_else(|| {
             let message =
                 format!("could not find array type for data type {}", self.type_display_name(element));

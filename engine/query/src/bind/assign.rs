@@ -8,6 +8,7 @@ use sextant_values::{Datum, SqlError, SqlResult, SqlType, oids, sqlstate};
 use super::dml::{ValueOrDefault, reject_generated_always, undefined_column_in};
 use super::privileges::WritePath;
 use super::view::DmlTarget;
+use super::view_stack::ViewStack;
 use super::{Binder, Scope, TypedExpr};
 use crate::expr::cast::Context;
 use crate::expr::{Call, Expr};
@@ -28,8 +29,8 @@ pub(super) trait AssignmentTarget {
     /// Returns the columns of the row that is stored, or passed to INSTEAD OF triggers.
     fn row_columns(&self) -> &[ColumnInfo];
 
-    /// Returns the target if it is an updatable view, whose columns map to those of a table.
-    fn as_updatable_view(&self) -> Option<&DmlTarget>;
+    /// Returns the definition of the target if it is an updatable view, whose columns map to those of another relation.
+    fn as_updatable_view(&self) -> Option<&ViewStack>;
 
     /// Maps a column of the scope to one of the row.
     fn row_column(&self, n: usize) -> SqlResult<usize> {
@@ -73,7 +74,7 @@ impl DmlScope {
             return expr;
         }
         let own = (0..target.scope().columns.len())
-            .map(|n| view.map_or(Expr::Column(n), |view| view.over_table(Expr::Column(n))));
+            .map(|n| view.map_or(Expr::Column(n), |view| view.over_base(Expr::Column(n))));
         expr.substitute_columns(&own.chain(self.extra_columns.iter().cloned()).collect::<Vec<_>>());
         expr
     }
@@ -211,7 +212,8 @@ impl Binder<'_> {
         target: &dyn AssignmentTarget,
     ) -> SqlResult<Expr> {
         // Unlike INSERT, an UPDATE of a view does not fall back on the default of the table.
-        let of_view = target.as_updatable_view().and_then(|view| view.view_column(&column.name));
+        let of_view =
+            target.as_updatable_view().and_then(|view| view.columns.get(target.find(&column.name)?));
         match column.path.first() {
             None => self.bind_column_default(of_view.unwrap_or(info)),
             Some(step) => Err(partial_default_error(step)),

@@ -1,6 +1,6 @@
 //! Binds function calls.
 
-use sextant_catalog::Relation;
+use sextant_catalog::{Extension, Relation};
 use sextant_parser::ast::{FunctionCall, SpecialCallSyntax};
 use sextant_tables::txn::TableLock;
 
@@ -131,14 +131,17 @@ impl Binder<'_> {
     /// Resolves and binds a call of an ordinary built-in function.
     pub(super) fn call(&mut self, name: &str, args: Vec<TypedExpr>) -> SqlResult<TypedExpr> {
         let types: Vec<SqlType> = args.iter().map(|a| a.ty).collect();
+        let installed = Extension::installable_type(name)
+            .filter(|(extension, _)| self.catalog_snapshot.has_members_of(extension));
+        let named_type = || SqlType::from_name(name).or(installed.map(|(_, ty)| ty));
         // `typename('literal')` is a cast. Function resolution would first give the literal some other type.
         if types[..] == [SqlType::UNKNOWN]
-            && let Some(ty) = SqlType::from_name(name).filter(|ty| ty.category() != TypeCategory::Pseudo)
+            && let Some(ty) = named_type().filter(|ty| ty.category() != TypeCategory::Pseudo)
             && let Ok([arg]) = <[TypedExpr; 1]>::try_from(args.clone())
         {
             return self.coerce(arg, ty, Context::Explicit);
         }
-        match functions::find(name, &types) {
+        match self.find_builtin(name, &types) {
             Ok(call) => self.build_call(call, args, false),
             Err(why) => {
                 if let Some(typed) = self.operator_function(name, &args)? {
@@ -147,7 +150,7 @@ impl Binder<'_> {
                 if let Some(field) = self.function_call_as_field(name, &args) {
                     return Ok(field);
                 }
-                match (SqlType::from_name(name), <[TypedExpr; 1]>::try_from(args)) {
+                match (named_type(), <[TypedExpr; 1]>::try_from(args)) {
                     // A type name called as a function is a cast, if such a cast exists.
                     (Some(ty), Ok([arg])) if cast::context(arg.ty, ty).is_some() => {
                         self.coerce(arg, ty, Context::Explicit)

@@ -266,12 +266,6 @@ impl Binder<'_> {
                 let invalid = || SqlError::syntax(format!("invalid type name \"{text}\""));
                 let named = sextant_parser::parse_types(text).map_err(|_| invalid())?;
                 let [ty] = &named[..] else { return Err(invalid()) };
-                // No value can be declared with the row type of a system relation.
-                if let Some(system) = crate::system::find(ty.name.schema(), ty.name.name())
-                    && ty.array_bounds.is_empty()
-                {
-                    return Ok(system.oid + sextant_values::types::ROW_TYPE_OID_OFFSET);
-                }
                 let declared = self.declared_type(ty)?;
                 match declared.user_type {
                     Some(user) if !user.is_element_of(declared.ty) => user.oid,

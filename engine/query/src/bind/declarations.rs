@@ -54,6 +54,13 @@ impl Binder<'_> {
             let found = binder.find_relation(&name)?.filter(|found| found.has_row_type());
             found.ok_or_else(|| super::undefined_table(&name))
         };
+        let builtin_row = |binder: &Self, names: &[String]| {
+            let name = ObjectName { parts: names.to_vec(), at: ast::SourcePosition(0) };
+            binder
+                .catalog_snapshot
+                .builtin_row_type(name.schema(), name.name())
+                .filter(|ty| ty.is_composite())
+        };
         let declared = match ty {
             DataType::Record => return Ok((SqlType::RECORD, None)),
             DataType::Collated(ty, collation) => {
@@ -62,6 +69,9 @@ impl Binder<'_> {
             }
             DataType::Named(name) => self.resolve_type_or_row_type(name)?,
             DataType::RowOf(names) => {
+                if let Some(row) = builtin_row(self, names) {
+                    return Ok((row, None));
+                }
                 let row = relation(self, names)?.oid() + sextant_values::types::ROW_TYPE_OID_OFFSET;
                 return Ok((SqlType::from_oid_unchecked(row), None));
             }
@@ -70,14 +80,24 @@ impl Binder<'_> {
                     let message = format!("variable \"{}\" does not exist", names.join("."));
                     return Err(SqlError::syntax(message));
                 };
-                let found = relation(self, of)?;
-                let known = found.columns().iter().find(|known| known.name == *column && !known.dropped);
-                let known = known.ok_or_else(|| {
+                let known = match builtin_row(self, of)
+                    .and_then(|row| self.catalog_snapshot.builtin_row_fields(row))
+                {
+                    Some(fields) => fields
+                        .iter()
+                        .find(|(name, _)| name == column)
+                        .map(|(_, ty)| ResolvedType { ty: *ty, user_type: None }),
+                    None => relation(self, of)?
+                        .columns()
+                        .iter()
+                        .find(|known| known.name == *column && !known.dropped)
+                        .map(|known| ResolvedType { ty: known.ty, user_type: known.declared.clone() }),
+                };
+                known.ok_or_else(|| {
                     let message =
-                        format!("column \"{column}\" of relation \"{}\" does not exist", found.name().1);
+                        format!("column \"{column}\" of relation \"{}\" does not exist", of[of.len() - 1]);
                     SqlError::new(sqlstate::UNDEFINED_COLUMN, message)
-                })?;
-                ResolvedType { ty: known.ty, user_type: known.declared.clone() }
+                })?
             }
         };
         Ok((declared.ty, self.variable_domain_constraints(declared.ty, declared.user_type.as_deref())?))

@@ -93,7 +93,7 @@ impl Binder<'_> {
             let leaves = binder.bind_leaf_tables(&target.table, target.parts.clone())?;
             let foreign_key_graph = binder.foreign_key_graph(&target.table, target.parts.as_deref())?;
             let table = target.table;
-            binder.reject_bypass(&update.table.name, TriggerEventSet::UPDATE, false)?;
+            binder.reject_bypass(&update.table.name, TriggerEventSet::UPDATE)?;
             Ok(BoundUpdate {
                 table,
                 leaf_tables: leaves,
@@ -121,7 +121,7 @@ impl Binder<'_> {
             let found = binder.found(wanted, &target, others)?;
             let leaves = binder.bind_leaf_tables(&target.table, target.parts.clone())?;
             let foreign_key_graph = binder.foreign_key_graph(&target.table, target.parts.as_deref())?;
-            binder.reject_bypass(&delete.table.name, TriggerEventSet::DELETE, false)?;
+            binder.reject_bypass(&delete.table.name, TriggerEventSet::DELETE)?;
             Ok(BoundDelete {
                 table: target.table,
                 leaf_tables: leaves,

@@ -3,13 +3,16 @@
 use std::sync::Arc;
 
 use sextant_catalog::stored_expr::is_from_stored_text;
-use sextant_catalog::{Extension, PG_CATALOG, TypeInfo, ViewReference, operators};
-use sextant_parser::ast::{ObjectName, Operator, SourcePosition};
+use sextant_catalog::{Extension, PG_CATALOG, Relation, TypeInfo, ViewReference, identifiers, operators};
+use sextant_parser::ast::{ObjectName, Operator, SourcePosition, TypeName};
+use sextant_values::extensions::{self, Member};
+use sextant_values::functions::resolve::{OverloadError, ResolvedBuiltin};
 use sextant_values::{SqlError, SqlResult, SqlType};
 
 use super::operator::symbol_of;
 use super::{Binder, TypedExpr};
 use crate::expr::cast::Context;
+use crate::functions::{self, FunctionImpl};
 
 impl Binder<'_> {
     /// Whether `schema`, written at position `at`, is a valid qualifier for an extension's members. Any
@@ -42,9 +45,9 @@ impl Binder<'_> {
     /// the definition depends on that type.
     pub(super) fn note_extension_operator(&self, symbol: &str, operands: &[SqlType]) {
         if self.recorder.is_some()
-            && let Some(extension) =
-                operators::resolve_in_extensions(symbol, operands).and_then(|found| found.extension)
-            && extension.defined_type().is_none()
+            && let Some(operator) = operators::resolve_in_extensions(symbol, operands)
+            && let Some(extension) = operator.extension.filter(|_| !operator.depends_through_type())
+            && self.catalog_snapshot.has_members_of(extension)
         {
             self.note(format!("{}{}", ViewReference::EXTENSION, extension.name), 0);
         }
@@ -72,6 +75,72 @@ impl Binder<'_> {
             spellings.record_shadowing_type(name, found.oid);
         }
         Some(found)
+    }
+
+    /// Resolves the name of a type that exists only while its extension is installed. Returns `None` if the name means another type.
+    pub(super) fn installed_type(&self, name: &TypeName) -> SqlResult<Option<SqlType>> {
+        let (view, schema, bare) = (&self.catalog_snapshot, name.name.schema(), name.name.name());
+        let Some((extension, ty)) =
+            Extension::installable_type(bare).filter(|(extension, _)| view.has_members_of(extension))
+        else {
+            return Ok(None);
+        };
+        let is_stored = is_from_stored_text(name.name.at) || !self.within.is_empty();
+        let is_meant = match schema {
+            _ if self.recorded_type(schema, bare).is_some()
+                || self.recorded_row_type(schema, bare).is_some() =>
+            {
+                false
+            }
+            _ if is_stored => true,
+            Some(schema) => self.finds_extension(extension, schema, name.name.at),
+            None => {
+                let has_other = |n: &u32| {
+                    view.find_type(*n, bare).is_some()
+                        || view.find_relation(*n, bare).is_some_and(Relation::has_row_type)
+                };
+                self.ctx
+                    .effective_search_path(view)
+                    .find(has_other)
+                    .is_none_or(|other| self.extension_precedes(extension, other))
+            }
+        };
+        if !is_meant {
+            return Ok(None);
+        }
+        self.note_extension_member(bare, name.name.at);
+        identifiers::apply_array_bounds(identifiers::with_modifiers(ty, &name.modifiers)?, name).map(Some)
+    }
+
+    /// Resolves a built-in function or operator, unless it belongs to an extension that is not installed.
+    pub(super) fn find_builtin(
+        &self,
+        name: &str,
+        given: &[SqlType],
+    ) -> Result<ResolvedBuiltin<'static, FunctionImpl>, OverloadError> {
+        let is_installed = |member: &Member| self.catalog_snapshot.has_extension(member.extension.name);
+        match functions::find(name, given) {
+            Ok(call)
+                if extensions::member(name, call.function.args)
+                    .is_some_and(|member| !is_installed(member)) =>
+            {
+                Err(OverloadError::None)
+            }
+            Err(_)
+                if !functions::exists(name) && !extensions::members_named(name).iter().any(is_installed) =>
+            {
+                Err(OverloadError::None)
+            }
+            found => found,
+        }
+    }
+
+    /// Whether an operator with an operand of an extension's type is one of that extension.
+    pub(super) fn is_extension_operator(&self, symbol: &str, operands: &[SqlType]) -> bool {
+        functions::has_extension_type(operands)
+            && self
+                .find_builtin(symbol, operands)
+                .is_ok_and(|call| extensions::member(symbol, call.function.args).is_some())
     }
 
     /// Whether a schema-qualified function name is that of a function of an extension.

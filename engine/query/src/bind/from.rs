@@ -92,6 +92,9 @@ impl Binder<'_> {
     fn table_meant(&mut self, item: &FromItem, locks: &Locks<'_>) -> SqlResult<(Rel, Scope)> {
         match item {
             FromItem::Table { relation, alias, sample } => {
+                if let Some(bound) = self.view_with_base(&relation.name, alias.as_ref())? {
+                    return Ok(bound);
+                }
                 let (rel, scope) = self.named((&relation.name, relation.only), alias.as_ref(), locks)?;
                 match sample {
                     Some(sample) => match rel {
@@ -673,7 +676,7 @@ pub(super) fn joined(left: Scope, right: Scope) -> SqlResult<Scope> {
     Ok(left.beside(right))
 }
 
-fn cross(left: (Rel, Scope), right: (Rel, Scope), args: Vec<Expr>) -> SqlResult<(Rel, Scope)> {
+pub(super) fn cross(left: (Rel, Scope), right: (Rel, Scope), args: Vec<Expr>) -> SqlResult<(Rel, Scope)> {
     let scope = joined(left.1, right.1)?;
     let (kind, left, right, on) = (JoinKind::Inner, Box::new(left.0), Box::new(right.0), None);
     let rel = match args.is_empty() {

@@ -18,7 +18,8 @@ use super::rel::Rel;
 use super::returning::Returning;
 use super::set::{NO_SETS, is_bare, output_expr, output_position};
 use super::set_returning::SetReturningCalls;
-use super::view::{DmlKind, DmlTarget};
+use super::view::DmlKind;
+use super::view_stack::ViewDefault;
 use super::{Binder, BoundCheck, RowSecurityChecks, Scope, TypedExpr};
 use crate::expr::Expr;
 
@@ -69,7 +70,9 @@ impl<'a> InsertColumns<'a> {
                 .map(|column| binder.bind_column_default(column))
                 .collect::<SqlResult<Vec<_>>>()
         })?;
-        for (n, value) in target.as_updatable_view().into_iter().flat_map(DmlTarget::defaults) {
+        for ViewDefault { base_column: n, value, .. } in
+            target.as_updatable_view().into_iter().flat_map(|view| &view.defaults)
+        {
             // A view's column default counts as an explicit value, which a generated column does not accept.
             if target.row_columns()[*n].generated {
                 refuse_generated(&target.row_columns()[*n])?;
@@ -212,7 +215,7 @@ impl Binder<'_> {
         })?;
         let leaves = self.bind_leaf_tables(&table, target.parts.clone())?;
         let foreign_key_graph = self.foreign_key_graph(&table, target.parts.as_deref())?;
-        self.reject_bypass(&insert.table, TriggerEventSet::INSERT, insert.on_conflict.is_some())?;
+        self.reject_bypass(&insert.table, TriggerEventSet::INSERT)?;
         Ok(BoundInsert {
             table,
             leaf_tables: leaves,

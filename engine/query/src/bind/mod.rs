@@ -26,7 +26,7 @@
 //! | `constraints` | generated columns, CHECK constraints and index expressions |
 //! | `alter` | expressions that ALTER TABLE evaluates for existing rows |
 //! | `rule` | actions of rules (CREATE RULE) |
-//! | `view`, `view_rows` | writes through views, and reads of views |
+//! | `view`, `view_stack`, `below_views`, `view_rows` | writes through views, and reads of views |
 //! | `deparse_notes` | annotations for deparsing a definition |
 //! | `redefine` | stored definitions whose text must change, as for RENAME VALUE |
 //! | `notation`, `key_text` | the parts of a new definition that are stored in an unambiguous form |
@@ -47,8 +47,8 @@ mod alter;
 mod arguments;
 mod array;
 mod assign;
+mod below_views;
 mod body;
-mod bypass;
 mod call;
 mod client_result;
 mod coerce;
@@ -121,6 +121,7 @@ mod variables;
 mod verify;
 mod view;
 mod view_rows;
+mod view_stack;
 mod window;
 mod with;
 mod xml;
@@ -130,6 +131,7 @@ use std::collections::{BTreeMap, HashMap, HashSet};
 use std::sync::Arc;
 
 pub use aggregate::AggregateCall;
+pub(crate) use below_views::RULE_BASE_ALIAS;
 pub use collation::find_collation;
 pub use column_names::{bound_column_name, implied_column_name};
 pub use conflict::{OnConflict, deferrable_arbiter_error, no_arbiter_error};
@@ -173,6 +175,7 @@ pub use variables::{
     unassigned_record_error,
 };
 pub use view_rows::view_columns;
+pub(crate) use view_stack::ViewStack;
 pub use window::{WindowCall, WindowGroup};
 pub use with::BoundModifyingCte;
 
@@ -386,6 +389,8 @@ pub struct Binder<'a> {
     is_aggregate_support: bool,
     /// Whether the statement contains text of a rule.
     has_rule_text: bool,
+    /// The position of the SQL/JSON aggregate without RETURNING that is being bound.
+    untyped_json_aggregate: Option<sextant_parser::ast::SourcePosition>,
     /// The number of calls that have been inlined below the outermost call.
     inlined_calls: usize,
     /// The number of stored definitions that are being bound, one inside another.
@@ -496,6 +501,7 @@ impl<'a> Binder<'a> {
             is_replaced_by_rules: false,
             is_aggregate_support: false,
             has_rule_text: false,
+            untyped_json_aggregate: None,
             inlined_calls: 0,
             stored_depth: 0,
             nested_definitions: 0,

@@ -248,6 +248,9 @@ impl Binder<'_> {
             return self.compare(op, left, right);
         }
         match symbol {
+            _ if self.is_extension_operator(symbol, &[left.ty, right.ty]) => {
+                self.operator(symbol, vec![left, right])
+            }
             "+" | "-" | "*" | "/" | "%" | "&" | "|" | "#" | "||" => self.arithmetic(symbol, left, right),
             "^" => self.call("power", vec![left, right]),
             "~" => self.regex_call(left, right, false, false),
@@ -299,7 +302,7 @@ impl Binder<'_> {
     /// Resolves an operator that is declared in the built-in function tables.
     pub(super) fn operator(&mut self, symbol: &str, args: Vec<TypedExpr>) -> SqlResult<TypedExpr> {
         let types: Vec<SqlType> = args.iter().map(|arg| arg.ty).collect();
-        match functions::find(symbol, &types) {
+        match self.find_builtin(symbol, &types) {
             Ok(call) => {
                 self.note_extension_operator(symbol, &call.types);
                 self.build_call(call, args, false)

@@ -303,8 +303,8 @@ impl Binder<'_> {
         scope: &'s Scope,
     ) -> Option<(RowShape, Vec<(usize, &'s ScopeColumn)>)> {
         let columns = match self.catalog_snapshot.relation(oid)? {
-            Relation::Table(table) => &table.columns,
-            Relation::View(view) if oid >= FIRST_USER_OID => &view.columns,
+            Relation::Table(table) if !table.is_system() => &table.columns,
+            Relation::View(view) => &view.columns,
             _ => return None,
         };
         let own = scope.columns.iter().enumerate().filter(|(_, c)| c.table_alias == alias && !is_hidden(c));
@@ -369,7 +369,12 @@ impl Binder<'_> {
                     ty: column.ty,
                 };
                 let mut shape = RowShape { ty: SqlType::RECORD, fields: columns.iter().map(field).collect() };
-                let own = self.catalog_snapshot.table(first.table_oid).map(|info| row_shape(info));
+                let own = match first.table_oid < FIRST_USER_OID {
+                    true => self.name_resolver().row_shape(first.table_oid + ROW_TYPE_OID_OFFSET),
+                    false => {
+                        self.catalog_snapshot.table(first.table_oid).map(|info| Arc::new(row_shape(info)))
+                    }
+                };
                 shape.ty = own.filter(|own| own.fields == shape.fields).map_or(shape.ty, |own| own.ty);
                 (shape, columns)
             }

@@ -31,7 +31,7 @@ impl Binder<'_> {
         (full_name(first)? != full_name(&self.catalog_snapshot)?).then_some(oid)
     }
 
-    /// Returns the value of a literal that has the former name of a function, type or enum label.
+    /// Returns the value of a literal that has the former name of a function, type, enum label or text search object.
     pub(super) fn renamed_literal(&self, text: &str, ty: SqlType) -> Option<Datum> {
         let names = NameResolver::new(Some(self.first_catalog.as_deref()?), &self.ctx.session().search_path);
         let old =
@@ -51,7 +51,16 @@ impl Binder<'_> {
                 let of = self.enum_type(element).ok()?;
                 of.value_if_committed(of.labels().iter().find(|one| one.oid == label.oid)?).ok()
             }
-            Datum::Oid(oid) if matches!(element.oid, oids::REGPROC | oids::REGPROCEDURE | oids::REGTYPE) => {
+            Datum::Oid(oid)
+                if matches!(
+                    element.oid,
+                    oids::REGPROC
+                        | oids::REGPROCEDURE
+                        | oids::REGTYPE
+                        | oids::REGCONFIG
+                        | oids::REGDICTIONARY
+                ) =>
+            {
                 self.name_resolver().object_name(element, *oid).map(|_| old.clone())
             }
             _ => None,

@@ -134,8 +134,14 @@ impl Binder<'_> {
     fn with_exact_formats(&self) -> SessionContext {
         let mut ctx = self.ctx.clone();
         ctx.update_session_info(|session| {
-            let FormatSettings { timezone, search_configuration, .. } = session.styles.clone();
-            session.styles = FormatSettings { timezone, search_configuration, ..FormatSettings::default() };
+            let FormatSettings { timezone, search_configuration, user_search_configuration, .. } =
+                session.styles.clone();
+            session.styles = FormatSettings {
+                timezone,
+                search_configuration,
+                user_search_configuration,
+                ..FormatSettings::default()
+            };
         });
         ctx
     }

@@ -53,6 +53,8 @@ impl Binder<'_> {
     /// Returns the columns of a table, view or composite type, including dropped ones.
     pub(super) fn columns_of_rows(&self, oid: u32) -> Option<&[ColumnInfo]> {
         match self.catalog_snapshot.relation(oid) {
+            // The rows of a stored system table are shown with other columns.
+            Some(Relation::Table(table)) if table.is_system() => None,
             Some(Relation::Table(table)) => Some(&table.columns),
             Some(Relation::View(view)) => Some(&view.columns),
             _ => {

@@ -1,6 +1,10 @@
 //! Binds the constructors, predicates and query functions of SQL/JSON as calls of internal functions.
 
-use sextant_parser::ast::{ExprKind, JsonBehavior, JsonCall, JsonFunction, JsonItemKind, JsonWrapper};
+use std::borrow::Cow;
+
+use sextant_parser::ast::{
+    ExprKind, JsonBehavior, JsonCall, JsonFunction, JsonItemKind, JsonWrapper, ObjectName,
+};
 use sextant_values::functions::sql_json::options;
 use sextant_values::{Datum, SqlError, SqlResult, SqlType, TypeCategory, oids, sqlstate};
 
@@ -55,9 +59,32 @@ impl Binder<'_> {
                 };
                 vec![TypedExpr::new(self.subquery_expr(rows, args), ty.array().unwrap_or(ty))]
             }
+            (
+                JsonFunction::ObjectAggregate | JsonFunction::ArrayAggregate,
+                Some(ExprKind::Call(aggregate)),
+            ) if call.returning.is_none() => {
+                let outer = self.untyped_json_aggregate.replace(aggregate.name.at);
+                let bound = self.exprs(&call.args, scope);
+                self.untyped_json_aggregate = outer;
+                bound?
+            }
             _ => self.exprs(&call.args, scope)?,
         };
         self.lower_json_call(call, args, scope)
+    }
+
+    /// Returns the name of the built-in aggregate that a call uses. An SQL/JSON aggregate without RETURNING builds jsonb if an
+    /// argument is jsonb.
+    pub(super) fn aggregate_name<'n>(&self, name: &'n ObjectName, args: &[SqlType]) -> Cow<'n, str> {
+        match name.name().strip_prefix("json_") {
+            Some(rest)
+                if self.untyped_json_aggregate == Some(name.at)
+                    && args.iter().any(|ty| ty.oid == oids::JSONB) =>
+            {
+                format!("jsonb_{rest}").into()
+            }
+            _ => name.name().into(),
+        }
     }
 
     /// Builds the call from its bound arguments.

@@ -81,6 +81,9 @@ impl Binder<'_> {
                 user_type: Some(user),
             });
         }
+        if let Some(ty) = self.installed_type(name)? {
+            return Ok(ResolvedType { ty, user_type: None });
+        }
         if let Some(ty) = identifiers::resolve_builtin_type(name)? {
             return Ok(ResolvedType { ty, user_type: None });
         }
@@ -95,6 +98,11 @@ impl Binder<'_> {
                 ty: identifiers::resolve_builtin_type(&own)?.unwrap_or(SqlType::CITEXT),
                 user_type: None,
             });
+        }
+        if let Some(row) = self.catalog_snapshot.builtin_row_type(schema, bare)
+            && self.recorded_type(schema, bare).is_none()
+        {
+            return Ok(ResolvedType { ty: identifiers::apply_array_bounds(row, name)?, user_type: None });
         }
         let find = |name: &str| find_type(&self.catalog_snapshot, self.ctx, schema, name);
         if let Some(info) = self.row_type_named(schema, bare)? {
@@ -173,6 +181,9 @@ impl Binder<'_> {
         let of_user = |ty: &SqlType| ty.oid >= FIRST_USER_OID;
         let of = ty.element().filter(of_user).unwrap_or(ty);
         let brackets = if of == ty { "" } else { "[]" };
+        if self.catalog_snapshot.builtin_row_fields(ty).is_some() {
+            return self.name_resolver().object_name(SqlType::REGTYPE, ty.oid).unwrap_or_default();
+        }
         match self.catalog_snapshot.user_type_info(of) {
             Some(info) => self.user_type_display_name(info) + brackets,
             None => match of

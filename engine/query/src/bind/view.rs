@@ -16,12 +16,10 @@ use sextant_values::types::ROW_TYPE_OID_OFFSET;
 use sextant_values::{SqlError, SqlResult, sqlstate};
 
 use super::assign::AssignmentTarget;
-use super::locking::{id_column, table_column};
 use super::privileges::{PrivilegeRole, WritePath};
-use super::rel::Rel;
 use super::system_columns::may_mention_system_columns;
-use super::{Binder, BoundCheck, BoundQuery, Scope, ScopeColumn, undefined_table};
-use crate::deparse::shown_default;
+use super::view_stack::ViewStack;
+use super::{Binder, BoundCheck, BoundQuery, Scope, ScopeColumn};
 use crate::expr::Expr;
 
 /// The objects and columns that a query references, recorded while a view is created from it.
@@ -55,7 +53,7 @@ pub(super) enum DmlKind {
 
 impl DmlKind {
     /// Returns the privilege that the statement requires.
-    fn needs(self) -> PrivilegeSet {
+    pub(super) fn needs(self) -> PrivilegeSet {
         match self {
             DmlKind::Insert => PrivilegeSet::INSERT,
             DmlKind::Update => PrivilegeSet::UPDATE,
@@ -85,29 +83,6 @@ pub(super) struct DmlTarget {
     pub(super) parts: Option<Arc<Partitions>>,
     /// Whether the table is named with ONLY. A partitioned table then has no rows to change, but still routes new ones.
     pub(super) only: bool,
-    verb: DmlKind,
-}
-
-/// The combined definition of a stack of updatable views over one table.
-#[derive(Debug, Default)]
-struct ViewStack {
-    /// The columns of the outermost view, as expressions over the table's row.
-    exprs: Vec<Expr>,
-    /// The columns of the outermost view, with the domains of the table columns that they show.
-    columns: Vec<ColumnInfo>,
-    /// The combined WHERE conditions of the views.
-    filter: Option<Expr>,
-    /// Whether any of the views is a `security_barrier`.
-    is_barrier: bool,
-    /// Whether the innermost view names the table with ONLY.
-    only: bool,
-    /// The WITH CHECK OPTION conditions, innermost view first.
-    checks: Vec<BoundCheck>,
-    /// The relations below the outermost view, for recording privileges.
-    way: WritePath,
-    whose: PrivilegeRole,
-    /// The column defaults of the views, which override those of the table.
-    defaults: Vec<(usize, Expr)>,
 }
 
 fn written(schema: Option<&str>, name: &str) -> String {
@@ -118,21 +93,16 @@ fn written(schema: Option<&str>, name: &str) -> String {
 }
 
 impl DmlTarget {
-    /// Returns the column defaults that the views override, by table column.
-    pub(super) fn defaults(&self) -> &[(usize, Expr)] {
-        self.through.as_ref().map_or(&[], |through| &through.defaults)
-    }
-
     pub(super) fn is_view(&self) -> bool {
         self.through.is_some()
     }
 
     /// Rewrites an expression over `scope` into one over the table's row.
-    pub(super) fn over_table(&self, mut expr: Expr) -> Expr {
-        if let Some(through) = &self.through {
-            expr.substitute_columns(&through.exprs);
+    pub(super) fn over_table(&self, expr: Expr) -> Expr {
+        match &self.through {
+            Some(through) => through.over_base(expr),
+            None => expr,
         }
-        expr
     }
 
     /// Returns the conditions that precede the statement's own WHERE: first row-level security, then those of the views.
@@ -162,25 +132,9 @@ impl DmlTarget {
         Expr::from_conjuncts(self.conditions().into_iter().chain(own).collect())
     }
 
-    /// Maps a column of `scope` to the table's column. Fails with 0A000 if the view computes the column.
-    pub(super) fn column(&self, n: usize) -> SqlResult<usize> {
-        let Some(through) = &self.through else { return Ok(n) };
-        let why = match through.exprs[n] {
-            Expr::Column(column) if column < self.table.columns.len() => return Ok(column),
-            Expr::Column(_) => "View columns that refer to system columns are not updatable.",
-            _ => "View columns that are not columns of their base relation are not updatable.",
-        };
-        let what = if self.verb == DmlKind::Insert { "insert into" } else { "update" };
-        let message =
-            format!("cannot {what} column \"{}\" of view \"{}\"", self.scope.columns[n].name, self.name);
-        Err(SqlError::new(sqlstate::FEATURE_NOT_SUPPORTED, message).detail(why))
-    }
-
     /// Whether the views reference system columns, which requires the row ID after the table's columns.
     pub(super) fn uses_system_columns(&self) -> bool {
-        let is_behind = |part: &Expr| matches!(part, Expr::Column(n) if *n >= self.table.columns.len());
-        let mut exprs = self.through.iter().flat_map(|through| through.exprs.iter().chain(&through.filter));
-        exprs.any(|expr| expr.any_subexpr(&mut |part| is_behind(part)))
+        self.through.as_ref().is_some_and(ViewStack::uses_system_columns)
     }
 
     /// Applies ONLY, which excludes the rows of child tables and partitions. For a view, only its definition decides.
@@ -188,11 +142,6 @@ impl DmlTarget {
         let only = self.through.as_ref().map_or(only, |through| through.only);
         self.only = only;
         self.parts.take_if(|parts| only && parts.is_inheritance);
-    }
-
-    /// Returns a column of the view that the statement names.
-    pub(super) fn view_column(&self, name: &str) -> Option<&ColumnInfo> {
-        self.through.as_ref()?.columns.get(self.find(name)?)
     }
 }
 
@@ -213,8 +162,8 @@ impl AssignmentTarget for DmlTarget {
         &self.table.columns
     }
 
-    fn as_updatable_view(&self) -> Option<&DmlTarget> {
-        self.is_view().then_some(self)
+    fn as_updatable_view(&self) -> Option<&ViewStack> {
+        self.through.as_ref()
     }
 }
 
@@ -458,13 +407,11 @@ impl Binder<'_> {
     ) -> SqlResult<DmlTarget> {
         let shown = alias.unwrap_or(name.name());
         if let Some(Relation::View(view)) = self.find_relation(name)? {
-            let used = self.use_target(view.oid, needs);
-            let (table, mut through) = self.unfold(&view, verb, false, (used, needs))?;
-            let mut way = WritePath(vec![(used, None)]);
-            way.0.append(&mut through.way.0);
-            let mut scope = Scope::of_columns(&view.columns, shown, view.oid);
-            self.apply_recorded_column_names(view.oid, &mut scope);
-            scope.mark_as_target(used);
+            let (through, way) = self.unfold_target(&view, (verb, needs), None)?;
+            let Relation::Table(table) = through.base.clone() else {
+                return Err(SqlError::internal("an updatable view does not end in a table"));
+            };
+            let scope = self.target_scope(&view, shown, &way);
             let (whose, through) = (through.whose, Some(through));
             let (alias, name, seen) = (table.name.clone(), view.name.clone(), Vec::new());
             let parts = self.parts_for(&table, verb);
@@ -479,7 +426,6 @@ impl Binder<'_> {
                 policy_filters: seen,
                 parts,
                 only: false,
-                verb,
             });
         }
         let table = self.resolve_table(name, TableLock::RowExclusive)?;
@@ -501,172 +447,18 @@ impl Binder<'_> {
             policy_filters: seen,
             parts,
             only: false,
-            verb,
         })
     }
 
     /// Returns the partitions or child tables that a statement affects. INSERT ignores child tables, because it adds rows to the
     /// parent itself.
-    fn parts_for(&self, table: &Arc<TableInfo>, verb: DmlKind) -> Option<Arc<Partitions>> {
+    pub(super) fn parts_for(&self, table: &Arc<TableInfo>, verb: DmlKind) -> Option<Arc<Partitions>> {
         if verb == DmlKind::Insert {
             self.catalog_snapshot.partitions(table)
         } else {
             self.visible_hierarchy(table)
         }
     }
-
-    /// Returns whether each column of a view is updatable. The result is empty if the view is not automatically updatable.
-    pub(crate) fn updatable_columns(&mut self, view: &Arc<ViewInfo>) -> Vec<bool> {
-        let found = self.unfold(view, DmlKind::Delete, false, (None, PrivilegeSet::NONE));
-        found.map_or_else(
-            |_| Vec::new(),
-            |(table, through)| through.exprs.iter().map(|expr| is_own_column(expr, &table)).collect(),
-        )
-    }
-
-    /// Checks that a view is automatically updatable. The error explains why it is not.
-    pub fn check_updatable(&mut self, view: &Arc<ViewInfo>) -> SqlResult<()> {
-        self.unfold(view, DmlKind::Update, false, (None, PrivilegeSet::NONE)).map(|_| ())
-    }
-
-    /// Resolves an updatable view to its base table. `cascaded` means that an outer view's check option also applies to this view.
-    /// `used` holds the index of the view's entry in the required privileges, and the privileges that the statement needs.
-    fn unfold(
-        &mut self,
-        view: &Arc<ViewInfo>,
-        verb: DmlKind,
-        cascaded: bool,
-        used: (Option<usize>, PrivilegeSet),
-    ) -> SqlResult<(Arc<TableInfo>, ViewStack)> {
-        if view.oid < FIRST_USER_OID {
-            let message = format!("permission denied for view {}", view.name);
-            return Err(SqlError::new(sqlstate::INSUFFICIENT_PRIVILEGE, message));
-        }
-        let query = view.definition.query()?;
-        let (select, ast::RelationName { name, only }, alias) =
-            single_relation_query(query).map_err(|why| not_updatable(view, verb, why))?;
-        self.table_locks.push((view.oid, TableLock::RowExclusive));
-        let cascaded = cascaded || view.check_option() == Some("cascaded");
-        let is_checked = cascaded || view.check_option().is_some();
-        let (table, through) = self.inside_view(view, |binder| {
-            let found = binder.find_relation(name)?.ok_or_else(|| undefined_table(name))?;
-            let shown = alias.map_or(name.name(), |alias| &alias.name).to_owned();
-            let base = binder.use_base_relation(found.oid(), used.1, used.0);
-            let (table, mut below, mut scope) = match &found {
-                Relation::View(inner) => {
-                    let (table, through) = binder.unfold(inner, verb, cascaded, (base, used.1))?;
-                    (table, Some(through), Scope::of_columns(&inner.columns, &shown, inner.oid))
-                }
-                _ => {
-                    let table = binder.resolve_table(name, TableLock::RowExclusive)?;
-                    let mut scope = Scope::for_table(&table, &shown);
-                    if binder.uses_system_columns && verb != DmlKind::Insert {
-                        scope.columns.push(id_column(&table, &shown));
-                        if binder
-                            .parts_for(&table, verb)
-                            .is_some_and(|parts| !(*only && parts.is_inheritance))
-                        {
-                            scope.columns.push(table_column(&table, &shown));
-                        }
-                    }
-                    (table, None, scope)
-                }
-            };
-            binder.apply_recorded_column_names(found.oid(), &mut scope);
-            scope.mark_as_target(base);
-            let scope = binder.alias_relation((&found, name.at), (Rel::SingleRow, scope), alias)?.1;
-            binder.aggregates = Some(Vec::new());
-            binder.windows = Some(super::window::Windows::default());
-            let sees_inserted = std::mem::replace(&mut binder.sees_inserted, verb == DmlKind::Insert);
-            let outer_sets = binder.sets.replace(Vec::new());
-            let outputs = binder.outputs(&select.targets, &scope);
-            let sets = std::mem::replace(&mut binder.sets, outer_sets);
-            let own = select.filter.as_ref().map(|condition| {
-                let typed = binder.expr(condition, &scope)?;
-                binder.condition(typed, "WHERE")
-            });
-            binder.sees_inserted = sees_inserted;
-            let (outputs, own) = (outputs?, own.transpose()?);
-            if binder.aggregates.take().is_some_and(|calls| !calls.is_empty()) {
-                let why = "Views that return aggregate functions are not automatically updatable.";
-                return Err(not_updatable(view, verb, why));
-            }
-            if binder.windows.take().is_some_and(|windows| !windows.is_empty()) {
-                let why = "Views that return window functions are not automatically updatable.";
-                return Err(not_updatable(view, verb, why));
-            }
-            if sets.is_some_and(|calls| !calls.is_empty()) {
-                let why = "Views that return set-returning functions are not automatically updatable.";
-                return Err(not_updatable(view, verb, why));
-            }
-            let behind = |output: &super::select::Output| match output.typed.expr {
-                Expr::Column(n) => Some(n).filter(|n| scope.columns[*n].attnum > 0),
-                _ => None,
-            };
-            let mut way = WritePath(vec![(base, Some(outputs.iter().map(behind).collect()))]);
-            way.0.extend(below.iter_mut().flat_map(|below| std::mem::take(&mut below.way.0)));
-            let (alias, name) = (shown, view.name.clone());
-            let only = below.as_ref().map_or(*only, |below| below.only);
-            let none = WritePath::default();
-            let whose = below.as_ref().map_or(binder.whose, |below| below.whose);
-            let mut defaults =
-                below.as_mut().map_or_else(Vec::new, |below| std::mem::take(&mut below.defaults));
-            let seen = Vec::new();
-            let mut target = DmlTarget {
-                table,
-                alias,
-                name,
-                scope,
-                through: below,
-                write_path: none,
-                whose,
-                policy_filters: seen,
-                parts: None,
-                only,
-                verb,
-            };
-            let exprs: Vec<Expr> = outputs.into_iter().map(|o| target.over_table(o.typed.expr)).collect();
-            let mut checks = target.view_checks();
-            if let Some(own) = own.clone().filter(|_| is_checked) {
-                let condition = target.over_table(own);
-                let width = target.table.columns.len();
-                if condition.any_subexpr(&mut |part| matches!(part, Expr::Column(n) if *n >= width)) {
-                    return Err(SqlError::unsupported("WITH CHECK OPTION on a view that filters by ctid"));
-                }
-                checks.push(BoundCheck { name: view.name.clone(), condition });
-            }
-            let filter = target.filter(own);
-            let mut columns = view.columns.clone();
-            for (column, expr) in columns.iter_mut().zip(&exprs) {
-                let Expr::Column(n) = expr else { continue };
-                let stored = target.table.columns.get(*n).filter(|stored| !stored.generated);
-                column.declared = stored.and_then(|stored| stored.declared.clone());
-                // A NULL default that PostgreSQL would not store does not hide the table's.
-                let of_domain = column.domain().and_then(|domain| domain.default.as_deref());
-                if shown_default(column).is_none() && of_domain.is_none_or(|text| text == "NULL") {
-                    continue;
-                }
-                defaults.retain(|(known, _)| known != n);
-                defaults
-                    .push((*n, binder.without_recording_calls(|binder| binder.bind_column_default(column))?));
-            }
-            let is_barrier = view.is_security_barrier() || target.is_behind_barrier();
-            Ok((
-                target.table,
-                ViewStack { exprs, columns, filter, is_barrier, only, checks, way, whose, defaults },
-            ))
-        })?;
-        if verb != DmlKind::Delete && !through.exprs.iter().any(|expr| is_own_column(expr, &table)) {
-            let why = "Views that have no updatable columns are not automatically updatable.";
-            return Err(not_updatable(view, verb, why));
-        }
-        Ok((table, through))
-    }
-}
-
-/// Whether an expression is a user column of the table, as opposed to a system column or a computed value.
-fn is_own_column(expr: &Expr, table: &TableInfo) -> bool {
-    matches!(expr, Expr::Column(n) if *n < table.columns.len())
 }
 
 fn names_of(columns: &[ColumnInfo]) -> Vec<String> {
@@ -707,18 +499,4 @@ pub(super) fn single_relation_query(query: &ast::Query) -> Result<Simple<'_>, &'
         [FromItem::Table { relation, alias, sample: None }] => Ok((select, relation, alias.as_ref())),
         _ => Err(NOT_ONE),
     }
-}
-
-fn not_updatable(view: &ViewInfo, verb: DmlKind, why: &str) -> SqlError {
-    let (what, doing, event) = match verb {
-        DmlKind::Insert => ("insert into", "inserting into", "INSERT"),
-        DmlKind::Update => ("update", "updating", "UPDATE"),
-        DmlKind::Delete => ("delete from", "deleting from", "DELETE"),
-    };
-    let hint = format!(
-        "To enable {doing} the view, provide an INSTEAD OF {event} trigger or an unconditional ON {event} DO INSTEAD rule."
-    );
-    SqlError::new(sqlstate::OBJECT_NOT_IN_STATE, format!("cannot {what} view \"{}\"", view.name))
-        .detail(why.to_owned())
-        .hint(hint)
 }

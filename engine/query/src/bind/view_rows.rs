@@ -6,7 +6,8 @@ use sextant_catalog::{ColumnInfo, Relation, ViewInfo};
 use sextant_parser::ast;
 use sextant_parser::ast::Alias;
 use sextant_tables::txn::TableLock;
-use sextant_values::{Collation, Datum, SqlError, SqlResult, sqlstate};
+use sextant_values::types::ROW_TYPE_OID_OFFSET;
+use sextant_values::{Collation, Datum, SqlError, SqlResult, SqlType, sqlstate};
 
 use super::from::scope_from_columns;
 use super::locking::{Locks, is_hidden};
@@ -218,7 +219,17 @@ pub fn view_columns(bound: &[Column], named: &[String]) -> SqlResult<Vec<ColumnI
             return Err(SqlError::new("42P22", message)
                 .hint("Use the COLLATE clause to set the collation explicitly."));
         }
-        columns.push(ColumnInfo::new(&name, column.ty));
+        columns.push(ColumnInfo::new(&name, storable_type(column.ty)));
     }
     Ok(columns)
+}
+
+/// Replaces the row type of a system catalog, which the catalog cannot store, by `record`.
+fn storable_type(ty: SqlType) -> SqlType {
+    let row = ty.element().unwrap_or(ty);
+    match crate::system::all().any(|relation| relation.oid + ROW_TYPE_OID_OFFSET == row.oid) {
+        true if ty.is_array() => SqlType::RECORD.array().unwrap_or(ty),
+        true => SqlType::RECORD,
+        false => ty,
+    }
 }

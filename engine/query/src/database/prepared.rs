@@ -71,7 +71,7 @@ impl OpenDatabase {
                 ));
             }
             let catalog = db.catalog.state_for_prepare(&txn)?;
-            db.catalog.require_level_31("prepare transactions").await?;
+            db.catalog.require_two_phase_format("prepare transactions").await?;
             let change_log = db.changes.state_for_prepare(&mut txn).await?;
             let (prepared, lsn) = txn.prepare(&gid, owner, PreparedState { catalog, change_log }).await?;
             db.prepared.insert(prepared);

@@ -9,7 +9,7 @@ use sextant_parser::ast::{
     Expr, ExprKind, FunctionCall, InfixOperation, Literal, Operator, Query, SourcePosition,
     SpecialCallSyntax, Subscript, TypeName,
 };
-use sextant_values::functions::resolve::{Callable, resolve};
+use sextant_values::functions::resolve::{Callable, OverloadError, resolve};
 use sextant_values::{Bits, Datum, SqlType, TypeCatalog, oids};
 
 use super::Deparser;
@@ -548,10 +548,19 @@ impl Deparser<'_> {
         if mixes_bpchar_and_citext(&given) {
             given.fill(SqlType::TEXT);
         }
-        let known = operators::all().iter().chain(operators::extension_operators());
-        let known = known.filter(|operator| operator.symbol == symbol && operator.may_apply_to(&given));
-        let known: Vec<OperatorCandidate> = known.map(OperatorCandidate).collect();
-        let chosen = resolve(&known, &given).ok();
+        let named = operators::all().iter().chain(operators::extension_operators());
+        let (known, mut others): (Vec<_>, Vec<_>) = named
+            .filter(|operator| operator.symbol == symbol)
+            .map(OperatorCandidate)
+            .partition(|candidate| candidate.0.may_apply_to(&given));
+        // As in the binder, a literal takes the type of an extension only if no other operator fits.
+        others.retain(|candidate| candidate.0.extension.is_some_and(|of| of.definition().is_some()));
+        let chosen = match resolve(&known, &given) {
+            Err(OverloadError::None) if given.iter().any(|ty| ty.oid == oids::UNKNOWN) => {
+                resolve(&others, &given).ok()
+            }
+            chosen => chosen.ok(),
+        };
 
         let extension = match (&chosen, &known[..]) {
             (Some(chosen), _) => chosen.function.0.extension,

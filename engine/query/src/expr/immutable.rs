@@ -2,10 +2,10 @@
 
 use std::any::Any;
 
-use sextant_catalog::IndexExpr;
 use sextant_catalog::query_layer::RowExpr;
+use sextant_catalog::{CatalogSnapshot, FIRST_USER_OID, IndexExpr};
 use sextant_resources::Lazy;
-use sextant_values::{Datum, SqlResult};
+use sextant_values::{Datum, SqlResult, SqlType, oids};
 
 use crate::SessionContext;
 use crate::expr::{EvalCx, Expr};
@@ -38,8 +38,37 @@ impl RowExpr for Expr {
     }
 }
 
+/// An index expression with the text search objects that it may use, so that vacuum can evaluate it without a catalog.
+#[derive(Debug)]
+pub(crate) struct WithTextSearch {
+    pub(crate) expr: Expr,
+    /// The result of [`CatalogSnapshot::only_text_search`].
+    pub(crate) objects: CatalogSnapshot,
+}
+
+impl RowExpr for WithTextSearch {
+    fn value(&self, row: &[Datum]) -> SqlResult<Datum> {
+        Ok(self.expr.eval(row, &EvalCx::detached(&DETACHED_SESSION).with_view(&self.objects))?.into_owned())
+    }
+}
+
+/// Whether a call in `expr` may get a user-defined text search configuration or dictionary.
+pub(crate) fn may_use_user_text_search(expr: &Expr) -> bool {
+    let may_be_users = |(arg, ty): (&Expr, &SqlType)| {
+        matches!(ty.oid, oids::REGCONFIG | oids::REGDICTIONARY)
+            && !matches!(arg, Expr::Const(Datum::Oid(oid)) if *oid < FIRST_USER_OID)
+    };
+    expr.any_subexpr(&mut |part| match part {
+        Expr::Call(call) => call.args.iter().zip(&call.arg_types).any(may_be_users),
+        Expr::Routine(call) => call.callee.inlined_body.as_ref().is_some_and(may_use_user_text_search),
+        _ => false,
+    })
+}
+
 /// Returns the tree of an index expression. An expression that could not be bound counts as NULL.
 pub fn index_expr_tree(index_expr: &IndexExpr) -> &Expr {
     static NULL: Expr = Expr::Const(Datum::Null);
-    index_expr.bound_expr().and_then(|expr| (expr as &dyn Any).downcast_ref()).unwrap_or(&NULL)
+    let Some(bound) = index_expr.bound_expr().map(|expr| expr as &dyn Any) else { return &NULL };
+    let inner = || bound.downcast_ref::<WithTextSearch>().map(|outer| &outer.expr);
+    bound.downcast_ref().or_else(inner).unwrap_or(&NULL)
 }

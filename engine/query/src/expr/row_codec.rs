@@ -66,15 +66,11 @@ fn put(datum: &Datum, out: &mut Vec<u8>) {
         }
         Datum::Uuid(id) => fixed(16, id),
         Datum::Jsonb(_) => put_string(30, &encode_value(datum, SqlType::JSONB), out),
-        Datum::JsonPath(_) => put_string(31, &encode_value(datum, SqlType::JSONPATH), out),
-        Datum::Shape(shape) => {
-            let ty = shape.ty();
-            out.push(39);
-            out.extend_from_slice(&ty.oid.to_le_bytes());
+        sextant_values::described_datum!() => {
+            let ty = datum.described().map_or(SqlType::UNKNOWN, |value| value.stored_type());
+            fixed(39, &ty.oid.to_le_bytes());
             put_bytes(&encode_value(datum, ty), out);
         }
-        Datum::TsVector(_) => put_string(37, &encode_value(datum, SqlType::TSVECTOR), out),
-        Datum::TsQuery(_) => put_string(38, &encode_value(datum, SqlType::TSQUERY), out),
         Datum::Inet(_) => put_string(32, &encode_value(datum, SqlType::INET), out),
         Datum::MacAddr(address) => fixed(33, address),
         Datum::MacAddr8(address) => fixed(34, address),
@@ -222,9 +218,6 @@ impl<'b> Rest<'b> {
             17 => self.array()?,
             18 => self.record()?,
             30 => decode_value(self.string()?, SqlType::JSONB, &UserTypes::default())?,
-            31 => decode_value(self.string()?, SqlType::JSONPATH, &UserTypes::default())?,
-            37 => decode_value(self.string()?, SqlType::TSVECTOR, &UserTypes::default())?,
-            38 => decode_value(self.string()?, SqlType::TSQUERY, &UserTypes::default())?,
             39 => {
                 let ty = SqlType::from_oid_unchecked(u32::from_le_bytes(self.fixed()?));
                 decode_value(self.string()?, ty, &UserTypes::default())?

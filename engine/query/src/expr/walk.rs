@@ -430,7 +430,8 @@ fn depends_on_session(from: SqlType, to: SqlType) -> bool {
     named || gets_zone || written(from, to) || written(to, from)
 }
 
-/// Whether values of a type are printed as names that depend on the catalog. Those of text search objects are all built in.
+/// Whether values of a type are printed as names that depend on the catalog. Casts of regconfig and regdictionary are
+/// exempt, because generated columns of earlier releases use them.
 pub(crate) fn is_printed_as_name(ty: SqlType) -> bool {
     ty.is_oid_alias() && !matches!(ty.oid, oids::REGCONFIG | oids::REGDICTIONARY)
 }

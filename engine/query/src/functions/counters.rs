@@ -6,6 +6,7 @@ use sextant_values::{Datum, SqlResult, function};
 
 use super::SessionFunction;
 use super::privileges::require_execute;
+use super::session::nothing;
 use crate::expr::EvalCx;
 
 fn oid(a: &[Datum]) -> u32 {
@@ -35,11 +36,6 @@ fn sum(cx: &EvalCx<'_>, a: &[Datum], counters: &[R]) -> SqlResult<Datum> {
     with_stats(cx, a, |stats| counters.iter().map(|counter| stats.get(*counter)).sum())
 }
 
-/// Returns `void`. Counters are always current, so there is nothing to flush.
-fn done(_: &EvalCx<'_>, _: &[Datum]) -> SqlResult<Datum> {
-    Ok(Datum::text(""))
-}
-
 pub(super) static ALL: &[SessionFunction] = &[
     function!(stable "pg_stat_get_live_tuples", [OID] -> INT8, |cx, a| {
         Ok(cx.catalog_snapshot()?.table(oid(a)).map_or(Datum::Int8(0), |table| live_tuples(table)))
@@ -56,10 +52,10 @@ pub(super) static ALL: &[SessionFunction] = &[
     function!(stable "pg_stat_get_tuples_deleted", [OID] -> INT8, |cx, a| sum(cx, a, &[R::Deleted])),
     function!(stable "pg_stat_get_blocks_fetched", [OID] -> INT8, |cx, a| sum(cx, a, &[R::BlocksHit, R::BlocksRead])),
     function!(stable "pg_stat_get_blocks_hit", [OID] -> INT8, |cx, a| sum(cx, a, &[R::BlocksHit])),
-    function!(volatile "pg_stat_reset", [] -> VOID, |cx, a| {
+    function!(volatile "pg_stat_reset", [] -> VOID, |cx, _| {
         require_execute(cx, "pg_stat_reset")?;
         cx.db()?.txns.stats().reset();
-        done(cx, a)
+        nothing()
     }),
     function!(volatile "pg_stat_reset_single_table_counters", [OID] -> VOID, |cx, a| {
         require_execute(cx, "pg_stat_reset_single_table_counters")?;
@@ -68,8 +64,9 @@ pub(super) static ALL: &[SessionFunction] = &[
             database.reset_relation(stats);
             0
         })?;
-        done(cx, a)
+        nothing()
     }),
-    function!(volatile "pg_stat_clear_snapshot", [] -> VOID, done),
-    function!(volatile "pg_stat_force_next_flush", [] -> VOID, done),
+    // Counters are always current, so there is nothing to clear or flush.
+    function!(volatile "pg_stat_clear_snapshot", [] -> VOID, |_, _| nothing()),
+    function!(volatile "pg_stat_force_next_flush", [] -> VOID, |_, _| nothing()),
 ];

@@ -5,8 +5,7 @@ use std::sync::Arc;
 use sextant_catalog::{
     CatalogSnapshot, CheckInfo, ConstraintTiming, DomainInfo, Exclusion, ExtendedStatistics, FIRST_USER_OID,
     ForeignAction, ForeignKeyInfo, IndexColumn, IndexExpr, IndexInfo, KeyClauses, Relation, TableInfo,
-    TriggerEventSet, TriggerFiringTime, ViewInfo, operators, parse_policy_condition, quote_if_needed,
-    stored_expr,
+    TriggerEventSet, TriggerFiringTime, operators, parse_policy_condition, quote_if_needed, stored_expr,
 };
 use sextant_values::{Datum, SqlError, SqlResult, SqlType, TypeCatalog, function, sqlstate};
 
@@ -430,6 +429,17 @@ fn relation_named(cx: &EvalCx<'_>, name: &Datum) -> SqlResult<u32> {
 
 /// Implements `pg_relation_is_updatable`. Returns a bit mask: 4 for UPDATE, 8 for INSERT and 16 for DELETE.
 fn updatable_events(cx: &EvalCx<'_>, relation: u32, triggers: bool) -> SqlResult<i32> {
+    events_of_columns(cx, (relation, None), triggers, &[])
+}
+
+/// Like [`updatable_events`], where INSERT and UPDATE must be possible on one of `columns`. `above` holds the views that lead here.
+fn events_of_columns(
+    cx: &EvalCx<'_>,
+    (relation, columns): (u32, Option<&[usize]>),
+    triggers: bool,
+    above: &[u32],
+) -> SqlResult<i32> {
+    sextant_resources::check_stack_for_call()?;
     let bit = |event: TriggerEventSet| match event {
         TriggerEventSet::UPDATE => 4,
         TriggerEventSet::INSERT => 8,
@@ -438,11 +448,23 @@ fn updatable_events(cx: &EvalCx<'_>, relation: u32, triggers: bool) -> SqlResult
     let view = cx.catalog_snapshot()?;
     let mut changes = match view.relation(relation) {
         Some(Relation::Table(table)) if table.materialized.is_none() && !table.is_system() => 4 | 8 | 16,
-        Some(Relation::View(of)) => match &updatable_columns(cx, of)?[..] {
-            [] => 0,
-            columns if columns.contains(&true) => 4 | 8 | 16,
-            _ => 16,
-        },
+        Some(Relation::View(of)) if !above.contains(&relation) => {
+            match Binder::new(cx.db()?, cx.ctx, view.clone(), &[])?.updatable_columns(of) {
+                Some((base, shown)) => {
+                    let meant =
+                        shown.iter().enumerate().filter(|(n, _)| columns.is_none_or(|all| all.contains(n)));
+                    let below: Vec<usize> = meant.filter_map(|(_, column)| *column).collect();
+                    let own = if below.is_empty() { 16 } else { 4 | 8 | 16 };
+                    own & events_of_columns(
+                        cx,
+                        (base, Some(&below)),
+                        triggers,
+                        &[above, &[relation]].concat(),
+                    )?
+                }
+                None => 0,
+            }
+        }
         _ => 0,
     };
     let rules = view.rules_on(relation).iter().filter_map(|rule| rule.rule());
@@ -461,26 +483,14 @@ fn updatable_events(cx: &EvalCx<'_>, relation: u32, triggers: bool) -> SqlResult
     Ok(changes)
 }
 
-/// Returns whether each column of a view is automatically updatable.
-fn updatable_columns(cx: &EvalCx<'_>, of: &Arc<ViewInfo>) -> SqlResult<Vec<bool>> {
-    Ok(Binder::new(cx.db()?, cx.ctx, cx.catalog_snapshot()?.clone(), &[])?.updatable_columns(of))
-}
-
 /// Implements `pg_column_is_updatable`. A view's column is updatable if the view is automatically updatable or rules make it so.
 fn column_is_updatable(cx: &EvalCx<'_>, relation: u32, column: i64, triggers: bool) -> SqlResult<Datum> {
     const NEEDED: i32 = 4 | 16;
     if column <= 0 {
         return Ok(Datum::Bool(false));
     }
-    let can = match cx.catalog_snapshot()?.relation(relation) {
-        Some(Relation::View(of)) => {
-            let own = updatable_columns(cx, of)?;
-            let of_rules = own.is_empty() && updatable_events(cx, relation, triggers)? & NEEDED == NEEDED;
-            of_rules || own.get(column as usize - 1).is_some_and(|can| *can)
-        }
-        _ => updatable_events(cx, relation, triggers)? & NEEDED == NEEDED,
-    };
-    Ok(Datum::Bool(can))
+    let events = events_of_columns(cx, (relation, Some(&[column as usize - 1])), triggers, &[])?;
+    Ok(Datum::Bool(events & NEEDED == NEEDED))
 }
 
 pub(super) static ALL: &[SessionFunction] = &[

@@ -9,8 +9,8 @@ mod counters;
 mod definitions;
 mod information_schema;
 mod input;
-mod keywords;
 mod large_objects;
+mod listings;
 mod objects;
 mod partition_condition;
 mod privileges;
@@ -41,7 +41,8 @@ use sextant_resources::Lazy;
 use sextant_values::functions::resolve::{OverloadError, ResolvedBuiltin, resolve};
 use sextant_values::functions::{ScalarBody, SetReturningFunction};
 use sextant_values::{
-    Datum, SqlError, SqlResult, SqlType, function, functions, like, oids, regex_matches_in, sqlstate,
+    Datum, SqlError, SqlResult, SqlType, extensions, function, functions, like, oids, regex_matches_in,
+    sqlstate,
 };
 pub(crate) use transactions::{FIRST_MULTIXACT_ID, frozen_id};
 pub use trigrams::similarity_threshold;
@@ -82,10 +83,42 @@ static BY_NAME: Lazy<HashMap<&'static str, Vec<Function>>> = Lazy::new(|| {
     by_name
 });
 
-/// Resolves a call to a built-in function or operator by name and argument types.
+/// The functions and operators of [`extensions::ALL`], by name.
+static OF_EXTENSIONS: Lazy<HashMap<&'static str, Vec<Function>>> = Lazy::new(|| {
+    let mut by_name: HashMap<_, Vec<Function>> = HashMap::new();
+    for extension in extensions::ALL {
+        let functions = extension.functions.iter().map(|function| (function.name, function));
+        for (name, function) in functions.chain(extension.operator_functions()) {
+            by_name.entry(name).or_default().push(Function { name, ..of_values(function) });
+        }
+    }
+    by_name
+});
+
+pub(crate) fn of_extensions() -> impl Iterator<Item = &'static Function> {
+    OF_EXTENSIONS.values().flatten()
+}
+
+pub(crate) fn set_returning_of_extensions() -> impl Iterator<Item = &'static SetReturningFunction> {
+    extensions::ALL.iter().flat_map(|extension| extension.set_returning)
+}
+
+/// Whether one of these types belongs to one of [`extensions::ALL`].
+pub(crate) fn has_extension_type(types: &[SqlType]) -> bool {
+    types.iter().any(|ty| extensions::defining(*ty).is_some())
+}
+
+/// Resolves a call to a built-in function or operator by name and argument types. The overloads of [`extensions::ALL`] compete only
+/// for arguments of their types, or if no other fits, so that they never change the meaning of a statement. The binder checks that
+/// the extension is installed.
 pub fn find(name: &str, given: &[SqlType]) -> Result<ResolvedBuiltin<'static, FunctionImpl>, OverloadError> {
     let named = || BY_NAME.get(name).into_iter().flatten();
+    let of_extensions = || OF_EXTENSIONS.get(name).into_iter().flatten();
+    if has_extension_type(given) {
+        return resolve(named().chain(of_extensions()), given);
+    }
     match resolve(named(), given) {
+        Err(OverloadError::None) => resolve(of_extensions(), given),
         // If the call is ambiguous, retry without the `hstore` and `xid` overloads, so that an untyped literal does not resolve
         // to those types.
         Err(OverloadError::Ambiguous) => resolve(
@@ -100,7 +133,8 @@ pub fn find(name: &str, given: &[SqlType]) -> Result<ResolvedBuiltin<'static, Fu
 static ROWS_BY_NAME: Lazy<HashMap<&'static str, Vec<functions::Function<&'static SetReturningFunction>>>> =
     Lazy::new(|| {
         let mut by_name: HashMap<_, Vec<_>> = HashMap::new();
-        for rows in functions::all_set_returning().chain(keywords::ROWS) {
+        for rows in functions::all_set_returning().chain(listings::ROWS).chain(set_returning_of_extensions())
+        {
             by_name.entry(rows.function.name).or_default().push(rows.function.with_body(rows));
         }
         by_name

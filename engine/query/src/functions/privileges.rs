@@ -56,8 +56,8 @@ fn parse_privilege_list(list: &str, all: PrivilegeSet) -> SqlResult<(PrivilegeSe
 }
 
 /// The built-in functions that only superusers may call.
-const SUPERUSER_FUNCTIONS: [&str; 3] =
-    ["pg_stat_reset", "pg_stat_reset_single_table_counters", "pg_stat_statements_reset"];
+const SUPERUSER_FUNCTIONS: [&str; 4] =
+    ["pg_reload_conf", "pg_stat_reset", "pg_stat_reset_single_table_counters", "pg_stat_statements_reset"];
 
 fn may_execute_builtin(view: &CatalogSnapshot, role: u32, function: &str) -> bool {
     !SUPERUSER_FUNCTIONS.contains(&function) || view.is_superuser(role)

@@ -1,6 +1,6 @@
 //! Catalog information functions that psql and drivers call: partitions, rules, index properties and encodings.
 
-use sextant_catalog::{AccessMethod, IndexInfo, Relation, quote_if_needed};
+use sextant_catalog::{AccessMethod, IndexInfo, Relation, TextSearchKind, quote_if_needed};
 use sextant_values::{Datum, SqlResult, SqlType, TypeCatalog, function};
 
 use super::SessionFunction;
@@ -56,7 +56,9 @@ fn column_property(index: &IndexInfo, column: i64, property: &str) -> Option<boo
         "nulls_first" => order.map(|order| is_btree && order.nulls_first),
         "nulls_last" => order.map(|order| is_btree && !order.nulls_first),
         "orderable" => Some(is_btree && order.is_some()),
-        "distance_orderable" => Some(false),
+        "distance_orderable" => Some(index.store.method().is_some_and(|of| {
+            ["<->", "<#>", "<=>", "<+>", "<~>", "<%>"].iter().any(|by| of.orders_by(n, by))
+        })),
         "returnable" => Some(is_btree),
         "search_array" => order.map(|_| is_btree),
         "search_nulls" => order.map(|_| !matches!(method, AccessMethod::Hash | AccessMethod::Gin)),
@@ -66,14 +68,14 @@ fn column_property(index: &IndexInfo, column: i64, property: &str) -> Option<boo
 
 /// Returns a property of a whole index, or of its access method if `of_method` is set. Returns `None` for an unknown property.
 fn property(method: AccessMethod, property: &str, of_method: bool) -> Option<bool> {
-    use AccessMethod::{Bloom, Brin, Btree, Gin, Gist, Hash, Spgist};
+    use AccessMethod::{Bloom, Brin, Btree, Gin, Gist, Hash, Hnsw, Ivfflat, Spgist};
     Some(match (property.to_ascii_lowercase().as_str(), of_method) {
         ("clusterable", false) => matches!(method, Btree | Gist),
         ("index_scan", false) | ("can_exclude", true) => !matches!(method, Gin | Brin | Bloom),
-        ("bitmap_scan", false) => true,
+        ("bitmap_scan", false) => !matches!(method, Hnsw | Ivfflat),
         ("backward_scan", false) => matches!(method, Btree | Hash),
         ("can_order" | "can_unique", true) => method == Btree,
-        ("can_multi_col", true) => !matches!(method, Hash | Spgist),
+        ("can_multi_col", true) => !matches!(method, Hash | Spgist | Hnsw | Ivfflat),
         ("can_include", true) => matches!(method, Btree | Gist | Spgist),
         _ => return None,
     })
@@ -132,10 +134,15 @@ pub(super) static ALL: &[SessionFunction] = &[
     function!(stable "pg_char_to_encoding", [NAME] -> INT4, |_, a| {
         Ok(Datum::Int4(encoding(a[0].as_str().unwrap_or_default())))
     }),
-    // These objects are always reported as visible.
+    // Statistics objects are always reported as visible.
     function!(stable "pg_statistics_obj_is_visible", [OID] -> BOOL, |_, _| Ok(Datum::Bool(true))),
-    function!(stable "pg_ts_config_is_visible", [OID] -> BOOL, |_, _| Ok(Datum::Bool(true))),
-    function!(stable "pg_ts_dict_is_visible", [OID] -> BOOL, |_, _| Ok(Datum::Bool(true))),
-    function!(stable "pg_ts_parser_is_visible", [OID] -> BOOL, |_, _| Ok(Datum::Bool(true))),
-    function!(stable "pg_ts_template_is_visible", [OID] -> BOOL, |_, _| Ok(Datum::Bool(true))),
+    function!(stable "pg_ts_config_is_visible", [OID] -> BOOL, |cx, a| Ok(is_visible(cx, TextSearchKind::Configuration, &a[0]))),
+    function!(stable "pg_ts_dict_is_visible", [OID] -> BOOL, |cx, a| Ok(is_visible(cx, TextSearchKind::Dictionary, &a[0]))),
+    function!(stable "pg_ts_parser_is_visible", [OID] -> BOOL, |cx, a| Ok(is_visible(cx, TextSearchKind::Parser, &a[0]))),
+    function!(stable "pg_ts_template_is_visible", [OID] -> BOOL, |cx, a| Ok(is_visible(cx, TextSearchKind::Template, &a[0]))),
 ];
+
+/// Implements `pg_ts_config_is_visible` and its siblings.
+fn is_visible(cx: &EvalCx<'_>, kind: TextSearchKind, object: &Datum) -> Datum {
+    cx.name_resolver.text_search_is_visible(kind, oid(object)).map_or(Datum::Null, Datum::Bool)
+}

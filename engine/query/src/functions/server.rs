@@ -31,6 +31,10 @@ pub(super) static ALL: &[SessionFunction] = &[
     function!(stable "inet_server_port", [] -> INT4, |cx, _| port(cx.ctx.session().server)),
     function!(stable "pg_postmaster_start_time", [] -> TIMESTAMPTZ, |cx, _| Ok(Datum::TimestampTz(cx.db()?.started))),
     function!(stable "pg_conf_load_time", [] -> TIMESTAMPTZ, |cx, _| Ok(Datum::TimestampTz(cx.db()?.started))),
+    function!(volatile "pg_reload_conf", [] -> BOOL, |cx, _| {
+        super::privileges::require_execute(cx, "pg_reload_conf")?;
+        Ok(Datum::Bool(cx.ctx.sessions().inspect(|sessions| sessions.request_reload()).is_some()))
+    }),
     function!(volatile "current_query", [] -> TEXT, |cx, _| {
         Ok(own(cx).and_then(|own| own.query).map_or(Datum::Null, Datum::text))
     }),

@@ -18,7 +18,8 @@ use crate::expr::{EvalCx, volatile_memo};
 const SLEEP_MAX_S: f64 = 1e10;
 const USECS_PER_S: f64 = 1e6;
 
-fn nothing() -> SqlResult<Datum> {
+/// Returns the result of a function of type `void`.
+pub(super) fn nothing() -> SqlResult<Datum> {
     Ok(Datum::text(""))
 }
 
@@ -122,9 +123,7 @@ fn tablespace_size(cx: &EvalCx<'_>, tablespace: &Datum) -> SqlResult<Datum> {
     match super::privileges::tablespace_oid(tablespace)? {
         Some(crate::system::DEFAULT_TABLESPACE) => {
             let view = cx.catalog_snapshot()?;
-            let only = (!view.has_database_list()).then(|| view.current_database_oid());
-            let all = only.into_iter().chain(view.databases().map(|database| database.oid));
-            let sizes = all.map(|database| volatile_memo::database_size(cx, database));
+            let sizes = view.database_oids().map(|database| volatile_memo::database_size(cx, database));
             sizes.sum::<SqlResult<i64>>().map(Datum::Int8)
         }
         Some(_) => Ok(Datum::Int8(0)),

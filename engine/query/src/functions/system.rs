@@ -116,6 +116,13 @@ fn described(cx: &EvalCx<'_>, a: &[Datum]) -> SqlResult<Datum> {
         "pg_publication" => ObjectAddress::Publication(oid),
         "pg_subscription" => ObjectAddress::Subscription(oid),
         "pg_largeobject" => ObjectAddress::LargeObject(oid),
+        "pg_ts_config" | "pg_ts_dict" | "pg_ts_parser" | "pg_ts_template" => {
+            let Some(object) = cx.visible_catalog()?.text_search_object(oid) else { return Ok(Datum::Null) };
+            match object.builtin_comment() {
+                Some(text) => return Ok(Datum::text(text)),
+                None => object.address(),
+            }
+        }
         "pg_extension" => {
             let view = cx.visible_catalog()?;
             let text = EXTENSIONS.iter().find(|of| of.oid == oid).and_then(|of| view.extension_comment(of));

@@ -4,6 +4,7 @@ use sextant_values::trigrams::{similarity, word_similarity};
 use sextant_values::{Datum, SqlError, SqlResult, function, sqlstate};
 
 use super::SessionFunction;
+use crate::SessionContext;
 use crate::expr::{EvalCx, pure_part};
 
 /// The name of a threshold setting and its default value.
@@ -26,18 +27,23 @@ fn read(name: &str, value: &str) -> SqlResult<f64> {
     Err(SqlError::new(sqlstate::INVALID_PARAMETER_VALUE, message))
 }
 
-fn threshold(cx: &EvalCx<'_>, (name, default): Threshold) -> SqlResult<f64> {
+fn threshold(ctx: &SessionContext, (name, default): Threshold) -> SqlResult<f64> {
     // A setting that was reset has an empty value.
-    cx.ctx.setting(name).filter(|value| !value.is_empty()).map_or(Ok(default), |value| read(name, &value))
+    ctx.setting(name).filter(|value| !value.is_empty()).map_or(Ok(default), |value| read(name, &value))
 }
 
-/// Returns the session's threshold for the operator `%`.
-pub fn similarity_threshold(cx: &EvalCx<'_>) -> SqlResult<f64> {
-    threshold(cx, WHOLE)
+/// Returns the session's threshold for a similarity operator with the indexed column on its left, and 0 for any other operator.
+pub fn similarity_threshold(ctx: &SessionContext, operator: &str) -> SqlResult<f64> {
+    match operator {
+        "%" => threshold(ctx, WHOLE),
+        "%>" => threshold(ctx, PART),
+        "%>>" => threshold(ctx, WORDS),
+        _ => Ok(0.0),
+    }
 }
 
 fn reaches(cx: &EvalCx<'_>, likeness: f32, least: Threshold) -> SqlResult<Datum> {
-    Ok(Datum::Bool(f64::from(likeness) >= threshold(cx, least)?))
+    Ok(Datum::Bool(f64::from(likeness) >= threshold(cx.ctx, least)?))
 }
 
 fn is_in(cx: &EvalCx<'_>, part: &Datum, whole: &Datum, by_words: bool) -> SqlResult<Datum> {
@@ -65,6 +71,6 @@ pub(super) static ALL: &[SessionFunction] = &[
     function!(stable "%>", [TEXT, TEXT] -> BOOL, |cx, a| is_in(cx, &a[1], &a[0], false)),
     function!(stable "<<%", [TEXT, TEXT] -> BOOL, |cx, a| is_in(cx, &a[0], &a[1], true)),
     function!(stable "%>>", [TEXT, TEXT] -> BOOL, |cx, a| is_in(cx, &a[1], &a[0], true)),
-    function!(stable "show_limit", [] -> FLOAT4, |cx, _| Ok(Datum::Float4(threshold(cx, WHOLE)? as f32))),
+    function!(stable "show_limit", [] -> FLOAT4, |cx, _| Ok(Datum::Float4(threshold(cx.ctx, WHOLE)? as f32))),
     function!(volatile "set_limit", [FLOAT4] -> FLOAT4, |cx, a| set_limit(cx, &a[0])),
 ];

@@ -177,6 +177,9 @@ fn planned(tree: &Statement) -> SqlResult<Option<Kind>> {
         Statement::CreateSubscription(_) | Statement::AlterSubscription(_) => Kind::Ddl,
         Statement::CreateStatistics(_) | Statement::AlterStatistics(_) => Kind::Ddl,
         Statement::CreateCollation(_) | Statement::RefreshCollationVersion(_) => Kind::Ddl,
+        Statement::CreateTextSearch(_)
+        | Statement::AlterTextSearchDictionary(_)
+        | Statement::AlterTextSearchMapping(_) => Kind::Ddl,
         Statement::CreateDatabase(_) => Kind::CreateDatabase,
         Statement::DropDatabase(_) => Kind::DropDatabase,
         Statement::AlterDatabase(_) => Kind::Ddl,
@@ -215,6 +218,7 @@ fn is_known(kind: ObjectKind) -> bool {
     );
     of_relations
         || of_logic
+        || matches!(kind, K::TextSearchConfiguration | K::TextSearchDictionary)
         || matches!(kind, K::Schema | K::Type | K::Domain | K::Collation | K::Publication | K::Subscription)
 }
 

@@ -1,6 +1,6 @@
 //! Command tags: PostgreSQL's names for statements.
 
-use sextant_parser::ast::{CreateTableSource, Statement};
+use sextant_parser::ast::{CreateTableSource, ObjectKind, Statement};
 
 /// Returns the command tag of a DDL statement, such as `CREATE TABLE`. Returns `None` for a few uncommon statements that fire no
 /// event triggers.
@@ -43,6 +43,12 @@ pub fn ddl_command_tag(statement: &Statement) -> Option<String> {
         S::CreateStatistics(_) => "CREATE STATISTICS",
         S::AlterStatistics(_) => "ALTER STATISTICS",
         S::CreateCollation(_) => "CREATE COLLATION",
+        S::CreateTextSearch(create) if create.kind == ObjectKind::TextSearchDictionary => {
+            "CREATE TEXT SEARCH DICTIONARY"
+        }
+        S::CreateTextSearch(_) => "CREATE TEXT SEARCH CONFIGURATION",
+        S::AlterTextSearchDictionary(_) => "ALTER TEXT SEARCH DICTIONARY",
+        S::AlterTextSearchMapping(_) => "ALTER TEXT SEARCH CONFIGURATION",
         S::RefreshMaterializedView(_) => "REFRESH MATERIALIZED VIEW",
         S::AlterDefaultPrivileges(_) => "ALTER DEFAULT PRIVILEGES",
         S::Comment(_) => "COMMENT",

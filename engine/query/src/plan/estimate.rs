@@ -255,6 +255,11 @@ fn of_scan(scan: &Scan) -> Estimate {
     match &scan.access {
         AccessPath::Table => Estimate::new(rows, 0.0, total),
         AccessPath::RowIds(_) => Estimate::new(rows.min(total / LOOKUP), LOOKUP, total),
+        AccessPath::Method(access) => Estimate::new(
+            rows,
+            access.index.store.method().map_or(1.0, |method| method.cost().startup) * LOOKUP,
+            total,
+        ),
         _ => Estimate::new(rows, LOOKUP, total),
     }
 }
@@ -268,7 +273,16 @@ pub(super) fn access_cost(table: &TableInfo, filters: &[Expr], path: &AccessPath
     let sequential = rows_of(table) * ROW;
     match path {
         AccessPath::Table => sequential,
-        AccessPath::Inverted(_) => LOOKUP + matching_rows(table, filters) * LOOKUP,
+        AccessPath::Method(access) => {
+            let answered: Vec<Expr> =
+                access.conditions.iter().map(|(condition, _)| condition.clone()).collect();
+            let found = matching_rows(table, if access.order.is_some() { &answered } else { filters });
+            access
+                .index
+                .store
+                .method()
+                .map_or(sequential, |method| (method.cost().startup + found * method.cost().per_row) * LOOKUP)
+        }
         AccessPath::Index(access) => index_scan_cost(table, filters, access),
         AccessPath::Adaptive(access, _) => index_scan_cost(table, filters, access).min(sequential),
         AccessPath::Union { cost, .. } => *cost,

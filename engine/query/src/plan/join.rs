@@ -48,6 +48,9 @@ pub(super) fn build(
     on: Option<Expr>,
     request: Request,
 ) -> RemappedPlan {
+    if let Some(plan) = super::method_join::build(kind, (&left, &right), on.as_ref(), &request) {
+        return plan;
+    }
     if kind == JoinKind::Inner {
         return order::build(left, right, on, request);
     }

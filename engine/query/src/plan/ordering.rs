@@ -8,7 +8,7 @@ use sextant_values::SqlType;
 use super::estimate::estimate;
 use super::replanning::can_plan_sort_input_again;
 use super::switches::Method;
-use super::{PartitionPruning, Plan, Request, build, skew, system_join};
+use super::{PartitionPruning, Plan, Request, build, index_method, skew, system_join};
 use crate::bind::{Rel, SortKey};
 use crate::expr::{Expr, immutable};
 
@@ -71,9 +71,14 @@ fn translated(keys: &[SortKey], translate: impl Fn(&SortKey) -> Option<Expr>) ->
         .collect()
 }
 
-/// Whether an index could store the values of a sort key.
+/// Whether an index could store the values of a sort key, or find them as distances from a value that is fixed for the scan.
 fn is_indexable(expr: &Expr) -> bool {
-    expr.has_immutable_value() && !expr.may_suspend()
+    match index_method::distance_operands(expr) {
+        Some(operands) => {
+            operands.iter().all(|operand| operand.is_runtime_constant() || is_indexable(operand))
+        }
+        None => expr.has_immutable_value() && !expr.may_suspend(),
+    }
 }
 
 /// Rewrites a sort key over the output of a projection into one over its input. Expressions are not nested in each other, because
@@ -120,7 +125,11 @@ pub(super) fn sort(input: Rel, keys: Vec<SortKey>, mut request: Request) -> Plan
         let all = WantedOrder { keys: keys.clone(), is_required };
         all.translated(|key| is_indexable(&key.expr).then(|| key.expr.clone()))
     };
-    let avoids_sort = !Method::Sort.is_enabled();
+    // Users turn sequential scans off to see a vector index at work. Its distances are doubles.
+    let wants_nearest = request.row_goal.is_some()
+        && !Method::SeqScan.is_enabled()
+        && keys.first().is_some_and(|key| key.ty.oid == SqlType::FLOAT8.oid);
+    let avoids_sort = !Method::Sort.is_enabled() || wants_nearest;
     let goal = request
         .row_goal
         .take()
@@ -169,10 +178,17 @@ pub(super) fn incremental_grouping(grouping: Plan, mut keys: Vec<SortKey>) -> Pl
     if keys.is_empty() { grouping } else { Plan::Incremental(Box::new(grouping), Arc::new(keys)) }
 }
 
-/// Returns the order for the inputs of an append. Only plain columns qualify, because a merge evaluates its keys for rows that a
-/// later condition may remove.
+/// Returns the order for the inputs of an append. Only plain columns and their distances qualify, because a merge evaluates its keys
+/// for rows that a later condition may remove.
 pub(super) fn below_append(order: &WantedOrder) -> WantedOrder {
-    order.if_required().translated(|key| matches!(key.expr, Expr::Column(_)).then(|| key.expr.clone()))
+    let is_plain = |expr: &Expr| matches!(expr, Expr::Column(_));
+    order.if_required().translated(|key| {
+        let qualifies = match index_method::distance_operands(&key.expr) {
+            Some(operands) => operands.iter().all(|one| is_plain(one) || one.is_runtime_constant()),
+            None => is_plain(&key.expr),
+        };
+        qualifies.then(|| key.expr.clone())
+    })
 }
 
 /// Concatenates plans, or merges them if any provides leading keys of `order`. The others are then sorted.

@@ -4,7 +4,7 @@ use std::collections::BTreeSet;
 
 use sextant_catalog::{CatalogSnapshot, RuleInfo, stored_expr};
 use sextant_parser::ast::{Expr, ExprKind, FromItem, Insert, Literal, Query, QueryBody, Statement, Target};
-use sextant_parser::{Clause, Node, Walk, walk_query};
+use sextant_parser::{Clause, Node, Walk, walk_expression, walk_query};
 use sextant_values::{SqlError, SqlResult};
 
 use super::rows::{
@@ -73,7 +73,7 @@ impl RuleTargetStatement<'_> {
                 )
                 .hint(format!("Write RETURNING {}.*.", self.alias)));
             }
-            *own = if answers { self.answered(own, returning) } else { Vec::new() };
+            *own = if answers { self.answered(own, returning)? } else { Vec::new() };
         }
         if let Some(rows) = rows {
             if let Statement::Insert(insert) = &mut action {
@@ -115,11 +115,16 @@ impl RuleTargetStatement<'_> {
 
     /// Rewrites the original RETURNING list over the action's RETURNING list `own`, which has one value per column of the
     /// relation.
-    fn answered(&self, own: &[Target], returning: &[Target]) -> Vec<Target> {
-        // Columns that the statement cannot use are either dropped or come last, so the positions match those of `own`.
-        let usable = self.names.iter().filter(|(_, is_usable)| *is_usable);
-        let row: Vec<Target> =
-            usable.zip(own).map(|((name, _), own)| target(own.value.clone(), Some(name.clone()))).collect();
+    fn answered(&self, own: &[Target], returning: &[Target]) -> SqlResult<Vec<Target>> {
+        let mut row: Vec<Target> = Vec::new();
+        for (n, (name, _)) in self.names.iter().enumerate().filter(|(_, (_, is_usable))| *is_usable) {
+            let Ok(base) = self.base_column(n) else {
+                self.refuse_returning(name, returning)?;
+                continue;
+            };
+            let position = self.columns[..base].iter().filter(|column| !column.dropped).count();
+            row.extend(own.get(position).map(|own| target(own.value.clone(), Some(name.clone()))));
+        }
         let mut answered = Vec::with_capacity(returning.len());
         for Target { value, alias } in returning {
             if let ExprKind::Star(names) = &value.kind
@@ -135,7 +140,28 @@ impl RuleTargetStatement<'_> {
                     .push(target(self.over_row(value, &row), name.or_else(|| Some("?column?".to_owned()))));
             }
         }
-        answered
+        Ok(answered)
+    }
+
+    /// Fails with 0A000 if a RETURNING list may use a column that the target view computes. The action does not return it.
+    fn refuse_returning(&self, computed: &str, returning: &[Target]) -> SqlResult<()> {
+        let mut is_used = false;
+        for item in returning {
+            walk_expression(&mut item.value.clone(), &mut |node| match node {
+                Node::Expr(Expr { kind: ExprKind::Star(_), .. }) => is_used = true,
+                Node::Expr(Expr { kind: ExprKind::Column(names), .. }) => {
+                    is_used |= names.last().is_some_and(|name| name == computed || *name == self.alias);
+                }
+                _ => {}
+            });
+        }
+        match is_used {
+            true => Err(SqlError::unsupported(format!(
+                "RETURNING the computed column \"{computed}\" of a view above an INSTEAD rule"
+            ))
+            .hint("List the other columns.")),
+            false => Ok(()),
+        }
     }
 
     /// Returns an expression of the original RETURNING list as a value that the action can return. `row` has the relation's columns.

@@ -26,10 +26,11 @@ use std::sync::atomic::Ordering;
 pub use expand_star::expand_rule_stars;
 use rows::RuleTargetStatement;
 use sextant_catalog::{PrivilegeSet, Relation, RuleInfo, TriggerEventSet, limits};
-use sextant_parser::ast::{ObjectName, Query, Statement, Target};
+use sextant_parser::ast::{Expr, ExprKind, ObjectName, Query, Statement, Target};
+use sextant_parser::{Node, walk_statement};
 use sextant_values::{SqlError, SqlResult, sqlstate};
 
-use crate::bind::Binder;
+use crate::bind::{Binder, RULE_BASE_ALIAS};
 pub use crate::statement::RuleExpansion;
 
 /// The statements that rule rewriting produces from one statement.
@@ -73,9 +74,10 @@ fn change_of(statement: &Statement) -> Option<(&ObjectName, TriggerEventSet, &[T
     }
 }
 
-/// Applies the rules of a statement's target relation. Returns `None` if no rule applies.
+/// Applies the rules of a statement's target, or else of the first relation below that view that has some. Returns `None` if no
+/// rule applies.
 pub fn rewrite(
-    binder: &Binder<'_>,
+    binder: &mut Binder<'_>,
     statement: &Statement,
     fired: Option<&Arc<RuleExpansion>>,
 ) -> SqlResult<Option<RewrittenStatements>> {
@@ -94,23 +96,33 @@ pub fn rewrite(
         };
     }
     let Some((name, event, returning)) = change_of(statement) else { return Ok(None) };
-    let Some(relation) = binder.find_relation(name)? else { return Ok(None) };
-    let view = binder.catalog_snapshot.clone();
-    let all = view.rules_on(relation.oid()).iter().filter_map(|routine| routine.rule());
-    let all: Vec<&RuleInfo> = all.filter(|rule| binder.should_fire_rule(rule)).collect();
-    if let Statement::Insert(insert) = statement
-        && insert.on_conflict.is_some()
-        && all.iter().any(|rule| rule.event != TriggerEventSet::DELETE)
-    {
-        let message =
-            "INSERT with ON CONFLICT clause cannot be used with table that has INSERT or UPDATE rules";
-        return Err(SqlError::new(sqlstate::FEATURE_NOT_SUPPORTED, message));
+    let Some(named) = binder.find_relation(name)? else { return Ok(None) };
+    let (view, path) = (binder.catalog_snapshot.clone(), binder.relations_written(named.clone(), event)?);
+    // The rules down to this relation have already been applied to the statement.
+    let applied = fired.filter(|of| of.is_own && of.event == event).map(|of| of.relation);
+    let next = path.iter().position(|relation| Some(relation.oid()) == applied).map_or(0, |n| n + 1);
+    let mut found = None;
+    for relation in &path[next..] {
+        let all = view.rules_on(relation.oid()).iter().filter_map(|routine| routine.rule());
+        let mut rules: Vec<&RuleInfo> = all.filter(|rule| binder.should_fire_rule(rule)).collect();
+        let may_update = relation.oid() == named.oid() || matches!(relation, Relation::Table(_));
+        if let Statement::Insert(insert) = statement
+            && insert.on_conflict.is_some()
+            && rules
+                .iter()
+                .any(|rule| rule.event == event || may_update && rule.event == TriggerEventSet::UPDATE)
+        {
+            let message =
+                "INSERT with ON CONFLICT clause cannot be used with table that has INSERT or UPDATE rules";
+            return Err(SqlError::new(sqlstate::FEATURE_NOT_SUPPORTED, message));
+        }
+        rules.retain(|rule| rule.event == event);
+        if !rules.is_empty() {
+            found = Some((relation.clone(), rules));
+            break;
+        }
     }
-    let rules: Vec<&RuleInfo> = all.into_iter().filter(|rule| rule.event == event).collect();
-    let is_own = fired.is_some_and(|of| of.is_own && (of.relation, of.event) == (relation.oid(), event));
-    if rules.is_empty() || is_own {
-        return Ok(None);
-    }
+    let Some((relation, rules)) = found else { return Ok(None) };
     let mut around = fired;
     while let Some(one) = around {
         if (one.relation, one.event) == (relation.oid(), event) {
@@ -120,20 +132,30 @@ pub fn rewrite(
         }
         around = one.before.as_ref();
     }
-    binder.use_target(
-        relation.oid(),
-        match event {
-            TriggerEventSet::INSERT => PrivilegeSet::INSERT,
-            TriggerEventSet::UPDATE => PrivilegeSet::UPDATE,
-            _ => PrivilegeSet::DELETE,
-        },
-    );
-    let change = RuleTargetStatement::new(
-        binder,
-        &relation,
-        statement,
-        fired.and_then(|fired| fired.privilege_relation()),
-    )?;
+    let author = fired.and_then(|fired| fired.privilege_relation());
+    if author.is_none() {
+        refuse_base_alias(statement)?;
+    }
+    let through = match &named {
+        Relation::View(upper) if upper.oid != relation.oid() => {
+            Some(binder.unfold_for_rules(upper, (event, relation.oid()), |binder, stack| {
+                RuleTargetStatement::new(binder, (&named, &relation), Some(stack), statement, author)
+                    .map(|change| change.assigned_view_columns())
+            })?)
+        }
+        _ => {
+            binder.use_target(
+                relation.oid(),
+                match event {
+                    TriggerEventSet::INSERT => PrivilegeSet::INSERT,
+                    TriggerEventSet::UPDATE => PrivilegeSet::UPDATE,
+                    _ => PrivilegeSet::DELETE,
+                },
+            );
+            None
+        }
+    };
+    let change = RuleTargetStatement::new(binder, (&named, &relation), through.as_ref(), statement, author)?;
     let step_count = fired.map(|fired| fired.step_count.clone()).unwrap_or_default();
     let of = |is_own| {
         let (before, step_count) = (fired.cloned(), step_count.clone());
@@ -143,6 +165,17 @@ pub fn rewrite(
     let count = step_count.fetch_add(made.steps.len(), Ordering::Relaxed) + made.steps.len();
     limits::check_limit(count, limits::RULE_STEPS_MAX, "rules produce too many statements")?;
     Ok(Some(made))
+}
+
+/// Rejects a reference to a variable whose name would, after rewriting, read the columns that a view hides.
+fn refuse_base_alias(statement: &Statement) -> SqlResult<()> {
+    let mut is_named = false;
+    walk_statement(&mut statement.clone(), &mut |node| {
+        if let Node::Expr(Expr { kind: ExprKind::Column(names) | ExprKind::Star(names), .. }) = node {
+            is_named |= names.iter().any(|name| name == RULE_BASE_ALIAS);
+        }
+    });
+    if is_named { Err(SqlError::syntax(format!("name \"{RULE_BASE_ALIAS}\" is reserved"))) } else { Ok(()) }
 }
 
 fn put_together(

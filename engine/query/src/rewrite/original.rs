@@ -18,6 +18,12 @@ impl RuleTargetStatement<'_> {
         if conditions.is_empty() {
             return Ok(own);
         }
+        if self.through.is_some() {
+            return Err(SqlError::unsupported(
+                "a write through a view to a relation with a conditional INSTEAD rule",
+            )
+            .hint("Write to that relation directly."));
+        }
         let is_insert = matches!(own, Statement::Insert(_));
         let (mut unmet, mut sides) = (None, BTreeSet::new());
         for (rule, text) in conditions {

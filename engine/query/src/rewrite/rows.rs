@@ -8,7 +8,8 @@ use std::collections::BTreeSet;
 
 use sextant_catalog::{CatalogSnapshot, ColumnInfo, Relation, RuleInfo, stored_expr};
 use sextant_parser::ast::{
-    Assignment, Expr, ExprKind, FromItem, Insert, Query, QueryBody, Statement, Target, With,
+    Alias, Assignment, Expr, ExprKind, FromItem, Insert, Query, QueryBody, RelationName, Statement, Target,
+    With,
 };
 use sextant_parser::{Node, walk_expression, walk_statement};
 use sextant_values::types::ROW_TYPE_OID_OFFSET;
@@ -16,7 +17,7 @@ use sextant_values::{SqlError, SqlResult};
 
 use super::author::query_by;
 use super::tree::{assignment_cast, column, expr, item, null, select, target, typed};
-use crate::bind::Binder;
+use crate::bind::{Binder, RULE_BASE_ALIAS, ViewStack};
 
 const SOURCE: &str = "*SOURCE*";
 
@@ -24,8 +25,12 @@ const SOURCE: &str = "*SOURCE*";
 pub(super) struct RuleTargetStatement<'a> {
     pub(super) view: &'a CatalogSnapshot,
     pub(super) statement: &'a Statement,
+    /// The OID and the columns of the relation with the rules.
+    relation: u32,
     pub(super) columns: &'a [ColumnInfo],
-    /// The name by which the statement refers to each column, and whether the statement can use it.
+    /// The views from the statement's target down to that relation, unless it is the target.
+    pub(super) through: Option<&'a ViewStack>,
+    /// The name by which the statement refers to each column of its target, and whether the statement can use it.
     pub(super) names: Vec<(String, bool)>,
     /// The statement's alias for the target relation.
     pub(super) alias: String,
@@ -98,10 +103,17 @@ pub(super) fn old_new_column_name((is_new, n): OldNewColumn) -> String {
     format!("{}.{}", if is_new { "new" } else { "old" }, n + 1)
 }
 
+fn column_default(column: &ColumnInfo) -> SqlResult<Expr> {
+    let own = column.default.as_deref().filter(|_| !column.generated);
+    let of_domain = || column.declared.as_ref()?.domain()?.default.as_deref();
+    own.or_else(of_domain).map_or_else(|| Ok(null()), stored_expr::parse_stored_expression)
+}
+
 impl<'a> RuleTargetStatement<'a> {
     pub(super) fn new(
         binder: &'a Binder<'_>,
-        relation: &'a Relation,
+        (named, relation): (&Relation, &'a Relation),
+        through: Option<&'a ViewStack>,
         statement: &'a Statement,
         author: Option<u32>,
     ) -> SqlResult<RuleTargetStatement<'a>> {
@@ -123,17 +135,29 @@ impl<'a> RuleTargetStatement<'a> {
         };
         let alias = alias.unwrap_or(name.name()).to_owned();
         let names = match name.schema().and_then(stored_expr::relation_oid_from_pseudo_schema) {
-            Some(_) => columns.iter().map(|column| (column.name.clone(), !column.dropped)).collect(),
-            None => binder.column_names_in_statement(relation),
+            Some(_) => named.columns().iter().map(|column| (column.name.clone(), !column.dropped)).collect(),
+            None => binder.column_names_in_statement(named),
         };
+        let (relation, set) = (relation.oid(), Vec::new());
         let mut change =
-            RuleTargetStatement { view, statement, columns, names, alias, set: Vec::new(), author };
+            RuleTargetStatement { view, statement, relation, columns, through, names, alias, set, author };
         change.set = match statement {
             Statement::Insert(insert) => change.inserted(insert, binder)?,
             Statement::Update(update) => change.assigned(&update.assignments)?,
             _ => Vec::new(),
         };
         Ok(change)
+    }
+
+    /// Maps a column of the statement's target to one of the relation with the rules.
+    pub(super) fn base_column(&self, n: usize) -> SqlResult<usize> {
+        self.through.map_or(Ok(n), |through| through.column(n))
+    }
+
+    /// Returns the columns of the statement's target that show an assigned column.
+    pub(super) fn assigned_view_columns(&self) -> Vec<usize> {
+        let shown_as = |base: usize| (0..self.names.len()).find(|n| self.base_column(*n).ok() == Some(base));
+        self.set.iter().filter_map(|(base, _)| shown_as(*base)).collect()
     }
 
     fn place(&self, name: &str) -> SqlResult<usize> {
@@ -153,7 +177,7 @@ impl<'a> RuleTargetStatement<'a> {
             ));
         }
         let places: Vec<usize> = match insert.columns.is_empty() {
-            true => (0..self.columns.len()).filter(|n| self.names[*n].1).collect(),
+            true => (0..self.names.len()).filter(|n| self.names[*n].1).collect(),
             false => {
                 insert.columns.iter().map(|column| self.place(&column.name)).collect::<SqlResult<_>>()?
             }
@@ -163,8 +187,8 @@ impl<'a> RuleTargetStatement<'a> {
             _ if insert.columns.is_empty() => binder.width_of(source, insert.with.as_ref())?,
             _ => places.len(),
         };
-        let value = |(n, place): (usize, usize)| (place, column(SOURCE, &format!("column{}", n + 1)));
-        Ok(places.into_iter().take(count).enumerate().map(value).collect())
+        let value = |(n, place)| Ok((self.base_column(place)?, column(SOURCE, &format!("column{}", n + 1))));
+        places.into_iter().take(count).enumerate().map(value).collect()
     }
 
     fn assigned(&self, assignments: &[Assignment]) -> SqlResult<Vec<(usize, Expr)>> {
@@ -191,22 +215,22 @@ impl<'a> RuleTargetStatement<'a> {
                     return Err(unsupported());
                 }
                 let place = self.place(&column.name)?;
+                let base = self.base_column(place)?;
+                // Unlike INSERT, an UPDATE of a view does not fall back on the default of the table.
+                let own = self.through.map_or(&self.columns[base], |through| &through.columns[place]);
                 let is_default = matches!(value.kind, ExprKind::Default);
-                set.push((place, if is_default { self.default_of(place)? } else { value.clone() }));
+                set.push((base, if is_default { column_default(own)? } else { value.clone() }));
             }
         }
         Ok(set)
     }
 
-    /// Returns the default expression of column `n`.
+    /// Returns the expression that an INSERT uses if it has no value for column `n`.
     pub(super) fn default_of(&self, n: usize) -> SqlResult<Expr> {
-        let column = &self.columns[n];
-        let own = column.default.as_deref().filter(|_| !column.generated);
-        let of_domain = || {
-            let domain = column.declared.as_ref()?.domain()?;
-            domain.default.as_deref()
-        };
-        own.or_else(of_domain).map_or_else(|| Ok(null()), stored_expr::parse_stored_expression)
+        let mut of_views = self.through.iter().flat_map(|through| &through.defaults);
+        column_default(
+            of_views.find(|own| own.base_column == n).map_or(&self.columns[n], |own| &own.view_column),
+        )
     }
 
     /// Returns the expression for a column of `old` or `new`, over the relations that the original statement reads.
@@ -222,6 +246,7 @@ impl<'a> RuleTargetStatement<'a> {
             // An INSERT has no old row.
             Statement::Insert(_) => Ok(null()),
             Statement::Delete(_) if is_new => Ok(null()),
+            _ if self.through.is_some() => Ok(column(RULE_BASE_ALIAS, &(n + 1).to_string())),
             _ => Ok(column(&self.alias, &self.names[n].0)),
         };
         match given {
@@ -257,11 +282,16 @@ impl<'a> RuleTargetStatement<'a> {
         Ok(typed(generated, &self.columns[n]))
     }
 
-    /// Returns the FROM, WHERE and WITH clauses that select the statement's rows.
-    fn read(&self) -> SqlResult<(Vec<FromItem>, Option<Expr>, Option<With>)> {
-        let own = |relation: &sextant_parser::ast::RelationName,
-                   alias: &Option<sextant_parser::ast::Alias>| {
-            FromItem::Table { relation: relation.clone(), alias: alias.clone(), sample: None }
+    /// Returns the FROM, WHERE and WITH clauses that select the statement's rows. With `has_base`, they can read the columns of the
+    /// relation below the target view.
+    fn read(&self, has_base: bool) -> SqlResult<(Vec<FromItem>, Option<Expr>, Option<With>)> {
+        let own = |relation: &RelationName, alias: &Option<Alias>| {
+            let marked = || Alias {
+                name: self.alias.clone(),
+                columns: vec![format!("{RULE_BASE_ALIAS}{}", self.relation)],
+            };
+            let alias = has_base.then(marked).or_else(|| alias.clone());
+            FromItem::Table { relation: relation.clone(), alias, sample: None }
         };
         Ok(match self.statement {
             Statement::Insert(insert) => {
@@ -302,19 +332,20 @@ impl<'a> RuleTargetStatement<'a> {
 
     /// Builds the affected-rows query with all assigned columns.
     pub(super) fn whole(&self) -> SqlResult<Option<Query>> {
-        self.unmarked_rows(&self.set.iter().map(|(n, _)| (true, *n)).collect())
+        self.unmarked_rows(&self.set.iter().map(|(n, _)| (true, *n)).collect(), false)
     }
 
     /// Builds the affected-rows query with the columns `sides`. Returns `None` if none are needed and the rule applies once to the
     /// whole statement.
     pub(super) fn rows(&self, sides: &BTreeSet<OldNewColumn>) -> SqlResult<Option<Query>> {
-        Ok(self.unmarked_rows(sides)?.map(|rows| query_by(self.author, rows)))
+        Ok(self.unmarked_rows(sides, self.through.is_some())?.map(|rows| query_by(self.author, rows)))
     }
 
-    fn unmarked_rows(&self, sides: &BTreeSet<OldNewColumn>) -> SqlResult<Option<Query>> {
-        let (from, filter, with) = self.read()?;
+    fn unmarked_rows(&self, sides: &BTreeSet<OldNewColumn>, has_base: bool) -> SqlResult<Option<Query>> {
+        let (from, filter, with) = self.read(has_base)?;
         let is_insert = matches!(self.statement, Statement::Insert(_));
-        if sides.is_empty() && !is_insert && filter.is_none() && from.len() == 1 {
+        let has_filter = filter.is_some() || self.through.is_some_and(|through| through.filter.is_some());
+        if sides.is_empty() && !is_insert && !has_filter && from.len() == 1 {
             return Ok(None);
         }
         let mut targets: Vec<Target> = Vec::with_capacity(sides.len().max(1));

@@ -1,6 +1,7 @@
 //! The interfaces through which statements reach the engine's sessions, and the rows that system views get from them.
 
-use std::collections::BTreeMap;
+use std::any::Any;
+use std::collections::{BTreeMap, BTreeSet};
 use std::net::SocketAddr;
 use std::sync::Arc;
 
@@ -42,6 +43,12 @@ pub trait SessionSettings: std::fmt::Debug + Send + Sync {
     /// Handles COMMIT or ROLLBACK in a procedure. Changes made by SET persist if the transaction committed, and all others are
     /// undone.
     fn end_transaction(&self, committed: bool);
+
+    /// Executes RESET ALL.
+    ///
+    /// # Errors
+    /// 0A000 if that would change a setting that cannot change while a statement runs.
+    fn reset_all(&self) -> SqlResult<()>;
 
     /// Returns the settings that SHOW ALL and `pg_settings` list, sorted by name.
     fn all(&self) -> Vec<SettingInfo>;
@@ -107,6 +114,9 @@ pub trait Sessions: std::fmt::Debug + Send + Sync {
 
     /// Returns the host-based authentication rules.
     fn host_rules(&self) -> Vec<HostRule>;
+
+    /// Asks the engine to reload its authentication rules and certificates, as SIGHUP does.
+    fn request_reload(&self);
 }
 
 /// A session's row in `pg_stat_activity`. Times are in seconds before now.
@@ -209,32 +219,64 @@ pub struct PreparedInfo {
     pub from_sql: bool,
 }
 
-/// The named prepared statements of a session, for `pg_prepared_statements`.
+/// The plan of a prepared statement, whose type belongs to the SQL layer.
+type SharedPlan = Arc<dyn Any + Send + Sync>;
+
+/// The named prepared statements of a session, for `pg_prepared_statements` and for routines.
 #[derive(Debug, Default)]
-pub struct PreparedStatements(Mutex<BTreeMap<Box<str>, PreparedInfo>>);
+pub struct PreparedStatements {
+    listed: Mutex<BTreeMap<Box<str>, PreparedInfo>>,
+    plans: Mutex<BTreeMap<Box<str>, SharedPlan>>,
+    /// The names that routines have prepared or deallocated since the session last asked.
+    changed_by_routines: Mutex<BTreeSet<Box<str>>>,
+}
 
 impl PreparedStatements {
     /// Adds or replaces a statement.
     pub fn put(&self, name: &str, info: PreparedInfo) {
-        self.0.lock().insert(name.into(), info);
+        self.listed.lock().insert(name.into(), info);
+    }
+
+    pub fn get(&self, name: &str) -> Option<PreparedInfo> {
+        self.listed.lock().get(name).cloned()
+    }
+
+    pub fn set_plan(&self, name: &str, plan: SharedPlan) {
+        self.plans.lock().insert(name.into(), plan);
+    }
+
+    /// Returns a statement's plan. There is none for a utility statement, or for one that was prepared on another connection.
+    pub fn plan<T: Any + Send + Sync>(&self, name: &str) -> Option<Arc<T>> {
+        self.plans.lock().get(name)?.clone().downcast().ok()
     }
 
     pub fn remove(&self, name: &str) {
-        self.0.lock().remove(name);
+        self.listed.lock().remove(name);
+        self.plans.lock().remove(name);
     }
 
     pub fn clear(&self) {
-        self.0.lock().clear();
+        self.listed.lock().clear();
+        self.plans.lock().clear();
+    }
+
+    /// Records that a routine has prepared or deallocated a statement.
+    pub fn record_routine_change(&self, name: &str) {
+        self.changed_by_routines.lock().insert(name.into());
+    }
+
+    pub fn take_routine_changes(&self) -> BTreeSet<Box<str>> {
+        std::mem::take(&mut self.changed_by_routines.lock())
     }
 
     /// Returns the number of statements and the total length of their names and texts.
     pub fn count_and_bytes(&self) -> (usize, usize) {
-        let all = self.0.lock();
+        let all = self.listed.lock();
         (all.len(), all.iter().map(|(name, info)| name.len() + info.statement.len()).sum())
     }
 
     pub fn all(&self) -> Vec<(Box<str>, PreparedInfo)> {
-        self.0.lock().iter().map(|(name, info)| (name.clone(), info.clone())).collect()
+        self.listed.lock().iter().map(|(name, info)| (name.clone(), info.clone())).collect()
     }
 }
 

@@ -79,6 +79,8 @@ pub struct SessionContext {
     pub is_in_block: bool,
     /// Whether the session is a subscription's worker.
     pub applies_subscription: bool,
+    /// Whether the running statement is part of an extension's script.
+    pub runs_extension_script: bool,
     /// Whether the running code is part of an [`owner::RestrictedOperation`].
     is_restricted: bool,
     /// The nesting depth of routine calls.
@@ -231,6 +233,7 @@ impl SessionContext {
             may_end_transaction: false,
             is_in_block: false,
             applies_subscription: false,
+            runs_extension_script: false,
             is_restricted: false,
             calls: 0,
             triggers: 0,
@@ -272,6 +275,19 @@ impl SessionContext {
     #[must_use]
     pub fn name_resolver(&self) -> NameResolver<'_> {
         NameResolver::new(self.catalog_snapshot.as_deref(), &self.session.search_path).for_role(self.role())
+    }
+
+    /// Validates a value of `default_text_search_config`, and adds the schema so that it does not depend on the search path.
+    pub fn qualified_search_configuration(&self, view: &CatalogSnapshot, name: &str) -> SqlResult<String> {
+        let names = NameResolver::new(Some(view), &self.session.search_path).for_role(self.role());
+        let kind = sextant_catalog::TextSearchKind::Configuration;
+        let oid = names.object_named(SqlType::REGCONFIG, name).ok();
+        let found =
+            oid.and_then(|oid| view.identify_object(sextant_catalog::ObjectId::TextSearch(kind, oid)));
+        found.map(|found| found.identity).ok_or_else(|| {
+            let message = format!("invalid value for parameter \"default_text_search_config\": \"{name}\"");
+            SqlError::new(sqlstate::INVALID_PARAMETER_VALUE, message)
+        })
     }
 
     /// Fails with 25006 in a read-only transaction. `what` names the rejected operation.

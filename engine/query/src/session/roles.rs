@@ -91,6 +91,11 @@ pub fn lookup_login(db: &OpenDatabase, name: &str, database: &str) -> SqlResult<
 }
 
 impl SessionContext {
+    /// Switches to a search path in which no user's object can capture a name.
+    pub fn use_system_search_path(&mut self) {
+        super::changed_settings::set_path_for(self, "pg_catalog, pg_temp", "");
+    }
+
     /// Switches to the search path that a new session of `role` would have.
     pub fn use_login_search_path(&mut self, view: &CatalogSnapshot, role: u32) {
         let settings = settings_places(view.current_database_oid(), role)

@@ -31,8 +31,8 @@ const INDEX_PAGES: &str = "relid oid, indexrelid oid, schemaname name, relname n
 pub(super) const ALL: &[Definition] = &[
     (12_142, "pg_stat_all_tables", TABLES, tables),
     (12_161, "pg_stat_user_tables", TABLES, tables),
-    (12_170, "pg_statio_all_tables", PAGES, tables),
-    (12_179, "pg_statio_user_tables", PAGES, tables),
+    (12_170, "pg_statio_all_tables", PAGES, stored_tables),
+    (12_179, "pg_statio_user_tables", PAGES, stored_tables),
     (12_147, "pg_stat_xact_all_tables", OF_TRANSACTION, uncounted_tables),
     (12_166, "pg_stat_xact_user_tables", OF_TRANSACTION, uncounted_tables),
     (12_209, "pg_statio_all_sequences", SEQUENCES, sequences),
@@ -128,11 +128,10 @@ fn engine_row(
 /// Returns the OID, name and statistics of each database. One that is not open has counted nothing.
 fn database_stats<'s>(seen: &'s SystemScanContext<'_>) -> SqlResult<Vec<(u32, &'s str, Arc<DatabaseStats>)>> {
     let txns = &seen.cx.db()?.txns;
-    let only = (seen.view.current_database_oid(), seen.cx.ctx.session().database.as_str());
-    let only = (!seen.view.has_database_list()).then_some(only);
-    let all =
-        only.into_iter().chain(seen.view.databases().map(|database| (database.oid, database.name.as_str())));
-    Ok(all.map(|(oid, name)| (oid, name, txns.stats_of_database(oid).unwrap_or_default())).collect())
+    let describe = |oid| {
+        (oid, seen.cx.ctx.database_name(&seen.view, oid), txns.stats_of_database(oid).unwrap_or_default())
+    };
+    Ok(seen.view.database_oids().map(describe).collect())
 }
 
 fn databases(relation: &SystemRelation, seen: &SystemScanContext<'_>) -> SqlResult<Vec<Vec<Datum>>> {
@@ -209,6 +208,18 @@ fn uncounted_tables(relation: &SystemRelation, seen: &SystemScanContext<'_>) -> 
 }
 
 fn tables(relation: &SystemRelation, seen: &SystemScanContext<'_>) -> SqlResult<Vec<Vec<Datum>>> {
+    Ok(table_rows(relation, user_tables(seen)))
+}
+
+/// Like [`tables`], without the partitioned ones, which have no pages.
+fn stored_tables(relation: &SystemRelation, seen: &SystemScanContext<'_>) -> SqlResult<Vec<Vec<Datum>>> {
+    Ok(table_rows(relation, user_tables(seen).filter(|(table, _)| table.partitioning.is_none())))
+}
+
+fn table_rows<'s>(
+    relation: &SystemRelation,
+    tables: impl Iterator<Item = (&'s Arc<TableInfo>, Vec<Datum>)>,
+) -> Vec<Vec<Datum>> {
     let row = |(table, names): (&Arc<TableInfo>, Vec<Datum>)| {
         let mut row = null_padded_row(relation, names);
         let mut put = |column: &str, value: Datum| super::put(relation, &mut row, column, value);
@@ -241,6 +252,7 @@ fn tables(relation: &SystemRelation, seen: &SystemScanContext<'_>) -> SqlResult<
         }
         put("last_vacuum", time(stats.get(R::LastVacuum).cast_signed()));
         put("last_autovacuum", time(stats.get(R::LastAutoVacuum).cast_signed()));
+        put("last_analyze", time(stats.get(R::LastPartitionedAnalyze).cast_signed()));
         put("n_live_tup", crate::functions::live_tuples(table));
         put("n_dead_tup", count(table.store.garbage_count()));
         let known = table.table_statistics();
@@ -255,13 +267,15 @@ fn tables(relation: &SystemRelation, seen: &SystemScanContext<'_>) -> SqlResult<
         }
         row
     };
-    Ok(user_tables(seen).map(row).collect())
+    tables.map(row).collect()
 }
 
 fn indexes(relation: &SystemRelation, seen: &SystemScanContext<'_>) -> SqlResult<Vec<Vec<Datum>>> {
     let row = |of: &Relation| {
         let Relation::Index(index) = of else { return None };
-        let table = seen.view.table(index.table).filter(|table| table.namespace != PG_CATALOG)?;
+        let has_pages =
+            |table: &&Arc<TableInfo>| table.namespace != PG_CATALOG && table.partitioning.is_none();
+        let table = seen.view.table(index.table).filter(has_pages)?;
         let stats = table.store.stats.index(index.oid);
         Some(relation.row(&[
             ("relid", Datum::Oid(table.oid)),

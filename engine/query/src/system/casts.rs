@@ -1,6 +1,6 @@
 //! The `pg_cast` catalog. Built-in casts are not implemented as SQL functions, so they have no `castfunc`.
 
-use sextant_catalog::CAST_ROUTINE_NAME;
+use sextant_catalog::{CAST_ROUTINE_NAME, Extension};
 use sextant_values::{Datum, SqlResult, SqlType, TypeCategory, oids};
 
 use super::aggregates::stored_call_target;
@@ -68,7 +68,7 @@ fn has_casts(ty: SqlType, seen: &SystemScanContext<'_>) -> bool {
         oids::CITEXT => seen.view.has_extension("citext"),
         oids::HSTORE => seen.view.has_extension("hstore"),
         oids::XID | oids::CID => false,
-        _ => true,
+        oid => Extension::providing_type(oid).is_none_or(|extension| seen.view.has_members_of(extension)),
     }
 }
 
@@ -87,7 +87,7 @@ fn is_same_value(from: SqlType, to: SqlType) -> bool {
 
 fn casts(relation: &SystemRelation, seen: &SystemScanContext<'_>) -> SqlResult<Vec<Vec<Datum>>> {
     let types = || {
-        let all = SqlType::all().map(|(ty, _)| ty);
+        let all = SqlType::all_with_extensions().map(|(ty, _)| ty);
         let all = all.filter(|ty| !ty.is_array() && has_casts(*ty, seen));
         all.filter(|ty| !matches!(ty.category(), TypeCategory::Pseudo | TypeCategory::Unknown))
     };

@@ -147,7 +147,8 @@ pub(super) const INSUFFICIENT_PRIVILEGE_TEXT: &str = "<insufficient privilege>";
 
 fn databases(relation: &SystemRelation, seen: &SystemScanContext<'_>) -> SqlResult<Vec<Vec<Datum>>> {
     let frozen = frozen_id(seen.cx)?;
-    let row = |oid: u32, listed: Option<&DatabaseInfo>| {
+    let row = |oid: u32| {
+        let listed: Option<&DatabaseInfo> = seen.view.database(oid).map(AsRef::as_ref);
         let on = ObjectAddress::Database(oid);
         let locale = seen.view.database_locale(oid);
         let text = |text: Option<String>| text.map_or(Datum::Null, Datum::text);
@@ -170,10 +171,7 @@ fn databases(relation: &SystemRelation, seen: &SystemScanContext<'_>) -> SqlResu
             ("datcollversion", text(locale.collation_version)),
         ])
     };
-    match seen.view.has_database_list() {
-        true => Ok(seen.view.databases().map(|database| row(database.oid, Some(database))).collect()),
-        false => Ok(vec![row(seen.view.current_database_oid(), None)]),
-    }
+    Ok(seen.view.database_oids().map(row).collect())
 }
 
 fn sessions(relation: &SystemRelation, seen: &SystemScanContext<'_>) -> SqlResult<Vec<Vec<Datum>>> {

@@ -39,7 +39,9 @@ pub(super) const ALL: &[Definition] = &[
         |relation, seen| {
             let event = event(seen, "ddl_command_end", "an event trigger function", relation.name)?;
             let row = |(tag, object): &(String, EventObject)| {
-                let own = [("command_tag", Datum::text(tag.as_str())), ("in_extension", Datum::Bool(false))];
+                let in_extension = event.tag == "CREATE EXTENSION" && *tag != event.tag;
+                let own =
+                    [("command_tag", Datum::text(tag.as_str())), ("in_extension", Datum::Bool(in_extension))];
                 relation.row(&[&of_object(object)[..], &own].concat())
             };
             Ok(event.changed_objects.iter().map(row).collect())

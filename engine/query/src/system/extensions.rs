@@ -1,9 +1,7 @@
 //! The `pg_extension` and `pg_available_extensions` relations.
 
-use sextant_catalog::{
-    CatalogSnapshot, EXTENSIONS, Extension, ObjectAddress, PG_CATALOG, PG_EXTENSION, PLPGSQL,
-};
-use sextant_values::{Datum, SqlType};
+use sextant_catalog::{CatalogSnapshot, EXTENSIONS, Extension, ObjectAddress, PG_CATALOG, PG_EXTENSION};
+use sextant_values::{Array, Datum, SqlType};
 
 use super::Definition;
 
@@ -11,7 +9,9 @@ use super::Definition;
 /// a definition uses it.
 pub(super) fn type_schema(view: &CatalogSnapshot, ty: SqlType) -> Option<u32> {
     let Some(extension) = Extension::providing_type(ty.oid) else { return Some(PG_CATALOG) };
-    view.extension_schema(extension).or_else(|| view.uses_extension(extension).then_some(PG_CATALOG))
+    view.extension_schema(extension).or_else(|| {
+        (extension.definition().is_none() && view.uses_extension(extension)).then_some(PG_CATALOG)
+    })
 }
 
 pub(super) const ALL: &[Definition] = &[
@@ -21,13 +21,29 @@ pub(super) const ALL: &[Definition] = &[
         "oid oid, extname name, extowner oid, extnamespace oid, extrelocatable bool, extversion text, extconfig _oid, \
          extcondition _text",
         |relation, seen| {
+            let array = |element, items: Vec<Datum>| match items.is_empty() {
+                true => Datum::Null,
+                false => Datum::array(Array::from_items(element, items)),
+            };
             let row = |(of, namespace): (&Extension, u32)| {
+                let dumped = seen.view.dumped_relations(of);
                 relation.row(&[
                     ("oid", Datum::Oid(of.oid)),
                     ("extname", Datum::text(of.name)),
                     ("extowner", Datum::Oid(seen.view.owner_of(ObjectAddress::Extension(of.oid)))),
                     ("extnamespace", Datum::Oid(namespace)),
-                    ("extrelocatable", Datum::Bool(of.name != PLPGSQL.name)),
+                    ("extrelocatable", Datum::Bool(of.is_relocatable())),
+                    (
+                        "extconfig",
+                        array(SqlType::OID, dumped.iter().map(|(oid, _)| Datum::Oid(*oid)).collect()),
+                    ),
+                    (
+                        "extcondition",
+                        array(
+                            SqlType::TEXT,
+                            dumped.iter().map(|(_, rows)| Datum::text(rows.as_str())).collect(),
+                        ),
+                    ),
                     ("extversion", Datum::text(of.version)),
                 ])
             };

@@ -62,11 +62,11 @@ pub(crate) const ALL: &[SystemView] = &[
          y.typname AS udt_name, 'TYPE USAGE'::varchar AS privilege_type, \
          (CASE WHEN g.is_grantable OR pg_has_role(t.oid, y.typowner, 'USAGE') THEN 'YES' ELSE 'NO' END)::varchar(3) \
          AS is_grantable \
-         FROM pg_type y JOIN pg_namespace n ON n.oid = y.typnamespace JOIN pg_class c ON c.oid = y.typrelid \
+         FROM pg_type y JOIN pg_namespace n ON n.oid = y.typnamespace \
          CROSS JOIN LATERAL aclexplode(coalesce(y.typacl, acldefault('T', y.typowner))) AS g \
          JOIN pg_authid b ON b.oid = g.grantor \
          JOIN (SELECT oid, rolname FROM pg_authid UNION ALL SELECT 0::oid, 'PUBLIC'::name) AS t ON t.oid = g.grantee \
-         WHERE y.typtype = 'c' AND c.relkind = 'c' \
+         WHERE y.typtype = 'c' \
          AND (t.oid = 0 OR pg_has_role(b.oid, 'USAGE') OR pg_has_role(t.oid, 'USAGE'))",
     ),
     (

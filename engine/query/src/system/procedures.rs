@@ -11,7 +11,7 @@ use sextant_catalog::{
 };
 use sextant_resources::Lazy;
 use sextant_values::functions::Volatility;
-use sextant_values::{Array, Datum, SqlResult, SqlType, TypeCategory, oids};
+use sextant_values::{Array, Datum, SqlResult, SqlType, TypeCategory, extensions, oids};
 
 use super::{Definition, SystemRelation, SystemScanContext, char};
 use crate::aggregates::WindowFunction;
@@ -81,26 +81,30 @@ pub(super) enum Direction {
 const DIRECTIONS: [Direction; 4] = [Direction::In, Direction::Out, Direction::Receive, Direction::Send];
 
 static KNOWN: Lazy<Vec<BuiltinProc>> = Lazy::new(|| {
-    let called = functions::all().filter(|f| !f.is_operator()).map(|f| BuiltinProc {
-        oid: 0,
-        name: f.name.to_owned(),
-        prokind: "f",
-        args: f.args.to_vec(),
-        result: f.result,
-        is_strict: f.strict,
-        gives_rows: false,
-        volatility: f.volatility,
+    let called = functions::all().chain(functions::of_extensions()).filter(|f| !f.is_operator()).map(|f| {
+        BuiltinProc {
+            oid: 0,
+            name: f.name.to_owned(),
+            prokind: "f",
+            args: f.args.to_vec(),
+            result: f.result,
+            is_strict: f.strict,
+            gives_rows: false,
+            volatility: f.volatility,
+        }
     });
-    let rows = sextant_values::functions::all_set_returning().map(|rows| BuiltinProc {
-        oid: 0,
-        name: rows.function.name.to_owned(),
-        prokind: "f",
-        args: rows.function.args.to_vec(),
-        result: rows.function.result,
-        is_strict: rows.function.strict,
-        gives_rows: true,
-        volatility: rows.function.volatility,
-    });
+    let rows = sextant_values::functions::all_set_returning()
+        .chain(functions::set_returning_of_extensions())
+        .map(|rows| BuiltinProc {
+            oid: 0,
+            name: rows.function.name.to_owned(),
+            prokind: "f",
+            args: rows.function.args.to_vec(),
+            result: rows.function.result,
+            is_strict: rows.function.strict,
+            gives_rows: true,
+            volatility: rows.function.volatility,
+        });
     let kinds = SqlType::all().map(|(ty, _)| (ty, "b"));
     let kinds = kinds.chain([(SqlType::ANYENUM, "e"), (SqlType::ANY, "d"), (SqlType::RECORD, "c")]);
     let mut io: Vec<String> =
@@ -118,6 +122,18 @@ static KNOWN: Lazy<Vec<BuiltinProc>> = Lazy::new(|| {
         gives_rows: false,
         volatility: Volatility::Immutable,
     });
+    let of_types =
+        extensions::types().flat_map(|(_, ty)| DIRECTIONS.map(|direction| (ty.sql_type(), direction)));
+    let internal = internal.chain(of_types.map(|(ty, direction)| BuiltinProc {
+        oid: 0,
+        name: io_name(ty, "b", direction),
+        prokind: "f",
+        args: vec![ty],
+        result: SqlType::ANY,
+        is_strict: true,
+        gives_rows: false,
+        volatility: Volatility::Immutable,
+    }));
     let mut of_operators: Vec<&operators::Operator> =
         operators::all().iter().filter(|operator| !functions::exists(operator.function_name)).collect();
     of_operators.sort_by_key(|operator| operator.function_name);
@@ -154,9 +170,12 @@ static KNOWN: Lazy<Vec<BuiltinProc>> = Lazy::new(|| {
     let fixed: HashMap<&str, u32> =
         lines.filter_map(|(oid, signature)| Some((signature, oid.parse().ok()?))).collect();
     for (procedure, oid) in all.iter_mut().zip(FIRST..) {
-        procedure.oid = fixed.get(procedure.signature().as_str()).copied().unwrap_or(oid);
+        let defined = extensions::member(&procedure.name, &procedure.args).map(|member| member.oid);
+        procedure.oid = defined.or_else(|| fixed.get(procedure.signature().as_str()).copied()).unwrap_or(oid);
         debug_assert!(
-            procedure.supports_grants() || procedure.extension().is_none() || procedure.name.starts_with('_'),
+            procedure.supports_grants()
+                || procedure.extension().is_none_or(|extension| extension.definition().is_some())
+                || procedure.name.starts_with('_'),
             "extension_functions.txt lacks {}",
             procedure.name
         );
@@ -279,7 +298,8 @@ fn io_name(ty: SqlType, kind: &str, direction: Direction) -> String {
         "money",
     ];
     let stem = if stem == "money" { "cash" } else { stem };
-    let between = if APART.contains(&stem) || stem == "cash" { "_" } else { "" };
+    let between =
+        if APART.contains(&stem) || stem == "cash" || extensions::defining(ty).is_some() { "_" } else { "" };
     format!("{stem}{between}{word}")
 }
 

@@ -44,9 +44,10 @@ fn vacuum(progress: &Progress) -> Option<Columns> {
 
 fn create_index(progress: &Progress) -> Option<Columns> {
     let Command::CreateIndex { index, is_concurrent } = progress.command else { return None };
+    let command = if progress.is_reindex { "REINDEX" } else { "CREATE INDEX" };
     Some(vec![
         ("index_relid", Datum::Oid(index)),
-        ("command", Datum::text(if is_concurrent { "CREATE INDEX CONCURRENTLY" } else { "CREATE INDEX" })),
+        ("command", Datum::text(format!("{command}{}", if is_concurrent { " CONCURRENTLY" } else { "" }))),
         ("blocks_total", count(progress.blocks_total)),
         ("blocks_done", count(progress.blocks_done)),
         ("tuples_done", count(progress.rows_done)),

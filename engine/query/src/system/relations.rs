@@ -8,10 +8,9 @@ use parking_lot::Mutex;
 use sextant_catalog::rows::CatalogRow;
 use sextant_catalog::stored_expr::to_stored;
 use sextant_catalog::{
-    AccessMethod, CatalogSnapshot, EXTENSIONS, FIRST_USER_OID, IndexClauses, IndexInfo, ObjectAddress,
-    ObjectKey, OperatorClass, PG_CATALOG, PG_EXTENSION, PUBLIC_NAMESPACE, PartitionBound, Relation,
-    TEMP_SCHEMA_PREFIX, TableInfo, ViewInfo, attrdef_oid, from_stored_type, is_shared_class, operators, rows,
-    stored_expr,
+    CatalogSnapshot, EXTENSIONS, FIRST_USER_OID, IndexClauses, IndexInfo, ObjectAddress, ObjectKey,
+    OperatorClass, PG_CATALOG, PG_EXTENSION, PUBLIC_NAMESPACE, PartitionBound, Relation, TEMP_SCHEMA_PREFIX,
+    TableInfo, ViewInfo, attrdef_oid, from_stored_type, is_shared_class, operators, rows, stored_expr,
 };
 use sextant_resources::Lazy;
 
@@ -615,8 +614,8 @@ fn indexes(relation: &SystemRelation, seen: &SystemScanContext<'_>) -> SqlResult
             put(relation, row, "indclass", vector(SqlType::OID, &|n| Datum::Oid(class(n))));
         }
         put(relation, row, "indcollation", vector(SqlType::OID, &collation));
-        if index.method == AccessMethod::Gin {
-            // For GIN, the stored `indoption` holds internal flags that mean nothing to clients.
+        if index.method.entry_kind().has_method() {
+            // For these methods, the stored `indoption` holds internal flags that mean nothing to clients.
             put(relation, row, "indoption", vector(SqlType::INT2, &|_| Datum::Int2(0)));
         }
     }

@@ -1,96 +1,93 @@
 //! The text search catalogs: configurations, dictionaries, parsers and templates.
 
-use sextant_catalog::PG_CATALOG;
-use sextant_catalog::rows::BOOTSTRAP_OWNER;
+use sextant_catalog::{TextSearchDefinition, TextSearchKind, TextSearchObject};
 use sextant_values::Datum;
-use sextant_values::textsearch::{Configuration, TokenKind};
+use sextant_values::textsearch::{Configuration, Dictionary};
 
-use super::{Definition, SystemRelation};
-
-const PARSER: u32 = 3722;
-const SIMPLE: u32 = 3727;
-const SNOWBALL: u32 = 13_150;
+use super::{Definition, SystemRelation, SystemScanContext};
 
 pub(super) const ALL: &[Definition] = &[
     (
         3602,
         "pg_ts_config",
         "oid oid, cfgname name, cfgnamespace oid, cfgowner oid, cfgparser oid",
-        |relation, _| {
-            let row = |of: &Configuration| {
-                relation.row(&[
-                    ("oid", Datum::Oid(of.oid)),
-                    ("cfgname", Datum::text(of.name)),
-                    ("cfgnamespace", Datum::Oid(PG_CATALOG)),
-                    ("cfgowner", Datum::Oid(BOOTSTRAP_OWNER)),
-                    ("cfgparser", Datum::Oid(PARSER)),
-                ])
-            };
-            Ok(Configuration::all().map(row).collect())
+        |relation, seen| Ok(objects(relation, seen, TextSearchKind::Configuration)),
+    ),
+    (
+        3603,
+        "pg_ts_config_map",
+        "mapcfg oid, maptokentype int4, mapseqno int4, mapdict oid",
+        |relation, seen| {
+            let mut rows = Vec::new();
+            for object in seen.view.text_search_objects(TextSearchKind::Configuration) {
+                let TextSearchDefinition::Configuration(mappings) = object.definition else { continue };
+                for (token_type, dictionaries) in mappings {
+                    rows.extend(dictionaries.into_iter().zip(1..).map(|(dictionary, position)| {
+                        relation.row(&[
+                            ("mapcfg", Datum::Oid(object.oid)),
+                            ("maptokentype", Datum::Int4(token_type.into())),
+                            ("mapseqno", Datum::Int4(position)),
+                            ("mapdict", Datum::Oid(dictionary)),
+                        ])
+                    }));
+                }
+            }
+            Ok(rows)
         },
     ),
-    (3603, "pg_ts_config_map", "mapcfg oid, maptokentype int4, mapseqno int4, mapdict oid", |relation, _| {
-        let row = |(of, kind, dictionary): (&Configuration, TokenKind, u32)| {
-            relation.row(&[
-                ("mapcfg", Datum::Oid(of.oid)),
-                ("maptokentype", Datum::Int4(kind as i32)),
-                ("mapseqno", Datum::Int4(1)),
-                ("mapdict", Datum::Oid(dictionary)),
-            ])
-        };
-        let of_one = |of: &'static Configuration| {
-            TokenKind::ALL
-                .into_iter()
-                .filter_map(move |(kind, ..)| Some((of, kind, of.dictionary_for_token(kind)?)))
-        };
-        Ok(Configuration::all().flat_map(of_one).map(row).collect())
-    }),
     (
         3600,
         "pg_ts_dict",
         "oid oid, dictname name, dictnamespace oid, dictowner oid, dicttemplate oid, dictinitoption text",
-        |relation, _| {
-            let row = |of: &Configuration| {
-                let (name, template, options) = match of.has_stemmer() {
-                    true => (format!("{}_stem", of.name), SNOWBALL, Datum::text(of.dictionary_options())),
-                    false => (of.name.to_owned(), SIMPLE, Datum::Null),
-                };
-                relation.row(&[
-                    ("oid", Datum::Oid(of.dictionary_oid())),
-                    ("dictname", Datum::text(name)),
-                    ("dictnamespace", Datum::Oid(PG_CATALOG)),
-                    ("dictowner", Datum::Oid(BOOTSTRAP_OWNER)),
-                    ("dicttemplate", Datum::Oid(template)),
-                    ("dictinitoption", options),
-                ])
-            };
-            Ok(Configuration::all().map(row).collect())
-        },
+        |relation, seen| Ok(objects(relation, seen, TextSearchKind::Dictionary)),
     ),
     (
         3601,
         "pg_ts_parser",
         "oid oid, prsname name, prsnamespace oid, prsstart regproc, prstoken regproc, prsend regproc, \
          prsheadline regproc, prslextype regproc",
-        |relation, _| Ok(vec![named(relation, "prs", PARSER, "default")]),
+        |relation, seen| Ok(objects(relation, seen, TextSearchKind::Parser)),
     ),
     (
         3764,
         "pg_ts_template",
         "oid oid, tmplname name, tmplnamespace oid, tmplinit regproc, tmpllexize regproc",
-        |relation, _| {
-            Ok([(SIMPLE, "simple"), (SNOWBALL, "snowball")]
-                .map(|(oid, name)| named(relation, "tmpl", oid, name))
-                .to_vec())
-        },
+        |relation, seen| Ok(objects(relation, seen, TextSearchKind::Template)),
     ),
 ];
 
-/// Builds a row with only an OID, a name and the `pg_catalog` namespace.
-fn named(relation: &SystemRelation, prefix: &str, oid: u32, name: &str) -> Vec<Datum> {
-    relation.row(&[
-        ("oid", Datum::Oid(oid)),
-        (&format!("{prefix}name"), Datum::text(name)),
-        (&format!("{prefix}namespace"), Datum::Oid(PG_CATALOG)),
-    ])
+/// Returns the rows of the catalog that lists the objects of one kind.
+fn objects(relation: &SystemRelation, seen: &SystemScanContext<'_>, kind: TextSearchKind) -> Vec<Vec<Datum>> {
+    let row = |object: TextSearchObject| {
+        let owner = Datum::Oid(seen.view.owner_of(object.address()));
+        let (name, namespace, mut columns) = match &object.definition {
+            TextSearchDefinition::Configuration(_) => (
+                "cfgname",
+                "cfgnamespace",
+                vec![("cfgowner", owner), ("cfgparser", Datum::Oid(Configuration::PARSER))],
+            ),
+            TextSearchDefinition::Dictionary(template, options) => {
+                let options = if options.is_empty() {
+                    Datum::Null
+                } else {
+                    Datum::text(Dictionary::options_text(options))
+                };
+                let template = Datum::Oid(template.oid());
+                (
+                    "dictname",
+                    "dictnamespace",
+                    vec![("dictowner", owner), ("dicttemplate", template), ("dictinitoption", options)],
+                )
+            }
+            TextSearchDefinition::Parser => ("prsname", "prsnamespace", Vec::new()),
+            TextSearchDefinition::Template(_) => ("tmplname", "tmplnamespace", Vec::new()),
+        };
+        columns.extend([
+            ("oid", Datum::Oid(object.oid)),
+            (name, Datum::text(object.name)),
+            (namespace, Datum::Oid(object.namespace)),
+        ]);
+        relation.row(&columns)
+    };
+    seen.view.text_search_objects(kind).map(row).collect()
 }

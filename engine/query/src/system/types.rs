@@ -70,7 +70,7 @@ fn types(relation: &SystemRelation, seen: &SystemScanContext<'_>) -> SqlResult<V
         rows.push(relation.row(&set));
     };
     let builtin = |oid: u32| SqlType::from_oid(oid).map(|ty| (ty, ty.catalog_name()));
-    for (ty, name) in seen.select(SqlType::all, builtin) {
+    for (ty, name) in seen.select(SqlType::all_with_extensions, builtin) {
         let kind = match ty.category() {
             TypeCategory::Pseudo | TypeCategory::Unknown => "p",
             TypeCategory::Range => rows::range_kind(ty),
@@ -289,11 +289,14 @@ fn ranges(relation: &SystemRelation, seen: &SystemScanContext<'_>) -> SqlResult<
         let class = OperatorClass::default_for(AccessMethod::Btree, subtype);
         // Ranges compare strings by their bytes.
         let is_c = subtype.is_collatable() && !seen.view.default_collation().order.is_byte_order();
+        let named = seen.view.property(range.oid, 0, sextant_catalog::Property::RangeCollation);
+        let collation = named.and_then(sextant_values::collation::known::by_name).map(|known| known.oid);
+        let collation = collation.or(is_c.then_some(C_COLLATION));
         relation.row(&[
             ("rngtypid", Datum::Oid(range.oid)),
             ("rngsubtype", Datum::Oid(subtype.oid)),
             ("rngmultitypid", Datum::Oid(multirange.oid)),
-            ("rngcollation", if is_c { Datum::Oid(C_COLLATION) } else { collation_of(subtype) }),
+            ("rngcollation", collation.map_or_else(|| collation_of(subtype), Datum::Oid)),
             ("rngsubopc", Datum::Oid(class.map_or(0, |class| class.oid))),
         ])
     };

@@ -111,8 +111,8 @@ pub(crate) const ALL: &[SystemView] = &[
         PG,
         "pg_available_extension_versions",
         "SELECT name, default_version AS version, installed_version IS NOT NULL AS installed, true AS superuser, \
-         true AS trusted, name <> 'plpgsql' AS relocatable, (CASE name WHEN 'plpgsql' THEN 'pg_catalog' END)::name AS schema, \
-         NULL::name[] AS requires, comment FROM pg_available_extensions",
+         name <> 'pg_stat_statements' AS trusted, name NOT IN ('plpgsql', 'pg_cron') AS relocatable, (CASE name WHEN 'plpgsql' THEN 'pg_catalog' END)::name AS schema, \
+         (CASE name WHEN 'earthdistance' THEN '{cube}' END)::name[] AS requires, comment FROM pg_available_extensions",
     ),
     (13_212, STANDARD, "information_schema_catalog_name", "SELECT current_database() AS catalog_name"),
     (

@@ -143,6 +143,20 @@ impl Checker<'_> {
             let (object, repair) = constraint(&key.name);
             self.bind(object, repair, |mut binder| binder.bind_foreign_key(table.clone(), key));
         }
+        for index in table
+            .indexes
+            .iter()
+            .filter(|index| index.valid && index.lacks_entries() && table.partitioning.is_none())
+        {
+            let index_name = format!("{}.{}", quote_if_needed(&table.schema), quote_if_needed(&index.name));
+            self.findings.push(Finding {
+                kind: "empty_index",
+                object: format!("index {index_name}"),
+                problem: "was created without entries by an earlier version. Queries are correct, but read the whole table.".to_owned(),
+                repair: format!("REINDEX INDEX {index_name};"),
+                ..Finding::default()
+            });
+        }
         let view = self.view.clone();
         // Report a valid partitioned index for which a partition has no matching index. Release 0.2.0 left
         // such indexes after CREATE INDEX ON ONLY.

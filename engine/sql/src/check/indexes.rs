@@ -7,6 +7,7 @@ use std::ops::Bound;
 use sextant_catalog::{IndexInfo, TableInfo, find_excluding_row, quote_if_needed, relation, stored};
 use sextant_executor::ExecCx;
 use sextant_pages::btree::Direction;
+use sextant_tables::table::method::IndexStorage;
 use sextant_tables::table::{IndexScan, RowBatch, RowId};
 use sextant_tables::txn::{Snapshot, TableLock};
 use sextant_values::{Datum, SqlResult};
@@ -27,7 +28,7 @@ pub(super) async fn check(
         let mut key = Vec::new();
         let keys = index
             .encode_key(row.values, &mut key)
-            .and_then(|has_null| Ok((has_null, index.gin_keys(table, row.values)?)));
+            .and_then(|has_null| Ok((has_null, index.method_keys(table, row.values)?)));
         let (has_null, mut keys) = match violation(keys)? {
             Ok(keys) => keys,
             Err(error) => {
@@ -124,6 +125,11 @@ async fn has_entry(
     row: RowId,
     snapshot: &Snapshot,
 ) -> SqlResult<bool> {
+    if let Some(method) = index.store.method() {
+        return Ok(method
+            .contains(IndexStorage { index: &index.store, table: &table.store }, row, &key)
+            .await?);
+    }
     key.extend_from_slice(&row.0.to_be_bytes());
     Ok(entries(table, index, key, snapshot).await?.contains(&row))
 }

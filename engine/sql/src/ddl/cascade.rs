@@ -46,6 +46,7 @@ fn own_lock(catalog: &CatalogSnapshot, object: ObjectId) -> Option<u32> {
         | ObjectId::Routine(_)
         | ObjectId::Operator(_)
         | ObjectId::Cast(_)
+        | ObjectId::TextSearch(..)
         | ObjectId::Collation(_) => {
             Some(object.base_oid()).filter(|oid| *oid >= sextant_catalog::FIRST_USER_OID)
         }

@@ -60,7 +60,10 @@ impl Ddl<'_> {
             (ObjectReference::Name(name), ObjectKind::Type | ObjectKind::Domain) => {
                 self.type_commented(name)?
             }
-            (ObjectReference::Name(name), kind) => self.named_commented(name, kind)?,
+            (ObjectReference::Name(name), kind) => match super::text_search::text_search_kind(kind) {
+                Some(kind) => self.text_search_to_alter(kind, name).await?.address(),
+                None => self.named_commented(name, kind)?,
+            },
             (_, kind) => return Err(SqlError::unsupported(format!("COMMENT ON {}", kind.sql_keywords()))),
         };
         // Roles have no owner, and the ownership of a large object or statistics object was checked above.

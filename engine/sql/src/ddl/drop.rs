@@ -63,6 +63,11 @@ impl Ddl<'_> {
         {
             self.lock_oid(found.oid(), TableLock::AccessExclusive).await?;
         }
+        if let (Some(own), R::Name(name)) = (super::text_search::text_search_kind(kind), object)
+            && let Some(found) = self.text_search_to_drop(own, name)?
+        {
+            return Ok(Ok(found));
+        }
         match (kind, object) {
             (K::Table | K::Index | K::View | K::MaterializedView | K::Sequence, R::Name(name)) => {
                 self.relation_to_drop(kind, name).await
@@ -107,7 +112,7 @@ impl Ddl<'_> {
                 None => self.missing(kind, object).map(Err),
             },
             (K::Extension, R::Name(name)) => self.extension_to_drop(name.name(), drop.cascade),
-            // Objects of the remaining kinds cannot be created, so the named object does not exist.
+            // This is a text search object that was not found above, or a kind of object that cannot be created.
             _ => self.missing(kind, object).map(Err),
         }
     }

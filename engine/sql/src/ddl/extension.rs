@@ -79,8 +79,8 @@ impl Ddl<'_> {
 
     /// Fails if a schema already has a type or function that the extension would put there.
     fn check_member_names(&mut self, extension: &Extension, namespace: u32) -> SqlResult<()> {
-        if extension.defined_type().is_some() {
-            self.refuse_type_name(namespace, extension.name)?;
+        for ty in extension.types() {
+            self.refuse_type_name(namespace, ty.catalog_name())?;
         }
         for routine in self.view().routines().filter(|routine| routine.namespace == namespace) {
             if extension_of_function(&routine.name, &routine.input_oids())
@@ -119,7 +119,9 @@ impl Ddl<'_> {
                 return Err(SqlError::new(sqlstate::INSUFFICIENT_PRIVILEGE, message).hint(hint));
             }
         }
+        let has_own_schema = extension.script().is_some_and(|script| script.has_own_schema);
         let namespace = match &create.schema {
+            None if has_own_schema => sextant_catalog::PG_CATALOG,
             Some(schema) => self.view().namespace(schema).ok_or_else(|| undefined_schema(schema))?,
             None => {
                 self.creation_namespace(&ObjectName {
@@ -129,13 +131,21 @@ impl Ddl<'_> {
                 .0
             }
         };
-        self.require_create(namespace)?;
+        if !has_own_schema {
+            self.require_create(namespace)?;
+        }
+        self.create_required_extensions(extension, create).await?;
         self.refuse_foreign_users(extension)?;
+        // Earlier builds know `btree_gist`, only without its distance operators.
+        if extension.definition().is_some() && extension.name != "btree_gist" {
+            self.db.catalog.require_extensions_format("have this extension").await?;
+        }
         self.check_member_names(extension, namespace)?;
         if extension.name == "bloom" {
-            self.db.catalog.require_level_31("have the extension bloom").await?;
+            self.db.catalog.require_two_phase_format("have the extension bloom").await?;
         }
         self.db.catalog.create_extension(self.txn, extension, namespace, self.ctx.role()).await?;
+        self.create_script_members(extension, namespace).await?;
         // Release 0.2.0 would not enforce the privileges on the functions of extensions.
         if !self.view().has_object_tables() {
             return Ok(());
@@ -154,10 +164,40 @@ impl Ddl<'_> {
         Ok(())
     }
 
+    /// Installs the extensions that `extension` requires, if the statement has CASCADE.
+    async fn create_required_extensions(
+        &mut self,
+        extension: &Extension,
+        create: &CreateExtension,
+    ) -> SqlResult<()> {
+        for name in extension.required().map(|required| required.name) {
+            if self.view().has_extension(name) {
+                continue;
+            }
+            if !create.cascade {
+                return Err(SqlError::new(
+                    sqlstate::UNDEFINED_OBJECT,
+                    format!("required extension \"{name}\" is not installed"),
+                )
+                .hint("Use CREATE EXTENSION ... CASCADE to install required extensions too."));
+            }
+            self.notices.push(Notice::new(format!("installing required extension \"{name}\"")));
+            Box::pin(self.create_extension(&CreateExtension {
+                name: name.to_owned(),
+                version: None,
+                ..create.clone()
+            }))
+            .await?;
+        }
+        Ok(())
+    }
+
     /// Fails with 42501 if other roles' objects already use an extension that the current role is installing. Its types and
     /// functions work without CREATE EXTENSION, and its owner could drop those objects with CASCADE.
     fn refuse_foreign_users(&mut self, extension: &Extension) -> SqlResult<()> {
-        let Some(view) = self.view_unless_superuser() else { return Ok(()) };
+        let Some(view) = self.view_unless_superuser().filter(|_| extension.definition().is_none()) else {
+            return Ok(());
+        };
         let is_foreign = |oid: u32| {
             let on = match () {
                 () if view.relation(oid).is_some() => ObjectAddress::Relation(oid, 0),
@@ -225,7 +265,7 @@ impl Ddl<'_> {
         if from == to {
             return Ok(());
         }
-        if extension.oid == PLPGSQL.oid {
+        if !extension.is_relocatable() {
             let message = format!("extension \"{name}\" does not support SET SCHEMA");
             return Err(SqlError::new(sqlstate::FEATURE_NOT_SUPPORTED, message));
         }
@@ -235,6 +275,7 @@ impl Ddl<'_> {
             return Err(SqlError::new(sqlstate::INSUFFICIENT_PRIVILEGE, message));
         }
         self.check_member_names(extension, to)?;
+        self.move_script_members(extension, schema).await?;
         let comment = view.extension_comment(extension).unwrap_or_default();
         self.db.catalog.put_object(self.txn, extension.to_catalog_row(to, comment)).await
     }

@@ -13,7 +13,8 @@
 //! | `policy` | row-level security |
 //! | `publication`, `subscription` | logical replication |
 //! | `collation` | collations and the COLLATE clause |
-//! | `extension`, `statistics`, `large_object` | extensions, extended statistics, large objects |
+//! | `text_search` | text search configurations and dictionaries |
+//! | `extension`, `extension_script`, `statistics`, `large_object` | extensions, their scripts, extended statistics, large objects |
 //! | `object`, `rename`, `comment` | RENAME, SET SCHEMA, COMMENT |
 //! | `drop`, `cascade`, `remove`, `missing` | DROP: its names, its dependents, their removal, IF EXISTS |
 //! | `redefine` | edits to the text of all stored definitions |
@@ -29,6 +30,7 @@ mod database;
 mod drop;
 mod event_trigger;
 mod extension;
+mod extension_script;
 mod index;
 mod large_object;
 mod locks;
@@ -50,6 +52,7 @@ mod sequence;
 mod statistics;
 mod subscription;
 mod table;
+mod text_search;
 mod trigger;
 mod trigger_state;
 mod types;
@@ -274,6 +277,13 @@ impl Ddl<'_> {
             }
             Statement::CreateCollation(create) => {
                 self.create_collation(create).await.map(|()| "CREATE COLLATION")
+            }
+            Statement::CreateTextSearch(create) => self.create_text_search(create).await,
+            Statement::AlterTextSearchDictionary(alter) => {
+                self.alter_text_search_dictionary(alter).await.map(|()| "ALTER TEXT SEARCH DICTIONARY")
+            }
+            Statement::AlterTextSearchMapping(alter) => {
+                self.alter_text_search_mapping(alter).await.map(|()| "ALTER TEXT SEARCH CONFIGURATION")
             }
             Statement::RefreshCollationVersion(name) => {
                 self.refresh_collation(name).await.map(|()| "ALTER COLLATION")

@@ -6,6 +6,7 @@ use sextant_query::bind::{undefined_table, undefined_type};
 use sextant_tables::txn::TableLock;
 use sextant_values::{SqlError, SqlResult, sqlstate};
 
+use super::text_search::text_search_kind;
 use super::{Ddl, undefined_schema};
 
 /// Returns the ALTER command tag for an object kind, or error 0A000 if that kind cannot be altered.
@@ -32,6 +33,8 @@ pub(super) fn tag(kind: ObjectKind) -> SqlResult<&'static str> {
         ObjectKind::Role => "ALTER ROLE",
         ObjectKind::Policy => "ALTER POLICY",
         ObjectKind::Collation => "ALTER COLLATION",
+        ObjectKind::TextSearchConfiguration => "ALTER TEXT SEARCH CONFIGURATION",
+        ObjectKind::TextSearchDictionary => "ALTER TEXT SEARCH DICTIONARY",
         other => return Err(SqlError::unsupported(format!("ALTER {}", other.sql_keywords()))),
     })
 }
@@ -116,6 +119,9 @@ impl Ddl<'_> {
             _ => {}
         }
         let (object, to) = (name_of(&rename.object)?, rename.new_name.as_str());
+        if let Some(kind) = text_search_kind(rename.of) {
+            return self.move_text_search((kind, object), None, Some(to)).await.map(|()| tag);
+        }
         match (rename.of, rename.part.as_deref()) {
             (ObjectKind::Domain, Some(constraint)) => {
                 self.rename_domain_constraint(object, constraint, to).await?;
@@ -195,6 +201,9 @@ impl Ddl<'_> {
         if matches!(set.kind, ObjectKind::Type | ObjectKind::Domain) {
             self.move_type(name, &set.schema).await?;
             return Ok(tag);
+        }
+        if let Some(kind) = text_search_kind(set.kind) {
+            return self.move_text_search((kind, name), Some(&set.schema), None).await.map(|()| tag);
         }
         if set.kind == ObjectKind::Collation {
             self.move_collation(name, Some(&set.schema), None).await?;

@@ -133,6 +133,9 @@ impl Ddl<'_> {
             ObjectId::Collation(oid) => {
                 catalog.drop_comments_and_privileges(self.txn, ObjectAddress::Collation(oid)).await?
             }
+            ObjectId::TextSearch(kind, oid) => {
+                catalog.drop_comments_and_privileges(self.txn, ObjectAddress::TextSearch(kind, oid)).await?
+            }
             ObjectId::EventTrigger(oid) => {
                 catalog.drop_comments_and_privileges(self.txn, ObjectAddress::EventTrigger(oid)).await?
             }
@@ -142,6 +145,7 @@ impl Ddl<'_> {
                 for function in members.map(|one| ObjectAddress::Routine(one.oid)).collect::<Vec<_>>() {
                     catalog.drop_comments_and_privileges(self.txn, function).await?;
                 }
+                catalog.drop_script_members(self.txn, oid).await?;
                 catalog.drop_comments_and_privileges(self.txn, ObjectAddress::Extension(oid)).await?;
             }
             ObjectId::Schema(oid) => {

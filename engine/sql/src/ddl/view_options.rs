@@ -74,7 +74,7 @@ impl Ddl<'_> {
             definition: Arc::new(definition.clone()),
             options: Vec::new(),
         };
-        let Err(error) = self.binder()?.check_updatable(&Arc::new(view)) else { return Ok(()) };
+        let Err(error) = self.binder()?.check_own_query_updatable(&Arc::new(view)) else { return Ok(()) };
         let message = "WITH CHECK OPTION is supported only on automatically updatable views";
         let refused = SqlError::new(sqlstate::FEATURE_NOT_SUPPORTED, message);
         Err(error.detail.iter().fold(refused, |refused, why| refused.hint(why.clone())))

@@ -16,6 +16,7 @@ use super::auto_explain::PlanLog;
 use super::lock::lock_tables;
 use super::task::Task;
 use super::{PreparedPlan, prepare_again};
+use crate::cursors::{self, RoutineCursor};
 use crate::ddl::{DdlInput, Params, run as run_ddl};
 use crate::routines::{plain_cx, run_block};
 use crate::row_details::reveal_to_session;
@@ -209,6 +210,9 @@ impl Execution {
 
     /// Starts the statement. Simple queries start inline, and everything else in a boxed future, to keep this future small.
     async fn begin(&mut self, txn: &mut Transaction) -> SqlResult<Option<RowBatch>> {
+        if matches!(self.prepared.task, Task::Fetch) {
+            return Box::pin(self.fetch(txn)).await.map(|()| None);
+        }
         self.db.txns.ensure_current_writer().await?;
         match self.db.is_replica() {
             true => Box::pin(self.begin_on_replica(txn)).await?,
@@ -259,6 +263,30 @@ impl Execution {
                 Ok(batch)
             }
         }
+    }
+
+    /// Moves a cursor, and keeps the rows that a FETCH passes. As in the session, a cursor that fails is closed.
+    async fn fetch(&mut self, txn: &mut Transaction) -> SqlResult<()> {
+        let StatementKind::Fetch { name, direction, is_move } = &self.prepared.kind else { return Ok(()) };
+        let mut cursor = cursors::take_cursor(txn, name).ok_or_else(|| cursors::undefined_cursor(name))?;
+        if *is_move {
+            self.rows = cursor.move_to(*direction, &self.ctx, txn).await?.0;
+        } else {
+            let (step, count) = RoutineCursor::steps_of(*direction);
+            let mut fetched = ReturnedRowsBuilder::new(self.prepared.columns.len());
+            while self.rows < count
+                && let (_, Some(row)) = cursor.move_to(step, &self.ctx, txn).await?
+            {
+                sextant_tables::yielding::yield_if_due_amortized().await;
+                let (mut batch, snapshot) = (RowBatch::new(row.len()), txn.snapshot());
+                batch.push(row);
+                fetched.push_batch(batch, &plain_cx(&self.db, &self.ctx, txn, &snapshot)).await?;
+                self.rows += 1;
+            }
+            self.state = State::Returned(fetched.finish().await?);
+        }
+        cursors::put_back(txn, name, cursor);
+        Ok(())
     }
 
     async fn run_task(
@@ -360,7 +388,9 @@ impl Execution {
                 })
                 .await
             }
-            Task::Ddl | Task::Lock | Task::Explain(_) | Task::Do(_) | Task::Rules(_) => Ok(None),
+            Task::Ddl | Task::Lock | Task::Explain(_) | Task::Do(_) | Task::Rules(_) | Task::Fetch => {
+                Ok(None)
+            }
         }
     }
 
@@ -419,7 +449,7 @@ impl Execution {
     /// triggers.
     fn is_planned_for_other_role(&self) -> bool {
         (self.prepared.role, self.prepared.secured) != (self.ctx.role(), self.ctx.row_security_enabled())
-            || self.prepared.is_replica.is_some_and(|was| was != self.ctx.has_replica_replication_role())
+            || self.prepared.has_other_replication_role(&self.ctx)
     }
 
     /// Makes the statement use its caller's snapshot, as statements in non-volatile functions do.

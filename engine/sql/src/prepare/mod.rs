@@ -20,6 +20,7 @@ mod own_transaction;
 pub(crate) mod rule_steps;
 mod task;
 
+use std::borrow::Cow;
 use std::sync::Arc;
 
 pub use execution::{Execution, execute};
@@ -299,12 +300,61 @@ impl PreparedPlan {
         steps: RuleSteps,
         (parameters, declared): (RuleParameters, &[u32]),
     ) -> PreparedPlan {
+        let columns = steps.columns();
         PreparedPlan {
             parameters: parameters.types,
             declared: declared.into(),
-            columns: steps.columns(),
+            used: parameters.used,
+            ..PreparedPlan::unbound(ctx, view, statement, (Task::Rules(steps), columns))
+        }
+    }
+
+    /// Builds the prepared form of a routine's FETCH or MOVE, for one execution.
+    pub(crate) fn for_fetch(
+        ctx: &SessionContext,
+        view: Arc<CatalogSnapshot>,
+        statement: &ParsedStatement,
+        columns: Vec<Column>,
+    ) -> PreparedPlan {
+        PreparedPlan::unbound(ctx, view, statement, (Task::Fetch, columns))
+    }
+
+    /// Whether the plan depends on `session_replication_role` and was made for another one.
+    pub(crate) fn has_other_replication_role(&self, ctx: &SessionContext) -> bool {
+        self.is_replica.is_some_and(|was| was != ctx.has_replica_replication_role())
+    }
+
+    /// Returns the statement that was planned.
+    #[must_use]
+    pub fn statement(&self) -> &ParsedStatement {
+        &self.statement
+    }
+
+    /// Checks that DECLARE accepts the query.
+    ///
+    /// # Errors
+    /// 0A000 if it modifies data.
+    pub fn check_cursor_query(&self) -> SqlResult<()> {
+        if self.has_modifying_cte() {
+            let message = "DECLARE CURSOR must not contain data-modifying statements in WITH";
+            return Err(SqlError::new(sqlstate::FEATURE_NOT_SUPPORTED, message));
+        }
+        Ok(())
+    }
+
+    /// Builds a plan whose task only runs other plans, which take their own locks and check their own privileges.
+    fn unbound(
+        ctx: &SessionContext,
+        view: Arc<CatalogSnapshot>,
+        statement: &ParsedStatement,
+        (task, columns): (Task, Vec<Column>),
+    ) -> PreparedPlan {
+        PreparedPlan {
+            parameters: Vec::new(),
+            declared: Box::default(),
+            columns,
             kind: statement.kind.clone(),
-            task: Task::Rules(steps),
+            task,
             before: InitPlans { subqueries: Vec::new(), modifying_ctes: Vec::new() },
             source_row_locations: Vec::new(),
             tables: Vec::new(),
@@ -317,7 +367,7 @@ impl PreparedPlan {
             session: ctx.session_info_arc().clone(),
             rewrites: ctx.execution_paths().rewrites,
             statement: statement.clone(),
-            used: parameters.used,
+            used: Vec::new(),
             role: ctx.role(),
             secured: ctx.row_security_enabled(),
             is_replica: Some(ctx.has_replica_replication_role()),
@@ -355,10 +405,12 @@ pub async fn prepare_again(
 ) -> SqlResult<Arc<PreparedPlan>> {
     loop {
         let view = db.catalog.view(txn.as_deref_mut());
-        let declared: Vec<u32> = declared
-            .iter()
-            .map(|oid| base_of_dropped_domain(*oid, first_catalog.as_deref(), &view).unwrap_or(*oid))
-            .collect();
+        let declared: Cow<'_, [u32]> = match first_catalog.as_deref() {
+            Some(then) => {
+                declared.iter().map(|oid| base_of_dropped_domain(*oid, then, &view).unwrap_or(*oid)).collect()
+            }
+            None => declared.into(),
+        };
         let mut named = Vec::new();
         let bound = bind(
             db,
@@ -384,8 +436,8 @@ pub async fn prepare_again(
 }
 
 /// Returns the type that a parameter has after its domain was dropped, if that happened between two snapshots.
-fn base_of_dropped_domain(oid: u32, then: Option<&CatalogSnapshot>, now: &CatalogSnapshot) -> Option<u32> {
-    let (then, domain) = (then?, oid & !ARRAY_TYPE_OID_OFFSET);
+fn base_of_dropped_domain(oid: u32, then: &CatalogSnapshot, now: &CatalogSnapshot) -> Option<u32> {
+    let domain = oid & !ARRAY_TYPE_OID_OFFSET;
     then.type_info(domain)?.domain().filter(|_| now.type_info(domain).is_none())?;
     Some(then.user_value_type(oid)?.oid)
 }

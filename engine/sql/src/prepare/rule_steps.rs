@@ -104,14 +104,14 @@ fn rewritten(
     };
     let mut binder = new_binder()?;
     if let Statement::Explain(explain) = tree {
-        return match rewrite(&binder, &explain.statement, None)? {
+        return match rewrite(&mut binder, &explain.statement, None)? {
             Some(_) => {
                 Err(SqlError::unsupported("EXPLAIN of a statement that modifies a relation with rules"))
             }
             None => Ok(None),
         };
     }
-    let Some(made) = rewrite(&binder, tree, statement.rule_expansion.as_ref())? else { return Ok(None) };
+    let Some(made) = rewrite(&mut binder, tree, statement.rule_expansion.as_ref())? else { return Ok(None) };
     binder.check_privileges()?;
     new_binder()?.check_rewritten_statement(tree)?;
     let mut types = declared.to_vec();

@@ -31,6 +31,8 @@ pub(super) enum Task {
     Do(Arc<ParsedBody>),
     Ddl,
     Lock,
+    /// FETCH or MOVE inside a routine.
+    Fetch,
 }
 
 /// Builds the task for a change to a view that INSTEAD OF triggers carry out.

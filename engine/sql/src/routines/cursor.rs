@@ -3,8 +3,9 @@
 use std::collections::HashMap;
 use std::sync::Arc;
 
-use sextant_parser::ast::{ColumnTarget, FetchDirection, SourcePosition};
+use sextant_parser::ast::{self, ColumnTarget, FetchDirection, SourcePosition};
 use sextant_parser::plpgsql::{CursorSource, DataType, DeclarationKind, Direction, SqlFragment, Statement};
+use sextant_query::CursorOptions;
 use sextant_values::{Datum, SqlError, SqlResult, SqlType, sqlstate};
 
 use super::frame::{Slot, SlotType};
@@ -13,7 +14,7 @@ use super::plans::FragmentPlan;
 use super::queries::{shape_of, within_statement};
 use super::runner::Runner;
 use super::statement::Flow;
-use crate::cursors::RoutineCursor;
+use crate::cursors::{RoutineCursor, undefined_cursor};
 use crate::{PreparedPlan, cursors, has_cursor, take_cursor};
 
 /// The bound cursors (those declared with a query) of one call, by variable name.
@@ -34,10 +35,6 @@ impl Cursors {
             self.0.insert(name.to_owned(), bound);
         }
     }
-}
-
-fn missing(name: &str) -> SqlError {
-    SqlError::new(sqlstate::UNDEFINED_CURSOR, format!("cursor \"{name}\" does not exist"))
 }
 
 impl Runner<'_> {
@@ -99,8 +96,8 @@ impl Runner<'_> {
             CursorSource::Dynamic(query, using) => {
                 let text = self.dynamic_text(query).await?;
                 let (values, types) = self.arguments(using).await?;
-                let prepared = self.prepared_text(&text, &types).await;
-                (prepared.map_err(|error| within_statement(error, &text))?, values)
+                let prepared = self.prepared_text(&text, (&values, &types)).await;
+                prepared.map_err(|error| within_statement(error, &text))?
             }
         };
         let scroll = scroll.or_else(|| self.cursors.0.get(variable)?.scroll);
@@ -116,8 +113,9 @@ impl Runner<'_> {
     ) -> SqlResult<()> {
         let mut execution = self.execution(&prepared, params)?;
         execution.open(self.txn).await?;
-        let cursor = RoutineCursor::new((self.db, &self.ctx), (prepared, execution), scroll, variable);
-        cursors::open(self.txn, name, cursor);
+        let (options, text) = (CursorOptions { scroll, ..CursorOptions::default() }, prepared.text().clone());
+        let cursor = RoutineCursor::new((self.db, &self.ctx), (prepared, execution), options, text);
+        cursors::open(self.txn, name, cursor.opened_through(variable));
         if let Some(place) = self.frame.find(variable) {
             self.frame.slots[place].value = Datum::text(name);
         }
@@ -127,8 +125,8 @@ impl Runner<'_> {
     /// Returns the name for a cursor being opened: the variable's value, or a generated name if that is NULL. Fails with 42P03 if
     /// the name is in use.
     fn free_name(&self, variable: &str) -> SqlResult<String> {
-        let place = self.frame.find(variable).ok_or_else(|| missing(variable))?;
-        let is_taken = |name: &str| has_cursor(self.txn, name) || self.ctx.declared_cursor(name).is_some();
+        let place = self.frame.find(variable).ok_or_else(|| undefined_cursor(variable))?;
+        let is_taken = |name: &str| has_cursor(self.txn, name);
         let Some(name) = self.frame.slots[place].value.as_str() else {
             let mut name = self.ctx.next_cursor_name();
             while is_taken(&name) {
@@ -144,7 +142,7 @@ impl Runner<'_> {
 
     /// Returns the cursor name that a variable holds.
     fn cursor_of(&self, variable: &str) -> SqlResult<String> {
-        let place = self.frame.find(variable).ok_or_else(|| missing(variable))?;
+        let place = self.frame.find(variable).ok_or_else(|| undefined_cursor(variable))?;
         let name = self.frame.slots[place].value.as_str();
         name.map(str::to_owned).ok_or_else(|| {
             let message = format!("cursor variable \"{variable}\" is null");
@@ -152,9 +150,23 @@ impl Runner<'_> {
         })
     }
 
+    /// Makes the variable in a statement's WHERE CURRENT OF refer to the cursor whose name it holds.
+    pub(super) fn resolve_current_of(&mut self, prepared: &PreparedPlan) {
+        let filter = match prepared.statement().tree.as_deref() {
+            Some(ast::Statement::Update(update)) => update.filter.as_ref(),
+            Some(ast::Statement::Delete(delete)) => delete.filter.as_ref(),
+            _ => None,
+        };
+        if let Some(ast::ExprKind::CurrentOf(variable)) = filter.map(|filter| &filter.kind)
+            && let Ok(name) = self.cursor_of(variable)
+        {
+            cursors::assign_variable(self.txn, variable, &name);
+        }
+    }
+
     pub(super) fn close_cursor(&mut self, variable: &str) -> SqlResult<()> {
         let name = self.cursor_of(variable)?;
-        take_cursor(self.txn, &name).map(|_| ()).ok_or_else(|| missing(&name))
+        take_cursor(self.txn, &name).map(|_| ()).ok_or_else(|| undefined_cursor(&name))
     }
 
     pub(super) async fn fetch(
@@ -177,7 +189,7 @@ impl Runner<'_> {
             Direction::Backward(None) => FetchDirection::Backward(None),
             Direction::Backward(Some(count)) => FetchDirection::Backward(Some(self.row_count(count).await?)),
         };
-        let mut cursor = take_cursor(self.txn, &name).ok_or_else(|| missing(&name))?;
+        let mut cursor = take_cursor(self.txn, &name).ok_or_else(|| undefined_cursor(&name))?;
         let (count, row) = cursor.move_to(to, &self.ctx, self.txn).await?;
         let shape = shape_of(&cursor.prepared.columns);
         cursors::put_back(self.txn, &name, cursor);
@@ -217,7 +229,7 @@ impl Runner<'_> {
         let (shape, mut any, mut leads) = (shape_of(&prepared.columns), false, Flow::Next);
         self.start_cursor((cursor, &name), Some(false), prepared, params).await?;
         loop {
-            let mut open = take_cursor(self.txn, &name).ok_or_else(|| missing(&name))?;
+            let mut open = take_cursor(self.txn, &name).ok_or_else(|| undefined_cursor(&name))?;
             let next = open.move_to(FetchDirection::Forward(Some(1)), &self.ctx, self.txn).await;
             let (_, Some(row)) = next.map_err(|error| within_statement(error, &text))? else { break };
             cursors::put_back(self.txn, &name, open);

@@ -129,7 +129,10 @@ impl Runner<'_> {
         let Some(planned) = self.cached_plan(id) else { return Ok(None) };
         let is_current = match &planned.what {
             FragmentPlan::Query(prepared) => {
-                prepared.lock(self.db, self.txn).await? && !self.adopt_row_types()
+                // Under another replication role other rules fire, and the statement may read other variables.
+                !prepared.has_other_replication_role(&self.ctx)
+                    && prepared.lock(self.db, self.txn).await?
+                    && !self.adopt_row_types()
             }
             FragmentPlan::Value(..) | FragmentPlan::Declared(_) => true,
         };

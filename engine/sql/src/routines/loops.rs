@@ -6,17 +6,15 @@ use sextant_catalog::RowBatch;
 use sextant_executor::{ReturnedRows, ReturnedRowsBuilder};
 use sextant_parser::ast::ColumnTarget;
 use sextant_parser::plpgsql::{SqlFragment, Statement, StatementKind as K};
-use sextant_query::parse::parse;
 use sextant_tables::yielding;
 use sextant_values::{Array, Datum, SqlError, SqlResult, SqlType, sqlstate};
 
 use super::frame::{Slot, SlotType};
-use super::plans::FragmentPlan;
 use super::queries::{shape_of, within_statement};
 use super::runner::Runner;
 use super::statement::Flow;
 use crate::PreparedPlan;
-use crate::prepare::{Execution, prepare};
+use crate::prepare::Execution;
 use crate::routines::plain_cx;
 
 /// The number of rows that a FOR loop reads before its first iteration, as in PostgreSQL. With FOR UPDATE,
@@ -55,22 +53,19 @@ impl Runner<'_> {
                 self.over_numbers(label.as_ref(), variable, range, body).await
             }
             K::ForQuery { label, targets, query, body } => {
-                let planned = self.statement_planned(query).await;
-                let planned = planned.map_err(|error| within_statement(error, &query.text))?;
-                let Ok(planned) = planned else {
+                let planned = self.query_planned(query).await;
+                let Some((prepared, params)) =
+                    planned.map_err(|error| within_statement(error, &query.text))?
+                else {
                     return Err(SqlError::syntax("FOR loop cannot iterate over this utility statement"));
                 };
-                let FragmentPlan::Query(prepared) = &planned.what else {
-                    return Err(SqlError::internal("expected a query, but found an expression"));
-                };
-                let params = self.frame.values(&planned.used);
-                self.over_rows(label.as_ref(), targets, (prepared, params, &query.text), body).await
+                self.over_rows(label.as_ref(), targets, (&prepared, params, &query.text), body).await
             }
             K::ForDynamic { label, targets, query, using, body } => {
                 let text = self.dynamic_text(query).await?;
                 let (values, types) = self.arguments(using).await?;
-                let prepared = self.prepared_text(&text, &types).await;
-                let prepared = prepared.map_err(|error| within_statement(error, &text))?;
+                let prepared = self.prepared_text(&text, (&values, &types)).await;
+                let (prepared, values) = prepared.map_err(|error| within_statement(error, &text))?;
                 self.over_rows(label.as_ref(), targets, (&prepared, values, &text), body).await
             }
             K::ForCursor { label, variable, cursor, args, body } => {
@@ -81,17 +76,6 @@ impl Runner<'_> {
             }
             _ => Err(SqlError::internal("expected a loop statement")),
         }
-    }
-
-    pub(super) async fn prepared_text(&mut self, text: &str, types: &[u32]) -> SqlResult<Arc<PreparedPlan>> {
-        let mut statements = parse(text)?;
-        if statements.len() != 1 || !statements[0].kind.needs_executor() {
-            let message = "cannot open multi-query plan as cursor";
-            return Err(SqlError::new(sqlstate::INVALID_CURSOR_STATE, message));
-        }
-        let mut statement = statements.remove(0);
-        statement.variables = self.frame.only_tables();
-        prepare(self.db, &self.ctx, Some(self.txn), &statement, types).await
     }
 
     async fn forever(

@@ -13,6 +13,7 @@
 //! | `runner` | calls, their results, and error context |
 //! | `sql` | SQL-language functions |
 //! | `trigger` | calls of trigger and event trigger functions |
+//! | `internal`, `tablefunc` | the functions of extensions that are implemented in Rust |
 //! | `check` | static checks of PL/pgSQL code |
 //! | `plans` | the per-session plan cache |
 //! | `frame` | variables and scopes |
@@ -21,6 +22,7 @@
 //! | `domains` | domain constraints of parameters, row variables and results |
 //! | `block`, `statement`, `loops` | PL/pgSQL blocks and control flow |
 //! | `queries`, `cursor` | SQL statements and cursors in PL/pgSQL |
+//! | `session_objects` | the session's prepared statements and cursors |
 //! | `procedure` | the OUT parameters of CALL |
 //! | `raise`, `conditions` | raising and catching errors |
 //! | `settings` | settings changed while a routine runs |
@@ -34,6 +36,7 @@ mod cursor;
 mod domains;
 mod evaluate;
 mod frame;
+mod internal;
 mod loops;
 mod parts;
 mod plans;
@@ -41,9 +44,11 @@ mod procedure;
 mod queries;
 mod raise;
 mod runner;
+mod session_objects;
 mod settings;
 mod sql;
 mod statement;
+mod tablefunc;
 mod transaction_control;
 mod trigger;
 

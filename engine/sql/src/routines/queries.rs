@@ -11,6 +11,7 @@ use sextant_values::{Datum, RowField, RowShape, SqlError, SqlResult, sqlstate};
 
 use super::plans::{CachedFragment, FragmentPlan};
 use super::runner::Runner;
+use super::session_objects::Runnable;
 use super::{procedure, refused};
 use crate::prepare::{Execution, execute, prepare};
 use crate::{PreparedPlan, reindex, vacuum};
@@ -21,10 +22,15 @@ pub(super) fn shape_of(columns: &[Column]) -> Arc<RowShape> {
     Arc::new(RowShape { ty: sextant_values::SqlType::RECORD, fields: columns.iter().map(field).collect() })
 }
 
-/// Rewrites `SHOW name` as an equivalent query. Returns other statements unchanged.
+/// Rewrites SHOW as an equivalent query. Returns other statements unchanged.
 fn as_query(statement: ParsedStatement) -> SqlResult<ParsedStatement> {
     match &statement.kind {
-        StatementKind::Show(name) if name != "all" => {
+        StatementKind::Show(name) if name == "all" => Ok(parse(
+            "SELECT name, pg_catalog.current_setting(name) AS setting, short_desc AS description \
+             FROM pg_catalog.pg_settings",
+        )?
+        .remove(0)),
+        StatementKind::Show(name) => {
             let (literal, alias) = (name.replace('\'', "''"), name.replace('"', "\"\""));
             Ok(parse(&format!("SELECT pg_catalog.current_setting('{literal}') AS \"{alias}\""))?.remove(0))
         }
@@ -91,6 +97,45 @@ impl Runner<'_> {
         self.planned_with(fragment, true).await
     }
 
+    /// Plans the query of a FOR loop or of RETURN QUERY. Returns `None` for a utility statement that has no rows.
+    pub(super) async fn query_planned(&mut self, query: &SqlFragment) -> SqlResult<Option<Runnable>> {
+        let planned = match self.statement_planned(query).await? {
+            Ok(planned) => planned,
+            Err(statement) => return self.plan_session_query(&statement).await,
+        };
+        let FragmentPlan::Query(prepared) = &planned.what else {
+            return Err(SqlError::internal("expected a query, but found an expression"));
+        };
+        Ok(Some((prepared.clone(), self.frame.values(&planned.used))))
+    }
+
+    /// Plans dynamic SQL with its USING arguments. Returns `None` for a utility statement that has no plan.
+    pub(super) async fn dynamic_planned(
+        &mut self,
+        statement: &mut ParsedStatement,
+        (values, types): (&[Datum], &[u32]),
+    ) -> SqlResult<Option<Runnable>> {
+        if !statement.kind.needs_executor() {
+            return self.plan_session_query(statement).await;
+        }
+        statement.variables = self.frame.only_tables();
+        Ok(Some((prepare(self.db, &self.ctx, Some(self.txn), statement, types).await?, values.to_vec())))
+    }
+
+    /// Plans dynamic SQL that must be a single statement with a plan.
+    pub(super) async fn prepared_text(
+        &mut self,
+        text: &str,
+        using: (&[Datum], &[u32]),
+    ) -> SqlResult<Runnable> {
+        let planned = match <[ParsedStatement; 1]>::try_from(parse(text)?) {
+            Ok([statement]) => self.dynamic_planned(&mut as_query(statement)?, using).await?,
+            Err(_) => None,
+        };
+        let message = "cannot open multi-query plan as cursor";
+        planned.ok_or_else(|| SqlError::new(sqlstate::INVALID_CURSOR_STATE, message))
+    }
+
     async fn planned_with(
         &mut self,
         fragment: &SqlFragment,
@@ -137,6 +182,7 @@ impl Runner<'_> {
         into: Option<&Into>,
     ) -> SqlResult<()> {
         let params = self.frame.values(used);
+        self.resolve_current_of(prepared);
         let Some((procedure, call)) = prepared.procedure() else {
             return self.run_with(prepared, params, into, false).await;
         };
@@ -284,13 +330,28 @@ impl Runner<'_> {
             if let Some(error) = disallowed_statement_error(&statement.kind) {
                 return Err(error);
             }
-            if !statement.kind.needs_executor() {
-                self.run_utility(&statement).await?;
+            if let StatementKind::Declare { name, options, query } = &statement.kind {
+                if let Some(query) =
+                    self.dynamic_planned(&mut ParsedStatement::clone(query), (&values, types)).await?
+                {
+                    self.declare_cursor((name, *options), statement.text.clone(), query).await?;
+                }
                 continue;
             }
-            statement.variables = self.frame.only_tables();
-            let prepared = prepare(self.db, &self.ctx, Some(self.txn), &statement, types).await?;
-            self.run_with(&prepared, values.clone(), into, true).await?;
+            match self.dynamic_planned(&mut statement, (&values, types)).await? {
+                Some((prepared, values)) => {
+                    self.run_with(&prepared, values, into, true).await?;
+                    // As in PostgreSQL, EXECUTE and MOVE have a row count only if they return rows.
+                    let is_utility = matches!(
+                        statement.kind,
+                        StatementKind::Execute { within: None, .. } | StatementKind::Fetch { .. }
+                    );
+                    if is_utility && prepared.columns.is_empty() {
+                        self.count = 0;
+                    }
+                }
+                None => self.run_utility(&statement).await?,
+            }
         }
         self.restore_found(found);
         Ok(())
@@ -310,6 +371,24 @@ impl Runner<'_> {
             StatementKind::Reset(Some(name)) => {
                 let view = self.db.catalog.view(Some(self.txn));
                 self.ctx.apply_set(&view, name, None, false).map(|_| ())
+            }
+            StatementKind::Reset(None) => self.reset_all(),
+            StatementKind::Prepare { name, types, statement: inner } => {
+                Box::pin(self.prepare_named((name, types), inner, statement.source.clone())).await
+            }
+            StatementKind::Deallocate(name) => self.deallocate(name.as_deref()),
+            StatementKind::Close(name) => self.close_named(name.as_deref()),
+            StatementKind::Discard(what) if what == "ALL" => Err(SqlError::new(
+                sqlstate::ACTIVE_TRANSACTION,
+                "DISCARD ALL cannot be executed from a function",
+            )),
+            // DISCARD PLANS has nothing to do, because a plan is validated whenever it is used.
+            StatementKind::Discard(what) => {
+                self.ctx.refuse_if_restricted("execute DISCARD")?;
+                if what == "SEQUENCES" {
+                    self.ctx.discard_sequence_values();
+                }
+                Ok(())
             }
             StatementKind::SetConstraints(settings) => {
                 set_constraints(self.db, &self.ctx, self.txn, settings).await

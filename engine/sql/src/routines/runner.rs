@@ -147,6 +147,9 @@ pub(super) async fn run(
             runner.rows = Some(ReturnedRowsBuilder::new(width));
         }
         let result = match &code.kind {
+            _ if let Some(name) = super::internal::implementation(routine) => {
+                Box::pin(runner.run_internal(name, &args)).await
+            }
             BodyKind::Sql(statements) => Box::pin(runner.run_statements(statements, callee, args)).await,
             BodyKind::Block(function) => {
                 runner.frame.conflict = function.conflict;

@@ -62,7 +62,23 @@ impl Runner<'_> {
             kind if disallowed_statement_error(kind).is_some() => return refused("an SQL function"),
             kind if kind.needs_executor() => {}
             _ if self.caller_snapshot.is_some() => return refused("a non-volatile function"),
-            _ => return self.run_utility(statement).await,
+            StatementKind::Declare { name, options, query } => {
+                let (query, variables) = (ParsedStatement::clone(query), Variables::clone(variables));
+                let plan = self.prepare_with_variables(query, variables, None).await?;
+                let values = self.frame.values(&plan.used);
+                return Box::pin(self.declare_cursor(
+                    (name, *options),
+                    statement.text.clone(),
+                    (plan, values),
+                ))
+                .await;
+            }
+            _ => {
+                return match self.plan_session_query(statement).await? {
+                    Some((plan, values)) => self.run_with(&plan, values, None, true).await,
+                    None => self.run_utility(statement).await,
+                };
+            }
         }
         let planned = match self.locked_cached_plan(n).await? {
             Some(kept) => kept,

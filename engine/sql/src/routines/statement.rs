@@ -3,15 +3,12 @@
 use std::sync::Arc;
 
 use sextant_parser::plpgsql::{SqlFragment, Statement, StatementKind as K};
-use sextant_query::parse::parse;
 use sextant_tables::yielding;
 use sextant_values::{Datum, Record, RowShape, SqlError, SqlResult, SqlType, oids, sqlstate};
 use sextant_volume::BoxFuture;
 
-use super::plans::FragmentPlan;
 use super::queries::{shape_of, within_statement};
 use super::runner::Runner;
-use crate::prepare::prepare;
 
 /// Where control goes after a statement.
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -252,22 +249,14 @@ impl Runner<'_> {
 
     async fn run_query(&mut self, query: &SqlFragment) -> SqlResult<()> {
         self.must_give_rows("RETURN QUERY")?;
-        let planned = self.statement_planned(query).await?;
-        let Ok(planned) = planned else { return Err(SqlError::syntax("RETURN QUERY without a query")) };
-        let FragmentPlan::Query(prepared) = &planned.what else {
-            return Err(SqlError::internal("expected a query, but found an expression"));
-        };
-        let params = self.frame.values(&planned.used);
-        self.append_query_rows(prepared, params).await
+        let planned = self.query_planned(query).await?;
+        let (prepared, params) = planned.ok_or_else(|| SqlError::syntax("RETURN QUERY without a query"))?;
+        self.append_query_rows(&prepared, params).await
     }
 
     async fn return_text(&mut self, text: &str, values: Vec<Datum>, types: &[u32]) -> SqlResult<()> {
         self.must_give_rows("RETURN QUERY")?;
-        let mut statements = parse(text)?;
-        if statements.len() != 1 || !statements[0].kind.needs_executor() {
-            return Err(SqlError::syntax("RETURN QUERY without a query"));
-        }
-        let prepared = prepare(self.db, &self.ctx, Some(self.txn), &statements.remove(0), types).await?;
+        let (prepared, values) = self.prepared_text(text, (&values, types)).await?;
         self.append_query_rows(&prepared, values).await
     }
 

@@ -7,7 +7,7 @@ use sextant_query::TransactionModes;
 use sextant_values::{SqlError, SqlResult, sqlstate};
 
 use super::runner::Runner;
-use crate::run_pre_commit;
+use crate::{cursors, run_pre_commit};
 
 impl Runner<'_> {
     pub(super) async fn end_transaction(&mut self, commit: bool, chain: bool) -> SqlResult<()> {
@@ -21,12 +21,17 @@ impl Runner<'_> {
         }
         if commit {
             run_pre_commit(self.db, &self.ctx, self.txn).await?;
+            // The queries of the cursors may write rows, whose deferred checks are then pending.
+            if cursors::materialize_holdable(&self.ctx, self.txn).await? {
+                run_pre_commit(self.db, &self.ctx, self.txn).await?;
+            }
         }
         let chained = if chain { self.modes("") } else { TransactionModes::default() };
         // Start a placeholder transaction. The modes of the next transaction are known only after the
         // session's settings have been committed or rolled back.
         let next = self.txn.begin_next_in_session(self.txn.isolation());
-        let ended = std::mem::replace(self.txn, next);
+        let mut ended = std::mem::replace(self.txn, next);
+        cursors::carry_over(&mut ended, self.txn, |cursor| cursor.is_held || commit && cursor.options.hold);
         if commit {
             let committed = Box::pin(async { Ok(ended.commit().await?) });
             let lsn = match self.ctx.channels() {
@@ -34,6 +39,7 @@ impl Runner<'_> {
                 None => committed.await?,
             };
             self.ctx.record_commit(lsn);
+            cursors::mark_held(self.txn);
         } else {
             ended.rollback();
             self.ctx.channels().inspect(|channels| channels.rollback_to(0));
@@ -68,7 +74,9 @@ impl Runner<'_> {
             modes.read_only = Some(true);
         }
         let next = modes.begin(|isolation| self.txn.begin_next_in_session(isolation));
-        std::mem::replace(self.txn, next).rollback();
+        let mut unused = std::mem::replace(self.txn, next);
+        cursors::carry_over(&mut unused, self.txn, |cursor| cursor.is_held);
+        unused.rollback();
         for (name, value) in modes.settings() {
             self.ctx.settings().map(|settings| settings.set(name, Some(value), true)).transpose()?;
             self.ctx.changed_settings().record_change(name, value);

@@ -15,6 +15,9 @@ use super::runner::{ResultSpec, Runner, apply_role_and_settings};
 
 /// Calls the function of a trigger and returns its row, or `None` for NULL.
 pub(super) async fn run(fired: TriggerCall<'_>, cx: &mut ExecCx<'_>) -> SqlResult<Option<Vec<Datum>>> {
+    if super::internal::implementation(fired.routine) == Some("moddatetime") {
+        return super::internal::moddatetime(&fired, cx.ctx).map(Some);
+    }
     // Finish any pending bulk load, because the trigger may read rows that the statement has inserted.
     bulk_insert::flush_pending_keys(cx.txn).await?;
     let code = parsed_body(fired.routine)?;

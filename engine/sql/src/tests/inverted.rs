@@ -8,10 +8,10 @@ use sextant_tables::table::{IndexScan, RowBatch as Stored};
 use super::*;
 
 /// A simple pseudo-random number generator. The tests need variety, not statistical quality.
-struct Prng(u64);
+pub(super) struct Prng(pub(super) u64);
 
 impl Prng {
-    fn roll(&mut self, sides: usize) -> usize {
+    pub(super) fn roll(&mut self, sides: usize) -> usize {
         self.0 = self.0.wrapping_mul(6_364_136_223_846_793_005).wrapping_add(1_442_695_040_888_963_407);
         (self.0 >> 33) as usize % sides
     }
@@ -208,13 +208,13 @@ async fn conditions_that_are_served() {
     );
 }
 
-/// Converts the table's indexes to the form used by older builds, which stored no GIN entries.
-async fn forget(db: &Arc<Database>) {
+/// Converts the table's indexes to the form used by older builds, which stored entries only for B-trees.
+pub(super) async fn forget(db: &Arc<Database>) {
     let table = table(db);
     let mut txn = db.txns.begin(Isolation::ReadCommitted);
     txn.begin_statement();
     let mut changed = TableInfo::clone(&table);
-    for index in changed.indexes.iter_mut().filter(|index| index.entries == IndexEntryKind::Inverted) {
+    for index in changed.indexes.iter_mut().filter(|index| index.entries.has_method()) {
         let tree = txn.create_tree().await.unwrap();
         let older = IndexInfo { entries: IndexEntryKind::None, ..IndexInfo::clone(index) };
         *index = older.with_root_and_columns(tree.root, &table.columns);

@@ -185,3 +185,18 @@ async fn privileges_mix_with_text_as_in_release_0_2_0() {
     );
     assert_eq!(c.sql(&format!("{mixed} limit 1")).await, "{=r/postgres,x}|t|{=r/postgres}|=r/postgres");
 }
+
+#[tokio::test]
+async fn a_role_that_a_stored_aclitem_names_keeps_its_name() {
+    let mut c = fresh().await;
+    c.run(&[
+        "create role ann",
+        "create role bob",
+        "create table saved as select array['ann=r/postgres'::aclitem] as acl",
+    ])
+    .await;
+    for statement in ["alter role ann rename to anna", "drop role ann"] {
+        assert_eq!(c.err(statement).await.sqlstate, "2BP01");
+    }
+    c.run(&["alter role bob rename to robert", "delete from saved", "alter role ann rename to anna"]).await;
+}

@@ -54,12 +54,12 @@ async fn a_write_that_would_skip_a_rule_is_rejected() {
     c.run(&[
         "create table t (a int)",
         "create view v as select a from t",
-        "create rule keep as on delete to t do instead nothing",
+        "create rule keep as on delete to t where old.a > 0 do instead nothing",
     ])
     .await;
     let e = c.err("delete from v").await;
     assert_eq!(e.sqlstate, sqlstate::FEATURE_NOT_SUPPORTED);
-    assert_eq!(e.message, "DELETE through view \"v\" would skip rule \"keep\" on \"t\"");
+    assert!(e.message.contains("conditional INSTEAD rule"), "{}", e.message);
 }
 
 #[tokio::test]

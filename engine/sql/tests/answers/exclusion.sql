@@ -10,8 +10,7 @@ insert into booked values (1, '[1,5)'), (1, '[5,9)'), (2, '[1,9)');
 
 insert into booked values (1, '[4,6)');
 --! 23P01 conflicting key value violates exclusion constraint "booked_room_during_excl"
---- DETAIL: Key (room, during)=(1, [4,6)) conflicts with existing key (room, during)=(1, [1,5)).
---+ DETAIL: Key (room, during)=(1, [4,6)) conflicts with existing key (room, during)=(1, [5,9)).
+--. DETAIL: Key (room, during)=(1, [4,6)) conflicts with existing key (room, during)=(1, [1,5)).
 
 insert into booked values (1, '[0,100)');
 --! 23P01 conflicting key value violates exclusion constraint "booked_room_during_excl"
@@ -35,8 +34,7 @@ update booked set during = '[1,6)' where room = 1 and during = '[1,5)';
 
 update booked set gone = false where gone;
 --! 23P01 conflicting key value violates exclusion constraint "booked_room_during_excl"
---- DETAIL: Key (room, during)=(1, [4,6)) conflicts with existing key (room, during)=(1, [1,5)).
---+ DETAIL: Key (room, during)=(1, [4,6)) conflicts with existing key (room, during)=(1, [5,9)).
+--. DETAIL: Key (room, during)=(1, [4,6)) conflicts with existing key (room, during)=(1, [1,5)).
 
 update booked set room = 7, during = '[2,3)' where room = 1 and during = '[1,5)';
 --> UPDATE 1

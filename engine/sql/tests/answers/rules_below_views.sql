@@ -1,5 +1,5 @@
--- A write through a view never skips a rule or an INSTEAD OF trigger. PostgreSQL fires them and Sextant rejects the statement,
--- so these cases check what holds for both.
+-- A write through a view never skips a rule or an INSTEAD OF trigger. Where Sextant cannot fire them it rejects the statement,
+-- so these cases check what holds either way.
 -- Not run in mode dumped: a SELECT calls a function that writes, and that mode repeats queries in a read-only transaction.
 -- Also run with partitions.
 create table t (id int primary key, a int);

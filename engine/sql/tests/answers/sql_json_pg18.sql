@@ -147,3 +147,16 @@ select bool_and(a < b), bool_and(uuid_extract_timestamp(c) < now() - interval '2
 
 select json_query('{"n": null}', '$.n' returning text), json_query('{"n": null}', '$.n' returning int), json_value('1', '$x' passing 1 as x, 2 as x), pg_input_is_valid('x=r/y', 'aclitem');
 --> null|-|1|f
+
+select '"\u0000"' is json with unique keys, '"\u0000"' is json, '["\ud800"]' is json with unique keys, '{"a": "\u00e9"}' is json with unique keys;
+--> f|t|f|t
+
+select json_value('"2020-01-02T03:04:05"', '$.datetime()'), json_value('"2020-01-02 03:04:05+02"', '$.datetime()' returning timestamptz) = '2020-01-02 01:04:05+00', json_value('"2020-01-02 03:04:05"', '$.datetime()' returning jsonb), json_query('"2020-01-02 03:04:05"', '$.datetime()');
+--> 2020-01-02 03:04:05|t|"2020-01-02T03:04:05"|"2020-01-02T03:04:05"
+
+select json_objectagg(k: v), pg_typeof(json_objectagg(k: v absent on null)), pg_typeof(json_objectagg(k: v returning json)), pg_typeof(json_objectagg(k: k)), pg_typeof(json_arrayagg(v order by k)), pg_typeof(json_object_agg(k, v)) from (values ('b', '1'::jsonb), ('a', '2')) t (k, v);
+--> {"a": 2, "b": 1}|jsonb|json|json|jsonb|json
+
+select json_objectagg(k: v) over (order by k) from (values ('b', '1'::jsonb), ('a', '2')) t (k, v);
+--> {"a": 2}
+--> {"a": 2, "b": 1}

@@ -46,6 +46,18 @@ impl SessionSettings for SharedSettings {
         self.lock().end_transaction(committed);
     }
 
+    fn reset_all(&self) -> SqlResult<()> {
+        let mut settings = self.lock();
+        let mut reset = settings.clone();
+        reset.reset_all();
+        if reset.get(AS_OF) != settings.get(AS_OF) {
+            return Err(SqlError::unsupported(format!("RESET ALL in a function while {AS_OF} is set"))
+                .hint("Run RESET ALL as a separate statement."));
+        }
+        *settings = reset;
+        Ok(())
+    }
+
     fn all(&self) -> Vec<SettingInfo> {
         self.lock().all().collect()
     }

@@ -33,6 +33,8 @@ pub enum RelationCounter {
     AutoVacuums,
     Analyzes,
     AutoAnalyzes,
+    /// The time of the last ANALYZE of a partitioned table, which stores no statistics.
+    LastPartitionedAnalyze,
     /// The time of the last VACUUM in microseconds since 2000-01-01 UTC, or 0.
     LastVacuum,
     /// The time of the last background cleanup.
@@ -118,6 +120,21 @@ impl TableStats {
     fn add_to(&self, totals: &RelationStats) {
         totals.add_all(&self.table);
         self.indexes.read().iter().for_each(|(_, index)| totals.add_all(index));
+    }
+
+    /// Records an ANALYZE of a partitioned table.
+    pub fn record_partitioned_analyze(&self) {
+        self.table.add(RelationCounter::Analyzes, 1);
+        self.table.set(RelationCounter::LastPartitionedAnalyze, now_micros().cast_unsigned());
+    }
+
+    /// Takes back the count of insertions that only copied existing rows.
+    pub fn discount_copied_rows(&self, count: u64) {
+        for counter in [RelationCounter::Inserted, RelationCounter::InsertedSinceVacuum] {
+            // The counter may have been reset in between.
+            let lowered = |before: u64| Some(before.saturating_sub(count));
+            _ = self.table.0[counter as usize].fetch_update(Relaxed, Relaxed, lowered);
+        }
     }
 
     /// Records a finished VACUUM, or a finished pass of the background cleaner.

@@ -23,6 +23,8 @@ pub enum Command {
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct Progress {
     pub command: Command,
+    /// Whether an index is built by REINDEX.
+    pub is_reindex: bool,
     /// The OID of the database.
     pub database: u32,
     /// The OID of the table, or 0.
@@ -46,6 +48,12 @@ pub struct ProgressSlot(Arc<Mutex<Option<Progress>>>);
 
 tokio::task_local! {
     static SLOT: ProgressSlot;
+    static IN_REINDEX: ();
+}
+
+/// Runs a REINDEX, so that the indexes that it builds are reported as such.
+pub fn as_reindex<F: Future>(work: F) -> impl Future<Output = F::Output> {
+    IN_REINDEX.scope((), work)
 }
 
 impl ProgressSlot {
@@ -76,6 +84,7 @@ impl Drop for Reporting {
 pub fn begin(command: Command, database: u32, table: u32, phase: &'static str) -> Reporting {
     let progress = Progress {
         command,
+        is_reindex: IN_REINDEX.try_with(|()| ()).is_ok(),
         database,
         table,
         phase,

@@ -9,6 +9,7 @@ use sextant_values::{SqlError, SqlResult};
 
 use super::index::{entry_key, split_entry};
 use super::leaves::copy_rows;
+use super::method::{BuildOptions, IndexStorage};
 use super::prefetch::TreePrefetch;
 use super::run::put_run;
 use super::scan::row_of;
@@ -21,7 +22,7 @@ use crate::txn::{Outcome, Transaction, TxId, TxnError};
 use crate::yielding;
 
 const SCANNING: &str = "building index: scanning table";
-const LOADING: &str = "building index: loading tuples in tree";
+pub(super) const LOADING: &str = "building index: loading tuples in tree";
 
 /// An index entry that is waiting to be written.
 struct Entry {
@@ -84,9 +85,19 @@ impl Index {
         txn.pinned();
         let command = Command::CreateIndex { index: self.oid, is_concurrent: false };
         let _reporting = progress::begin(command, table.system.database_oid(), table.oid, SCANNING);
-        if let Some(count) = self.build_in_memory(table, memory).await? {
-            return Ok(count);
+        if let Some(method) = self.method() {
+            return method
+                .build(IndexStorage { index: self, table }, BuildOptions { memory, is_concurrent: false })
+                .await;
         }
+        match self.build_in_memory(table, memory).await? {
+            Some(count) => Ok(count),
+            None => self.build_by_sorting(table, memory).await,
+        }
+    }
+
+    /// Writes an entry for each key in key order, sorting on disk if necessary.
+    pub(super) async fn build_by_sorting(&self, table: &Table, memory: usize) -> Result<u64, BuildError> {
         let mut sorted = self.sorted_entries(table, memory).await?;
         progress::enter_phase(LOADING);
         let mut entries = Vec::new();
@@ -110,25 +121,15 @@ impl Index {
         table: &Table,
         memory: usize,
     ) -> Result<SortedReader<NeedsUniqueCheck>, BuildError> {
-        table.begin_reported_scan(SCANNING).await?;
+        let mut scan = KeyScan::new(IndexStorage { index: self, table }).await?;
         let mut sorter = Sorter::new(Budget::new(&table.system.spill, memory), usize::MAX);
         let mut entries = Vec::new();
-        let (mut from, mut ahead) = (Some(Bound::Unbounded), TreePrefetch::default());
-        while let Some(start) = from {
-            ahead.next(&table.system, &table.tree, &start);
-            let (rows, next) = copy_rows(table.system.pool(), &table.tree, start).await?;
-            table.report_leaf(rows.iter().filter_map(|(key, _)| row_of(key)));
-            for (key, value) in rows {
-                if let Some(row) = row_of(&key) {
-                    self.keys_of(table, row, &value, &mut entries).await?;
-                }
-                for Entry { key, claims } in entries.drain(..) {
-                    if sorter.push(key, NeedsUniqueCheck(claims)) {
-                        sorter.prune_or_spill().await?;
-                    }
+        while scan.next_row(&mut entries).await? {
+            for Entry { key, claims } in entries.drain(..) {
+                if sorter.push(key, NeedsUniqueCheck(claims)) {
+                    sorter.prune_or_spill().await?;
                 }
             }
-            from = next;
         }
         Ok(sorter.finish().await?)
     }
@@ -137,26 +138,41 @@ impl Index {
     /// index.
     pub async fn build_concurrently(&self, txn: &mut Transaction, table: &Table) -> Result<(), TxnError> {
         txn.pinned();
+        self.build_by_insertion(table).await.map(drop)
+    }
+
+    /// Like [`Index::build_concurrently`], but reports its progress, and lets an index method use `memory` bytes.
+    pub async fn build_beside_writers(
+        &self,
+        txn: &mut Transaction,
+        table: &Table,
+        memory: usize,
+    ) -> Result<(), BuildError> {
         let command = Command::CreateIndex { index: self.oid, is_concurrent: true };
         let _reporting = progress::begin(command, table.system.database_oid(), table.oid, SCANNING);
-        table.begin_reported_scan(SCANNING).await?;
-        let (mut from, mut ahead) = (Some(Bound::Unbounded), TreePrefetch::default());
-        while let Some(start) = from {
-            ahead.next(&table.system, &table.tree, &start);
-            let (rows, next) = copy_rows(table.system.pool(), &table.tree, start).await?;
-            table.report_leaf(rows.iter().filter_map(|(key, _)| row_of(key)));
-            let mut entries = Vec::new();
-            for (key, value) in rows {
-                if let Some(row) = row_of(&key) {
-                    self.keys_of(table, row, &value, &mut entries).await?;
-                }
+        let Some(method) = self.method() else { return Ok(self.build_concurrently(txn, table).await?) };
+        txn.pinned();
+        method
+            .build(IndexStorage { index: self, table }, BuildOptions { memory, is_concurrent: true })
+            .await
+            .map(drop)
+    }
+
+    /// Inserts the keys of the rows as writers do, and returns their number.
+    pub(super) async fn build_by_insertion(&self, table: &Table) -> Result<u64, TxnError> {
+        let at = IndexStorage { index: self, table };
+        let (mut scan, mut count) = (KeyScan::new(at).await?, 0);
+        while let Some(keys) = scan.next().await? {
+            count += keys.len() as u64;
+            if let Some(method) = self.method() {
+                method.insert(at, &keys).await?;
+                continue;
             }
-            for entry in entries {
-                self.put_entry(table, &entry.key).await?;
+            for (row, key) in keys {
+                self.put_entry(table, &entry_key(&key, row)).await?;
             }
-            from = next;
         }
-        Ok(())
+        Ok(count)
     }
 
     /// Checks every row for a duplicate key in a unique index that already has entries for all rows.
@@ -295,6 +311,56 @@ impl Index {
             .await?;
         out.extend(found);
         Ok(writer)
+    }
+}
+
+/// Reads the keys of all row versions that may still be visible, in row order. The caller must hold a snapshot.
+pub(super) struct KeyScan<'a> {
+    at: IndexStorage<'a>,
+    /// The unread rows of the current leaf.
+    rows: std::vec::IntoIter<(Vec<u8>, Vec<u8>)>,
+    next_leaf: Option<Bound<Vec<u8>>>,
+    prefetch: TreePrefetch,
+}
+
+impl<'a> KeyScan<'a> {
+    pub(super) async fn new(at: IndexStorage<'a>) -> Result<KeyScan<'a>, TxnError> {
+        at.table.begin_reported_scan(SCANNING).await?;
+        Ok(KeyScan {
+            at,
+            rows: Vec::new().into_iter(),
+            next_leaf: Some(Bound::Unbounded),
+            prefetch: TreePrefetch::default(),
+        })
+    }
+
+    /// Appends the entries of the next row. Returns false after the last.
+    async fn next_row(&mut self, out: &mut Vec<Entry>) -> Result<bool, TxnError> {
+        let IndexStorage { index, table } = self.at;
+        loop {
+            if let Some((row, value)) = self.rows.find_map(|(key, value)| Some((row_of(&key)?, value))) {
+                return index.keys_of(table, row, &value, out).await.map(|_| true);
+            }
+            let Some(start) = self.next_leaf.take() else { return Ok(false) };
+            self.prefetch.next(&table.system, &table.tree, &start);
+            let (rows, next) = copy_rows(table.system.pool(), &table.tree, start).await?;
+            table.report_leaf(rows.iter().filter_map(|(key, _)| row_of(key)));
+            (self.rows, self.next_leaf) = (rows.into_iter(), next);
+        }
+    }
+
+    /// Returns the keys of some rows, sorted by row and key, or `None` after the last.
+    pub(super) async fn next(&mut self) -> Result<Option<Vec<(RowId, Vec<u8>)>>, TxnError> {
+        let mut entries = Vec::new();
+        while entries.len() < 64 && self.next_row(&mut entries).await? {}
+        let mut keys: Vec<_> = entries
+            .iter()
+            .filter_map(|entry| split_entry(&entry.key))
+            .map(|(key, row)| (row, key.to_vec()))
+            .collect();
+        keys.sort_unstable();
+        keys.dedup();
+        Ok(Some(keys).filter(|keys| !keys.is_empty()))
     }
 }
 

@@ -44,7 +44,7 @@ impl GarbageKind {
     /// Returns how much this candidate counts toward the queue's limit.
     fn weight(&self) -> usize {
         match self {
-            GarbageKind::Entries(_, keys) => 1 + keys.len(),
+            GarbageKind::Entries(_, keys) => 1 + keys.iter().map(|key| 1 + key.len() / 512).sum::<usize>(),
             _ => 1,
         }
     }
@@ -71,6 +71,8 @@ pub(crate) struct Shared {
     pub(crate) row_ids: RowIds,
     pub(super) garbage: Garbage,
     pub(super) visibility: VisibilityMaps,
+    /// See `IndexStorage::structure`.
+    pub(super) index_structure: tokio::sync::RwLock<()>,
     /// See `Table::recent_deletions`.
     pub(super) recent_deletions: AtomicU64,
 }

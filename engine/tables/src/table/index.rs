@@ -8,6 +8,7 @@ use sextant_pages::buffer::Step;
 use tokio::sync::MutexGuard;
 
 use super::garbage::{Candidate, GarbageKind};
+use super::method::{Gin, IndexMethod, IndexStorage};
 use super::unique::Conflict;
 use super::{RowId, Table};
 use crate::txn::bulk_inserts::BulkInsertMark;
@@ -39,6 +40,8 @@ pub enum KeyExtractor {
     One(OneKey),
     /// A row may have several keys, as in an inverted index. Such an index is never unique.
     Several(SeveralKeys),
+    /// Like `Several`, but an index method stores the keys.
+    Method(SeveralKeys, Arc<dyn IndexMethod>),
 }
 
 /// A handle to an index of a table.
@@ -80,6 +83,26 @@ pub(super) fn split_entry(entry: &[u8]) -> Option<(&[u8], RowId)> {
 }
 
 impl Index {
+    /// Returns the method that stores the keys, or `None` for a B-tree.
+    #[must_use]
+    pub fn method(&self) -> Option<&dyn IndexMethod> {
+        static POSTING_LISTS: Gin = Gin(Vec::new());
+        match &self.key_of {
+            KeyExtractor::One(_) => None,
+            KeyExtractor::Several(_) => Some(&POSTING_LISTS),
+            KeyExtractor::Method(_, method) => Some(&**method),
+        }
+    }
+
+    /// Removes a key of a locked row. Returns whether it existed.
+    pub(super) async fn remove_key(&self, table: &Table, key: &[u8], row: RowId) -> Result<bool, TxnError> {
+        let at = IndexStorage { index: self, table };
+        match self.method() {
+            Some(method) => method.remove(at, row, key).await,
+            None => at.delete(&entry_key(key, row)).await,
+        }
+    }
+
     /// Returns the key of a row version, for an index with at most one key per row.
     pub(super) fn key(
         &self,
@@ -105,7 +128,7 @@ impl Index {
     ) -> Step<Vec<IndexKey>> {
         match &self.key_of {
             KeyExtractor::One(_) => Ok(self.key(table, row, header, bytes)?.into_iter().collect()),
-            KeyExtractor::Several(keys_of) => {
+            KeyExtractor::Several(keys_of) | KeyExtractor::Method(keys_of, _) => {
                 let keys = keys_of(self.whole(table, row, header, bytes)?.as_deref());
                 Ok(keys.into_iter().map(|bytes| IndexKey { bytes, distinct: false }).collect())
             }

@@ -4,7 +4,7 @@
 //! except for the list of out-of-line large values, which are stored after all rows (`values`). Every index, including the primary
 //! key, is a tree whose keys are the memcmp-encoded columns followed by the row id (u64 BE). An entry's value is empty
 //! unless vacuum has stored INCLUDE columns in it (`covering`). A row id is not reused while anything still refers to it.
-//! An index may have several entries for one row (`multi_key`).
+//! An index may have several entries for one row (`multi_key`), and a structure of its own ([`method`]).
 //!
 //! Invariants:
 //! - A row is written before its index entries, because vacuum removes any entry whose row has no version with that key.
@@ -23,6 +23,7 @@ mod index_scan;
 mod key_prefetch;
 mod key_share;
 mod leaves;
+pub mod method;
 mod modify;
 mod multi_key;
 mod postings;

@@ -1,4 +1,4 @@
-//! Multi-key (inverted) indexes, which have one entry for each element inside a row's values.
+//! Inserts and removes the keys of an index that has an index method.
 //!
 //! All invariants of ordinary indexes apply. A row may have thousands of keys, so this code avoids rereading the row for each key.
 
@@ -6,15 +6,14 @@ use std::borrow::Cow;
 use std::collections::BTreeSet;
 use std::ops::Bound;
 
-use sextant_pages::btree::RunEntry;
 use sextant_pages::buffer::{Step, StepInterruption, StorageError};
 
 use super::build::{BuildError, NeedsUniqueCheck};
 use super::garbage::{Candidate, GarbageKind};
 use super::index::{entry_key, split_entry};
 use super::leaves::copy_leaf;
+use super::method::IndexStorage;
 use super::prefetch::TreePrefetch;
-use super::run::put_run;
 use super::sweep::{Sweep, SweepOutcome};
 use super::{Index, RowId, Table, VacuumReport};
 use crate::spill::SortedReader;
@@ -49,11 +48,11 @@ impl Index {
         table: &Table,
         keys: impl IntoIterator<Item = (RowId, Vec<u8>)>,
     ) -> Result<(), TxnError> {
-        let mut entries: Vec<Vec<u8>> = keys.into_iter().map(|(row, key)| entry_key(&key, row)).collect();
-        entries.sort_unstable();
-        let run: Vec<RunEntry<'_>> = entries.iter().map(|entry| (&entry[..], &[][..])).collect();
-        put_run(table.system.pool(), &self.tree, &run).await?;
-        entries.iter().try_for_each(|entry| txn.record_write(self.oid, || KeyRange::key(entry)))
+        let keys: Vec<(RowId, Vec<u8>)> = keys.into_iter().collect();
+        let Some(method) = self.method().filter(|_| !keys.is_empty()) else { return Ok(()) };
+        method.insert(IndexStorage { index: self, table }, &keys).await?;
+        keys.iter()
+            .try_for_each(|(row, key)| txn.record_write(self.oid, || KeyRange::key(&entry_key(key, *row))))
     }
 
     /// Records that an update removed these keys from a row, so that their entries are cleaned up later.
@@ -88,7 +87,7 @@ impl Sweep<'_> {
         };
         let mut report = VacuumReport::default();
         for key in keys.iter().filter(|key| !needed.contains(*key)) {
-            let removed = self.remove(&index.tree, &entry_key(key, row), None).await?;
+            let removed = index.remove_key(self.table, key, row).await?;
             report.entries_removed += u64::from(removed);
         }
         Ok(if report.entries_removed > 0 { SweepOutcome::Removed(report) } else { SweepOutcome::Kept })
@@ -116,10 +115,11 @@ impl Sweep<'_> {
     }
 
     /// Vacuums a multi-key index. The entries that the rows require are sorted and merged with the existing ones, and only the
-    /// surplus entries are checked individually.
-    pub(super) async fn index_of_several(
+    /// surplus entries are checked individually. Keys whose first byte is above `first_byte_max` are no entries.
+    pub(super) async fn surplus_entries(
         &self,
         index: &Index,
+        first_byte_max: u8,
         report: &mut VacuumReport,
     ) -> Result<(), TxnError> {
         let mut wanted = RequiredEntries::new(index.sorted_entries(self.table, MEMORY).await)?;
@@ -128,6 +128,9 @@ impl Sweep<'_> {
             ahead.next(&self.table.system, &index.tree, &start);
             let (entries, next) = copy_leaf(self.pool(), &index.tree, start).await?;
             for (entry, _) in entries {
+                if entry.first().is_some_and(|first| *first > first_byte_max) {
+                    return Ok(());
+                }
                 report.entries_seen += 1;
                 if !wanted.has(&entry).await?
                     && let Some((key, row)) = split_entry(&entry)

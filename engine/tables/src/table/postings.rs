@@ -72,9 +72,7 @@ impl PostingCursor {
         start.extend_from_slice(&unread.0.to_be_bytes());
         let end = Bound::Included(self.key.clone());
         let mut scan = IndexScan::new(snapshot, index, Bound::Included(start), end, Direction::Forward);
-        if !self.rows.is_empty() {
-            scan.continue_earlier_scan(table);
-        }
+        scan.continue_earlier_scan(table);
         self.at = 0;
         while scan.next_batch(table, &mut self.rows).await? {
             if let Some(last) = self.rows.len().checked_sub(1).and_then(|last| self.rows.id(last)) {

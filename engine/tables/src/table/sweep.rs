@@ -12,7 +12,7 @@ use sextant_pages::mtr::MiniTxn;
 use sextant_redo::Lsn;
 use sextant_values::large;
 
-use super::index::{IndexKey, entry_key};
+use super::index::IndexKey;
 use super::values::damaged_list;
 use super::{Index, RowId, Table, VacuumReport, row_key};
 use crate::txn::version::Header;
@@ -60,18 +60,29 @@ impl Sweep<'_> {
         key: &[u8],
         row: RowId,
     ) -> Result<SweepOutcome, TxnError> {
-        if self.is_entry_needed(index, key, row).await? {
-            return Ok(SweepOutcome::Kept);
-        }
-        let Some(_held) = self.lock(row).await else {
-            return Ok(SweepOutcome::Busy);
+        let _held = match self.lock_if_obsolete(index, key, row).await? {
+            Ok(held) => held,
+            Err(outcome) => return Ok(outcome),
         };
-        if self.is_entry_needed(index, key, row).await? {
-            return Ok(SweepOutcome::Kept);
-        }
-        let removed = self.remove(&index.tree, &entry_key(key, row), None).await?;
+        let removed = index.remove_key(self.table, key, row).await?;
         let report = VacuumReport { entries_removed: 1, ..VacuumReport::default() };
         Ok(if removed { SweepOutcome::Removed(report) } else { SweepOutcome::Kept })
+    }
+
+    /// Locks a row if no version that a snapshot may still see has a key that begins with `prefix`. Otherwise returns why not.
+    pub(super) async fn lock_if_obsolete(
+        &self,
+        index: &Index,
+        prefix: &[u8],
+        row: RowId,
+    ) -> Result<Result<Held<'_>, SweepOutcome>, TxnError> {
+        if self.is_entry_needed(index, prefix, row).await? {
+            return Ok(Err(SweepOutcome::Kept));
+        }
+        let Some(held) = self.lock(row).await else {
+            return Ok(Err(SweepOutcome::Busy));
+        };
+        Ok(if self.is_entry_needed(index, prefix, row).await? { Err(SweepOutcome::Kept) } else { Ok(held) })
     }
 
     /// Removes a row if none of its versions is visible. Its index entries are removed before it, and its large values after it.
@@ -90,8 +101,7 @@ impl Sweep<'_> {
         let mut report = VacuumReport::default();
         for index in indexes {
             for key in self.pool().run(|| last(index)).await? {
-                let entry = entry_key(&key.bytes, row);
-                report.entries_removed += u64::from(self.remove(&index.tree, &entry, None).await?);
+                report.entries_removed += u64::from(index.remove_key(self.table, &key.bytes, row).await?);
             }
         }
         if !self.remove(&self.table.tree, &row_key(row.0), Some(&value)).await? {
@@ -183,14 +193,14 @@ impl Sweep<'_> {
         }
     }
 
-    /// Whether any possibly visible version of the row has this key.
+    /// Whether any possibly visible version of the row has a key that begins with `key`.
     async fn is_entry_needed(&self, index: &Index, key: &[u8], row: RowId) -> Result<bool, TxnError> {
         match self.table.stored(row).await? {
             None => Ok(false),
             Some(value) => {
                 let has_key = |header: &Header, bytes: &[u8]| {
                     let had = index.keys(self.table, row, header, bytes)?;
-                    Ok(had.iter().any(|had| had.bytes == key))
+                    Ok(had.iter().any(|had| had.bytes.starts_with(key)))
                 };
                 self.any_version(row, &value, has_key).await
             }

@@ -6,11 +6,12 @@ use std::ops::Bound;
 
 use super::index::split_entry;
 use super::leaves::{copy_leaf, copy_rows};
+use super::method::{IndexStorage, Vacuum};
 use super::prefetch::TreePrefetch;
 use super::scan::row_of;
 use super::sweep::{Sweep, SweepOutcome};
 use super::values::{end_of_rows, last_of_row};
-use super::{CoveringIndex, Index, KeyExtractor, Table};
+use super::{CoveringIndex, Index, Table};
 use crate::stats::progress::{self, Command};
 use crate::txn::version::Header;
 use crate::txn::{Isolation, METRICS, Outcome, TxnError};
@@ -69,9 +70,16 @@ impl Table {
         let mut report = VacuumReport::default();
         for index in indexes {
             let covering = covering.iter().find(|one| one.index.oid == index.oid);
-            match &index.key_of {
-                KeyExtractor::One(_) => sweep.index(index, covering, &mut report).await?,
-                KeyExtractor::Several(_) => sweep.index_of_several(index, &mut report).await?,
+            match index.method() {
+                None => sweep.index(index, covering, &mut report).await?,
+                Some(method) => {
+                    method
+                        .vacuum(
+                            IndexStorage { index, table: self },
+                            Vacuum { sweep: &sweep, report: &mut report },
+                        )
+                        .await?
+                }
             }
         }
         self.begin_reported_scan("scanning heap").await?;

@@ -3,15 +3,15 @@
 
 use crate::{Datum, Interval, Numeric, SqlError, SqlResult};
 
-pub(super) fn text(d: &Datum) -> &str {
+pub(crate) fn text(d: &Datum) -> &str {
     d.as_str().unwrap_or_default()
 }
 
-pub(super) fn int(d: &Datum) -> i64 {
+pub(crate) fn int(d: &Datum) -> i64 {
     d.as_i64().unwrap_or_default()
 }
 
-pub(super) fn float(d: &Datum) -> f64 {
+pub(crate) fn float(d: &Datum) -> f64 {
     match d {
         Datum::Float8(f) => *f,
         Datum::Float4(f) => f64::from(*f),
@@ -19,14 +19,14 @@ pub(super) fn float(d: &Datum) -> f64 {
     }
 }
 
-pub(super) fn bytes(d: &Datum) -> &[u8] {
+pub(crate) fn bytes(d: &Datum) -> &[u8] {
     match d {
         Datum::Bytea(b) => b,
         _ => &[],
     }
 }
 
-pub(super) fn interval(d: &Datum) -> Interval {
+pub(crate) fn interval(d: &Datum) -> Interval {
     match d {
         Datum::Interval(interval) => *interval,
         _ => Interval::default(),
@@ -34,7 +34,7 @@ pub(super) fn interval(d: &Datum) -> Interval {
 }
 
 /// Returns the integer representation of a date, time, timestamp or money value.
-pub(super) fn raw_integer(d: &Datum) -> i64 {
+pub(crate) fn raw_integer(d: &Datum) -> i64 {
     match d {
         Datum::Timestamp(n) | Datum::TimestampTz(n) | Datum::Time(n) | Datum::Money(n) => *n,
         Datum::Date(n) => i64::from(*n),
@@ -42,7 +42,7 @@ pub(super) fn raw_integer(d: &Datum) -> i64 {
     }
 }
 
-pub(super) fn numeric(d: &Datum) -> SqlResult<&Numeric> {
+pub(crate) fn numeric(d: &Datum) -> SqlResult<&Numeric> {
     match d {
         Datum::Numeric(n) => Ok(n),
         _ => Err(SqlError::internal("numeric function called with a non-numeric argument")),
@@ -50,6 +50,6 @@ pub(super) fn numeric(d: &Datum) -> SqlResult<&Numeric> {
 }
 
 /// Converts a length or position to a SQL integer.
-pub(super) fn int4_from_usize(n: usize) -> SqlResult<Datum> {
+pub(crate) fn int4_from_usize(n: usize) -> SqlResult<Datum> {
     i32::try_from(n).map(Datum::Int4).map_err(|_| SqlError::out_of_range("integer"))
 }

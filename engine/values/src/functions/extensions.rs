@@ -13,7 +13,7 @@ use super::{Function, ScalarBody, armor, ciphers, citext, hstore};
 use crate::trigrams::{self, similarity, word_similarity};
 use crate::{Array, Datum, SqlError, SqlResult, SqlType, function, sqlstate};
 
-/// The OID of the `unaccent` dictionary, the only dictionary that unaccent() accepts.
+/// The OID of the `unaccent` dictionary.
 pub const UNACCENT_DICTIONARY: u32 = 6195;
 
 /// The maximum length of a levenshtein() argument, in characters.
@@ -124,7 +124,7 @@ const UNACCENT_RULES: &[(char, &str)] = &[
     ('⁄', "/"),
 ];
 
-fn unaccented(text: &str) -> String {
+pub(crate) fn unaccented(text: &str) -> String {
     let mut out = String::with_capacity(text.len());
     for c in text.chars() {
         if let Some((_, plain)) = UNACCENT_RULES.iter().find(|(known, _)| *known == c) {
@@ -227,9 +227,9 @@ pub(super) static ALL: &[Function<ScalarBody>] = &[
     function!("uuid_ns_oid", [] -> UUID, |_, _| Ok(space(0x12))),
     function!("uuid_ns_x500", [] -> UUID, |_, _| Ok(space(0x14))),
     function!("unaccent", [TEXT] -> TEXT, |_, a| Ok(Datum::text(unaccented(text(&a[0]))))),
-    function!("unaccent", [REGDICTIONARY, TEXT] -> TEXT, |_, a| match a[0] {
-        Datum::Oid(UNACCENT_DICTIONARY) => Ok(Datum::text(unaccented(text(&a[1])))),
-        _ => Err(SqlError::unsupported("unaccent() with a dictionary other than \"unaccent\"")),
+    function!("unaccent", [REGDICTIONARY, TEXT] -> TEXT, |cx, a| match super::textsearch::dictionary(cx, &a[0])? {
+        crate::textsearch::Dictionary::Unaccent => Ok(Datum::text(unaccented(text(&a[1])))),
+        _ => Err(SqlError::unsupported("unaccent() with a dictionary whose template is not \"unaccent\"")),
     }),
     function!("levenshtein", [TEXT, TEXT] -> INT4, |_, a| Ok(Datum::Int4(levenshtein(a)? as i32))),
     function!("levenshtein", [TEXT, TEXT, INT4, INT4, INT4] -> INT4, |_, a| Ok(Datum::Int4(levenshtein(a)? as i32))),

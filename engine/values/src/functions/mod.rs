@@ -7,7 +7,7 @@
 //! [`resolve`] chooses among overloads by PostgreSQL's rules.
 
 mod acl;
-mod args;
+pub(crate) mod args;
 mod armor;
 mod arrays;
 mod bits;
@@ -49,6 +49,7 @@ use std::sync::Arc;
 use crate::{Datum, FormatContext, RowShape, SqlResult, SqlType};
 
 pub use arrays::{ARRAY, SLICE, SUBSCRIPT};
+pub(crate) use extensions::unaccented;
 pub use extensions::{UNACCENT_DICTIONARY, is_extension_function};
 
 /// The volatility category of a function (`pg_proc.provolatile`).
@@ -123,7 +124,7 @@ pub struct SetReturningFunction {
 }
 
 /// Declares a set-returning function with a single output column.
-const fn one_column(function: Function<SetReturningBody>) -> SetReturningFunction {
+pub(crate) const fn one_column(function: Function<SetReturningBody>) -> SetReturningFunction {
     SetReturningFunction { function, columns: &[] }
 }
 

@@ -109,6 +109,8 @@ fn scan(text: &str, unique_keys: bool) -> SqlResult<i32> {
                     return Err(duplicate_key(&key));
                 }
             }
+            // PostgreSQL then decodes all strings, which rejects `\u0000` and unpaired surrogates.
+            Event::String(raw) if unique_keys => drop(scanner.unescaped(raw)?),
             _ => {}
         }
     }
@@ -159,8 +161,9 @@ fn find(cx: &CallContext<'_>, root: &Jsonb, a: &[Datum]) -> SqlResult<Option<Dat
             if cx.result.oid == oids::INT4 { u8::from(exists).to_string() } else { exists.to_string() };
         return decode_text(&text, cx.result, cx).map(Some);
     }
-    let mut items = search(cx, (root, &a[3]), &a[2], ResultMode::All)?.1;
-    let is_value = has(a, options::VALUE);
+    let (is_value, is_json) = (has(a, options::VALUE), matches!(cx.result.oid, oids::JSON | oids::JSONB));
+    let mode = if is_value && !is_json { ResultMode::AllWithSqlTimes } else { ResultMode::All };
+    let mut items = search(cx, (root, &a[3]), &a[2], mode)?.1;
     let item = match items.len() {
         0 => return Ok(None),
         count if has(a, options::WRAPPER) || count > 1 && has(a, options::CONDITIONAL_WRAPPER) => {
@@ -176,7 +179,7 @@ fn find(cx: &CallContext<'_>, root: &Jsonb, a: &[Datum]) -> SqlResult<Option<Dat
             .hint("Use the WITH WRAPPER clause to wrap SQL/JSON items into an array."));
         }
     };
-    let (json, is_json) = (item.root(), matches!(cx.result.oid, oids::JSON | oids::JSONB));
+    let json = item.root();
     let document = Document::Encoded(json);
     match json {
         _ if is_value && json.is_container() => Err(SqlError::new("2203F", NOT_SCALAR)),

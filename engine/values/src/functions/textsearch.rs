@@ -4,8 +4,9 @@ use super::args::text;
 use super::{CallContext, Function, Rows, ScalarBody, SetReturningFunction, one_column};
 use crate::json::{Json, Node};
 use crate::textsearch::{
-    Configuration, DEFAULT_WEIGHTS, Lexeme, LexemePosition, Node as QueryNode, NormalizedToken, Options,
-    TokenKind, Tokens, TsQuery, TsVector, headline, rank, rank_cover_density,
+    BuiltinDictionary, Configuration, DEFAULT_WEIGHTS, Dictionary, Lexeme, LexemePosition, Lexized,
+    Node as QueryNode, Options, Token, TokenKind, Tokens, TsQuery, TsVector, headline, rank,
+    rank_cover_density,
 };
 use crate::{Array, Datum, SqlError, SqlResult, SqlType, function, sqlstate};
 
@@ -38,17 +39,33 @@ fn of_query(query: TsQuery) -> SqlResult<Datum> {
     Ok(Datum::TsQuery(query.into()))
 }
 
+fn lookup_failed(what: &str, oid: u32) -> SqlError {
+    SqlError::new(sqlstate::UNDEFINED_OBJECT, format!("cache lookup failed for text search {what} {oid}"))
+}
+
+/// Returns the OID of `default_text_search_config`.
+fn default_configuration(cx: &CallContext<'_>) -> SqlResult<u32> {
+    match &cx.styles.user_search_configuration {
+        Some(name) => cx.catalog.object_named(SqlType::REGCONFIG, name),
+        None => Ok(cx.styles.search_configuration),
+    }
+}
+
 /// Returns the text search configuration from the first argument or from the session default, with the remaining arguments.
-fn configured<'a>(cx: &CallContext<'_>, a: &'a [Datum]) -> SqlResult<(&'static Configuration, &'a [Datum])> {
+fn configured<'a, 'c>(cx: &CallContext<'c>, a: &'a [Datum]) -> SqlResult<(&'c Configuration, &'a [Datum])> {
     let (oid, rest) = match a {
         [Datum::Oid(oid), rest @ ..] => (*oid, rest),
-        all => (cx.styles.search_configuration, all),
+        all => (default_configuration(cx)?, all),
     };
-    let missing = || {
-        let message = format!("cache lookup failed for text search configuration {oid}");
-        SqlError::new(sqlstate::UNDEFINED_OBJECT, message)
-    };
-    Ok((Configuration::from_oid(oid).ok_or_else(missing)?, rest))
+    let found = Configuration::from_oid(oid).or_else(|| cx.formatting.catalog.search_configuration(oid));
+    Ok((found.ok_or_else(|| lookup_failed("configuration", oid))?, rest))
+}
+
+/// Returns the dictionary that a `regdictionary` argument names.
+pub(super) fn dictionary(cx: &CallContext<'_>, argument: &Datum) -> SqlResult<Dictionary> {
+    let Datum::Oid(oid) = *argument else { return Err(wrong()) };
+    let builtin = BuiltinDictionary::from_oid(oid).map(|one| one.dictionary);
+    builtin.or_else(|| cx.catalog.search_dictionary(oid)).ok_or_else(|| lookup_failed("dictionary", oid))
 }
 
 fn to_vector(cx: &CallContext<'_>, a: &[Datum]) -> SqlResult<Datum> {
@@ -333,16 +350,13 @@ fn shown(cx: &CallContext<'_>, a: &[Datum]) -> SqlResult<Datum> {
     Ok(Datum::text(headline(configuration, text(&rest[0]), query(&rest[1])?, &options)))
 }
 
-fn lexize(a: &[Datum]) -> SqlResult<Datum> {
-    let Datum::Oid(oid) = a[0] else { return Err(wrong()) };
-    let Some(configuration) = Configuration::all().find(|of| of.dictionary_oid() == oid) else {
-        let message = format!("cache lookup failed for text search dictionary {oid}");
-        return Err(SqlError::new(sqlstate::UNDEFINED_OBJECT, message));
-    };
-    Ok(match configuration.lexize(text(&a[1])) {
-        NormalizedToken::Lexeme(word) => strings([&*word]),
-        _ => strings([]),
-    })
+/// Implements `ts_lexize`, which returns NULL for a word that the dictionary does not recognize.
+fn lexize(dictionary: &Dictionary, word: &str) -> Datum {
+    match dictionary.lexize(word) {
+        Lexized::Unknown => Datum::Null,
+        Lexized::StopWord => strings([]),
+        Lexized::Lexeme(word) | Lexized::Filtered(word) => strings([&*word]),
+    }
 }
 
 /// Declares each function with and without a leading `regconfig` argument.
@@ -417,10 +431,10 @@ pub(super) static ALL: &[Function<ScalarBody>] = &[
         Ok(Datum::Int4(query(&a[0])?.root.as_ref().map_or(0, QueryNode::node_count) as i32))
     }),
     function!("querytree", [TSQUERY] -> TEXT, |_, a| Ok(Datum::text(query_tree(query(&a[0])?)))),
-    function!("ts_lexize", [REGDICTIONARY, TEXT] -> TEXT_ARRAY, |_, a| lexize(a)),
-    function!(stable "get_current_ts_config", [] -> REGCONFIG, |cx, _| {
-        Ok(Datum::Oid(cx.styles.search_configuration))
+    function!("ts_lexize", [REGDICTIONARY, TEXT] -> TEXT_ARRAY, |cx, a| {
+        Ok(lexize(&dictionary(cx, &a[0])?, text(&a[1])))
     }),
+    function!(stable "get_current_ts_config", [] -> REGCONFIG, |cx, _| default_configuration(cx).map(Datum::Oid)),
     function!("ts_rank", [TSVECTOR, TSQUERY] -> FLOAT4, |_, a| ranked(a, rank)),
     function!("ts_rank", [TSVECTOR, TSQUERY, INT4] -> FLOAT4, |_, a| ranked(a, rank)),
     Function {
@@ -463,38 +477,86 @@ fn lexemes(vector: &TsVector) -> Rows {
 
 /// Rejects any text search parser other than `default`, the only one available.
 fn only_default(parser: &Datum) -> SqlResult<()> {
-    match text(parser) {
-        "default" => Ok(()),
+    match parser {
+        Datum::Oid(Configuration::PARSER) => Ok(()),
+        Datum::Oid(oid) => Err(lookup_failed("parser", *oid)),
+        name if matches!(text(name), "default" | "pg_catalog.default") => Ok(()),
         name => {
-            let message = format!("text search parser \"{name}\" does not exist");
+            let message = format!("text search parser \"{}\" does not exist", text(name));
             Err(SqlError::new(sqlstate::UNDEFINED_OBJECT, message))
         }
     }
 }
+
+/// Implements `ts_parse`.
+fn parse(_: &CallContext<'_>, a: &[Datum]) -> SqlResult<Rows> {
+    only_default(&a[0])?;
+    let row = |token: Token<'_>| Ok(vec![Datum::Int4(token.kind as i32), Datum::text(token.text)]);
+    Ok(Box::new(Tokens::new(text(&a[1])).map(row).collect::<Vec<_>>().into_iter()))
+}
+
+/// Implements `ts_token_type`.
+fn token_types(_: &CallContext<'_>, a: &[Datum]) -> SqlResult<Rows> {
+    only_default(&a[0])?;
+    let row = |(kind, name, about): (TokenKind, &str, &str)| {
+        Ok(vec![Datum::Int4(kind as i32), Datum::text(name), Datum::text(about)])
+    };
+    Ok(Box::new(TokenKind::ALL.into_iter().map(row)))
+}
+
+/// Implements `ts_debug`: returns each token with its dictionaries, and the answer of the first one that recognizes it.
+fn debug(cx: &CallContext<'_>, a: &[Datum]) -> SqlResult<Rows> {
+    let (configuration, rest) = configured(cx, a)?;
+    let row = |token: Token<'_>| {
+        sextant_resources::checkpoint();
+        let (_, alias, description) = TokenKind::ALL[token.kind as usize - 1];
+        let dictionaries = configuration.dictionaries(token.kind);
+        let oids = dictionaries.iter().map(|(oid, _)| Datum::Oid(*oid)).collect();
+        let mut answers = dictionaries.iter().map(|(oid, one)| (Datum::Oid(*oid), lexize(one, token.text)));
+        let unrecognized =
+            || (dictionaries.first().map_or(Datum::Null, |(oid, _)| Datum::Oid(*oid)), Datum::Null);
+        let (first, lexemes) = answers.find(|(_, answer)| !answer.is_null()).unwrap_or_else(unrecognized);
+        let oids = Datum::array(Array::from_items(SqlType::REGDICTIONARY, oids));
+        Ok(vec![Datum::text(alias), Datum::text(description), Datum::text(token.text), oids, first, lexemes])
+    };
+    Ok(Box::new(Tokens::new(text(&rest[0])).map(row).collect::<Vec<_>>().into_iter()))
+}
+
+type Columns = &'static [(&'static str, SqlType)];
+
+const TOKENS: Columns = &[("tokid", SqlType::INT4), ("token", SqlType::TEXT)];
+const TOKEN_TYPES: Columns =
+    &[("tokid", SqlType::INT4), ("alias", SqlType::TEXT), ("description", SqlType::TEXT)];
+const DEBUGGED: Columns = &[
+    ("alias", SqlType::TEXT),
+    ("description", SqlType::TEXT),
+    ("token", SqlType::TEXT),
+    ("dictionaries", SqlType::from_oid_unchecked(3770)),
+    ("dictionary", SqlType::REGDICTIONARY),
+    ("lexemes", TEXTS),
+];
 
 pub(super) static ROWS: &[SetReturningFunction] = &[
     SetReturningFunction {
         columns: &[("lexeme", SqlType::TEXT), ("positions", SMALL_INTEGERS), ("weights", TEXTS)],
         ..one_column(function!("unnest", [TSVECTOR] -> RECORD, |_, a| Ok(lexemes(vector(&a[0])?))))
     },
+    SetReturningFunction { columns: TOKENS, function: function!("ts_parse", [TEXT, TEXT] -> RECORD, parse) },
+    SetReturningFunction { columns: TOKENS, function: function!("ts_parse", [OID, TEXT] -> RECORD, parse) },
     SetReturningFunction {
-        columns: &[("tokid", SqlType::INT4), ("token", SqlType::TEXT)],
-        ..one_column(function!("ts_parse", [TEXT, TEXT] -> RECORD, |_, a| {
-            only_default(&a[0])?;
-            let row = |token: crate::textsearch::Token<'_>| {
-                Ok(vec![Datum::Int4(token.kind as i32), Datum::text(token.text)])
-            };
-            Ok(Box::new(Tokens::new(text(&a[1])).map(row).collect::<Vec<_>>().into_iter()))
-        }))
+        columns: TOKEN_TYPES,
+        function: function!("ts_token_type", [TEXT] -> RECORD, token_types),
     },
     SetReturningFunction {
-        columns: &[("tokid", SqlType::INT4), ("alias", SqlType::TEXT), ("description", SqlType::TEXT)],
-        ..one_column(function!("ts_token_type", [TEXT] -> RECORD, |_, a| {
-            only_default(&a[0])?;
-            let row = |(kind, name, about): (TokenKind, &str, &str)| {
-                Ok(vec![Datum::Int4(kind as i32), Datum::text(name), Datum::text(about)])
-            };
-            Ok(Box::new(TokenKind::ALL.into_iter().map(row)))
-        }))
+        columns: TOKEN_TYPES,
+        function: function!("ts_token_type", [OID] -> RECORD, token_types),
+    },
+    SetReturningFunction {
+        columns: DEBUGGED,
+        function: function!(stable "ts_debug", [REGCONFIG, TEXT] -> RECORD, debug),
+    },
+    SetReturningFunction {
+        columns: DEBUGGED,
+        function: function!(stable "ts_debug", [TEXT] -> RECORD, debug),
     },
 ];

@@ -114,7 +114,8 @@ fn namespaces(array: Option<&Datum>) -> SqlResult<Vec<(&str, &str)>> {
 /// Evaluates a path and passes the result to `f`. The arguments are the path, the document and optionally the namespaces.
 fn with_result<T>(a: &[Datum], f: impl FnOnce(Value<'_>) -> T) -> SqlResult<T> {
     let path = XPath::parse(text(&a[0]), &namespaces(a.get(2))?)?;
-    let document = xml::document(text(&a[1]))?;
+    let marked = xml::mark_cdata(text(&a[1]));
+    let document = xml::document(&marked)?;
     path.evaluate(document.root().into()).map(f)
 }
 
@@ -173,7 +174,8 @@ fn table(cx: &CallContext<'_>, a: &[Datum]) -> SqlResult<Rows> {
         pairs.chunks_exact(2).map(|pair| (text(&pair[0]), text(&pair[1]))).collect();
     let paths =
         paths.iter().map(|path| XPath::parse(text(path), &namespaces)).collect::<SqlResult<Vec<_>>>()?;
-    let document = xml::document(document)?;
+    let marked = xml::mark_cdata(document);
+    let document = xml::document(&marked)?;
     let Value::Nodes(items) = XPath::parse(text(&a[1]), &namespaces)?.evaluate(document.root().into())?
     else {
         return Ok(Box::new(std::iter::empty()));

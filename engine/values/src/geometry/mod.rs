@@ -2,12 +2,14 @@
 //!
 //! | file | purpose |
 //! | --- | --- |
+//! | `data_type` | the type descriptor |
 //! | `text` | text input and output |
 //! | `relations` | relative position, containment, intersection and distance |
 //! | `measures` | area, center, length, conversions, translation and rotation |
 //!
 //! As in PostgreSQL, coordinates that differ by at most 1e-6 are equal.
 
+mod data_type;
 mod measures;
 mod relations;
 mod text;
@@ -18,7 +20,7 @@ pub(crate) use measures::{line_through, slope};
 use crate::{SqlType, oids};
 
 /// The tolerance within which two coordinates are equal.
-const EPSILON: f64 = 1e-6;
+pub(crate) const EPSILON: f64 = 1e-6;
 
 fn same(a: f64, b: f64) -> bool {
     a == b || (a - b).abs() <= EPSILON

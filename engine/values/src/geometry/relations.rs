@@ -85,7 +85,13 @@ fn apart(one: [Point; 2], other: [Point; 2]) -> f64 {
 fn is_within(point: Point, polygon: &Shape) -> bool {
     sextant_resources::checkpoint();
     let sides = polygon.edges();
-    if sides.iter().any(|side| is_on(point, *side)) {
+    // The tolerance of `is_on` grows with the length of a side, which PostgreSQL's does not for polygons.
+    let is_on_side = |side: &[Point; 2]| {
+        let [a, b] = side.map(|end| Point::new(end.x - point.x, end.y - point.y));
+        let is_along_axis = same(a.y, 0.0) && same(b.y, 0.0);
+        is_on(point, *side) && (is_along_axis || same(a.x * b.y - a.y * b.x, 0.0) || side.contains(&point))
+    };
+    if sides.iter().any(is_on_side) {
         return true;
     }
     let crosses = |[a, b]: &&[Point; 2]| {

@@ -2,15 +2,19 @@
 
 use super::{GinStrategy, KeyCondition, KeyKind, key};
 use crate::key::{KeyOrder, encode};
-use crate::{Array, Datum};
+use crate::{Array, Datum, SqlType};
 
-fn item_key(item: &Datum, array: &Array, bytes: &mut Vec<u8>) -> u64 {
+fn item_key(item: &Datum, ty: SqlType, bytes: &mut Vec<u8>) -> u64 {
     if item.is_null() {
         return key(0, KeyKind::Null, &[]);
     }
     bytes.clear();
-    encode(item, array.element, KeyOrder::default(), bytes);
+    encode(item, ty, KeyOrder::default(), bytes);
     key(0, KeyKind::Element, bytes)
+}
+
+pub(crate) fn integer_element_key(element: i32) -> u64 {
+    item_key(&Datum::Int4(element), SqlType::INT4, &mut Vec::new())
 }
 
 /// Appends one key per element, or a special key for an empty array.
@@ -20,13 +24,13 @@ pub(super) fn keys(array: &Array, out: &mut Vec<u64>) {
         return;
     }
     let mut bytes = Vec::new();
-    out.extend(array.items.iter().map(|item| item_key(item, array, &mut bytes)));
+    out.extend(array.items.iter().map(|item| item_key(item, array.element, &mut bytes)));
 }
 
 pub(super) fn search(question: GinStrategy, asked: &Array) -> KeyCondition {
     let mut bytes = Vec::new();
     let mut keys = |items: &mut dyn Iterator<Item = &Datum>| -> Vec<KeyCondition> {
-        items.map(|item| KeyCondition::Key(item_key(item, asked, &mut bytes))).collect()
+        items.map(|item| KeyCondition::Key(item_key(item, asked.element, &mut bytes))).collect()
     };
     let is_known = |item: &&Datum| !item.is_null();
     let empty = || KeyCondition::Key(key(0, KeyKind::Empty, &[]));

@@ -13,6 +13,7 @@ mod search;
 
 use siphasher::sip::SipHasher13;
 
+pub(crate) use array::integer_element_key;
 pub(crate) use document::{element_key, name_key, path_key, scalar_key};
 pub use search::KeyCondition;
 
@@ -52,7 +53,7 @@ pub enum GinStrategy {
     HasAllNames,
     /// The jsonb condition `column @? jsonpath`.
     FindsPath,
-    /// The condition `column @@ query`, with a tsquery or a jsonpath.
+    /// The condition `column @@ query`, with a tsquery, a jsonpath or a `query_int`.
     Matches,
     /// The condition `column LIKE pattern`, or ILIKE.
     IsLike,
@@ -136,7 +137,7 @@ impl GinOperatorClass {
         use GinStrategy as Q;
         match self {
             GinOperatorClass::Array => {
-                matches!(question, Q::Contains | Q::IsContained | Q::Overlaps | Q::Equals)
+                matches!(question, Q::Contains | Q::IsContained | Q::Overlaps | Q::Equals | Q::Matches)
             }
             GinOperatorClass::Document => matches!(
                 question,
@@ -192,7 +193,7 @@ impl GinOperatorClass {
             (GinStrategy::IsAlike, Datum::Text(text)) => KeyCondition::any(
                 trigrams::distinct_trigrams(text).iter().map(|one| KeyCondition::Key(trigram_key(one))),
             ),
-            _ => KeyCondition::Everything,
+            _ => crate::extensions::intarray::key_condition(asked).unwrap_or(KeyCondition::Everything),
         }
     }
 }

@@ -81,10 +81,9 @@ impl<K: PartialEq> KeyCondition<K> {
     }
 }
 
-#[cfg(test)]
 impl KeyCondition {
     /// Evaluates the condition, where `has` reports whether a key is present.
-    pub(super) fn fits(&self, has: &dyn Fn(u64) -> bool) -> bool {
+    pub(crate) fn fits(&self, has: &dyn Fn(u64) -> bool) -> bool {
         match self {
             KeyCondition::Everything => true,
             KeyCondition::Nothing => false,

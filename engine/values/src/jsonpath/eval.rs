@@ -27,6 +27,8 @@ pub(crate) enum ResultMode {
     Any,
     /// All matching items.
     All,
+    /// All matching items, with dates and times as SQL prints them instead of in ISO 8601 format.
+    AllWithSqlTimes,
 }
 
 /// A SQL/JSON item: part of the input, a computed value, or a datetime.
@@ -139,7 +141,7 @@ impl<'a> PathEvaluation<'a> {
         let whole = Value::Part(self.root);
         let scope = Scope { current: &whole, len: None, lenient: !self.path.strict, throws: !self.silent };
         // A strict path must be evaluated completely, because a later item may raise an error.
-        let all = wanted == ResultMode::All || self.path.strict;
+        let all = wanted != ResultMode::Any || self.path.strict;
         let mut found = Found(all.then(Vec::new));
         let any = match self.run(&self.path.root, &[], scope, &mut found) {
             Err(EvalError::Suppressed) => None,
@@ -148,7 +150,13 @@ impl<'a> PathEvaluation<'a> {
         };
         let values = found.0.unwrap_or_default();
         let any = any.map(|any| if all { !values.is_empty() } else { any });
-        Ok((any, values.into_iter().map(Value::into_jsonb).collect::<SqlResult<_>>()?))
+        let encode = |value: Value<'_>| match value {
+            Value::Time(moment) if wanted == ResultMode::AllWithSqlTimes => {
+                Node::String(moment.sql_text(&self.formatting).as_str().into()).encode()
+            }
+            value => value.into_jsonb(),
+        };
+        Ok((any, values.into_iter().map(encode).collect::<SqlResult<_>>()?))
     }
 
     pub(super) fn is_lax(&self) -> bool {

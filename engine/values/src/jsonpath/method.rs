@@ -24,6 +24,13 @@ pub(super) struct DateTimeItem {
     pub(super) text: String,
 }
 
+impl DateTimeItem {
+    /// Returns the text of the value under the session's settings.
+    pub(super) fn sql_text(&self, formatting: &crate::FormatContext<'_>) -> String {
+        crate::to_text(&self.datum, self.ty, formatting)
+    }
+}
+
 impl<'a> PathEvaluation<'a> {
     /// Applies an item method that maps one item to one item.
     pub(super) fn method(

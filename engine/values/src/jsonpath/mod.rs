@@ -11,6 +11,7 @@
 //! Invariants: `parse` limits the depth of the tree, so functions may safely recurse into it.
 
 mod arithmetic;
+mod data_type;
 mod eval;
 mod index_condition;
 mod lexer;

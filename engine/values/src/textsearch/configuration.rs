@@ -1,44 +1,24 @@
-//! Text search configurations, which map tokens to lexemes: `simple`, and one stemming configuration per language.
+//! Text search configurations, which send each type of token to a list of dictionaries.
 //!
-//! Each language uses PostgreSQL's Snowball stemmer and stop word list. Where PostgreSQL does so, a language with a non-Latin
-//! script sends ASCII words to the English stemmer.
+//! The built-in ones are `simple` and one for each language. Where PostgreSQL does so, a language with a non-Latin script sends ASCII
+//! words to the English stemmer.
 
-use std::collections::HashSet;
-use std::sync::OnceLock;
+use std::borrow::Cow;
 
-use rust_stemmers::{Algorithm, Stemmer};
+use sextant_resources::Lazy;
 
+use super::dictionary::{BuiltinDictionary, Dictionary, LANGUAGES, Language, Lexized, SIMPLE_DICTIONARY};
 use super::lexer::TokenKind;
-
-/// The maximum length in bytes of a word that is stemmed. Longer words are indexed unchanged.
-const STEMMED_MAX: usize = 1000;
-
-/// The English stop words.
-const ENGLISH: &str = "
-    a about above after again against all am an and any are as at be because been before being below between both but by can
-    did do does doing don down during each few for from further had has have having he her here hers herself him himself his
-    how i if in into is it its itself just me more most my myself no nor not now of off on once only or other our ours
-    ourselves out over own s same she should so some such t than that the their theirs them themselves then there these they
-    this those through to too under until up very was we were what when where which while who whom why will with you your
-    yours yourself yourselves";
 
 /// A text search configuration.
 #[derive(Debug)]
 pub struct Configuration {
     /// The OID in `pg_ts_config`.
     pub oid: u32,
+    /// The name of a built-in configuration. It is empty for a user-defined one, whose name is in the catalog.
     pub name: &'static str,
-    language: Option<&'static Language>,
-}
-
-#[derive(Debug)]
-struct Language {
-    stemmer: Algorithm,
-    /// The language code for looking up the stop word list, if there is one.
-    code: Option<&'static str>,
-    /// Whether the language uses a non-Latin script, so that ASCII words are treated as English.
-    has_own_letters: bool,
-    stop_words: OnceLock<HashSet<&'static str>>,
+    /// The dictionaries with their OIDs, for each entry of [`TokenKind::ALL`].
+    mappings: [Vec<(u32, Dictionary)>; TokenKind::ALL.len()],
 }
 
 /// The result of normalizing a token with a text search configuration.
@@ -52,64 +32,29 @@ pub enum NormalizedToken {
     Lexeme(String),
 }
 
-macro_rules! languages {
-    ($($oid:literal $name:literal $stemmer:ident $code:expr, $own:literal;)*) => {
-        static ALL: &[Configuration] = &[
-            Configuration { oid: 3748, name: "simple", language: None },
-            $(Configuration {
-                oid: $oid,
-                name: $name,
-                language: {
-                    static LANGUAGE: Language = Language {
-                        stemmer: Algorithm::$stemmer,
-                        code: $code,
-                        has_own_letters: $own,
-                        stop_words: OnceLock::new(),
-                    };
-                    Some(&LANGUAGE)
-                },
-            },)*
-        ];
+static ALL: Lazy<Vec<Configuration>> = Lazy::new(|| {
+    let languages =
+        LANGUAGES.iter().map(|language| (language.configuration_oid, language.name, Some(language)));
+    let built = |(oid, name, language)| {
+        let dictionaries = |kind| {
+            let builtin = builtin_dictionary_for(language, kind).and_then(BuiltinDictionary::from_oid);
+            builtin.map(|one| (one.oid, one.dictionary)).into_iter().collect()
+        };
+        Configuration { name, ..Configuration::new(oid, dictionaries) }
     };
-}
+    std::iter::once((3748, "simple", None)).chain(languages).map(built).collect()
+});
 
-languages! {
-    13152 "arabic" Arabic None, false;
-    13160 "danish" Danish Some("da"), false;
-    13162 "dutch" Dutch Some("nl"), false;
-    13164 "english" English Some("en"), false;
-    13166 "finnish" Finnish Some("fi"), false;
-    13168 "french" French Some("fr"), false;
-    13170 "german" German Some("de"), false;
-    13172 "greek" Greek None, false;
-    13176 "hungarian" Hungarian Some("hu"), false;
-    13182 "italian" Italian Some("it"), false;
-    13188 "norwegian" Norwegian Some("no"), false;
-    13190 "portuguese" Portuguese Some("pt"), false;
-    13192 "romanian" Romanian None, false;
-    13194 "russian" Russian Some("ru"), true;
-    13198 "spanish" Spanish Some("es"), false;
-    13200 "swedish" Swedish Some("sv"), false;
-    13202 "tamil" Tamil None, false;
-    13204 "turkish" Turkish Some("tr"), false;
-}
-
-impl Language {
-    fn is_stop_word(&self, word: &str) -> bool {
-        let words = self.stop_words.get_or_init(|| match self.code {
-            Some("en") => ENGLISH.split_whitespace().collect(),
-            Some(code) => stop_words::lookup(code).unwrap_or_default().iter().copied().collect(),
-            None => HashSet::new(),
-        });
-        words.contains(word)
-    }
-
-    fn lexeme(&self, word: String) -> NormalizedToken {
-        match () {
-            () if word.len() > STEMMED_MAX => NormalizedToken::Lexeme(word),
-            () if self.is_stop_word(&word) => NormalizedToken::StopWord,
-            () => NormalizedToken::Lexeme(Stemmer::create(self.stemmer).stem(&word).into_owned()),
-        }
+/// Returns the OID of the dictionary to which a language's built-in configuration sends a token type.
+fn builtin_dictionary_for(language: Option<&Language>, kind: TokenKind) -> Option<u32> {
+    use TokenKind as K;
+    let is_ascii = matches!(kind, K::AsciiWord | K::HyphenAsciiWord | K::HyphenAsciiPart);
+    let is_word = is_ascii || matches!(kind, K::Word | K::HyphenWord | K::HyphenPart);
+    match language {
+        _ if matches!(kind, K::Blank | K::Tag | K::Protocol | K::Entity) => None,
+        Some(language) if is_ascii && language.has_own_letters => Some(Configuration::ENGLISH - 1),
+        Some(language) if is_word => Some(language.configuration_oid - 1),
+        _ => Some(SIMPLE_DICTIONARY),
     }
 }
 
@@ -117,97 +62,82 @@ impl Configuration {
     /// The OID of the `english` configuration, which is the default.
     pub const ENGLISH: u32 = 13_164;
 
+    /// The OID of `default`, the parser of all configurations.
+    pub const PARSER: u32 = 3722;
+
+    /// Builds a user-defined configuration from the dictionaries of each token type.
+    pub fn new(oid: u32, dictionaries: impl Fn(TokenKind) -> Vec<(u32, Dictionary)>) -> Configuration {
+        Configuration { oid, name: "", mappings: TokenKind::ALL.map(|(kind, ..)| dictionaries(kind)) }
+    }
+
     /// Iterates over all built-in configurations.
     pub fn all() -> impl Iterator<Item = &'static Configuration> {
         ALL.iter()
     }
 
-    /// Looks up a configuration by OID.
+    /// Looks up a built-in configuration by OID.
     #[must_use]
     pub fn from_oid(oid: u32) -> Option<&'static Configuration> {
         ALL.iter().find(|configuration| configuration.oid == oid)
     }
 
-    /// Looks up a configuration by name.
+    /// Looks up a built-in configuration by name.
     #[must_use]
     pub fn from_name(name: &str) -> Option<&'static Configuration> {
         ALL.iter().find(|configuration| configuration.name == name)
     }
 
-    /// Returns the OID of the dictionary that the configuration uses for words.
+    /// Returns the dictionaries of a token type with their OIDs, in the order in which they are consulted.
+    #[must_use]
+    pub fn dictionaries(&self, kind: TokenKind) -> &[(u32, Dictionary)] {
+        &self.mappings[kind as usize - 1]
+    }
+
+    /// Returns the OID of the first dictionary for words, or 0 if there is none.
     #[must_use]
     pub fn dictionary_oid(&self) -> u32 {
-        if self.has_stemmer() { self.oid - 1 } else { 3765 }
+        self.dictionary_for_token(TokenKind::Word).unwrap_or_default()
     }
 
-    /// Returns the OID of the dictionary for a token type, or `None` if such tokens are not indexed.
+    /// Returns the OID of the first dictionary for a token type, or `None` if such tokens are not indexed.
     #[must_use]
     pub fn dictionary_for_token(&self, kind: TokenKind) -> Option<u32> {
-        let is_ascii =
-            matches!(kind, TokenKind::AsciiWord | TokenKind::HyphenAsciiWord | TokenKind::HyphenAsciiPart);
-        let is_word =
-            is_ascii || matches!(kind, TokenKind::Word | TokenKind::HyphenWord | TokenKind::HyphenPart);
-        match self.language {
-            _ if matches!(
-                kind,
-                TokenKind::Blank | TokenKind::Tag | TokenKind::Protocol | TokenKind::Entity
-            ) =>
-            {
-                None
-            }
-            Some(language) if is_ascii && language.has_own_letters => Some(Configuration::ENGLISH - 1),
-            Some(_) if is_word => Some(self.dictionary_oid()),
-            _ => Some(3765),
-        }
+        self.dictionaries(kind).first().map(|(oid, _)| *oid)
     }
 
-    /// Returns the dictionary's options, as shown in `pg_ts_dict.dictinitoption`.
+    /// Returns the options of the built-in dictionary for words, as shown in `pg_ts_dict.dictinitoption`.
     #[must_use]
     pub fn dictionary_options(&self) -> String {
-        let name = self.name;
-        match self.language.and_then(|language| language.code) {
-            Some(_) => format!("language = '{name}', stopwords = '{name}'"),
-            None => format!("language = '{name}'"),
-        }
+        BuiltinDictionary::from_oid(self.dictionary_oid())
+            .map_or_else(String::new, |one| Dictionary::options_text(&one.options))
     }
 
-    /// Whether the configuration has a language and therefore stems words.
+    /// Whether the configuration stems words.
     #[must_use]
     pub fn has_stemmer(&self) -> bool {
-        self.language.is_some()
+        self.dictionaries(TokenKind::Word).iter().any(|(_, one)| matches!(one, Dictionary::Snowball { .. }))
     }
 
-    /// Normalizes a token into a lexeme, a stop word or nothing.
+    /// Normalizes a token with the first dictionary that recognizes it.
     #[must_use]
     pub fn normalize_token(&self, kind: TokenKind, text: &str) -> NormalizedToken {
         sextant_resources::checkpoint();
-        let is_ascii =
-            matches!(kind, TokenKind::AsciiWord | TokenKind::HyphenAsciiWord | TokenKind::HyphenAsciiPart);
-        match (kind, self.language) {
-            (TokenKind::Blank | TokenKind::Tag | TokenKind::Protocol | TokenKind::Entity, _) => {
-                NormalizedToken::Nothing
+        let mut text = Cow::Borrowed(text);
+        for (_, dictionary) in self.dictionaries(kind) {
+            match dictionary.lexize(&text) {
+                Lexized::Unknown => {}
+                Lexized::Filtered(changed) => text = Cow::Owned(changed),
+                Lexized::StopWord => return NormalizedToken::StopWord,
+                Lexized::Lexeme(lexeme) => return NormalizedToken::Lexeme(lexeme),
             }
-            (_, Some(language)) if is_ascii && language.has_own_letters => {
-                match Configuration::from_oid(Configuration::ENGLISH).and_then(|english| english.language) {
-                    Some(english) => english.lexeme(text.to_lowercase()),
-                    None => NormalizedToken::Lexeme(text.to_lowercase()),
-                }
-            }
-            (TokenKind::Word | TokenKind::HyphenWord | TokenKind::HyphenPart, Some(language)) => {
-                language.lexeme(text.to_lowercase())
-            }
-            (_, Some(language)) if is_ascii => language.lexeme(text.to_lowercase()),
-            _ => NormalizedToken::Lexeme(text.to_lowercase()),
         }
+        NormalizedToken::Nothing
     }
 
-    /// Normalizes a single word with the configuration's dictionary, like `ts_lexize`.
+    /// Normalizes a single word.
     #[must_use]
     pub fn lexize(&self, word: &str) -> NormalizedToken {
-        match self.language {
-            Some(language) => language.lexeme(word.to_lowercase()),
-            None => NormalizedToken::Lexeme(word.to_lowercase()),
-        }
+        self.normalize_token(TokenKind::Word, word)
     }
 }
 

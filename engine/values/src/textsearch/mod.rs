@@ -3,13 +3,17 @@
 //! | module | purpose |
 //! | --- | --- |
 //! | `lexer` | splitting text into tokens |
-//! | `configuration` | normalizing tokens to lexemes, with stemming and stop words |
+//! | `configuration` | choosing the dictionaries for a token |
+//! | `dictionary` | normalizing a token to a lexeme, with stemming and stop words |
 //! | `vector` | `tsvector`, the lexemes of a document |
 //! | `query`, `reading` | `tsquery` and its parsers |
+//! | `data_types` | the type descriptors of both |
 //! | `rewrite` | `ts_rewrite` |
 //! | `matching`, `rank`, `headline` | `@@`, `ts_rank` and `ts_headline` |
 
 mod configuration;
+mod data_types;
+mod dictionary;
 mod headline;
 mod lexer;
 mod matching;
@@ -20,6 +24,7 @@ mod rewrite;
 mod vector;
 
 pub use configuration::{Configuration, NormalizedToken};
+pub use dictionary::{BuiltinDictionary, Dictionary, Language, Lexized, Template};
 pub use headline::{Options, headline};
 pub use lexer::{Token, TokenKind, Tokens};
 pub use query::{Node, QueryOperand, TsQuery};

@@ -8,6 +8,7 @@
 //! | `xpath` | XPath 1.0 |
 
 pub(crate) mod build;
+mod cdata;
 pub(crate) mod serialize;
 pub(crate) mod xpath;
 
@@ -15,6 +16,7 @@ use std::borrow::Cow;
 use std::fmt::Write;
 
 pub use build::{concatenate, name_from_identifier};
+pub(crate) use cdata::mark_cdata;
 use roxmltree::{Document, Error, ParsingOptions};
 
 use crate::{Datum, SqlError, SqlResult, sqlstate};

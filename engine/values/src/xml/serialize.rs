@@ -5,6 +5,7 @@ use std::fmt::Write;
 use roxmltree::{Attribute, Namespace, Node, NodeType};
 
 use super::build::{escape_text, write_attribute};
+use super::cdata::{is_cdata, is_mark, write_cdata};
 
 /// Returns the name of an element as it is written, with its prefix.
 pub(crate) fn element_name<'t>(element: Node<'_, 't>) -> &'t str {
@@ -48,6 +49,8 @@ fn write_start(node: Node<'_, '_>, is_top: bool, out: &mut String) {
     let text = || node.text().unwrap_or_default();
     match node.node_type() {
         NodeType::Root => {}
+        NodeType::PI if is_mark(&node) => {}
+        NodeType::Text if is_cdata(node) => write_cdata(text(), out),
         NodeType::Text => escape_text(text(), out),
         NodeType::Comment => _ = write!(out, "<!--{}-->", text()),
         NodeType::PI => {

@@ -70,6 +70,8 @@ impl Parser<'_> {
             | ObjectKind::EventTrigger
             | ObjectKind::Extension
             | ObjectKind::Statistics
+            | ObjectKind::TextSearchConfiguration
+            | ObjectKind::TextSearchDictionary
             | ObjectKind::Type => self.alter_named(kind),
             ObjectKind::Publication | ObjectKind::Subscription => self.alter_replication_object(kind),
             _ => self.alter_other(kind),
@@ -181,6 +183,8 @@ impl Parser<'_> {
                     target,
                 })))
             }
+            ObjectKind::TextSearchConfiguration => self.alter_text_search_mapping(name),
+            ObjectKind::TextSearchDictionary => self.alter_text_search_dictionary(name),
             _ if self.is(K::Rename) => self.rename_part_of_type(name),
             _ => self.alter_type(name),
         }
@@ -270,15 +274,12 @@ impl Parser<'_> {
     fn alter_other(&mut self, kind: ObjectKind) -> Parse<Statement> {
         let allowed: &[K] = match kind {
             ObjectKind::TextSearchParser | ObjectKind::TextSearchTemplate => &[K::Rename, K::Set],
-            ObjectKind::TextSearchConfiguration | ObjectKind::TextSearchDictionary => ALL,
             _ => &[K::Rename, K::Owner],
         };
         let tag = match kind {
             ObjectKind::ForeignDataWrapper => "ALTER FOREIGN DATA WRAPPER",
             ObjectKind::Server => "ALTER SERVER",
             ObjectKind::Tablespace => "ALTER TABLESPACE",
-            ObjectKind::TextSearchConfiguration => "ALTER TEXT SEARCH CONFIGURATION",
-            ObjectKind::TextSearchDictionary => "ALTER TEXT SEARCH DICTIONARY",
             _ => {
                 let object = self.object(kind)?;
                 return self.common_change(kind, object, allowed);

@@ -20,6 +20,7 @@ mod rule;
 mod schema;
 mod sequence;
 mod table;
+mod text_search;
 mod trigger;
 mod types;
 mod view;

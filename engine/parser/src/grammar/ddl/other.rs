@@ -18,8 +18,6 @@ const CREATIONS: &[(&[K], &str)] = &[
     (&[K::Operator, K::Family], "CREATE OPERATOR FAMILY"),
     (&[K::Server], "CREATE SERVER"),
     (&[K::Tablespace], "CREATE TABLESPACE"),
-    (&[K::Text, K::Search, K::Configuration], "CREATE TEXT SEARCH CONFIGURATION"),
-    (&[K::Text, K::Search, K::Dictionary], "CREATE TEXT SEARCH DICTIONARY"),
     (&[K::Text, K::Search, K::Parser], "CREATE TEXT SEARCH PARSER"),
     (&[K::Text, K::Search, K::Template], "CREATE TEXT SEARCH TEMPLATE"),
     (&[K::Transform], "CREATE TRANSFORM"),

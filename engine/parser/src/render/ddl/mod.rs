@@ -8,6 +8,7 @@ mod relation;
 mod replication;
 mod routine;
 mod table;
+mod text_search;
 mod trigger;
 mod types;
 

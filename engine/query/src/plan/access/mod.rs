@@ -18,11 +18,11 @@ use sextant_values::functions::Volatility;
 pub(crate) use self::index::Bound;
 use self::index::VALUES_FEW;
 pub use self::index::{Bounds, IndexAccess, KeyValues};
-use super::inverted::GinIndexAccess;
+use super::index_method::MethodAccess;
 use super::ordering::WantedOrder;
 use super::switches::Method;
 use super::term::{Term, TermKind, has_all_rows, terms};
-use super::{estimate, inverted, skew};
+use super::{estimate, index_method, skew};
 use crate::expr::{Comparison, Expr, SortKey};
 
 /// An access path.
@@ -34,8 +34,8 @@ pub enum AccessPath {
     Index(IndexAccess),
     /// An adaptive choice made at run time: the index scan if there are few values to look up, otherwise the fallback path.
     Adaptive(IndexAccess, Box<AccessPath>),
-    /// An inverted (GIN) index scan. It falls back to a sequential scan if too many rows match.
-    Inverted(GinIndexAccess),
+    /// A scan through an index method. Unless it is ordered, it falls back to a sequential scan if too many rows match.
+    Method(Box<MethodAccess>),
     /// The rows that any of several index scans find, with their estimated cost. It falls back to a sequential scan if too many
     /// rows match.
     Union { scans: Vec<IndexAccess>, cost: f64 },
@@ -70,6 +70,7 @@ impl AccessPath {
     pub(super) fn sorted_prefix(&self, keys: &[SortKey]) -> usize {
         match self {
             AccessPath::Index(access) => access.sorted_prefix(keys),
+            AccessPath::Method(access) => access.sorted_prefix(keys),
             AccessPath::Adaptive(access, otherwise) => {
                 access.sorted_prefix(keys).min(otherwise.sorted_prefix(keys))
             }
@@ -118,19 +119,27 @@ pub(super) fn choose(table: &TableInfo, filters: &[Expr], output: Output<'_>) ->
     if path.is_point() || is_ordered && order.is_required {
         return path;
     }
+    if order.is_required
+        && Method::IndexScan.is_enabled()
+        && let Some(access) =
+            order.keys.first().and_then(|key| index_method::choose_ordered(table, filters, key))
+    {
+        return AccessPath::Method(Box::new(access));
+    }
     let path = match path {
         AccessPath::Index(access) if !is_ordered && is_unselective(table, filters, &access) => {
             AccessPath::Table
         }
         path => path,
     };
-    // Prefer a B-tree scan with an equality, which is assumed to be more selective than a GIN condition. Otherwise prefer a GIN
-    // index, because a range or ordered scan may return every row.
+    // Prefer a B-tree scan with an equality, which is assumed to be more selective than the condition of an index method. Otherwise
+    // prefer the method, because a range or ordered scan may return every row.
     if !path.index().is_some_and(IndexAccess::has_equality)
         && Method::BitmapScan.is_enabled()
-        && let Some(access) = inverted::choose(table, filters)
+        && let Some(access) = index_method::choose(table, filters)
+        && (path.index().is_none() || !access.has_only_comparisons())
     {
-        return AccessPath::Inverted(access);
+        return AccessPath::Method(Box::new(access));
     }
     let indexes = usable_indexes(table, filters).filter(|_| Method::IndexScan.is_enabled());
     let skip_scans = indexes.filter_map(|index| fit::skip_scan(table, index, &all_terms));

@@ -5,29 +5,44 @@ use sextant_catalog::KeySource;
 use super::{ExplainOutput, Name, Value};
 use crate::expr::Expr;
 use crate::expr::immutable::index_expr_tree;
-use crate::plan::{AccessPath, Bounds, GinIndexAccess, IndexAccess, KeyValues, Scan};
+use crate::plan::{AccessPath, Bounds, IndexAccess, KeyValues, MethodAccess, Scan};
 
-/// Adds the nodes of an inverted (GIN) index scan.
-fn explain_inverted(
+/// Adds the nodes of a scan through an index method.
+fn explain_method(
     scan: &Scan,
-    access: &GinIndexAccess,
+    access: &MethodAccess,
     place: usize,
     depth: usize,
     shown: &mut ExplainOutput<'_>,
 ) {
     let names = |n: usize| scan.table.columns[n].name.clone();
-    shown.operator(depth, scan_name(scan, Name::new("Bitmap Heap Scan")), place);
     let asked =
         Expr::from_conjuncts(access.conditions.iter().map(|(condition, _)| condition.clone()).collect());
     let asked = asked.map_or_else(String::new, |asked| asked.to_text(&names));
-    shown.detail("Recheck Cond", Value::Text(asked.clone()));
+    if let Some((key, _)) = &access.order {
+        let name = Name::new("Index Scan").with("Index Name", &access.index.name);
+        shown.operator(
+            depth,
+            scan_name(scan, name.spelled(format!("Index Scan using {}", access.index.name))),
+            place,
+        );
+        if !asked.is_empty() {
+            shown.detail("Index Cond", Value::Text(asked.clone()));
+        }
+        shown.detail("Order By", Value::Text(key.expr.to_text(&names)));
+    } else {
+        shown.operator(depth, scan_name(scan, Name::new("Bitmap Heap Scan")), place);
+        shown.detail("Recheck Cond", Value::Text(asked.clone()));
+    }
     let mut others = Vec::new();
     scan.filter.iter().for_each(|filter| filter.clone().collect_conjuncts(&mut others));
     others.retain(|filter| access.conditions.iter().all(|(condition, _)| condition != filter));
     if let Some(others) = Expr::from_conjuncts(others) {
         shown.detail("Filter", Value::Text(others.to_text(&names)));
     }
-    explain_bitmap_index_scan(&access.index.name, asked, depth + 1, shown);
+    if access.order.is_none() {
+        explain_bitmap_index_scan(&access.index.name, asked, depth + 1, shown);
+    }
 }
 
 fn explain_bitmap_index_scan(index: &str, condition: String, depth: usize, shown: &mut ExplainOutput<'_>) {
@@ -48,8 +63,8 @@ fn scan_name(scan: &Scan, name: Name) -> Name {
 
 /// Adds the node of a table scan.
 pub(super) fn explain_scan(scan: &Scan, place: usize, depth: usize, shown: &mut ExplainOutput<'_>) {
-    if let AccessPath::Inverted(access) = &scan.access {
-        return explain_inverted(scan, access, place, depth, shown);
+    if let AccessPath::Method(access) = &scan.access {
+        return explain_method(scan, access, place, depth, shown);
     }
     let table = &scan.table;
     let names = |n: usize| table.columns[n].name.clone();
@@ -109,7 +124,7 @@ pub(super) fn explain_scan(scan: &Scan, place: usize, depth: usize, shown: &mut 
 fn way(access: &AccessPath) -> String {
     match access {
         AccessPath::Table => "Seq Scan".to_owned(),
-        AccessPath::Inverted(_) | AccessPath::Union { .. } => "Bitmap Heap Scan".to_owned(),
+        AccessPath::Method(_) | AccessPath::Union { .. } => "Bitmap Heap Scan".to_owned(),
         AccessPath::RowIds(_) => "Tid Scan".to_owned(),
         AccessPath::Index(access) | AccessPath::Adaptive(access, _) => {
             let direction = if access.is_backward { " Backward" } else { "" };

@@ -200,7 +200,7 @@ pub(super) fn array_types(finder: &Finder<'_>, oid: u32) -> Found {
         return type_definition(finder, oid);
     }
     let has_it = |ty: &SqlType| ty.element().is_some_and(|element| element.oid == oid);
-    Some(SqlType::all().map(|(ty, _)| ty).filter(has_it).map(|ty| ty.oid).collect())
+    Some(SqlType::all_with_extensions().map(|(ty, _)| ty).filter(has_it).map(|ty| ty.oid).collect())
 }
 
 pub(super) fn types_named(finder: &Finder<'_>, name: &NamePattern) -> Found {
@@ -210,12 +210,12 @@ pub(super) fn types_named(finder: &Finder<'_>, name: &NamePattern) -> Found {
         let element = NamePattern { start: start.to_owned(), is_whole: name.is_whole, like: None };
         sources.extend(classes_named(finder, &element)?);
     }
-    sources.extend(SqlType::all().filter(|(_, own)| name.matches(own)).map(|(ty, _)| ty.oid));
+    sources.extend(SqlType::all_with_extensions().filter(|(_, own)| name.matches(own)).map(|(ty, _)| ty.oid));
     Some(sources)
 }
 
 pub(super) fn types_in_schema(finder: &Finder<'_>, schema: u32) -> Found {
-    let builtin = SqlType::all().map(|(ty, _)| ty.oid);
+    let builtin = SqlType::all_with_extensions().map(|(ty, _)| ty.oid);
     let builtin = builtin.filter(|oid| schema == PG_CATALOG || Extension::providing_type(*oid).is_some());
     Some(builtin.chain(classes_in_schema(finder, schema)?).collect())
 }
@@ -268,7 +268,11 @@ fn extension_of(object: ObjectId) -> Option<&'static Extension> {
 
 /// Finds the definitions that produce the `pg_depend` rows whose `objid` is `oid`.
 pub(super) fn dependent_definitions(finder: &Finder<'_>, oid: u32) -> Found {
-    let definition = |object: ObjectId| match extension_of(object) {
+    // A schema has no definition of its own that could list its extension.
+    let of_schema = |object| {
+        finder.view.extension_of_script_member(object).filter(|_| matches!(object, ObjectId::Schema(_)))
+    };
+    let definition = |object: ObjectId| match extension_of(object).or_else(|| of_schema(object)) {
         Some(extension) => extension.oid,
         None => finder.view.containing_definition(object).object_key().1,
     };

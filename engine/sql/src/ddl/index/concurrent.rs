@@ -45,13 +45,14 @@ pub(crate) async fn create_concurrently(
     };
     ddl.check_key_functions(&new.columns, new.predicate.as_ref())?;
     let name = new.name.clone();
-    let index = db.catalog.register_concurrent_index(ddl.txn, &table, new).await?;
+    let index =
+        db.catalog.register_concurrent_index_with_clauses(ddl.txn, &table, (new, clauses.clone())).await?;
     ddl.complete_index(&table, &name, clauses).await?;
     events.commit(txn).await?;
     // Wait for transactions that locked the table earlier: they may write rows without maintaining the new index.
     guard.wait_for_table_lockers(table.oid, TableLock::Share).await?;
 
-    let txn = complete_concurrent_build(db, table.oid, index, lock_timeout).await?;
+    let txn = complete_concurrent_build(db, ctx, table.oid, index, lock_timeout).await?;
     events.finish(txn, Some(index)).await
 }
 
@@ -99,6 +100,7 @@ impl<'a> Events<'a> {
 /// for readers.
 pub(crate) async fn complete_concurrent_build(
     db: &Arc<OpenDatabase>,
+    ctx: &SessionContext,
     table: u32,
     index: u32,
     lock_timeout: Option<Duration>,
@@ -106,7 +108,9 @@ pub(crate) async fn complete_concurrent_build(
     let mut txn = begin(db);
     let Some((table, index)) = current_table_and_index(db, table, index) else { return Ok(txn) };
     txn.set_lock_timeout(lock_timeout);
-    if let Err(error) = db.catalog.finish_concurrent_index(&mut txn, &table, &index).await {
+    if let Err(error) =
+        db.catalog.finish_concurrent_index_within(&mut txn, (&table, &index), ctx.maintenance_memory()).await
+    {
         txn.rollback();
         let mut txn = begin(db);
         db.catalog.mark_index_not_ready(&mut txn, &table, &index).await?;

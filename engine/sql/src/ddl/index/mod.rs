@@ -5,13 +5,14 @@ pub(crate) mod concurrent;
 pub(crate) mod operator_class;
 pub(crate) mod reindex;
 pub(crate) mod reindex_concurrently;
+mod vectors;
 
 use std::sync::Arc;
 
 use operator_class::{class_clauses, inverted_class, refuse_other_equality};
 use sextant_catalog::{
-    AccessMethod, CatalogSnapshot, ConstraintTiming, Exclusion, IndexClauses, IndexColumn, IndexExpr,
-    IndexInfo, KeyClauses, KeySource, NewIndex, Partitioning, Relation, TableInfo, stored_expr,
+    AccessMethod, CatalogSnapshot, ConstraintTiming, Exclusion, IndexClauses, IndexColumn, IndexEntryKind,
+    IndexExpr, IndexInfo, KeyClauses, KeySource, NewIndex, Partitioning, Relation, TableInfo, stored_expr,
 };
 use sextant_parser::ast;
 use sextant_parser::ast::ExprKind;
@@ -145,7 +146,10 @@ impl KeySpec {
     ) -> SqlResult<KeySpec> {
         check_column_count(elements.len())?;
         let method = method.map_or(Ok(AccessMethod::Btree), AccessMethod::from_name)?;
-        if matches!(method, AccessMethod::Gin | AccessMethod::Brin | AccessMethod::Bloom) {
+        if !matches!(
+            method,
+            AccessMethod::Btree | AccessMethod::Hash | AccessMethod::Gist | AccessMethod::Spgist
+        ) {
             let message =
                 format!("access method \"{}\" does not support exclusion constraints", method.name());
             return Err(SqlError::new(sqlstate::FEATURE_NOT_SUPPORTED, message));
@@ -244,8 +248,10 @@ fn refuse_for_method(method: AccessMethod, create: &ast::CreateIndex) -> SqlResu
     let lacks = match method {
         M::Btree => return Ok(()),
         _ if create.unique => "unique indexes",
-        M::Hash | M::Spgist if create.columns.len() > 1 => "multicolumn indexes",
-        M::Hash | M::Gin | M::Brin | M::Bloom if !create.include.is_empty() => "included columns",
+        M::Hash | M::Spgist | M::Hnsw | M::Ivfflat if create.columns.len() > 1 => "multicolumn indexes",
+        M::Hash | M::Gin | M::Brin | M::Bloom | M::Hnsw | M::Ivfflat if !create.include.is_empty() => {
+            "included columns"
+        }
         _ if create.columns.iter().any(|column| column.descending) => "ASC/DESC options",
         _ if create.columns.iter().any(ordered) => "NULLS FIRST/LAST options",
         _ => return Ok(()),
@@ -365,7 +371,9 @@ impl Ddl<'_> {
             columns,
             predicate,
         };
-        Ok((index, IndexClauses { storage_parameters: key.options, key_clauses: keys }))
+        let clauses = IndexClauses { storage_parameters: key.options, key_clauses: keys };
+        vectors::check(index.method, &index.columns, &clauses)?;
+        Ok((index, clauses))
     }
 
     /// Returns the access method and definition for an EXCLUDE constraint. Reorders the columns and their clauses so that those compared with `=` come
@@ -387,8 +395,11 @@ impl Ddl<'_> {
         for (symbol, part) in exclusion.operators.iter().zip(columns.iter()) {
             self.binder()?.check_exclusion_operator(symbol, part.ty)?;
         }
-        let has_order = columns.iter().all(|part| part.ty.is_comparable());
-        let served = if has_order { AccessMethod::Btree } else { AccessMethod::Gist };
+        let served = if matches!(method, AccessMethod::Gist | AccessMethod::Spgist) {
+            method
+        } else {
+            AccessMethod::Btree
+        };
         Ok((served, Some(Arc::new(exclusion))))
     }
 
@@ -471,14 +482,23 @@ impl Ddl<'_> {
     async fn make_index(
         &mut self,
         table: &TableInfo,
-        (index, clauses): (NewIndex, IndexClauses),
+        (mut index, clauses): (NewIndex, IndexClauses),
     ) -> SqlResult<Arc<TableInfo>> {
         self.check_key_functions(&index.columns, index.predicate.as_ref())?;
         for part in &index.columns {
             self.lock_collation(part.ty).await?;
         }
         let (memory, name) = (self.ctx.maintenance_memory(), index.name.clone());
-        let table = self.db.catalog.create_index(self.txn, table, index, memory).await?;
+        // While older builds run, a GiST index has no entries. A B-tree still serves the constraint.
+        let can_be_btree =
+            index.exclusion.is_some() && index.columns.iter().all(|part| part.ty.is_comparable());
+        if can_be_btree
+            && self.db.catalog.prepare_entry_kind(index.method, &index.columns).await? == IndexEntryKind::None
+        {
+            index.method = AccessMethod::Btree;
+        }
+        let table =
+            self.db.catalog.create_index_with_clauses(self.txn, table, (index, &clauses), memory).await?;
         self.complete_index(&table, &name, clauses).await?;
         self.index_partitions(table, &name).await
     }

@@ -1,7 +1,7 @@
 //! Resolves the operator classes named in index definitions.
 //!
 //! Each type has a single ordering, so most classes are only stored and displayed. The `pattern` classes order strings bytewise,
-//! and a GIN class decides which keys a value has.
+//! and the class of an index method decides which keys a value has.
 
 use sextant_catalog::{AccessMethod, CatalogSnapshot, KeyClauses, OperatorClass};
 use sextant_parser::ast::{DefinitionOption, ObjectName};
@@ -10,12 +10,12 @@ use sextant_values::{SqlError, SqlResult, SqlType, sqlstate};
 
 use crate::ddl::table::options::{ParameterOwner, merge_storage_options};
 
-/// Whether an operator class can be used. The classes of `btree_gin` and `btree_gist` require their extension
-/// to be installed, because they are its only contents. All other classes are always available.
+/// Whether an operator class can be used. Those of `btree_gin` require it to be installed, because they are its only contents.
 fn is_available(view: &CatalogSnapshot, class: &OperatorClass) -> bool {
-    class
-        .extension
-        .is_none_or(|extension| !extension.name.starts_with("btree_") || view.has_extension(extension.name))
+    class.extension.is_none_or(|extension| {
+        view.has_members_of(extension)
+            && (extension.name != "btree_gin" || view.has_extension(extension.name))
+    })
 }
 
 /// Rejects a type without a default operator class.
@@ -29,7 +29,7 @@ pub(crate) fn check_default_class(
         || match method {
             AccessMethod::Gist if is_sortable_with("btree_gist") => true,
             AccessMethod::Gin if is_sortable_with("btree_gin") => true,
-            AccessMethod::Gist | AccessMethod::Gin | AccessMethod::Bloom => {
+            AccessMethod::Gist | AccessMethod::Gin | AccessMethod::Bloom | AccessMethod::Ivfflat => {
                 OperatorClass::default_for(method, ty).is_some_and(|class| is_available(view, class))
             }
             _ => false,
@@ -37,7 +37,7 @@ pub(crate) fn check_default_class(
     if has_default {
         return Ok(());
     }
-    let (ty, method) = (ty.name_with_modifier(), method.name());
+    let (ty, method) = (ty.name(), method.name());
     let message = format!("data type {ty} has no default operator class for access method \"{method}\"");
     Err(SqlError::new(sqlstate::UNDEFINED_OBJECT, message)
         .hint("You must specify an operator class for the index or define a default operator class for the data type."))
@@ -88,6 +88,7 @@ pub(super) fn inverted_class(
 ) -> Option<GinOperatorClass> {
     match class {
         _ if method != AccessMethod::Gin => None,
+        Some(class) if ty.is_array() && class.extension.is_some() => Some(GinOperatorClass::Array),
         Some(class) => GinOperatorClass::from_name(class.name, ty),
         None => GinOperatorClass::default_for_type(ty),
     }

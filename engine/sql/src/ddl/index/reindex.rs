@@ -6,6 +6,7 @@ use std::time::Duration;
 use sextant_catalog::{CatalogSnapshot, ObjectAddress, Relation, TableInfo};
 use sextant_query::bind::find_relation;
 use sextant_query::{Notice, OpenDatabase, ReindexObjectKind, ReindexSpec, SessionContext};
+use sextant_tables::stats::progress::as_reindex;
 use sextant_tables::txn::{TableLock, Transaction};
 use sextant_values::{SqlError, SqlResult, sqlstate};
 use sextant_volume::BoxFuture;
@@ -23,7 +24,9 @@ pub fn reindex<'a>(
     spec: &'a ReindexSpec,
 ) -> BoxFuture<'a, SqlResult<Vec<Notice>>> {
     Box::pin(async move {
-        run(db, ctx, txn, spec).await.map_err(|error| reveal_to_session(db, ctx, Some(txn), error))
+        as_reindex(run(db, ctx, txn, spec))
+            .await
+            .map_err(|error| reveal_to_session(db, ctx, Some(txn), error))
     })
 }
 

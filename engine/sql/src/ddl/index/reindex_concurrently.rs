@@ -6,6 +6,7 @@ use std::time::Duration;
 
 use sextant_catalog::{IndexInfo, NewIndex};
 use sextant_query::{Notice, OpenDatabase, ReindexSpec, SessionContext};
+use sextant_tables::stats::progress::as_reindex;
 use sextant_tables::txn::{Isolation, TableLock};
 use sextant_values::SqlResult;
 use sextant_volume::BoxFuture;
@@ -22,7 +23,9 @@ pub fn reindex_concurrently<'a>(
     lock_timeout: Option<Duration>,
 ) -> BoxFuture<'a, SqlResult<Vec<Notice>>> {
     Box::pin(async move {
-        run(db, ctx, spec, lock_timeout).await.map_err(|error| reveal_to_session(db, ctx, None, error))
+        as_reindex(run(db, ctx, spec, lock_timeout))
+            .await
+            .map_err(|error| reveal_to_session(db, ctx, None, error))
     })
 }
 
@@ -48,12 +51,16 @@ async fn run(
         for old in indexes {
             let Some((table, index)) = current_table_and_index(db, table.oid, old) else { continue };
             let mut txn = begin(db);
-            let beside = db.catalog.register_concurrent_index(&mut txn, &table, like(&index)).await?;
+            let clauses = db.catalog.view(None).index_definition_clauses(index.oid).clone();
+            let beside = db
+                .catalog
+                .register_concurrent_index_with_clauses(&mut txn, &table, (like(&index), clauses))
+                .await?;
             db.catalog.commit_ddl_step(txn).await?;
             // Wait for transactions that locked the table earlier: they may write rows without maintaining the new index.
             guard.wait_for_table_lockers(table.oid, TableLock::Share).await?;
             db.catalog
-                .commit_ddl_step(complete_concurrent_build(db, table.oid, beside, lock_timeout).await?)
+                .commit_ddl_step(complete_concurrent_build(db, ctx, table.oid, beside, lock_timeout).await?)
                 .await?;
             let (Some((table, index)), Some((_, new))) =
                 (current_table_and_index(db, table.oid, old), current_table_and_index(db, table.oid, beside))

@@ -441,7 +441,7 @@ impl Ddl<'_> {
     /// Raises the volume's format before an ACL gets MAINTAIN, which older builds cannot read.
     pub(super) async fn allow_maintain(&self, grant: &Grant, privileges: PrivilegeSet) -> SqlResult<()> {
         match grant.grant && privileges.contains(PrivilegeSet::MAINTAIN) {
-            true => self.db.catalog.require_level_31("have the privilege MAINTAIN").await,
+            true => self.db.catalog.require_two_phase_format("have the privilege MAINTAIN").await,
             false => Ok(()),
         }
     }

@@ -8,3 +8,4 @@ pub(crate) mod owned;
 pub(crate) mod owner;
 pub(crate) mod role;
 pub(crate) mod role_setting;
+mod stored_items;

@@ -127,6 +127,9 @@ fn described(ctx: &SessionContext, view: &CatalogSnapshot, on: ObjectAddress) ->
         }
         ObjectAddress::Type(oid) => format!("{word} {}", name(SqlType::REGTYPE, oid)),
         ObjectAddress::Routine(oid) => format!("{word} {}", name(SqlType::REGPROCEDURE, oid)),
+        ObjectAddress::TextSearch(kind, oid) => {
+            format!("{word} {}", names.text_search_name(kind, oid).unwrap_or(plain))
+        }
         ObjectAddress::Database(oid) => format!("{word} {}", ctx.database_name(view, oid)),
         _ => format!("{word} {plain}"),
     }
@@ -204,6 +207,9 @@ impl Ddl<'_> {
                         let schema =
                             view.routine(oid).filter(|one| one.cast().is_none() && one.rule().is_none());
                         self.check_new_owner(new, schema.map(|routine| routine.namespace))?;
+                    }
+                    ObjectAddress::TextSearch(_, oid) => {
+                        self.check_new_owner(new, view.text_search_object(oid).map(|one| one.namespace))?;
                     }
                     ObjectAddress::Collation(oid) => {
                         self.check_new_owner(new, view.collation_name(oid).map(|(schema, _)| schema))?;

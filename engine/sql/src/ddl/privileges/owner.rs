@@ -35,6 +35,13 @@ impl Ddl<'_> {
             return Ok(tag);
         }
         let name = name_of(&set.object)?;
+        if let Some(kind) = crate::ddl::text_search::text_search_kind(set.kind) {
+            let found = self.text_search_to_alter(kind, name).await?;
+            return self
+                .set_object_owner(found.address(), &set.owner, Some(found.namespace))
+                .await
+                .map(|()| tag);
+        }
         match set.kind {
             ObjectKind::Schema => {
                 let schema =

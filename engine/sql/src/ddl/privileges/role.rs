@@ -260,6 +260,7 @@ impl Ddl<'_> {
             }
             self.lock_to_remove(DependencyTarget::Role(role.oid)).await?;
             refuse_role_in_use(self.db, self.ctx, (&view, self.txn.unbounded_snapshot()), role.oid).await?;
+            self.refuse_stored_acl_items(name, "dropped").await?;
             self.db.catalog.drop_role(self.txn, role.oid).await?;
         }
         Ok(())
@@ -287,6 +288,7 @@ impl Ddl<'_> {
         if !self.has_createrole() {
             return Err(denied("permission denied to rename role"));
         }
+        self.refuse_stored_acl_items(name, "renamed").await?;
         let mut new = RoleInfo { name: to.to_owned(), ..RoleInfo::clone(role) };
         // An MD5 hash is salted with the role name, so renaming invalidates it.
         if matches!(new.password.as_deref().and_then(Verifier::parse), Some(Verifier::Md5(_))) {

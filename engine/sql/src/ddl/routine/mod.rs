@@ -96,6 +96,7 @@ impl FunctionOptions {
         for option in options {
             if let FunctionOption::Language(name) = option
                 && matches!(name.as_str(), "c" | "internal")
+                && !ctx.runs_extension_script
             {
                 return Err(match view.is_superuser(ctx.role()) {
                     true => SqlError::unsupported(format!("LANGUAGE {name}")),
@@ -360,6 +361,7 @@ impl Ddl<'_> {
         said: &FunctionOptions,
     ) -> SqlResult<(Language, RoutineBody)> {
         let language = match (&said.language, &create.body) {
+            (Some(name), _) if name == "internal" && self.ctx.runs_extension_script => Language::Internal,
             (Some(name), _) => Language::from_name(name).ok_or_else(|| undefined_language(name))?,
             (None, Some(_)) => Language::Sql,
             (None, None) => return Err(invalid("no language specified")),
@@ -395,7 +397,9 @@ impl Ddl<'_> {
                 .detail(format!("A result of type {shown} requires at least one input of type {needed}.")));
         }
         let (language, body) = self.routine_body(create, &said)?;
-        check_language_usage(&self.view(), self.ctx, language)?;
+        if language != Language::Internal {
+            check_language_usage(&self.view(), self.ctx, language)?;
+        }
         if result.oid == oids::TRIGGER && !parameters.is_empty() {
             return Err(invalid("trigger functions cannot have declared arguments")
                 .hint("The arguments of the trigger can be accessed through TG_NARGS and TG_ARGV instead."));
@@ -553,6 +557,7 @@ impl Ddl<'_> {
                 | RoutineBody::Rule(_),
                 _,
             ) => Ok(()),
+            (_, Language::Internal) => Ok(()),
             (_, Language::PlPgSql) => check_body(&routine).map_err(|error| error.with_context_line(shown)),
             (_, Language::Sql) => {
                 let checked = check_sql_body(self.db, self.ctx, self.txn, &routine).await;

@@ -552,6 +552,7 @@ impl Ddl<'_> {
     /// Resolves the type of a table's column or a composite type's attribute, and rejects types whose values cannot be stored.
     pub(crate) fn resolve_column_type(&mut self, column: &str, name: &TypeName) -> SqlResult<ResolvedType> {
         let declared = self.binder()?.resolve_type_name(name)?;
+        self.view().refuse_storing_builtin_rows(declared.ty)?;
         if is_pseudo_type(declared.ty) {
             let message = format!("column \"{column}\" has pseudo-type {}", declared.ty.name());
             return Err(SqlError::new(sqlstate::INVALID_TABLE_DEFINITION, message));

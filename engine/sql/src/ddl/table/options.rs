@@ -1,4 +1,5 @@
-//! Storage parameters, such as `WITH (fillfactor = 70)`. They are stored and displayed for compatibility, but have no effect.
+//! Storage parameters, such as `WITH (fillfactor = 70)`. Only those of vector indexes have an effect. The others are stored and
+//! displayed for compatibility.
 
 use sextant_catalog::{AccessMethod, OperatorClass};
 use sextant_parser::ast::{DefinitionOption, ObjectName};
@@ -43,6 +44,9 @@ impl ParameterOwner {
             (Index(M::Gist), "buffering") => Switch,
             (Index(M::Gin), "gin_pending_list_limit") => Integer(64, i32::MAX),
             (Index(M::Brin), "pages_per_range") => Integer(1, 131_072),
+            (Index(M::Hnsw), "m") => Integer(2, 100),
+            (Index(M::Hnsw), "ef_construction") => Integer(4, 1000),
+            (Index(M::Ivfflat), "lists") => Integer(1, 32_768),
             (Index(M::Bloom), "length") => Integer(1, 4096),
             (Index(M::Bloom), _) if (1..=32).any(|n| name == format!("col{n}")) => Integer(1, 4095),
             (OperatorClass(class), _) => return class_values(class.access_method, class.name, name),
@@ -73,10 +77,19 @@ fn table_values(name: &str) -> Option<Values> {
 }
 
 fn class_values(method: AccessMethod, class: &str, name: &str) -> Option<Values> {
-    let has_signatures =
-        method == AccessMethod::Gist && matches!(class, "tsvector_ops" | "gist_trgm_ops" | "gist_hstore_ops");
+    let has_signatures = method == AccessMethod::Gist
+        && matches!(
+            class,
+            "tsvector_ops"
+                | "gist_trgm_ops"
+                | "gist_hstore_ops"
+                | "gist_ltree_ops"
+                | "gist__ltree_ops"
+                | "gist__intbig_ops"
+        );
     Some(match name {
         "siglen" if has_signatures => Integer(1, 2024),
+        "numranges" if class == "gist__int_ops" => Integer(1, 252),
         "n_distinct_per_range" if class.ends_with("_bloom_ops") => Real(-1.0, f64::from(i32::MAX)),
         "false_positive_rate" if class.ends_with("_bloom_ops") => Real(0.0001, 0.25),
         "values_per_range" if class.ends_with("_minmax_multi_ops") => Integer(8, 256),

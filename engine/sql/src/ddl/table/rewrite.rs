@@ -52,11 +52,11 @@ impl Ddl<'_> {
                 strings += new.iter().map(Datum::heap_bytes).sum::<usize>();
                 copies.push(new);
                 if strings >= REWRITE_BATCH_BYTES {
-                    relation::insert_unindexed(self.txn, &changed, &copies).await?;
+                    self.store_copies(&changed, &copies).await?;
                     (copies, strings) = (sextant_catalog::RowBatch::new(changed.columns.len()), 0);
                 }
             }
-            relation::insert_unindexed(self.txn, &changed, &copies).await?;
+            self.store_copies(&changed, &copies).await?;
         }
         self.finish_copy(table, changed).await
     }
@@ -84,6 +84,16 @@ impl Ddl<'_> {
             changed.store.insert_reencoded(self.txn, first, histories).await?;
         }
         self.finish_copy(table, changed).await
+    }
+
+    async fn store_copies(
+        &mut self,
+        changed: &TableInfo,
+        copies: &sextant_catalog::RowBatch,
+    ) -> SqlResult<()> {
+        relation::insert_unindexed(self.txn, changed, copies).await?;
+        changed.store.stats.discount_copied_rows(copies.len() as u64);
+        Ok(())
     }
 
     async fn empty_copy(&mut self, table: &TableInfo, mut changed: TableInfo) -> SqlResult<TableInfo> {

@@ -29,6 +29,7 @@ impl Ddl<'_> {
             let message = format!("\"{}\" is not a valid base type for a domain", base.ty.name());
             return Err(SqlError::new(sqlstate::DATATYPE_MISMATCH, message));
         }
+        self.view().refuse_storing_builtin_rows(base.ty)?;
         self.lock_used_type(base.user_type.as_ref()).await?;
         let ty = self.with_collation(base.ty, create.collation.as_ref())?;
         self.lock_collation(ty).await?;

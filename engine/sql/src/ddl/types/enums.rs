@@ -37,11 +37,13 @@ impl Ddl<'_> {
 
     /// Fails with 42710 if a type has this name, including the row type of a table or view.
     pub(crate) fn refuse_type_name(&mut self, namespace: u32, name: &str) -> SqlResult<()> {
-        use sextant_catalog::{Extension, Relation};
+        use sextant_catalog::Relation;
         let view = self.view();
         let relation = view.find_relation(namespace, name);
         let is_row_type = matches!(relation, Some(Relation::Table(_) | Relation::View(_)));
-        let extension = Extension::by_name(name).filter(|extension| extension.defined_type().is_some());
+        let extension = sextant_catalog::EXTENSIONS
+            .iter()
+            .find(|extension| extension.types().any(|ty| ty.catalog_name() == name));
         let is_member =
             extension.is_some_and(|extension| view.extension_schema(extension) == Some(namespace));
         if view.find_type(namespace, name).is_none() && !is_row_type && !is_member {

@@ -1,5 +1,6 @@
 //! CREATE TYPE ... AS RANGE.
 
+use sextant_catalog::Property;
 use sextant_catalog::{AccessMethod, OperatorClass, quote_if_needed};
 use sextant_parser::ast::{DefinitionOption, ObjectName, OptionValue, Statement, TypeName};
 use sextant_values::{SqlError, SqlResult, SqlType, TypeCategory, sqlstate};
@@ -10,7 +11,7 @@ use crate::ddl::index::operator_class::check_default_class;
 /// The longest name of a type, in bytes.
 const NAME_MAX: usize = 63;
 
-/// The options of a range type. `subtype_diff` is not kept: it only guides GiST, whose indexes have no entries here.
+/// The options of a range type. `subtype_diff` is not kept: GiST indexes do not need it here.
 #[derive(Default)]
 struct RangeOptions {
     subtype: Option<TypeName>,
@@ -90,7 +91,15 @@ impl Ddl<'_> {
                 quote_if_needed(name)
             )
         });
-        self.db.catalog.create_range(self.txn, [range, multirange], subtype).await?;
+        self.db.catalog.create_range(self.txn, [range.clone(), multirange], subtype).await?;
+        if let Some(collation) = options.collation.map(|own| own.name).filter(|own| own.name() != "default")
+            && let Some(created) = self.view().find_type(range.0, &range.1).map(|info| info.oid)
+        {
+            self.db
+                .catalog
+                .set_property(self.txn, (created, 0), Property::RangeCollation, collation.name())
+                .await?;
+        }
         self.create_constructors(&range_name, &multirange_name, subtype).await
     }
 
@@ -101,8 +110,11 @@ impl Ddl<'_> {
             .as_ref()
             .ok_or_else(|| SqlError::syntax("type attribute \"subtype\" is required"))?;
         let resolved = self.binder()?.resolve_type_or_row_type(name)?;
-        if resolved.user_type.is_some() {
+        if resolved.user_type.is_some() || self.view().builtin_row_fields(resolved.ty).is_some() {
             return Err(SqlError::unsupported("a range type over a user-defined type"));
+        }
+        if sextant_values::extensions::defining(resolved.ty).is_some() {
+            return Err(SqlError::unsupported(format!("a range type over {}", resolved.ty.name())));
         }
         let (subtype, view) = (SqlType::from_oid_unchecked(resolved.ty.oid), self.view());
         if matches!(subtype.category(), TypeCategory::Pseudo | TypeCategory::Unknown) {

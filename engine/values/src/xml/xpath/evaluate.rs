@@ -7,6 +7,7 @@ use roxmltree::{Attribute, Node};
 use super::{Axis, Expr, NodeTest, Operator, Step, invalid};
 use crate::SqlResult;
 use crate::xml::build::escape_text;
+use crate::xml::cdata::is_mark;
 use crate::xml::serialize::write_node;
 
 /// A node of XPath's data model: a node of the tree, or an attribute of one.
@@ -61,7 +62,7 @@ impl<'a> Item<'a> {
         fn items<'a>(
             nodes: impl Iterator<Item = Node<'a, 'a>> + 'a,
         ) -> Box<dyn Iterator<Item = Item<'a>> + 'a> {
-            Box::new(nodes.map(Item::from))
+            Box::new(nodes.filter(|node| !is_mark(node)).map(Item::from))
         }
         let (node, is_attribute) = (self.node, self.attribute.is_some());
         let ancestors = node.ancestors().skip(usize::from(!is_attribute));

@@ -1,0 +1,229 @@
+//! Scans through an index method. The method yields candidates, so every row is checked against all conditions. For an ordered scan,
+//! the method gives lower bounds of the distances, and a row waits until no later candidate can be nearer.
+
+use std::cmp::Reverse;
+use std::collections::{BinaryHeap, HashSet};
+
+use sextant_catalog::RowBatch;
+use sextant_pages::btree::PositionHint;
+use sextant_query::expr::{EvalCx, Expr, SortKey};
+use sextant_query::functions::similarity_threshold;
+use sextant_query::plan::{MethodAccess, Scan};
+use sextant_tables::stats::RelationCounter;
+use sextant_tables::table::RowId;
+use sextant_tables::table::method::{
+    Accuracy, Candidate, Candidates, IndexCondition, IndexOperation, IndexQuery, IndexStorage,
+};
+use sextant_tables::yielding;
+use sextant_values::{Datum, SqlResult, key};
+
+use super::{FETCH_MAX, FIRST_ROWS, ROWS_MAX, fetch_row};
+use crate::ExecCx;
+
+/// A scan is abandoned if it finds more than this many candidates, and a quarter of the table.
+const ALWAYS_FEW: usize = 1000;
+
+/// A running scan through an index method.
+pub(crate) struct MethodScan {
+    source: Box<dyn Candidates>,
+    /// The current batch of candidates, in reverse order.
+    candidates: Vec<Candidate>,
+    /// The distance below which no later batch is expected to have rows, or `None` after the last batch.
+    floor: Option<f64>,
+    /// The rows fetched so far, if the source may repeat them.
+    seen: Option<HashSet<RowId>>,
+    nearest: Nearest,
+    /// The position of the last row found, which speeds up the next lookup.
+    near: PositionHint,
+    /// The maximum number of rows in the next batch.
+    batch: usize,
+}
+
+/// The rows of an ordered scan that wait for their turn.
+#[derive(Default)]
+struct Nearest {
+    /// The sort key of each row's distance, and its position in `rows`.
+    queue: BinaryHeap<Reverse<(Vec<u8>, usize)>>,
+    /// A row without a finite distance waits for the end of the scan, so its values are not kept.
+    rows: Vec<(RowId, f64, Option<Vec<Datum>>)>,
+    /// The sort key of the last row returned.
+    last: Vec<u8>,
+    /// The number of rows to find before any is returned, because an approximate search may find nearer ones later.
+    least_rows: usize,
+}
+
+fn evaluate(operation: &IndexOperation<Expr>, cx: &EvalCx<'_>) -> SqlResult<IndexOperation<Datum>> {
+    Ok(IndexOperation {
+        column: operation.column,
+        operator: operation.operator,
+        operand: operation.operand.eval(&[], cx)?.into_owned(),
+    })
+}
+
+fn evaluate_condition(condition: &IndexCondition<Expr>, cx: &EvalCx<'_>) -> SqlResult<IndexCondition<Datum>> {
+    let each = |parts: &[_]| parts.iter().map(|part| evaluate_condition(part, cx)).collect::<SqlResult<_>>();
+    Ok(match condition {
+        IndexCondition::One(operation) => IndexCondition::One(evaluate(operation, cx)?),
+        IndexCondition::All(parts) => IndexCondition::All(each(parts)?),
+        IndexCondition::Any(ways) => IndexCondition::Any(each(ways)?),
+    })
+}
+
+fn storage<'a>(scan: &'a Scan, access: &'a MethodAccess) -> IndexStorage<'a> {
+    IndexStorage { index: &access.index.store, table: &scan.table.store }
+}
+
+impl MethodScan {
+    /// Starts the scan. Returns `None` if so many rows match that a sequential scan is faster.
+    pub(crate) async fn start(
+        scan: &Scan,
+        access: &MethodAccess,
+        (first_rows, row_limit): (Option<usize>, usize),
+        cx: &ExecCx<'_>,
+    ) -> SqlResult<Option<MethodScan>> {
+        let (at, ctx, wanted_rows) = (storage(scan, access), cx.ctx, first_rows.unwrap_or(1).max(row_limit));
+        let Some(method) = at.index.method() else { return Ok(None) };
+        let (condition, order) = {
+            let eval = cx.eval_context();
+            let parts = access.conditions.iter().map(|(_, condition)| evaluate_condition(condition, &eval));
+            (
+                IndexCondition::All(parts.collect::<SqlResult<_>>()?),
+                access.order.as_ref().map(|(_, by)| evaluate(by, &eval)).transpose()?,
+            )
+        };
+        let (setting, threshold) =
+            (|name: &str| ctx.setting(name), |operator: &str| similarity_threshold(ctx, operator));
+        let query = IndexQuery { condition, order, wanted_rows, setting: &setting, threshold: &threshold };
+        let Some(source) = method.scan(at, cx.snapshot, &query).await? else { return Ok(None) };
+        let mut started = MethodScan {
+            candidates: Vec::new(),
+            floor: Some(f64::NEG_INFINITY),
+            seen: source.may_repeat_rows().then(HashSet::new),
+            nearest: Nearest {
+                least_rows: if source.accuracy() == Accuracy::Exact { 0 } else { wanted_rows },
+                ..Nearest::default()
+            },
+            near: PositionHint::default(),
+            batch: first_rows.unwrap_or(FIRST_ROWS).clamp(1, ROWS_MAX),
+            source,
+        };
+        let wants_all = access.order.is_none() && first_rows.is_none() && started.seen.is_some();
+        Ok((!wants_all || started.collect_in_table_order(at).await?).then_some(started))
+    }
+
+    /// Reads all candidates and sorts them by row. Returns false if there are too many.
+    async fn collect_in_table_order(&mut self, at: IndexStorage<'_>) -> SqlResult<bool> {
+        while self.source.next_batch(at, &mut self.candidates).await?.is_some() {
+            if self.candidates.len() > ALWAYS_FEW
+                && self.candidates.len() as u64 > at.table.row_count_upper_bound().await? / 4
+            {
+                return Ok(false);
+            }
+        }
+        at.table.stats.index(at.index.oid).add(RelationCounter::RowsRead, self.candidates.len() as u64);
+        self.candidates.sort_unstable_by_key(|candidate| Reverse(candidate.row));
+        self.candidates.dedup_by_key(|candidate| candidate.row);
+        (self.floor, self.seen) = (None, None);
+        Ok(true)
+    }
+
+    /// Returns the next candidate that has not been fetched, if the current or the next batch has one.
+    async fn next_candidate(&mut self, at: IndexStorage<'_>) -> SqlResult<Option<RowId>> {
+        yielding::yield_if_due_amortized().await;
+        if self.candidates.is_empty() {
+            self.floor = self.source.next_batch(at, &mut self.candidates).await?;
+            self.candidates.reverse();
+            // The posting lists of GIN count their entries themselves.
+            let read = if self.seen.is_some() { self.candidates.len() } else { 0 };
+            at.table.stats.index(at.index.oid).add(RelationCounter::RowsRead, read as u64);
+        }
+        Ok(self
+            .candidates
+            .pop()
+            .map(|candidate| candidate.row)
+            .filter(|row| self.seen.as_mut().is_none_or(|seen| seen.insert(*row))))
+    }
+
+    fn has_candidates(&self) -> bool {
+        !self.candidates.is_empty() || self.floor.is_some()
+    }
+
+    /// Whether the nearest waiting row comes before all rows that are still to be fetched.
+    fn is_nearest_known(&self) -> bool {
+        let Some(Reverse((_, n))) = self.nearest.queue.peek() else { return false };
+        let (distance, next) =
+            (self.nearest.rows[*n].1, self.candidates.last().map(|next| next.distance).or(self.floor));
+        next.is_none_or(|next| {
+            distance <= next && distance < f64::INFINITY && self.nearest.rows.len() >= self.nearest.least_rows
+        })
+    }
+
+    /// Appends rows that pass the filter to `out`. Returns false when the scan has ended.
+    pub(crate) async fn fill(
+        &mut self,
+        scan: &Scan,
+        access: &MethodAccess,
+        cx: &ExecCx<'_>,
+        bytes: &mut Vec<u8>,
+        (ids, out): (&mut Vec<RowId>, &mut RowBatch),
+    ) -> SqlResult<bool> {
+        let mut fetched = 0;
+        while out.len() < self.batch && (fetched < FETCH_MAX || out.is_empty()) {
+            if self.is_nearest_known() {
+                let Some((id, row)) = self.nearest.pop() else { continue };
+                ids.push(id);
+                match row {
+                    Some(row) => out.push(row),
+                    None => {
+                        fetched += fetch_row(scan, cx, (id, &mut self.near), bytes, out).await?.unwrap_or(0)
+                    }
+                }
+                ids.truncate(out.len());
+            } else if !self.has_candidates() {
+                return Ok(false);
+            } else if let Some(id) = self.next_candidate(storage(scan, access)).await?
+                && let Some(len) = fetch_row(scan, cx, (id, &mut self.near), bytes, out).await?
+            {
+                fetched += len;
+                match &access.order {
+                    Some((key, _)) => self.nearest.take_last_row(
+                        out,
+                        id,
+                        (key, self.source.accuracy()),
+                        &cx.eval_context(),
+                    )?,
+                    None => ids.push(id),
+                }
+            }
+        }
+        self.batch = (self.batch * 2).min(ROWS_MAX);
+        Ok(true)
+    }
+}
+
+impl Nearest {
+    /// Moves the last row of `out` into the queue.
+    fn take_last_row(
+        &mut self,
+        out: &mut RowBatch,
+        id: RowId,
+        (by, accuracy): (&SortKey, Accuracy),
+        cx: &EvalCx<'_>,
+    ) -> SqlResult<()> {
+        let row = out.rows().last().unwrap_or_default().to_vec();
+        out.pop();
+        let (distance, mut sort_key) = (by.expr.eval(&row, cx)?, Vec::new());
+        key::encode(&distance, by.ty, by.order, &mut sort_key);
+        if accuracy != Accuracy::Approximate || sort_key >= self.last {
+            self.queue.push(Reverse((sort_key, self.rows.len())));
+            self.rows.push((id, distance.magnitude(), (distance.magnitude() < f64::INFINITY).then_some(row)));
+        }
+        Ok(())
+    }
+
+    fn pop(&mut self) -> Option<(RowId, Option<Vec<Datum>>)> {
+        let Reverse((sort_key, n)) = self.queue.pop()?;
+        self.last = sort_key;
+        Some((self.rows[n].0, self.rows[n].2.take()))
+    }
+}

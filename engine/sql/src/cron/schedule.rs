@@ -1,0 +1,183 @@
+//! The schedule of a job: five fields as in crontab, a macro such as `@daily`, or an interval in seconds. All times are UTC.
+
+use sextant_values::{SqlError, SqlResult, date_parts, sqlstate};
+
+/// The longest text of a schedule. Such a text is stored within its row.
+const BYTES_MAX: usize = 1000;
+const MONTHS: [&str; 12] =
+    ["jan", "feb", "mar", "apr", "may", "jun", "jul", "aug", "sep", "oct", "nov", "dec"];
+const WEEKDAYS: [&str; 7] = ["sun", "mon", "tue", "wed", "thu", "fri", "sat"];
+/// The bit of [`Calendar::days`] for `$`, the last day of a month.
+const LAST_DAY: u64 = 1;
+
+/// When a job runs.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub enum Schedule {
+    Calendar(Calendar),
+    /// Whenever this many seconds have passed since the previous run began.
+    Interval(i64),
+    /// Whenever a writer starts.
+    AtStart,
+}
+
+/// The five fields of a schedule, each as a set of bits.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub struct Calendar {
+    minutes: u64,
+    hours: u64,
+    days: u64,
+    months: u64,
+    weekdays: u64,
+    /// Whether a date must match both the day and the weekday, which is the case if either field starts with `*`.
+    needs_both_days: bool,
+}
+
+impl Schedule {
+    /// Parses a schedule. Fails with 22023 if it is not valid.
+    pub fn parse(text: &str) -> SqlResult<Schedule> {
+        let parsed = (text.len() <= BYTES_MAX).then(|| Schedule::from_lowercase(&text.to_ascii_lowercase()));
+        parsed.flatten().ok_or_else(|| {
+            SqlError::new(sqlstate::INVALID_PARAMETER_VALUE, format!("invalid schedule: {text}"))
+                .hint("Use cron format (e.g. 5 4 * * *), or interval format '[1-59] seconds'")
+        })
+    }
+
+    fn from_lowercase(text: &str) -> Option<Schedule> {
+        match text.split_ascii_whitespace().collect::<Vec<_>>()[..] {
+            ["@reboot" | "@restart"] => Some(Schedule::AtStart),
+            ["@yearly" | "@annually"] => Schedule::from_lowercase("0 0 1 1 *"),
+            ["@monthly"] => Schedule::from_lowercase("0 0 1 * *"),
+            ["@weekly"] => Schedule::from_lowercase("0 0 * * 0"),
+            ["@daily" | "@midnight"] => Schedule::from_lowercase("0 0 * * *"),
+            ["@hourly"] => Schedule::from_lowercase("0 * * * *"),
+            [count, "second" | "seconds"] => number(count)
+                .filter(|count| (1..60).contains(count))
+                .map(|count| Schedule::Interval(count.into())),
+            [minutes, hours, days, months, weekdays] => {
+                let day = |item| if item == "$" { Some(LAST_DAY) } else { range(item, (1, 31), &[]) };
+                let of_week = field(weekdays, |item| range(item, (0, 7), &WEEKDAYS))?;
+                Some(Schedule::Calendar(Calendar {
+                    minutes: field(minutes, |item| range(item, (0, 59), &[]))?,
+                    hours: field(hours, |item| range(item, (0, 23), &[]))?,
+                    days: field(days, day)?,
+                    months: field(months, |item| range(item, (1, 12), &MONTHS))?,
+                    // Sunday is both 0 and 7.
+                    weekdays: of_week | (of_week >> 7),
+                    needs_both_days: days.starts_with('*') || weekdays.starts_with('*'),
+                }))
+            }
+            _ => None,
+        }
+    }
+}
+
+impl Calendar {
+    /// Returns the last matching time after `after` and up to `until`. Times are in seconds since 2000-01-01.
+    #[must_use]
+    pub fn last_match(&self, after: i64, until: i64) -> Option<i64> {
+        let mut minutes = after.div_euclid(60) + 1..=until.div_euclid(60);
+        minutes.rfind(|minute| self.matches(*minute)).map(|minute| minute * 60)
+    }
+
+    fn matches(&self, minute: i64) -> bool {
+        let has = |set: u64, value: i64| (set >> value) & 1 == 1;
+        let (date, of_day) = (minute.div_euclid(24 * 60), minute.rem_euclid(24 * 60));
+        let (_, month, day) = date_parts(date as i32);
+        let is_last = date_parts(date as i32 + 1).2 == 1;
+        let by_day = has(self.days, day.into()) || is_last && self.days & LAST_DAY != 0;
+        // 2000-01-01 was a Saturday.
+        let by_weekday = has(self.weekdays, (date + 6).rem_euclid(7));
+        has(self.minutes, of_day % 60)
+            && has(self.hours, of_day / 60)
+            && has(self.months, month.into())
+            && if self.needs_both_days { by_day && by_weekday } else { by_day || by_weekday }
+    }
+}
+
+fn number(text: &str) -> Option<u32> {
+    text.parse().ok().filter(|_| !text.starts_with('+'))
+}
+
+/// Parses a comma-separated list.
+fn field<'a>(text: &'a str, item: impl Fn(&'a str) -> Option<u64>) -> Option<u64> {
+    text.split(',').try_fold(0, |set, text| Some(set | item(text)?))
+}
+
+/// Parses a value, or `*` or a range with an optional step. `names` stand for the values from `lowest` on.
+fn range(text: &str, (lowest, highest): (u32, u32), names: &[&str]) -> Option<u64> {
+    let value = |text: &str| {
+        let named = (lowest..).zip(names).find(|(_, name)| **name == text).map(|(value, _)| value);
+        named.or_else(|| number(text)).filter(|value| (lowest..=highest).contains(value))
+    };
+    let (span, step) = text.split_once('/').map_or((text, None), |(span, step)| (span, Some(step)));
+    let (first, last) = match span.split_once('-') {
+        // A range of weekdays may end with Sunday.
+        Some((first, "sun")) if names == WEEKDAYS && value(first)? > 0 => (value(first)?, 7),
+        Some((first, last)) => (value(first)?, value(last)?),
+        None if span == "*" => (lowest, highest),
+        None if step.is_none() => (value(span)?, value(span)?),
+        None => return None,
+    };
+    let step = step.map_or(Some(1), number).filter(|step| *step > 0 && first <= last)?;
+    Some((first..=last).step_by(step as usize).fold(0, |set, value| set | (1 << value)))
+}
+
+#[cfg(test)]
+mod tests {
+    use sextant_values::make_date;
+
+    use super::*;
+
+    /// Returns the days of February 2024 on which a schedule matches at some time. The first was a Thursday.
+    fn days_of_february(text: &str) -> Vec<u32> {
+        let Ok(Schedule::Calendar(calendar)) = Schedule::parse(text) else { panic!("{text}") };
+        let start = |day| i64::from(make_date(2024, 2, day).unwrap()) * 86_400;
+        (1..=29).filter(|day| calendar.last_match(start(*day) - 1, start(*day) + 86_399).is_some()).collect()
+    }
+
+    #[test]
+    fn days_match_as_in_crontab() {
+        for (text, days) in [
+            ("0 12 $ * *", &[29][..]),
+            ("0 12 1,$ FEB *", &[1, 29]),
+            ("0 0 * jan,mar-dec *", &[]),
+            ("@weekly", &[4, 11, 18, 25]),
+            ("5 4 * * 7", &[4, 11, 18, 25]),
+            ("0 0 13 * fri", &[2, 9, 13, 16, 23]),
+            ("0 0 */2 * fri", &[9, 23]),
+            ("0 0 3-20/8 * *", &[3, 11, 19]),
+            ("0 0 */10 * sat-sun", &[11]),
+            ("@monthly", &[1]),
+        ] {
+            assert_eq!(days_of_february(text), days, "{text}");
+        }
+    }
+
+    #[test]
+    fn the_last_match_excludes_the_start_of_the_period() {
+        let Ok(Schedule::Calendar(calendar)) = Schedule::parse(" */15  1-2 * * * ") else { panic!() };
+        assert_eq!(calendar.last_match(0, 3599), None);
+        assert_eq!(calendar.last_match(3599, 3600), Some(3600));
+        assert_eq!(calendar.last_match(3600, 4499), None);
+        assert_eq!(calendar.last_match(0, 86_399), Some(2 * 3600 + 45 * 60));
+    }
+
+    #[test]
+    fn invalid_schedules_are_refused() {
+        assert_eq!(Schedule::parse("59 Seconds").ok(), Some(Schedule::Interval(59)));
+        let fields = [
+            "60 * * * *",
+            "* * 0 * *",
+            "* * * * 8",
+            "5-1 * * * *",
+            "*/0 * * * *",
+            "5/2 * * * *",
+            "$ * * * *",
+        ];
+        let others =
+            ["", "* * * *", "* * * * * *", "1, * * * *", "0 seconds", "60 seconds", "1 minute", "@often"];
+        for text in fields.into_iter().chain(others) {
+            assert!(Schedule::parse(text).is_err(), "{text}");
+        }
+    }
+}

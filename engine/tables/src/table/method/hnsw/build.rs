@@ -1,0 +1,227 @@
+//! Builds the graph of an `hnsw` index in memory on all processors, and then writes it in key order. Rows that do not fit in memory
+//! are inserted one at a time afterwards.
+
+use std::cell::RefCell;
+use std::pin::pin;
+use std::sync::Arc;
+use std::task::{Context, Waker};
+
+use parking_lot::Mutex;
+use sextant_pages::buffer::Step;
+
+use super::super::points::{PointId, split_key};
+use super::super::storage::Entry;
+use super::super::{BuildOptions, IndexMethod, parallel};
+use super::Hnsw;
+use super::graph::{Graph, Search};
+use super::pages::{StoredGraph, links_key};
+use crate::stats::progress;
+use crate::table::BuildError;
+use crate::table::build::{KeyScan, LOADING};
+use crate::txn::TxnError;
+
+const WRITTEN_AT_ONCE: usize = 2048;
+/// The memory of a point besides its elements and links.
+const POINT_OVERHEAD_BYTES: usize = 128;
+
+/// A graph whose point ids are positions in its lists.
+#[derive(Default)]
+struct MemoryGraph {
+    /// The id that each point has in the index, in ascending order.
+    stored_ids: Vec<PointId>,
+    points: Vec<Box<[u8]>>,
+    /// The links of each point in each of its layers.
+    links: Vec<Mutex<Vec<Vec<PointId>>>>,
+    entry: Mutex<Option<(PointId, u8)>>,
+}
+
+impl Graph for MemoryGraph {
+    async fn run<T: Send>(&self, mut step: impl FnMut() -> Step<T> + Send) -> Result<T, TxnError> {
+        Ok(step().expect("a graph in memory needs no pages"))
+    }
+
+    fn read_links(&self, id: PointId, layer: u8, out: &mut Vec<PointId>) -> Step<bool> {
+        out.clear();
+        Ok(self.links[id as usize]
+            .lock()
+            .get(usize::from(layer))
+            .map(|links| out.extend_from_slice(links))
+            .is_some())
+    }
+
+    async fn set_links(
+        &self,
+        (id, layer): (PointId, u8),
+        expected: Option<&[PointId]>,
+        links: &[PointId],
+    ) -> Result<bool, TxnError> {
+        let (mut layers, layer) = (self.links[id as usize].lock(), usize::from(layer));
+        if layers.len() <= layer {
+            layers.resize(layer + 1, Vec::new());
+        }
+        let is_expected = expected.is_none_or(|expected| layers[layer] == expected);
+        if is_expected {
+            links.clone_into(&mut layers[layer]);
+        }
+        Ok(is_expected)
+    }
+
+    #[inline]
+    fn read_point<R>(&self, id: PointId, mut read: impl FnMut(&[u8]) -> R) -> Step<Option<R>> {
+        Ok(Some(read(&self.points[id as usize])))
+    }
+
+    #[inline]
+    fn prefetch(&self, ids: &[PointId], bytes: usize) {
+        for point in ids.iter().rev().map(|id| &self.points[*id as usize]) {
+            sextant_pages::buffer::prefetch_slice(&point[..bytes.min(point.len())]);
+        }
+    }
+
+    #[inline]
+    fn prefetch_links(&self, id: PointId, layer: u8) {
+        if let Some(links) = self.links[id as usize].lock().get(usize::from(layer)) {
+            sextant_pages::buffer::prefetch_slice(links);
+        }
+    }
+}
+
+/// Runs an operation on a graph in memory. Nothing waits there, so one poll completes it.
+fn complete(operation: impl AsyncFnOnce(&mut Search) -> Result<(), TxnError>) {
+    thread_local!(static SEARCH: RefCell<Search> = RefCell::default());
+    SEARCH
+        .with_borrow_mut(|search| _ = pin!(operation(search)).poll(&mut Context::from_waker(Waker::noop())));
+}
+
+impl MemoryGraph {
+    fn make_reachable(&self, method: &Hnsw, n: usize) {
+        let entry = *self.entry.lock();
+        if let Some(entry) = entry.filter(|_| method.level_of(self.stored_ids[n]) > 0) {
+            complete(async |search| method.make_reachable(self, search, n as PointId, entry).await);
+        }
+    }
+
+    fn insert(&self, method: &Hnsw, n: usize) {
+        let (point, mut entry) = ((n as PointId, method.level_of(self.stored_ids[n])), self.entry.lock());
+        let current = *entry;
+        // A point that becomes the entry point is inserted alone.
+        let raising = current.is_none_or(|(_, top)| point.1 > top).then(|| {
+            *entry = Some(point);
+            entry
+        });
+        complete(async |search| method.link(self, search, point, current).await);
+        drop(raising);
+    }
+
+    fn stored_links(&self, n: usize, layer: u8) -> Option<Vec<PointId>> {
+        Some(
+            self.links[n]
+                .lock()
+                .get(usize::from(layer))?
+                .iter()
+                .map(|link| self.stored_ids[*link as usize])
+                .collect(),
+        )
+    }
+
+    async fn write(&self, stored: &StoredGraph<'_>) -> Result<(), TxnError> {
+        let batches = || {
+            (0..self.points.len())
+                .step_by(WRITTEN_AT_ONCE)
+                .map(|first| first..self.points.len().min(first + WRITTEN_AT_ONCE))
+        };
+        for batch in batches() {
+            let entries: Vec<Entry> =
+                batch.flat_map(|n| stored.points().entries(self.stored_ids[n], &self.points[n])).collect();
+            stored.at.insert_sorted(&entries).await?;
+        }
+        let top = self.entry.lock().map_or(0, |(_, top)| top);
+        for layer in 0..=top {
+            for batch in batches() {
+                let entry = |n: usize| {
+                    Some((
+                        links_key(self.stored_ids[n], layer).to_vec(),
+                        stored.encode_links(self.stored_links(n, layer)?.into_iter(), layer),
+                    ))
+                };
+                let entries: Vec<Entry> = batch.filter_map(entry).collect();
+                stored.at.insert_sorted(&entries).await?;
+            }
+        }
+        Ok(())
+    }
+
+    /// Links the points that writers added during a concurrent build, and that so far form a graph of their own.
+    async fn merge_concurrent_points(
+        &self,
+        stored: &StoredGraph<'_>,
+        added: Vec<PointId>,
+    ) -> Result<(), TxnError> {
+        let entry = self.entry.lock().map(|(n, top)| (self.stored_ids[n as usize], top));
+        let mut search = Search::default();
+        for id in added {
+            let own = stored.layers_of(id).await?;
+            let level = own.len().checked_sub(1).map_or(stored.method.level_of(id), |top| top as u8);
+            // The stored links of a point that is in both graphs lack those from the build.
+            if let Ok(n) = self.stored_ids.binary_search(&id) {
+                for (layer, links) in (0..).zip(own) {
+                    stored
+                        .set_links(
+                            (id, layer),
+                            None,
+                            &[self.stored_links(n, layer).unwrap_or_default(), links].concat(),
+                        )
+                        .await?;
+                }
+            }
+            stored.method.link(stored, &mut search, (id, level), entry).await?;
+            crate::yielding::yield_if_due().await;
+        }
+        Ok(())
+    }
+}
+
+pub(super) async fn build(stored: &StoredGraph<'_>, options: BuildOptions) -> Result<u64, BuildError> {
+    let (method, at) = (stored.method, stored.at);
+    let (mut scan, mut graph) = (KeyScan::new(at).await?, MemoryGraph::default());
+    let (mut bytes, mut count) = (0, 0);
+    while bytes < options.memory
+        && let Some(keys) = scan.next().await?
+    {
+        count += keys.len() as u64;
+        for (row, key) in keys {
+            let (id, point) = split_key(row, &key);
+            if point.is_empty() {
+                stored.without_distance().put(id, point).await?;
+            } else if graph.stored_ids.last() != Some(&id) {
+                bytes += point.len() + 8 * method.links_max(0) + POINT_OVERHEAD_BYTES;
+                graph.stored_ids.push(id);
+                graph.points.push(point.into());
+                graph.links.push(Mutex::default());
+            }
+        }
+    }
+    progress::enter_phase(LOADING);
+    let graph = Arc::new(graph);
+    for pass in [MemoryGraph::insert, MemoryGraph::make_reachable] {
+        let shared = graph.clone();
+        parallel::map(graph.points.len(), move |n| pass(&shared, &method, n)).await?;
+    }
+    if options.is_concurrent {
+        let mut added = Vec::new();
+        // Writers wait while the graph is written, so that all points from before that are known.
+        let exclusive = at.structure().write().await;
+        stored.points().for_each(|id, _| added.push(id)).await?;
+        graph.write(stored).await?;
+        drop(exclusive);
+        graph.merge_concurrent_points(stored, added).await?;
+    } else {
+        graph.write(stored).await?;
+    }
+    drop(graph);
+    while let Some(keys) = scan.next().await? {
+        count += keys.len() as u64;
+        method.insert(at, &keys).await?;
+    }
+    Ok(count)
+}
