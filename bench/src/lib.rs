@@ -23,6 +23,7 @@
 //! | `drops` | dropping a large table during commits |
 //! | `catalog` | DDL, catalog queries and `pg_dump` with many tables |
 //! | `queries` | the queries of a web application |
+//! | `vector`, `gist` | searches through vector and GiST indexes |
 //! | `scan` | analytical queries over whole tables |
 //! | `loads` | bulk loading |
 //! | `tpch` | the 22 queries of TPC-H |
@@ -46,6 +47,7 @@ mod device;
 mod drops;
 mod encryption;
 mod failover;
+mod gist;
 mod groups;
 mod growth;
 pub mod html;
@@ -68,6 +70,7 @@ mod scan;
 mod sql;
 pub mod table;
 mod tpch;
+mod vector;
 pub mod workload;
 
 use std::path::PathBuf;

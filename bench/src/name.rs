@@ -67,6 +67,10 @@ pub enum BenchName {
     Capacity,
     /// Analytical queries over whole tables.
     Scan,
+    /// Nearest-neighbour search of vectors, beside pgvector.
+    Vector,
+    /// Range and nearest-neighbour lookups through GiST indexes.
+    Gist,
     /// Bulk loading: COPY, INSERT ... SELECT, and adding a primary key.
     Load,
     /// The 22 queries of TPC-H. Needs a build with `--features tpch`.
@@ -92,8 +96,8 @@ impl BenchName {
     #[must_use]
     pub fn is_standard_workload(self) -> bool {
         use BenchName::{
-            All, Backup, Branches, Capacity, Catalog, Clone, Drop, Encryption, Failover, Groups, Growth, Lag,
-            Load, Pooling, Queries, Region, Replication, Restart, Scan, Tls, Tpch,
+            All, Backup, Branches, Capacity, Catalog, Clone, Drop, Encryption, Failover, Gist, Groups,
+            Growth, Lag, Load, Pooling, Queries, Region, Replication, Restart, Scan, Tls, Tpch, Vector,
         };
         let is_other = matches!(
             self,
@@ -113,6 +117,8 @@ impl BenchName {
                 | Catalog
                 | Clone
                 | Scan
+                | Vector
+                | Gist
                 | Tpch
                 | Queries
                 | Branches
@@ -183,6 +189,8 @@ impl BenchName {
             None if self == BenchName::Catalog => "catalog",
             None if self == BenchName::Clone => "clone",
             None if self == BenchName::Scan => "scan",
+            None if self == BenchName::Vector => "vector",
+            None if self == BenchName::Gist => "gist",
             None if self == BenchName::Tpch => "tpch",
             None if self == BenchName::Queries => "queries",
             None if self == BenchName::Branches => "branches",

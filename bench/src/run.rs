@@ -12,6 +12,7 @@ use crate::{
     encryption, failover, groups, growth, html, lag, loads, options, pooling, queries, region, replication,
     restart, scan, tpch,
 };
+use crate::{gist, vector};
 
 /// The results of one benchmark.
 #[derive(Debug, Clone, Serialize)]
@@ -78,6 +79,8 @@ fn other(
         BenchName::Region => BenchResult::Table(region::run(args, sextant)?),
         BenchName::Encryption => BenchResult::Table(encryption::run(args)?),
         BenchName::Restart => BenchResult::Table(restart::run(args, sextant)?),
+        BenchName::Vector => BenchResult::Table(vector::run(args, sextant)?),
+        BenchName::Gist => BenchResult::Table(gist::run(args, sextant)?),
         BenchName::Scan => BenchResult::Table(scan::run(args, sextant)?),
         BenchName::Queries => BenchResult::Table(queries::run(args, sextant)?),
         BenchName::Tpch => BenchResult::Table(tpch::run(args, sextant)?),

@@ -159,6 +159,15 @@ impl SextantCluster {
         SextantCluster::launch(sextant, segments, &["--replicas", &replicas.to_string()])
     }
 
+    /// Starts a cluster with one read replica, in which each engine has a page cache of `bytes`.
+    pub(crate) fn with_replica_and_cache(
+        sextant: &Path,
+        segments: SegmentLayout,
+        bytes: u64,
+    ) -> Result<SextantCluster, BenchError> {
+        SextantCluster::launch(sextant, segments, &["--replicas", "1", "--cache-bytes", &bytes.to_string()])
+    }
+
     /// Starts a cluster whose router pools its clients over `size` connections.
     pub(crate) fn with_pool(
         sextant: &Path,
