@@ -40,16 +40,18 @@ const fn application(
 }
 
 /// The applications that run without TLS.
-pub(crate) static ALL: [Application; 10] = [
+pub(crate) static ALL: [Application; 12] = [
     application("psycopg", Language::Python, "psycopg", "psycopg/warehouse.py"),
     application("psycopg_cursor", Language::Python, "psycopg", "psycopg/cursor_parameters.py"),
     application("sqlalchemy", Language::Python, "alembic", "sqlalchemy/school.py"),
     application("django", Language::Python, "django", "django/tour.py"),
     application("asyncpg", Language::Python, "asyncpg", "asyncpg/meters.py"),
+    application("pgvector_python", Language::Python, "pgvector", "psycopg/vectors.py"),
     application("jdbc", Language::Java, "org.postgresql.Driver", "jdbc/Hotel.java"),
     application("node_pg", Language::Node, "pg", "node/pg.js"),
     application("sequelize", Language::Node, "sequelize", "node/sequelize.js"),
     application("sequelize_enum", Language::Node, "sequelize", "node/sequelize_enum.js"),
+    application("pgvector_node", Language::Node, "pgvector", "node/vectors.js"),
     application("typeorm", Language::Node, "typeorm", "node/typeorm.js"),
 ];
 
