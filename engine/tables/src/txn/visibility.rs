@@ -134,7 +134,7 @@ impl TransactionSystem {
     }
 
     /// Calls `f` on each version that is not rolled back, newest first, until `f` returns false. The caller must hold a registered
-    /// snapshot. `f` must stop no later than the first version that every snapshot sees (committed at or below the horizon).
+    /// snapshot. The walk ends at the first version that every snapshot sees (committed at or below the horizon).
     pub(crate) fn each_version(
         &self,
         tree: &Tree,
@@ -149,7 +149,13 @@ impl TransactionSystem {
             if outcome != Outcome::Aborted && !f(&header, outcome, &row)? {
                 return Ok(());
             }
-            match self.previous_version(tree, row_id, &header, &mut row)? {
+            let previous = self.previous_version(tree, row_id, &header, &mut row);
+            // The horizon may have advanced since the caller read it, and the undo page may then have been reused. So what was read
+            // counts only if the horizon is still below this version afterwards.
+            if matches!(outcome, Outcome::Committed(lsn) if lsn <= self.horizon()) {
+                return Ok(());
+            }
+            match previous? {
                 Some(older) => header = older,
                 None => return Ok(()),
             }

@@ -20,6 +20,29 @@ async fn a_row_is_seen_once_its_transaction_is_committed() {
     assert_eq!(bed.scan(&before).await, vec![]);
 }
 
+/// Vacuum walks with the horizon of its start, although undo pages are reused as the horizon advances.
+#[tokio::test]
+async fn a_walk_over_versions_ends_at_the_current_horizon() {
+    let bed = Bed::new().await;
+    let id = bed.committed(b"old").await;
+    let older = bed.now();
+    let mut txn = bed.begin();
+    bed.update(&mut txn, id, b"new").await.unwrap();
+    txn.commit().await.unwrap();
+    let (_own, value) = (bed.now(), bed.table.stored(id).await.unwrap().unwrap());
+    let versions = || {
+        let mut count = 0;
+        let walked = bed.system.each_version(&bed.table.tree, id.0, &value, |_, _, _| {
+            count += 1;
+            Ok(true)
+        });
+        walked.ok().map(|()| count)
+    };
+    assert_eq!(versions(), Some(2));
+    drop(older);
+    assert_eq!(versions(), Some(1));
+}
+
 #[tokio::test]
 async fn every_snapshot_sees_its_own_version() {
     let bed = Bed::new().await;
