@@ -126,6 +126,7 @@ impl Session {
                 self.index_concurrently(kind, portal, wire).await
             }
             K::CopyFrom(spec) => {
+                self.ensure_transaction()?;
                 let lent = self.lend_cursors();
                 let copied = self.copy_in(spec, wire).await;
                 self.follow_routines(lent);
