@@ -30,7 +30,7 @@ pub enum BenchName {
     SelectRandomRanges,
     /// The five transactions of TPC-C, without think time.
     Tpcc,
-    /// All benchmarks but `pooling`, in sequence.
+    /// All benchmarks but `pooling` and `vector`, in sequence.
     All,
     /// One storage node: log appends, compared with fio.
     Append,
@@ -133,9 +133,9 @@ impl BenchName {
         use clap::ValueEnum;
         match self {
             BenchName::All => {
-                // `all` does not need PgBouncer.
+                // `all` does not need PgBouncer or pgvector.
                 let is_there = |name: &BenchName| {
-                    ![self, BenchName::Pooling].contains(name)
+                    ![self, BenchName::Pooling, BenchName::Vector].contains(name)
                         && (*name != BenchName::Tpch || cfg!(feature = "tpch"))
                 };
                 Self::value_variants().iter().copied().filter(is_there).collect()
@@ -213,7 +213,7 @@ mod tests {
         names.dedup();
         assert_eq!(
             names.len(),
-            34 + usize::from(cfg!(feature = "tpch")),
+            35 + usize::from(cfg!(feature = "tpch")),
             "figures of two benchmarks would have one name"
         );
     }
