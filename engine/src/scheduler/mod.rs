@@ -194,7 +194,7 @@ impl Scheduler {
         let run = ClaimedRun { command: committed.clone().and(run.command), ..run };
         let (server, reports) = (Arc::clone(&self.server), self.reports.clone());
         self.server.spawn_worker(async move {
-            // Nobody listens once the extension is dropped.
+            // The scheduler closes the channel when the extension is dropped.
             let report = |change| drop(reports.send((job, change)));
             let outcome = Box::pin(client::run(&server, run, |pid| report(RunChange::Started(pid)))).await;
             report(RunChange::Ended(now_micros(), outcome));

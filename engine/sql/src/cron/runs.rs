@@ -42,7 +42,7 @@ pub enum RunChange {
     Ended(i64, Result<String, String>),
 }
 
-/// Returns the jobs that should run. It reads the stored rows directly, which needs no session and runs nobody's code.
+/// Returns the jobs that should run. It reads the stored rows directly, so it needs no session and runs no user-defined code.
 pub async fn list_jobs(db: &OpenDatabase, installation: Installation) -> SqlResult<Vec<ListedJob>> {
     let mut txn = db.txns.begin(Isolation::ReadCommitted);
     let view = installation.lock(db, &mut txn, LockWait::NoWait).await?;

@@ -128,7 +128,7 @@ impl Cutter {
     }
 }
 
-/// Creates the summaries of an index that nobody else uses yet.
+/// Creates the summaries of an index that no other transaction uses yet.
 pub(super) async fn build(at: IndexStorage<'_>) -> Result<(), TxnError> {
     for level in 1..=TOP {
         let (mut cutter, mut next) = (Cutter::new(level, &[]), Some(vec![level - 1]));
