@@ -391,6 +391,20 @@ fn of_columns(parts: Vec<IndexColumn>, plain: Vec<usize>, columns: &[ColumnInfo]
     })
 }
 
+/// Returns a function that decodes the columns of a stored row that an index reads.
+pub(super) fn input_decoder(
+    parts: &[IndexColumn],
+    predicate: Option<&IndexExpr>,
+    columns: &[ColumnInfo],
+) -> impl Fn(&[u8]) -> Option<Vec<Datum>> + use<> {
+    let (layout, inputs) = (TableInfo::row_layout_for(columns), inputs(parts, predicate));
+    let wanted: Vec<bool> = (0..columns.len()).map(|n| inputs.contains(&n)).collect();
+    move |bytes| {
+        let mut row = Vec::with_capacity(wanted.len());
+        layout.decode_into(bytes, &wanted, &mut row).ok().map(|()| row)
+    }
+}
+
 /// Returns the key function of an expression or partial index. A row version whose expression fails has no entry, because the
 /// statement that wrote it failed.
 fn of_expressions(
@@ -398,12 +412,9 @@ fn of_expressions(
     predicate: Option<Arc<IndexExpr>>,
     columns: &[ColumnInfo],
 ) -> OneKeyOf {
-    let layout = TableInfo::row_layout_for(columns);
-    let inputs = inputs(&parts, predicate.as_deref());
-    let wanted: Vec<bool> = (0..columns.len()).map(|n| inputs.contains(&n)).collect();
+    let decode = input_decoder(&parts, predicate.as_deref(), columns);
     Arc::new(move |bytes| {
-        let mut row = Vec::with_capacity(wanted.len());
-        layout.decode_into(bytes, &wanted, &mut row).ok()?;
+        let row = decode(bytes)?;
         let mut bytes = Vec::with_capacity(16);
         let has_null = key_of_row(&parts, predicate.as_deref(), &row, &mut bytes).ok()??;
         Some(IndexKey { bytes, distinct: !has_null })

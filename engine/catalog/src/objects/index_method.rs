@@ -15,7 +15,7 @@ use sextant_values::{Datum, SqlResult, sqlstate};
 use sextant_volume::BoxFuture;
 
 use super::access_method::{AccessMethod, IndexEntryKind};
-use super::index::{IndexColumn, IndexInfo, inputs};
+use super::index::{IndexColumn, IndexInfo, input_decoder};
 use crate::model::{ColumnInfo, TableInfo};
 use crate::{Catalog, IndexClauses, IndexExpr, OperatorClass};
 
@@ -121,17 +121,12 @@ pub(crate) fn key_extractor(
     predicate: Option<Arc<IndexExpr>>,
     columns: &[ColumnInfo],
 ) -> KeyExtractor {
-    let layout = TableInfo::row_layout_for(columns);
-    let inputs = inputs(&parts, predicate.as_deref());
-    let wanted: Vec<bool> = (0..columns.len()).map(|n| inputs.contains(&n)).collect();
+    let decode = input_decoder(&parts, predicate.as_deref(), columns);
     let own = method.clone();
     let keys_of = move |bytes: Option<&[u8]>| {
         let Some(bytes) = bytes else { return own.keys(None) };
-        let mut row = Vec::with_capacity(wanted.len());
-        match layout.decode_into(bytes, &wanted, &mut row) {
-            Ok(()) => keys_of_row(&*own, &parts, predicate.as_deref(), &row).unwrap_or_default(),
-            Err(_) => Vec::new(),
-        }
+        let keys = decode(bytes).and_then(|row| keys_of_row(&*own, &parts, predicate.as_deref(), &row).ok());
+        keys.unwrap_or_default()
     };
     KeyExtractor::Method(Arc::new(keys_of), method)
 }
