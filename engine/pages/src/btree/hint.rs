@@ -43,7 +43,7 @@ impl Tree {
         (key, id): (&[u8], u64),
         f: impl FnOnce(Option<&[u8]>) -> R,
     ) -> Step<R> {
-        let hash = mix(self.root.0.wrapping_mul(ODD), id);
+        let hash = entry_hash(self.root, id);
         if let Some((leaf, n)) = pool.read_hinted_entry(hash)
             && let node = Node(&leaf)
             && node.is_of(self.root)
@@ -67,9 +67,14 @@ impl Tree {
         ids: impl Iterator<Item = u64> + Clone,
         bytes: usize,
     ) {
-        let salt = self.root.0.wrapping_mul(ODD);
-        pool.prefetch_entries(ids.map(move |id| mix(salt, id)), bytes);
+        pool.prefetch_entries(ids.map(|id| entry_hash(self.root, id)), bytes);
     }
+}
+
+/// Returns the hash under which the place of the entry `id` is remembered.
+#[inline]
+fn entry_hash(root: PageId, id: u64) -> u64 {
+    mix(root.0.wrapping_mul(ODD), id)
 }
 
 /// Returns a hash that is equal for the keys of a tree that share a hint, and almost never for other keys.

@@ -229,7 +229,12 @@ impl BufferPool {
     /// Returns the page that the hint for this hash points to, if it can be latched without waiting. Waiting could deadlock,
     /// because the frame may now hold another page that the caller has already latched.
     pub(crate) fn read_hinted(&self, hash: u64) -> Option<(PageId, ReadGuard<'_>)> {
-        let (page, pinned) = self.arena.pin_unmapped(self.hints.get(hash)?)?;
+        self.try_read_frame(self.hints.get(hash)?)
+    }
+
+    #[inline]
+    fn try_read_frame(&self, frame: u32) -> Option<(PageId, ReadGuard<'_>)> {
+        let (page, pinned) = self.arena.pin_unmapped(frame)?;
         Some((page, ReadGuard { shared: pinned.try_read()? }))
     }
 
@@ -264,8 +269,7 @@ impl BufferPool {
     #[inline]
     pub(crate) fn read_hinted_entry(&self, hash: u64) -> Option<(ReadGuard<'_>, usize)> {
         let place = self.hints.entries()?.get(hash)?;
-        let (_, pinned) = self.arena.pin_unmapped(place.frame)?;
-        Some((ReadGuard { shared: pinned.try_read()? }, place.position.into()))
+        Some((self.try_read_frame(place.frame)?.1, place.position.into()))
     }
 
     /// Records the position and byte offset of the entry with this hash. The caller must keep the page's tree from being freed.
