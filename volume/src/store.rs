@@ -5,7 +5,7 @@ use std::sync::atomic::{AtomicUsize, Ordering::Relaxed};
 
 use sextant_node::BoxFuture;
 use sextant_redo::excerpt::Selection;
-use sextant_redo::{Lsn, Mtr, Page, PageId};
+use sextant_redo::{ClusterId, Lsn, Mtr, Page, PageId, VolumeId};
 
 use crate::{Feed, FilteredPagesFuture, PageImage, VolumeError, images};
 
@@ -82,6 +82,11 @@ pub trait LogStore: Send + Sync + 'static {
     /// Records that the commit at this LSN changes the catalog, so that replicas reload it before they make the commit visible.
     /// Must be called before the VDL can reach that LSN.
     fn catalog_changes_at(&self, _: Lsn) {}
+
+    /// Returns the IDs of the cluster and the volume, or `None` for a store that belongs to no cluster.
+    fn identity(&self) -> Option<(ClusterId, VolumeId)> {
+        self.feed().map(|feed| feed.identity())
+    }
 
     /// Returns the log stream for replicas, or `None` if this store cannot have replicas.
     fn feed(&self) -> Option<Arc<Feed>> {

@@ -36,6 +36,7 @@ async fn jobs_go_on_after_a_failover_and_no_time_runs_twice() {
     run(&writer, TICKING).await;
     run(&writer, "select cron.schedule('slow', '1 second', 'select pg_sleep(600)')").await;
     until(&replica, "select count(*) >= 3 from ticks", "t").await;
+    expect(&replica, &[("select cron.jobs_enabled()", "t")]).await;
     let slow = "select string_agg(concat_ws(' ', status, return_message), ', ' order by runid) from cron.job_run_details where jobid = 2";
     until(&replica, slow, "running").await;
     signal(cluster.engine().pid.expect("runs"), libc::SIGKILL);

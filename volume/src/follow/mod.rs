@@ -16,7 +16,7 @@ use std::sync::Arc;
 
 use sextant_meta::PgInfo;
 use sextant_redo::excerpt::Selection;
-use sextant_redo::{Geometry, Lsn, Page, PageId, VolumeEpoch};
+use sextant_redo::{ClusterId, Geometry, Lsn, Page, PageId, VolumeEpoch, VolumeId};
 
 use crate::{BoxFuture, FilteredPagesFuture, PageImage, VolumeError, images};
 
@@ -32,6 +32,11 @@ pub use store::ReplicaStore;
 pub trait PageSource: Send + Sync + 'static {
     /// Returns the mapping of pages to protection groups.
     fn geometry(&self) -> Geometry;
+
+    /// See [`crate::LogStore::identity`].
+    fn identity(&self) -> Option<(ClusterId, VolumeId)> {
+        None
+    }
 
     /// Sets the writer's epoch and the protection groups to use for subsequent reads.
     fn follow(&self, epoch: VolumeEpoch, groups: Vec<PgInfo>);

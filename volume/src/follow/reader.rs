@@ -23,6 +23,7 @@ use crate::{BoxFuture, Candidacy, FilteredPagesFuture, LAL_BYTES, PageImage, Tun
 pub struct PageReader {
     commands: mpsc::UnboundedSender<Command>,
     geometry: Geometry,
+    identity: (ClusterId, VolumeId),
 }
 
 fn setup(
@@ -89,7 +90,7 @@ impl PageReader {
         start().map_err(|error| {
             VolumeError::Protocol(format!("the thread that reads pages could not be started: {error}"))
         })?;
-        Ok(PageReader { commands, geometry })
+        Ok(PageReader { commands, geometry, identity: (cluster, id) })
     }
 
     /// Like `start`, but runs the reader as a task of `host` instead of a thread.
@@ -103,9 +104,10 @@ impl PageReader {
         tuning: Tuning,
     ) -> PageReader {
         let (commands, receiver) = mpsc::unbounded_channel();
+        let identity = (cluster, volume.0);
         let setup = setup(cluster, volume, geometry, None, tuning);
         host.spawn(Box::pin(serve(Rc::clone(host), directory, setup, receiver)));
-        PageReader { commands, geometry }
+        PageReader { commands, geometry, identity }
     }
 
     async fn ask(&self, page: PageId, at: ReadPoint) -> Result<Page, VolumeError> {
@@ -123,6 +125,10 @@ impl PageReader {
 impl PageSource for PageReader {
     fn geometry(&self) -> Geometry {
         self.geometry
+    }
+
+    fn identity(&self) -> Option<(ClusterId, VolumeId)> {
+        Some(self.identity)
     }
 
     fn follow(&self, epoch: VolumeEpoch, groups: Vec<PgInfo>) {

@@ -14,7 +14,7 @@ use std::sync::atomic::{AtomicI64, AtomicU64, Ordering::SeqCst};
 
 use parking_lot::Mutex;
 use sextant_redo::excerpt::Selection;
-use sextant_redo::{Lsn, Mtr, Page, PageId, PgId};
+use sextant_redo::{ClusterId, Lsn, Mtr, Page, PageId, PgId, VolumeId};
 use tokio::sync::watch;
 
 use super::{DurablePoint, EncodedRecord, PageSource};
@@ -208,6 +208,10 @@ impl LogStore for ReplicaStore {
 
     fn replayed(&self) -> Lsn {
         self.applied_lsn()
+    }
+
+    fn identity(&self) -> Option<(ClusterId, VolumeId)> {
+        self.source.identity()
     }
 
     fn try_reserve(&self, _: u64) -> Option<Reservation> {

@@ -121,10 +121,7 @@ impl ChangeLog {
 
     fn new(txns: Arc<TransactionSystem>, is_replica: bool) -> Arc<ChangeLog> {
         let store = Arc::clone(txns.pool().store());
-        let (cluster, volume) = store
-            .feed()
-            .map(|feed| feed.identity())
-            .map_or((0, 0), |(cluster, volume)| (cluster.0, volume.0));
+        let (cluster, volume) = store.identity().map_or((0, 0), |(cluster, volume)| (cluster.0, volume.0));
         Arc::new(ChangeLog {
             txns,
             is_replica,
