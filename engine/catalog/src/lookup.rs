@@ -73,10 +73,11 @@ impl<'a> NameResolver<'a> {
         }
     }
 
-    /// Returns the schemas to search, starting with pg_catalog.
+    /// Returns the schemas to search. pg_catalog comes first unless the search path lists it.
     fn namespaces(&self, view: &'a CatalogSnapshot) -> impl Iterator<Item = u32> {
+        let implicit = (!self.path.iter().any(|schema| schema == "pg_catalog")).then_some(PG_CATALOG);
         let path = self.path.iter().filter_map(|schema| view.namespace(schema));
-        std::iter::once(PG_CATALOG).chain(path.filter(|schema| self.may_use(view, *schema)))
+        implicit.into_iter().chain(path.filter(|schema| *schema == PG_CATALOG || self.may_use(view, *schema)))
     }
 
     /// Returns the schemas to search for a routine or operator. A temporary one must be named with its schema.

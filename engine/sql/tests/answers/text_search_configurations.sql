@@ -421,3 +421,15 @@ select cfgname from pg_ts_config where cfgnamespace <> 11 order by 1;
 --> Plain Words
 --> later
 --> mixed
+
+create text search configuration english (copy = simple);
+--> CREATE TEXT SEARCH CONFIGURATION
+
+select to_tsvector('english', 'the runs');
+--> 'run':2
+
+set search_path = answers, pg_catalog;
+--> SET
+
+select to_tsvector('english', 'the runs'), 'pg_catalog.english'::regconfig;
+--> 'runs':2 'the':1|pg_catalog.english
