@@ -244,6 +244,10 @@ select id from item order by embedding <-> '[3.2,4.1,5.3]' limit 4;
 select id from item order by '[3,4]' <-> embedding limit 4;
 --! 22000 different vector dimensions 2 and 3
 
+set hnsw.ef_serach = 100;
+--! 42602 invalid configuration parameter name "hnsw.ef_serach"
+--. DETAIL: "hnsw" is a reserved prefix.
+
 set hnsw.ef_search = 1001;
 --! 22023 1001 is outside the valid range for parameter "hnsw.ef_search" (1 .. 1000)
 

@@ -99,6 +99,9 @@ fn unrecognized(name: &str) -> SqlError {
     SqlError::new(sqlstate::UNDEFINED_OBJECT, format!("unrecognized configuration parameter \"{name}\""))
 }
 
+/// The prefixes of extensions whose settings are all known, so that another name with such a prefix is misspelt.
+const RESERVED_PREFIXES: [&str; 2] = ["hnsw", "ivfflat"];
+
 /// Resolves a setting's name to its key, and validates custom names.
 fn key(name: &str) -> SqlResult<Key> {
     if let Some(at) = table::find(name) {
@@ -111,11 +114,17 @@ fn key(name: &str) -> SqlResult<Key> {
     let is_simple = |part: &str| {
         part.starts_with(begins) && part.chars().all(|c| begins(c) || c.is_ascii_digit() || c == '$')
     };
+    let is_prefix =
+        |prefix: &&str| name.split('.').next().is_some_and(|own| own.eq_ignore_ascii_case(prefix));
+    let invalid =
+        || SqlError::new(sqlstate::INVALID_NAME, format!("invalid configuration parameter name \"{name}\""));
+    if let Some(prefix) = RESERVED_PREFIXES.into_iter().find(is_prefix) {
+        return Err(invalid().detail(format!("\"{prefix}\" is a reserved prefix.")));
+    }
     if name.split('.').all(is_simple) {
         return Ok(Key::Custom(name.to_ascii_lowercase().into()));
     }
-    Err(SqlError::new(sqlstate::INVALID_NAME, format!("invalid configuration parameter name \"{name}\""))
-        .detail("Custom parameter names must be two or more simple identifiers separated by dots."))
+    Err(invalid().detail("Custom parameter names must be two or more simple identifiers separated by dots."))
 }
 
 /// Returns an error if the setting's context does not allow a session to change it now.
