@@ -108,7 +108,7 @@ impl Server {
         for (name, value) in SETTINGS.into_iter().chain([("application_name", application)]) {
             session.apply_server_default(name, value)?;
         }
-        session.refresh_settings();
+        session.refresh();
         Ok(WorkerSession { session, database: connection, ticket })
     }
 }

@@ -34,11 +34,6 @@ impl Session {
         self.refresh();
     }
 
-    /// Makes statements see the settings that were applied since the session was opened.
-    pub(crate) fn refresh_settings(&mut self) {
-        self.refresh();
-    }
-
     /// Returns what the SQL layer needs to run statements of its own in the open transaction, which is started if necessary.
     pub(crate) fn work(
         &mut self,

@@ -101,7 +101,7 @@ impl DerivedSettings {
 
 impl Session {
     /// Recomputes the derived settings if any setting has changed.
-    pub(super) fn refresh(&mut self) {
+    pub(crate) fn refresh(&mut self) {
         let settings = self.settings.lock();
         if settings.generation() == self.settings_in_context {
             return;
