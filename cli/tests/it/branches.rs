@@ -241,7 +241,11 @@ async fn the_api_does_what_its_document_says_and_the_console_uses_it() {
         assert_eq!(keys(answer), keys(&document["components"]["schemas"][schema]["properties"]));
     }
     let url = created["url"].as_str().expect("a URL");
-    run(&connect(url).await, "insert into t values (2)").await;
+    // A commit that is already durable when its session looks has waited no time, so one commit is not enough.
+    let client = connect(url).await;
+    for _ in 0..50 {
+        run(&client, "insert into t values (2)").await;
+    }
     let top = ask("GET /branches/{name}/statements", Value::Null, 200);
     assert!(
         top["statements"].to_string().contains("insert into t values ($1)")
@@ -254,7 +258,7 @@ async fn the_api_does_what_its_document_says_and_the_console_uses_it() {
         200,
     );
     assert_eq!((&changed["expires"], &changed["endpoint"]["idle_s"]), (&Value::Null, &json!(60)));
-    assert_eq!(text(&connect(url).await, "select count(*) from t").await, "2");
+    assert_eq!(text(&connect(url).await, "select count(*) from t").await, "51");
     ask("DELETE /branches/{name}", Value::Null, 409);
     ask("POST /branches/{name}/reset", json!({}), 409);
     ask("PATCH /branches/{name}", json!({"protected": false}), 200);
