@@ -103,3 +103,13 @@ async fn long_vectors_are_indexed_in_parts() {
     check_recall(&mut c, "<#>", 2000, "true").await;
     assert_eq!(c.sql("select findings from sextant_check_rows('d', 0, 100)").await, "[]");
 }
+
+#[tokio::test]
+async fn an_indexed_column_keeps_dimensions_that_its_index_supports() {
+    let mut c = fresh().await;
+    c.run(&["create extension vector", "create table d (v vector(3))"]).await;
+    c.sql("create index on d using hnsw (v vector_l2_ops)").await;
+    assert_eq!(c.err("alter table d alter v type vector").await.message, "column does not have dimensions");
+    assert_eq!(c.err("alter table d alter v type vector(2001)").await.sqlstate, "54000");
+    c.sql("alter table d alter v type vector(4)").await;
+}

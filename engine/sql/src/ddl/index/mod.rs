@@ -5,7 +5,7 @@ pub(crate) mod concurrent;
 pub(crate) mod operator_class;
 pub(crate) mod reindex;
 pub(crate) mod reindex_concurrently;
-mod vectors;
+pub(crate) mod vectors;
 
 use std::sync::Arc;
 

@@ -4,7 +4,7 @@ use sextant_catalog::{AccessMethod, IndexClauses, IndexColumn};
 use sextant_tables::table::method::Hnsw;
 use sextant_values::{SqlError, SqlResult, SqlType, oids, sqlstate};
 
-pub(super) fn check(method: AccessMethod, columns: &[IndexColumn], clauses: &IndexClauses) -> SqlResult<()> {
+pub(crate) fn check(method: AccessMethod, columns: &[IndexColumn], clauses: &IndexClauses) -> SqlResult<()> {
     let (AccessMethod::Hnsw | AccessMethod::Ivfflat, [IndexColumn { ty, .. }]) = (method, columns) else {
         return Ok(());
     };

@@ -17,6 +17,7 @@ use super::foreign_key::check_foreign_key_types;
 use super::partition::refuse_partition_key_column;
 use crate::ddl::Ddl;
 use crate::ddl::index::operator_class::check_retyped_class;
+use crate::ddl::index::vectors;
 use crate::ddl::sequence::{Options, check_identity_type};
 
 /// The clauses of one ALTER COLUMN TYPE action.
@@ -52,7 +53,9 @@ fn with_retyped_keys(
                 .with_collation(collation);
         }
     }
-    Ok(new.with_root_and_columns(new.store.tree.root, columns))
+    let new = new.with_root_and_columns(new.store.tree.root, columns);
+    vectors::check(new.method, &new.columns, clauses)?;
+    Ok(new)
 }
 
 impl Ddl<'_> {
