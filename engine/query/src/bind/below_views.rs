@@ -40,7 +40,7 @@ impl Binder<'_> {
     ) -> SqlResult<Vec<Relation>> {
         let mut rules =
             self.catalog_snapshot.rules_on(named.oid()).iter().filter_map(|routine| routine.rule());
-        let is_replaced = self.firing_instead_of_trigger(named.oid(), event).is_some()
+        let is_replaced = self.instead_of_trigger(named.oid(), event).is_some()
             || rules.any(|rule| {
                 rule.event == event && rule.instead && rule.condition.is_none() && self.should_fire_rule(rule)
             });
@@ -67,7 +67,7 @@ impl Binder<'_> {
         }
         let Some(named @ Relation::View(_)) = self.find_relation(name)? else { return Ok(()) };
         let Some(last) = self.relations_written(named, event)?.pop() else { return Ok(()) };
-        let Some(trigger) = self.firing_instead_of_trigger(last.oid(), event) else { return Ok(()) };
+        let Some(trigger) = self.instead_of_trigger(last.oid(), event) else { return Ok(()) };
         let command = event.name();
         Err(SqlError::unsupported(format!("{command} in WITH on view \"{}\" with {trigger}", last.name().1))
             .hint(format!("Run the {command} as a separate statement.")))
@@ -149,13 +149,12 @@ impl Binder<'_> {
         Some(format!("rule \"{}\"", found.rule_name()))
     }
 
-    /// Describes the first INSTEAD OF trigger of a relation that fires for `event`.
-    pub(super) fn firing_instead_of_trigger(&self, relation: u32, event: TriggerEventSet) -> Option<String> {
-        let found = self.catalog_snapshot.triggers_on(relation).iter().find(|trigger| {
-            trigger.time == TriggerFiringTime::Instead
-                && trigger.events.contains(event)
-                && self.should_fire(&trigger.state)
-        })?;
+    /// Describes the first INSTEAD OF trigger of a relation for `event`. It replaces the write even if it does not fire.
+    pub(super) fn instead_of_trigger(&self, relation: u32, event: TriggerEventSet) -> Option<String> {
+        let found =
+            self.catalog_snapshot.triggers_on(relation).iter().find(|trigger| {
+                trigger.time == TriggerFiringTime::Instead && trigger.events.contains(event)
+            })?;
         Some(format!("INSTEAD OF trigger \"{}\"", found.name))
     }
 }

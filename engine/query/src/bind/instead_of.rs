@@ -3,7 +3,7 @@
 
 use std::sync::Arc;
 
-use sextant_catalog::{ColumnInfo, Relation, TriggerEventSet, TriggerFiringTime, ViewInfo};
+use sextant_catalog::{ColumnInfo, Relation, TriggerEventSet, ViewInfo};
 use sextant_parser::ast;
 use sextant_parser::ast::FromItem;
 use sextant_tables::txn::TableLock;
@@ -103,10 +103,7 @@ impl Binder<'_> {
         }
         let Some(Relation::View(view)) = self.find_relation(name)? else { return Ok(None) };
         let verb = DmlKind::from(event);
-        let fires = |triggers: &Arc<Triggers>| {
-            triggers.matching_triggers(TriggerFiringTime::Instead, true, event, None).next().is_some()
-        };
-        let triggers = match self.triggers_of_view(&view)?.filter(fires) {
+        let triggers = match self.triggers_of_view(&view, event)? {
             Some(triggers) => triggers,
             None if self.is_replaced_by_rules => self.view_triggers(&view, Vec::new())?,
             None if self.is_stored_action
@@ -120,7 +117,7 @@ impl Binder<'_> {
             None => {
                 let last = self.relations_written(Relation::View(view.clone()), event)?.pop();
                 let Some(Relation::View(last)) = last else { return Ok(None) };
-                let Some(triggers) = self.triggers_of_view(&last)?.filter(fires) else { return Ok(None) };
+                let Some(triggers) = self.triggers_of_view(&last, event)? else { return Ok(None) };
                 let (through, way) = self.unfold_target(&view, (verb, verb.needs()), Some(last.oid))?;
                 return Ok(Some(Triggered { named: view, triggers, way, through: Some(through) }));
             }

@@ -244,8 +244,15 @@ impl Binder<'_> {
         Ok(())
     }
 
-    /// Collects the enabled triggers of a view.
-    pub(crate) fn triggers_of_view(&mut self, of: &ViewInfo) -> SqlResult<Option<Arc<Triggers>>> {
+    /// Collects the enabled triggers of a view, if it has an INSTEAD OF trigger for `event`.
+    pub(crate) fn triggers_of_view(
+        &mut self,
+        of: &ViewInfo,
+        event: TriggerEventSet,
+    ) -> SqlResult<Option<Arc<Triggers>>> {
+        if self.instead_of_trigger(of.oid, event).is_none() {
+            return Ok(None);
+        }
         let view = self.catalog_snapshot.clone();
         let mut all = Vec::new();
         for info in view.triggers_on(of.oid) {
@@ -265,7 +272,7 @@ impl Binder<'_> {
                 update_of_columns: info.columns.clone(),
             });
         }
-        if all.is_empty() { Ok(None) } else { self.view_triggers(of, all).map(Some) }
+        self.view_triggers(of, all).map(Some)
     }
 
     /// Combines the triggers of a view with its row type.
