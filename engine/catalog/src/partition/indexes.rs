@@ -22,6 +22,7 @@ fn has_same_keys((table, own): (&TableInfo, &IndexInfo), (parent, index): (&Tabl
     let moved = Renaming::Table { from: &parent.name, to: &table.name };
     let predicate = index.predicate.as_ref().and_then(|predicate| rename(predicate.text(), moved).ok());
     own.unique == index.unique
+        && own.exclusion.is_some() == index.exclusion.is_some()
         && own.nulls_equal == index.nulls_equal
         && own.predicate.as_ref().map(|predicate| predicate.text().trim())
             == predicate.as_deref().map(str::trim)

@@ -16,6 +16,9 @@ fn integers<T: TryFrom<u64>>(a: &[Datum], ty: &str) -> SqlResult<T> {
 fn floats(a: &[Datum], max: f64) -> SqlResult<f64> {
     let (one, other) = (float(&a[0]), float(&a[1]));
     let distance = (one - other).abs();
+    if distance.is_nan() {
+        return Ok(if one.is_nan() == other.is_nan() { 0.0 } else { f64::INFINITY });
+    }
     if distance > max && one.is_finite() && other.is_finite() {
         return Err(SqlError::new(crate::sqlstate::NUMERIC_OUT_OF_RANGE, "value out of range: overflow"));
     }

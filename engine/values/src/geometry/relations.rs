@@ -89,7 +89,8 @@ fn is_within(point: Point, polygon: &Shape) -> bool {
     let is_on_side = |side: &[Point; 2]| {
         let [a, b] = side.map(|end| Point::new(end.x - point.x, end.y - point.y));
         let is_along_axis = same(a.y, 0.0) && same(b.y, 0.0);
-        is_on(point, *side) && (is_along_axis || same(a.x * b.y - a.y * b.x, 0.0) || side.contains(&point))
+        side.iter().any(|end| end.approx_eq(point))
+            || is_on(point, *side) && (is_along_axis || same(a.x * b.y - a.y * b.x, 0.0))
     };
     if sides.iter().any(is_on_side) {
         return true;
