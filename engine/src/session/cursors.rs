@@ -7,7 +7,7 @@
 //! the session lends its cursors to the transaction, where routines find them.
 
 use std::borrow::Cow;
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
 use sextant_parser::ast::FetchDirection as To;
@@ -366,16 +366,24 @@ impl Session {
 
     /// Materializes the remaining rows of WITH HOLD cursors before COMMIT.
     pub(super) async fn hold_cursors(&mut self, wire: &Wire) -> SqlResult<()> {
-        for name in self.portals.to_hold() {
-            let mut portal = self.portals.take(&name)?;
+        let (mut names, mut done) = (Vec::new(), BTreeSet::new());
+        loop {
+            // A cursor's query may declare further cursors, or close some.
+            if names.is_empty() {
+                names = self.portals.to_hold();
+                names.retain(|name| !done.contains(name));
+                names.reverse();
+            }
+            let Some(name) = names.pop() else { return Ok(()) };
+            let Ok(mut portal) = self.portals.take(&name) else { continue };
             if let Progress::Cursor(cursor) = &mut portal.progress {
                 cursor.rows.keep_all();
                 while self.draw(cursor, wire).await? {}
                 cursor.places = None;
             }
             self.portals.put(&name, portal);
+            done.insert(name);
         }
-        Ok(())
     }
 
     /// Executes CLOSE.
