@@ -52,9 +52,16 @@ async fn run(
             let Some((table, index)) = current_table_and_index(db, table.oid, old) else { continue };
             let mut txn = begin(db);
             let clauses = db.catalog.view(None).index_definition_clauses(index.oid).clone();
+            // An interrupted run leaves its index behind, as in PostgreSQL.
+            let name = Ddl::new(db, ctx, &mut txn, &mut notices).free_name(
+                table.namespace,
+                &index.name,
+                "",
+                "ccnew",
+            );
             let beside = db
                 .catalog
-                .register_concurrent_index_with_clauses(&mut txn, &table, (like(&index), clauses))
+                .register_concurrent_index_with_clauses(&mut txn, &table, (like(&index, name), clauses))
                 .await?;
             db.catalog.commit_ddl_step(txn).await?;
             // Wait for transactions that locked the table earlier: they may write rows without maintaining the new index.
@@ -82,9 +89,9 @@ async fn run(
 }
 
 /// Returns the definition of an index with the same keys as `index` that backs no constraint.
-fn like(index: &IndexInfo) -> NewIndex {
+fn like(index: &IndexInfo, name: String) -> NewIndex {
     NewIndex {
-        name: format!("{}_ccnew", index.name),
+        name,
         method: index.method,
         unique: index.unique,
         nulls_equal: index.nulls_equal,
