@@ -433,3 +433,6 @@ set search_path = answers, pg_catalog;
 
 select to_tsvector('english', 'the runs'), 'pg_catalog.english'::regconfig;
 --> 'runs':2 'the':1|pg_catalog.english
+
+select to_tsvector('french', 'les ils la'), to_tsvector('german', 'dass unse und'), to_tsvector('hungarian', 'első ők'), to_tsvector('portuguese', 'ser de'), to_tsvector('spanish', 'vosostros');
+--> 'il':2 'le':1|'dass':1||'ser':1|

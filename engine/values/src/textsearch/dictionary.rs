@@ -26,6 +26,22 @@ const ENGLISH: &str = "
     this those through to too under until up very was we were what when where which while who whom why will with you your
     yours yourself yourselves";
 
+/// Returns the stop words that PostgreSQL has beyond NLTK's list of a language, and those of that list that it lacks. Its
+/// misspellings are included.
+fn differences_from_nltk(code: &str) -> (&'static [&'static str], &'static [&'static str]) {
+    match code {
+        "de" => (&["unse", "unsem", "unsen", "unses"], &["dass", "unsere", "unserem", "unseren", "unseres"]),
+        "es" => (&["vosostras", "vosostros"], &["vosotras", "vosotros"]),
+        "fr" => (&[], &["ils", "les"]),
+        "hu" => (
+            &["első", "elő", "először", "előtt", "ő", "ők", "őket"],
+            &["elsõ", "elõ", "elõször", "elõtt", "õ", "õk", "õket"],
+        ),
+        "pt" => (&[], &["estar", "haver", "ser", "é"]),
+        _ => (&[], &[]),
+    }
+}
+
 /// A language with a stemmer, a built-in dictionary and a built-in configuration.
 #[derive(Debug)]
 pub struct Language {
@@ -93,7 +109,11 @@ impl Language {
     fn is_stop_word(&self, word: &str) -> bool {
         let words = self.stop_words.get_or_init(|| match self.code {
             Some("en") => ENGLISH.split_whitespace().collect(),
-            Some(code) => stop_words::lookup(code).unwrap_or_default().iter().copied().collect(),
+            Some(code) => {
+                let (added, removed) = differences_from_nltk(code);
+                let nltk = stop_words::lookup(code).unwrap_or_default();
+                nltk.iter().filter(|word| !removed.contains(word)).chain(added).copied().collect()
+            }
             None => HashSet::new(),
         });
         words.contains(word)

@@ -277,7 +277,9 @@ impl TsQuery {
     pub fn from_websearch(configuration: &Configuration, text: &str) -> SqlResult<TsQuery> {
         let (mut any, mut all): (Option<Subquery>, Option<Subquery>) = (None, None);
         let mut rest = text;
-        let ignored = |c: char| c.is_whitespace() || matches!(c, '!' | '&' | '|' | '(' | ')');
+        let ignored = |c: char| c.is_whitespace() || matches!(c, '!' | '&' | '|' | '(' | ')' | '<');
+        // A colon ends a word, and then starts the next one.
+        let ends_word = |(at, c): &(usize, char)| ignored(*c) || *c == '"' || (*c == ':' && *at > 0);
         loop {
             rest = rest.trim_start_matches(ignored);
             if let Some(behind) = all.as_ref().and_then(|_| strip_or_keyword(rest)) {
@@ -295,7 +297,7 @@ impl TsQuery {
             }
             let (own, behind) = match rest.strip_prefix('"') {
                 Some(quoted) => quoted.split_once('"').unwrap_or((quoted, "")),
-                None => rest.split_at(rest.find(|c: char| ignored(c) || c == '"').unwrap_or(rest.len())),
+                None => rest.split_at(rest.char_indices().find(ends_word).map_or(rest.len(), |(at, _)| at)),
             };
             rest = behind;
             if nots > LEVELS_MAX {

@@ -1,0 +1,13 @@
+-- Where the words of a web search end.
+select q, websearch_to_tsquery('simple', q) from unnest(array['a:b', ':a', 'a::b', 'a:-b', 'a:or b', '"a:b"', '-a:b', 'a or:b', '10:30', 'a<b', 'a <b> c']) q order by q collate "C";
+--> "a:b"|'a' <-> 'b'
+--> -a:b|!'a' & 'b'
+--> 10:30|'10' & '30'
+--> :a|'a'
+--> a <b> c|'a' & 'b' & 'c'
+--> a or:b|'a' | 'b'
+--> a:-b|'a' & 'b'
+--> a::b|'a' & 'b'
+--> a:b|'a' & 'b'
+--> a:or b|'a' & 'or' & 'b'
+--> a<b|'a' & 'b'
