@@ -429,7 +429,7 @@ fn parse_oid(text: &str) -> SqlResult<u32> {
 fn float_syntax(text: &str, type_name: &str) -> SqlResult<f64> {
     let t = text.trim();
     let lower = t.to_ascii_lowercase();
-    match lower.trim_start_matches(['+', '-']) {
+    match lower.strip_prefix(['+', '-']).unwrap_or(&lower) {
         "nan" => return Ok(f64::NAN),
         "inf" | "infinity" => {
             return Ok(if lower.starts_with('-') { f64::NEG_INFINITY } else { f64::INFINITY });
