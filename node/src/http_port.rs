@@ -49,6 +49,9 @@ async fn accept(mut listener: TcpListener, found: mpsc::Sender<(Stream, Caller)>
     while !found.is_closed() {
         // This call waits and retries if the process is out of file descriptors.
         let (stream, addr) = Listener::accept(&mut listener).await;
+        // Replicas receive the log on an upgraded connection, where Nagle's algorithm would hold a commit until the previous
+        // message is acknowledged. A socket error here shows up at the first write.
+        let _ = stream.set_nodelay(true);
         if !cluster_transport::is_tls_enabled() {
             let _ = found.send((Stream::Plain(stream), Caller { addr, is_member: false })).await;
             continue;
@@ -92,5 +95,21 @@ impl Listener for HttpPort {
 impl Connected<IncomingStream<'_, HttpPort>> for Caller {
     fn connect_info(stream: IncomingStream<'_, HttpPort>) -> Caller {
         *stream.remote_addr()
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[tokio::test]
+    async fn an_accepted_connection_sends_without_delay() {
+        let listener = TcpListener::bind("127.0.0.1:0").await.expect("a port");
+        let address = listener.local_addr().expect("bound");
+        let mut port = HttpPort::open(listener, address);
+        let _client = TcpStream::connect(address).await.expect("connects");
+        assert!(
+            matches!(port.accept().await.0, Stream::Plain(stream) if stream.nodelay().expect("an option"))
+        );
     }
 }
