@@ -4,7 +4,7 @@ use std::sync::Arc;
 
 use sextant_node::statement;
 use sextant_redo::excerpt::Selection;
-use sextant_redo::{Geometry, Lsn, Mtr, Page, PageId, VolumeEpoch, VolumeId};
+use sextant_redo::{AzId, Geometry, Lsn, Mtr, Page, PageId, VolumeEpoch, VolumeId};
 use tokio::sync::{mpsc, oneshot};
 
 use crate::driver::{Command, PageRead, ReadPoint, Shared};
@@ -79,6 +79,12 @@ impl Volume {
         let at = Some(ReadPoint { lsn: read_point, required_scl });
         let wanted = PageRead { page, at, statement: statement::current_id() };
         self.call_driver(move |reply| Command::Read { wanted, reply }).await
+    }
+
+    /// Reads pages from the copies in `zone`, unless they are slow or behind. With `None`, latency alone decides.
+    pub fn prefer_zone(&self, zone: Option<AzId>) {
+        // An error only means that the driver has stopped.
+        let _ = self.commands.send(Command::PreferZone(zone));
     }
 
     /// Sends a command to the driver and waits for its result.

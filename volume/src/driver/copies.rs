@@ -1,7 +1,7 @@
 //! Chooses the copy of a protection group from which to read pages. A read needs no quorum, only one full segment with a high
-//! enough SCL (P18 section 3.1). The driver normally uses the copy with the lowest latency, and occasionally another to refresh
-//! its measurement. It sends a second (hedged) request when the first is slow, and tries the next copy after an error or
-//! corruption. These decisions are made once per request, however many pages it has.
+//! enough SCL (P18 section 3.1). The driver asks the first copy of `read_order`. It sends a second (hedged) request when the
+//! first is slow, and tries the next copy after an error or corruption. These decisions are made once per request, however many
+//! pages it has.
 
 use std::future::poll_fn;
 use std::pin::Pin;
@@ -14,16 +14,11 @@ use tokio::sync::oneshot;
 
 use super::Driver;
 use super::link::CallError;
+use super::read_order::{Candidate, read_order, slow_threshold};
 use super::state::Member;
 use crate::host::{Moment, timeout};
 use crate::metrics::METRICS;
 
-/// One in this many reads goes to a segment other than the fastest.
-const REFRESH: u64 = 64;
-/// A read counts as slow after this multiple of the node's usual latency.
-const SLOW: u32 = 3;
-/// The minimum time before a read counts as slow.
-const SLOW_MIN: Duration = Duration::from_millis(2);
 /// The slow-read threshold is multiplied by this factor once [`HedgeBudget`] is used up. When all nodes are
 /// slow, duplicate requests only add load.
 const SPENT: u32 = 10;
@@ -122,8 +117,6 @@ impl Driver {
         let mut core = self.core.borrow_mut();
         core.reads += 1;
         core.hedges.earn();
-        let refresh = core.reads.is_multiple_of(REFRESH);
-        let turn = (core.reads / REFRESH) as usize;
         let Some(of) = core.groups.get(group) else {
             failure.last = format!("its protection group, {group}, does not exist yet");
             return None;
@@ -138,19 +131,16 @@ impl Driver {
         let has_log = |m: &&Member| tracker.is_none() || (m.live && m.scl >= at.required_scl);
         let understands = |m: &&Member| needs.is_none_or(|feature| core.nodes[m.node].knows(feature));
         let able = of.members.iter().filter(|m| m.kind.is_full() && core.nodes[m.node].is_ready());
-        let mut nodes: Vec<usize> = able.filter(has_log).filter(understands).map(|m| m.node).collect();
-        // Nodes without a latency measurement sort first, so that they get one.
-        nodes.sort_by_key(|n| core.nodes[*n].usual_latency(pages));
-        if refresh && nodes.len() > 1 {
-            let other = 1 + turn % (nodes.len() - 1);
-            nodes.swap(0, other);
-        } else if needs == Some(Feature::Excerpts) {
-            // Predicate pushdown costs CPU time on the storage node, so spread such reads over all nodes that
-            // are not slow.
-            let usual = |n: &usize| core.nodes[*n].usual_latency(pages).unwrap_or_default();
-            let quick = nodes.iter().take_while(|n| usual(n) <= usual(&nodes[0]) * SLOW).count();
-            nodes[..quick].rotate_left(core.reads as usize % quick.max(1));
-        }
+        let candidate = |m: &Member| {
+            let node = &core.nodes[m.node];
+            Candidate {
+                node: m.node,
+                is_local: core.own_zone == Some(node.az),
+                latency: node.usual_latency(pages).unwrap_or_default(),
+            }
+        };
+        let candidates = able.filter(has_log).filter(understands).map(candidate).collect();
+        let nodes = read_order(candidates, core.reads, needs == Some(Feature::Excerpts));
         let epochs = core.epochs(group, self.epoch.get());
         Some(Copies { segment: of.segment, epochs, at, nodes })
     }
@@ -214,7 +204,7 @@ impl Driver {
                 let core = self.core.borrow();
                 let pages = pages_read(&question.request);
                 let usual = core.nodes[node].usual_latency(pages);
-                let slow = usual.map_or(SLOW_MIN, |usual| (usual * SLOW).max(SLOW_MIN));
+                let slow = slow_threshold(usual.unwrap_or_default());
                 // Filtered pages are prefetched long before they are needed and queue up at the node, so allow them more time.
                 let is_early = matches!(question.request, Request::ReadPages { selection: Some(_), .. });
                 Some(if is_early || core.hedges.spent() { slow * SPENT } else { slow })

@@ -37,6 +37,7 @@ mod members;
 mod opening;
 mod read;
 mod read_many;
+mod read_order;
 mod replica;
 mod segments;
 mod send;
@@ -52,7 +53,9 @@ use std::time::Duration;
 use parking_lot::Mutex;
 use sextant_meta::{LeaseGrant, PgInfo};
 use sextant_node::statement;
-use sextant_redo::{ClusterId, Geometry, Lsn, Page, PgId, SegmentId, StatementId, VolumeEpoch, VolumeId};
+use sextant_redo::{
+    AzId, ClusterId, Geometry, Lsn, Page, PgId, SegmentId, StatementId, VolumeEpoch, VolumeId,
+};
 use tokio::sync::{Notify, mpsc, oneshot, watch};
 
 use crate::commit::CommitQueue;
@@ -174,6 +177,8 @@ pub(crate) enum Command {
         epoch: VolumeEpoch,
         groups: Vec<PgInfo>,
     },
+    /// Sets the zone whose copies are preferred for page reads.
+    PreferZone(Option<AzId>),
     /// Stops immediately and releases the lease.
     Close {
         reply: oneshot::Sender<()>,
@@ -378,6 +383,7 @@ impl Driver {
                 }
                 Command::Confirm { reply } => driver.confirm_epoch(reply).await,
                 Command::ForgetOrigin { reply } => drop(reply.send(driver.forget_origin().await)),
+                Command::PreferZone(zone) => driver.core.borrow_mut().own_zone = zone,
                 Command::Follow { .. } => {}
                 Command::Close { reply } => drop(reply.send(())),
             }

@@ -297,6 +297,8 @@ pub(crate) struct Core {
     pub(crate) next_request: u32,
     pub(crate) reads: u64,
     pub(crate) hedges: HedgeBudget,
+    /// The engine's zone, if it is known.
+    pub(crate) own_zone: Option<AzId>,
 }
 
 impl Core {
@@ -315,6 +317,7 @@ impl Core {
             stopped: false,
             next_request: 1,
             reads: 0,
+            own_zone: None,
             hedges: HedgeBudget::full(),
         }
     }

@@ -8,7 +8,7 @@ use sextant_meta::promotion::TIER_DEFAULT;
 use sextant_meta::{MetaClient, PgInfo, VolumeInfo};
 use sextant_node::statement;
 use sextant_redo::excerpt::Selection;
-use sextant_redo::{ClusterId, Geometry, Lsn, Page, PageId, VolumeEpoch, VolumeId};
+use sextant_redo::{AzId, ClusterId, Geometry, Lsn, Page, PageId, VolumeEpoch, VolumeId};
 use tokio::sync::{mpsc, oneshot};
 
 use super::PageSource;
@@ -108,6 +108,12 @@ impl PageReader {
         let setup = setup(cluster, volume, geometry, None, tuning);
         host.spawn(Box::pin(serve(Rc::clone(host), directory, setup, receiver)));
         PageReader { commands, geometry, identity }
+    }
+
+    /// Reads pages from the copies in `zone`, unless they are slow or behind. With `None`, latency alone decides.
+    pub fn prefer_zone(&self, zone: Option<AzId>) {
+        // An error only means that the driver has stopped.
+        let _ = self.commands.send(Command::PreferZone(zone));
     }
 
     async fn ask(&self, page: PageId, at: ReadPoint) -> Result<Page, VolumeError> {
