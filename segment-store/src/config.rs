@@ -99,6 +99,10 @@ pub struct SegmentConfig {
     /// 128 MiB: six nodes and an engine fit on a laptop. Queued requests and replies use additional memory.
     #[serde(default = "memory_bytes")]
     pub memory_bytes: u64,
+    /// Memory in bytes for the pages that statements read. Default: none. `sextant segment` derives both memory settings from the
+    /// host instead.
+    #[serde(default)]
+    pub page_cache_bytes: u64,
     /// Bytes of batches that may wait for the log before appends are rejected with `Overloaded`. Default 64
     /// MiB: a healthy disk never lets the queue grow that long.
     #[serde(default = "queue_bytes")]
@@ -156,6 +160,7 @@ impl SegmentConfig {
             log_file_bytes: log_file_bytes(),
             log_budget_bytes: log_budget_bytes(),
             memory_bytes: memory_bytes(),
+            page_cache_bytes: 0,
             queue_bytes: queue_bytes(),
             copy_bytes_per_s: copy_bytes_per_s(),
             scrub_bytes_per_s: scrub_bytes_per_s(),

@@ -19,6 +19,7 @@ use crate::log::LogIdentity;
 use crate::membership::Registration;
 use crate::metrics::METRICS;
 use crate::node::Node;
+use crate::pages::page_cache::PageCache;
 use crate::peers::TcpPeers;
 use crate::{
     NodeError, SegmentConfig, disk, folder_key, health, history, server, sole_process, status_report,
@@ -87,6 +88,7 @@ async fn serve(config: &SegmentConfig) -> Result<std::convert::Infallible, NodeE
     let identity = LogIdentity { cluster, node: id };
     sole_process::claim(&config.data, identity, registration.addr).await?;
     let node = open(config, identity, key).await?;
+    node.materializer.reader.cache.replace(PageCache::new(config.page_cache_bytes));
     node.start();
     let peers = TcpPeers::start(cluster, registration.meta.clone());
     let options = HealthOptions {

@@ -15,6 +15,7 @@ mod materialize_batch;
 pub(crate) mod materializer;
 pub(crate) mod node_pages;
 pub(crate) mod page_buf;
+pub(crate) mod page_cache;
 mod pins;
 pub(crate) mod read;
 pub(crate) mod read_many;

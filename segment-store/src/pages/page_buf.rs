@@ -23,6 +23,13 @@ impl PageBuf {
         (buffer.len() == PAGE_SIZE).then_some(PageBuf(buffer))
     }
 
+    /// Copies a page into an I/O buffer.
+    pub(super) fn copy_of(image: &Page) -> PageBuf {
+        let mut buffer = AlignedBuf::for_overwrite(PAGE_SIZE);
+        buffer.copy_from_slice(&image.0[..]);
+        PageBuf(buffer)
+    }
+
     /// Copies the page out of its I/O buffer.
     pub(crate) fn to_page(&self) -> Page {
         Page::from_bytes(self)

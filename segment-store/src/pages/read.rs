@@ -18,6 +18,7 @@ use crate::log::runs::runs;
 
 use super::node_pages::NodePages;
 use super::page_buf::PageBuf;
+use super::page_cache::PageCache;
 use super::record_readback::PageRecords;
 use super::records::Records;
 use super::replay::{self, Base, ReplayError};
@@ -38,6 +39,7 @@ pub(crate) struct PageReader {
     pub(super) log: Rc<NodeLog>,
     pub(crate) pages: Rc<NodePages>,
     pub(crate) repairs: Rc<RepairRequests>,
+    pub(crate) cache: RefCell<PageCache>,
     /// Records of pages in the materializer's current batch, which were read back together.
     pub(super) read_back: RefCell<BTreeMap<(SegmentId, PageId), Rc<PageRecords>>>,
 }
@@ -52,6 +54,7 @@ impl PageReader {
             log: pages.log.clone(),
             pages,
             repairs,
+            cache: RefCell::default(),
             read_back: RefCell::default(),
         })
     }
@@ -67,11 +70,22 @@ impl PageReader {
             return None;
         }
         let records = self.records_in_memory(segment, plan);
-        match replay::replay_page(plan, Base::Zero(PageBuf::zero()), &records) {
+        match replay::replay_page(plan, Base::Verified(PageBuf::zero()), &records) {
             Ok(page) => Some(Ok(page)),
             Err(ReplayError::Damaged(error)) => Some(Err(error)),
             Err(ReplayError::Records(_)) => None,
         }
+    }
+
+    /// Builds the page from its cached image, if there is one and the few later records are in memory too.
+    pub(crate) fn try_from_cache(&self, segment: SegmentId, plan: &PagePlan) -> Option<PageBuf> {
+        let (image, applied) = self.cache.borrow_mut().get(segment, plan)?;
+        let later = &plan.records[applied..];
+        if later.len() >= WORKER_MIN_RECORDS {
+            return None;
+        }
+        let rest = PagePlan { records: later.to_vec(), ..*plan };
+        replay::replay_page(&rest, Base::Verified(image), &self.records_in_memory(segment, &rest)).ok()
     }
 
     /// Builds the page with its checksum set, and returns the name of the slowest data source that it used,
@@ -120,7 +134,7 @@ impl PageReader {
             self.read_missing(&plan.records, &missing, &mut records).await;
         }
         let base = match plan.base {
-            None => Base::Zero(PageBuf::zero()),
+            None => Base::Verified(PageBuf::zero()),
             Some(image) => {
                 source = "page_store";
                 let file = self.pages.file();

@@ -13,8 +13,8 @@ use super::store;
 /// The initial contents of a page, to which its records are applied.
 #[derive(Debug)]
 pub(super) enum Base {
-    /// The zero page.
-    Zero(PageBuf),
+    /// The zero page, or an image that is already verified.
+    Verified(PageBuf),
     /// The unverified result of reading the image from the page store, and the expected image.
     Image(std::io::Result<AlignedBuf>, PageBase),
 }
@@ -39,7 +39,7 @@ pub(super) fn replay_page(plan: &PagePlan, base: Base, records: &Records) -> Res
         }
     }
     let target = match base {
-        Base::Zero(page) => page,
+        Base::Verified(page) => page,
         Base::Image(read, base) => {
             store::verify_image(read, plan.page, base).map_err(ReplayError::Damaged)?
         }

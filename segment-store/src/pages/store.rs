@@ -211,9 +211,7 @@ fn offset_of(slot: Slot) -> u64 {
 
 /// Writes a copy of an image whose checksum is set. It is durable only after the file is flushed.
 pub(super) async fn write(disk: &dyn Disk, file: FileId, slot: Slot, image: &Page) -> Result<(), NodeError> {
-    let mut buffer = AlignedBuf::for_overwrite(PAGE_SIZE);
-    buffer.copy_from_slice(&image.0[..]);
-    write_slot(disk, file, slot, buffer).await
+    write_slot(disk, file, slot, PageBuf::copy_of(image).into_buffer()).await
 }
 
 /// Writes a buffer to a slot. It is durable only after the file is flushed.

@@ -1,5 +1,8 @@
 //! Serves page reads: immediately if a few cached records suffice, otherwise in a separate task. A multi-page request gets a
 //! single reply.
+//!
+//! Only reads for statements use the page cache, so that `sextant verify` still examines what is on disk. Multi-page reads add
+//! nothing to it, so that scans do not evict the hot pages.
 
 use std::rc::Rc;
 use std::time::Duration;
@@ -40,6 +43,9 @@ impl ReadServer {
     /// Serves a single-page read.
     pub(crate) fn serve_page(self: &Rc<Self>, ticket: ReplyAddress, wanted: PageReadRequest, plan: PagePlan) {
         let started = self.host.now();
+        if let Some(page) = self.cached_page(ticket, wanted.segment, &plan) {
+            return self.reply_page(ticket, wanted, Ok(page), "page_cache", started);
+        }
         if let Some(page) = self.reader.try_in_memory(wanted.segment, &plan) {
             let source = if plan.records.is_empty() { "zero" } else { "memory" };
             self.reply_page(ticket, wanted, page, source, started);
@@ -76,7 +82,7 @@ impl ReadServer {
             let turn = task.batches.acquire().await;
             let MultiPageReadRequest { segment, plans, selection } = wanted;
             let pages: Vec<PageId> = plans.iter().map(|plan| plan.page).collect();
-            let built = task.reader.build_pages(segment, plans).await;
+            let built = task.build_pages(ticket, segment, plans).await;
             drop(pin);
             let of_page =
                 |(page, built): (&PageId, PageOutcome)| task.result_of(ticket, (segment, *page), built);
@@ -98,6 +104,24 @@ impl ReadServer {
             drop(turn);
             task.replies.flush(ticket.connection);
         }));
+    }
+
+    fn cached_page(&self, ticket: ReplyAddress, segment: SegmentId, plan: &PagePlan) -> Option<PageBuf> {
+        ticket.statement().and_then(|_| self.reader.try_from_cache(segment, plan))
+    }
+
+    /// Returns the pages in plan order, from the page cache where possible.
+    async fn build_pages(
+        &self,
+        ticket: ReplyAddress,
+        segment: SegmentId,
+        plans: Vec<PagePlan>,
+    ) -> Vec<PageOutcome> {
+        let cached: Vec<_> = plans.iter().map(|plan| self.cached_page(ticket, segment, plan)).collect();
+        let others = plans.into_iter().zip(&cached).filter(|(_, page)| page.is_none()).map(|(plan, _)| plan);
+        let mut built = self.reader.build_pages(segment, others.collect()).await.into_iter();
+        let outcome = |page: PageBuf| (Ok(PageResult::Image(page.into_bytes())), "page_cache");
+        cached.into_iter().filter_map(|page| page.map(outcome).or_else(|| built.next())).collect()
     }
 
     fn result_of(
@@ -143,6 +167,9 @@ impl ReadServer {
         let (statement, number) = (ticket.statement().map(tracing::field::display), wanted.page);
         match page {
             Ok(page) => {
+                if statement.is_some() {
+                    self.reader.cache.borrow_mut().insert((wanted.segment, number), &page);
+                }
                 METRICS.page_reads.with_label_values(&[source]).inc();
                 let time = self.host.now() - started;
                 METRICS.page_read_seconds.observe(time.as_secs_f64());
