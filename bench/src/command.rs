@@ -14,6 +14,9 @@ pub enum BenchError {
         /// The Debian package that provides the program.
         package: &'static str,
     },
+    /// The options contradict each other.
+    #[error("{0}; nothing was measured")]
+    Usage(String),
     /// A program failed.
     #[error("`{command}` failed ({status}):\n{output}")]
     Failed {

@@ -12,7 +12,7 @@ use crate::workload::{self, Workload};
 use crate::{BenchArgs, BenchError, BenchName};
 
 /// Display name of the baseline cluster started by `--before`.
-const BEFORE: &str = "Sextant before";
+pub(crate) const BEFORE: &str = "Sextant before";
 
 /// Runs the named workloads on all systems under test and prints each report as it completes.
 pub fn run(
@@ -81,11 +81,23 @@ pub(crate) fn alternate(
 ) -> Result<(), BenchError> {
     for round in 1..=rounds {
         for (peer, side) in &mut *sides {
-            let measured = measure(load, *peer, seconds)?;
-            eprintln!("round {round}/{rounds} {:<24} {:>8.0} tps", side.name, measured.measured.tps);
-            side.rounds.push(measured);
+            add_round(load, *peer, side, (round, rounds), seconds)?;
         }
     }
+    Ok(())
+}
+
+/// Runs one round of `load` on `peer`, and adds it to `side`.
+pub(crate) fn add_round(
+    load: &dyn Workload,
+    peer: &dyn SystemUnderTest,
+    side: &mut SystemResults,
+    (round, rounds): (u32, u32),
+    seconds: u32,
+) -> Result<(), BenchError> {
+    let measured = measure(load, peer, seconds)?;
+    eprintln!("round {round}/{rounds} {:<24} {:>8.0} tps", side.name, measured.measured.tps);
+    side.rounds.push(measured);
     Ok(())
 }
 

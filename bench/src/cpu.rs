@@ -6,6 +6,8 @@ use crate::process::{self, Stat, TICKS};
 
 /// Role name of the load generators: this process and its reaped children.
 pub(crate) const CLIENT_ROLE: &str = "client";
+/// Role name, and thread name, of the threads of this process that emulate the network between zones.
+pub(crate) const NETWORK_ROLE: &str = "network";
 
 /// A process and its role.
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -28,7 +30,11 @@ pub fn cpu_time_used(processes: &[Process]) -> CpuSecondsByRole {
         *seconds.entry(process.role.clone()).or_default() += process_tree_cpu_time(&stats, process.pid);
     }
     let own = stats.iter().find(|stat| stat.pid == std::process::id());
-    seconds.insert(CLIENT_ROLE.to_owned(), own.map_or(0.0, |stat| (stat.own + stat.children) / TICKS));
+    let network =
+        process::threads_named(NETWORK_ROLE).iter().map(|stat| stat.own / TICKS).reduce(|a, b| a + b);
+    let own = own.map_or(0.0, |stat| (stat.own + stat.children) / TICKS);
+    seconds.insert(CLIENT_ROLE.to_owned(), own - network.unwrap_or(0.0));
+    seconds.extend(network.map(|used| (NETWORK_ROLE.to_owned(), used)));
     seconds
 }
 

@@ -7,6 +7,9 @@
 //! | [`workload`] | workloads: unmodified pgbench and sysbench, and a built-in TPC-C |
 //! | `sql` | the SQL client for built-in workloads |
 //! | [`compare`] | runs one workload on all systems in round-robin order |
+//! | `zones` | the same in three zones with a delay between them, and with equal memory |
+//! | `soak` | an hour of TPC-C with replicas, backup and failovers |
+//! | `guard`, `cgroup` | cleanup after an interrupted benchmark; the cgroups of benchmarks |
 //! | `device` | one storage node against fio on the same device: appends, pages, restart |
 //! | [`cpu`] | CPU time by process role |
 //! | `restart` | time from a crash under load to the first commit, compared with PostgreSQL |
@@ -24,7 +27,7 @@
 //! | `catalog` | DDL, catalog queries and `pg_dump` with many tables |
 //! | `queries` | the queries of a web application |
 //! | `vector`, `gist` | searches through vector and GiST indexes |
-//! | `scan` | analytical queries over whole tables |
+//! | `scan`, `analytics` | analytical queries over whole tables |
 //! | `loads` | bulk loading |
 //! | `tpch` | the 22 queries of TPC-H |
 //! | `encryption` | the CPU cost of encryption at rest |
@@ -35,9 +38,11 @@
 //! | [`run`](mod@run) | the entry point: runs the benchmarks in order, then writes the JSON file |
 //! | [`html`] | the report with plots, as one HTML file |
 
+mod analytics;
 mod branches;
 mod capacity;
 mod catalog;
+mod cgroup;
 mod clones;
 mod command;
 pub mod compare;
@@ -50,6 +55,7 @@ mod failover;
 mod gist;
 mod groups;
 mod growth;
+mod guard;
 pub mod html;
 mod lag;
 mod loads;
@@ -67,25 +73,30 @@ mod restart;
 pub mod rounds;
 pub mod run;
 mod scan;
+mod soak;
 mod sql;
 pub mod table;
 mod tpch;
 mod vector;
 pub mod workload;
+mod zones;
 
 use std::path::PathBuf;
 
 pub use command::BenchError;
 pub use failover::FailoverCause;
+pub use guard::run_guarded;
 pub use name::BenchName;
 pub use run::run;
 use sextant_redo::SegmentLayout;
+pub use zones::{DataSize, ZoneArgs};
 
 /// Selects the benchmark, its parameters and its output files.
 #[derive(Debug, Clone, clap::Args)]
 pub struct BenchArgs {
-    /// The benchmark to run.
-    #[arg(value_enum)]
+    /// The benchmark to run. With --zone-delay it may be omitted.
+    #[arg(value_enum, required = false, required_unless_present = "zone_delay")]
+    #[arg(default_value_if("zone_delay", clap::builder::ArgPredicate::IsPresent, "all"))]
     pub name: BenchName,
     /// Run shorter rounds. The results are a rough estimate, not fit for publishing.
     #[arg(long)]
@@ -123,6 +134,9 @@ pub struct BenchArgs {
     /// Seconds of updates over which `pages` measures write and space amplification. Default 600, with --quick 20.
     #[arg(long)]
     pub seconds: Option<u32>,
+    /// Duration of each of the six periods of `soak` in seconds. Default 600, with --quick 10.
+    #[arg(long, value_name = "SECONDS", value_parser = clap::value_parser!(u32).range(2..=86_400))]
+    pub period_seconds: Option<u32>,
     /// GiB of pages on the node that `node_restart` restarts (default 10, with --quick 1), or in the large transaction of `replication`
     /// (default 2).
     #[arg(long)]
@@ -151,9 +165,16 @@ pub struct BenchArgs {
     /// Write the report with plots as one HTML file.
     #[arg(long, value_name = "FILE")]
     pub html: Option<PathBuf>,
+    #[command(flatten)]
+    pub zones: ZoneArgs,
 }
 
 impl BenchArgs {
+    /// Whether the workloads must use all their data evenly. With hot rows, data larger than the cache would be cached after all.
+    fn is_uniform(&self) -> bool {
+        self.zones.zone_delay.is_some()
+    }
+
     /// Returns the rows per sysbench table. The default is smaller for `all --quick`, which loads forty tables on each of three
     /// servers.
     fn rows(&self) -> u32 {

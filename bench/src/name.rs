@@ -30,7 +30,7 @@ pub enum BenchName {
     SelectRandomRanges,
     /// The five transactions of TPC-C, without think time.
     Tpcc,
-    /// All benchmarks but `pooling` and `vector`, in sequence.
+    /// All benchmarks but `pooling`, `soak` and `vector`, in sequence.
     All,
     /// One storage node: log appends, compared with fio.
     Append,
@@ -67,6 +67,8 @@ pub enum BenchName {
     Capacity,
     /// Analytical queries over whole tables.
     Scan,
+    /// Forty analytical queries over a wide table, beside PostgreSQL and DuckDB.
+    Analytics,
     /// Nearest-neighbour search of vectors, beside pgvector.
     Vector,
     /// Range and nearest-neighbour lookups through GiST indexes.
@@ -83,6 +85,8 @@ pub enum BenchName {
     Branches,
     /// Transaction pooling in the router, compared with PgBouncer.
     Pooling,
+    /// An hour of TPC-C with replicas, backup and failovers: memory, disk and latency must stay level.
+    Soak,
 }
 
 impl BenchName {
@@ -96,8 +100,9 @@ impl BenchName {
     #[must_use]
     pub fn is_standard_workload(self) -> bool {
         use BenchName::{
-            All, Backup, Branches, Capacity, Catalog, Clone, Drop, Encryption, Failover, Gist, Groups,
-            Growth, Lag, Load, Pooling, Queries, Region, Replication, Restart, Scan, Tls, Tpch, Vector,
+            All, Analytics, Backup, Branches, Capacity, Catalog, Clone, Drop, Encryption, Failover, Gist,
+            Groups, Growth, Lag, Load, Pooling, Queries, Region, Replication, Restart, Scan, Tls, Tpch,
+            Vector,
         };
         let is_other = matches!(
             self,
@@ -117,12 +122,14 @@ impl BenchName {
                 | Catalog
                 | Clone
                 | Scan
+                | Analytics
                 | Vector
                 | Gist
                 | Tpch
                 | Queries
                 | Branches
                 | Pooling
+                | BenchName::Soak
         );
         !is_other && !self.is_storage_benchmark()
     }
@@ -133,9 +140,9 @@ impl BenchName {
         use clap::ValueEnum;
         match self {
             BenchName::All => {
-                // `all` does not need PgBouncer or pgvector.
+                // `all` does not need PgBouncer or pgvector, and does not spend an hour on `soak`.
                 let is_there = |name: &BenchName| {
-                    ![self, BenchName::Pooling, BenchName::Vector].contains(name)
+                    ![self, BenchName::Pooling, BenchName::Soak, BenchName::Vector].contains(name)
                         && (*name != BenchName::Tpch || cfg!(feature = "tpch"))
                 };
                 Self::value_variants().iter().copied().filter(is_there).collect()
@@ -189,12 +196,14 @@ impl BenchName {
             None if self == BenchName::Catalog => "catalog",
             None if self == BenchName::Clone => "clone",
             None if self == BenchName::Scan => "scan",
+            None if self == BenchName::Analytics => "analytics",
             None if self == BenchName::Vector => "vector",
             None if self == BenchName::Gist => "gist",
             None if self == BenchName::Tpch => "tpch",
             None if self == BenchName::Queries => "queries",
             None if self == BenchName::Branches => "branches",
             None if self == BenchName::Pooling => "pooling",
+            None if self == BenchName::Soak => "soak",
             None => "all",
         }
     }

@@ -33,6 +33,21 @@ pub(crate) fn read_stat(pid: u32) -> Option<Stat> {
     parse(pid, &fs::read_to_string(format!("/proc/{pid}/stat")).ok()?)
 }
 
+/// Returns the statistics of this process's threads that have the name `name`.
+pub(crate) fn threads_named(name: &str) -> Vec<Stat> {
+    let threads = fs::read_dir("/proc/self/task").into_iter().flatten().flatten();
+    let stats = threads.filter_map(|thread| fs::read_to_string(thread.path().join("stat")).ok());
+    stats
+        .filter(|stat| stat.contains(&format!("({name})")))
+        .filter_map(|stat| parse(std::process::id(), &stat))
+        .collect()
+}
+
+/// Converts the return value of a system call to a result.
+pub(crate) fn checked(returned: libc::c_int) -> std::io::Result<()> {
+    if returned < 0 { Err(std::io::Error::last_os_error()) } else { Ok(()) }
+}
+
 /// Returns the process's private (unshared) memory in bytes.
 pub(crate) fn private_bytes(pid: u32) -> Option<u64> {
     let text = fs::read_to_string(format!("/proc/{pid}/smaps_rollup")).ok()?;

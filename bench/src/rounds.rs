@@ -22,6 +22,14 @@ impl Series {
         }
     }
 
+    /// Returns the percentile `share` (0 to 1) by nearest rank, or zero if the series is empty.
+    pub(crate) fn percentile(&self, share: f64) -> f64 {
+        let mut sorted = self.values.clone();
+        sorted.sort_by(f64::total_cmp);
+        let rank = (sorted.len() as f64 * share).ceil() as usize;
+        sorted.get(rank.saturating_sub(1)).copied().unwrap_or_default()
+    }
+
     /// Returns (highest - lowest) / median, a measure of noise.
     #[must_use]
     pub fn spread(&self) -> f64 {
@@ -53,6 +61,7 @@ mod tests {
         let a = Series { values: vec![30.0, 10.0, 20.0] };
         let b = Series { values: vec![10.0, 10.0, 10.0] };
         assert_eq!(a.median(), 20.0);
+        assert_eq!([0.0, 0.5, 0.99].map(|share| a.percentile(share)), [10.0, 20.0, 30.0]);
         assert_eq!(a.spread(), 1.0);
         assert_eq!(paired_ratio(&a, &b), 2.0);
         assert_eq!(Series { values: vec![1.0, 3.0] }.median(), 2.0);

@@ -38,14 +38,17 @@ pub fn run(args: &BenchArgs, sextant: &Path) -> Result<(), BenchError> {
     let (loads, others): (Vec<BenchName>, Vec<BenchName>) =
         args.name.selected_benchmarks().into_iter().partition(|name| name.is_standard_workload());
     // Report missing programs before starting any server.
-    if others.iter().any(|name| name.is_storage_benchmark()) {
+    if args.zones.zone_delay.is_none() && others.iter().any(|name| name.is_storage_benchmark()) {
         command::find("fio", "fio")?;
     }
     let machine = Machine::sample();
     println!("{}", machine.summary_line());
     let mut run = RunResults { machine, sections: Vec::new() };
-    let outcome = compare::run(args, &loads, sextant, &mut run.sections)
-        .and_then(|()| others.iter().try_for_each(|name| other(*name, args, sextant, &mut run.sections)));
+    let outcome = match args.zones.zone_delay {
+        Some(round_trip) => crate::zones::run(args, round_trip, sextant, &mut run.sections),
+        None => compare::run(args, &loads, sextant, &mut run.sections)
+            .and_then(|()| others.iter().try_for_each(|name| other(*name, args, sextant, &mut run.sections))),
+    };
     if let Some(file) = &args.json {
         write_json(&run, file)?;
     }
@@ -62,6 +65,7 @@ fn other(
     sections: &mut Vec<BenchResult>,
 ) -> Result<(), BenchError> {
     let section = match name {
+        BenchName::Soak => return crate::soak::run(args, sextant, sections),
         BenchName::Tls => BenchResult::Load(options::run(&options::TLS, args, sextant)?),
         BenchName::Backup => BenchResult::Load(options::run(&options::BACKUP, args, sextant)?),
         BenchName::Capacity => BenchResult::Table(capacity::run(args, sextant)?),
@@ -82,6 +86,7 @@ fn other(
         BenchName::Vector => BenchResult::Table(vector::run(args, sextant)?),
         BenchName::Gist => BenchResult::Table(gist::run(args, sextant)?),
         BenchName::Scan => BenchResult::Table(scan::run(args, sextant)?),
+        BenchName::Analytics => BenchResult::Table(crate::analytics::run(args, sextant)?),
         BenchName::Queries => BenchResult::Table(queries::run(args, sextant)?),
         BenchName::Tpch => BenchResult::Table(tpch::run(args, sextant)?),
         _ => BenchResult::Table(device::run(name, args, sextant)?),

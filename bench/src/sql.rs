@@ -3,7 +3,7 @@
 
 use std::future::Future;
 
-use tokio::runtime::Builder;
+use tokio::runtime::{Builder, Runtime};
 use tokio_postgres::{Client, Config, Error, NoTls};
 
 use crate::BenchError;
@@ -11,8 +11,21 @@ use crate::workload::ConnectionParams;
 
 /// Runs `work` on a new single-threaded runtime, so that the clients of one workload never compete with each other for CPUs.
 pub(crate) fn block_on<T>(work: impl Future<Output = Result<T, BenchError>>) -> Result<T, BenchError> {
-    let runtime = Builder::new_current_thread().enable_all().build();
-    runtime.map_err(BenchError::io("cannot start a runtime"))?.block_on(work)
+    runtime()?.block_on(work)
+}
+
+/// Returns a single-threaded runtime, for connections that outlast one piece of work.
+pub(crate) fn runtime() -> Result<Runtime, BenchError> {
+    Builder::new_current_thread().enable_all().build().map_err(BenchError::io("cannot start a runtime"))
+}
+
+/// Returns the size of the database in MiB.
+pub(crate) fn database_mib(target: &ConnectionParams) -> Result<f64, BenchError> {
+    let read = async {
+        connect(target).await?.query_one("select pg_database_size(current_database())", &[]).await?.try_get(0)
+    };
+    let bytes: i64 = block_on(async { read.await.map_err(failed("cannot read the size of the database")) })?;
+    Ok(bytes as f64 / f64::from(1 << 20))
 }
 
 /// Connects to `target`. The connection's I/O task ends when the client is dropped.

@@ -9,10 +9,10 @@ use std::ffi::CStr;
 use std::fs::{self, File};
 use std::io;
 use std::os::fd::{AsRawFd, FromRawFd, OwnedFd};
-use std::path::{Path, PathBuf};
 use std::time::Duration;
 
 use crate::BenchError;
+use crate::cgroup::Cgroup;
 use crate::peer::{Engine, SextantCluster, signal};
 
 /// Values of `enum bpf_cmd`, `bpf_prog_type` and `bpf_attach_type` in `linux/bpf.h`.
@@ -26,7 +26,7 @@ const LICENSE: &CStr = c"Apache-2.0";
 
 /// One cgroup per engine. Empty cgroups are removed on drop.
 pub(super) struct Cgroups {
-    folder: PathBuf,
+    parent: Cgroup,
     drop: OwnedFd,
 }
 
@@ -43,17 +43,9 @@ impl Cgroups {
                 BenchError::Unable(format!("{what}: {error}. This requires root and cgroup v2"))
             }
         };
-        let mounts = fs::read_to_string("/proc/self/mounts").map_err(unable("/proc/self/mounts"))?;
-        let groups = mounts.lines().map(|line| line.split(' ').collect::<Vec<_>>());
-        let place =
-            groups.filter(|line| line.get(2) == Some(&"cgroup2")).find_map(|line| line.get(1).copied());
-        let Some(place) = place else {
-            return Err(unable("no cgroup2 is mounted")(io::ErrorKind::NotFound.into()));
-        };
         let drop = load().map_err(unable("the kernel rejected the BPF program"))?;
-        let folder = Path::new(place).join(format!("sextant-bench-{}", std::process::id()));
-        fs::create_dir(&folder).map_err(unable(&folder.display().to_string()))?;
-        Ok(Cgroups { folder, drop })
+        let parent = Cgroup::unified().map_err(unable("no cgroup can be created"))?;
+        Ok(Cgroups { parent, drop })
     }
 
     /// Restarts every engine of the cluster in its own cgroup. Returns the engine that is the writer afterwards.
@@ -63,7 +55,7 @@ impl Cgroups {
         limit: Duration,
     ) -> Result<Engine, BenchError> {
         for engine in cluster.engines()? {
-            let group = self.folder.join(&engine.name);
+            let group = self.parent.folder.join(&engine.name);
             fs::create_dir(&group).map_err(BenchError::io(group.display().to_string()))?;
             self.place(cluster, &engine.name)?;
             signal("-KILL", &[engine.pid])?;
@@ -75,27 +67,18 @@ impl Cgroups {
     /// Moves the cluster's supervisor into the cgroup of `engine`, so that the processes it starts from now on inherit that
     /// cgroup.
     pub(super) fn place(&self, cluster: &SextantCluster, engine: &str) -> Result<(), BenchError> {
-        let file = self.folder.join(engine).join("cgroup.procs");
+        let file = self.parent.folder.join(engine).join("cgroup.procs");
         fs::write(&file, cluster.supervisor().to_string()).map_err(BenchError::io(file.display().to_string()))
     }
 
     pub(super) fn cut(&self, engine: &str) -> Result<NetworkIsolation, BenchError> {
         let cut = || -> io::Result<Vec<OwnedFd>> {
-            let group = File::open(self.folder.join(engine))?;
+            let group = File::open(self.parent.folder.join(engine))?;
             WAYS.iter().map(|way| link(&self.drop, &group, *way)).collect()
         };
         Ok(NetworkIsolation {
             _links: cut().map_err(BenchError::io(format!("cannot isolate {engine} from the network")))?,
         })
-    }
-}
-
-impl Drop for Cgroups {
-    fn drop(&mut self) {
-        let inside = fs::read_dir(&self.folder).into_iter().flatten().flatten();
-        // A cgroup that still has processes cannot be removed and is left in place.
-        inside.filter(|entry| entry.path().is_dir()).for_each(|group| _ = fs::remove_dir(group.path()));
-        _ = fs::remove_dir(&self.folder);
     }
 }
 

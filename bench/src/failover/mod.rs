@@ -109,13 +109,9 @@ struct Series {
 }
 
 impl Series {
-    fn put(mut self, change: FailoverCause, table: &mut ResultTable) {
-        self.gaps.sort_by(f64::total_cmp);
-        let share = |share: f64| {
-            let rank = (self.gaps.len() as f64 * share).ceil() as usize;
-            self.gaps.get(rank.saturating_sub(1)).copied().unwrap_or_default()
-        };
-        let (p50, p99, longest) = (share(0.5), share(0.99), share(1.0));
+    fn put(self, change: FailoverCause, table: &mut ResultTable) {
+        let gaps = crate::rounds::Series { values: self.gaps.clone() };
+        let [p50, p99, longest] = [0.5, 0.99, 1.0].map(|share| gaps.percentile(share));
         let [before, after] = self.found.map(|sum| sum * 100.0 / self.gaps.len().max(1) as f64);
         table.row(format!(
             "{:<57} longest gap between acknowledged commits: p50 {p50:>5.0} ms, p99 {p99:>5.0}, longest {longest:>5.0}",

@@ -2,10 +2,12 @@
 
 mod postgres;
 mod sextant;
+mod zoned;
 
 pub use postgres::{Postgres, Replication};
 pub use sextant::SextantCluster;
 pub(crate) use sextant::{Engine, ExtraEngine, cache_hit_ratio};
+pub(crate) use zoned::ZonedCluster;
 
 use std::process::Command;
 use std::time::Instant;

@@ -2,9 +2,11 @@
 //! commit wait for four of six copies, the same durability as Sextant's.
 
 use std::fs;
+use std::net::Ipv4Addr;
 use std::os::fd::AsRawFd;
 use std::path::{Path, PathBuf};
 use std::process::Command;
+use std::sync::Arc;
 use std::time::{Duration, Instant};
 
 use tempfile::TempDir;
@@ -14,6 +16,7 @@ use crate::command::{self, BenchError};
 use crate::cpu::Process;
 use crate::process;
 use crate::workload::ConnectionParams;
+use crate::zones::{Host, Placement, SUBNET};
 
 const PACKAGE: &str = "postgresql-15";
 const STANDBYS: u16 = 5;
@@ -38,14 +41,25 @@ pub struct Postgres {
     port: u16,
     replication: Replication,
     clusters: Vec<PathBuf>,
+    /// The zones and memory limits. Without them, all servers run on loopback.
+    placement: Option<Arc<Placement>>,
 }
 
 impl Postgres {
     /// Starts PostgreSQL and waits until it is ready.
     pub fn start(replication: Replication) -> Result<Postgres, BenchError> {
+        Postgres::launch(replication, None)
+    }
+
+    /// Starts a primary and five standbys in three zones. The calling thread must be in the primary's zone.
+    pub(crate) fn in_zones(placement: Arc<Placement>) -> Result<Postgres, BenchError> {
+        Postgres::launch(Replication::Quorum, Some(placement))
+    }
+
+    fn launch(replication: Replication, placement: Option<Arc<Placement>>) -> Result<Postgres, BenchError> {
         let folder = tempfile::tempdir().map_err(BenchError::io("cannot make a temporary folder"))?;
         let port = free_ports(STANDBYS + 1)?;
-        let mut postgres = Postgres { folder, port, replication, clusters: Vec::new() };
+        let mut postgres = Postgres { folder, port, replication, clusters: Vec::new(), placement };
         postgres.own_folder()?;
         postgres.start_primary()?;
         if replication == Replication::Quorum {
@@ -68,6 +82,13 @@ impl Postgres {
         Ok(command)
     }
 
+    /// Returns a command for `program` that runs on `host`, so that the files it caches count as that host's memory.
+    fn on_host(&self, host: Host, program: &str) -> Result<Command, BenchError> {
+        let mut command = self.as_user(program)?;
+        self.placement.iter().try_for_each(|placement| placement.place(&mut command, host))?;
+        Ok(command)
+    }
+
     fn own_folder(&self) -> Result<(), BenchError> {
         if !is_root() {
             return Ok(());
@@ -77,7 +98,7 @@ impl Postgres {
 
     fn start_primary(&mut self) -> Result<(), BenchError> {
         let data = self.folder.path().join(PRIMARY);
-        let mut initdb = self.as_user("initdb")?;
+        let mut initdb = self.on_host(Host::Server, "initdb")?;
         // Fix the encoding and locale, so that results do not depend on the machine's settings.
         initdb.args([
             "--encoding=UTF8",
@@ -96,27 +117,39 @@ impl Postgres {
             self.port
         );
         append(&data.join("postgresql.conf"), &settings)?;
-        self.start_server(data)
+        if let Some(placement) = &self.placement {
+            let settings = format!("listen_addresses='0.0.0.0'\nshared_buffers={}MB\n", placement.cache_mib);
+            append(&data.join("postgresql.conf"), &settings)?;
+            append(&data.join("pg_hba.conf"), &format!("host replication all {SUBNET} trust\n"))?;
+        }
+        self.start_server(Host::Server, data)
     }
 
     fn start_standby(&mut self, n: u16) -> Result<(), BenchError> {
         let data = self.folder.path().join(format!("s{n}"));
-        let mut backup = self.as_user("pg_basebackup")?;
-        backup.args(["-h", "127.0.0.1", "-p", &self.port.to_string(), "-U", "postgres"]);
+        let (primary, cache_mib) = match &self.placement {
+            Some(placement) => (placement.address(Host::Server), placement.cache_mib),
+            None => (Ipv4Addr::LOCALHOST, 128),
+        };
+        let mut backup = self.on_host(Host::Copy(n), "pg_basebackup")?;
+        backup.args(["-h", &primary.to_string(), "-p", &self.port.to_string(), "-U", "postgres"]);
         backup.args(["-R", "-X", "stream", "--checkpoint=fast", "--no-sync", "-D"]);
         command::output(backup.arg(&data))?;
-        append(&data.join("postgresql.conf"), &format!("port={}\nshared_buffers=128MB\n", self.port + n))?;
+        append(
+            &data.join("postgresql.conf"),
+            &format!("port={}\nshared_buffers={cache_mib}MB\n", self.port + n),
+        )?;
         let auto = format!(
-            "primary_conninfo = 'application_name=s{n} host=127.0.0.1 port={} user=postgres'\n",
+            "primary_conninfo = 'application_name=s{n} host={primary} port={} user=postgres'\n",
             self.port
         );
         append(&data.join("postgresql.auto.conf"), &auto)?;
-        self.start_server(data)
+        self.start_server(Host::Copy(n), data)
     }
 
-    fn start_server(&mut self, data: PathBuf) -> Result<(), BenchError> {
+    fn start_server(&mut self, host: Host, data: PathBuf) -> Result<(), BenchError> {
         let log = data.with_extension("log");
-        let mut start = self.as_user("pg_ctl")?;
+        let mut start = self.on_host(host, "pg_ctl")?;
         start.arg("-D").arg(&data).arg("-l").arg(&log).args(["-w", "-t", "60", "start"]);
         self.clusters.push(data);
         command::output(&mut start).map(|_| ())
@@ -159,7 +192,7 @@ impl Postgres {
     /// Restarts the primary with a changed setting, which is given as `name = value`.
     pub fn restart_with(&self, setting: &str) -> Result<(), BenchError> {
         self.run_sql(&format!("alter system set {setting}"))?;
-        let (data, mut restart) = (self.folder.path().join(PRIMARY), self.as_user("pg_ctl")?);
+        let (data, mut restart) = (self.folder.path().join(PRIMARY), self.on_host(Host::Server, "pg_ctl")?);
         restart
             .arg("-D")
             .arg(&data)
@@ -265,7 +298,7 @@ impl Crashable for Postgres {
         // Remove the lock file, because PostgreSQL treats a zombie postmaster as still running.
         let lock = data.join("postmaster.pid");
         fs::remove_file(&lock).map_err(BenchError::io(format!("cannot remove {}", lock.display())))?;
-        let mut start = self.as_user("pg_ctl")?;
+        let mut start = self.on_host(Host::Server, "pg_ctl")?;
         start.arg("-D").arg(&data).arg("-l").arg(data.with_extension("log")).args(["-W", "start"]);
         command::output(&mut start).map(|_| at)
     }

@@ -21,9 +21,10 @@ use crate::workload::ConnectionParams;
 const PORTS: u16 = 60;
 /// Offset of the router's read-write port from the cluster's base port. A router runs only with replicas, branches or pooling.
 const ROUTER: u16 = 10;
+const ROUTER_READER: u16 = 20;
 const ENGINE: &str = "engine";
 const NO_ARCHIVE: &str = "--no-archive";
-const START_LIMIT: Duration = Duration::from_secs(60);
+pub(super) const START_LIMIT: Duration = Duration::from_secs(60);
 const STOP_LIMIT: Duration = Duration::from_secs(30);
 
 /// Number of copies of each protection group.
@@ -127,6 +128,17 @@ impl SextantCluster {
         SextantCluster::launch_with(sextant, segments, &[])
     }
 
+    /// Starts a cluster with continuous backup and `replicas` read replicas, in which each engine has a page cache of `bytes`.
+    pub(crate) fn with_replicas_and_archive(
+        sextant: &Path,
+        segments: SegmentLayout,
+        replicas: u16,
+        bytes: u64,
+    ) -> Result<SextantCluster, BenchError> {
+        let options = ["--replicas", &replicas.to_string(), "--cache-bytes", &bytes.to_string()];
+        SextantCluster::launch_with(sextant, segments, &options)
+    }
+
     /// Starts a cluster that uses TLS between its processes and to clients that request it, as pgbench does.
     pub(crate) fn with_tls(sextant: &Path, segments: SegmentLayout) -> Result<SextantCluster, BenchError> {
         SextantCluster::launch(sextant, segments, &["--tls"])
@@ -183,8 +195,7 @@ impl SextantCluster {
         options: &[&str],
     ) -> Result<SextantCluster, BenchError> {
         // An older build under comparison may not support `--no-archive`.
-        let help = Command::new(sextant).args(["dev", "--help"]).output();
-        let knows = help.is_ok_and(|help| String::from_utf8_lossy(&help.stdout).contains(NO_ARCHIVE));
+        let knows = has_option(sextant, "dev", NO_ARCHIVE);
         let options: Vec<&str> = options.iter().copied().chain(knows.then_some(NO_ARCHIVE)).collect();
         SextantCluster::launch_with(sextant, segments, &options)
     }
@@ -267,6 +278,11 @@ impl SextantCluster {
     /// Returns the router's read-write endpoint.
     pub(crate) fn router(&self) -> ConnectionParams {
         ConnectionParams { port: self.port + ROUTER, ..self.target() }
+    }
+
+    /// Returns the router's read-only endpoint.
+    pub(crate) fn reader(&self) -> ConnectionParams {
+        ConnectionParams { port: self.port + ROUTER_READER, ..self.target() }
     }
 
     pub(crate) fn router_pid(&self) -> Result<u32, BenchError> {
@@ -402,9 +418,7 @@ impl SystemUnderTest for SextantCluster {
     }
 
     fn written(&self) -> Result<LogWriteCounters, BenchError> {
-        let metrics = self.engine_metrics()?;
-        let requests = Some(total(&metrics, "sextant_volume_sends_total") / COPIES);
-        Ok(LogWriteCounters { log_bytes: total(&metrics, "sextant_volume_log_bytes_total"), requests })
+        Ok(log_counters(&self.engine_metrics()?))
     }
 
     fn freed_pages(&self) -> Result<Option<f64>, BenchError> {
@@ -450,8 +464,20 @@ pub(crate) fn cache_hit_ratio(
     most.found / (most.found + most.missed).max(1.0)
 }
 
+/// Whether the command `verb` of the program `sextant` has `option`.
+pub(super) fn has_option(sextant: &Path, verb: &str, option: &str) -> bool {
+    let help = Command::new(sextant).args([verb, "--help"]).output();
+    help.is_ok_and(|help| String::from_utf8_lossy(&help.stdout).split_whitespace().any(|word| word == option))
+}
+
+/// Extracts the log counters from an engine's metrics.
+pub(super) fn log_counters(metrics: &str) -> LogWriteCounters {
+    let requests = Some(total(metrics, "sextant_volume_sends_total") / COPIES);
+    LogWriteCounters { log_bytes: total(metrics, "sextant_volume_log_bytes_total"), requests }
+}
+
 /// Returns the raw HTTP response to a GET of `path`, including the headers.
-fn get(http: SocketAddr, path: &str) -> std::io::Result<String> {
+pub(super) fn get(http: SocketAddr, path: &str) -> std::io::Result<String> {
     let mut stream = TcpStream::connect_timeout(&http, Duration::from_secs(5))?;
     stream.set_read_timeout(Some(Duration::from_secs(5)))?;
     write!(stream, "GET {path} HTTP/1.0\r\nHost: sextant\r\n\r\n")?;
@@ -466,7 +492,7 @@ fn total(metrics: &str, name: &str) -> f64 {
     of_name.filter_map(|line| line.rsplit_once(' ')?.1.parse::<f64>().ok()).sum()
 }
 
-fn is_ok(answer: &str) -> bool {
+pub(super) fn is_ok(answer: &str) -> bool {
     answer.split_whitespace().nth(1) == Some("200")
 }
 

@@ -15,6 +15,8 @@ pub struct Sysbench {
     tables: u32,
     rows: u32,
     threads: u32,
+    /// Whether keys are drawn uniformly. By default, most of sysbench's requests go to 1 % of the rows.
+    is_uniform: bool,
 }
 
 impl Sysbench {
@@ -26,7 +28,14 @@ impl Sysbench {
             .ok_or_else(|| BenchError::Peer(format!("{} is not a sysbench script", name.result_prefix())))?;
         // The `select_random_*` scripts use only one table.
         let tables = if script.starts_with("select_random") { 1 } else { args.tables };
-        Ok(Sysbench { program, script, tables, rows: args.rows(), threads: args.clients })
+        Ok(Sysbench {
+            program,
+            script,
+            tables,
+            rows: args.rows(),
+            threads: args.clients,
+            is_uniform: args.is_uniform(),
+        })
     }
 
     fn call(&self, target: &ConnectionParams, verb: &str, options: &[String]) -> Result<Output, BenchError> {
@@ -36,6 +45,7 @@ impl Sysbench {
         command.arg(format!("--pgsql-user={}", target.user)).arg(format!("--pgsql-db={}", target.database));
         command.arg(format!("--tables={}", self.tables)).arg(format!("--table-size={}", self.rows));
         command.arg(format!("--threads={}", self.threads)).args(options);
+        command.args(self.is_uniform.then_some("--rand-type=uniform"));
         command::output(command.arg(self.script).arg(verb))
     }
 }
@@ -43,7 +53,8 @@ impl Sysbench {
 impl Workload for Sysbench {
     fn title(&self) -> String {
         let Sysbench { script, tables, rows, threads, .. } = self;
-        format!("sysbench {script}, {tables} x {rows} rows, {threads} threads")
+        let keys = if self.is_uniform { ", uniform keys" } else { "" };
+        format!("sysbench {script}, {tables} x {rows} rows{keys}, {threads} threads")
     }
 
     fn load(&self, target: &ConnectionParams) -> Result<(), BenchError> {

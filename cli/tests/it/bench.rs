@@ -1,12 +1,17 @@
 //! Smoke tests that run every cluster benchmark with little data. They check that results are printed and the benchmark's own
 //! assertions pass, not the figures. Skipped if the compared systems are not installed. Together they take minutes, so only
-//! `.ci/long benchmarks` runs them.
+//! `.ci/long benchmarks` runs them, apart from one test of an interruption.
 
+use std::fs;
+use std::os::unix::fs::PermissionsExt;
+use std::os::unix::process::{CommandExt, ExitStatusExt};
+use std::path::{Path, PathBuf};
 use std::process::{Command, Stdio};
+use std::time::Duration;
 
 use tempfile::TempDir;
 
-use crate::cluster::SEXTANT;
+use crate::cluster::{SEXTANT, wait, wait_until};
 use crate::permit::ClusterPermit;
 
 /// Runs a benchmark and returns its output, or `None` if a system that it compares with is not installed.
@@ -16,12 +21,19 @@ fn run(arguments: &[&str]) -> Option<String> {
     let output = output.expect("the program starts");
     let (printed, output_text) =
         (String::from_utf8_lossy(&output.stdout), String::from_utf8_lossy(&output.stderr));
-    if let Some(missing) = output_text.lines().find(|line| line.contains("is not installed")) {
-        println!("skipped: {missing}");
+    if is_skipped(&output_text) {
         return None;
     }
     assert!(output.status.success(), "{arguments:?}: {}\n{printed}\n{output_text}", output.status);
     Some(printed.into_owned())
+}
+
+/// Whether the benchmark said that this machine cannot run it.
+fn is_skipped(errors: &str) -> bool {
+    let reason = errors
+        .lines()
+        .find(|line| line.contains("is not installed") || line.contains("--zone-delay requires root"));
+    reason.inspect(|reason| println!("skipped: {reason}")).is_some()
 }
 
 /// Parses VALUE from the output line `result NAME VALUE UNIT`.
@@ -69,6 +81,17 @@ fn scans_give_postgresqls_answers_whether_the_cache_holds_their_table_or_not() {
     for name in ["scan_vs_pg_alone", "scan_uncached_vs_pg_alone", "scan_uncached_vs_pg_device"] {
         assert!(figure(&printed, name) > 0.0, "{printed}");
     }
+}
+
+#[test]
+#[ignore = "in .ci/long benchmarks"]
+fn analytical_queries_give_postgresqls_answers() {
+    let Some(printed) = run(&["analytics", "--rows", "150000", "--rounds", "1"]) else { return };
+    assert!(figure(&printed, "analytics_worst_vs_pg_alone") > 0.0, "{printed}");
+    assert!(
+        printed.contains("DuckDB is skipped") || figure(&printed, "analytics_vs_duckdb") > 0.0,
+        "{printed}"
+    );
 }
 
 #[test]
@@ -211,4 +234,101 @@ fn branches_answer_and_leave_no_process() {
 fn pooled_clients_get_their_own_rows() {
     let Some(printed) = run(&["pooling", "--quick", "--rounds", "1", "--round-seconds", "2"]) else { return };
     assert!(figure(&printed, "pooling_vs_pgbouncer") > 0.0, "{printed}");
+}
+
+const IN_ZONES: &str = "tpcb --zone-delay 4ms --sizes cached --scale 1 --client-counts 1 --round-seconds 2";
+
+#[test]
+#[ignore = "in .ci/long benchmarks"]
+fn commits_of_both_systems_wait_for_another_zone() {
+    let Some(printed) = run(&IN_ZONES.split(' ').chain(["--rounds", "1"]).collect::<Vec<_>>()) else {
+        return;
+    };
+    let [round_trip, ours, ratio] = ["round_trip_ms", "tps", "vs_pg_quorum"]
+        .map(|name| figure(&printed, &format!("zones_tpcb_cached_1_clients_{name}")));
+    assert!(round_trip >= 3.5, "{printed}");
+    assert!([ours, ours / ratio].iter().all(|tps| *tps > 0.0 && *tps < 1000.0 / 3.5), "{printed}");
+    assert!(
+        printed.matches("of 386 MiB").count() == 2 || printed.contains("MEMORY IS NOT LIMITED"),
+        "{printed}"
+    );
+}
+
+#[test]
+#[ignore = "in .ci/long benchmarks"]
+fn a_soak_reports_each_period_and_loses_no_order() {
+    let arguments =
+        ["soak", "--period-seconds", "5", "--clients", "3", "--items", "500", "--customers", "30"];
+    let Some(printed) = run(&arguments) else { return };
+    assert!(printed.contains("period 6: ") && printed.contains("hold in 10 districts"), "{printed}");
+    for name in ["acknowledged_orders", "memory_ratio", "disk_ratio", "p99_ratio"] {
+        assert!(figure(&printed, &format!("soak_{name}")) > 0.0, "{printed}");
+    }
+}
+
+#[test]
+fn an_interrupted_benchmark_leaves_nothing() {
+    for signal in [libc::SIGINT, libc::SIGTERM, libc::SIGHUP] {
+        interrupt("soak --quick", "loading", signal);
+    }
+}
+
+/// PostgreSQL's servers detach from their parent, and this benchmark also has cgroups and namespaces.
+#[test]
+#[ignore = "in .ci/long benchmarks"]
+fn an_interrupted_benchmark_in_zones_leaves_nothing() {
+    interrupt(&format!("{IN_ZONES} --rounds 20"), "round 1/", libc::SIGTERM);
+}
+
+/// Sends `signal` to a benchmark once it has printed `progress`, and checks that its processes, files and cgroups are gone. Its
+/// namespaces have no names, so they cannot outlive the processes.
+fn interrupt(arguments: &str, progress: &str, signal: libc::c_int) {
+    let _turn = ClusterPermit::shared();
+    let (folder, log) = (TempDir::new().expect("folder"), tempfile::NamedTempFile::new().expect("file"));
+    fs::set_permissions(folder.path(), fs::Permissions::from_mode(0o755)).expect("chmod");
+    let mut command = Command::new(SEXTANT);
+    command.arg("bench").args(arguments.split(' ')).env("TMPDIR", folder.path());
+    // SAFETY: signal is async-signal-safe. The call undoes a `nohup` around the tests.
+    unsafe {
+        command.pre_exec(|| {
+            libc::signal(libc::SIGHUP, libc::SIG_DFL);
+            Ok(())
+        });
+    }
+    let mut bench = command.stdout(Stdio::null()).stderr(log.reopen().expect("log")).spawn().expect("starts");
+    let (printed, limit) = (|| fs::read_to_string(log.path()).expect("log"), Duration::from_secs(300));
+    wait_until(limit, "the benchmark runs", || {
+        printed().contains(progress) || bench.try_wait().expect("status").is_some()
+    });
+    if let Some(status) = bench.try_wait().expect("status") {
+        return assert!(is_skipped(&printed()), "{status}: {}", printed());
+    }
+    let files = || fs::read_dir(folder.path()).expect("folder").count();
+    let (traces, files_before) = (traces_below(bench.id()), files());
+    // SAFETY: kill accesses no memory, and the child has not been reaped.
+    unsafe { libc::kill(bench.id() as libc::pid_t, signal) };
+    assert_eq!(wait(&mut bench, limit).signal(), Some(signal), "{}", printed());
+    assert!(traces.len() > 10 && files_before > 0, "the benchmark had no cluster: {traces:?}");
+    let left: Vec<_> = traces.iter().filter(|path| path.exists()).collect();
+    assert!(left.is_empty() && files() == 0, "{left:?} and {} files are left", files());
+}
+
+/// Returns the `/proc` folders of all descendants of `parent`, and the folders of the cgroups that a benchmark made for them.
+fn traces_below(parent: u32) -> Vec<PathBuf> {
+    let mut traces = Vec::new();
+    for entry in fs::read_dir("/proc").expect("/proc").flatten() {
+        let read = |file: &str| fs::read_to_string(entry.path().join(file)).unwrap_or_default();
+        if let Ok(pid) = entry.file_name().to_string_lossy().parse()
+            && read("status").contains(&format!("\nPPid:\t{parent}\n"))
+        {
+            for line in read("cgroup").lines().filter(|line| line.contains("/sextant-bench-")) {
+                let (controller, group) =
+                    line.split_once(':').and_then(|(_, rest)| rest.split_once(":/")).expect("3 fields");
+                traces.push(Path::new("/sys/fs/cgroup").join(controller).join(group));
+            }
+            traces.push(entry.path());
+            traces.extend(traces_below(pid));
+        }
+    }
+    traces
 }

@@ -10,60 +10,59 @@
 //! | [`transactions`] | the five transactions |
 //! | [`terminal`] | one client: chooses, retries and counts transactions |
 //! | [`consistency`] | conditions 1 to 4 of clause 3.3.2, checked at the end |
+//! | [`lasting`], [`orders`] | terminals that outlast failovers; the check that no acknowledged order is lost |
 //!
 //! Where the standard's sample programs join two tables on keys that the terminal knows, the terminal sends
 //! two statements instead, to every system under test.
 
 mod consistency;
 mod decimal;
+mod lasting;
 mod load;
+mod orders;
 mod rng;
 mod schema;
 mod size;
 mod terminal;
 mod transactions;
 
-use std::time::{Duration, Instant};
+use std::time::Duration;
 
 use super::{ConnectionParams, Measurements, Workload};
 use crate::{BenchArgs, BenchError, sql};
+pub(crate) use lasting::{LastingTerminals, Traffic};
 use size::Size;
-use terminal::{Tally, Terminal};
+use terminal::{Behavior, Terminal, run_all};
 
 /// The TPC-C workload and its parameters.
 #[derive(Debug, Clone)]
 pub struct Tpcc {
     size: Size,
     clients: u32,
+    behavior: Behavior,
 }
 
 impl Tpcc {
     /// Creates the workload with the data size and client count from `args`.
     #[must_use]
     pub fn new(args: &BenchArgs) -> Tpcc {
-        Tpcc { size: Size::of(args), clients: args.clients.max(1) }
+        let behavior = Behavior { roams: args.is_uniform(), ..Behavior::default() };
+        Tpcc { size: Size::of(args), clients: args.clients.max(1), behavior }
     }
 
-    async fn terminals(&self, target: &ConnectionParams, until: Duration) -> Result<Tally, BenchError> {
+    async fn connect(&self, target: &ConnectionParams) -> Result<Vec<Terminal>, BenchError> {
         let mut terminals = Vec::new();
         for number in 0..self.clients {
-            terminals.push(Terminal::connect(target, self.size, number).await?);
+            terminals.push(Terminal::connect(target, self.size, number, self.behavior).await?);
         }
-        let started = Instant::now();
-        let run = |terminal: Terminal| tokio::spawn(terminal.run(started, until));
-        let running: Vec<_> = terminals.into_iter().map(run).collect();
-        let mut tally = Tally::new(until);
-        for terminal in running {
-            let ended = terminal.await.map_err(|e| BenchError::Peer(format!("a terminal stopped: {e}")))?;
-            tally.add(ended?);
-        }
-        Ok(tally)
+        Ok(terminals)
     }
 }
 
 impl Workload for Tpcc {
     fn title(&self) -> String {
-        format!("TPC-C transactions, {}, {} clients without think time", self.size, self.clients)
+        let home = if self.behavior.roams { " or home warehouse" } else { "" };
+        format!("TPC-C transactions, {}, {} clients without think time{home}", self.size, self.clients)
     }
 
     fn load(&self, target: &ConnectionParams) -> Result<(), BenchError> {
@@ -72,7 +71,7 @@ impl Workload for Tpcc {
 
     fn run(&self, target: &ConnectionParams, seconds: u32) -> Result<Measurements, BenchError> {
         let until = Duration::from_secs(u64::from(seconds));
-        Ok(sql::block_on(self.terminals(target, until))?.measured())
+        sql::block_on(async { Ok(run_all(&mut self.connect(target).await?, until).await?.measured()) })
     }
 
     fn check(&self, target: &ConnectionParams) -> Result<Option<String>, BenchError> {

@@ -3,20 +3,40 @@
 use std::collections::BTreeMap;
 use std::time::{Duration, Instant};
 
+use tokio::task::JoinSet;
 use tokio_postgres::error::SqlState;
 use tokio_postgres::{Client, Error};
 
+use super::orders::Order;
 use super::rng::TpccRandom;
 use super::size::{DISTRICTS, Size};
 use super::transactions::{Job, NAMES, Prepared};
+use crate::rounds::Series;
 use crate::workload::{ConnectionParams, Measurements, TransactionTypeStats, buckets};
 use crate::{BenchError, sql};
 
 /// Maximum number of attempts per transaction. A server that aborts it more often is considered stuck.
 const TRIES: u32 = 100;
+/// The pause before each transaction of a read-only terminal, which leaves the processors to the other terminals.
+const READER_PAUSE: Duration = Duration::from_millis(20);
+/// The errors other than 40001 that docs/failover.md tells clients to expect from a failover.
+const FAILOVER_ERRORS: [&str; 6] = ["08006", "08007", "25006", "57P01", "57P03", "58030"];
+
+/// The ways in which a terminal departs from the standard's.
+#[derive(Debug, Clone, Copy, Default)]
+pub(super) struct Behavior {
+    /// It picks a warehouse for each transaction and other keys in each run, so that even one terminal uses all the data.
+    pub(super) roams: bool,
+    /// It runs only Order-Status and Stock-Level.
+    pub(super) only_reads: bool,
+    /// It gives up a transaction that a failover ended, whose outcome may be unknown, and connects again.
+    pub(super) outlasts_failovers: bool,
+}
 
 /// One TPC-C client, with its connection and its home warehouse and district.
 pub(super) struct Terminal {
+    target: ConnectionParams,
+    behavior: Behavior,
     client: Client,
     prepared: Prepared,
     rng: TpccRandom,
@@ -25,51 +45,80 @@ pub(super) struct Terminal {
     d_id: i32,
 }
 
+/// Runs all `terminals` for `time`, or until one fails.
+pub(super) async fn run_all(terminals: &mut Vec<Terminal>, time: Duration) -> Result<Tally, BenchError> {
+    let (started, mut sum) = (Instant::now(), Tally::new(time));
+    let mut running: JoinSet<_> = terminals.drain(..).map(|terminal| terminal.run(started, time)).collect();
+    while let Some(ended) = running.join_next().await {
+        let (terminal, tally) = ended.map_err(|e| BenchError::Peer(format!("a terminal stopped: {e}")))??;
+        terminals.push(terminal);
+        sum.add(tally);
+    }
+    Ok(sum)
+}
+
 impl Terminal {
     /// Connects terminal `number`. Terminals are assigned to warehouses round-robin, and each has a fixed district.
     pub(super) async fn connect(
         target: &ConnectionParams,
         size: Size,
         number: u32,
+        behavior: Behavior,
     ) -> Result<Terminal, BenchError> {
-        let connected = async {
-            let client = sql::connect(target).await?;
-            let prepared = Prepared::on(&client).await?;
-            Ok((client, prepared))
-        };
-        let (client, prepared) = connected.await.map_err(sql::failed("cannot prepare TPC-C's statements"))?;
+        let (client, prepared) = open_session(target).await?;
         let turn = number as i32;
         let (w_id, d_id) = (turn % size.warehouses + 1, turn / size.warehouses % DISTRICTS + 1);
-        Ok(Terminal { client, prepared, rng: TpccRandom::new(1000 + u64::from(number)), size, w_id, d_id })
+        let rng = TpccRandom::new(if behavior.roams { fastrand::u64(..) } else { 1000 + u64::from(number) });
+        Ok(Terminal { target: target.clone(), behavior, client, prepared, rng, size, w_id, d_id })
     }
 
     /// Runs transactions until `until` has elapsed since `started`.
-    pub(super) async fn run(mut self, started: Instant, until: Duration) -> Result<Tally, BenchError> {
+    async fn run(mut self, started: Instant, until: Duration) -> Result<(Terminal, Tally), BenchError> {
         let mut tally = Tally::new(until);
         while started.elapsed() < until {
-            let job = Job::draw(&mut self.rng, self.size, self.w_id, self.d_id);
+            let w_id =
+                if self.behavior.roams { self.rng.between(1, self.size.warehouses) } else { self.w_id };
+            let job = Job::draw(&mut self.rng, self.size, w_id, self.d_id);
+            if self.behavior.only_reads {
+                if !job.is_read_only() {
+                    continue;
+                }
+                tokio::time::sleep(READER_PAUSE).await;
+            }
             let began = started.elapsed();
-            self.succeed(&job, &mut tally).await?;
-            tally.count(job.kind(), began, started.elapsed());
+            match self.succeed(&job, &mut tally).await {
+                Ok(()) => tally.count(job.kind(), began, started.elapsed()),
+                Err(error) if self.behavior.outlasts_failovers && is_of_failover(&error) => {
+                    tally.failed += 1;
+                    (self.client, self.prepared) = open_session(&self.target).await?;
+                }
+                Err(error) => return Err(sql::failed(NAMES[job.kind()])(error)),
+            }
         }
-        Ok(tally)
+        Ok((self, tally))
     }
 
     /// Runs `job`, retrying after serialization failures and deadlocks.
-    async fn succeed(&mut self, job: &Job, tally: &mut Tally) -> Result<(), BenchError> {
-        for _ in 0..TRIES {
-            match self.prepared.run(&mut self.client, job).await {
-                Ok(()) => return Ok(()),
-                Err(error) => {
-                    let Some(code) = retryable(&error) else {
-                        return Err(sql::failed(NAMES[job.kind()])(error));
-                    };
-                    *tally.aborts.entry(code).or_default() += 1;
-                }
-            }
+    async fn succeed(&mut self, job: &Job, tally: &mut Tally) -> Result<(), Error> {
+        let mut outcome = self.prepared.run(&mut self.client, job).await;
+        for _ in 1..TRIES {
+            let Some(code) = outcome.as_ref().err().and_then(retryable) else { break };
+            *tally.aborts.entry(code).or_default() += 1;
+            outcome = self.prepared.run(&mut self.client, job).await;
         }
-        Err(BenchError::Peer(format!("{} was aborted {TRIES} times in a row", NAMES[job.kind()])))
+        tally.orders.extend(outcome?);
+        Ok(())
     }
+}
+
+async fn open_session(target: &ConnectionParams) -> Result<(Client, Prepared), BenchError> {
+    let client = sql::connect(target).await.map_err(sql::failed("cannot connect a TPC-C terminal"))?;
+    let prepared = Prepared::on(&client).await.map_err(sql::failed("cannot prepare TPC-C's statements"))?;
+    Ok((client, prepared))
+}
+
+fn is_of_failover(error: &Error) -> bool {
+    error.is_closed() || error.code().is_some_and(|code| FAILOVER_ERRORS.contains(&code.code()))
 }
 
 /// Returns the error's SQLSTATE if retrying the transaction may succeed.
@@ -87,12 +136,23 @@ pub(super) struct Tally {
     latencies_ms: [Vec<f64>; 5],
     by_second: Vec<f64>,
     aborts: BTreeMap<String, u64>,
+    /// The number of transactions that were given up.
+    pub(super) failed: u64,
+    /// The orders whose commit was acknowledged.
+    pub(super) orders: Vec<Order>,
 }
 
 impl Tally {
     pub(super) fn new(time: Duration) -> Tally {
         let by_second = vec![0.0; time.as_secs() as usize];
-        Tally { time, latencies_ms: Default::default(), by_second, aborts: BTreeMap::new() }
+        Tally {
+            time,
+            latencies_ms: Default::default(),
+            by_second,
+            aborts: BTreeMap::new(),
+            failed: 0,
+            orders: Vec::new(),
+        }
     }
 
     /// Records a transaction, unless it ended after the measurement period.
@@ -104,6 +164,8 @@ impl Tally {
     }
 
     pub(super) fn add(&mut self, other: Tally) {
+        self.failed += other.failed;
+        self.orders.extend(other.orders);
         for (mine, theirs) in self.latencies_ms.iter_mut().zip(other.latencies_ms) {
             mine.extend(theirs);
         }
@@ -111,6 +173,11 @@ impl Tally {
         for (code, count) in other.aborts {
             *self.aborts.entry(code).or_default() += count;
         }
+    }
+
+    /// Returns the latencies of all transactions.
+    pub(super) fn latencies_ms(&self) -> Series {
+        Series { values: self.latencies_ms.concat() }
     }
 
     pub(super) fn measured(self) -> Measurements {
@@ -125,7 +192,7 @@ impl Tally {
         Measurements {
             tps: count / seconds,
             latency_ms: if count > 0.0 { all().sum::<f64>() / count } else { 0.0 },
-            failed: 0,
+            failed: self.failed,
             latencies: buckets(all()),
             parts: NAMES.into_iter().zip(&self.latencies_ms).map(part).collect(),
             aborts: self.aborts,

@@ -11,6 +11,7 @@ mod stock_level;
 
 use tokio_postgres::{Client, Error};
 
+use super::orders::Order;
 use super::rng::TpccRandom;
 use super::size::Size;
 pub(super) use delivery::Delivery;
@@ -45,6 +46,10 @@ impl Job {
             3 => Job::Delivery(delivery::Input::draw(rng, w_id)),
             _ => Job::StockLevel(stock_level::Input::draw(rng, w_id, d_id)),
         }
+    }
+
+    pub(super) fn is_read_only(&self) -> bool {
+        matches!(self, Job::OrderStatus(_) | Job::StockLevel(_))
     }
 
     /// Returns the transaction type's index in [`NAMES`].
@@ -88,15 +93,17 @@ impl Prepared {
         })
     }
 
-    /// Runs one transaction and commits it. An order for a nonexistent item is rolled back instead.
-    pub(super) async fn run(&self, client: &mut Client, job: &Job) -> Result<(), Error> {
-        match job {
-            Job::NewOrder(input) => self.new_order.run(client, input).await,
+    /// Runs one transaction and commits it. An order for a nonexistent item is rolled back instead. Returns the order that a
+    /// New-Order committed.
+    pub(super) async fn run(&self, client: &mut Client, job: &Job) -> Result<Option<Order>, Error> {
+        let outcome = match job {
+            Job::NewOrder(input) => return self.new_order.run(client, input).await,
             Job::Payment(input) => self.payment.run(client, input).await,
             Job::OrderStatus(input) => self.order_status.run(client, input).await,
             Job::Delivery(input) => self.delivery.run(client, input).await,
             Job::StockLevel(input) => self.stock_level.run(client, input).await,
-        }
+        };
+        outcome.map(|()| None)
     }
 }
 

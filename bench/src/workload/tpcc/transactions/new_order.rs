@@ -4,6 +4,7 @@
 use tokio_postgres::{Client, Error, Statement, Transaction};
 
 use super::super::decimal::Decimal;
+use super::super::orders::Order;
 use super::super::rng::TpccRandom;
 use super::super::size::{DISTRICTS, Size};
 use super::remote;
@@ -96,7 +97,7 @@ impl NewOrder {
         })
     }
 
-    pub(super) async fn run(&self, client: &mut Client, input: &Input) -> Result<(), Error> {
+    pub(super) async fn run(&self, client: &mut Client, input: &Input) -> Result<Option<Order>, Error> {
         let Input { w_id, d_id, c_id, lines } = input;
         let txn = client.transaction().await?;
         let tax: Decimal = txn.query_one(&self.warehouse, &[w_id]).await?.try_get(0)?;
@@ -111,13 +112,14 @@ impl NewOrder {
         for (number, line) in (1..).zip(lines) {
             match self.add(&txn, (*w_id, *d_id, o_id, number), line).await? {
                 Some(amount) => total += amount.to_f64(),
-                None => return txn.rollback().await,
+                None => return txn.rollback().await.map(|()| None),
             }
         }
         // Compute the total that the terminal would display.
         total *= (1.0 - discount.to_f64()) * (1.0 + tax.to_f64() + district_tax.to_f64());
         std::hint::black_box(total);
-        txn.commit().await
+        txn.commit().await?;
+        Ok(Some(Order { district: (*w_id, *d_id), id: o_id, customer: *c_id, lines: lines.len() as i32 }))
     }
 
     /// Deducts an order line from stock and inserts the line. Returns its amount, or `None` if the item does not exist.
