@@ -6,7 +6,7 @@ mod zoned;
 
 pub use postgres::{Postgres, Replication};
 pub use sextant::SextantCluster;
-pub(crate) use sextant::{Engine, ExtraEngine, cache_hit_ratio};
+pub(crate) use sextant::{Engine, ExtraEngine, cache_hit_ratio, default_cache};
 pub(crate) use zoned::ZonedCluster;
 
 use std::process::Command;

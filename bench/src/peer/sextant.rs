@@ -210,7 +210,7 @@ impl SextantCluster {
         let mut command = Command::new(sextant);
         command.arg("dev").arg("--data").arg(folder.path().join("cluster"));
         command.args(["--base-port", &port.to_string(), "--segments", &segments.to_string()]);
-        command.args(options);
+        command.args(options).args(default_cache(options));
         command.stdin(Stdio::null()).stdout(Stdio::null());
         let what = format!("cannot start {}", sextant.display());
         let supervisor = command.spawn().map_err(BenchError::io(what))?;
@@ -255,7 +255,10 @@ impl SextantCluster {
     ) -> Result<ExtraEngine, BenchError> {
         let at = |port: u16| format!("127.0.0.1:{port}");
         let mut command = Command::new(sextant);
-        command.args(["engine", "--volume", volume, "--instance", volume]).args(options);
+        command
+            .args(["engine", "--volume", volume, "--instance", volume])
+            .args(options)
+            .args(default_cache(options));
         command.args(["--listen", &at(port), "--http", &at(http)]);
         for member in self.members()?.into_iter().filter(|member| member.role == "meta") {
             command.args(["--meta", &member.address.to_string()]);
@@ -403,7 +406,7 @@ impl SystemUnderTest for SextantCluster {
             SegmentLayout::FullTail => "three full segments and three tails",
         };
         format!(
-            "{}: 3 metadata processes, 6 storage nodes in 3 AZs, 1 writer, write quorum 4/6, {segments}, defaults",
+            "{}: 3 metadata processes, 6 storage nodes in 3 AZs, 1 writer, write quorum 4/6, {segments}",
             self.name
         )
     }
@@ -462,6 +465,12 @@ pub(crate) fn cache_hit_ratio(
     };
     let most = after.iter().map(since).max_by(|a, b| a.found.total_cmp(&b.found)).unwrap_or_default();
     most.found / (most.found + most.missed).max(1.0)
+}
+
+/// Returns the option for a page cache of 256 MiB, unless `options` give a size. The engine's own default follows the host, which
+/// would change what a benchmark measures.
+pub(crate) fn default_cache(options: &[&str]) -> Option<&'static str> {
+    (!options.contains(&"--cache-bytes")).then_some("--cache-bytes=268435456")
 }
 
 /// Whether the command `verb` of the program `sextant` has `option`.

@@ -8,7 +8,7 @@ use serde_json::Value;
 use tempfile::TempDir;
 
 use crate::command::{self, BenchError};
-use crate::peer::{free_ports, signal};
+use crate::peer::{default_cache, free_ports, signal};
 use crate::workload::ConnectionParams;
 
 const PORTS: u16 = 60;
@@ -47,6 +47,7 @@ impl Region {
         };
         let mut command = Command::new(&self.sextant);
         command.args(["dev", "--detach", "--base-port", &port.to_string(), "--data"]).arg(self.data());
+        command.args(default_cache(&[]));
         follow.into_iter().for_each(|other| _ = command.arg("--follow").arg(other));
         command::output(&mut command).map(drop)
     }

@@ -13,6 +13,7 @@ mod network;
 mod placement;
 mod plan;
 
+use std::collections::BTreeSet;
 use std::path::Path;
 use std::process::Command;
 use std::sync::Arc;
@@ -87,7 +88,10 @@ fn run_set(
                 warm_up.run(&system.target(), warm_up_seconds)
             })?;
         }
-        for &clients in &set.args.zones.client_counts {
+    }
+    // The memory limit must rise from run to run, because a server may keep the memory of sessions that have ended.
+    for &clients in BTreeSet::from_iter(&set.args.zones.client_counts) {
+        for &name in &set.workloads {
             let report = compare_sides(set, name, clients, &sides, network)?;
             report.print();
             sections.push(BenchResult::Load(report));
