@@ -6,6 +6,7 @@
 //! | `account` | attributes memory and temporary files to a session, and applies the limits |
 //! | `checkpoint` | stops synchronous code that is over a limit or was cancelled |
 //! | `call` | runs a call with large arguments on its own thread, so that the statement can abandon it |
+//! | `delegation` | runs the work of parallel workers under the session's limits |
 //! | `stack` | stops recursion before it overflows the stack |
 //! | `lazy` | a static whose initialization may be stopped |
 //!
@@ -15,6 +16,7 @@
 mod account;
 mod call;
 mod checkpoint;
+mod delegation;
 mod heap;
 mod lazy;
 mod stack;
@@ -25,6 +27,7 @@ pub use account::{
 };
 pub use call::{abandoned_calls, call, expect_long_call, is_large};
 pub use checkpoint::{checkpoint, checkpoint_after, count_call, interruptible, reserve};
+pub use delegation::Delegation;
 pub use heap::{CountingAllocator, flush_thread, heap_bytes};
 pub use lazy::Lazy;
 pub use stack::{STACK_BYTES, check_stack, check_stack_for_call};
