@@ -1,16 +1,20 @@
 //! Duplicate elimination for SELECT DISTINCT and UNION. Each row is returned when it first occurs. Once the hash set is full,
-//! unseen rows spill to partitions, which are processed last.
+//! unseen rows spill to partitions, which are processed last. An input that can be vectorized is grouped by an aggregation instead.
 
 use std::collections::HashSet;
 use std::sync::Arc;
 
 use sextant_catalog::RowBatch;
+use sextant_query::expr::Expr;
+use sextant_query::plan::Aggregation;
 use sextant_tables::spill::Budget;
 use sextant_values::{Datum, SqlResult, SqlType};
 
 use super::ExecCx;
+use super::aggregate::AggregateNode;
 use super::node::{Node, put_row_key};
 use super::spill::{LEVELS, Partitions, Source, SpilledRun, hash_budget, hash_budget_at};
+use super::vectorized::{VectorAggregation, tree};
 
 /// The memory overhead of a hash set entry, in bytes.
 const OVERHEAD: usize = 48;
@@ -26,11 +30,16 @@ pub struct DistinctNode {
     partitions: Option<Partitions>,
     stored: Vec<SpilledRun>,
     width: usize,
+    /// Whether an aggregation may still take over. It reads all rows before it returns one.
+    may_aggregate: bool,
+    /// Whether `source` is that aggregation.
+    is_aggregated: bool,
 }
 
 impl DistinctNode {
     /// Hints that the consumer will stop early; see [`Node::hint_early_stop`].
     pub(super) fn hint_early_stop(&mut self) {
+        self.may_aggregate = false;
         if let Source::Node(input) = &mut self.source {
             input.hint_early_stop(false);
         }
@@ -47,10 +56,37 @@ impl DistinctNode {
             partitions: None,
             stored: Vec::new(),
             width: 0,
+            may_aggregate: true,
+            is_aggregated: false,
         }
     }
 
+    /// Puts an aggregation above the input, if that will be vectorized.
+    async fn try_aggregation(&mut self, cx: &ExecCx<'_>) -> SqlResult<()> {
+        let Source::Node(input) = &mut self.source else { return Ok(()) };
+        if self.types.is_empty() || !tree::is_worthwhile(input, cx).await? {
+            return Ok(());
+        }
+        let Some((pipeline, given)) = tree::pipeline(input, cx) else { return Ok(()) };
+        let group_keys = self.types.iter().enumerate().map(|(n, ty)| (Expr::Column(n), *ty)).collect();
+        let plan = Aggregation { group_keys, calls: Vec::new(), empty_input_groups: Vec::new() };
+        if given.len() == self.types.len()
+            && VectorAggregation::new(&pipeline, &given, &plan, &cx.eval_context()).is_some()
+        {
+            let rows = std::mem::replace(&mut **input, Node::One(true));
+            **input = Node::Aggregate(Box::new(AggregateNode::new(rows, Arc::new(plan))));
+            self.is_aggregated = true;
+        }
+        Ok(())
+    }
+
     pub(super) async fn next(&mut self, cx: &mut ExecCx<'_>) -> SqlResult<Option<RowBatch>> {
+        if std::mem::take(&mut self.may_aggregate) {
+            self.try_aggregation(cx).await?;
+        }
+        if self.is_aggregated {
+            return self.source.next(cx).await;
+        }
         loop {
             let Some(mut batch) = self.source.next(cx).await? else {
                 if !self.next_pass(cx).await? {

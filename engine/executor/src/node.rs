@@ -36,6 +36,7 @@ use crate::merge_append::MergeAppendNode;
 use crate::modify::returned::ReturnedRows;
 use crate::projection::{Projection, eval_into, needs_row_at_a_time};
 use crate::row_mark_copy::RowMarkCopyNode;
+use crate::vectorized::Cutoff;
 use crate::vectorized::tree::LoadedBuildRows;
 
 /// The target number of rows in a batch that a node produces.
@@ -289,20 +290,24 @@ impl Node {
         }
     }
 
-    /// Lets a scan discard rows that sort after `last` by `keys`. This applies only to plain column keys: computed keys may raise
+    /// Lets a scan or an aggregation discard rows that sort after `last` by `keys`. This applies only to plain column keys: computed keys may raise
     /// errors, so they must be evaluated for all rows.
     pub(super) fn discard_rows_after(&mut self, last: &[Datum], keys: &[SortKey]) {
         let column = |key: &SortKey| if let Expr::Column(n) = key.expr { Some(n) } else { None };
         let Some(columns) = keys.iter().map(column).collect::<Option<Vec<usize>>>() else { return };
         let (Some(key), Some(first)) = (keys.first(), columns.first()) else { return };
-        let (scanner, column) = match self.bare_mut() {
-            Node::Scan(scanner) => (scanner, *first),
-            Node::Project(projection) => match (projection.input.bare_mut(), &projection.columns) {
-                (Node::Scan(scanner), Some(columns)) => (scanner, columns[*first]),
-                _ => return,
-            },
-            _ => return,
+        let (source, places) = match self.bare_mut() {
+            Node::Project(projection) => {
+                let Some(given) = &projection.columns else { return };
+                (projection.input.bare_mut(), columns.iter().map(|n| given[*n]).collect())
+            }
+            other => (other, columns.clone()),
         };
+        if let Node::Aggregate(aggregate) = source {
+            let values = columns.iter().map(|n| last[*n].clone());
+            return aggregate.hint_cutoff(Cutoff::new(keys, places.into_iter().zip(values)));
+        }
+        let (Node::Scan(scanner), column) = (source, places[0]) else { return };
         let value = last[*first].clone();
         if value.is_null() {
             return;
@@ -314,17 +319,6 @@ impl Node {
             wanted.push(Expr::IsNull(false, Box::new(Expr::Column(column))));
         }
         scanner.hint_filter(Expr::Or(wanted));
-    }
-
-    /// Whether every row that the underlying scan has buffered has been returned.
-    pub(super) fn is_at_batch_boundary(&self) -> bool {
-        match self.bare() {
-            Node::Scan(scanner) => scanner.is_at_batch_boundary(),
-            Node::Project(projection) => {
-                projection.done == projection.batch.len() && projection.input.is_at_batch_boundary()
-            }
-            _ => true,
-        }
     }
 
     /// Returns the next non-empty batch, or `None` at the end. The most common nodes run without boxing a future.

@@ -15,6 +15,7 @@ use super::ExecCx;
 use super::node::{BATCH, Node};
 use super::spill::{Row, budget};
 use crate::small_sort::{Entry, SmallSorter};
+use crate::vectorized::{preselect_top_rows, tree};
 
 /// The executor node for a sort.
 pub struct SortNode {
@@ -71,6 +72,9 @@ impl SortNode {
     }
 
     async fn sort(&mut self, cx: &mut ExecCx<'_>, keep: usize) -> SqlResult<InOrder> {
+        if keep < usize::MAX && tree::is_worthwhile(&mut self.input, cx).await? {
+            Box::pin(preselect_top_rows(&mut self.input, &self.keys, keep, cx)).await?;
+        }
         let mut taking = match cx.ctx.execution_paths().spill {
             ExecutionPathSwitch::Force => ActiveSorter::Many(Sorter::new(budget(cx), keep)),
             ExecutionPathSwitch::Auto | ExecutionPathSwitch::Off => {

@@ -1,11 +1,10 @@
-//! Runs an aggregation over a scan, possibly through joins, on the [vectorized](crate::vectorized) path as far as possible. Rows
-//! that the vectorized path cannot handle go through the row executor, into the same groups.
+//! Runs an aggregation over a scan, possibly through joins, on the [vectorized](crate::vectorized) path as far as possible. If that
+//! path leaves rows to the row executor, its groups become the first groups of the row executor's pass.
 
+use sextant_catalog::RowBatch;
 use sextant_query::aggregates::PartialAggregate;
 use sextant_query::expr::EvalCx;
-use sextant_query::plan::Work;
-use sextant_query::session::debug_switches::ExecutionPathSwitch;
-use sextant_tables::spill::Budget;
+use sextant_query::plan::Aggregation;
 use sextant_tables::yielding;
 use sextant_tables::yielding::YieldCheck;
 use sextant_values::key::KeyOrder;
@@ -14,178 +13,97 @@ use sextant_values::{Datum, SqlResult, key};
 use super::Pass;
 use super::slot::state_cx;
 use crate::ExecCx;
-use crate::node::Node;
-use crate::spill::hash_budget;
-use crate::vectorized::parallel::ParallelOutcome;
-use crate::vectorized::{BatchOutcome, PartialAggregation, PartialGroup, VectorAggregation, parallel, tree};
+use crate::node::{BATCH, Node};
+use crate::vectorized::{Cutoff, MergedGroups, VectorAggregation, tree};
 
-/// Hands the input back to the row executor, together with the right rows that the vectorized joins loaded
-/// from it. If all rows were consumed, the input becomes an exhausted node, so that no join runs again.
-fn end(program: VectorAggregation, is_done: bool, input: &mut Node) {
-    if is_done {
-        *input = Node::One(true);
-    } else {
-        tree::restore(program.into_pipeline(), input);
+/// The output of an aggregation that was vectorized for all its rows.
+pub(super) struct VectorizedGroups {
+    groups: MergedGroups,
+    pub(super) cutoff: Cutoff,
+}
+
+impl VectorizedGroups {
+    pub(super) async fn next(&mut self, plan: &Aggregation, cx: &ExecCx<'_>) -> SqlResult<Option<RowBatch>> {
+        let mut out = RowBatch::new(plan.group_keys.len() + plan.calls.len());
+        while out.is_empty() && self.groups.fill().await? {
+            yielding::yield_if_due().await;
+            let (eval, mut pace) = (cx.eval_context(), YieldCheck::default());
+            while out.len() < BATCH
+                && !pace.should_yield()
+                && let Some(group) = self.groups.next_group()
+            {
+                let value = |column| self.value(plan, group, column, &eval);
+                if !self.cutoff.excludes(value)? {
+                    let mut values = (0..out.width()).map(value);
+                    out.push_with(|row| {
+                        values.try_for_each(|value| value.map(|value| row.push(value))).map(|()| true)
+                    })?;
+                }
+            }
+        }
+        Ok((!out.is_empty()).then_some(out))
+    }
+
+    /// Returns one output column of a group.
+    fn value(&self, plan: &Aggregation, group: usize, column: usize, eval: &EvalCx<'_>) -> SqlResult<Datum> {
+        let Some(n) = column.checked_sub(plan.group_keys.len()) else {
+            return self.groups.key(group, column);
+        };
+        match self.groups.partial(group, n)? {
+            Some(PartialAggregate::Rows(rows)) => Ok(Datum::Int8(rows)),
+            Some(PartialAggregate::Value(value)) => Ok(value),
+            part => {
+                let call = &plan.calls[n];
+                let (mut state, cx) = ((call.aggregate.run.init_state)(), state_cx(call, eval));
+                part.map_or(Ok(()), |part| state.join(part, &cx))?;
+                state.result(&cx)
+            }
+        }
     }
 }
 
-/// The smallest memory budget for vectorized aggregation, in bytes. With less, the groups of a single batch may not fit.
-const MEMORY_MIN: usize = 1 << 20;
-
 impl Pass {
-    /// Aggregates the input on the vectorized path until it ends or the row executor must take over. Returns the width of the rows
-    /// that went through the row executor, if any did.
-    pub(super) async fn fold(&mut self, input: &mut Node, cx: &mut ExecCx<'_>) -> SqlResult<Option<usize>> {
-        let paths = cx.ctx.execution_paths();
-        let is_wanted = match paths.vectorized {
-            ExecutionPathSwitch::Auto if paths.spill == ExecutionPathSwitch::Force => false,
-            ExecutionPathSwitch::Auto => {
-                hash_budget(cx).limit() >= MEMORY_MIN && tree::is_large(input).await?
-            }
-            ExecutionPathSwitch::Force => true,
-            ExecutionPathSwitch::Off => false,
+    /// Aggregates the input on the vectorized path. Returns `None` if this pass must take the rows that `input` still has.
+    pub(super) async fn fold(
+        &mut self,
+        input: &mut Node,
+        cx: &mut ExecCx<'_>,
+    ) -> SqlResult<Option<VectorizedGroups>> {
+        let Some((pipeline, given)) = tree::pipeline(input, cx) else { return Ok(None) };
+        let Some(program) = VectorAggregation::new(&pipeline, &given, &self.plan, &cx.eval_context()) else {
+            return Ok(None);
         };
-        if !is_wanted {
+        let Some((mut groups, is_complete)) = program.run(pipeline, input, cx).await? else {
             return Ok(None);
+        };
+        if is_complete {
+            return Ok(Some(VectorizedGroups { groups, cutoff: Cutoff::default() }));
         }
-        let Some(program) = self.program(input, cx) else { return Ok(None) };
-        let (nodes, mut workers) = (tree::statistics(input), Vec::new());
-        let (width, work) = Work::of(self.fold_program(program, input, &mut workers, cx)).await;
-        // The stages run interleaved, so each is charged with the work of the whole pipeline.
-        for (stage, (seen, before)) in nodes.into_iter().enumerate().filter(|_| !workers.is_empty()) {
-            let rows = workers.iter().filter_map(|stage_rows: &Vec<u64>| stage_rows.get(stage)).sum();
-            seen.record_pipeline((before, work), rows, workers.len() - 1);
-        }
-        width
-    }
-
-    /// Appends to `workers`, for each worker that ran, the rows of each stage of the pipeline.
-    async fn fold_program(
-        &mut self,
-        mut program: VectorAggregation,
-        input: &mut Node,
-        workers: &mut Vec<Vec<u64>>,
-        cx: &mut ExecCx<'_>,
-    ) -> SqlResult<Option<usize>> {
-        if !tree::build_hash_tables(program.pipeline(), input, cx).await? {
-            tree::restore(program.into_pipeline(), input);
-            return Ok(None);
-        }
-        let Some(scanner) = input.scanner() else { return Ok(None) };
-        let budget = hash_budget(cx);
-        match parallel::aggregate_in_parallel(program, (scanner.scan(), cx), &budget).await? {
-            Ok(ParallelOutcome { program, partials: foldings, fallback_ranges: left }) => {
-                let is_done = left.is_empty();
-                scanner.read_parts(left, cx);
-                for folding in foldings {
-                    workers.push(folding.stage_rows.clone());
-                    self.join_all(program.partial_groups(folding), cx).await?;
-                }
-                end(program, is_done, input);
-                Ok(None)
-            }
-            Err(program) => self.fold_alone(program, budget, input, workers, cx).await,
-        }
-    }
-
-    async fn fold_alone(
-        &mut self,
-        program: VectorAggregation,
-        budget: Budget,
-        input: &mut Node,
-        workers: &mut Vec<Vec<u64>>,
-        cx: &mut ExecCx<'_>,
-    ) -> SqlResult<Option<usize>> {
-        let (mut folding, mut width, mut is_done) = (PartialAggregation::new(&program, budget), None, false);
-        while let Some(scanner) = input.scanner() {
-            if !scanner.fill(cx).await? {
-                is_done = true;
-                break;
-            }
-            match scanner.with_rows(|batch, taken| folding.take(&program, batch, taken)) {
-                Some(BatchOutcome::Taken) => {}
-                Some(BatchOutcome::FallBackForBatch) => {
-                    // Disable spilling. The vectorized state may already hold a row's group, and spilling the
-                    // row would output that group twice.
-                    self.may_partition = false;
-                    while !input.is_at_batch_boundary()
-                        && let Some(batch) = input.next_boxed(cx).await?
-                    {
-                        width = Some(batch.width());
-                        self.take(&batch, cx).await?;
-                    }
-                    self.may_partition = true;
-                    if self.budget.is_full() {
-                        break;
-                    }
-                }
-                Some(BatchOutcome::FallBackForAll) | None => break,
-            }
-        }
-        workers.push(folding.stage_rows.clone());
-        self.join_all(program.partial_groups(folding), cx).await?;
-        end(program, is_done, input);
-        Ok(width)
-    }
-
-    fn program(&self, input: &Node, cx: &ExecCx<'_>) -> Option<VectorAggregation> {
-        let (pipeline, given) = tree::pipeline(input, cx)?;
-        VectorAggregation::new(pipeline, &given, &self.plan, &cx.eval_context())
-    }
-
-    async fn join_all(
-        &mut self,
-        mut groups: impl Iterator<Item = PartialGroup>,
-        cx: &ExecCx<'_>,
-    ) -> SqlResult<()> {
-        while self.join_some(&mut groups, cx)? {
+        while groups.fill().await? {
             yielding::yield_if_due().await;
+            let (eval, mut pace) = (cx.eval_context(), YieldCheck::default());
+            while !pace.should_yield()
+                && let Some(group) = groups.next_group()
+            {
+                self.join(&groups, group, &eval)?;
+            }
         }
-        Ok(())
+        Ok(None)
     }
 
-    /// Merges vectorized groups into this pass until the time slice ends. Returns false when no groups are left.
-    fn join_some(
-        &mut self,
-        groups: &mut impl Iterator<Item = PartialGroup>,
-        cx: &ExecCx<'_>,
-    ) -> SqlResult<bool> {
-        let (eval, mut pace) = (cx.eval_context(), YieldCheck::default());
-        while !pace.should_yield() {
-            let Some((keys, parts)) = groups.next() else { return Ok(false) };
-            self.join(keys, parts, &eval)?;
+    /// Takes over a vectorized group, even if that exceeds the memory budget, because the group is in memory already.
+    fn join(&mut self, groups: &MergedGroups, group: usize, eval: &EvalCx<'_>) -> SqlResult<()> {
+        let (mut keys, mut bytes) = (Vec::new(), Vec::new());
+        for (n, (_, ty)) in self.plan.group_keys.iter().enumerate() {
+            keys.push(groups.key(group, n)?);
+            key::encode(&keys[n], *ty, KeyOrder::default(), &mut bytes);
         }
-        Ok(true)
-    }
-
-    fn join(
-        &mut self,
-        keys: Vec<Datum>,
-        parts: Vec<Option<PartialAggregate>>,
-        eval: &EvalCx<'_>,
-    ) -> SqlResult<()> {
-        let group = self.group_with(keys);
-        for ((slot, call), part) in self.groups[group].slots.iter_mut().zip(&self.plan.calls).zip(parts) {
-            if let Some(part) = part {
+        let own = if keys.is_empty() { 0 } else { self.add_group(bytes, keys) };
+        for (n, (slot, call)) in self.groups[own].slots.iter_mut().zip(&self.plan.calls).enumerate() {
+            if let Some(part) = groups.partial(group, n)? {
                 slot.state.join(part, &state_cx(call, eval))?;
             }
         }
         Ok(())
-    }
-
-    /// Returns the index of the group with these keys. A missing group is created even if it exceeds the memory budget, because
-    /// the vectorized state already held its keys in memory.
-    fn group_with(&mut self, keys: Vec<Datum>) -> usize {
-        if keys.is_empty() {
-            return 0;
-        }
-        let mut bytes = Vec::with_capacity(16);
-        for (value, (_, ty)) in keys.iter().zip(&self.plan.group_keys) {
-            key::encode(value, *ty, KeyOrder::default(), &mut bytes);
-        }
-        if let Some(n) = self.by_key.get(&bytes) {
-            return *n;
-        }
-        self.add_group(bytes, keys)
     }
 }

@@ -20,18 +20,22 @@ use sextant_tables::yielding::YieldCheck;
 use sextant_values::key::KeyOrder;
 use sextant_values::{Datum, SqlError, SqlResult, key};
 
+use self::folded::VectorizedGroups;
 use self::slot::{DistinctCheck, OVERHEAD, Slot, is_sorted, put_sort_key};
 pub(super) use self::slot::{state_cx, with_args};
 use self::user_defined::RunAggregate;
 use super::ExecCx;
 use super::node::{BATCH, Node, values_of};
 use super::spill::{LEVELS, Partitions, Row, SpilledRowReader, SpilledRun, hash_budget_at, row_size};
+use super::vectorized::{Cutoff, tree};
 
 /// The executor node for hash aggregation.
 pub struct AggregateNode {
     input: Option<Node>,
     plan: Arc<Aggregation>,
     groups: std::vec::IntoIter<Group>,
+    /// The groups, if the vectorized path has aggregated all rows.
+    vectorized: Option<Box<VectorizedGroups>>,
     /// Spilled partitions that are still to be aggregated.
     stored: Vec<SpilledRun>,
     /// The number of columns in the spilled rows.
@@ -52,15 +56,25 @@ impl Group {
 impl AggregateNode {
     pub(super) fn new(input: Node, plan: Arc<Aggregation>) -> AggregateNode {
         let groups = Vec::new().into_iter();
-        AggregateNode { input: Some(input), plan, groups, stored: Vec::new(), width: 0 }
+        AggregateNode { input: Some(input), plan, groups, vectorized: None, stored: Vec::new(), width: 0 }
     }
 
     pub(super) fn plan(&self) -> &Aggregation {
         &self.plan
     }
 
+    /// Hints that the consumer discards the groups that sort after `cutoff`.
+    pub(super) fn hint_cutoff(&mut self, cutoff: Cutoff) {
+        if let Some(groups) = &mut self.vectorized {
+            groups.cutoff = cutoff;
+        }
+    }
+
     pub(super) async fn next(&mut self, cx: &mut ExecCx<'_>) -> SqlResult<Option<RowBatch>> {
         loop {
+            if let Some(groups) = &mut self.vectorized {
+                return Box::pin(groups.next(&self.plan, cx)).await;
+            }
             finish_user_defined(self.groups.as_mut_slice(), &self.plan.calls, cx).await?;
             let calls = &self.plan.calls;
             let mut out = RowBatch::new(self.plan.group_keys.len() + calls.len());
@@ -88,8 +102,11 @@ impl AggregateNode {
             let level = self.stored.last().map_or(0, |stored| stored.level);
             let mut pass = Pass::new(self.plan.clone(), hash_budget_at(cx, level), self.input.is_some());
             if let Some(mut input) = self.input.take() {
-                if let Some(width) = Box::pin(pass.fold(&mut input, cx)).await? {
-                    self.width = width;
+                if tree::is_worthwhile(&mut input, cx).await?
+                    && let Some(groups) = Box::pin(pass.fold(&mut input, cx)).await?
+                {
+                    self.vectorized = Some(Box::new(groups));
+                    continue;
                 }
                 while let Some(batch) = input.next_boxed(cx).await? {
                     self.width = batch.width();
@@ -150,8 +167,6 @@ struct Pass {
     /// The encoding of `keys`.
     key: Vec<u8>,
     partitions: Option<Partitions>,
-    /// Whether rows whose group does not fit in memory may spill to partitions.
-    may_partition: bool,
     /// Sorts aggregate arguments by group, call and sort key.
     sorter: Sorter<Row>,
     /// Pending arguments of user-defined aggregates, with their group and call indexes. The transition functions run at the end of
@@ -174,19 +189,7 @@ impl Pass {
         }
         let sorter = Sorter::new(budget.empty_with_same_limit(), usize::MAX);
         let (keys, key, partitions, waiting) = (Vec::new(), Vec::new(), None, Vec::new());
-        Pass {
-            plan,
-            budget,
-            level: 0,
-            groups,
-            by_key,
-            keys,
-            key,
-            partitions,
-            may_partition: true,
-            sorter,
-            waiting,
-        }
+        Pass { plan, budget, level: 0, groups, by_key, keys, key, partitions, sorter, waiting }
     }
 
     async fn take(&mut self, batch: &RowBatch, cx: &mut ExecCx<'_>) -> SqlResult<()> {
@@ -259,7 +262,7 @@ impl Pass {
         if let Some(n) = self.by_key.get(key) {
             return Ok(Some(*n));
         }
-        if self.budget.is_full() && self.may_partition && self.level < LEVELS && !self.groups.is_empty() {
+        if self.budget.is_full() && self.level < LEVELS && !self.groups.is_empty() {
             return Ok(None);
         }
         let (key, keys) = (key.clone(), keys.split_off(0));

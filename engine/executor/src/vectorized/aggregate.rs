@@ -1,187 +1,212 @@
-//! Vectorized aggregation over a pipeline. Rows are loaded from their pages into vectors and then accumulated into their groups.
+//! Vectorized aggregation over a pipeline. Each worker accumulates its rows into groups of its own, and collects the arguments of
+//! each DISTINCT count in a set of pairs of argument and group.
+//!
+//! The row executor can continue groups that are in memory, but neither spilled groups nor those sets. If rows fall back in
+//! such an aggregation, the row executor therefore starts again with the whole table.
 
-use sextant_query::aggregates::PartialAggregate;
+use std::slice;
+use std::sync::Arc;
+
 use sextant_query::expr::{EvalCx, Expr};
-use sextant_query::plan::Aggregation;
+use sextant_query::plan::{Aggregation, Work};
 use sextant_tables::spill::Budget;
-use sextant_tables::table::RowBatch;
-use sextant_values::{Datum, SqlType};
+use sextant_tables::yielding;
+use sextant_values::SqlResult;
 
-use super::code::VectorExpr;
-use super::compile::Compiler;
-use super::groups::Groups;
-use super::pipeline::Pipeline;
-use super::semantics::for_equality;
-use super::totals::{Accumulator, Call, Grouped};
-use super::{ROWS, VectorResult};
+use super::build::build_hash_tables;
+use super::calls::{Call, CallInput, Operation};
+use super::code::Typed;
+use super::drive::{Driven, Sink, drive};
+use super::eval::Chunk;
+use super::groups::{Groups, is_full};
+use super::keys::{COLUMNS_MAX, Keys, group_of_pair};
+use super::parallel::{Parallelism, ROWS_PER_WORKER};
+use super::{MergedGroups, Pipeline, ROWS, VectorResult, tree};
+use crate::ExecCx;
+use crate::node::Node;
+use crate::spill::hash_budget;
 
-/// The number of batches that may fall back to the row executor without ending vectorization.
-const ODD_MAX: u32 = 4;
-/// Beyond `ODD_MAX`, vectorization ends once more than one in this many batches has fallen back.
-const ODD_SHARE: u32 = 8;
-/// The estimated size in bytes of the row executor's aggregate state, into which each partial result is merged at the end.
-const STATE: usize = 128;
+/// After a fallback, the row executor reads all of a table with at most this many rows, so that they keep their order.
+const SMALL_ROWS: u64 = 4 * ROWS as u64;
 
-/// A compiled vectorized aggregation: its input pipeline, grouping keys and aggregate calls.
+/// The compiled grouping keys and calls of an aggregation.
+#[derive(Clone)]
 pub(crate) struct VectorAggregation {
-    pub(super) pipeline: Pipeline,
-    keys: Vec<(VectorExpr, SqlType)>,
-    calls: Vec<Call>,
-    /// The initial, empty accumulators of the calls.
-    totals: Vec<Accumulator>,
+    pub(super) keys: Arc<[Typed]>,
+    pub(super) calls: Arc<[Call]>,
 }
-
-/// The groups and accumulators of one worker.
-pub(crate) struct PartialAggregation {
-    groups: Groups,
-    totals: Vec<Accumulator>,
-    budget: Budget,
-    batches: u32,
-    odd: u32,
-    /// The rows that each stage of the pipeline has produced for the aggregated chunks.
-    pub(crate) stage_rows: Vec<u64>,
-}
-
-/// How aggregation continues after a batch.
-#[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub(crate) enum BatchOutcome {
-    /// All rows of the batch were aggregated.
-    Taken,
-    /// The remaining rows of this batch must go through the row executor.
-    FallBackForBatch,
-    /// All further rows must go through the row executor, because memory is full or vectorization cannot usefully continue.
-    FallBackForAll,
-}
-
-/// The keys of a group, and the partial result of each aggregate call.
-pub(crate) type PartialGroup = (Vec<Datum>, Vec<Option<PartialAggregate>>);
 
 impl VectorAggregation {
     /// Compiles an aggregation whose input columns are the expressions `given` over the pipeline's columns. Returns `None` if it
     /// cannot be vectorized.
     pub(crate) fn new(
-        pipeline: Pipeline,
+        pipeline: &Pipeline,
         given: &[Expr],
         plan: &Aggregation,
         eval: &EvalCx<'_>,
     ) -> Option<VectorAggregation> {
-        let compiler = Compiler { columns: pipeline.columns(), eval };
+        if plan.group_keys.len() > COLUMNS_MAX
+            || plan.empty_input_groups.len() != usize::from(plan.group_keys.is_empty())
+        {
+            return None;
+        }
+        let compiler = pipeline.compiler(eval);
         let keys = plan.group_keys.iter().map(|(key, ty)| {
             let mut key = key.clone();
             key.substitute_columns(given);
-            let (code, of) = compiler.compile(&key)?;
-            // Use the compiled expression's type, because it carries the length to which char(n) values are padded.
-            (of.oid == ty.oid && for_equality(*ty).is_some()).then_some((code, of))
+            compiler.typed(&key, *ty)
         });
-        let keys = keys.collect::<Option<_>>()?;
         let calls = plan.calls.iter().map(|call| {
             let mut call = call.clone();
             call.args.iter_mut().chain(&mut call.filter).for_each(|expr| expr.substitute_columns(given));
             Call::new(&call, &compiler)
         });
-        let (calls, totals) = calls.collect::<Option<Vec<_>>>()?.into_iter().unzip();
-        Some(VectorAggregation { pipeline, keys, calls, totals })
+        Some(VectorAggregation { calls: calls.collect::<Option<_>>()?, keys: keys.collect::<Option<_>>()? })
     }
 
-    pub(crate) fn pipeline(&mut self) -> &mut Pipeline {
-        &mut self.pipeline
-    }
-
-    pub(crate) fn into_pipeline(self) -> Pipeline {
-        self.pipeline
-    }
-
-    /// Whether the result depends on the order of the input rows.
-    pub(crate) fn is_ordered(&self) -> bool {
-        self.totals.iter().any(Accumulator::is_ordered)
-    }
-
-    /// Returns the keys and partial results of a worker's groups. Some groups may have aggregated no rows.
-    pub(crate) fn partial_groups(&self, folding: PartialAggregation) -> impl Iterator<Item = PartialGroup> {
-        let PartialAggregation { groups, totals, .. } = folding;
-        groups.into_values().into_iter().enumerate().map(move |(n, keys)| {
-            (keys, self.calls.iter().zip(&totals).map(|(call, total)| total.part(call, n)).collect())
-        })
+    /// Aggregates the rows of `input`, from which `pipeline` was made. Returns the groups, if any work was done, and whether they
+    /// cover all rows. If they do not, `input` produces the other rows.
+    pub(crate) async fn run(
+        self,
+        pipeline: Pipeline,
+        input: &mut Node,
+        cx: &mut ExecCx<'_>,
+    ) -> SqlResult<Option<(MergedGroups, bool)>> {
+        let nodes = tree::statistics(input);
+        let (pipeline, building) = Work::of(build_hash_tables(pipeline, input, cx)).await;
+        let Some(pipeline) = pipeline? else { return Ok(None) };
+        let rows = pipeline.scan.table.store.row_count_upper_bound().await?;
+        let parallelism = Parallelism::of(rows, cx);
+        // As in PostgreSQL, floats are added in the order of the rows unless the plan is parallel.
+        let is_ordered = self.calls.iter().any(Call::adds_floats)
+            && (rows < ROWS_PER_WORKER || parallelism == Parallelism::NONE);
+        let workers = if is_ordered { Parallelism::NONE } else { parallelism }.reserve();
+        let budget = hash_budget(cx);
+        let budget = budget.divided_by((budget.limit() / tree::MEMORY_MIN).clamp(1, workers.count()));
+        let new_sink = || PartialAggregation::new(&self, budget.empty_with_same_limit(), is_ordered);
+        let (driven, work) = Work::of(drive(pipeline, rows, &workers, new_sink, cx)).await;
+        let Driven { pipeline, sinks, gaps, stage_rows } = driven?;
+        let is_complete = gaps.is_empty();
+        if !is_complete {
+            tree::restore(pipeline, input);
+            match input.scanner() {
+                Some(scanner)
+                    if rows > SMALL_ROWS && sinks.iter().all(PartialAggregation::can_be_continued) =>
+                {
+                    scanner.read_parts(gaps, cx)
+                }
+                _ => return Ok(None),
+            }
+        }
+        tree::record(nodes, building.plus(work), &stage_rows.before(None), workers.count());
+        Ok(Some((MergedGroups::new(self, sinks, &workers, budget).await?, is_complete)))
     }
 }
 
+/// The groups and DISTINCT sets of one worker.
+pub(super) struct PartialAggregation {
+    program: VectorAggregation,
+    pub(super) groups: Groups,
+    /// The set of each DISTINCT count, with the number of its call.
+    pub(super) sets: Vec<(usize, Groups)>,
+    pub(super) budget: Budget,
+    /// Whether each group must get its rows in their order.
+    is_ordered: bool,
+}
+
 impl PartialAggregation {
-    pub(crate) fn new(program: &VectorAggregation, budget: Budget) -> PartialAggregation {
-        let groups = Groups::new(!program.keys.is_empty());
-        PartialAggregation {
-            groups,
-            totals: program.totals.clone(),
-            budget,
-            batches: 0,
-            odd: 0,
-            stage_rows: Vec::new(),
+    fn new(program: &VectorAggregation, budget: Budget, is_ordered: bool) -> PartialAggregation {
+        let mut groups = Groups::new(&program.calls);
+        if program.keys.is_empty() {
+            let mut only = Keys::default();
+            only.push(&[]);
+            groups.find(&only);
         }
+        let distinct =
+            program.calls.iter().enumerate().filter(|(_, call)| call.operation == Operation::CountDistinct);
+        let sets = distinct.map(|(n, _)| (n, Groups::new(&Arc::default()))).collect();
+        PartialAggregation { program: program.clone(), groups, sets, budget, is_ordered }
     }
 
-    /// Aggregates the rows of a batch from position `taken` on, and advances `taken`.
-    pub(crate) fn take(
-        &mut self,
-        program: &VectorAggregation,
-        batch: &RowBatch,
-        taken: &mut usize,
-    ) -> BatchOutcome {
-        while *taken < batch.len() {
-            self.batches += 1;
-            let end = batch.len().min(*taken + ROWS);
-            let mut counts = Vec::new();
-            if self.take_some(program, batch, *taken, &mut counts).is_err() {
-                self.odd += 1;
-                // Stop vectorizing in any of these cases:
-                // - Most batches would be processed twice, first here and then by the row executor.
-                // - An order-sensitive aggregate would receive later rows before the rows of this batch.
-                // - The row executor needs a join's right rows, which the pipeline holds.
-                let is_vain = self.odd > ODD_MAX && self.odd > self.batches / ODD_SHARE;
-                let is_whole = is_vain || program.is_ordered() || program.pipeline.has_right_rows();
-                return if is_whole { BatchOutcome::FallBackForAll } else { BatchOutcome::FallBackForBatch };
+    /// Whether the row executor can add rows to these groups.
+    fn can_be_continued(&self) -> bool {
+        self.sets.is_empty() && !self.groups.has_spilled()
+    }
+
+    /// Counts each pair of a completely merged set in its group.
+    pub(super) async fn count_distinct(&mut self, call: usize, pairs: &Keys) -> SqlResult<()> {
+        let mut keys = Keys::default();
+        for from in (0..pairs.len()).step_by(ROWS) {
+            let some = from..pairs.len().min(from + ROWS);
+            let groups = if self.program.keys.is_empty() {
+                vec![0; some.len()]
+            } else {
+                keys.clear();
+                some.for_each(|n| keys.push(group_of_pair(pairs.get(n))));
+                self.groups.find(&keys)
+            };
+            self.groups.totals[call].add(&self.program.calls[call], &CallInput::all_rows(), &groups);
+            if is_full(&mut self.budget, self.groups.held())? && self.groups.can_spill() {
+                self.groups.spill(&self.budget).await?;
             }
-            *taken = end;
-            self.stage_rows.resize(counts.len(), 0);
-            self.stage_rows.iter_mut().zip(counts).for_each(|(total, count)| *total += count as u64);
-            if self.is_full() {
-                return BatchOutcome::FallBackForAll;
-            }
+            yielding::yield_if_due().await;
         }
-        BatchOutcome::Taken
+        Ok(())
     }
+}
 
-    fn is_full(&mut self) -> bool {
-        let of_each: usize = self.totals.iter().map(|total| total.held() + STATE).sum();
-        self.budget.release(usize::MAX);
-        self.budget.charge(self.groups.held() + self.groups.len() * of_each);
-        self.budget.is_full()
+/// Returns the pairs of a DISTINCT argument and its group for the `len` rows of a chunk.
+fn pairs(
+    call: &Call,
+    input: Option<CallInput<'_, '_>>,
+    groups: Option<&Keys>,
+    len: usize,
+) -> VectorResult<Keys> {
+    let mut pairs = Keys::default();
+    let Some(input) = input else { return Ok(pairs) };
+    let arguments = Keys::encode(slice::from_ref(&call.arg), slice::from_ref(&input.arg), len)?;
+    for n in (0..len).filter(|n| input.counts(*n)) {
+        pairs.push_pair(arguments.get(n), groups.map_or(&[], |groups| groups.get(n)));
     }
+    Ok(pairs)
+}
 
-    /// Aggregates one chunk of rows. On fallback, none of its rows has been added.
-    fn take_some(
-        &mut self,
-        program: &VectorAggregation,
-        batch: &RowBatch,
-        from: usize,
-        counts: &mut Vec<usize>,
-    ) -> VectorResult<()> {
-        #[cfg(feature = "testing")]
-        super::counters::VECTORIZED_BATCHES.set(super::counters::VECTORIZED_BATCHES.get() + 1);
-        let mut chunk = program.pipeline.chunk(batch, from, counts)?;
-        if chunk.len() == 0 {
-            return Ok(());
-        }
-        let keys = program.keys.iter().map(|(code, _)| code);
-        for code in keys.chain(program.calls.iter().flat_map(Call::codes)) {
+impl Sink for PartialAggregation {
+    fn take(&mut self, chunk: Chunk<'_>) -> VectorResult<()> {
+        let (VectorAggregation { keys, calls }, len, mut chunk) = (&self.program, chunk.len(), chunk);
+        for code in keys.iter().map(|key| &key.code).chain(calls.iter().flat_map(Call::codes)) {
             chunk.load(code)?;
         }
-        let mut given =
-            program.calls.iter().map(|call| call.given(&chunk)).collect::<VectorResult<Vec<_>>>()?;
-        for (total, given) in self.totals.iter_mut().zip(&mut given) {
-            total.prepare(given, chunk.len())?;
+        let vectors = keys.iter().map(|key| key.code.eval(&chunk)).collect::<VectorResult<Vec<_>>>()?;
+        let keys = (!keys.is_empty()).then(|| Keys::encode(keys, &vectors, len)).transpose()?;
+        let mut inputs = calls.iter().map(|call| call.input(&chunk)).collect::<VectorResult<Vec<_>>>()?;
+        let distinct =
+            self.sets.iter().map(|(n, _)| pairs(&calls[*n], inputs[*n].take(), keys.as_ref(), len));
+        let distinct = distinct.collect::<VectorResult<Vec<_>>>()?;
+        // Nothing fails from here on.
+        self.sets.iter_mut().zip(&distinct).for_each(|((_, set), pairs)| _ = set.find(pairs));
+        let groups = keys.map_or_else(|| vec![0; len], |keys| self.groups.find(&keys));
+        for ((total, call), input) in self.groups.totals.iter_mut().zip(&**calls).zip(&inputs) {
+            input.iter().for_each(|input| total.add(call, input, &groups));
         }
-        let groups = self.groups.find(&program.keys, &chunk)?;
-        let to = Grouped { groups: &groups, count: self.groups.len(), len: chunk.len() };
-        self.totals.iter_mut().zip(&given).for_each(|(total, given)| total.add(given, to));
         Ok(())
+    }
+
+    fn allows_gaps(&self) -> bool {
+        !self.is_ordered && self.can_be_continued()
+    }
+
+    async fn make_room(&mut self, has_gaps: bool) -> SqlResult<bool> {
+        let held = self.groups.held() + self.sets.iter().map(|(_, set)| set.held()).sum::<usize>();
+        if !is_full(&mut self.budget, held)? {
+            return Ok(true);
+        }
+        let largest_set = self.sets.iter_mut().map(|(_, set)| set).max_by_key(|set| set.held());
+        let largest = match largest_set {
+            Some(set) if set.held() > self.groups.held() => set,
+            _ if self.is_ordered || has_gaps || !self.groups.can_spill() => return Ok(false),
+            _ => &mut self.groups,
+        };
+        largest.spill(&self.budget).await.map(|()| true)
     }
 }

@@ -99,8 +99,3 @@ fn floats(operator: Operator, a: &[f64], b: &[f64], nulls: &[bool]) -> VectorRes
         Err(RowFallback)
     }
 }
-
-/// Converts an integer to the nearest float.
-pub(super) fn float_of(n: i64) -> f64 {
-    n as f64
-}

@@ -1,5 +1,4 @@
-//! Vectorized CASE. Every branch is evaluated for all rows, and each row then selects its result. If a branch fails, even for a
-//! row that does not select it, the batch returns [`RowFallback`] and falls back to the row executor.
+//! Vectorized CASE. Each branch is evaluated to a vector, and each row then selects its result.
 
 use super::code::VectorExpr;
 use super::decimal::Decimals;
@@ -13,22 +12,26 @@ pub(super) fn choose<'a>(
     chunk: &Chunk<'a>,
 ) -> VectorResult<Vector<'a>> {
     let len = chunk.len();
-    // Rows that match no condition take the ELSE branch, which is last.
-    let mut taken = vec![whens.len(); len];
+    // The index in `branches` of each row's result.
+    let mut taken = vec![usize::MAX; len];
     let mut branches = Vec::with_capacity(whens.len() + 1);
-    for (n, (when, then)) in whens.iter().enumerate() {
-        for row in true_at(&*when.eval(chunk)?, len)? {
+    for (when, then) in whens {
+        let Some(when) = when.eval_where(chunk, |row| taken[row] == usize::MAX)? else { break };
+        let n = branches.len();
+        for row in true_at(&when, len)? {
             let taken = &mut taken[row as usize];
             *taken = n.min(*taken);
         }
-        branches.push(then.eval(chunk)?);
+        branches.extend(then.eval_where(chunk, |row| taken[row] == n)?);
     }
-    branches.push(otherwise.eval(chunk)?);
+    let last = branches.len();
+    taken.iter_mut().for_each(|taken| *taken = last.min(*taken));
+    branches.extend(otherwise.eval_where(chunk, |row| taken[row] == last)?);
     let nulls = match branches.iter().all(|branch| branch.nulls.is_empty()) {
         true => Vec::new(),
         false => taken.iter().enumerate().map(|(row, n)| branches[*n].is_null(row)).collect(),
     };
-    let first = &branches[0].values;
+    let first = &branches.first().ok_or(RowFallback)?.values;
     let values = match first {
         Values::Ints(_) => {
             Values::Ints(pick(&taken, &branches, |v| if let Values::Ints(v) = v { Some(v) } else { None })?)
@@ -47,7 +50,7 @@ pub(super) fn choose<'a>(
             Values::Texts(pick(&taken, &branches, |v| if let Values::Texts(v) = v { Some(v) } else { None })?)
         }
         Values::Decimals(_) => Values::Decimals(pick_decimals(&taken, &branches)?),
-        Values::NullFlagOnly => return Err(RowFallback),
+        Values::Datums(_) | Values::NullFlagOnly => return Err(RowFallback),
     };
     Ok(Vector::new(values, nulls))
 }

@@ -2,7 +2,9 @@
 
 use sextant_values::{Comparison, SqlType};
 
+use super::functions::Function;
 use super::pattern::Pattern;
+use super::scalar::Scalar;
 use super::vector::{Vector, VectorKind};
 
 /// An arithmetic operator.
@@ -16,7 +18,6 @@ pub(super) enum Operator {
 }
 
 /// A compiled vectorized expression, whose operands have the representations that each operation expects.
-#[derive(Debug)]
 pub(super) enum VectorExpr {
     /// An input column, and the representation in which it is loaded.
     Column(usize, VectorKind),
@@ -29,7 +30,7 @@ pub(super) enum VectorExpr {
     IsText(bool, Box<(VectorExpr, VectorExpr)>),
     /// LIKE. The flag is true for NOT LIKE.
     Like(bool, Box<VectorExpr>, Pattern),
-    /// IN with a list of texts, compared bytewise. The flag is true for NOT IN.
+    /// IN with a list of texts, which is sorted by length and then by bytes. The flag is true for NOT IN.
     InTexts(bool, Box<VectorExpr>, Vec<Vec<u8>>),
     InInts(bool, Box<VectorExpr>, Vec<i64>),
     /// AND of all operands.
@@ -43,43 +44,61 @@ pub(super) enum VectorExpr {
     Case(Vec<(VectorExpr, VectorExpr)>, Box<VectorExpr>),
     /// A NULL constant in the given representation.
     Null(VectorKind),
-    ToDecimal(Box<VectorExpr>),
-    ToFloat(Box<VectorExpr>),
-    /// Converts dates to timestamps.
-    ToTimestamp(Box<VectorExpr>),
-    /// Extracts the year as a numeric.
-    Year(Box<VectorExpr>),
+    Function(Function, Box<VectorExpr>),
+    /// An expression that the row executor's code evaluates.
+    Scalar(Box<Scalar>),
 }
 
 impl VectorExpr {
     /// Calls `f` for each column that the expression reads.
     pub(super) fn columns(&self, f: &mut dyn FnMut(usize, VectorKind)) {
+        self.visit(&mut |part| {
+            if let VectorExpr::Column(n, kind) = part {
+                f(*n, *kind);
+            }
+        });
+    }
+
+    /// Whether the expression runs scalar code, which may take any time for a row.
+    pub(super) fn has_scalar(&self) -> bool {
+        let mut found = false;
+        self.visit(&mut |part| found |= matches!(part, VectorExpr::Scalar(_)));
+        found
+    }
+
+    /// Calls `f` for the expression and all its parts.
+    fn visit(&self, f: &mut dyn FnMut(&VectorExpr)) {
+        f(self);
         match self {
-            VectorExpr::Column(n, kind) => f(*n, *kind),
-            VectorExpr::Constant(_) | VectorExpr::Text(_) | VectorExpr::Null(_) => {}
+            VectorExpr::Column(..) | VectorExpr::Constant(_) | VectorExpr::Text(_) | VectorExpr::Null(_) => {}
             VectorExpr::Calculate(_, _, pair)
             | VectorExpr::Compare(_, pair)
             | VectorExpr::IsText(_, pair) => {
-                pair.0.columns(f);
-                pair.1.columns(f);
+                pair.0.visit(f);
+                pair.1.visit(f);
             }
-            VectorExpr::All(parts) | VectorExpr::Any(parts) => parts.iter().for_each(|part| part.columns(f)),
+            VectorExpr::All(parts) | VectorExpr::Any(parts) => parts.iter().for_each(|part| part.visit(f)),
             VectorExpr::Case(whens, otherwise) => {
                 for (when, then) in whens {
-                    when.columns(f);
-                    then.columns(f);
+                    when.visit(f);
+                    then.visit(f);
                 }
-                otherwise.columns(f);
+                otherwise.visit(f);
             }
             VectorExpr::Like(_, of, _)
             | VectorExpr::InTexts(_, of, _)
             | VectorExpr::InInts(_, of, _)
             | VectorExpr::Not(of)
             | VectorExpr::IsNull(_, of)
-            | VectorExpr::ToDecimal(of)
-            | VectorExpr::ToFloat(of)
-            | VectorExpr::ToTimestamp(of)
-            | VectorExpr::Year(of) => of.columns(f),
+            | VectorExpr::Function(_, of) => of.visit(f),
+            VectorExpr::Scalar(scalar) => scalar.inputs.iter().for_each(|input| input.code.visit(f)),
         }
     }
+}
+
+/// A compiled expression, with the type and the representation of its results.
+pub(super) struct Typed {
+    pub(super) code: VectorExpr,
+    pub(super) ty: SqlType,
+    pub(super) kind: VectorKind,
 }

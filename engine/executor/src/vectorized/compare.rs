@@ -2,14 +2,15 @@
 
 use std::cmp::Ordering;
 
-use sextant_values::Comparison;
+use sextant_values::{Comparison, SqlType};
 
-use super::vector::{Values, Vector, zip};
+use super::vector::{Values, Vector, place, zip};
 use super::{RowFallback, VectorResult};
 
 pub(super) fn compare(op: Comparison, a: &Vector<'_>, b: &Vector<'_>) -> VectorResult<Vec<bool>> {
     match (&a.values, &b.values) {
         (Values::Ints(a), Values::Ints(b)) => Ok(ordered(op, a, b)),
+        (Values::Texts(a), Values::Texts(b)) => Ok(ordered(op, a, b)),
         (Values::Bools(a), Values::Bools(b)) => Ok(ordered(op, a, b)),
         (Values::Floats(a), Values::Floats(b)) => Ok(zip(a, b, |a, b| op.is_satisfied_by(order_of(a, b)))),
         (Values::Decimals(a), Values::Decimals(b)) if a.scale == b.scale => {
@@ -42,7 +43,39 @@ pub(super) fn order_of(a: f64, b: f64) -> Ordering {
 /// Compares two text vectors for bytewise equality, or for inequality if `not` is set.
 pub(super) fn is_text(not: bool, a: &Vector<'_>, b: &Vector<'_>) -> VectorResult<Vec<bool>> {
     match (&a.values, &b.values) {
-        (Values::Texts(a), Values::Texts(b)) => Ok(zip(a, b, |a, b| (a == b) != not)),
+        (Values::Texts(a), Values::Texts(b)) => {
+            Ok(zip(a, b, |a, b| (a.len() == b.len() && (a.is_empty() || a == b)) != not))
+        }
         _ => Err(RowFallback),
+    }
+}
+
+/// Compares two texts by the collation of `ty`.
+#[inline]
+pub(super) fn order_of_texts(a: &[u8], b: &[u8], ty: SqlType) -> Ordering {
+    let order = ty.collation.order;
+    if order.is_byte_order() {
+        a.cmp(b)
+    } else {
+        order.compare(&String::from_utf8_lossy(a), &String::from_utf8_lossy(b))
+    }
+}
+
+/// Compares one value of each of two vectors of type `ty`. Neither may be NULL.
+#[inline]
+pub(super) fn order_at((a, m): (&Vector<'_>, usize), (b, n): (&Vector<'_>, usize), ty: SqlType) -> Ordering {
+    fn at<T>(values: &[T], n: usize) -> &T {
+        &values[place(values.len(), n)]
+    }
+    match (&a.values, &b.values) {
+        (Values::Ints(a), Values::Ints(b)) => at(a, m).cmp(at(b, n)),
+        (Values::Bools(a), Values::Bools(b)) => at(a, m).cmp(at(b, n)),
+        (Values::Floats(a), Values::Floats(b)) => order_of(*at(a, m), *at(b, n)),
+        (Values::Decimals(a), Values::Decimals(b)) => a.get(m).compare(b.get(n)),
+        (Values::Texts(a), Values::Texts(b)) => order_of_texts(at::<&[u8]>(a, m), at::<&[u8]>(b, n), ty),
+        (Values::Datums(a), Values::Datums(b)) => {
+            sextant_values::compare(at(a, m), at(b, n), ty).unwrap_or(Ordering::Equal)
+        }
+        _ => Ordering::Equal,
     }
 }

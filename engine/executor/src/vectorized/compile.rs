@@ -1,21 +1,22 @@
-//! Compiles expressions for vectorized evaluation, if all their parts are supported. Row-independent subexpressions are evaluated
-//! once, at compile time.
+//! Compiles expressions for vectorized evaluation. Parts that have no vectorized form go to [`scalar`](super::scalar).
+//! Row-independent subexpressions are evaluated once, at compile time.
 
-use sextant_query::expr::{Cast, EvalCx, Expr};
+use sextant_query::expr::{Call, Cast, EvalCx, Expr};
 use sextant_values::operators::{ADD, Binary, DIV, MUL, REM, SUB};
 use sextant_values::{Comparison, Datum, SqlType, oids};
 
-use super::code::{Operator, VectorExpr};
+use super::code::{Operator, Typed, VectorExpr};
+use super::functions::Function;
 use super::join_table::PipelineColumn;
 use super::load::bare;
 use super::pattern::Pattern;
 use super::semantics::{for_equality, for_order, has_plain_null};
-use super::vector::{Values, VectorKind, constant};
+use super::vector::{VectorKind, constant, int_of};
 
 /// The maximum expression depth. Deeper expressions run in the row executor.
 const DEPTH_MAX: usize = 50;
-/// The maximum length of an IN list. Longer lists run in the row executor, which uses a set lookup.
-const LIST_MAX: usize = 16;
+/// The maximum length of an IN list in a filter that is compiled repeatedly or sent to storage nodes.
+pub(super) const LIST_MAX: usize = 16;
 
 /// The context for compiling vectorized expressions.
 #[derive(Clone, Copy)]
@@ -23,6 +24,8 @@ pub(super) struct Compiler<'a> {
     /// The input columns: the table's, followed by those of joined rows.
     pub(super) columns: &'a [PipelineColumn],
     pub(super) eval: &'a EvalCx<'a>,
+    /// Whether the consumer reads all rows. Only then may costly expressions be evaluated a chunk ahead.
+    pub(super) is_exhaustive: bool,
 }
 
 /// A compiled expression and its result type.
@@ -37,14 +40,43 @@ impl Compiler<'_> {
         }
     }
 
+    /// Compiles a column of any type. Returns `None` if the column is not read.
+    pub(super) fn column(&self, n: usize) -> Option<Typed> {
+        let ty = self.ty(n)?;
+        let kind = VectorKind::of_column(ty).unwrap_or(VectorKind::Datum);
+        Some(Typed { code: VectorExpr::Column(n, kind), ty, kind })
+    }
+
     /// Compiles an expression. Returns `None` if it cannot be vectorized.
-    pub(super) fn compile(&self, expr: &Expr) -> Option<Compiled> {
+    fn compile(&self, expr: &Expr) -> Option<Compiled> {
         (expr.depth() <= DEPTH_MAX).then(|| self.any(expr)).flatten()
+    }
+
+    /// Compiles an expression of any type `ty`, in a representation whose equality agrees with that of the type.
+    pub(super) fn typed(&self, expr: &Expr, ty: SqlType) -> Option<Typed> {
+        if expr.depth() > DEPTH_MAX {
+            return None;
+        }
+        if let Some(kind) = for_equality(ty)
+            && let Some((code, of)) = self.vectorized(expr)
+            && (of.oid == ty.oid || is_unpadded(of) && is_unpadded(ty))
+        {
+            // The compiled expression knows the length to which char(n) values are padded.
+            return Some(Typed { code, ty: SqlType { typmod: of.typmod, ..ty }, kind });
+        }
+        let kind = for_equality(ty).filter(|_| ty.oid != oids::BPCHAR).unwrap_or(VectorKind::Datum);
+        let code = match expr {
+            Expr::Column(n) if kind == VectorKind::Datum && VectorKind::of_column(self.ty(*n)?).is_none() => {
+                VectorExpr::Column(*n, kind)
+            }
+            _ => self.scalar(expr, ty, kind)?,
+        };
+        Some(Typed { code, ty, kind })
     }
 
     /// Compiles a boolean expression.
     pub(super) fn condition(&self, expr: &Expr) -> Option<VectorExpr> {
-        self.compile(expr).and_then(|(code, ty)| (ty.oid == oids::BOOL).then_some(code))
+        self.typed(expr, SqlType::BOOL).map(|typed| typed.code)
     }
 
     /// Compiles an expression whose result is only tested for NULL.
@@ -57,7 +89,22 @@ impl Compiler<'_> {
         }
     }
 
+    /// Compiles an operand of a vectorized operation, which cannot be held as a `Datum`.
     fn any(&self, expr: &Expr) -> Option<Compiled> {
+        self.vectorized(expr).or_else(|| {
+            let ty = match expr {
+                Expr::Call(call) => call.result_type,
+                Expr::Cast(cast) => cast.target_type,
+                Expr::MinMax(_, ty, _) => *ty,
+                _ => return None,
+            };
+            let kind = VectorKind::of_column(ty.without_modifier())?;
+            Some((self.scalar(expr, ty, kind)?, ty))
+        })
+    }
+
+    /// Compiles an expression whose outermost operation has a vectorized form.
+    fn vectorized(&self, expr: &Expr) -> Option<Compiled> {
         match expr {
             Expr::Column(n) => {
                 self.ty(*n).and_then(|ty| Some((VectorExpr::Column(*n, VectorKind::of_column(ty)?), ty)))
@@ -75,32 +122,46 @@ impl Compiler<'_> {
             Expr::Quantified(of) => {
                 let (ty, array) = (of.membership_test_type()?, self.fixed(&of.array)?);
                 // For an empty array, the result is not NULL even if the operand is.
-                let items =
-                    Some(&array.as_array()?.items).filter(|items| (1..=LIST_MAX).contains(&items.len()))?;
+                let items = Some(&array.as_array()?.items)
+                    .filter(|items| (1..=self.list_max()).contains(&items.len()))?;
                 let list: Vec<Expr> = items.iter().cloned().map(Expr::Const).collect();
                 self.members(&of.left_operand, &list, ty, of.requires_all)
             }
             Expr::Case(whens, otherwise) => self.case(whens, otherwise),
             Expr::Cast(cast) if !expr.is_runtime_constant() => self.cast(cast),
-            Expr::Call(call) if !expr.is_runtime_constant() => match (call.function.name, &call.args[..]) {
-                ("~~", [text, pattern]) if call.arg_types.iter().all(|ty| is_unpadded(*ty)) => {
-                    let (text, ty) = self.any(text)?;
-                    let pattern = Pattern::new(self.fixed(pattern)?.as_str()?);
-                    is_unpadded(ty).then(|| (VectorExpr::Like(false, text.into(), pattern), SqlType::BOOL))
-                }
-                ("extract", [part, of]) if self.fixed(part)?.as_str() == Some("year") => {
-                    let (of, ty) = self.any(of)?;
-                    (ty.oid == oids::DATE).then(|| (VectorExpr::Year(of.into()), SqlType::NUMERIC))
-                }
-                _ => None,
-            },
+            Expr::Call(call) if !expr.is_runtime_constant() => self.call(call),
+            Expr::Coalesce(args) if let [column @ Expr::Column(_), other] = &args[..] => {
+                self.case(&[(Expr::IsNull(true, column.clone().into()), column.clone())], other)
+            }
             _ => self.constant(expr),
         }
     }
 
+    fn list_max(&self) -> usize {
+        if self.is_exhaustive { 1 << 14 } else { LIST_MAX }
+    }
+
+    fn call(&self, call: &Call) -> Option<Compiled> {
+        let is_of_texts = call.arg_types.iter().all(|ty| is_unpadded(*ty) && for_equality(*ty).is_some());
+        let (function, of) = match (call.function.name, &call.args[..]) {
+            ("~~", [text, pattern]) if is_of_texts => {
+                let pattern = Pattern::new(self.fixed(pattern)?.as_str()?);
+                let text = self.typed(text, SqlType::TEXT)?.code;
+                return Some((VectorExpr::Like(false, text.into(), pattern), SqlType::BOOL));
+            }
+            ("length" | "char_length", [text]) if is_of_texts => (Function::Length, text),
+            (name @ ("extract" | "date_trunc"), [unit, of]) => {
+                (Function::of_time(name, self.fixed(unit)?.as_str()?, *call.arg_types.last()?)?, of)
+            }
+            _ => return None,
+        };
+        let of = self.typed(of, *call.arg_types.last()?)?;
+        Some((VectorExpr::Function(function, of.code.into()), call.result_type))
+    }
+
     /// Evaluates a row-independent expression. Returns `None` if it fails or needs an asynchronous call, which is left to the row
     /// executor.
-    fn fixed(&self, expr: &Expr) -> Option<Datum> {
+    pub(super) fn fixed(&self, expr: &Expr) -> Option<Datum> {
         if !expr.is_runtime_constant() || expr.may_suspend() {
             return None;
         }
@@ -110,7 +171,7 @@ impl Compiler<'_> {
     fn constant(&self, expr: &Expr) -> Option<Compiled> {
         match self.fixed(expr)? {
             Datum::Text(text) => Some((VectorExpr::Text(text.as_bytes().to_vec()), SqlType::TEXT)),
-            other => constant(&other).map(|(_, ty, vector)| (VectorExpr::Constant(vector), ty)),
+            other => constant(&other).map(|(ty, vector)| (VectorExpr::Constant(vector), ty)),
         }
     }
 
@@ -140,14 +201,12 @@ impl Compiler<'_> {
 
     fn comparison(&self, op: Comparison, ty: SqlType, pair: &(Expr, Expr)) -> Option<Compiled> {
         if is_text(ty) {
-            // Ordering of text may not be bytewise, so it is left to the row executor.
-            let not = match op {
-                Comparison::Eq => false,
-                Comparison::Ne => true,
-                _ => return None,
+            let pair = Box::new((self.text(&pair.0, ty)?, self.text(&pair.1, ty)?));
+            let code = match op {
+                Comparison::Eq | Comparison::Ne => VectorExpr::IsText(op == Comparison::Ne, pair),
+                _ => for_order(ty).map(|_| VectorExpr::Compare(op, pair))?,
             };
-            let pair = (self.text(&pair.0, ty)?, self.text(&pair.1, ty)?);
-            return Some((VectorExpr::IsText(not, pair.into()), SqlType::BOOL));
+            return Some((code, SqlType::BOOL));
         }
         let ((a, left), (b, right)) = (self.any(&pair.0)?, self.any(&pair.1)?);
         let kind = for_order(ty)?;
@@ -178,7 +237,7 @@ impl Compiler<'_> {
     }
 
     fn members(&self, needle: &Expr, list: &[Expr], ty: SqlType, not: bool) -> Option<Compiled> {
-        if list.len() > LIST_MAX {
+        if list.len() > self.list_max() {
             return None;
         }
         let items: Vec<Datum> = list.iter().map(|item| self.fixed(item)).collect::<Option<_>>()?;
@@ -190,37 +249,31 @@ impl Compiler<'_> {
         if is_text(ty) {
             let needle = self.text(needle, ty)?;
             let bytes = |item: &Datum| Some(bare(item.as_str()?, ty.oid == oids::BPCHAR).to_vec());
-            let items = items.iter().map(bytes).collect::<Option<Vec<_>>>()?;
+            let mut items = items.iter().map(bytes).collect::<Option<Vec<_>>>()?;
+            items.sort_unstable_by(|a, b| (a.len(), a).cmp(&(b.len(), b)));
             return Some((VectorExpr::InTexts(not, needle.into(), items), SqlType::BOOL));
         }
         let (code, of) = self.any(needle)?;
-        let int = |item: &Datum| match constant(item)? {
-            (VectorKind::Int, _, vector) => match vector.values {
-                Values::Ints(values) => values.first().copied(),
-                _ => None,
-            },
-            _ => None,
-        };
-        let items = items.iter().map(int).collect::<Option<Vec<_>>>()?;
+        let mut items = items.iter().map(|item| Some(int_of(item)?.0)).collect::<Option<Vec<_>>>()?;
+        items.sort_unstable();
         are_ints(of, ty).then(|| (VectorExpr::InInts(not, code.into(), items), SqlType::BOOL))
     }
 
     fn case(&self, whens: &[(Expr, Expr)], otherwise: &Expr) -> Option<Compiled> {
         let is_null = |expr: &Expr| self.fixed(expr).is_some_and(|value| value.is_null());
-        let first = whens.iter().map(|(_, then)| then).chain([otherwise]).find(|expr| !is_null(expr))?;
-        let (_, ty) = self.any(first)?;
-        let branch = |expr: &Expr| {
-            if is_null(expr) {
-                return VectorKind::of(ty).map(VectorExpr::Null);
-            }
-            let (code, of) = self.any(expr)?;
+        let results = whens.iter().map(|(_, then)| then).chain([otherwise]);
+        let results = results.map(|expr| if is_null(expr) { Some(None) } else { self.any(expr).map(Some) });
+        let results = results.collect::<Option<Vec<_>>>()?;
+        let ty = results.iter().flatten().next()?.1;
+        let mut branches = results.into_iter().map(|result| match result {
+            None => VectorKind::of(ty).map(VectorExpr::Null),
             // Do not vectorize a CASE of type char(n): its branches may differ in length, so their padding
             // could not be restored.
-            (of.oid == ty.oid && of.oid != oids::BPCHAR).then_some(code)
-        };
-        let whens = whens.iter().map(|(when, then)| Some((self.condition(when)?, branch(then)?)));
+            Some((code, of)) => (of.oid == ty.oid && of.oid != oids::BPCHAR).then_some(code),
+        });
+        let whens = whens.iter().map(|(when, _)| Some((self.condition(when)?, branches.next()??)));
         let whens = whens.collect::<Option<Vec<_>>>()?;
-        Some((VectorExpr::Case(whens, branch(otherwise)?.into()), ty.without_modifier()))
+        Some((VectorExpr::Case(whens, branches.next()??.into()), ty.without_modifier()))
     }
 
     fn cast(&self, cast: &Cast) -> Option<Compiled> {
@@ -236,10 +289,13 @@ impl Compiler<'_> {
         let code = match (from.oid, cast.target_type.oid) {
             // Keep the source type, so that char(n) retains its padded length.
             (a, b) if a == b => return Some((code, from)),
-            (oids::INT2, oids::INT4 | oids::INT8) | (oids::INT4, oids::INT8) => code,
-            (_, oids::NUMERIC) if is_int(from) => VectorExpr::ToDecimal(code.into()),
-            (_, oids::FLOAT8) if is_int(from) => VectorExpr::ToFloat(code.into()),
-            (oids::DATE, oids::TIMESTAMP) => VectorExpr::ToTimestamp(code.into()),
+            (oids::INT2, oids::INT4 | oids::INT8)
+            | (oids::INT4, oids::INT8)
+            | (oids::FLOAT4, oids::FLOAT8) => code,
+            (_, oids::NUMERIC) if is_int(from) => VectorExpr::Function(Function::ToDecimal, code.into()),
+            (_, oids::FLOAT8) if is_int(from) => VectorExpr::Function(Function::ToFloat, code.into()),
+            (oids::DATE, oids::TIMESTAMP) => VectorExpr::Function(Function::ToTimestamp, code.into()),
+            (oids::TIMESTAMP, oids::DATE) => VectorExpr::Function(Function::ToDate, code.into()),
             // This cast removes the padding of char(n), which vectors do not hold anyway.
             (oids::TEXT | oids::VARCHAR | oids::BPCHAR, oids::TEXT | oids::VARCHAR) => code,
             _ => return None,

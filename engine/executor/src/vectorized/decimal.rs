@@ -1,6 +1,8 @@
 //! Vectors of `numeric` values, held as integers with a common scale. The display scale of each value is stored separately,
 //! because 1.50 must not print as 1.5.
 
+use std::cmp::Ordering;
+
 use bytes::BytesMut;
 use sextant_values::{Datum, Numeric, SqlType, encode_binary};
 
@@ -8,7 +10,7 @@ use super::vector::{numeric_of, place, zip};
 use super::{RowFallback, VectorResult};
 
 /// All powers of ten that fit in an `i128`.
-pub(super) const POWERS: [i128; 39] = {
+const POWERS: [i128; 39] = {
     let mut powers = [1; 39];
     let mut n = 1;
     while n < 39 {
@@ -31,6 +33,47 @@ pub(crate) struct Decimals {
     pub(super) scale: u32,
     /// The display scale of each value, or a single entry if all are the same.
     pub(super) display_scale: Vec<u16>,
+}
+
+/// One numeric, equal to `value / 10^scale`.
+#[derive(Debug, Clone, Copy, Default)]
+pub(super) struct Decimal {
+    pub(super) value: i128,
+    pub(super) scale: u32,
+    pub(super) display_scale: u16,
+}
+
+impl Decimal {
+    pub(super) fn numeric(self) -> Numeric {
+        numeric_of(self.value, self.scale, self.display_scale.into())
+    }
+
+    /// Returns the unscaled values of both numbers at their common scale, and that scale.
+    #[inline]
+    pub(super) fn aligned(self, other: Decimal) -> Option<(i128, i128, u32)> {
+        if self.scale == other.scale {
+            return Some((self.value, other.value, self.scale));
+        }
+        let scale = self.scale.max(other.scale);
+        Some((
+            scaled(self.value, scale - self.scale).ok()?,
+            scaled(other.value, scale - other.scale).ok()?,
+            scale,
+        ))
+    }
+
+    #[inline]
+    pub(super) fn compare(self, other: Decimal) -> Ordering {
+        self.aligned(other).map_or_else(|| self.numeric().compare(&other.numeric()), |(a, b, _)| a.cmp(&b))
+    }
+
+    /// Removes trailing zeros, so that equal numbers have the same value and scale.
+    pub(super) fn normalized(mut self) -> Decimal {
+        while self.scale > 0 && self.value % 10 == 0 {
+            (self.value, self.scale) = (self.value / 10, self.scale - 1);
+        }
+        self
+    }
 }
 
 /// Parses a stored numeric into its unscaled value, scale and display scale.
@@ -79,17 +122,28 @@ pub(super) fn product(a: i128, b: i128) -> Option<i128> {
 impl Decimals {
     /// Creates a one-element vector. Returns `None` for NaN, infinity or a number with too many digits.
     pub(super) fn of(n: &Numeric) -> Option<Decimals> {
+        let mut one = Decimals::default();
+        one.push_numeric(n).ok()?;
+        Some(one)
+    }
+
+    pub(super) fn push_numeric(&mut self, n: &Numeric) -> VectorResult<()> {
+        if let Some((value, scale @ ..32)) = n.to_unscaled_and_scale() {
+            return self.push_parts((value.into(), scale, scale as u16));
+        }
         let mut bytes = BytesMut::new();
         encode_binary(&Datum::numeric(n.clone()), SqlType::NUMERIC, &mut bytes);
-        let mut one = Decimals::default();
-        one.push(&bytes).ok()?;
-        Some(one)
+        self.push(&bytes)
     }
 
     /// Appends a numeric in its stored encoding.
     #[inline]
     pub(super) fn push(&mut self, bytes: &[u8]) -> VectorResult<()> {
-        let (value, scale, shown) = read(bytes)?;
+        self.push_parts(read(bytes)?)
+    }
+
+    #[inline]
+    fn push_parts(&mut self, (value, scale, shown): (i128, u32, u16)) -> VectorResult<()> {
         let value = if scale == self.scale { value } else { self.fit(value, scale)? };
         self.values.push(value);
         self.show(shown);
@@ -137,8 +191,17 @@ impl Decimals {
         self.display_scale.get(place(self.display_scale.len(), n)).copied().unwrap_or(0)
     }
 
+    #[inline]
+    pub(super) fn get(&self, n: usize) -> Decimal {
+        Decimal {
+            value: self.values[place(self.values.len(), n)],
+            scale: self.scale,
+            display_scale: self.display_scale(n),
+        }
+    }
+
     pub(super) fn numeric(&self, n: usize) -> Numeric {
-        numeric_of(self.values[place(self.values.len(), n)], self.scale, self.display_scale(n).into())
+        self.get(n).numeric()
     }
 
     /// Returns the unscaled values at a scale that is at least the current one.

@@ -2,9 +2,9 @@
 
 use std::borrow::Cow;
 
-use sextant_values::{USECS_PER_DAY, date_parts};
+use sextant_tables::table::RowId;
 
-use super::calculate::{calculate, float_of};
+use super::calculate::calculate;
 use super::choose::choose;
 use super::code::VectorExpr;
 use super::compare::{compare, is_text};
@@ -16,7 +16,7 @@ use super::{RowFallback, VectorResult};
 
 /// The rows of a batch that have passed the filters so far, and the columns loaded for them.
 pub(super) struct Chunk<'a> {
-    rows: Rows<'a>,
+    pub(super) rows: Rows<'a>,
     /// The positions of these rows in the batch.
     pub(super) picked: Vec<u32>,
     columns: Vec<(usize, VectorKind, Vector<'a>)>,
@@ -41,6 +41,10 @@ impl<'a> Chunk<'a> {
 
     pub(super) fn len(&self) -> usize {
         self.picked.len()
+    }
+
+    pub(super) fn row_id(&self, n: usize) -> RowId {
+        self.rows.batch.get(self.picked[n] as usize).0
     }
 
     /// Loads the columns that `code` reads, unless they are already loaded.
@@ -91,6 +95,17 @@ impl<'a> Chunk<'a> {
         self.columns.iter_mut().for_each(|(_, _, vector)| vector.pick(kept));
     }
 
+    /// Returns a copy of the rows at these positions, with the loaded columns that `code` reads.
+    fn subset(&self, kept: &[u32], code: &VectorExpr) -> Chunk<'a> {
+        let mut read = Vec::new();
+        code.columns(&mut |n, kind| read.push((n, kind)));
+        let columns =
+            self.columns.iter().filter(|(n, kind, _)| read.contains(&(*n, *kind))).cloned().collect();
+        let mut subset = Chunk { rows: self.rows, picked: self.picked.clone(), columns, joined: Vec::new() };
+        subset.pick(kept);
+        subset
+    }
+
     /// Keeps only the rows at `places`, and attaches the right rows that they matched.
     pub(super) fn join(&mut self, places: &[u32], found: Option<Joined<'a>>) {
         self.pick(places);
@@ -113,6 +128,35 @@ pub(super) fn true_at(vector: &Vector<'_>, len: usize) -> VectorResult<Vec<u32>>
 }
 
 impl VectorExpr {
+    /// Like [`VectorExpr::eval`], for an expression that SQL evaluates only for the `wanted` rows, such as a branch of CASE. The
+    /// other rows get arbitrary values. Returns `None` if no row is wanted.
+    pub(super) fn eval_where<'v, 'a>(
+        &'a self,
+        chunk: &'v Chunk<'a>,
+        wanted: impl Fn(usize) -> bool,
+    ) -> VectorResult<Option<VectorRef<'v, 'a>>> {
+        if !(0..chunk.len()).any(&wanted) {
+            return Ok(None);
+        }
+        if (0..chunk.len()).all(&wanted) {
+            return self.eval(chunk).map(Some);
+        }
+        // Computing a plain vector for all rows costs less than copying some of them.
+        if !self.has_scalar()
+            && let Ok(all) = self.eval(chunk)
+        {
+            return Ok(Some(all));
+        }
+        let (mut kept, mut places) = (Vec::new(), vec![0; chunk.len()]);
+        for n in (0..chunk.len()).filter(|n| wanted(*n)) {
+            places[n] = kept.len() as u32;
+            kept.push(n as u32);
+        }
+        let mut some = self.eval(&chunk.subset(&kept, self))?.into_owned();
+        some.pick(&places);
+        Ok(Some(Cow::Owned(some)))
+    }
+
     /// Evaluates the expression for all rows of a chunk. The columns that it reads must be loaded.
     pub(super) fn eval<'v, 'a>(&'a self, chunk: &'v Chunk<'a>) -> VectorResult<VectorRef<'v, 'a>> {
         let bools = |values, nulls| Ok(Cow::Owned(Vector::new(Values::Bools(values), nulls)));
@@ -147,13 +191,19 @@ impl VectorExpr {
             VectorExpr::InTexts(not, of, items) => {
                 let of = of.eval(chunk)?;
                 let Values::Texts(texts) = &of.values else { return Err(RowFallback) };
-                let is_in = |text: &&[u8]| items.iter().any(|item| item == text) != *not;
+                let is_in = |text: &&[u8]| {
+                    items.binary_search_by(|item| (item.len(), &item[..]).cmp(&(text.len(), text))).is_ok()
+                        != *not
+                };
                 bools(texts.iter().map(is_in).collect(), of.nulls.clone())
             }
             VectorExpr::InInts(not, of, items) => {
                 let of = of.eval(chunk)?;
                 let Values::Ints(values) = &of.values else { return Err(RowFallback) };
-                bools(values.iter().map(|n| items.contains(n) != *not).collect(), of.nulls.clone())
+                bools(
+                    values.iter().map(|n| items.binary_search(n).is_ok() != *not).collect(),
+                    of.nulls.clone(),
+                )
             }
             VectorExpr::All(parts) => junction(parts, chunk, false),
             VectorExpr::Any(parts) => junction(parts, chunk, true),
@@ -167,45 +217,10 @@ impl VectorExpr {
                 bools((0..chunk.len()).map(|n| of.is_null(n) != *not).collect(), Vec::new())
             }
             VectorExpr::Case(whens, otherwise) => choose(whens, otherwise, chunk).map(Cow::Owned),
-            VectorExpr::ToDecimal(of) => {
-                let of = of.eval(chunk)?;
-                let Values::Ints(values) = &of.values else { return Err(RowFallback) };
-                let values = values.iter().map(|n| i128::from(*n)).collect();
-                let values = Decimals { values, scale: 0, display_scale: vec![0] };
-                Ok(Cow::Owned(Vector::new(Values::Decimals(values), of.nulls.clone())))
-            }
-            VectorExpr::ToFloat(of) => {
-                let of = of.eval(chunk)?;
-                let Values::Ints(values) = &of.values else { return Err(RowFallback) };
-                let values = values.iter().map(|n| float_of(*n)).collect();
-                Ok(Cow::Owned(Vector::new(Values::Floats(values), of.nulls.clone())))
-            }
-            VectorExpr::ToTimestamp(of) => {
-                let of = of.eval(chunk)?;
-                let Values::Ints(days) = &of.values else { return Err(RowFallback) };
-                let values = days.iter().map(|day| usual_day(*day).map(|day| day * USECS_PER_DAY));
-                let values = Values::Ints(values.collect::<VectorResult<_>>()?);
-                Ok(Cow::Owned(Vector::new(values, of.nulls.clone())))
-            }
-            VectorExpr::Year(of) => {
-                let of = of.eval(chunk)?;
-                let Values::Ints(days) = &of.values else { return Err(RowFallback) };
-                let year = |day: &i64| match date_parts(usual_day(*day)? as i32) {
-                    (year @ 1.., _, _) => Ok(i128::from(year)),
-                    // Years BC need an adjustment because there is no year 0, so they fall back to the row executor.
-                    _ => Err(RowFallback),
-                };
-                let values = days.iter().map(year).collect::<VectorResult<_>>()?;
-                let values = Decimals { values, scale: 0, display_scale: vec![0] };
-                Ok(Cow::Owned(Vector::new(Values::Decimals(values), of.nulls.clone())))
-            }
+            VectorExpr::Function(function, of) => function.apply(&*of.eval(chunk)?).map(Cow::Owned),
+            VectorExpr::Scalar(scalar) => scalar.eval(chunk).map(Cow::Owned),
         }
     }
-}
-
-/// Returns `day` if it is finite and within the range of timestamps.
-fn usual_day(day: i64) -> VectorResult<i64> {
-    if day.abs() < 10_000_000 { Ok(day) } else { Err(RowFallback) }
 }
 
 /// Returns a placeholder value of the given kind, for use as NULL.
@@ -218,7 +233,7 @@ fn empty(kind: VectorKind) -> Values<'static> {
         }
         VectorKind::Bool => Values::Bools(vec![false]),
         VectorKind::Text => Values::Texts(vec![&[][..]]),
-        VectorKind::NullFlagOnly => Values::NullFlagOnly,
+        VectorKind::Datum | VectorKind::NullFlagOnly => Values::NullFlagOnly,
     }
 }
 
@@ -231,7 +246,7 @@ fn junction<'v, 'a>(
     let len = chunk.len();
     let (mut decided, mut unknown) = (vec![false; len], vec![false; len]);
     for part in parts {
-        let part = part.eval(chunk)?;
+        let Some(part) = part.eval_where(chunk, |n| !decided[n])? else { break };
         let Values::Bools(values) = &part.values else { return Err(RowFallback) };
         for n in 0..len {
             let is_null = part.is_null(n);

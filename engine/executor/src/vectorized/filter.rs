@@ -7,6 +7,7 @@ use sextant_tables::table::RowBatch;
 use super::ROWS;
 use super::code::VectorExpr;
 use super::compile::Compiler;
+use super::datums::TextArena;
 use super::eval::Chunk;
 use super::join_table::PipelineColumn;
 use super::load::Rows;
@@ -26,7 +27,7 @@ impl VectorFilter {
     /// filter cannot be vectorized.
     pub(crate) fn new(scan: &Scan, wanted: Option<&Expr>, eval: &EvalCx<'_>) -> Option<VectorFilter> {
         let columns = columns_of(scan);
-        let code = |expr: &Expr| Compiler { columns: &columns, eval }.condition(expr);
+        let code = |expr: &Expr| Compiler { columns: &columns, eval, is_exhaustive: false }.condition(expr);
         let filter = scan.filter.as_ref();
         let condition = match (filter.map(code), wanted.and_then(code)) {
             // If the filter cannot be vectorized, do not apply the hint either: the filter must see every row, because it may
@@ -43,7 +44,7 @@ impl VectorFilter {
     pub(crate) fn passing(&self, scan: &Scan, batch: &RowBatch, from: usize) -> Option<(Vec<u32>, usize)> {
         #[cfg(feature = "testing")]
         super::counters::VECTORIZED_BATCHES.set(super::counters::VECTORIZED_BATCHES.get() + 1);
-        let rows = Rows { batch, layout: &scan.table.layout };
+        let rows = Rows { batch, layout: &scan.table.layout, texts: &TextArena::default() };
         let mut chunk = Chunk::new(rows, from, ROWS);
         let end = from + chunk.len();
         chunk.sift(&self.condition).ok()?;

@@ -1,186 +1,198 @@
-//! The hash table that assigns rows to groups in vectorized aggregation.
+//! A table of groups with their accumulators. A full table writes all its groups to hash partitions and starts again empty. The
+//! partial groups in a partition are later merged in another table, which partitions them again if it fills up too.
 
-use std::collections::HashMap;
+use std::sync::Arc;
 
-use foldhash::fast::RandomState;
-use sextant_values::{Datum, SqlType};
+use sextant_tables::spill::{Budget, Run, SpillFile};
+use sextant_tables::yielding;
+use sextant_values::{SqlError, SqlResult};
 
-use super::VectorResult;
-use super::code::VectorExpr;
-use super::eval::Chunk;
-use super::vector::{Values, Vector, VectorRef, place};
+use super::ROWS;
+use super::calls::Call;
+use super::codec::Codec;
+use super::key_table::{KeyTable, hashes};
+use super::keys::Keys;
+use super::totals::Accumulator;
 
-/// The memory overhead of a group's hash table entry, in bytes.
-const ENTRY: usize = 48;
-/// The tag bytes that start each column of an encoded key.
-const VALUE: u8 = 1;
-const NULL: u8 = 0;
+/// The number of bits of a hash that select the partition at each level.
+const PARTITION_BITS: u32 = 5;
+const PARTITIONS: usize = 1 << PARTITION_BITS;
+/// The number of levels for which the high half of a hash has bits.
+const LEVELS: u32 = 32 / PARTITION_BITS;
+/// Tables spill at this size whatever their budget, because they have 32-bit offsets and do not yield while they grow.
+const BYTES_MAX: usize = 256 << 20;
 
-/// The groups found so far, in order of first appearance.
+pub(super) fn damaged() -> SqlError {
+    SqlError::corrupt("a value in a table or temporary file could not be decoded during aggregation")
+}
+
+/// Records that `held` bytes are in use, and returns whether that fills the budget.
+pub(super) fn is_full(budget: &mut Budget, held: usize) -> SqlResult<bool> {
+    sextant_resources::check_memory(0)?;
+    budget.release(usize::MAX);
+    budget.charge(held);
+    Ok(budget.is_full() || held >= BYTES_MAX)
+}
+
+/// The spilled partial groups whose hashes share a prefix.
+pub(super) struct Partition {
+    calls: Arc<[Call]>,
+    runs: Vec<(SpillFile, Run)>,
+    /// The number of times that these groups have been partitioned.
+    level: u32,
+}
+
+/// The result of merging partial groups.
+pub(super) enum Merged {
+    Complete(Groups),
+    Partitioned(Vec<Partition>),
+}
+
+/// A table of groups. Without calls, it is a set of keys.
 pub(super) struct Groups {
-    /// Maps keys to groups when there is a single integer key.
-    by_int: HashMap<i64, u32, RandomState>,
-    of_null: Option<u32>,
-    by_bytes: HashMap<Box<[u8]>, u32, RandomState>,
-    /// The key values of each group.
-    values: Vec<Vec<Datum>>,
-    /// The memory in use, in bytes.
-    held: usize,
-    scratch: Vec<u8>,
+    calls: Arc<[Call]>,
+    table: KeyTable,
+    pub(super) totals: Vec<Accumulator>,
+    level: u32,
+    file: Option<SpillFile>,
+    /// The runs in `file`, each with the number of its partition.
+    runs: Vec<(usize, Run)>,
 }
 
 impl Groups {
-    /// Creates the table. An aggregation without keys starts with its single group.
-    pub(super) fn new(has_keys: bool) -> Groups {
-        let values = if has_keys { Vec::new() } else { vec![Vec::new()] };
+    pub(super) fn new(calls: &Arc<[Call]>) -> Groups {
+        let totals = calls.iter().map(Accumulator::new).collect();
         Groups {
-            by_int: HashMap::default(),
-            of_null: None,
-            by_bytes: HashMap::default(),
-            values,
-            held: 0,
-            scratch: Vec::new(),
+            calls: calls.clone(),
+            table: KeyTable::default(),
+            totals,
+            level: 0,
+            file: None,
+            runs: Vec::new(),
         }
     }
 
-    pub(super) fn len(&self) -> usize {
-        self.values.len()
+    pub(super) fn keys(&self) -> &Keys {
+        self.table.keys()
     }
 
+    /// Returns the memory in use, in bytes.
     pub(super) fn held(&self) -> usize {
-        self.held
+        self.table.held() + self.totals.iter().map(Accumulator::held).sum::<usize>()
     }
 
-    /// Returns the key values of all groups.
-    pub(super) fn into_values(self) -> Vec<Vec<Datum>> {
-        self.values
+    pub(super) fn has_spilled(&self) -> bool {
+        self.file.is_some()
     }
 
-    /// Returns the group index of each row, or an empty vector if there are no keys. Newly created groups remain even if the chunk
-    /// later falls back to the row executor.
-    pub(super) fn find<'a>(
-        &mut self,
-        keys: &'a [(VectorExpr, SqlType)],
-        chunk: &Chunk<'a>,
-    ) -> VectorResult<Vec<u32>> {
-        let vectors: Vec<VectorRef<'_, 'a>> =
-            keys.iter().map(|(code, _)| code.eval(chunk)).collect::<VectorResult<_>>()?;
-        match &vectors[..] {
-            [] => Ok(Vec::new()),
-            [one] => match &one.values {
-                Values::Ints(values) => self.by_int(one, values, keys[0].1, chunk.len()),
-                _ => self.by_bytes(&vectors, keys, chunk.len()),
-            },
-            _ => self.by_bytes(&vectors, keys, chunk.len()),
+    /// Whether partitioning could split the groups.
+    pub(super) fn can_spill(&self) -> bool {
+        self.keys().len() > 1 && self.level < LEVELS
+    }
+
+    /// Returns the group of each key, and creates the groups that are missing.
+    pub(super) fn find(&mut self, keys: &Keys) -> Vec<u32> {
+        let groups = self.table.insert_all(keys);
+        self.totals.iter_mut().for_each(|total| total.grow(self.table.keys().len()));
+        groups
+    }
+
+    /// Encodes some groups as a block: their number, their keys, and the states of one call after another.
+    fn write_block(&self, groups: &[u32], out: &mut Vec<u8>) {
+        (groups.len() as u32).write(out);
+        for group in groups {
+            let key = self.keys().get(*group as usize).as_flattened();
+            (key.len() as u32).write(out);
+            out.extend_from_slice(key);
         }
+        self.totals.iter().for_each(|total| total.write(groups, out));
     }
 
-    fn by_int(
-        &mut self,
-        vector: &Vector<'_>,
-        values: &[i64],
-        ty: SqlType,
-        len: usize,
-    ) -> VectorResult<Vec<u32>> {
-        let mut groups = Vec::with_capacity(len);
-        // Consecutive rows often have the same key, so remember the last lookup.
-        let mut last = None;
-        for n in 0..len {
-            let key = (!vector.is_null(n)).then(|| values[place(values.len(), n)]);
-            if let Some((before, group)) = last
-                && before == key
-            {
-                groups.push(group);
-                continue;
+    fn merge_block(&mut self, mut block: &[u8]) -> Option<()> {
+        let mut keys = Keys::default();
+        for _ in 0..u32::read(&mut block)? {
+            let len = u32::read(&mut block)? as usize;
+            keys.push(block.split_off(..len)?.as_chunks().0);
+        }
+        let groups = self.find(&keys);
+        self.totals
+            .iter_mut()
+            .zip(&*self.calls)
+            .try_for_each(|(total, call)| total.merge(call, &mut block, &groups))
+    }
+
+    /// Moves all groups from memory to their partitions.
+    pub(super) async fn spill(&mut self, budget: &Budget) -> SqlResult<()> {
+        let file = match &self.file {
+            Some(file) => file.clone(),
+            // Only one run is written at a time, so its blocks can be large.
+            None => self.file.insert(budget.create_file_with_block_size(4 * budget.block_size())?).clone(),
+        };
+        let (mut members, shift) = (vec![Vec::new(); PARTITIONS], 64 - PARTITION_BITS * (self.level + 1));
+        for (group, hash) in hashes(self.keys()).into_iter().enumerate() {
+            members[(hash >> shift) as usize % PARTITIONS].push(group as u32);
+        }
+        for (partition, members) in members.iter().enumerate() {
+            let mut writer = file.writer();
+            for groups in members.chunks(ROWS) {
+                if writer.push(|out| self.write_block(groups, out)) {
+                    writer.flush().await?;
+                }
             }
-            let known = match key {
-                Some(key) => self.by_int.get(&key).copied(),
-                None => self.of_null,
-            };
-            let group = match known {
-                Some(group) => group,
-                None => {
-                    let group = self.add(vec![vector.datum(n, ty)?], 0);
-                    match key {
-                        Some(key) => drop(self.by_int.insert(key, group)),
-                        None => self.of_null = Some(group),
-                    }
-                    group
-                }
-            };
-            last = Some((key, group));
-            groups.push(group);
+            if !members.is_empty() {
+                self.runs.push((partition, writer.finish().await?));
+            }
         }
-        Ok(groups)
+        self.table.clear();
+        self.totals.iter_mut().for_each(Accumulator::clear);
+        Ok(())
     }
 
-    fn by_bytes(
-        &mut self,
-        vectors: &[VectorRef<'_, '_>],
-        keys: &[(VectorExpr, SqlType)],
-        len: usize,
-    ) -> VectorResult<Vec<u32>> {
-        let mut groups = Vec::with_capacity(len);
-        let mut scratch = std::mem::take(&mut self.scratch);
-        for n in 0..len {
-            scratch.clear();
-            vectors.iter().for_each(|vector| put_key(vector, n, &mut scratch));
-            let group = match self.by_bytes.get(scratch.as_slice()) {
-                Some(group) => *group,
-                None => {
-                    let values = vectors.iter().zip(keys).map(|(vector, (_, ty))| vector.datum(n, *ty));
-                    let group = self.add(values.collect::<VectorResult<_>>()?, scratch.len());
-                    self.by_bytes.insert(scratch.as_slice().into(), group);
-                    group
-                }
+    /// Merges tables of the same calls and level: in memory if none has spilled, and otherwise by uniting their partitions.
+    pub(super) async fn merge_all(mut tables: Vec<Groups>, budget: &Budget) -> SqlResult<Merged> {
+        if tables.iter().any(Groups::has_spilled) {
+            let empty = |_| Partition {
+                calls: tables[0].calls.clone(),
+                runs: Vec::new(),
+                level: tables[0].level + 1,
             };
-            groups.push(group);
+            let mut partitions: Vec<Partition> = (0..PARTITIONS).map(empty).collect();
+            for mut table in tables {
+                table.spill(budget).await?;
+                for (n, run) in table.runs {
+                    partitions[n].runs.extend(table.file.clone().map(|file| (file, run)));
+                }
+            }
+            partitions.retain(|partition| !partition.runs.is_empty());
+            return Ok(Merged::Partitioned(partitions));
         }
-        self.scratch = scratch;
-        Ok(groups)
-    }
-
-    fn add(&mut self, values: Vec<Datum>, key: usize) -> u32 {
-        let strings: usize = values.iter().map(Datum::heap_bytes).sum();
-        self.held += ENTRY + key + strings + size_of::<Vec<Datum>>() + size_of_val(&values[..]);
-        self.values.push(values);
-        self.values.len() as u32 - 1
+        let (mut first, mut block) = (tables.remove(0), Vec::new());
+        for other in tables {
+            let all: Vec<u32> = (0..other.keys().len() as u32).collect();
+            for groups in all.chunks(ROWS) {
+                block.clear();
+                other.write_block(groups, &mut block);
+                first.merge_block(&block).ok_or_else(damaged)?;
+                yielding::yield_if_due().await;
+            }
+        }
+        Ok(Merged::Complete(first))
     }
 }
 
-/// Appends the encoding of row `n`'s value, which is identical for equal values.
-pub(super) fn put_key(vector: &Vector<'_>, n: usize, out: &mut Vec<u8>) {
-    if vector.is_null(n) {
-        return out.push(NULL);
-    }
-    out.push(VALUE);
-    match &vector.values {
-        Values::Ints(values) => out.extend_from_slice(&values[place(values.len(), n)].to_le_bytes()),
-        Values::Bools(values) => out.push(u8::from(values[place(values.len(), n)])),
-        Values::Texts(values) => {
-            let text = values[place(values.len(), n)];
-            out.extend_from_slice(&(text.len() as u32).to_le_bytes());
-            out.extend_from_slice(text);
-        }
-        Values::Floats(values) => {
-            let f = values[place(values.len(), n)];
-            let same = if f == 0.0 {
-                0.0
-            } else if f.is_nan() {
-                f64::NAN
-            } else {
-                f
-            };
-            out.extend_from_slice(&same.to_bits().to_le_bytes());
-        }
-        Values::Decimals(values) => {
-            let (mut number, mut scale) = (values.values[place(values.values.len(), n)], values.scale);
-            while scale > 0 && number % 10 == 0 {
-                (number, scale) = (number / 10, scale - 1);
+impl Partition {
+    /// Reads and merges the partial groups.
+    pub(super) async fn merge(self, mut budget: Budget) -> SqlResult<Merged> {
+        let mut groups = Groups { level: self.level, ..Groups::new(&self.calls) };
+        for (file, run) in self.runs {
+            let mut reader = file.reader(run);
+            while let Some(block) = reader.next().await? {
+                if is_full(&mut budget, groups.held())? && groups.can_spill() {
+                    groups.spill(&budget).await?;
+                }
+                groups.merge_block(block).ok_or_else(damaged)?;
             }
-            out.extend_from_slice(&number.to_le_bytes());
-            out.extend_from_slice(&scale.to_le_bytes());
         }
-        Values::NullFlagOnly => {}
+        Groups::merge_all(vec![groups], &budget).await
     }
 }

@@ -6,14 +6,13 @@
 
 use std::hash::BuildHasher;
 
-use bytes::BytesMut;
 use foldhash::fast::FixedState;
 use sextant_catalog::RowBatch;
-use sextant_values::{Datum, SqlType, encode_binary};
+use sextant_values::{Datum, SqlType};
 
 use super::decimal::Decimals;
 use super::load::bare;
-use super::vector::{Values, Vector, VectorKind, constant};
+use super::vector::{Values, Vector, VectorKind, int_of};
 use super::{RowFallback, VectorResult};
 
 /// The row index that means "no row".
@@ -82,6 +81,7 @@ impl Column {
             VectorKind::Bool => Values::Bools(Vec::new()),
             VectorKind::Decimal => Values::Decimals(Decimals::default()),
             VectorKind::Text | VectorKind::NullFlagOnly => Values::NullFlagOnly,
+            VectorKind::Datum => return None,
         };
         Some(Column { ty, kind, values, nulls: Vec::new(), texts: Vec::new(), ends: Vec::new() })
     }
@@ -90,12 +90,13 @@ impl Column {
     fn push(&mut self, n: usize, value: &Datum) -> VectorResult<()> {
         let is_null = value.is_null();
         match &mut self.values {
-            Values::Ints(values) => values.push(match constant(value) {
-                Some((_, _, Vector { values: Values::Ints(one), .. })) => one[0],
+            Values::Ints(values) => values.push(match int_of(value) {
+                Some((n, _)) => n,
                 _ if is_null => 0,
                 _ => return Err(RowFallback),
             }),
             Values::Floats(values) => values.push(match value {
+                Datum::Float4(f) => (*f).into(),
                 Datum::Float8(f) => *f,
                 _ if is_null => 0.0,
                 _ => return Err(RowFallback),
@@ -107,11 +108,10 @@ impl Column {
             }),
             Values::Decimals(values) if is_null => values.push_null(),
             Values::Decimals(values) => {
-                let mut bytes = BytesMut::new();
-                encode_binary(value, SqlType::NUMERIC, &mut bytes);
-                values.push(&bytes)?;
+                let Datum::Numeric(value) = value else { return Err(RowFallback) };
+                values.push_numeric(value)?;
             }
-            Values::Texts(_) | Values::NullFlagOnly => {
+            Values::Texts(_) | Values::Datums(_) | Values::NullFlagOnly => {
                 match value {
                     Datum::Text(text) => {
                         self.texts.extend_from_slice(bare(text, self.ty.is_bpchar_or_citext()))
@@ -141,7 +141,7 @@ impl Column {
                     values.display_scale.truncate(len.max(1));
                 }
             }
-            Values::Texts(_) | Values::NullFlagOnly => {
+            Values::Texts(_) | Values::Datums(_) | Values::NullFlagOnly => {
                 self.ends.truncate(len);
                 self.texts.truncate(self.ends.last().map_or(0, |end| *end as usize));
             }
@@ -176,7 +176,7 @@ impl Column {
                     some(&values.display_scale, rows)
                 },
             }),
-            Values::Texts(_) | Values::NullFlagOnly => Values::Texts(
+            Values::Texts(_) | Values::Datums(_) | Values::NullFlagOnly => Values::Texts(
                 rows.iter()
                     .map(|row| if *row == NONE { &[][..] } else { self.text(*row as usize) })
                     .collect(),
@@ -219,6 +219,7 @@ impl ColumnarJoinTable {
                 VectorKind::Int | VectorKind::Float => 8,
                 VectorKind::Decimal => 18,
                 VectorKind::Text => 4,
+                VectorKind::Datum => size_of::<Datum>(),
                 VectorKind::Bool | VectorKind::NullFlagOnly => 1,
             };
             self.len * each + column.texts.len() + column.nulls.len()

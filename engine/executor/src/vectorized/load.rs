@@ -1,13 +1,14 @@
 //! Loads column vectors directly from rows encoded by `sextant_values::row`. Irregular rows go through that module's general
 //! decoder. A row is irregular if it was written before the column was added, is longer than 64 KiB, or has out-of-line values.
 
-use sextant_layout::row::is_null;
+use sextant_layout::row::{ColumnLocation, null_bit};
 use sextant_tables::table::RowBatch;
 use sextant_values::row::RowLayout;
-use sextant_values::{Datum, trim_blanks};
+use sextant_values::{Datum, oids, trim_blanks};
 
+use super::datums::{TextArena, vector_of};
 use super::decimal::Decimals;
-use super::vector::{Values, Vector, VectorKind, constant};
+use super::vector::{Values, Vector, VectorKind};
 use super::{RowFallback, VectorResult};
 
 /// A batch of encoded rows, with their layout.
@@ -15,215 +16,99 @@ use super::{RowFallback, VectorResult};
 pub(crate) struct Rows<'a> {
     pub(super) batch: &'a RowBatch,
     pub(super) layout: &'a RowLayout,
-}
-
-/// The result of locating a column in an encoded row.
-enum Found<'a> {
-    Null,
-    Bytes(&'a [u8]),
-    /// The row is irregular and needs the general decoder.
-    Other(&'a [u8]),
+    /// Holds the texts that are not part of an encoded row.
+    pub(super) texts: &'a TextArena,
 }
 
 impl<'a> Rows<'a> {
     /// Loads one column of the rows at the positions `picked`.
     pub(super) fn load(&self, column: usize, kind: VectorKind, picked: &[u32]) -> VectorResult<Vector<'a>> {
-        let count = picked.len();
-        let mut nulls = Nulls(Vec::new());
-        let values = match kind {
-            VectorKind::Int => {
-                let mut values = Vec::with_capacity(count);
-                let ty = self.layout.column_type(column);
-                match ty.len() {
-                    8 => self.each(column, picked, &mut nulls, &mut values, |b| {
-                        Ok(i64::from_le_bytes(first(b)?))
-                    })?,
-                    2 => self.each(column, picked, &mut nulls, &mut values, |b| {
-                        Ok(i16::from_le_bytes(first(b)?).into())
-                    })?,
-                    _ if ty.is_oid() => self.each(column, picked, &mut nulls, &mut values, |b| {
-                        Ok(u32::from_le_bytes(first(b)?).into())
-                    })?,
-                    _ => self.each(column, picked, &mut nulls, &mut values, |b| {
-                        Ok(i32::from_le_bytes(first(b)?).into())
-                    })?,
-                }
-                Values::Ints(values)
-            }
-            VectorKind::Float => {
-                let mut values = Vec::with_capacity(count);
-                self.each(column, picked, &mut nulls, &mut values, |b| Ok(f64::from_le_bytes(first(b)?)))?;
-                Values::Floats(values)
-            }
-            VectorKind::Bool => {
-                let mut values = Vec::with_capacity(count);
-                self.each(column, picked, &mut nulls, &mut values, |b| Ok(first::<1>(b)?[0] != 0))?;
-                Values::Bools(values)
-            }
-            VectorKind::Text => {
-                let mut values = Vec::with_capacity(count);
-                self.each(column, picked, &mut nulls, &mut values, Ok)?;
-                Values::Texts(values)
-            }
-            VectorKind::Decimal => Values::Decimals(self.decimals(column, picked, &mut nulls)?),
-            VectorKind::NullFlagOnly => {
-                self.presence(column, picked, &mut nulls)?;
-                Values::NullFlagOnly
-            }
+        if let Some(vector) = self.load_plain(column, kind, picked) {
+            return Ok(vector);
+        }
+        let decode = |row: &u32| match self
+            .layout
+            .read(self.batch.get(*row as usize).1)
+            .and_then(|row| row.get(column))
+        {
+            Ok(Datum::Large(_)) if kind != VectorKind::NullFlagOnly => Err(RowFallback),
+            other => other.map_err(|_| RowFallback),
         };
-        Ok(Vector::new(values, nulls.0))
+        let values = picked.iter().map(decode).collect::<VectorResult<_>>()?;
+        vector_of(values, self.layout.column_type(column), kind, self.texts)
     }
 
-    /// Appends the column's value for each picked row.
-    #[inline]
-    fn each<T: FromDatum<'a>>(
+    /// Returns `None` if the general decoder is needed.
+    fn load_plain(&self, column: usize, kind: VectorKind, picked: &[u32]) -> Option<Vector<'a>> {
+        let (offsets, mut nulls) = (self.layout.offsets(), Vec::new());
+        let of = (column, picked, &mut nulls);
+        let values = match (kind, *offsets.column_locations.get(column)?) {
+            (VectorKind::Int, ColumnLocation::Fixed { at, len }) => Values::Ints(match len {
+                8 => self.fixed(of, at, i64::from_le_bytes)?,
+                2 => self.fixed(of, at, |b| i16::from_le_bytes(b).into())?,
+                _ if self.layout.column_type(column).oid == oids::OID => {
+                    self.fixed(of, at, |b| u32::from_le_bytes(b).into())?
+                }
+                _ => self.fixed(of, at, |b| i32::from_le_bytes(b).into())?,
+            }),
+            (VectorKind::Float, ColumnLocation::Fixed { at, len }) => Values::Floats(match len {
+                8 => self.fixed(of, at, f64::from_le_bytes)?,
+                _ => self.fixed(of, at, |b| f32::from_le_bytes(b).into())?,
+            }),
+            (VectorKind::Bool, ColumnLocation::Fixed { at, .. }) => {
+                Values::Bools(self.fixed(of, at, |[b]| b != 0)?)
+            }
+            (VectorKind::Text, ColumnLocation::Var { ordinal }) => {
+                Values::Texts(self.each(of, |row| offsets.var_column_bytes(row, ordinal, false))?)
+            }
+            (VectorKind::Decimal, ColumnLocation::Var { ordinal }) => {
+                let mut values = Decimals { values: Vec::with_capacity(picked.len()), ..Decimals::default() };
+                for bytes in self.each(of, |row| offsets.var_column_bytes(row, ordinal, false).map(Some))? {
+                    match bytes {
+                        Some(bytes) => values.push(bytes).ok()?,
+                        None => values.push_null(),
+                    }
+                }
+                Values::Decimals(values)
+            }
+            (VectorKind::NullFlagOnly, _) => self.each(of, |_| Some(())).map(|_| Values::NullFlagOnly)?,
+            _ => return None,
+        };
+        Some(Vector::new(values, nulls))
+    }
+
+    /// Reads a column of `N` bytes at offset `at`.
+    fn fixed<const N: usize, T: Copy + Default>(
         &self,
-        column: usize,
-        picked: &[u32],
-        nulls: &mut Nulls,
-        out: &mut Vec<T>,
-        read: impl Fn(&'a [u8]) -> VectorResult<T>,
-    ) -> VectorResult<()> {
-        for row in picked {
-            match self.find(*row, column)? {
-                Found::Bytes(bytes) => {
-                    out.push(read(bytes)?);
-                    nulls.not(out.len());
-                }
-                Found::Null => {
-                    out.push(T::default());
-                    nulls.yes(out.len());
-                }
-                Found::Other(bytes) => match self.datum(bytes, column)? {
-                    Datum::Null => {
-                        out.push(T::default());
-                        nulls.yes(out.len());
-                    }
-                    value => {
-                        out.push(T::of(&value).ok_or(RowFallback)?);
-                        nulls.not(out.len());
-                    }
-                },
+        of: (usize, &[u32], &mut Vec<bool>),
+        at: usize,
+        read: impl Fn([u8; N]) -> T,
+    ) -> Option<Vec<T>> {
+        self.each(of, |row| row.get(at..)?.first_chunk().map(|bytes| read(*bytes)))
+    }
+
+    /// Calls `read` with each picked row in which the column is not NULL. The flags in `nulls` stay empty until the first NULL.
+    #[inline(never)]
+    fn each<T: Copy + Default>(
+        &self,
+        (column, picked, nulls): (usize, &[u32], &mut Vec<bool>),
+        read: impl Fn(&'a [u8]) -> Option<T>,
+    ) -> Option<Vec<T>> {
+        let (offsets, (flags, mask)) = (self.layout.offsets(), null_bit(column));
+        let mut values = vec![T::default(); picked.len()];
+        for (n, (value, row)) in values.iter_mut().zip(picked).enumerate() {
+            let (_, row) = self.batch.get(*row as usize);
+            if !offsets.is_plain_row(row) {
+                return None;
+            }
+            if row.get(flags)? & mask == 0 {
+                *value = read(row)?;
+            } else {
+                nulls.resize(picked.len(), false);
+                nulls[n] = true;
             }
         }
-        Ok(())
-    }
-
-    fn decimals(&self, column: usize, picked: &[u32], nulls: &mut Nulls) -> VectorResult<Decimals> {
-        let mut out = Decimals::default();
-        out.values.reserve(picked.len());
-        for row in picked {
-            match self.find(*row, column)? {
-                Found::Bytes(bytes) => {
-                    out.push(bytes)?;
-                    nulls.not(out.values.len());
-                }
-                Found::Null => {
-                    out.push_null();
-                    nulls.yes(out.values.len());
-                }
-                // Irregular rows are rare enough to leave to the row executor.
-                Found::Other(_) => return Err(RowFallback),
-            }
-        }
-        Ok(out)
-    }
-
-    fn presence(&self, column: usize, picked: &[u32], nulls: &mut Nulls) -> VectorResult<()> {
-        for (n, row) in picked.iter().enumerate() {
-            let is_null = match self.find_null(*row, column) {
-                Ok(is_null) => is_null,
-                Err(bytes) => self.any_datum(bytes, column)?.is_null(),
-            };
-            if is_null { nulls.yes(n + 1) } else { nulls.not(n + 1) }
-        }
-        Ok(())
-    }
-
-    /// Returns whether the column is NULL, or the row's bytes as `Err` if the row is irregular.
-    #[inline]
-    fn find_null(&self, row: u32, column: usize) -> Result<bool, &'a [u8]> {
-        let (_, bytes) = self.batch.get(row as usize);
-        is_null(bytes, column).filter(|_| self.layout.offsets().is_plain_row(bytes)).ok_or(bytes)
-    }
-
-    #[inline]
-    fn find(&self, row: u32, column: usize) -> VectorResult<Found<'a>> {
-        let (_, bytes) = self.batch.get(row as usize);
-        match self.find_null(row, column) {
-            Ok(true) => return Ok(Found::Null),
-            Ok(false) => {}
-            Err(bytes) => return Ok(Found::Other(bytes)),
-        }
-        self.layout.offsets().plain_row_column_bytes(bytes, column).map(Found::Bytes).ok_or(RowFallback)
-    }
-
-    #[cold]
-    fn datum(&self, bytes: &[u8], column: usize) -> VectorResult<Datum> {
-        let value = self.any_datum(bytes, column)?;
-        if matches!(value, Datum::Large(_)) { Err(RowFallback) } else { Ok(value) }
-    }
-
-    /// Decodes a column with the general decoder. The result may be a reference to an out-of-line value.
-    fn any_datum(&self, bytes: &[u8], column: usize) -> VectorResult<Datum> {
-        self.layout.read(bytes).and_then(|row| row.get(column)).map_err(|_| RowFallback)
-    }
-}
-
-#[inline]
-fn first<const N: usize>(bytes: &[u8]) -> VectorResult<[u8; N]> {
-    bytes.first_chunk::<N>().copied().ok_or(RowFallback)
-}
-
-/// The NULL flags of a vector being built. They stay empty until the first NULL.
-struct Nulls(Vec<bool>);
-
-impl Nulls {
-    /// Records that the last of `count` values is not NULL.
-    #[inline]
-    fn not(&mut self, count: usize) {
-        if !self.0.is_empty() {
-            self.0.resize(count, false);
-        }
-    }
-
-    /// Records that the last of `count` values is NULL.
-    fn yes(&mut self, count: usize) {
-        self.0.resize(count - 1, false);
-        self.0.push(true);
-    }
-}
-
-/// A vector element type that can be converted from a `Datum`.
-trait FromDatum<'a>: Default + Sized {
-    fn of(value: &Datum) -> Option<Self>;
-}
-
-impl FromDatum<'_> for i64 {
-    fn of(value: &Datum) -> Option<i64> {
-        match constant(value)?.2.values {
-            Values::Ints(values) => values.first().copied(),
-            _ => None,
-        }
-    }
-}
-
-impl FromDatum<'_> for f64 {
-    fn of(value: &Datum) -> Option<f64> {
-        if let Datum::Float8(f) = value { Some(*f) } else { None }
-    }
-}
-
-impl FromDatum<'_> for bool {
-    fn of(value: &Datum) -> Option<bool> {
-        if let Datum::Bool(b) = value { Some(*b) } else { None }
-    }
-}
-
-impl<'a> FromDatum<'a> for &'a [u8] {
-    /// Text vectors borrow from the encoded row, so they cannot hold a decoded value.
-    fn of(_: &Datum) -> Option<&'a [u8]> {
-        None
+        Some(values)
     }
 }
 

@@ -1,7 +1,8 @@
 //! Vectorized execution, the fast path for plans that read many rows. It processes about a thousand rows at a time, column by
 //! column, in vectors of plain numbers instead of [`Datum`](sextant_values::Datum)s.
 //!
-//! It supports the types and operators that are common in analytical queries. It never raises an evaluation error itself: on
+//! Common types and operators have vectorized code, and the others run the row executor's scalar code.
+//! This path never raises an evaluation error itself: on
 //! anything unexpected in a batch (an overflow, a division by zero, an out-of-line value) it returns [`RowFallback`], and the row executor
 //! processes the batch again. A batch has no effect until all its expressions are evaluated, so both paths produce the same
 //! results and errors.
@@ -9,50 +10,70 @@
 //! | module | purpose |
 //! | --- | --- |
 //! | `vector`, `decimal` | column vectors |
-//! | `load` | loading vectors from stored rows |
+//! | `load`, `datums` | making vectors from stored rows, and from `Datum`s |
 //! | `code`, `compile` | compiled expressions |
 //! | `semantics` | which types and collations vectors may compare |
-//! | `eval`, `calculate`, `compare`, `choose` | expression evaluation |
+//! | `eval`, `calculate`, `compare`, `choose`, `functions` | expression evaluation |
+//! | `scalar` | expressions that have no vectorized form |
 //! | `pattern` | LIKE |
 //! | `filter` | the filter of a scan |
 //! | `pushdown` | filter and column pushdown to storage nodes |
-//! | `groups`, `totals`, `sums` | grouping, and the accumulators of aggregates |
-//! | `join_table`, `probe` | the hash table of a join, and probing it |
+//! | `keys`, `key_table` | encoded grouping keys, and the hash table that numbers them |
+//! | `calls`, `totals`, `sums` | aggregate calls and their accumulators |
+//! | `groups`, `codec` | tables of groups, which can be merged and spilled |
+//! | `join_table`, `build`, `probe` | the hash table of a join, filling it, and probing it |
 //! | `pipeline` | a scan with joins |
 //! | `tree` | converting a tree of executor nodes to a pipeline |
-//! | `aggregate`, `parallel` | aggregation over a pipeline, by one or several workers |
+//! | `parallel`, `drive` | parallel workers, and running a pipeline on them |
+//! | `aggregate`, `merge` | aggregation by each worker, and merging their groups |
+//! | `gather` | a pipeline's output as rows |
+//! | `top_n` | finding the rows for ORDER BY with LIMIT |
 
 mod aggregate;
+mod build;
 mod calculate;
+mod calls;
 mod choose;
 mod code;
+mod codec;
 mod compare;
 mod compile;
 #[cfg(feature = "testing")]
 pub mod counters;
+mod datums;
 mod decimal;
+mod drive;
 mod eval;
 mod filter;
+mod functions;
+mod gather;
 mod groups;
 mod join_table;
+mod key_table;
+mod keys;
 mod load;
-pub(super) mod parallel;
+mod merge;
+mod parallel;
 mod pattern;
 mod pipeline;
 mod probe;
 mod pushdown;
+mod scalar;
 mod semantics;
 mod sums;
+mod top_n;
 mod totals;
 pub(super) mod tree;
 mod vector;
 
-pub(super) use aggregate::{BatchOutcome, PartialAggregation, PartialGroup, VectorAggregation};
+pub(super) use aggregate::VectorAggregation;
 pub(super) use filter::VectorFilter;
 pub(super) use join_table::{ColumnarJoinTable, PipelineColumn};
+pub(super) use merge::MergedGroups;
 pub use parallel::set_max_processors;
 pub(super) use pipeline::Pipeline;
 pub(super) use pushdown::storage_pushdown;
+pub(super) use top_n::{Cutoff, preselect_top_rows};
 
 /// The number of rows processed at a time, chosen so that their vectors fit in the CPU cache.
 pub(super) const ROWS: usize = 1024;

@@ -40,8 +40,10 @@ impl Pattern {
 }
 
 fn has_pieces(text: &[u8], start: &[u8], between: &[Vec<u8>], end: &[u8]) -> bool {
-    let Some(rest) = text.strip_prefix(start) else { return false };
-    let Some(mut rest) = rest.strip_suffix(end) else { return false };
+    // Comparing with an empty slice would still call `memcmp`.
+    let rest = if start.is_empty() { Some(text) } else { text.strip_prefix(start) };
+    let rest = if end.is_empty() { rest } else { rest.and_then(|rest| rest.strip_suffix(end)) };
+    let Some(mut rest) = rest else { return false };
     for piece in between {
         match find(rest, piece) {
             Some(at) => rest = &rest[at + piece.len()..],
@@ -53,17 +55,25 @@ fn has_pieces(text: &[u8], start: &[u8], between: &[Vec<u8>], end: &[u8]) -> boo
 
 /// Returns the offset of the first occurrence of `piece`, which must not be empty.
 fn find(text: &[u8], piece: &[u8]) -> Option<usize> {
-    let first = *piece.first()?;
-    let last = text.len().checked_sub(piece.len())?;
+    const ONES: u64 = u64::MAX / 255;
+    let (first, last) = (*piece.first()?, *piece.last()?);
+    let ends = text.get(piece.len() - 1..)?;
     let mut from = 0;
-    while from <= last {
-        from += text[from..=last].iter().position(|byte| *byte == first)?;
-        if text[from..].starts_with(piece) {
-            return Some(from);
+    // Test eight offsets at a time for the piece's first and last byte.
+    for (a, b) in text.as_chunks().0.iter().zip(ends.as_chunks().0) {
+        let differences = (u64::from_le_bytes(*a) ^ (ONES * u64::from(first)))
+            | (u64::from_le_bytes(*b) ^ (ONES * u64::from(last)));
+        let mut candidates = differences.wrapping_sub(ONES) & !differences & (ONES << 7);
+        while candidates != 0 {
+            let at = from + candidates.trailing_zeros() as usize / 8;
+            if text[at..].starts_with(piece) {
+                return Some(at);
+            }
+            candidates &= candidates - 1;
         }
-        from += 1;
+        from += 8;
     }
-    None
+    (from..ends.len()).find(|at| text[*at] == first && ends[*at] == last && text[*at..].starts_with(piece))
 }
 
 #[cfg(test)]
@@ -73,6 +83,11 @@ mod tests {
     use super::*;
 
     proptest! {
+        #[test]
+        fn a_piece_is_found_where_it_first_occurs(text in "[`abé]{0,40}", piece in "[`abé]{1,4}") {
+            prop_assert_eq!(find(text.as_bytes(), piece.as_bytes()), text.find(&piece));
+        }
+
         #[test]
         fn it_matches_as_like_does(text in "[abé%_]{0,8}", pattern in "[abé%_\\\\]{0,6}") {
             let ours = Pattern::new(&pattern).matches(text.as_bytes());

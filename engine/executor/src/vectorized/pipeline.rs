@@ -1,5 +1,6 @@
-//! The vectorized input of an aggregation: a scan, followed by hash joins whose right rows are in memory.
+//! The input of a vectorized operator: a scan, followed by hash joins whose right rows are in memory.
 
+use std::ops::Range;
 use std::sync::Arc;
 
 use sextant_query::bind::JoinKind;
@@ -11,16 +12,17 @@ use sextant_tables::table::excerpt::Selection;
 
 use super::code::VectorExpr;
 use super::compile::Compiler;
+use super::datums::TextArena;
 use super::eval::Chunk;
 use super::filter::columns_of;
 use super::join_table::{ColumnarJoinTable, PipelineColumn};
 use super::load::Rows;
 use super::probe::VectorJoin;
-use super::{ROWS, VectorResult, pushdown};
+use super::{VectorResult, pushdown};
 
 /// A vectorized scan with its filter and the hash joins above it.
 pub(crate) struct Pipeline {
-    scan: Arc<Scan>,
+    pub(super) scan: Arc<Scan>,
     filter: Option<VectorExpr>,
     /// The joins, innermost first.
     joins: Vec<VectorJoin>,
@@ -33,16 +35,23 @@ pub(crate) struct Pipeline {
 impl Pipeline {
     /// Creates a pipeline for a scan. Returns `None` if the scan's filter cannot be vectorized.
     pub(crate) fn new(scan: &Arc<Scan>, eval: &EvalCx<'_>) -> Option<Pipeline> {
+        // The row executor reports that a materialized view is not populated.
+        if scan.table.materialized.as_ref().is_some_and(|view| !view.populated) {
+            return None;
+        }
         let columns = columns_of(scan);
         let filter = match &scan.filter {
-            Some(filter) => Some(Compiler { columns: &columns, eval }.condition(filter)?),
+            Some(filter) => {
+                Some(Compiler { columns: &columns, eval, is_exhaustive: true }.condition(filter)?)
+            }
             None => None,
         };
         Some(Pipeline { scan: scan.clone(), filter, joins: Vec::new(), filled: 0, columns })
     }
 
-    pub(super) fn columns(&self) -> &[PipelineColumn] {
-        &self.columns
+    /// Returns a compiler for expressions over the pipeline's columns.
+    pub(super) fn compiler<'a>(&'a self, eval: &'a EvalCx<'a>) -> Compiler<'a> {
+        Compiler { columns: &self.columns, eval, is_exhaustive: true }
     }
 
     /// Returns the columns and filters to push down to storage. It uses the compiled filter, so any worker can call it.
@@ -50,8 +59,11 @@ impl Pipeline {
         pushdown::selection(&self.scan, self.filter.as_slice(), switch)
     }
 
-    /// Whether the pipeline holds the right rows of any join.
-    pub(super) fn has_right_rows(&self) -> bool {
+    pub(super) fn join_count(&self) -> usize {
+        self.joins.len()
+    }
+
+    pub(super) fn has_built_join(&self) -> bool {
         self.filled > 0
     }
 
@@ -78,17 +90,19 @@ impl Pipeline {
             expr.substitute_columns(columns);
             expr
         };
-        let compiler = Compiler { columns: &self.columns, eval };
+        let compiler = self.compiler(eval);
         let keys = join.hash_keys.iter().map(|(key, _, ty)| compiler.key(&below(key, &left), *ty));
         let keys = keys.collect::<Option<Vec<_>>>()?;
         let first = self.columns.len();
         let columns = [&self.columns[..], right].concat();
         let both: Vec<Expr> = left.iter().cloned().chain((first..columns.len()).map(Expr::Column)).collect();
         let filter = match &join.filter {
-            Some(filter) => Some(Compiler { columns: &columns, eval }.condition(&below(filter, &both))?),
+            Some(filter) => Some(
+                Compiler { columns: &columns, eval, is_exhaustive: true }.condition(&below(filter, &both))?,
+            ),
             None => None,
         };
-        self.joins.push(VectorJoin::new(join.clone(), (keys, filter), first, right)?);
+        self.joins.push(VectorJoin::new(join.clone(), (keys, filter), first, (left.clone(), right))?);
         if join.kind.outputs_left_only() {
             return Some(left);
         }
@@ -119,29 +133,20 @@ impl Pipeline {
     /// number of rows after each of these stages to `counts`.
     pub(super) fn chunk<'a>(
         &'a self,
-        batch: &'a RowBatch,
-        from: usize,
-        counts: &mut Vec<usize>,
+        (batch, texts): (&'a RowBatch, &'a TextArena),
+        positions: Range<usize>,
+        counts: &mut Vec<u64>,
     ) -> VectorResult<Chunk<'a>> {
-        let rows = Rows { batch, layout: &self.scan.table.layout };
-        let mut chunk = Chunk::new(rows, from, ROWS);
+        let rows = Rows { batch, layout: &self.scan.table.layout, texts };
+        let mut chunk = Chunk::new(rows, positions.start, positions.len());
         if let Some(filter) = &self.filter {
             chunk.sift(filter)?;
         }
-        counts.push(chunk.len());
+        counts.push(chunk.len() as u64);
         for joining in &self.joins[..self.filled] {
             joining.apply(&mut chunk)?;
-            counts.push(chunk.len());
+            counts.push(chunk.len() as u64);
         }
         Ok(chunk)
-    }
-
-    /// Returns the number of rows that the pipeline produces from a batch, or `None` if the batch needs the row executor.
-    pub(crate) fn count(&self, batch: &RowBatch) -> Option<usize> {
-        let mut count = 0;
-        for from in (0..batch.len()).step_by(ROWS) {
-            count += self.chunk(batch, from, &mut Vec::new()).ok()?.len();
-        }
-        Some(count)
     }
 }

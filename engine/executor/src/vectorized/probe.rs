@@ -3,16 +3,15 @@
 use std::sync::Arc;
 
 use sextant_query::bind::JoinKind;
-use sextant_query::expr::EvalCx;
+use sextant_query::expr::{EvalCx, Expr};
 use sextant_query::plan::Join;
 use sextant_values::Datum;
 
 use super::code::VectorExpr;
 use super::eval::{Chunk, Joined};
-use super::groups::put_key;
 use super::join_table::{ColumnarJoinTable, Key, NONE, PipelineColumn};
 use super::load::bare;
-use super::vector::{Values, Vector, VectorKind, VectorRef, constant, place};
+use super::vector::{Values, VectorKind, VectorRef, int_of, place};
 use super::{ROWS, RowFallback, VectorResult};
 
 /// The maximum number of output rows per chunk. A join with a higher fan-out falls back to the row executor.
@@ -20,7 +19,9 @@ const FOUND_MAX: usize = 32 * ROWS;
 
 /// A vectorized hash join and its hash table.
 pub(crate) struct VectorJoin {
-    join: Arc<Join>,
+    pub(super) join: Arc<Join>,
+    /// The columns of the left input, as expressions over the pipeline's columns.
+    pub(super) left: Vec<Expr>,
     /// The left-side expressions of the join keys.
     keys: Vec<VectorExpr>,
     /// Whether the join has a single integer key.
@@ -43,12 +44,13 @@ impl VectorJoin {
         join: Arc<Join>,
         (keys, filter): (Vec<VectorExpr>, Option<VectorExpr>),
         first: usize,
-        right: &[PipelineColumn],
+        (left, right): (Vec<Expr>, &[PipelineColumn]),
     ) -> Option<VectorJoin> {
         let is_int =
             matches!(&join.hash_keys[..], [(_, _, ty)] if VectorKind::of(*ty) == Some(VectorKind::Int));
         Some(VectorJoin {
             join,
+            left,
             keys,
             is_int,
             filter,
@@ -66,17 +68,13 @@ impl VectorJoin {
             // On an error, fall back to the row executor, which evaluates the key again and reports the
             // error.
             let value = expr.eval(row, eval).map_err(|_| UnsupportedRow)?;
-            let vector = match &*value {
+            match (&*value, int_of(&value)) {
                 // A NULL key matches nothing, so the row need not be stored.
-                Datum::Null => return Ok(()),
-                Datum::Text(text) => {
-                    Vector::new(Values::Texts(vec![bare(text, ty.is_bpchar_or_citext())]), Vec::new())
-                }
-                other => constant(other).ok_or(UnsupportedRow)?.2,
-            };
-            match &vector.values {
-                Values::Ints(values) if self.is_int => key = Some(values[0]),
-                _ => put_key(&vector, 0, &mut self.bytes),
+                (Datum::Null, _) => return Ok(()),
+                (Datum::Text(text), _) => put_text(bare(text, ty.is_bpchar_or_citext()), &mut self.bytes),
+                (_, Some((n, _))) if self.is_int => key = Some(n),
+                (_, Some((n, _))) => self.bytes.extend_from_slice(&n.to_le_bytes()),
+                (_, None) => return Err(UnsupportedRow),
             }
         }
         let key = key.map_or(Key::Bytes(&self.bytes), Key::Int);
@@ -132,7 +130,7 @@ impl VectorJoin {
                     Some(values) => Key::Int(values[place(values.len(), n)]),
                     None => {
                         bytes.clear();
-                        keys.iter().for_each(|key| put_key(key, n, &mut bytes));
+                        keys.iter().try_for_each(|key| put_key(&key.values, n, &mut bytes))?;
                         Key::Bytes(&bytes)
                     }
                 };
@@ -151,4 +149,19 @@ impl VectorJoin {
         }
         Ok((places, found))
     }
+}
+
+/// Appends the value of row `n` to an encoded join key.
+fn put_key(values: &Values<'_>, n: usize, out: &mut Vec<u8>) -> VectorResult<()> {
+    match values {
+        Values::Ints(values) => out.extend_from_slice(&values[place(values.len(), n)].to_le_bytes()),
+        Values::Texts(values) => put_text(values[place(values.len(), n)], out),
+        _ => return Err(RowFallback),
+    }
+    Ok(())
+}
+
+fn put_text(text: &[u8], out: &mut Vec<u8>) {
+    out.extend_from_slice(&(text.len() as u32).to_le_bytes());
+    out.extend_from_slice(text);
 }

@@ -11,7 +11,7 @@ use sextant_values::Comparison;
 use sextant_values::row::fixed_len;
 
 use super::code::VectorExpr;
-use super::compile::Compiler;
+use super::compile::{Compiler, LIST_MAX};
 use super::filter::columns_of;
 use super::pattern::Pattern;
 use super::vector::{Values, Vector, VectorKind};
@@ -21,7 +21,7 @@ use crate::ExecCx;
 pub(crate) fn storage_pushdown(scan: &Scan, cx: &ExecCx<'_>) -> Option<Arc<Selection>> {
     let mut conditions = Vec::new();
     scan.filter.iter().for_each(|filter| filter.clone().collect_conjuncts(&mut conditions));
-    let compiler = Compiler { columns: &columns_of(scan), eval: &cx.eval_context() };
+    let compiler = Compiler { columns: &columns_of(scan), eval: &cx.eval_context(), is_exhaustive: false };
     let compiled: Vec<_> = conditions.iter().filter_map(|condition| compiler.condition(condition)).collect();
     selection(scan, &compiled, cx.ctx.execution_paths().storage_filters)
 }
@@ -78,7 +78,7 @@ fn tests_of(condition: &VectorExpr) -> Option<(usize, Vec<Predicate>)> {
             (VectorExpr::Constant(value), column) => (column, vec![within(op.commutator(), value)?]),
             _ => return None,
         },
-        VectorExpr::InInts(false, of, all) => {
+        VectorExpr::InInts(false, of, all) if all.len() <= LIST_MAX => {
             (&**of, vec![Predicate::Within(all.iter().map(|&n| n..=n).collect())])
         }
         VectorExpr::IsText(false, pair) => match &**pair {
@@ -87,7 +87,9 @@ fn tests_of(condition: &VectorExpr) -> Option<(usize, Vec<Predicate>)> {
             }
             _ => return None,
         },
-        VectorExpr::InTexts(false, of, all) => (&**of, vec![Predicate::Among(all.clone())]),
+        VectorExpr::InTexts(false, of, all) if all.len() <= LIST_MAX => {
+            (&**of, vec![Predicate::Among(all.clone())])
+        }
         VectorExpr::Like(false, of, Pattern::Pieces { start, end: None, .. }) => {
             (&**of, vec![Predicate::Among(vec![start.clone()])])
         }

@@ -11,9 +11,9 @@ pub(super) fn for_equality(ty: SqlType) -> Option<VectorKind> {
     VectorKind::of(ty).filter(|kind| *kind != VectorKind::Text || ty.text_order().is_deterministic())
 }
 
-/// Returns the vector kind whose order agrees with that of `ty`, if there is one. Vectors never order text.
+/// Returns the vector kind whose order agrees with that of `ty`, if there is one.
 pub(super) fn for_order(ty: SqlType) -> Option<VectorKind> {
-    VectorKind::of(ty).filter(|kind| *kind != VectorKind::Text)
+    VectorKind::of(ty).filter(|kind| *kind != VectorKind::Text || ty.text_order().is_byte_order())
 }
 
 /// Whether a value's NULL flag alone determines IS NULL. That is not so for a composite value, where IS NULL depends on its

@@ -2,35 +2,38 @@
 //! to a scan, and loads each join's right side into memory. If a right side is unsupported or too large, its rows are put back and
 //! the row executor runs the tree.
 
-use std::collections::VecDeque;
 use std::sync::Arc;
 
 use sextant_catalog::{RowBatch, TableInfo};
 use sextant_query::expr::Expr;
 use sextant_query::plan::{NodeStatistics, Scan, Work};
 use sextant_query::session::debug_switches::ExecutionPathSwitch;
-use sextant_tables::table;
-use sextant_tables::table::TableScan;
 use sextant_values::{Datum, SqlError, SqlResult, SqlType};
 
-use super::{ColumnarJoinTable, Pipeline, PipelineColumn, ROWS};
+use super::{ColumnarJoinTable, Pipeline, PipelineColumn};
 use crate::ExecCx;
 use crate::node::{BATCH, Node};
 use crate::spill::hash_budget;
 
 /// The minimum table size for vectorization, in rows. The row executor reads smaller tables as fast.
-const ROWS_MIN: u64 = if cfg!(test) { 1 } else { 500 };
+const ROWS_MIN: u64 = 500;
+/// The smallest memory budget of a worker, in bytes. With less, the groups of a single chunk may not fit.
+pub(super) const MEMORY_MIN: usize = 1 << 20;
 
 /// The executor node that replays the right rows loaded for a pipeline, followed by the unread rest of that input.
 pub struct LoadedBuildRows {
     held: ColumnarJoinTable,
     done: usize,
     /// Rows that were read but could not be added to the hash table.
-    first: VecDeque<RowBatch>,
+    first: Option<RowBatch>,
     rest: Option<Box<Node>>,
 }
 
 impl LoadedBuildRows {
+    pub(super) fn node(held: ColumnarJoinTable, first: Option<RowBatch>, rest: Option<Node>) -> Node {
+        Node::LoadedBuildRows(Box::new(LoadedBuildRows { held, done: 0, first, rest: rest.map(Box::new) }))
+    }
+
     pub async fn next_batch(&mut self, cx: &mut ExecCx<'_>) -> SqlResult<Option<RowBatch>> {
         if self.done < self.held.len() {
             let rows = self.held.rows(self.done, BATCH);
@@ -40,7 +43,7 @@ impl LoadedBuildRows {
             self.done += rows.len();
             return Ok(Some(rows));
         }
-        match (self.first.pop_front(), &mut self.rest) {
+        match (self.first.take(), &mut self.rest) {
             (Some(batch), _) => Ok(Some(batch)),
             (None, Some(rest)) => rest.next_boxed(cx).await,
             (None, None) => Ok(None),
@@ -130,12 +133,21 @@ fn table_of(node: &Node) -> Option<Arc<TableInfo>> {
     }
 }
 
-/// Whether the tree's leftmost table is large enough for vectorization to pay off.
-pub(crate) async fn is_large(node: &mut Node) -> SqlResult<bool> {
-    match table_of(node) {
-        Some(table) => Ok(table.store.row_count_upper_bound().await? >= ROWS_MIN),
-        None => Ok(false),
-    }
+/// Whether the session's settings and the size of the tree's leftmost table call for vectorization.
+pub(crate) async fn is_worthwhile(node: &mut Node, cx: &ExecCx<'_>) -> SqlResult<bool> {
+    let is_sequential =
+        matches!(spine(node).last(), Some(Node::Scan(scanner)) if scanner.vectorizable_scan(cx).is_some());
+    let Some(table) = is_sequential.then(|| table_of(node)).flatten() else { return Ok(false) };
+    let paths = cx.ctx.execution_paths();
+    Ok(match paths.vectorized {
+        ExecutionPathSwitch::Auto => {
+            paths.spill != ExecutionPathSwitch::Force
+                && table.store.row_count_upper_bound().await? >= ROWS_MIN
+                && hash_budget(cx).limit() >= MEMORY_MIN
+        }
+        ExecutionPathSwitch::Force => true,
+        ExecutionPathSwitch::Off => false,
+    })
 }
 
 /// Iterates over a node and its leftmost descendants.
@@ -151,118 +163,24 @@ fn below(node: &Node) -> Option<&Node> {
     }
 }
 
-/// Builds the hash tables of all joins. Returns false if the joins should not be vectorized; the caller must then `restore` the
-/// tables already built.
-pub(crate) async fn build_hash_tables(
-    pipeline: &mut Pipeline,
-    node: &mut Node,
-    cx: &mut ExecCx<'_>,
-) -> SqlResult<bool> {
-    let count = spine(node).filter(|node| matches!(node, Node::Join(_))).count();
-    for n in (0..count).rev() {
-        if !has_many(pipeline, node, n, cx).await? {
-            return Ok(false);
-        }
-        let Some(right) = right_of(node, n) else { return Ok(false) };
-        let mut input = std::mem::replace(right, Node::One(true));
-        let (done, first) = read(pipeline, &mut input, cx).await?;
-        if !done {
-            let held = pipeline.next_unbuilt_join().map(|joining| joining.take_table()).unwrap_or_default();
-            let rows = LoadedBuildRows {
-                held,
-                done: 0,
-                first: first.into_iter().collect(),
-                rest: Some(Box::new(input)),
-            };
-            if let Some(right) = right_of(node, n) {
-                *right = Node::LoadedBuildRows(Box::new(rows));
-            }
-            return Ok(false);
-        }
-        pipeline.finish_build();
-    }
-    Ok(true)
-}
-
-/// Returns the right input of the join that has `above` joins above it on the left spine.
-fn right_of(node: &mut Node, above: usize) -> Option<&mut Node> {
+/// Returns the inputs of the join that has `above` joins above it on the left spine.
+pub(super) fn sides_of(node: &mut Node, above: usize) -> Option<(&mut Node, &mut Node)> {
     match node.bare_mut() {
-        Node::Project(projection) => right_of(projection.input_mut(), above),
+        Node::Project(projection) => sides_of(projection.input_mut(), above),
         Node::Join(join) => {
             let (left, right) = join.sides_mut()?;
-            if above == 0 { Some(right) } else { right_of(left, above - 1) }
+            if above == 0 { Some((left, right)) } else { sides_of(left, above - 1) }
         }
         _ => None,
     }
-}
-
-/// Loads a right input into its hash table. Returns false if the rows do not fit or are unsupported, together with any rows that
-/// were read but not stored.
-async fn read(
-    pipeline: &mut Pipeline,
-    input: &mut Node,
-    cx: &mut ExecCx<'_>,
-) -> SqlResult<(bool, Option<RowBatch>)> {
-    let limit = hash_budget(cx).limit();
-    while let Some(mut batch) = input.next_boxed(cx).await? {
-        let Some(joining) = pipeline.next_unbuilt_join() else { return Ok((false, Some(batch))) };
-        let eval = cx.eval_context();
-        let held = batch.rows().take_while(|row| joining.push(row, &eval).is_ok()).count();
-        if held < batch.len() {
-            batch.skip(held);
-            return Ok((false, Some(batch)));
-        }
-        if joining.bytes() > limit {
-            return Ok((false, None));
-        }
-    }
-    Ok((true, None))
-}
-
-/// Whether a join has so many left rows that a hash join beats index lookups.
-async fn has_many(
-    pipeline: &Pipeline,
-    node: &mut Node,
-    above: usize,
-    cx: &mut ExecCx<'_>,
-) -> SqlResult<bool> {
-    let join = spine(node)
-        .filter_map(|node| if let Node::Join(join) = node { join.unstarted_inputs() } else { None })
-        .nth(above)
-        .map(|(join, _, _)| join.clone());
-    let Some(join) = join else { return Ok(false) };
-    let Some(lookup) = &join.index_lookup else { return Ok(true) };
-    if lookup.always_uses_lookup {
-        return Ok(false);
-    }
-    if cx.ctx.execution_paths().vectorized == ExecutionPathSwitch::Force {
-        return Ok(true);
-    }
-    let few = crate::join::lookup_threshold(lookup).await?;
-    let Some(table) = table_of(node) else { return Ok(false) };
-    if table.store.row_count_upper_bound().await? <= few as u64 {
-        return Ok(false);
-    }
-    // Count left rows with a separate scan, which stops as soon as the threshold is exceeded.
-    let (mut scan, mut batch) = (TableScan::new(cx.snapshot.clone()), table::RowBatch::new());
-    let mut count = 0;
-    while count <= few {
-        if !scan.next_rows(&table.store, &mut batch, ROWS).await? {
-            return Ok(false);
-        }
-        let Some(some) = pipeline.count(&batch) else { return Ok(false) };
-        count += some;
-    }
-    Ok(true)
 }
 
 /// Puts the loaded right rows back into the node tree, so that the row executor can continue.
 pub(crate) fn restore(pipeline: Pipeline, node: &mut Node) {
     let (joins, held) = pipeline.into_join_tables();
     for (n, held) in held.into_iter().enumerate() {
-        if let Some(right) = right_of(node, joins - 1 - n) {
-            let rows = LoadedBuildRows { held, done: 0, first: VecDeque::new(), rest: None };
-            *right = Node::LoadedBuildRows(Box::new(rows));
+        if let Some((_, right)) = sides_of(node, joins - 1 - n) {
+            *right = LoadedBuildRows::node(held, None, None);
         }
     }
 }
@@ -280,4 +198,16 @@ pub(crate) fn statistics(node: &mut Node) -> Vec<(Arc<NodeStatistics>, Work)> {
     };
     all.extend(own.map(|seen| (seen.clone(), seen.work())));
     all
+}
+
+/// Records a pipeline's run in the result of [`statistics`]. The stages run interleaved, so each is charged with the work of all.
+pub(super) fn record(
+    nodes: Vec<(Arc<NodeStatistics>, Work)>,
+    work: Work,
+    stage_rows: &[u64],
+    workers: usize,
+) {
+    for (stage, (seen, before)) in nodes.into_iter().enumerate() {
+        seen.record_pipeline((before, work), stage_rows.get(stage).copied().unwrap_or(0), workers - 1);
+    }
 }

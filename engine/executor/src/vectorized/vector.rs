@@ -16,17 +16,19 @@ pub(crate) enum VectorKind {
     Decimal,
     Bool,
     Text,
+    /// Values of any type, as the row executor holds them.
+    Datum,
     /// A value of any type that is only tested for NULL.
     NullFlagOnly,
 }
 
 impl VectorKind {
-    /// Returns the representation of a type, or `None` if only the row executor supports it.
+    /// Returns the representation of a type, or `None` if it can only be held as a `Datum`.
     pub(super) fn of(ty: SqlType) -> Option<VectorKind> {
         Some(match ty.oid {
             oids::INT2 | oids::INT4 | oids::INT8 | oids::OID => VectorKind::Int,
             oids::DATE | oids::TIMESTAMP | oids::TIMESTAMPTZ | oids::TIME | oids::MONEY => VectorKind::Int,
-            oids::FLOAT8 => VectorKind::Float,
+            oids::FLOAT4 | oids::FLOAT8 => VectorKind::Float,
             oids::NUMERIC => VectorKind::Decimal,
             oids::BOOL => VectorKind::Bool,
             oids::TEXT | oids::VARCHAR | oids::BPCHAR => VectorKind::Text,
@@ -50,6 +52,7 @@ pub(crate) enum Values<'a> {
     Bools(Vec<bool>),
     /// Text values. char(n) is held without its padding.
     Texts(Vec<&'a [u8]>),
+    Datums(Vec<Datum>),
     NullFlagOnly,
 }
 
@@ -79,9 +82,9 @@ impl<'a> Vector<'a> {
 
     /// Keeps only the values at these positions, which may repeat. A constant vector is unchanged.
     pub(super) fn pick(&mut self, kept: &[u32]) {
-        fn some<T: Copy>(values: &mut Vec<T>, kept: &[u32]) {
+        fn some<T: Clone>(values: &mut Vec<T>, kept: &[u32]) {
             if values.len() > 1 {
-                *values = kept.iter().map(|n| values[*n as usize]).collect();
+                *values = kept.iter().map(|n| values[*n as usize].clone()).collect();
             }
         }
         match &mut self.values {
@@ -93,6 +96,7 @@ impl<'a> Vector<'a> {
             }
             Values::Bools(values) => some(values, kept),
             Values::Texts(values) => some(values, kept),
+            Values::Datums(values) => some(values, kept),
             Values::NullFlagOnly => {}
         }
         some(&mut self.nulls, kept);
@@ -105,26 +109,31 @@ impl<'a> Vector<'a> {
         }
         Ok(match &self.values {
             Values::Ints(values) => int_datum(values[place(values.len(), n)], ty)?,
-            Values::Floats(values) => Datum::Float8(values[place(values.len(), n)]),
+            Values::Floats(values) => float_datum(values[place(values.len(), n)], ty),
             Values::Decimals(values) => Datum::numeric(values.numeric(n)),
             Values::Bools(values) => Datum::Bool(values[place(values.len(), n)]),
-            Values::Texts(values) => {
-                let text = std::str::from_utf8(values[place(values.len(), n)]).map_err(|_| RowFallback)?;
-                let text = Datum::text(text);
-                if ty.oid == oids::BPCHAR {
-                    coerce_length(text, ty, true).map_err(|_| RowFallback)?
-                } else {
-                    text
-                }
-            }
+            Values::Texts(values) => text_datum(values[place(values.len(), n)], ty)?,
+            Values::Datums(values) => values[place(values.len(), n)].clone(),
             Values::NullFlagOnly => return Err(RowFallback),
         })
     }
 }
 
+/// Converts a text from a vector to a `Datum` of type `ty`.
+pub(super) fn text_datum(bytes: &[u8], ty: SqlType) -> VectorResult<Datum> {
+    let text = Datum::text(std::str::from_utf8(bytes).map_err(|_| RowFallback)?);
+    if ty.oid == oids::BPCHAR { coerce_length(text, ty, true).map_err(|_| RowFallback) } else { Ok(text) }
+}
+
+/// Converts a float from a vector to a `Datum` of type `ty`.
+pub(super) fn float_datum(f: f64, ty: SqlType) -> Datum {
+    if ty.oid == oids::FLOAT4 { Datum::Float4(f as f32) } else { Datum::Float8(f) }
+}
+
 /// Converts an integer from a vector to a `Datum` of type `ty`.
 pub(super) fn int_datum(n: i64, ty: SqlType) -> VectorResult<Datum> {
     Ok(match ty.oid {
+        oids::BOOL => Datum::Bool(n != 0),
         oids::INT2 => Datum::Int2(n as i16),
         oids::INT4 => Datum::Int4(n as i32),
         oids::INT8 => Datum::Int8(n),
@@ -138,31 +147,33 @@ pub(super) fn int_datum(n: i64, ty: SqlType) -> VectorResult<Datum> {
     })
 }
 
-/// Converts a value to a constant vector, and returns that with its kind and type.
-pub(super) fn constant(datum: &Datum) -> Option<(VectorKind, SqlType, Vector<'static>)> {
-    let int = |n: i64, ty| Some((VectorKind::Int, ty, Vector::new(Values::Ints(vec![n]), Vec::new())));
-    match datum {
-        Datum::Int2(n) => int((*n).into(), SqlType::INT2),
-        Datum::Int4(n) => int((*n).into(), SqlType::INT4),
-        Datum::Int8(n) => int(*n, SqlType::INT8),
-        Datum::Oid(n) => int((*n).into(), SqlType::OID),
-        Datum::Date(n) => int((*n).into(), SqlType::DATE),
-        Datum::Timestamp(n) => int(*n, SqlType::TIMESTAMP),
-        Datum::TimestampTz(n) => int(*n, SqlType::TIMESTAMPTZ),
-        Datum::Time(n) => int(*n, SqlType::TIME),
-        Datum::Money(n) => int(*n, SqlType::MONEY),
-        Datum::Float8(f) => {
-            Some((VectorKind::Float, SqlType::FLOAT8, Vector::new(Values::Floats(vec![*f]), Vec::new())))
-        }
-        Datum::Bool(b) => {
-            Some((VectorKind::Bool, SqlType::BOOL, Vector::new(Values::Bools(vec![*b]), Vec::new())))
-        }
-        Datum::Numeric(n) => {
-            let values = Decimals::of(n)?;
-            Some((VectorKind::Decimal, SqlType::NUMERIC, Vector::new(Values::Decimals(values), Vec::new())))
-        }
-        _ => None,
-    }
+/// Returns the integer that represents a value in a vector, and the value's type.
+#[inline]
+pub(super) fn int_of(datum: &Datum) -> Option<(i64, SqlType)> {
+    Some(match *datum {
+        Datum::Int2(n) => (n.into(), SqlType::INT2),
+        Datum::Int4(n) => (n.into(), SqlType::INT4),
+        Datum::Int8(n) => (n, SqlType::INT8),
+        Datum::Oid(n) => (n.into(), SqlType::OID),
+        Datum::Date(n) => (n.into(), SqlType::DATE),
+        Datum::Timestamp(n) => (n, SqlType::TIMESTAMP),
+        Datum::TimestampTz(n) => (n, SqlType::TIMESTAMPTZ),
+        Datum::Time(n) => (n, SqlType::TIME),
+        Datum::Money(n) => (n, SqlType::MONEY),
+        _ => return None,
+    })
+}
+
+/// Converts a value to a constant vector, and returns that with its type.
+pub(super) fn constant(datum: &Datum) -> Option<(SqlType, Vector<'static>)> {
+    let (ty, values) = match datum {
+        Datum::Float4(f) => (SqlType::FLOAT4, Values::Floats(vec![(*f).into()])),
+        Datum::Float8(f) => (SqlType::FLOAT8, Values::Floats(vec![*f])),
+        Datum::Bool(b) => (SqlType::BOOL, Values::Bools(vec![*b])),
+        Datum::Numeric(n) => (SqlType::NUMERIC, Values::Decimals(Decimals::of(n)?)),
+        other => int_of(other).map(|(n, ty)| (ty, Values::Ints(vec![n])))?,
+    };
+    Some((ty, Vector::new(values, Vec::new())))
 }
 
 /// Combines two sets of NULL flags for an operation that is NULL if either operand is.

@@ -68,6 +68,14 @@ impl TransitionState for Exact {
         Ok(removed.unwrap_or(true))
     }
 
+    fn join(&mut self, part: PartialAggregate, _: &AggregateContext<'_>) -> SqlResult<()> {
+        if let PartialAggregate::NumericSquares(sum, squares, rows) = part {
+            self.values.add_sum(&sum, rows);
+            self.squares.add_sum(&squares, rows);
+        }
+        Ok(())
+    }
+
     fn result(&self, _: &AggregateContext<'_>) -> SqlResult<Datum> {
         let count = self.values.count;
         if count == 0 || (self.sample && count == 1) {
@@ -94,27 +102,65 @@ fn square_root(of: &Numeric) -> SqlResult<Numeric> {
     Ok(of.round(scale + MORE).sqrt()?.round(scale))
 }
 
-/// The variance state for floats: the count, the sum, and the sum of squared deviations from the mean.
-#[derive(Clone)]
+/// The count of some floats, their sum, and the sum of their squared deviations from the mean.
+#[derive(Debug, Clone, Copy, Default)]
+pub struct Moments {
+    pub count: f64,
+    pub sum: f64,
+    pub squares: f64,
+}
+
+impl Moments {
+    /// Adds a value. Returns false if finite values have overflowed.
+    #[inline]
+    pub fn add(&mut self, value: f64) -> bool {
+        let before = *self;
+        self.count += 1.0;
+        self.sum += value;
+        if before.count > 0.0 {
+            let distance = value * self.count - self.sum;
+            self.squares += distance * distance / (self.count * before.count);
+            if self.sum.is_infinite() || self.squares.is_infinite() {
+                self.squares = f64::NAN;
+                return !(before.sum.is_finite() && value.is_finite());
+            }
+        } else if !value.is_finite() {
+            // Without this assignment, a single infinite input would have a variance of 0 instead of NaN.
+            self.squares = f64::NAN;
+        }
+        true
+    }
+
+    /// Adds the values that `other` describes. They must be too small to overflow.
+    pub fn merge(&mut self, other: Moments) {
+        if self.count > 0.0 && other.count > 0.0 {
+            let distance = self.sum / self.count - other.sum / other.count;
+            self.squares += self.count * other.count * distance * distance / (self.count + other.count);
+        }
+        self.count += other.count;
+        self.sum += other.sum;
+        self.squares += other.squares;
+    }
+}
+
+/// The state of the average or variance of floats.
 pub(super) struct Floats {
-    count: f64,
-    sum: f64,
-    squares: f64,
+    moments: Moments,
     result: fn(&Floats) -> Option<f64>,
 }
 
 impl Floats {
     pub(super) fn start(result: fn(&Floats) -> Option<f64>) -> Box<dyn TransitionState> {
-        Box::new(Floats { count: 0.0, sum: 0.0, squares: 0.0, result })
+        Box::new(Floats { moments: Moments::default(), result })
     }
 
     pub(super) fn mean(&self) -> Option<f64> {
-        (self.count > 0.0).then(|| self.sum / self.count)
+        (self.moments.count > 0.0).then(|| self.moments.sum / self.moments.count)
     }
 
     fn deviation(&self, sample: bool, root: bool) -> Option<f64> {
-        let of = if sample { self.count - 1.0 } else { self.count };
-        let variance = (of > 0.0).then(|| self.squares / of)?;
+        let of = if sample { self.moments.count - 1.0 } else { self.moments.count };
+        let variance = (of > 0.0).then(|| self.moments.squares / of)?;
         Some(if root { variance.sqrt() } else { variance })
     }
 }
@@ -134,30 +180,17 @@ pub(super) fn overflow() -> SqlError {
 
 impl TransitionState for Floats {
     fn add(&mut self, args: &[Datum], _: &AggregateContext<'_>) -> SqlResult<usize> {
-        let (value, before) = (float(args.first()), self.clone());
-        self.count += 1.0;
-        self.sum += value;
-        if before.count > 0.0 {
-            let distance = value * self.count - self.sum;
-            self.squares += distance * distance / (self.count * before.count);
-            if self.sum.is_infinite() || self.squares.is_infinite() {
-                if before.sum.is_finite() && value.is_finite() {
-                    return Err(overflow());
-                }
-                self.squares = f64::NAN;
-            }
-        } else if !value.is_finite() {
-            // Without this assignment, a single infinite input would have a variance of 0 instead of NaN.
-            self.squares = f64::NAN;
-        }
-        Ok(0)
+        if self.moments.add(float(args.first())) { Ok(0) } else { Err(overflow()) }
     }
 
-    /// Merges a partial sum and count. This is valid only for `avg`, because it does not update the squared deviations.
     fn join(&mut self, part: PartialAggregate, _: &AggregateContext<'_>) -> SqlResult<()> {
-        if let PartialAggregate::Floats(sum, rows) = part {
-            self.sum += sum;
-            self.count += rows as f64;
+        match part {
+            // Only `avg` gets this form, and it does not read the squared deviations.
+            PartialAggregate::Floats(sum, rows) => {
+                self.moments.merge(Moments { count: rows as f64, sum, squares: 0.0 })
+            }
+            PartialAggregate::FloatMoments(moments) => self.moments.merge(moments),
+            _ => {}
         }
         Ok(())
     }

@@ -38,6 +38,7 @@ mod window;
 use std::collections::HashMap;
 use std::ops::Deref;
 
+pub use deviation::Moments;
 pub(crate) use extremes::is_greatest;
 use sextant_resources::Lazy;
 use sextant_values::functions::resolve::{OverloadError, ResolvedBuiltin, resolve};
@@ -92,6 +93,9 @@ pub enum PartialAggregate {
     Integers(i128, i64),
     Numerics(Numeric, i64),
     Floats(f64, i64),
+    /// The sum of the values, the sum of their squares, and their count.
+    NumericSquares(Numeric, Numeric, i64),
+    FloatMoments(Moments),
     /// A result that is equivalent to a single input row with this value.
     Value(Datum),
 }

@@ -96,6 +96,12 @@ impl Total {
         self.count += 1;
     }
 
+    /// Adds the sum of `rows` values.
+    pub(super) fn add_sum(&mut self, sum: &Numeric, rows: i64) {
+        self.add(sum);
+        self.count += rows - 1;
+    }
+
     /// Removes a value from the sum. Returns false, and leaves the sum unusable, if the value is NaN or infinite or if the scale
     /// of the remaining values is unknown.
     pub(super) fn remove(&mut self, value: &Numeric) -> bool {
@@ -143,8 +149,7 @@ impl TransitionState for Numerics {
 
     fn join(&mut self, part: PartialAggregate, _: &AggregateContext<'_>) -> SqlResult<()> {
         if let PartialAggregate::Numerics(sum, rows) = part {
-            self.total.add(&sum);
-            self.total.count += rows - 1;
+            self.total.add_sum(&sum, rows);
         }
         Ok(())
     }

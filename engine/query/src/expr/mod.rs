@@ -240,7 +240,7 @@ impl<'a> EvalCx<'a> {
     }
 
     /// Creates a context without a database, for expressions that read only their input row.
-    pub(crate) fn detached(ctx: &'a SessionContext) -> EvalCx<'a> {
+    pub fn detached(ctx: &'a SessionContext) -> EvalCx<'a> {
         EvalCx {
             db: None,
             ctx,

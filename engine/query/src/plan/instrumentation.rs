@@ -62,7 +62,7 @@ impl Work {
         (result, Work { time: began.elapsed(), pages, read_time: session_wait_times().since(waited).pages })
     }
 
-    fn plus(self, more: Work) -> Work {
+    pub fn plus(self, more: Work) -> Work {
         Work {
             time: self.time + more.time,
             pages: self.pages + more.pages,

@@ -58,6 +58,28 @@ async fn parallel_workers_can_be_forced_and_forbidden() {
 }
 
 #[tokio::test]
+async fn analytical_queries_stay_vectorized_and_parallel_beyond_work_mem() {
+    let mut c = filled(&MemoryStore::new(), 9000).await;
+    c.run(&["set work_mem = '64kB'", "set sextant.debug_parallel = force"]).await;
+    for (query, spills) in [
+        ("select upper(s), count(*), max(s), stddev(k) from t group by 1 order by 1 limit 3", true),
+        ("select k, count(distinct md5(s)::uuid) from t group by 1 order by 1", true),
+        ("select distinct s || k from t order by 1 desc limit 3", true),
+        ("select sum(case when k > 0 then id / k end) from t where s ~ 'w'", false),
+        ("select * from t order by reverse(s) limit 3", false),
+    ] {
+        c.sql("set sextant.debug_vectorized = off").await;
+        let wanted = c.sql(query).await;
+        c.sql("set sextant.debug_vectorized = force").await;
+        let before = c.db.spill.bytes_written();
+        assert_eq!(c.sql(query).await, wanted, "{query}");
+        assert_eq!(c.db.spill.bytes_written() > before, spills, "{query}");
+        let plan = c.sql(&format!("explain (analyze, costs off, timing off) {query}")).await;
+        assert!(plan.contains("Workers Launched: 2") && plan.contains("on t (actual rows=9000 "), "{plan}");
+    }
+}
+
+#[tokio::test]
 async fn spilling_can_be_forced_and_forbidden() {
     for rows in [12, 2000] {
         let c = filled(&MemoryStore::new(), rows).await;

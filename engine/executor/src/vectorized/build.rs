@@ -1,0 +1,130 @@
+//! Fills the hash tables of a pipeline's joins, innermost first, and decides for each join whether index lookups are faster.
+
+use sextant_catalog::RowBatch;
+use sextant_query::session::debug_switches::ExecutionPathSwitch;
+use sextant_values::{SqlError, SqlResult};
+use sextant_volume::BoxFuture;
+
+use super::gather::{gather, outputs};
+use super::parallel::Parallelism;
+use super::tree::LoadedBuildRows;
+use super::{Pipeline, tree};
+use crate::ExecCx;
+use crate::join::lookup_threshold;
+use crate::node::Node;
+use crate::spill::hash_budget;
+
+/// A hash table that workers share may use the budget of each, as in PostgreSQL, whose default is three processes.
+const SHARED_BUDGETS_MAX: usize = 3;
+
+/// Builds the hash tables for the pipeline of `node`. Returns `None` if the row executor must run `node`, which then holds the rows
+/// that have been read.
+pub(super) async fn build_hash_tables(
+    mut pipeline: Pipeline,
+    node: &mut Node,
+    cx: &mut ExecCx<'_>,
+) -> SqlResult<Option<Pipeline>> {
+    for above in (0..pipeline.join_count()).rev() {
+        let lost = || SqlError::internal("could not find the inputs of a vectorized join");
+        let (left, right) = tree::sides_of(node, above).ok_or_else(lost)?;
+        pipeline = match choose_method(pipeline, left, cx).await? {
+            Method::Hash(pipeline) => pipeline,
+            Method::Lookups(unused) => {
+                unused.into_iter().for_each(|pipeline| tree::restore(pipeline, node));
+                return Ok(None);
+            }
+        };
+        let mut input = std::mem::replace(right, Node::One(true));
+        run_ahead(&mut input, cx).await?;
+        if let (false, first) = read(&mut pipeline, &mut input, cx).await? {
+            let held = pipeline.next_unbuilt_join().map(|joining| joining.take_table()).unwrap_or_default();
+            *right = LoadedBuildRows::node(held, first, Some(input));
+            tree::restore(pipeline, node);
+            return Ok(None);
+        }
+        pipeline.finish_build();
+    }
+    Ok(Some(pipeline))
+}
+
+/// How a join finds its right rows.
+enum Method {
+    Hash(Pipeline),
+    /// The row executor runs the join. The pipeline is gone if it has already produced the left rows.
+    Lookups(Option<Pipeline>),
+}
+
+/// Chooses the method for the next join by the number of its `left` rows.
+async fn choose_method(mut pipeline: Pipeline, left: &mut Node, cx: &ExecCx<'_>) -> SqlResult<Method> {
+    let next = pipeline.next_unbuilt_join().map(|next| (next.join.clone(), next.left.clone()));
+    let Some((join, given)) = next else { return Ok(Method::Hash(pipeline)) };
+    let few = match &join.index_lookup {
+        Some(lookup) if lookup.always_uses_lookup => return Ok(Method::Lookups(Some(pipeline))),
+        Some(lookup) if cx.ctx.execution_paths().vectorized != ExecutionPathSwitch::Force => {
+            lookup_threshold(lookup).await?
+        }
+        _ => return Ok(Method::Hash(pipeline)),
+    };
+    if pipeline.scan.table.store.row_count_upper_bound().await? <= few as u64 {
+        return Ok(Method::Lookups(Some(pipeline)));
+    }
+    // All rows of an unfiltered table are probably too many, so they are only counted.
+    let is_filtered = pipeline.scan.filter.is_some() || pipeline.has_built_join();
+    let outputs = outputs(&pipeline, &given, &cx.eval_context()).filter(|_| is_filtered);
+    let rows = gather(pipeline, outputs.clone().unwrap_or_default(), Some(few), cx).await?;
+    Ok(if rows.found > few {
+        Method::Hash(rows.pipeline)
+    } else if outputs.is_some() && rows.rest.is_none() {
+        rows.replace(left, cx);
+        Method::Lookups(None)
+    } else {
+        Method::Lookups(Some(rows.pipeline))
+    })
+}
+
+/// Computes the rows of a right input with a pipeline of its own, if it has joins or a filter that workers can share.
+fn run_ahead<'a>(node: &'a mut Node, cx: &'a mut ExecCx<'_>) -> BoxFuture<'a, SqlResult<()>> {
+    Box::pin(async move {
+        sextant_resources::check_stack()?;
+        if !tree::is_worthwhile(node, cx).await? {
+            return Ok(());
+        }
+        let Some((pipeline, given)) = tree::pipeline(node, cx) else { return Ok(()) };
+        let Some(outputs) = outputs(&pipeline, &given, &cx.eval_context()) else { return Ok(()) };
+        let is_parallel = Parallelism::of(pipeline.scan.table.store.row_count_upper_bound().await?, cx)
+            != Parallelism::NONE;
+        if (pipeline.join_count() > 0 || is_parallel && pipeline.scan.filter.is_some())
+            && let Some(pipeline) = build_hash_tables(pipeline, node, cx).await?
+        {
+            gather(pipeline, outputs, None, cx).await?.replace(node, cx);
+        }
+        Ok(())
+    })
+}
+
+/// Loads a right input into its hash table. Returns false if the rows do not fit or are unsupported, together with any rows that
+/// were read but not stored.
+async fn read(
+    pipeline: &mut Pipeline,
+    input: &mut Node,
+    cx: &mut ExecCx<'_>,
+) -> SqlResult<(bool, Option<RowBatch>)> {
+    let budgets = match Parallelism::of(pipeline.scan.table.store.row_count_upper_bound().await?, cx) {
+        Parallelism::UpTo(workers) => SHARED_BUDGETS_MAX.min(workers + 1),
+        Parallelism::Forced => 1,
+    };
+    let limit = hash_budget(cx).limit().saturating_mul(budgets).min(sextant_resources::operator_limit());
+    while let Some(mut batch) = input.next_boxed(cx).await? {
+        let Some(joining) = pipeline.next_unbuilt_join() else { return Ok((false, Some(batch))) };
+        let eval = cx.eval_context();
+        let held = batch.rows().take_while(|row| joining.push(row, &eval).is_ok()).count();
+        if held < batch.len() {
+            batch.skip(held);
+            return Ok((false, Some(batch)));
+        }
+        if joining.bytes() > limit {
+            return Ok((false, None));
+        }
+    }
+    Ok((true, None))
+}

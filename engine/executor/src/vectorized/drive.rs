@@ -1,0 +1,229 @@
+//! Runs a pipeline over its table, and passes the chunks to one sink for each worker. Workers claim ranges of row ids on demand, so
+//! faster workers process more of them. The ranges of the chunks that fall back are collected for the row executor.
+
+use std::sync::Arc;
+use std::sync::atomic::Ordering::Relaxed;
+use std::sync::atomic::{AtomicBool, AtomicU64};
+use std::time::Instant;
+
+use sextant_query::session::debug_switches::ExecutionPathSwitch;
+use sextant_tables::table::{RowBatch, RowId, TableScan};
+use sextant_tables::txn::Snapshot;
+use sextant_tables::yielding;
+use sextant_values::{SqlError, SqlResult};
+
+use super::datums::TextArena;
+use super::eval::Chunk;
+use super::parallel::Workers;
+use super::{Pipeline, ROWS, VectorResult};
+use crate::ExecCx;
+
+/// The maximum number of row ids in a range. At the start of each range, a worker waits for uncached pages.
+const PIECE: u64 = 256 * ROWS as u64;
+/// The number of ranges per worker, unless they would be too long or shorter than a chunk.
+const PIECES: u64 = 24;
+/// The number of chunks that may fall back to the row executor without ending vectorization.
+const ODD_MAX: usize = 4;
+/// Beyond `ODD_MAX`, vectorization ends once more than one in this many chunks has fallen back.
+const ODD_SHARE: usize = 8;
+/// The number of rows in a worker's first chunk. Chunks grow while they fit in a time slice, because scalar code may be slow.
+const FIRST_ROWS: usize = 32;
+
+/// The consumer of one worker's chunks.
+pub(super) trait Sink: Send + 'static {
+    /// Takes a chunk, which is not empty. On fallback, the sink is unchanged.
+    fn take(&mut self, chunk: Chunk<'_>) -> VectorResult<()>;
+
+    /// Whether the sink can take further chunks after one has fallen back.
+    fn allows_gaps(&self) -> bool {
+        true
+    }
+
+    /// Makes room for the next chunk, or returns false. `has_gaps` says whether a chunk of any worker has fallen back.
+    fn make_room(&mut self, has_gaps: bool) -> impl Future<Output = SqlResult<bool>> + Send;
+}
+
+/// The result of running a pipeline.
+pub(super) struct Driven<S> {
+    pub(super) pipeline: Pipeline,
+    pub(super) sinks: Vec<S>,
+    /// The half-open row id ranges that the row executor must still process, in order.
+    pub(super) gaps: Vec<(RowId, RowId)>,
+    pub(super) stage_rows: StageRows,
+}
+
+/// The rows that each stage of a pipeline has produced outside the gaps, by the first row id of each worker's range.
+#[derive(Default)]
+pub(super) struct StageRows(Vec<(RowId, Vec<u64>)>);
+
+impl StageRows {
+    /// Returns the totals of the ranges that start before `end`, or of all.
+    pub(super) fn before(&self, end: Option<RowId>) -> Vec<u64> {
+        let mut totals = Vec::new();
+        for (_, counts) in self.0.iter().filter(|(from, _)| end.is_none_or(|end| *from < end)) {
+            add_counts(&mut totals, counts);
+        }
+        totals
+    }
+}
+
+/// The state shared by all workers.
+struct Shared {
+    pipeline: Pipeline,
+    snapshot: Snapshot,
+    storage_filters: ExecutionPathSwitch,
+    /// The first row id that no worker has claimed.
+    next: AtomicU64,
+    /// One past the table's last row id.
+    end: u64,
+    piece: u64,
+    has_gaps: AtomicBool,
+    /// Set when a worker cannot continue. The others then stop too.
+    stops: AtomicBool,
+}
+
+/// Runs a pipeline whose table has row ids up to `rows`.
+pub(super) async fn drive<S: Sink>(
+    pipeline: Pipeline,
+    rows: u64,
+    workers: &Workers,
+    new_sink: impl Fn() -> S,
+    cx: &ExecCx<'_>,
+) -> SqlResult<Driven<S>> {
+    let count = workers.count() as u64;
+    let share = rows / count + 1;
+    let piece = if count == 1 { share } else { (share / PIECES).clamp(ROWS as u64, PIECE).min(share) };
+    let shared = Arc::new(Shared {
+        pipeline,
+        snapshot: cx.snapshot.clone(),
+        storage_filters: cx.ctx.execution_paths().storage_filters,
+        // Each worker starts with a preassigned range.
+        next: AtomicU64::new(1 + count * piece),
+        end: rows + 1,
+        piece,
+        has_gaps: AtomicBool::new(false),
+        stops: AtomicBool::new(false),
+    });
+    let jobs = (0..count)
+        .map(|n| Worker::new(new_sink()).work(shared.clone(), (count > 1).then_some(1 + n * piece)))
+        .collect();
+    let (mut sinks, mut gaps, mut stage_rows) = (Vec::new(), Vec::new(), StageRows::default());
+    for worker in workers.run(jobs).await? {
+        sinks.push(worker.sink);
+        gaps.extend(worker.gaps);
+        stage_rows.0.extend(worker.stage_rows.0);
+    }
+    let shared =
+        Arc::into_inner(shared).ok_or_else(|| SqlError::internal("a parallel worker is still running"))?;
+    let unclaimed = shared.next.into_inner();
+    if unclaimed < shared.end {
+        gaps.push((RowId(unclaimed), RowId(shared.end)));
+    }
+    gaps.sort_unstable();
+    Ok(Driven { pipeline: shared.pipeline, sinks, gaps, stage_rows })
+}
+
+fn add_counts(totals: &mut Vec<u64>, counts: &[u64]) {
+    totals.resize(totals.len().max(counts.len()), 0);
+    totals.iter_mut().zip(counts).for_each(|(total, count)| *total += count);
+}
+
+struct Worker<S> {
+    sink: S,
+    gaps: Vec<(RowId, RowId)>,
+    stage_rows: StageRows,
+    /// The rows of each stage in the current range.
+    counts: Vec<u64>,
+    chunks: usize,
+    chunk_rows: usize,
+}
+
+impl<S: Sink> Worker<S> {
+    fn new(sink: S) -> Worker<S> {
+        Worker {
+            sink,
+            gaps: Vec::new(),
+            stage_rows: StageRows::default(),
+            counts: Vec::new(),
+            chunks: 0,
+            chunk_rows: FIRST_ROWS,
+        }
+    }
+
+    /// Reads one range after another from the row id `first` on, or else the whole table.
+    async fn work(mut self, shared: Arc<Shared>, first: Option<u64>) -> SqlResult<Worker<S>> {
+        let (mut scan, mut batch) = (TableScan::new(shared.snapshot.clone()), RowBatch::new());
+        let Some(mut from) = first else {
+            // Only a scan without a range takes the predicate lock of a serializable transaction.
+            self.read(&shared, &mut scan, &mut batch, RowId(u64::MAX)).await?;
+            self.stage_rows.0.push((RowId(0), std::mem::take(&mut self.counts)));
+            return Ok(self);
+        };
+        while from < shared.end {
+            let end = RowId(shared.end.min(from + shared.piece));
+            scan.set_range(RowId(from), end);
+            self.read(&shared, &mut scan, &mut batch, end)
+                .await
+                .inspect_err(|_| shared.stops.store(true, Relaxed))?;
+            self.stage_rows.0.push((RowId(from), std::mem::take(&mut self.counts)));
+            if shared.stops.load(Relaxed) {
+                break;
+            }
+            from = shared.next.fetch_add(shared.piece, Relaxed);
+        }
+        Ok(self)
+    }
+
+    /// Processes the rows of a scan that ends at `end`.
+    async fn read(
+        &mut self,
+        shared: &Shared,
+        scan: &mut TableScan,
+        batch: &mut RowBatch,
+        end: RowId,
+    ) -> SqlResult<()> {
+        let (pipeline, filters) = (&shared.pipeline, shared.storage_filters);
+        loop {
+            scan.offer_or_force_pushdown(filters == ExecutionPathSwitch::Force, || {
+                pipeline.storage_selection(filters)
+            });
+            // A batch ends with a whole leaf, and should still fit in one chunk.
+            if !scan.next_rows(&pipeline.scan.table.store, batch, ROWS * 3 / 4).await? {
+                return Ok(());
+            }
+            let mut at = 0;
+            while let Some(first) = batch.id(at) {
+                if shared.stops.load(Relaxed) || !self.sink.make_room(shared.has_gaps.load(Relaxed)).await? {
+                    shared.stops.store(true, Relaxed);
+                    self.gaps.push((first, end));
+                    return Ok(());
+                }
+                at = self.step(shared, batch, at);
+                yielding::yield_if_due().await;
+            }
+        }
+    }
+
+    /// Processes the chunk that starts at position `from`, and returns its end.
+    fn step(&mut self, shared: &Shared, batch: &RowBatch, from: usize) -> usize {
+        #[cfg(feature = "testing")]
+        super::counters::VECTORIZED_BATCHES.set(super::counters::VECTORIZED_BATCHES.get() + 1);
+        let (began, end) = (Instant::now(), batch.len().min(from + self.chunk_rows));
+        let (texts, mut counts) = (TextArena::default(), Vec::new());
+        let chunk = shared.pipeline.chunk((batch, &texts), from..end, &mut counts);
+        self.chunks += 1;
+        if chunk.and_then(|chunk| if chunk.len() == 0 { Ok(()) } else { self.sink.take(chunk) }).is_ok() {
+            add_counts(&mut self.counts, &counts);
+        } else {
+            self.gaps.push((batch.get(from).0, RowId(batch.get(end - 1).0.0 + 1)));
+            shared.has_gaps.store(true, Relaxed);
+            // Stop if many chunks would be processed twice, first here and then by the row executor.
+            if self.gaps.len() > ODD_MAX.max(self.chunks / ODD_SHARE) || !self.sink.allows_gaps() {
+                shared.stops.store(true, Relaxed);
+            }
+        }
+        let is_slow = began.elapsed() > yielding::TIME_SLICE;
+        self.chunk_rows = if is_slow { self.chunk_rows.div_ceil(2) } else { ROWS.min(2 * self.chunk_rows) };
+        end
+    }
+}

@@ -1,0 +1,163 @@
+//! Runs a pipeline ahead of a consumer that needs rows, such as a hash table or index lookups. The rows keep the order of a serial
+//! scan. Once memory is full or a chunk falls back, the row executor produces the remaining rows.
+
+use std::collections::VecDeque;
+use std::sync::Arc;
+use std::sync::atomic::AtomicUsize;
+use std::sync::atomic::Ordering::Relaxed;
+
+use sextant_catalog::RowBatch;
+use sextant_query::expr::{EvalCx, Expr};
+use sextant_query::plan::Work;
+use sextant_tables::table::RowId;
+use sextant_values::{Datum, SqlResult};
+
+use super::code::Typed;
+use super::drive::{Driven, Sink, drive};
+use super::eval::Chunk;
+use super::parallel::Parallelism;
+use super::{Pipeline, RowFallback, VectorResult, tree};
+use crate::ExecCx;
+use crate::node::Node;
+use crate::spill::{hash_budget, row_size};
+
+/// The output columns of a pipeline, with `None` for those that are always NULL.
+pub(super) type Outputs = Arc<[Option<Typed>]>;
+
+/// Compiles the output expressions of a pipeline. Returns `None` if one of them computes a value.
+pub(super) fn outputs(pipeline: &Pipeline, given: &[Expr], eval: &EvalCx<'_>) -> Option<Outputs> {
+    let output = |expr: &Expr| match expr {
+        Expr::Column(n)
+            if pipeline.scan.needed_columns.get(*n) == Some(&false) && *n < pipeline.scan.width() =>
+        {
+            Some(None)
+        }
+        Expr::Column(n) => Some(pipeline.compiler(eval).column(*n)),
+        Expr::Const(Datum::Null) => Some(None),
+        _ => None,
+    };
+    given.iter().map(output).collect()
+}
+
+/// The first rows of a pipeline.
+pub(super) struct Gathered {
+    pub(super) pipeline: Pipeline,
+    batches: VecDeque<RowBatch>,
+    /// The id of the first table row that has not been processed.
+    pub(super) rest: Option<RowId>,
+    /// The number of rows that the workers found, including any after `rest`.
+    pub(super) found: usize,
+    stage_rows: Vec<u64>,
+    work: Work,
+    workers: usize,
+}
+
+/// Runs a pipeline through the joins whose hash tables are built, and stops soon after `most` rows. With a `most`, the workers
+/// continue to count rows when memory is full.
+pub(super) async fn gather(
+    pipeline: Pipeline,
+    outputs: Outputs,
+    most: Option<usize>,
+    cx: &ExecCx<'_>,
+) -> SqlResult<Gathered> {
+    let rows = pipeline.scan.table.store.row_count_upper_bound().await?;
+    let workers = Parallelism::of(rows, cx).reserve();
+    let (room, found) = (hash_budget(cx).limit() / workers.count(), Arc::<AtomicUsize>::default());
+    let new_sink = || RowSink {
+        outputs: outputs.clone(),
+        batches: Vec::new(),
+        dropped: None,
+        room,
+        found: found.clone(),
+        most,
+    };
+    let (driven, work) = Work::of(drive(pipeline, rows, &workers, new_sink, cx)).await;
+    let Driven { pipeline, sinks, gaps, stage_rows } = driven?;
+    let rest = gaps.iter().map(|(from, _)| *from).chain(sinks.iter().filter_map(|sink| sink.dropped)).min();
+    let is_kept = |id: RowId| rest.is_none_or(|rest| id < rest);
+    let mut batches: Vec<_> =
+        sinks.into_iter().flat_map(|sink| sink.batches).filter(|(id, _)| is_kept(*id)).collect();
+    batches.sort_unstable_by_key(|(id, _)| *id);
+    let batches = batches.into_iter().map(|(_, batch)| batch).collect();
+    let stage_rows = stage_rows.before(rest);
+    Ok(Gathered {
+        pipeline,
+        batches,
+        rest,
+        found: found.load(Relaxed),
+        stage_rows,
+        work,
+        workers: workers.count(),
+    })
+}
+
+impl Gathered {
+    /// Makes `node`, whose rows these are, return them without computing them again.
+    pub(super) fn replace(self, node: &mut Node, cx: &ExecCx<'_>) {
+        tree::record(tree::statistics(node), self.work, &self.stage_rows, self.workers);
+        let mut input = std::mem::replace(node, Node::One(true));
+        let rest = self.rest.map(|rest| {
+            tree::restore(self.pipeline, &mut input);
+            if let Some(scanner) = input.scanner() {
+                scanner.read_parts(vec![(rest, RowId(u64::MAX))], cx);
+            }
+            Box::new(input)
+        });
+        *node = Node::ReadAhead(self.batches, rest);
+    }
+}
+
+struct RowSink {
+    outputs: Outputs,
+    /// The rows of each chunk, with the id of its first table row.
+    batches: Vec<(RowId, RowBatch)>,
+    /// The first table row that was only counted.
+    dropped: Option<RowId>,
+    /// The free memory, in bytes.
+    room: usize,
+    found: Arc<AtomicUsize>,
+    most: Option<usize>,
+}
+
+impl Sink for RowSink {
+    fn take(&mut self, chunk: Chunk<'_>) -> VectorResult<()> {
+        let (id, len) = (chunk.row_id(0), chunk.len());
+        match (self.room > 0).then(|| rows_of(chunk, &self.outputs)) {
+            Some(Ok(batch)) => {
+                self.room = self.room.saturating_sub(batch.rows().map(row_size).sum());
+                self.batches.push((id, batch));
+            }
+            _ if self.most.is_none() => return Err(RowFallback),
+            _ => (self.room, self.dropped) = (0, self.dropped.or(Some(id))),
+        }
+        self.found.fetch_add(len, Relaxed);
+        Ok(())
+    }
+
+    fn allows_gaps(&self) -> bool {
+        false
+    }
+
+    async fn make_room(&mut self, _: bool) -> SqlResult<bool> {
+        Ok(self.most.is_none_or(|most| self.found.load(Relaxed) <= most))
+    }
+}
+
+fn rows_of<'a>(mut chunk: Chunk<'a>, outputs: &'a [Option<Typed>]) -> VectorResult<RowBatch> {
+    outputs.iter().flatten().try_for_each(|output| chunk.load(&output.code))?;
+    let vectors = outputs
+        .iter()
+        .map(|output| output.as_ref().map(|output| Ok((output.code.eval(&chunk)?, output.ty))).transpose());
+    let vectors = vectors.collect::<VectorResult<Vec<_>>>()?;
+    let mut batch = RowBatch::new(outputs.len());
+    batch.reserve(chunk.len());
+    for n in 0..chunk.len() {
+        batch.push_with(|row| {
+            for vector in &vectors {
+                row.push(vector.as_ref().map_or(Ok(Datum::Null), |(vector, ty)| vector.datum(n, *ty))?);
+            }
+            VectorResult::Ok(true)
+        })?;
+    }
+    Ok(batch)
+}
