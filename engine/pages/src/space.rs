@@ -7,9 +7,6 @@
 //! These structures change in the MTR that allocates or frees the page, with the control page latched. An MTR that is dropped or
 //! lost in a crash therefore leaks no page. The layouts are in docs/formats/engine-pages.md.
 
-use std::future::poll_fn;
-use std::task::Poll;
-
 use sextant_redo::{Lsn, PAGE_SIZE, PageId};
 
 use crate::buffer::{BufferPool, Step, StorageError};
@@ -71,8 +68,8 @@ pub(crate) const TRUNK_COUNT_AT: usize = 40;
 pub(crate) const TRUNK_PAGES_AT: usize = 48;
 /// The number of page numbers that one trunk page holds.
 pub const TRUNK_CAPACITY: usize = (PAGE_SIZE - TRUNK_PAGES_AT) / 8;
-/// The number of free pages that are prefetched together.
-const FREE_PAGE_PREFETCH_COUNT: usize = 32;
+/// The number of free pages that are prefetched. The next request is made when half of them have been allocated.
+const FREE_PAGE_PREFETCH_COUNT: usize = 256;
 
 pub(crate) fn u64_at(page: &[u8; PAGE_SIZE], at: usize) -> u64 {
     let mut raw = [0; 8];
@@ -216,20 +213,16 @@ pub async fn copy_origin_pages(
     Ok((end < used).then_some(PageId(end)))
 }
 
-/// Prefetches the free pages that will be allocated next. A previously used page must be read before it is reused, and reading
+/// Starts to read the free pages that will be allocated next. A previously used page must be read before it is reused, and reading
 /// them one at a time takes longer than filling them. `soon` is the number of pages that the caller is about to allocate.
 pub async fn prefetch_free_pages(pool: &BufferPool, soon: usize) -> Result<(), StorageError> {
-    let pages = pool.run(|| next_free(pool, FREE_PAGE_PREFETCH_COUNT)).await?;
-    if pages.iter().take(soon).all(|page| pool.read_resident(*page).is_some()) {
-        return Ok(());
+    let pages = pool.run(|| next_free(pool, FREE_PAGE_PREFETCH_COUNT.min(pool.prefetch_pages_max()))).await?;
+    let mut due = pages.iter().take(soon).chain(pages.get(pages.len() / 2));
+    if due.any(|page| !pool.has_requested(*page))
+        && let Some(pool) = pool.this.upgrade()
+    {
+        pool.prefetch(&pages, 0);
     }
-    let mut reads: Vec<_> = pages.into_iter().map(|page| Box::pin(pool.fetch(page))).collect();
-    // Ignore read errors here. If a page is unreadable, the error is reported when that page is allocated.
-    poll_fn(|cx| {
-        reads.retain_mut(|read| read.as_mut().poll(cx).is_pending());
-        if reads.is_empty() { Poll::Ready(()) } else { Poll::Pending }
-    })
-    .await;
     Ok(())
 }
 

@@ -29,7 +29,7 @@ impl BufferPool {
         in_all: usize,
         selection: &Arc<Selection>,
     ) -> PendingFilteredPages {
-        let is_missing = |page: &PageId| !self.table.shard(*page).knows(*page);
+        let is_missing = |page: &PageId| !self.has_requested(*page);
         let mut pages: Vec<PageId> = leaves.iter().copied().filter(is_missing).collect();
         let staying = self.room_for_scan(pages.len());
         if staying > 0 {

@@ -145,7 +145,10 @@ impl BufferPool {
     /// Reads a page for which the caller is the registered fetcher, and makes it resident.
     pub(super) async fn load(&self, page: PageId, max_wait: Duration) -> Result<Pinned<'_>, StorageError> {
         loop {
-            let image = self.store.read_page(page).await?;
+            let image = match self.read_secondary(page).await {
+                Some(image) => image,
+                None => self.store.read_page(page).await?,
+            };
             verify(page, &image.0)?;
             let claimed = self.claim_frame(max_wait).await?;
             if let Some(pinned) = self.place(page, &image.0, claimed).await? {

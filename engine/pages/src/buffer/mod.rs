@@ -8,6 +8,8 @@
 //! | `pool` | lookup, latching, and CLOCK eviction of durable pages |
 //! | `fetch` | loads pages, with one request per page and never a stale image |
 //! | `prefetch` | prefetches pages for scans in batches |
+//! | `prefetch_window` | decides when a sequence of lookups prefetches |
+//! | `secondary` | the interface of a second cache for evicted pages |
 //! | `bulk_read` | bulk-read pages of large scans, which do not evict the working set |
 //! | `excerpts` | scan pushdown, in which storage returns filtered pages |
 //! | `replay` | applies the writer's log to a replica's resident pages |
@@ -28,8 +30,10 @@ mod hints;
 mod metrics;
 mod pool;
 mod prefetch;
+mod prefetch_window;
 mod replay;
 mod run;
+mod secondary;
 mod size;
 mod step;
 mod table;
@@ -44,7 +48,9 @@ pub use frame::prefetch_slice;
 pub use metrics::PoolStats;
 pub(crate) use pool::Wait;
 pub use pool::{BufferPool, FrameLocation, Pin, ReadGuard};
+pub use prefetch_window::PrefetchWindow;
 pub(crate) use run::LogSpace;
+pub use secondary::SecondaryCache;
 pub use step::{Step, StepInterruption};
 pub use usage::PageUsage;
 

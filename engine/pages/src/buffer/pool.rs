@@ -6,7 +6,7 @@
 //! the page's shard, so no lookup can find the page between the decision and the removal.
 
 use std::ops::Deref;
-use std::sync::Arc;
+use std::sync::{Arc, OnceLock, Weak};
 use std::time::Duration;
 
 use sextant_redo::{Lsn, PAGE_SIZE, PageId, page};
@@ -18,7 +18,7 @@ use super::ghost_list::GhostList;
 use super::hints::FrameHints;
 use super::size::Size;
 use super::table::PageTable;
-use super::{PoolStats, Step, StepInterruption, StorageError, frame, metrics};
+use super::{PoolStats, SecondaryCache, Step, StepInterruption, StorageError, frame, metrics};
 use crate::sync::{AtomicU64, AtomicUsize, Mutex, Ordering};
 
 /// The minimum number of frames: enough for a mini-transaction that splits a tree up to its root, plus a margin.
@@ -33,6 +33,9 @@ pub struct BufferPool {
     /// The LSN at which this volume branched from its origin. See [`LogStore::begins`].
     begins: Lsn,
     pub(super) arena: Arena,
+    pub(super) secondary: OnceLock<Box<dyn SecondaryCache>>,
+    /// The pool itself, for tasks that outlive their caller.
+    pub(crate) this: Weak<BufferPool>,
     /// The progress of a resize. See [`BufferPool::resize`].
     pub(super) size: Mutex<Size>,
     pub(super) left: GhostList,
@@ -146,10 +149,13 @@ impl BufferPool {
         store: Arc<dyn LogStore>,
         frames: usize,
     ) -> Result<Arc<BufferPool>, StorageError> {
-        let pool = Arc::new(BufferPool {
+        let arena = Arena::new(frames)?;
+        let pool = Arc::new_cyclic(|this| BufferPool {
             begins: store.begins(),
             store,
-            arena: Arena::new(frames)?,
+            arena,
+            secondary: OnceLock::new(),
+            this: this.clone(),
             size: Mutex::new(Size::of(frames)),
             left: GhostList::new(frames),
             prefetches_in_flight: AtomicUsize::new(0),
@@ -172,7 +178,8 @@ impl BufferPool {
     pub fn rebind_store(self, store: Arc<dyn LogStore>) -> Arc<BufferPool> {
         let hints = FrameHints::new(self.arena.max_frames());
         let (begins, ensured) = (store.begins(), AtomicU64::new(0));
-        let pool = Arc::new(BufferPool { store, begins, hints, ensured, ..self });
+        let pool =
+            Arc::new_cyclic(|this| BufferPool { this: this.clone(), store, begins, hints, ensured, ..self });
         metrics::watch(&pool);
         pool
     }
@@ -410,6 +417,8 @@ impl BufferPool {
         if shard.frames.get(&id) != Some(&frame) {
             return Ok(None);
         }
+        // The mark of a bulk-read page is read first, because a claim clears it.
+        let secondary = self.secondary.get().map(|cache| (cache, self.arena.is_bulk_read(frame)));
         let Some(claimed) = self.arena.claim(frame) else {
             return Ok(None);
         };
@@ -420,6 +429,11 @@ impl BufferPool {
             return Err(lsn);
         }
         shard.frames.remove(&id);
+        match secondary {
+            Some((cache, true)) => cache.remove_outdated(id, lsn),
+            Some((cache, false)) => cache.insert(id, claimed.bytes()),
+            None => {}
+        }
         self.left.record_eviction(id);
         Counters::add(&self.counters.evictions, 1);
         Ok(Some(claimed))

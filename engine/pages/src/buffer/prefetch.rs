@@ -29,13 +29,21 @@ impl PendingPrefetch {
     /// Registers a prefetch, or returns `None` if the page is already resident or loading.
     fn begin(pool: &Arc<BufferPool>, page: PageId) -> Option<PendingPrefetch> {
         // Check this first and return early, because most requested pages are already cached.
-        if pool.table.shard(page).knows(page) {
+        if pool.has_requested(page) {
             return None;
         }
         let loading = BufferPool::begin_load(Arc::clone(pool), page)?;
         pool.prefetches_in_flight.fetch_add(1, Ordering::Relaxed);
         super::usage::count_read();
         Some(PendingPrefetch(loading))
+    }
+
+    fn spawn_read(self) {
+        tokio::spawn(statement::with_statement_id(statement::current_id(), async move {
+            if let Err(error) = self.read().await {
+                tracing::debug!(%error, "page prefetch failed");
+            }
+        }));
     }
 
     /// Reads the page with a single-page request.
@@ -50,25 +58,34 @@ impl BufferPool {
     /// `in_all` is the total number of pages that the scan will read. If that is too many for the cache, most are treated as
     /// bulk-read pages.
     pub fn prefetch(self: &Arc<Self>, pages: &[PageId], in_all: usize) {
-        let most = (self.arena.len() / SHARE).min(MOST);
+        let most = self.prefetch_pages_max();
         let coming =
             self.begin(pages, most.saturating_sub(self.prefetches_in_flight.load(Ordering::Relaxed)));
-        if coming.is_empty() {
+        let passes_by = self.is_too_small_for(in_all);
+        // Bulk reads bypass the secondary cache, whose pages would be installed like those of the working set.
+        let secondary = self.secondary.get().filter(|_| !passes_by);
+        let (local, remote): (Vec<_>, Vec<_>) =
+            coming.into_iter().partition(|page| secondary.is_some_and(|cache| cache.contains(page.0.page)));
+        local.into_iter().for_each(PendingPrefetch::spawn_read);
+        if remote.is_empty() {
             return;
         }
-        let passes_by = self.is_too_small_for(in_all);
-        let (pool, asker) = (Arc::clone(self), statement::current_id());
-        tokio::spawn(statement::with_statement_id(asker, async move {
+        let pool = Arc::clone(self);
+        tokio::spawn(statement::with_statement_id(statement::current_id(), async move {
             // Request the remaining pages one by one, because storage nodes of older builds do not support
             // multi-page reads.
-            for page in pool.read_together(coming, passes_by).await {
-                tokio::spawn(statement::with_statement_id(asker, async move {
-                    if let Err(error) = page.read().await {
-                        tracing::debug!(%error, "page prefetch failed");
-                    }
-                }));
-            }
+            pool.read_together(remote, passes_by).await.into_iter().for_each(PendingPrefetch::spawn_read);
         }));
+    }
+
+    /// Returns the maximum number of pages with a prefetch in flight.
+    pub(crate) fn prefetch_pages_max(&self) -> usize {
+        (self.arena.len() / SHARE).min(MOST)
+    }
+
+    /// Whether the page is resident or being loaded.
+    pub(crate) fn has_requested(&self, page: PageId) -> bool {
+        self.table.shard(page).knows(page)
     }
 
     /// Loads the non-resident pages while free frames remain, and returns how many it read. This counts as neither a hit nor a

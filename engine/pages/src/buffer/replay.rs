@@ -149,6 +149,9 @@ impl BufferPool {
                 match shard.frames.get(&record.page) {
                     Some(frame) => self.arena.pin(*frame),
                     None => {
+                        if let Some(cache) = self.secondary.get() {
+                            cache.remove_outdated(record.page, record.links.lsn);
+                        }
                         if let Some(load) = shard.loading.get_mut(&record.page) {
                             load.buffered_records.add(record);
                         }

@@ -27,6 +27,12 @@ impl Size {
 }
 
 impl BufferPool {
+    /// Returns the cache's current size in bytes.
+    #[must_use]
+    pub fn size_bytes(&self) -> usize {
+        self.arena.len() * PAGE_SIZE
+    }
+
     /// Limits the cache to `bytes`, up to the size that it was created with. Returns the number of frames that remain to be
     /// released. If that is not 0, call again with the same size. A call takes at most about 20 ms, and blocks access to a page
     /// only while copying it.

@@ -32,6 +32,11 @@ pub(super) fn count_read() {
     READS.set(READS.get() + 1);
 }
 
+#[inline]
+pub(super) fn reads_of_thread() -> u64 {
+    READS.get()
+}
+
 impl PageUsage {
     fn of_thread() -> PageUsage {
         PageUsage { hits: HITS.get(), reads: READS.get(), filtered: FILTERED.get() }
