@@ -282,6 +282,16 @@ pub async fn find_by_key_limited(
     find_with(snapshot, table, index, values, limit, wanted).await
 }
 
+/// Encodes the values of an index's leading columns.
+#[must_use]
+pub fn key_prefix(index: &IndexInfo, values: &[Datum]) -> Vec<u8> {
+    let mut prefix = Vec::new();
+    for (part, value) in index.columns.iter().zip(values) {
+        key::encode(value, part.ty, part.order, &mut prefix);
+    }
+    prefix
+}
+
 async fn find_with(
     snapshot: &Snapshot,
     table: &TableInfo,
@@ -290,10 +300,7 @@ async fn find_with(
     limit: usize,
     wanted: impl Fn(usize) -> bool,
 ) -> SqlResult<Vec<(RowId, Vec<Datum>)>> {
-    let mut prefix = Vec::new();
-    for (part, value) in index.columns.iter().zip(values) {
-        key::encode(value, part.ty, part.order, &mut prefix);
-    }
+    let prefix = key_prefix(index, values);
     let bound = |p: &Vec<u8>| Bound::Included(p.clone());
     let mut scan = IndexScan::new(snapshot, &index.store, bound(&prefix), bound(&prefix), Direction::Forward);
     let (mut entries, mut bytes, mut found) = (RowBatch::new(), Vec::new(), Vec::new());

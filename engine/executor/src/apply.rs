@@ -3,6 +3,7 @@
 use std::sync::Arc;
 
 use sextant_catalog::RowBatch;
+use sextant_pages::buffer::PrefetchWindow;
 use sextant_query::bind::JoinKind;
 use sextant_query::plan::{Apply, Instrumentation, Plan};
 use sextant_values::{Datum, SqlResult};
@@ -10,6 +11,7 @@ use sextant_values::{Datum, SqlResult};
 use super::ExecCx;
 use super::node::{BATCH, Node, values_of};
 use super::scan::FIRST_ROWS;
+use super::scan::prefetch::prefetch_inner_side;
 
 /// The executor node for a LATERAL join.
 pub struct ApplyNode {
@@ -24,6 +26,7 @@ pub struct ApplyNode {
     running: Option<Running>,
     /// The number of rows at which the next batch ends.
     batch_rows: usize,
+    prefetch: PrefetchWindow,
 }
 
 /// The execution of the right side for one left row.
@@ -41,7 +44,17 @@ impl ApplyNode {
         watch: Option<&Instrumentation>,
     ) -> ApplyNode {
         let (batch, watch) = (RowBatch::new(0), watch.cloned());
-        ApplyNode { apply, left, right, watch, batch, row: 0, running: None, batch_rows: BATCH }
+        ApplyNode {
+            apply,
+            left,
+            right,
+            watch,
+            batch,
+            row: 0,
+            running: None,
+            batch_rows: BATCH,
+            prefetch: PrefetchWindow::default(),
+        }
     }
 
     /// Hints that the consumer will stop early; see [`Node::hint_early_stop`].
@@ -74,6 +87,9 @@ impl ApplyNode {
                 Some(running) => running,
                 None => {
                     let args = &self.apply.outer_refs;
+                    if let Some(rows) = self.prefetch.advance(self.row..self.batch.len()) {
+                        Box::pin(prefetch_inner_side(&self.right, args, (&self.batch, rows), cx)).await?;
+                    }
                     let args = cx.eval_with_retry(&mut |eval| values_of(args, left, eval)).await?;
                     let mut node = Node::instrumented(&self.right, self.watch.as_ref());
                     if gives_left {

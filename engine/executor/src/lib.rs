@@ -68,7 +68,7 @@ use std::sync::Arc;
 pub use cursor_rows::{CursorRetention, CursorRows};
 pub use modify::constraints::{EnforceConstraints, check_not_null, enforce_check_constraints};
 pub use modify::dml::ModifyTable;
-pub use modify::foreign_keys::{check_key_visible, check_not_referenced, referenced_key};
+pub use modify::foreign_keys::{ForeignKeyPrefetch, check_key_visible, check_not_referenced, referenced_key};
 pub use modify::instead::InsteadOfPlan;
 pub use modify::refresh::refresh_concurrently;
 pub use modify::returned::{ReturnedRows, ReturnedRowsBuilder};

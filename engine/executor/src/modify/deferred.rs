@@ -8,12 +8,13 @@ use std::sync::Arc;
 use sextant_catalog::ConstraintTiming;
 use sextant_catalog::deferred::{DeferredChecks, PendingCheck, UniqueCheck};
 use sextant_catalog::{ForeignAction, relation};
+use sextant_pages::buffer::PrefetchWindow;
 use sextant_query::bind::{Binder, ForeignKeyLink, TriggerAction};
 use sextant_tables::txn::Transaction;
 use sextant_tables::yielding;
 use sextant_values::{Datum, SqlError, SqlResult};
 
-use super::foreign_keys::{check_not_referenced, lock_referenced_row_if_used};
+use super::foreign_keys::{ForeignKeyPrefetch, check_not_referenced, lock_referenced_row_if_used};
 use crate::{AfterRowEvent, ExecCx};
 
 /// A queued foreign key check or constraint trigger call.
@@ -66,12 +67,15 @@ pub async fn end_statement(cx: &mut ExecCx<'_>) -> SqlResult<()> {
 
 /// Runs checks that have become due.
 pub async fn run_checks(checks: Vec<Arc<dyn PendingCheck>>, cx: &mut ExecCx<'_>) -> SqlResult<()> {
-    let mut links = CurrentLinks::default();
-    for check in checks {
+    let (mut links, mut window) = (CurrentLinks::default(), PrefetchWindow::default());
+    for (at, check) in checks.iter().enumerate() {
+        if let Some(upcoming) = window.advance(at..checks.len()) {
+            lookups_of(&checks[upcoming], cx).start().await?;
+        }
         yielding::yield_if_due().await;
         // Start a new command, so that the check sees all changes so far.
         cx.txn.begin_statement();
-        let check: &(dyn Any + Send + Sync) = &*check;
+        let check: &(dyn Any + Send + Sync) = &**check;
         if let Some(UniqueCheck { table_oid: table, index_oid: index, row_id: row }) = check.downcast_ref() {
             if cx.ctx.applies_remote_change() {
                 continue;
@@ -95,6 +99,23 @@ pub async fn run_checks(checks: Vec<Arc<dyn PendingCheck>>, cx: &mut ExecCx<'_>)
         }
     }
     Ok(())
+}
+
+/// Returns the lookups of the foreign key checks whose tables are unchanged since they were queued.
+fn lookups_of<'c>(checks: &'c [Arc<dyn PendingCheck>], cx: &mut ExecCx<'_>) -> ForeignKeyPrefetch<'c> {
+    let (mut lookups, view) = (ForeignKeyPrefetch::default(), cx.db.catalog.view(Some(cx.txn)));
+    for check in checks {
+        match (&**check as &dyn Any).downcast_ref() {
+            Some(DeferredCheck::KeyExists(link, key)) if link.validity.revalidate(&view) => {
+                lookups.add_referenced(link, key)
+            }
+            Some(DeferredCheck::KeyUnreferenced(link, key)) if link.validity.revalidate(&view) => {
+                lookups.add_referencing(link, key)
+            }
+            _ => {}
+        }
+    }
+    lookups
 }
 
 /// The current definitions of the foreign keys of deferred checks. After queuing a check, the transaction may

@@ -2,6 +2,7 @@
 
 use sextant_catalog::{EntryDecoder, RowBatch};
 use sextant_pages::btree::PositionHint;
+use sextant_pages::buffer::PrefetchWindow;
 use sextant_query::plan::{AccessPath, IndexAccess, Scan};
 use sextant_tables::stats::RelationCounter;
 use sextant_tables::table;
@@ -9,6 +10,7 @@ use sextant_tables::table::{EntryValues, IndexScan, RowId};
 use sextant_values::row::has_large_values;
 use sextant_values::{Datum, SqlResult};
 
+use super::prefetch::prefetch_ranges;
 use super::range::KeyRange;
 use super::skip::SkipScan;
 use super::{DecodeRows, FETCH_MAX, FIRST_ROWS, ROWS_MAX, decode_any, direction, index};
@@ -41,6 +43,8 @@ pub(super) struct IndexState {
     stops_early: bool,
     fetched_rows: u64,
     row_key: Vec<u8>,
+    row_prefetch: PrefetchWindow,
+    range_prefetch: PrefetchWindow,
 }
 
 impl IndexState {
@@ -64,6 +68,8 @@ impl IndexState {
             stops_early: first_rows.is_some(),
             fetched_rows: 0,
             row_key: Vec::new(),
+            row_prefetch: PrefetchWindow::default(),
+            range_prefetch: PrefetchWindow::default(),
         }
     }
 
@@ -170,6 +176,11 @@ impl IndexState {
         bytes: &mut Vec<u8>,
         out: &mut RowBatch,
     ) -> SqlResult<Option<(RowId, usize)>> {
+        if let Some(upcoming) = self.row_prefetch.advance(self.at..self.entries.len()) {
+            let to_fetch = upcoming.map(|at| self.position(at)).filter(|n| self.values.get(*n).is_none());
+            let rows: Vec<_> = to_fetch.filter_map(|n| self.entries.id(n)).collect();
+            Box::pin(scan.table.store.prefetch_rows_by_id(&rows)).await?;
+        }
         let (id, entry_key) = self.entries.get(self.position(self.at));
         self.at += 1;
         if self.near.is_random_access() {
@@ -233,6 +244,9 @@ impl IndexState {
                     return Ok(true);
                 }
                 self.current = None;
+            }
+            if let Some(upcoming) = self.range_prefetch.advance(0..self.ranges.len()) {
+                Box::pin(prefetch_ranges(scan, access, &self.ranges.as_slice()[upcoming])).await?;
             }
             let Some((lower, upper)) = self.ranges.next() else {
                 self.entries.clear();

@@ -6,6 +6,7 @@ use std::collections::{BinaryHeap, HashSet};
 
 use sextant_catalog::RowBatch;
 use sextant_pages::btree::PositionHint;
+use sextant_pages::buffer::PrefetchWindow;
 use sextant_query::expr::{EvalCx, Expr, SortKey};
 use sextant_query::functions::similarity_threshold;
 use sextant_query::plan::{MethodAccess, Scan};
@@ -37,6 +38,7 @@ pub(crate) struct MethodScan {
     near: PositionHint,
     /// The maximum number of rows in the next batch.
     batch: usize,
+    prefetch: PrefetchWindow,
 }
 
 /// The rows of an ordered scan that wait for their turn.
@@ -105,6 +107,7 @@ impl MethodScan {
             },
             near: PositionHint::default(),
             batch: first_rows.unwrap_or(FIRST_ROWS).clamp(1, ROWS_MAX),
+            prefetch: PrefetchWindow::default(),
             source,
         };
         let wants_all = access.order.is_none() && first_rows.is_none() && started.seen.is_some();
@@ -136,6 +139,11 @@ impl MethodScan {
             // The posting lists of GIN count their entries themselves.
             let read = if self.seen.is_some() { self.candidates.len() } else { 0 };
             at.table.stats.index(at.index.oid).add(RelationCounter::RowsRead, read as u64);
+        }
+        if let Some(upcoming) = self.prefetch.advance(0..self.candidates.len()) {
+            let rows: Vec<_> =
+                self.candidates.iter().rev().take(upcoming.len()).map(|next| next.row).collect();
+            Box::pin(at.table.prefetch_rows_by_id(&rows)).await?;
         }
         Ok(self
             .candidates

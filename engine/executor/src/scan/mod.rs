@@ -2,6 +2,7 @@
 
 mod btree;
 mod method;
+pub(crate) mod prefetch;
 pub(crate) mod range;
 mod row_ids;
 mod skip;
@@ -136,24 +137,6 @@ impl Scanner {
             .then(|| self.scan.clone())
     }
 
-    /// Ensures that the buffer has unconsumed rows. Returns false at the end of the table.
-    pub(super) async fn fill(&mut self, cx: &mut ExecCx<'_>) -> SqlResult<bool> {
-        if matches!(self.state, State::Start) {
-            self.state = start(&self.scan, (self.first_rows, self.row_limit), cx).await?;
-        }
-        while let State::Table(reading) = &mut self.state {
-            if reading.taken < reading.batch.len() {
-                return Ok(true);
-            }
-            reading.taken = 0;
-            reading.select(&self.scan, cx);
-            if !reading.scan.next_rows(&self.scan.table.store, &mut reading.batch, ROWS).await? {
-                self.state = State::Done;
-            }
-        }
-        Ok(false)
-    }
-
     /// Restricts the scan to these half-open ranges of row ids.
     pub(super) fn read_parts(&mut self, parts: Vec<(RowId, RowId)>, cx: &ExecCx<'_>) {
         let mut parts = parts.into_iter();
@@ -164,22 +147,6 @@ impl Scanner {
                 State::Table(Box::new(Reading { parts, ..Reading::new(scan) }))
             }
         };
-    }
-
-    /// Calls `f` with the buffered encoded rows and the count of those already consumed.
-    pub(super) fn with_rows<T>(&mut self, f: impl FnOnce(&table::RowBatch, &mut usize) -> T) -> Option<T> {
-        match &mut self.state {
-            State::Table(reading) => Some(f(&reading.batch, &mut reading.taken)),
-            _ => None,
-        }
-    }
-
-    /// Whether all buffered rows have been consumed.
-    pub(super) fn is_at_batch_boundary(&self) -> bool {
-        match &self.state {
-            State::Table(reading) => reading.taken == reading.batch.len(),
-            _ => true,
-        }
     }
 
     /// Returns the next batch of rows that pass the filter, and puts their row ids in `batch_row_ids`.

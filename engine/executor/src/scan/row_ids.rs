@@ -3,6 +3,7 @@
 
 use sextant_catalog::RowBatch;
 use sextant_pages::btree::{Direction, PositionHint};
+use sextant_pages::buffer::PrefetchWindow;
 use sextant_query::plan::{AccessPath, IndexAccess, KeyValues, Scan};
 use sextant_tables::table;
 use sextant_tables::table::{IndexScan, RowId};
@@ -24,6 +25,7 @@ pub(super) struct RowIdScan {
     near: PositionHint,
     /// The maximum number of rows in the next batch.
     batch: usize,
+    prefetch: PrefetchWindow,
 }
 
 impl RowIdScan {
@@ -38,7 +40,12 @@ impl RowIdScan {
         Ok(ids.map(|mut ids| {
             ids.sort_unstable();
             ids.dedup();
-            RowIdScan { ids: ids.into_iter(), near: PositionHint::default(), batch: FIRST_ROWS }
+            RowIdScan {
+                ids: ids.into_iter(),
+                near: PositionHint::default(),
+                batch: FIRST_ROWS,
+                prefetch: PrefetchWindow::default(),
+            }
         }))
     }
 
@@ -51,7 +58,11 @@ impl RowIdScan {
         (ids, out): (&mut Vec<RowId>, &mut RowBatch),
     ) -> SqlResult<bool> {
         let mut fetched = 0;
-        for id in &mut self.ids {
+        loop {
+            if let Some(upcoming) = self.prefetch.advance(0..self.ids.len()) {
+                scan.table.store.prefetch_rows_by_id(&self.ids.as_slice()[upcoming]).await?;
+            }
+            let Some(id) = self.ids.next() else { return Ok(false) };
             if let Some(len) = fetch_row(scan, cx, (id, &mut self.near), bytes, out).await? {
                 ids.push(id);
                 fetched += len;
@@ -61,7 +72,6 @@ impl RowIdScan {
                 return Ok(true);
             }
         }
-        Ok(false)
     }
 }
 

@@ -4,10 +4,11 @@ use std::ops::{Bound, ControlFlow};
 use std::sync::Arc;
 
 use sextant_pages::btree::{Direction, Resume, Tree};
-use sextant_pages::buffer::BufferPool;
+use sextant_pages::buffer::{BufferPool, PrefetchWindow};
 use sextant_values::key::prefix_successor;
 
 use super::index::{entry_key, split_entry};
+use super::prefetch::leaves_from;
 use super::{Index, RowBatch, Table};
 use crate::stats::{RelationCounter, RelationStats};
 use crate::txn::{KeyRange, Snapshot, SsiHandle, TxnError};
@@ -31,6 +32,7 @@ pub struct IndexScan {
     batch_entries: usize,
     /// The statistics of the index, from the first batch on.
     stats: Option<Arc<RelationStats>>,
+    prefetch: PrefetchWindow,
 }
 
 /// What an index-only scan knows about the entries of a batch, besides their keys.
@@ -92,6 +94,7 @@ impl IndexScan {
             tracked: snapshot.tracked.clone(),
             batch_entries: usize::MAX,
             stats: None,
+            prefetch: PrefetchWindow::default(),
         }
     }
 
@@ -137,6 +140,7 @@ impl IndexScan {
             stats.add(RelationCounter::Scans, 1);
             stats
         });
+        self.prefetch_leaves(table, &from);
         let mut resume = self.read_leaf(table.system.pool(), &from, out, values.as_deref_mut()).await?;
         if let Some(tracked) = &self.tracked {
             // SSI requires a key range to be registered before it is read, but a leaf's range is known only
@@ -162,6 +166,20 @@ impl IndexScan {
         };
         self.batch_entries = self.batch_entries.saturating_mul(BATCH_GROWTH);
         Ok(true)
+    }
+
+    /// Starts to read the next leaves of a forward scan that has missed the cache.
+    fn prefetch_leaves(&mut self, table: &Table, from: &Bound<Vec<u8>>) {
+        if self.direction == Direction::Forward
+            && let Some(leaves) = self.prefetch.advance(0..usize::MAX)
+        {
+            let end = match &self.until {
+                Bound::Included(end) | Bound::Excluded(end) => Some(&end[..]),
+                Bound::Unbounded => None,
+            };
+            let leaves = leaves_from(&table.system, &self.tree, (from, end), leaves.len());
+            table.system.shared_pool().prefetch(&leaves.pages, 0);
+        }
     }
 
     /// Whether the whole range has been read.

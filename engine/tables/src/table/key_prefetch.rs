@@ -1,4 +1,4 @@
-//! Prefetches the pages that changes by key will need, for a caller that knows the keys in advance.
+//! Prefetches the pages that lookups by key will need, for a caller that knows the keys in advance.
 
 use std::ops::ControlFlow;
 
@@ -7,12 +7,12 @@ use sextant_pages::btree::{Direction, Tree};
 use super::index::split_entry;
 use super::prefetch::REQUEST;
 use super::row_id::row_key;
-use super::{Index, Table};
+use super::{Index, RowId, Table};
 use crate::txn::TxnError;
 use crate::yielding;
 
-/// The most rows that are prefetched for one key. A unique key has further entries only for dead rows.
-const ROWS_PER_KEY: usize = 2;
+/// The most rows that are prefetched for one key. A scan that finds more prefetches them itself.
+const ROWS_PER_KEY: usize = 4;
 
 impl Table {
     /// Starts to read the leaves of `index` that hold `keys`.
@@ -30,8 +30,8 @@ impl Table {
                 let from = std::ops::Bound::Included(&key[..]);
                 index.tree.scan_leaf(pool, from, Direction::Forward, &mut |entry, _| match split_entry(entry)
                 {
-                    Some((found, row)) if found == key && rows.len() < first + ROWS_PER_KEY => {
-                        rows.push(row_key(row.0));
+                    Some((found, row)) if found.starts_with(key) && rows.len() < first + ROWS_PER_KEY => {
+                        rows.push(row);
                         ControlFlow::Continue(())
                     }
                     _ => ControlFlow::Break(()),
@@ -40,7 +40,19 @@ impl Table {
             .await?;
             yielding::yield_if_due_amortized().await;
         }
-        self.prefetch_leaves(self.tree, &rows).await
+        self.prefetch_rows_by_id(&rows).await
+    }
+
+    /// Reads the entries of `index` that start with one of `keys`, and starts to read their rows.
+    pub async fn prefetch_lookups(&self, index: &Index, keys: &[Vec<u8>]) -> Result<(), TxnError> {
+        self.prefetch_entries(index, keys).await?;
+        self.prefetch_rows(index, keys).await
+    }
+
+    /// Starts to read the leaves that hold `rows`.
+    pub async fn prefetch_rows_by_id(&self, rows: &[RowId]) -> Result<(), TxnError> {
+        let keys: Vec<_> = rows.iter().map(|row| row_key(row.0)).collect();
+        self.prefetch_leaves(self.tree, &keys).await
     }
 
     async fn prefetch_leaves(&self, tree: Tree, keys: &[impl AsRef<[u8]> + Sync]) -> Result<(), TxnError> {

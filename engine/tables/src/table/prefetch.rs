@@ -38,7 +38,7 @@ pub(super) struct ReadAhead {
 }
 
 /// Returns at most `most` leaves of a tree, starting at a key bound.
-fn leaves_from(
+pub(super) fn leaves_from(
     system: &TransactionSystem,
     tree: &Tree,
     (from, end): (&Bound<Vec<u8>>, Option<&[u8]>),
@@ -112,19 +112,21 @@ impl ReadAhead {
 /// The prefetch state of a pass over a whole tree.
 #[derive(Debug, Default)]
 pub(super) struct TreePrefetch {
-    /// The number of requested leaves that have not been read yet.
-    asked: usize,
+    /// The number of leaves to read before the next request.
+    until_next: usize,
 }
 
 impl TreePrefetch {
     /// Prefetches more leaves if needed. Call this before reading each leaf.
     pub(super) fn next(&mut self, system: &TransactionSystem, tree: &Tree, from: &Bound<Vec<u8>>) {
-        if self.asked <= REQUEST / 2 {
+        if self.until_next == 0 {
             // These leaves are not fetched as bulk-read pages, because the caller looks the rows up again and needs their leaf to
             // stay cached.
-            system.shared_pool().prefetch(&leaves_from(system, tree, (from, None), REQUEST).pages, 0);
-            self.asked = REQUEST;
+            let pages = leaves_from(system, tree, (from, None), MOST).pages;
+            pages.chunks(REQUEST).for_each(|some| system.shared_pool().prefetch(some, 0));
+            // A short list ends with its parent node, and the next one can be requested only from there.
+            self.until_next = pages.len().clamp(1, REQUEST);
         }
-        self.asked -= 1;
+        self.until_next -= 1;
     }
 }

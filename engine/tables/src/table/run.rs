@@ -23,15 +23,21 @@ const SORTED_AT_ONCE: usize = 8192;
 /// The size of the row id at the end of an index entry, in bytes.
 const ROW: usize = 8;
 
+/// Prefetches the free pages that the next step of a run may need, and returns the log bytes to reserve for it.
+async fn prepare_step(pool: &BufferPool, rest: &[RunEntry<'_>]) -> Result<u64, TxnError> {
+    let log = max_run_log_bytes(rest);
+    if log > FEW_PAGES {
+        space::prefetch_free_pages(pool, (log / PAGE_SIZE as u64) as usize + 1).await?;
+    }
+    Ok(log)
+}
+
 /// Inserts new entries, given in ascending order. Entries for the same leaf are inserted together.
 pub(super) async fn put_run(pool: &BufferPool, tree: &Tree, run: &[RunEntry<'_>]) -> Result<(), TxnError> {
     let mut rest = run;
     while !rest.is_empty() {
         yielding::yield_if_due().await;
-        let log = max_run_log_bytes(rest);
-        if log > FEW_PAGES {
-            space::prefetch_free_pages(pool, (log / PAGE_SIZE as u64) as usize + 1).await?;
-        }
+        let log = prepare_step(pool, rest).await?;
         let step = |mtr: &mut MiniTxn<'_>| tree.insert_sorted(mtr, rest, &mut RunFilter::New);
         let done = pool.write_with_reservation(log, step).await?.0;
         rest = &rest[done..];
@@ -50,12 +56,13 @@ async fn put_unique_run(
     while at < run.len() {
         yielding::yield_if_due().await;
         let rest = &run[at..];
+        let log = prepare_step(pool, rest).await?;
         let mut here = Vec::new();
         let step = |mtr: &mut MiniTxn<'_>| {
             here.clear();
             tree.insert_sorted(mtr, rest, &mut RunFilter::Alone(ROW, &mut here))
         };
-        let done = pool.write_with_reservation(max_run_log_bytes(rest), step).await?.0;
+        let done = pool.write_with_reservation(log, step).await?.0;
         refused.extend(here.iter().map(|n| at + n));
         at += done;
     }

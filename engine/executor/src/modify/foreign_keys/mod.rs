@@ -12,10 +12,12 @@
 //! | `actions` | CASCADE, SET NULL, SET DEFAULT |
 //! | `statement_triggers` | statement-level triggers that CTEs and actions share |
 //! | `rows` | finding referenced and referencing rows |
+//! | `prefetch` | prefetching for a series of checks |
 //! | `trigger_spill` | spilling the queue of AFTER ROW trigger events |
 
 mod actions;
 mod check;
+mod prefetch;
 mod rows;
 mod run;
 mod statement_triggers;
@@ -26,6 +28,7 @@ use std::sync::Arc;
 
 pub(crate) use check::lock_referenced_row_if_used;
 pub use check::{check_key_visible, check_not_referenced, referenced_key};
+pub use prefetch::ForeignKeyPrefetch;
 use rows::{encoded, same_key, same_text};
 pub(crate) use run::run_queues;
 use sextant_catalog::{ForeignAction, TableInfo};

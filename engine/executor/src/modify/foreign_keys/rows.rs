@@ -85,7 +85,7 @@ async fn scan_for(
 }
 
 /// Converts a key to the order and types of an index's leading columns. Returns `None` if a value is out of range for its column.
-fn in_order(index: &IndexInfo, columns: &[usize], key: &[Datum]) -> Option<Vec<Datum>> {
+pub(super) fn in_order(index: &IndexInfo, columns: &[usize], key: &[Datum]) -> Option<Vec<Datum>> {
     let leading = index.columns.iter().take(columns.len());
     leading
         .map(|part| {

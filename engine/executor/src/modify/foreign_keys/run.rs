@@ -7,6 +7,7 @@ use std::collections::VecDeque;
 
 use sextant_catalog::deferred::DeferredChecks;
 use sextant_catalog::{ForeignAction, ObjectAddress};
+use sextant_pages::buffer::PrefetchWindow;
 use sextant_query::bind::{ForeignKeyGraph, ForeignKeyLink};
 use sextant_tables::yielding;
 use sextant_values::SqlResult;
@@ -14,7 +15,7 @@ use sextant_values::SqlResult;
 use super::actions::{apply_action, assigned_columns};
 use super::check::{check_not_referenced, lock_referenced_row, lock_referenced_row_or_check_unused};
 use super::statement_triggers::{StatementTriggers, TriggeringStatement};
-use super::{AfterEvent, AfterEventQueue, RemovedKey};
+use super::{AfterEvent, AfterEventQueue, ForeignKeyPrefetch, RemovedKey};
 use crate::ExecCx;
 use crate::modify::deferred::{self, DeferredCheck};
 use crate::modify::self_modified::has_run_others;
@@ -86,7 +87,12 @@ impl<'a> EventRunner<'a> {
     ) -> SqlResult<()> {
         let mut stored = queue.waiting.read().await?;
         let tables = queue.transition_tables.as_deref();
-        for event in queue.todo {
+        let (mut events, mut window) = (queue.todo.into_iter(), PrefetchWindow::default());
+        loop {
+            if let Some(upcoming) = window.advance(0..events.len()) {
+                lookups_of(&events.as_slice()[upcoming], cx).start().await?;
+            }
+            let Some(event) = events.next() else { return Ok(()) };
             yielding::yield_if_due().await;
             if !matches!(&event, AfterEvent::Gone(key) if key.continues_command) {
                 // Start a new command, so that the changes so far are visible and their rows can be modified again.
@@ -127,7 +133,6 @@ impl<'a> EventRunner<'a> {
                 }
             }
         }
-        Ok(())
     }
 
     /// Applies a referential action, and queues the events of the rows that it modifies.
@@ -171,6 +176,18 @@ impl<'a> EventRunner<'a> {
         }
         Ok(())
     }
+}
+
+fn lookups_of<'e>(events: &'e [AfterEvent], cx: &ExecCx<'_>) -> ForeignKeyPrefetch<'e> {
+    let mut lookups = ForeignKeyPrefetch::default();
+    for event in events {
+        match event {
+            AfterEvent::Refers(link, key) if !is_deferred(link, cx) => lookups.add_referenced(link, key),
+            AfterEvent::Gone(key) => lookups.add_referencing(&key.link, &key.old),
+            _ => {}
+        }
+    }
+    lookups
 }
 
 /// Whether the foreign key's check is deferred until COMMIT.

@@ -3,7 +3,8 @@
 use std::sync::Arc;
 
 use sextant_catalog::{ForeignAction, ForeignKeyInfo, IndexInfo, NewForeignKey, Relation, TableInfo, stored};
-use sextant_executor::{check_key_visible, check_not_referenced, referenced_key};
+use sextant_executor::{ForeignKeyPrefetch, check_key_visible, check_not_referenced, referenced_key};
+use sextant_pages::buffer::PrefetchWindow;
 use sextant_parser::ast;
 use sextant_parser::ast::{ForeignKeyAction, ForeignKeyMatch, References};
 use sextant_query::bind::are_key_compatible;
@@ -110,17 +111,22 @@ impl Ddl<'_> {
         let latest = self.txn.latest_snapshot();
         let mut scan = TableScan::new(latest.clone());
         let mut batch = RowBatch::new();
-        // Adjacent rows often reference the same key, so skip repeated lookups.
-        let mut last: Option<Vec<Datum>> = None;
+        let mut window = PrefetchWindow::default();
         while scan.next_batch(&table.store, &mut batch).await? {
+            let mut keys: Vec<SqlResult<Vec<Datum>>> = Vec::with_capacity(batch.len());
             for (id, bytes) in batch.iter() {
-                let wanted = |n| link.foreign_key.columns.contains(&n);
-                let row = stored::decode(table, id, bytes, wanted).await?;
-                let Some(key) = referenced_key(&link, &row)? else { continue };
-                if last.as_ref() != Some(&key) {
-                    check_key_visible(&link, &key, &latest).await?;
-                    last = Some(key);
+                let row = stored::decode(table, id, bytes, |n| link.foreign_key.columns.contains(&n)).await?;
+                keys.extend(referenced_key(&link, &row).transpose());
+            }
+            // Adjacent rows often reference the same key, so skip repeated lookups.
+            keys.dedup_by(|a, b| matches!((a, b), (Ok(a), Ok(b)) if a == b));
+            for (at, key) in keys.iter().enumerate() {
+                if let Some(upcoming) = window.advance(at..keys.len()) {
+                    let mut lookups = ForeignKeyPrefetch::default();
+                    keys[upcoming].iter().flatten().for_each(|key| lookups.add_referenced(&link, key));
+                    lookups.start().await?;
                 }
+                check_key_visible(&link, key.as_ref().map_err(Clone::clone)?, &latest).await?;
             }
         }
         Ok(())
