@@ -116,8 +116,8 @@ async fn large_values_are_asked_too() {
     let error = c.err("create unique index concurrently t_s on t (right(s, 20))").await;
     assert_eq!((error.sqlstate, &*error.message), ("23505", "could not create unique index \"t_s\""));
     c.run(&["drop index t_s", "delete from t where id = 20"]).await;
-    // This value is too large to compute an index key from.
-    c.sql("insert into t values (21, repeat('y', 300000))").await;
+    // This value is too large to compute an index key from, because it exceeds a quarter of the cache.
+    c.sql("insert into t values (21, repeat('y', 9000000))").await;
     assert_eq!(c.err("create unique index concurrently t_s on t (right(s, 20))").await.sqlstate, "54000");
     c.run(&["drop index concurrently t_s", "delete from t where id = 21"]).await;
     c.sql("create unique index concurrently t_s on t (right(s, 20))").await;

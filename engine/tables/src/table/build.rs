@@ -185,7 +185,7 @@ impl Index {
                 let KeyExtractor::One(key_of) = &self.key_of else { return Ok(()) };
                 let key = match has_large_values(bytes) {
                     true => {
-                        let step = || table.with_key_values(row, bytes, &self.reads);
+                        let step = || table.with_key_values(row, bytes, self);
                         key_of(&table.system.pool().run(step).await?)
                     }
                     false => key_of(bytes),
@@ -398,6 +398,7 @@ struct LeafRows {
     bytes: Vec<u8>,
     /// The id of each row and its end offset in `bytes`.
     ends: Vec<(RowId, usize)>,
+    prefetch: TreePrefetch,
 }
 
 impl LeafRows {
@@ -408,6 +409,7 @@ impl LeafRows {
         from: Bound<Vec<u8>>,
     ) -> Result<Option<Bound<Vec<u8>>>, TxnError> {
         yielding::yield_if_due().await;
+        self.prefetch.next(&table.system, &table.tree, &from);
         let pool = table.system.pool();
         let step = || {
             self.bytes.clear();

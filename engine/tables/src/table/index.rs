@@ -115,7 +115,7 @@ impl Index {
         if !header.large {
             return Ok(key_of(bytes));
         }
-        Ok(key_of(&table.with_key_values(row, bytes, &self.reads)?))
+        Ok(key_of(&table.with_key_values(row, bytes, self)?))
     }
 
     /// Returns all keys of a row version.

@@ -35,7 +35,7 @@ impl Index {
         if !header.large {
             return Ok(Some(bytes.into()));
         }
-        match table.with_key_values(row, bytes, &self.reads) {
+        match table.with_key_values(row, bytes, self) {
             Err(StepInterruption::Failed(StorageError::KeySourceTooLarge { .. })) => Ok(None),
             whole => whole.map(Some),
         }

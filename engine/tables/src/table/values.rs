@@ -25,8 +25,9 @@ use sextant_values::large;
 use sextant_values::large::{LargeRef, LargeValueInliner};
 
 use super::garbage::{Candidate, GarbageKind};
+use super::prefetch::leaves_from;
 use super::run::put_run;
-use super::{RowId, Table};
+use super::{Index, RowId, Table};
 use crate::txn::{Transaction, TxId, TxnError};
 use crate::yielding;
 
@@ -34,7 +35,7 @@ use crate::yielding;
 const CHUNK: usize = 3600;
 /// The first key of the large values in a table's tree. All smaller keys belong to rows.
 const FIRST: u64 = sextant_redo::excerpt::ROWS_END;
-/// The maximum size, in bytes, of a value from which an index computes keys.
+/// The maximum size, in bytes, of a value from which an index method computes keys.
 pub const MAX_INDEXED_VALUE_BYTES: usize = 256 << 10;
 /// The maximum number of bytes preallocated for a value before any of it is read.
 const SET_ASIDE: usize = 1 << 20;
@@ -110,6 +111,16 @@ impl<'v> Reading<'v> {
 
     fn is_whole(&self) -> bool {
         self.done() == self.at.len as usize
+    }
+
+    /// Starts to read the next leaves of the value, so that a step is not repeated for each of them.
+    fn prefetch(&self, table: &Table) {
+        let (from, end) = (
+            Bound::Included(self.from.clone()),
+            chunk_key(self.row, self.at.writer, self.at.number, u32::MAX),
+        );
+        let leaves = leaves_from(&table.system, &self.tree, (&from, Some(&end)), usize::MAX);
+        table.system.shared_pool().prefetch(&leaves.pages, 0);
     }
 
     /// Reads the value's chunks from one leaf.
@@ -240,24 +251,29 @@ impl Table {
         &self,
         row: RowId,
         bytes: &'b [u8],
-        wanted: &[usize],
+        index: &Index,
     ) -> Step<Cow<'b, [u8]>> {
         let mut filling = LargeValueInliner::new(bytes).ok_or_else(|| damaged_list(&self.tree))?;
         let mut missing = filling.unfetched_columns();
-        missing.retain(|(column, _)| wanted.contains(column));
+        missing.retain(|(column, _)| index.reads.contains(column));
         if missing.is_empty() {
             return Ok(bytes.into());
         }
+        // A B-tree has no key that stands for a value too long to read. Its limit only ensures that the step's pages fit in the cache.
+        let limit = match index.method() {
+            Some(_) => MAX_INDEXED_VALUE_BYTES,
+            None => MAX_INDEXED_VALUE_BYTES.max(self.system.pool().size_bytes() / 4 / missing.len()),
+        };
         for (column, at) in missing {
-            if at.len as usize > MAX_INDEXED_VALUE_BYTES {
-                let (len, limit) = (at.len as usize, MAX_INDEXED_VALUE_BYTES);
+            let len = at.len as usize;
+            if len > limit {
                 return Err(StorageError::KeySourceTooLarge { len, limit }.into());
             }
             let into = filling.buffer_mut();
             let start = into.len();
             let mut reading = Reading::new(self.tree, row, at, into);
             while !reading.is_whole() {
-                reading.step(self.system.pool())?;
+                reading.step(self.system.pool()).inspect_err(|_| reading.prefetch(self))?;
             }
             filling.record_fetched(column, start);
         }
