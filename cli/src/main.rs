@@ -69,6 +69,7 @@ mod logs;
 mod managed;
 mod manual;
 mod members;
+mod memory_defaults;
 mod migrate;
 mod node;
 mod private_file;
@@ -365,7 +366,7 @@ fn main() -> ExitCode {
 
 /// Runs `sextant bench`. The benchmarked cluster runs this same binary.
 fn bench(arguments: &sextant_bench::BenchArgs) -> Result<(), Box<dyn std::error::Error>> {
-    Ok(sextant_bench::run(arguments, &std::env::current_exe()?)?)
+    Ok(sextant_bench::run_guarded(arguments, &std::env::current_exe()?)?)
 }
 
 fn on(mut builder: Builder, work: impl FnOnce(&Runtime) -> ExitCode) -> ExitCode {

@@ -6,13 +6,14 @@ use std::time::Duration;
 
 use serde::Deserialize;
 use sextant_meta::promotion::{TIER_DEFAULT, TIER_MAX};
-use sextant_redo::{Geometry, SegmentLayout};
+use sextant_redo::{AzId, Geometry, SegmentLayout};
 use sextant_values::password::Verifier;
 use sextant_volume::Candidacy;
 
 use crate::audit::classes::AuditClasses;
 use crate::auth;
 use crate::auth::rules::Network;
+use crate::local_cache;
 use crate::server::Limits;
 
 /// The settings of `sextant engine`.
@@ -47,18 +48,26 @@ pub struct EngineConfig {
     /// tier 0 for a preferred engine.
     #[serde(default = "default_tier")]
     pub tier: u8,
+    /// The engine's availability zone, whose storage nodes it prefers for page reads. Default: none.
+    #[serde(default)]
+    pub az: Option<AzId>,
     /// The name of the volume's database. A database with a different name or no name is renamed. Default: unchanged, and
     /// `postgres` in a new volume.
     #[serde(default)]
     pub database: Option<String>,
-    /// The page cache size, in bytes. Default 256 MiB, which is enough for a trial and fits on a laptop together with six storage
-    /// nodes.
+    /// The page cache size, in bytes. Default 256 MiB, which `sextant engine` replaces with a share of the host's memory.
     #[serde(default = "default_cache_bytes")]
     pub cache_bytes: usize,
     /// The minimum page cache size. The cache scales with the load between this and `cache_bytes`. Default: fixed at
     /// `cache_bytes`.
     #[serde(default)]
     pub cache_bytes_min: Option<usize>,
+    /// The size of the second page cache, on the local disk, in bytes. Default 0, which disables it.
+    #[serde(default)]
+    pub local_cache_bytes: u64,
+    /// The directory for the local cache. Default: `temp_dir`.
+    #[serde(default)]
+    pub local_cache_dir: Option<PathBuf>,
     /// The limit on the memory beside the page cache, in bytes. Statements that would exceed it fail. Default: 60 % of what the page
     /// cache leaves of the host's or the cgroup's memory.
     #[serde(default)]
@@ -209,9 +218,12 @@ impl EngineConfig {
             meta,
             instance,
             tier: default_tier(),
+            az: None,
             database: None,
             cache_bytes: default_cache_bytes(),
             cache_bytes_min: None,
+            local_cache_bytes: 0,
+            local_cache_dir: None,
             memory_bytes_max: None,
             processors_max: None,
             processors_min: None,
@@ -340,6 +352,15 @@ impl EngineConfig {
                 "`cache_bytes_min` must be between 4 MiB and `cache_bytes` ({})",
                 self.cache_bytes
             ));
+        }
+        if self.local_cache_bytes != 0 && !local_cache::BYTES.contains(&self.local_cache_bytes) {
+            return Err(format!(
+                "`local_cache_bytes` is {}; it must be from 16 MiB to 16 TiB, or 0 for no local cache",
+                self.local_cache_bytes
+            ));
+        }
+        if let Some(dir) = self.local_cache_dir.as_ref().filter(|dir| !dir.is_dir()) {
+            return Err(format!("`local_cache_dir` is not a directory: {}", dir.display()));
         }
         let most = self.processors_max.unwrap_or(f64::INFINITY);
         if [self.processors_max, self.processors_min].iter().flatten().any(|n| !(0.1..=most).contains(n)) {

@@ -340,6 +340,7 @@ pub(crate) async fn serve_new(
 ) -> Result<(), EngineError> {
     let pool =
         BufferPool::new(store, config.cache_bytes).map_err(|error| SqlError::from(TxnError::from(error)))?;
+    crate::local_cache::attach(config, &pool);
     serve_with_pool(config, pool, volume, port, probe, shutdown).await
 }
 

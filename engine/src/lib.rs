@@ -6,7 +6,7 @@
 //! | `sextant-values` | [`types`] | PostgreSQL's types: text and binary formats, ordering, rows |
 //! | `sextant-tables` | [`txn`], [`table`], [`spill`] | row versions, snapshots as LSNs, blocking row locks |
 //! | `sextant-sql` | [`catalog`], [`sql`] | PostgreSQL's grammar and errors; Sextant's own binder, planner and executor |
-//! | this one | [`wire`], [`session`], [`server`], [`auth`], [`audit`], [`front`], [`run`], `replica`, `subscription`, `scheduler`, `region`, `prewarm`, `capacity`, `auto_pause` | the wire protocol; transaction blocks, prepared statements, portals and COPY; authentication; auditing; the process; read replicas; the workers of subscriptions; scheduled jobs; cross-region replication; cache prewarming; autoscaling; auto-pause |
+//! | this one | [`wire`], [`session`], [`server`], [`auth`], [`audit`], [`front`], [`run`], `replica`, `subscription`, `scheduler`, `region`, `prewarm`, `local_cache`, `capacity`, `auto_pause` | the wire protocol; transaction blocks, prepared statements, portals and COPY; authentication; auditing; the process; read replicas; the workers of subscriptions; scheduled jobs; cross-region replication; cache prewarming; the cache on the local disk; autoscaling; auto-pause |
 //!
 //! A crate may depend only on those above it in this table.
 
@@ -23,6 +23,7 @@ mod deprecated;
 mod feature_level;
 pub mod front;
 mod http;
+mod local_cache;
 mod metrics;
 mod port;
 mod prewarm;

@@ -41,6 +41,7 @@ pub(crate) fn register() {
     crate::auto_pause::register_metrics();
     crate::server::register_metrics();
     crate::session::register_metrics();
+    crate::local_cache::register_metrics();
     crate::prewarm::register_metrics();
     crate::subscription::register_metrics();
     sextant_logical::register_metrics();

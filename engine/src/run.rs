@@ -285,6 +285,7 @@ async fn open_own(
     let mut reach = Lsn::ZERO;
     loop {
         let (volume, opened) = open(config, if_missing, meta, candidacy, reach).await?;
+        volume.prefer_zone(config.az);
         match region::follow(config, meta, probe, &volume, &opened).await? {
             region::Next::Serve => return Ok((volume, opened)),
             region::Next::Open { reach: next } => reach = next,

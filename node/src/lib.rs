@@ -21,6 +21,7 @@ mod deprecated;
 pub mod disk_space;
 pub mod encryption;
 pub mod exit;
+pub mod host_memory;
 pub mod http;
 pub mod http_get;
 mod http_port;

@@ -27,6 +27,7 @@ use sextant_node::cluster_transport;
 use sextant_redo::SegmentLayout;
 
 use super::DevError;
+use crate::memory_defaults::{ENGINE_CACHE, MemoryDefault, STORAGE_MEMORY, STORAGE_PAGE_CACHE};
 
 /// The default base port, close to PostgreSQL's 5432.
 pub(crate) const DEFAULT_BASE_PORT: u16 = 5440;
@@ -135,6 +136,8 @@ pub(crate) struct Layout {
     pub(crate) pause_after_s: Option<u64>,
     /// Page cache size of each engine, if not the default.
     pub(crate) cache_bytes: Option<u64>,
+    /// Size of each engine's cache on the local disk, if it has one.
+    pub(crate) local_cache_bytes: Option<u64>,
     /// Pages per protection group of a new volume, if not the default.
     pub(crate) pages_per_pg: Option<u64>,
     /// The router's `pool_size`.
@@ -175,6 +178,7 @@ impl Layout {
             tls_dir: None,
             pause_after_s: None,
             cache_bytes: None,
+            local_cache_bytes: None,
             pages_per_pg: None,
             pool_size: None,
             children,
@@ -275,6 +279,11 @@ impl Layout {
             Role::Segment => {
                 option("--data", child.data.clone().into());
                 option("--az", child.az.unwrap_or(0).to_string().into());
+                option("--memory-bytes", self.memory_share(&STORAGE_MEMORY, child.role).to_string().into());
+                option(
+                    "--page-cache-bytes",
+                    self.memory_share(&STORAGE_PAGE_CACHE, child.role).to_string().into(),
+                );
                 self.encryption_key.iter().for_each(|key| option("--encryption-key-file", key.into()));
                 self.of(Role::Meta).for_each(|member| option("--meta", member.address.to_string().into()));
             }
@@ -286,7 +295,14 @@ impl Layout {
                     option("--ssl-cert-file", dir.join(cluster_transport::CERTIFICATE_FILE).into());
                     option("--ssl-key-file", dir.join(cluster_transport::PRIVATE_KEY_FILE).into());
                 }
-                self.cache_bytes.iter().for_each(|bytes| option("--cache-bytes", bytes.to_string().into()));
+                let share = || (child.id > 0).then(|| self.memory_share(&ENGINE_CACHE, child.role));
+                if let Some(bytes) = self.cache_bytes.or_else(share) {
+                    option("--cache-bytes", bytes.to_string().into());
+                }
+                if let Some(bytes) = self.local_cache_bytes {
+                    option("--local-cache-bytes", bytes.to_string().into());
+                    option("--local-cache-dir", self.dir.clone().into());
+                }
                 self.pages_per_pg.iter().for_each(|pages| option("--pages-per-pg", pages.to_string().into()));
                 self.of(Role::Meta).for_each(|member| option("--meta", member.address.to_string().into()));
                 // Engine 0 stands for those of endpoints, which get the rest from the metadata group.
@@ -317,6 +333,11 @@ impl Layout {
             }
         }
         out
+    }
+
+    /// Returns a memory setting for a process of `role`. The engines share one half of the host, and the storage nodes the other.
+    fn memory_share(&self, default: &MemoryDefault, role: Role) -> u64 {
+        default.for_part_of_host(2 * self.of(role).count()) as u64
     }
 
     fn of(&self, role: Role) -> impl Iterator<Item = &ChildSpec> {

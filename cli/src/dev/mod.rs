@@ -78,9 +78,12 @@ struct Start {
     /// Seconds without clients after which engines pause: they release memory and resume for the next client. Default: never
     #[arg(long, value_name = "S", value_parser = clap::value_parser!(u64).range(1..))]
     pause_after_s: Option<u64>,
-    /// Page cache of each engine in bytes, 4 MiB at least. Default: 268435456 (256 MiB)
+    /// Page cache of each engine in bytes, 4 MiB at least. Default: the engines share an eighth of the host's memory
     #[arg(long, value_name = "BYTES", value_parser = clap::value_parser!(u64).range(4 << 20..))]
     cache_bytes: Option<u64>,
+    /// Cache on the local disk for each engine in bytes, 16 MiB at least. Default: none
+    #[arg(long, value_name = "BYTES", value_parser = clap::value_parser!(u64).range(16 << 20..))]
+    local_cache_bytes: Option<u64>,
     /// Pages of 8 KiB per protection group; use a small value to watch a volume grow. Applies at the first start only. Default: 10
     /// GiB
     #[arg(long, value_name = "PAGES", value_parser = clap::value_parser!(u64).range(64..))]
@@ -238,6 +241,7 @@ async fn start(start: Start, logs: Logs) -> Result<(), DevError> {
     }
     let mut layout = layout(&dir, kept, &start, by_load.as_ref())?;
     (layout.pause_after_s, layout.cache_bytes) = (start.pause_after_s, start.cache_bytes);
+    layout.local_cache_bytes = start.local_cache_bytes;
     (layout.pages_per_pg, layout.pool_size) = (start.pages_per_pg, start.pool_size);
     // Never regenerate a lost key: a new one could not decrypt the existing data.
     if let Some(path) = layout.encryption_key.as_ref().filter(|_| is_new) {

@@ -11,7 +11,7 @@ use sextant_engine::auth::rules::Network;
 use sextant_node::cluster_transport::Mode;
 use sextant_node::logging::Format;
 use sextant_node::{open_files, shutdown};
-use sextant_redo::SegmentLayout;
+use sextant_redo::{AzId, SegmentLayout};
 use sextant_volume::IfMissing;
 
 use super::{
@@ -20,6 +20,7 @@ use super::{
 };
 use crate::address::Address;
 use crate::archive_key::ArchiveKeys;
+use crate::memory_defaults::{ENDPOINT_CACHE, ENGINE_CACHE};
 use crate::tls::Tls;
 
 /// Run one SQL engine over a volume. It keeps no data of its own
@@ -68,6 +69,10 @@ pub(crate) struct Options {
     /// engine
     #[arg(long, value_name = "TIER")]
     tier: Option<u8>,
+    /// Availability zone, numbered as for storage nodes. Pages are read from this zone unless its copies are slow or behind.
+    /// Default: none, so pages are read from the copy that has answered fastest
+    #[arg(long)]
+    az: Option<u16>,
     /// The volume to open; created if it does not exist. Default "main"
     #[arg(long, value_name = "NAME")]
     volume: Option<String>,
@@ -78,13 +83,19 @@ pub(crate) struct Options {
     /// a new volume. Volumes created by early builds accept any name until one is set here or by ALTER DATABASE
     #[arg(long, value_name = "NAME")]
     database: Option<String>,
-    /// Page cache size in bytes. Default 268435456 (256 MiB), small enough for a laptop that also runs six storage nodes
+    /// Page cache size in bytes. Default: a quarter of the host's or the cgroup's memory, and at most 256 MiB with --endpoint
     #[arg(long, value_name = "BYTES")]
     cache_bytes: Option<usize>,
     /// Minimum page cache size in bytes. The cache grows and shrinks with the load between this and --cache-bytes, releasing
     /// unused memory. Default: fixed at --cache-bytes
     #[arg(long, value_name = "BYTES")]
     cache_bytes_min: Option<usize>,
+    /// Size in bytes of a second page cache on the local disk, at least 16 MiB. Losing it loses no data. Default 0, which disables it
+    #[arg(long, value_name = "BYTES")]
+    local_cache_bytes: Option<u64>,
+    /// Directory for the local cache, on a fast local disk. Default: --temp-dir
+    #[arg(long, value_name = "DIR")]
+    local_cache_dir: Option<PathBuf>,
     /// Limit on the memory beside the page cache, in bytes; statements that would exceed it fail. Default: 60 % of what the page
     /// cache leaves of the host's or the cgroup's memory
     #[arg(long, value_name = "BYTES")]
@@ -206,6 +217,9 @@ impl Options {
 
     pub(super) fn resolve(self) -> Result<EngineConfig, RoleError> {
         let file: Options = from_file(self.config.as_deref())?;
+        let cache_default =
+            if self.endpoint.is_some() || file.endpoint.is_some() { ENDPOINT_CACHE } else { ENGINE_CACHE };
+        let cache_bytes_min = self.cache_bytes_min.or(file.cache_bytes_min);
         let defaults = EngineConfig::new(
             address(self.listen, file.listen, "listen")?,
             address(self.http, file.http, "http")?,
@@ -219,8 +233,17 @@ impl Options {
             tier: self.tier.or(file.tier).unwrap_or(defaults.tier),
             volume: self.volume.or(file.volume).unwrap_or(defaults.volume),
             database: self.database.or(file.database),
-            cache_bytes: self.cache_bytes.or(file.cache_bytes).unwrap_or(defaults.cache_bytes),
-            cache_bytes_min: self.cache_bytes_min.or(file.cache_bytes_min),
+            cache_bytes: self
+                .cache_bytes
+                .or(file.cache_bytes)
+                .unwrap_or_else(|| cache_default.choose().max(cache_bytes_min.unwrap_or(0))),
+            cache_bytes_min,
+            local_cache_bytes: self
+                .local_cache_bytes
+                .or(file.local_cache_bytes)
+                .unwrap_or(defaults.local_cache_bytes),
+            local_cache_dir: self.local_cache_dir.or(file.local_cache_dir),
+            az: self.az.or(file.az).map(AzId),
             memory_bytes_max: self.memory_bytes_max.or(file.memory_bytes_max),
             processors_max: self.processors_max.or(file.processors_max),
             processors_min: self.processors_min.or(file.processors_min),
@@ -293,6 +316,7 @@ pub(crate) async fn run(options: Options) -> Result<(), RoleError> {
         ("cache_bytes", config.cache_bytes.into()),
         ("connections_max", config.connections_max.into()),
         ("drain_s", config.drain_s.into()),
+        ("local_cache_bytes", config.local_cache_bytes.into()),
         ("message_bytes_max", config.message_bytes_max.into()),
         ("pages_per_pg", config.pages_per_pg.into()),
         ("slot_bytes_max", config.slot_bytes_max.into()),

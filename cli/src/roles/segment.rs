@@ -14,6 +14,7 @@ use tokio::runtime::Builder;
 use super::{RoleError, address, from_file, look_up, metadata, required, settings};
 use crate::address::Address;
 use crate::archive_key::ArchiveKeys;
+use crate::memory_defaults::{STORAGE_MEMORY, STORAGE_PAGE_CACHE};
 use crate::tls::Tls;
 
 /// Run one storage node: log and pages of its segments. A cluster has at least six, two in each of three zones
@@ -61,9 +62,14 @@ pub(crate) struct Options {
     #[arg(long, value_name = "BYTES")]
     log_budget_bytes: Option<u64>,
     /// Memory budget in bytes: a quarter each for recent log and page map blocks, and half for records not yet applied to page
-    /// images. Default 134217728 (128 MiB); queues and replies use additional memory
+    /// images. Default: 1/32 of the host's or the cgroup's memory, from 128 MiB to 4 GiB, but at most a quarter. Queues and replies
+    /// use additional memory
     #[arg(long, value_name = "BYTES")]
     memory_bytes: Option<u64>,
+    /// Memory in bytes for pages that engines read repeatedly, in addition to --memory-bytes; 0 disables this cache. Default: 1/16
+    /// of the host's or the cgroup's memory
+    #[arg(long, value_name = "BYTES")]
+    page_cache_bytes: Option<u64>,
     /// Bytes of batches that may queue for the log before senders are throttled. Default 67108864 (64 MiB), far more than queues
     /// on a healthy device
     #[arg(long, value_name = "BYTES")]
@@ -141,7 +147,14 @@ impl Options {
                 .log_budget_bytes
                 .or(file.log_budget_bytes)
                 .unwrap_or(defaults.log_budget_bytes),
-            memory_bytes: self.memory_bytes.or(file.memory_bytes).unwrap_or(defaults.memory_bytes),
+            memory_bytes: self
+                .memory_bytes
+                .or(file.memory_bytes)
+                .unwrap_or_else(|| STORAGE_MEMORY.choose() as u64),
+            page_cache_bytes: self
+                .page_cache_bytes
+                .or(file.page_cache_bytes)
+                .unwrap_or_else(|| STORAGE_PAGE_CACHE.choose() as u64),
             copy_bytes_per_s: self
                 .copy_bytes_per_s
                 .or(file.copy_bytes_per_s)

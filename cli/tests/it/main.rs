@@ -52,6 +52,7 @@ mod bench;
 mod branches;
 mod branching;
 mod browser;
+mod cache_misses;
 mod checking;
 mod clients;
 mod cluster;

@@ -1,10 +1,8 @@
 //! Tests filter pushdown to storage nodes for a table larger than the cache, on the writer and on a replica.
 
 use std::net::SocketAddr;
-use std::time::Duration;
 
-use sextant_node::http_get;
-
+use crate::cache_misses::metric_sum;
 use crate::cluster::Cluster;
 use crate::replicas::{any_engine, run, text, until};
 
@@ -16,11 +14,7 @@ const ANSWER: &str = "3000 300000";
 
 /// Returns the number of filtered leaf pages that an engine has received.
 async fn excerpts(http: SocketAddr) -> f64 {
-    let all = http_get::metrics(&http.to_string(), Duration::from_secs(30)).await.expect("metrics");
-    let lines = all
-        .lines()
-        .filter(|line| line.starts_with("sextant_volume_page_reads_total") && line.contains("excerpt"));
-    lines.filter_map(|line| line.rsplit(' ').next()?.parse::<f64>().ok()).sum()
+    metric_sum(http, "sextant_volume_page_reads_total", "excerpt").await
 }
 
 #[tokio::test(flavor = "multi_thread")]

@@ -34,7 +34,7 @@ use crate::prewarm::{Identity, Prewarmer};
 use crate::server::Server;
 use crate::session::TerminationReason;
 use crate::time_travel::TimeTravel;
-use crate::{auto_pause, prewarm};
+use crate::{auto_pause, local_cache, prewarm};
 
 /// The delay before looking for the writer again.
 const PAUSE: Duration = Duration::from_millis(100);
@@ -192,10 +192,12 @@ impl ReplicaTask {
         let volume = info.id;
         let reader = PageReader::start(self.meta.clone(), cluster, info);
         let reader = reader.map_err(text)?;
+        reader.prefer_zone(self.config.az);
         reader.follow(welcome.epoch, welcome.members.groups.clone());
         let store = ReplicaStore::new(Arc::new(reader), welcome.begins, welcome.last_of.clone());
         let pool = BufferPool::new(Arc::clone(&store) as Arc<dyn LogStore>, self.config.cache_bytes);
         let pool = pool.map_err(|error| error.to_string())?;
+        local_cache::attach(&self.config, &pool);
         let (durable, heard) = watch::channel(Lsn::ZERO);
         let begins = welcome.begins.max(welcome.void);
         let serving = Serving::start(self, (cluster, volume), &store, &pool, (heard, begins));
