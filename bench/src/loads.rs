@@ -5,7 +5,7 @@ use std::path::Path;
 use std::pin::pin;
 use std::time::Instant;
 
-use bytes::{BufMut, Bytes, BytesMut};
+use bytes::Bytes;
 use futures_util::SinkExt;
 use tokio_postgres::Client;
 
@@ -128,8 +128,12 @@ pub(crate) fn run(args: &BenchArgs, sextant: &Path) -> Result<ResultTable, Bench
     let mut times: Vec<[Times; 3]> = STEPS.iter().map(|_| Default::default()).collect();
     for _ in 0..rounds {
         for (step, times) in STEPS.iter().zip(&mut times) {
+            let data = match step.way {
+                LoadMethod::Copy(kind) => copy_data(kind, rows),
+                LoadMethod::Statement(_) => Bytes::new(),
+            };
             for (side, times) in sides.iter().zip(times) {
-                measure(step, *side, rows, times)?;
+                measure(step, *side, (rows, &data), times)?;
             }
         }
     }
@@ -157,7 +161,12 @@ fn report(step: &Step, [ours, quorum, alone]: &[Times; 3], table: &mut ResultTab
     table.figure(format!("{}_cpu_vs_pg_alone", step.name), paired_ratio(&ours.cpu, &alone.cpu), "ratio");
 }
 
-fn measure(step: &Step, side: &dyn SystemUnderTest, rows: i64, times: &mut Times) -> Result<(), BenchError> {
+fn measure(
+    step: &Step,
+    side: &dyn SystemUnderTest,
+    (rows, data): (i64, &Bytes),
+    times: &mut Times,
+) -> Result<(), BenchError> {
     let (target, processes) = (side.target(), side.processes()?);
     sql::block_on(async {
         let what = || failed(format!("{}: {}", side.name(), step.title));
@@ -165,7 +174,7 @@ fn measure(step: &Step, side: &dyn SystemUnderTest, rows: i64, times: &mut Times
         prepare(&client, step).await.map_err(what())?;
         let (before, began): (CpuSecondsByRole, Instant) = (cpu::cpu_time_used(&processes), Instant::now());
         match step.way {
-            LoadMethod::Copy(kind) => copy(&client, kind, rows).await.map_err(what())?,
+            LoadMethod::Copy(_) => copy(&client, data).await.map_err(what())?,
             LoadMethod::Statement(text) => client.batch_execute(text).await.map_err(what())?,
         }
         times.wall.values.push(began.elapsed().as_secs_f64());
@@ -196,24 +205,27 @@ async fn prepare(client: &Client, step: &Step) -> Result<(), tokio_postgres::Err
     Ok(())
 }
 
-async fn copy(client: &Client, kind: Rows, rows: i64) -> Result<(), tokio_postgres::Error> {
-    let mut sink = pin!(client.copy_in::<_, Bytes>("copy loaded from stdin").await?);
+/// Generates the rows before the measurement, so that the client does not limit the load.
+fn copy_data(kind: Rows, rows: i64) -> Bytes {
     let mut random = fastrand::Rng::with_seed(7);
-    let mut message = BytesMut::with_capacity(MESSAGE + 256);
-    for aid in 1..=rows {
+    let letters: String = (0..1 << 20).map(|_| random.lowercase()).collect();
+    let line = |aid: i64| {
         let bid = (aid - 1) / 100_000 + 1;
-        let line = match kind {
+        match kind {
             Rows::Accounts => format!("{aid}\t{bid}\t0\t\n"),
             Rows::Text => {
-                let text: String = (0..TEXT).map(|_| random.lowercase()).collect();
+                let text = &letters[random.usize(..letters.len() - TEXT)..][..TEXT];
                 format!("{aid}\t{bid}\t{}\t{text}\n", random.i32(0..1 << 30))
             }
-        };
-        message.put_slice(line.as_bytes());
-        if message.len() >= MESSAGE {
-            sink.send(message.split().freeze()).await?;
         }
+    };
+    (1..=rows).map(line).collect::<String>().into()
+}
+
+async fn copy(client: &Client, data: &Bytes) -> Result<(), tokio_postgres::Error> {
+    let mut sink = pin!(client.copy_in::<_, Bytes>("copy loaded from stdin").await?);
+    for message in data.chunks(MESSAGE) {
+        sink.send(data.slice_ref(message)).await?;
     }
-    sink.send(message.freeze()).await?;
     sink.finish().await.map(|_| ())
 }
