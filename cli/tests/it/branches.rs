@@ -243,8 +243,8 @@ async fn the_api_does_what_its_document_says_and_the_console_uses_it() {
     let url = created["url"].as_str().expect("a URL");
     // A commit that is already durable when its session looks has waited no time, so one commit is not enough.
     let client = connect(url).await;
-    for _ in 0..50 {
-        run(&client, "insert into t values (2)").await;
+    for n in 2..52 {
+        run(&client, &format!("insert into t values ({n})")).await;
     }
     let top = ask("GET /branches/{name}/statements", Value::Null, 200);
     assert!(
