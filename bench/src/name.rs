@@ -222,7 +222,7 @@ mod tests {
         names.dedup();
         assert_eq!(
             names.len(),
-            35 + usize::from(cfg!(feature = "tpch")),
+            36 + usize::from(cfg!(feature = "tpch")),
             "figures of two benchmarks would have one name"
         );
     }

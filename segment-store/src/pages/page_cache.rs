@@ -83,7 +83,7 @@ mod tests {
 
     fn applied(cache: &mut PageCache, id: u64, base: u64, records: &[u64]) -> Option<usize> {
         let records =
-            records.iter().map(|lsn| PendingRecord { lsn: Lsn(*lsn), ..record_at(0, 0, 1) }).collect();
+            records.iter().map(|lsn| PendingRecord { lsn: Lsn(*lsn), ..record_at(1, 4096, 1) }).collect();
         let base = Some(PageBase { lsn: Lsn(base), slot: Slot(0) });
         Some(cache.get(SEGMENT, &PagePlan { page: PageId(id), base, block: None, records })?.1)
     }
