@@ -4,7 +4,7 @@
 use std::alloc::{GlobalAlloc, Layout};
 
 use mimalloc::MiMalloc;
-use sextant_resources::CountingAllocator;
+use sextant_resources::{CachingAllocator, CountingAllocator};
 
 /// mimalloc aligns a block according to its size, up to this many bytes.
 const NATURAL: usize = 16;
@@ -12,7 +12,9 @@ const NATURAL: usize = 16;
 struct Allocator;
 
 #[global_allocator]
-static ALLOCATOR: CountingAllocator<Allocator> = CountingAllocator(Allocator);
+static ALLOCATOR: CountingAllocator<CachingAllocator<Allocator>> =
+    // SAFETY: this is the only instance.
+    CountingAllocator(unsafe { CachingAllocator::new(Allocator) });
 
 // SAFETY: all blocks come from mimalloc, which frees and resizes plain and aligned blocks alike.
 unsafe impl GlobalAlloc for Allocator {

@@ -3,6 +3,7 @@
 //! | module | purpose |
 //! | --- | --- |
 //! | `heap` | counts every allocation of the process |
+//! | `block_cache` | reuses the blocks that a thread has just freed |
 //! | `account` | attributes memory and temporary files to a session, and applies the limits |
 //! | `checkpoint` | stops synchronous code that is over a limit or was cancelled |
 //! | `call` | runs a call with large arguments on its own thread, so that the statement can abandon it |
@@ -14,6 +15,7 @@
 //! outside an [`Account`] is never stopped. The reasons are in docs/decisions/0048.
 
 mod account;
+mod block_cache;
 mod call;
 mod checkpoint;
 mod delegation;
@@ -25,6 +27,7 @@ pub use account::{
     Account, Host, LimitScope, Limits, Stop, TempFileUsage, check_memory, engine_limit, operator_limit,
     set_engine_limit, unattributed,
 };
+pub use block_cache::{CachingAllocator, cache_freed_blocks, release_cached_blocks};
 pub use call::{abandoned_calls, call, expect_long_call, is_large};
 pub use checkpoint::{checkpoint, checkpoint_after, count_call, interruptible, reserve};
 pub use delegation::Delegation;

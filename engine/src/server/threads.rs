@@ -120,7 +120,11 @@ impl Thread {
             .worker_threads(1)
             .thread_name(name)
             .thread_stack_size(sextant_sql::STACK_BYTES)
-            .on_thread_stop(sextant_resources::flush_thread)
+            .on_thread_start(sextant_resources::cache_freed_blocks)
+            .on_thread_stop(|| {
+                sextant_resources::release_cached_blocks();
+                sextant_resources::flush_thread();
+            })
             .enable_all()
             .on_thread_park(move || {
                 given_back.give_back();
