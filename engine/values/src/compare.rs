@@ -62,10 +62,16 @@ pub(crate) fn compare_floats(a: f64, b: f64) -> Ordering {
 }
 
 /// Strips the trailing space padding of a char(n) value.
-#[inline]
 #[must_use]
 pub fn trim_blanks(s: &str) -> &str {
-    s.trim_end_matches(' ')
+    let mut bytes = s.as_bytes();
+    while let Some(rest) = bytes.strip_suffix(&[b' '; 8]) {
+        bytes = rest;
+    }
+    while let [rest @ .., b' '] = bytes {
+        bytes = rest;
+    }
+    &s[..bytes.len()]
 }
 
 /// A comparison operator.

@@ -74,6 +74,16 @@ fn forward_ranges(access: &IndexAccess, cx: &EvalCx<'_>) -> SqlResult<Vec<KeyRan
                 prefixes.iter_mut().for_each(|prefix| key::encode(&Datum::Null, part.ty, part.order, prefix));
                 continue;
             }
+            // A single value extends the prefixes in place.
+            KeyValues::Values(one) if one.len() == 1 => {
+                match to_key(&*one[0].eval(&[], cx)?, part.ty) {
+                    Key::Exact(value) => prefixes
+                        .iter_mut()
+                        .for_each(|prefix| key::encode(&value, part.ty, part.order, prefix)),
+                    _ => prefixes.clear(),
+                }
+                continue;
+            }
             _ => {}
         }
         let values = values(alternatives, cx)?;

@@ -19,6 +19,8 @@ use super::{RowFallback, VectorResult};
 pub(super) const NONE: u32 = u32::MAX;
 /// The memory overhead per row, in bytes: its key, its chain link and its share of the bucket heads.
 const ROW: usize = 8 + 4 + 12;
+/// Up to this many buckets, most are kept empty, so that a probe without a match takes a predictable branch.
+const SPARSE_BUCKETS_MAX: usize = 1 << 15;
 
 /// The type of a pipeline column, if the column is used.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -258,7 +260,8 @@ impl ColumnarJoinTable {
 
     /// Builds the bucket chains after the last row has been added. Lookups work only after this call.
     pub(super) fn finish(&mut self) {
-        self.heads = vec![NONE; (self.len * 2).next_power_of_two()];
+        let buckets = (self.len * 16).min(SPARSE_BUCKETS_MAX).max(self.len * 2);
+        self.heads = vec![NONE; buckets.next_power_of_two()];
         self.next = vec![NONE; self.len];
         // Insert in reverse, so that each chain is in insertion order.
         for n in (0..self.len).rev() {

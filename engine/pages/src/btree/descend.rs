@@ -10,7 +10,7 @@
 use sextant_redo::PageId;
 
 use super::Tree;
-use super::node::Node;
+use super::node::{Node, compare_keys};
 use crate::buffer::{BufferPool, FrameLocation, ReadGuard, Step, StepInterruption, StorageError};
 use crate::mtr::{MiniTxn, PageHandle};
 
@@ -63,7 +63,7 @@ pub(super) enum Way {
 impl Target<'_> {
     fn is_right_of(&self, high: &[u8]) -> bool {
         match self {
-            Target::At(key) => *key >= high,
+            Target::At(key) => compare_keys(key, high).is_ge(),
             Target::Below(key) => *key > high,
             Target::Last => true,
         }
@@ -71,7 +71,7 @@ impl Target<'_> {
 
     fn is_left_of(&self, low: &[u8]) -> bool {
         match self {
-            Target::At(key) => *key < low,
+            Target::At(key) => compare_keys(key, low).is_lt(),
             Target::Below(key) => *key <= low && !low.is_empty(),
             Target::Last => false,
         }

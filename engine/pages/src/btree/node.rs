@@ -28,6 +28,7 @@ pub(crate) const ENTRY: usize = SLOT_SIZE + CELL_HEADER_SIZE;
 pub(crate) struct Node<'a>(pub(crate) &'a [u8; PAGE_SIZE]);
 
 impl<'a> Node<'a> {
+    #[inline]
     fn u16_at(&self, at: usize) -> usize {
         u16_at(self.0, at)
     }
@@ -38,6 +39,7 @@ impl<'a> Node<'a> {
         u64::from_le_bytes(raw)
     }
 
+    #[inline]
     fn bytes(&self, at: usize, len: usize) -> &'a [u8] {
         self.0.get(at..at + len).unwrap_or(&[])
     }
@@ -51,6 +53,7 @@ impl<'a> Node<'a> {
         self.0[LEVEL_OFFSET]
     }
 
+    #[inline]
     pub(crate) fn count(&self) -> usize {
         self.u16_at(ENTRY_COUNT_OFFSET)
     }
@@ -113,11 +116,13 @@ impl<'a> Node<'a> {
         self.free().saturating_sub(if ends_tree { SLACK } else { 0 })
     }
 
+    #[inline]
     pub(crate) fn cell(&self, n: usize) -> Cell {
         Cell::locate(self.0, n)
     }
 
     /// Returns the key of entry `n` without the common prefix.
+    #[inline]
     pub(crate) fn suffix(&self, n: usize) -> &'a [u8] {
         let cell = self.cell(n);
         self.bytes(cell.key_offset(), cell.key_len)
@@ -144,7 +149,7 @@ impl<'a> Node<'a> {
         let prefix = self.prefix_len();
         // Every key between the fences starts with the prefix. Other keys occur only with a damaged page or next to the high
         // fence.
-        let suffix = match key.get(..prefix).map(|start| start.cmp(self.prefix())) {
+        let suffix = match key.get(..prefix).map(|start| compare_keys(start, self.prefix())) {
             Some(Ordering::Equal) => &key[prefix..],
             Some(Ordering::Greater) => return Err(self.count()),
             Some(Ordering::Less) => return Err(0),
@@ -159,7 +164,7 @@ impl<'a> Node<'a> {
     fn search_between(&self, suffix: &[u8], mut from: usize, mut to: usize) -> Result<usize, usize> {
         while from < to {
             let middle = (from + to) / 2;
-            match self.suffix(middle).cmp(suffix) {
+            match compare_keys(self.suffix(middle), suffix) {
                 Ordering::Less => from = middle + 1,
                 Ordering::Greater => to = middle,
                 Ordering::Equal => return Ok(middle),
@@ -176,10 +181,10 @@ impl<'a> Node<'a> {
             return (0, count);
         }
         let (first, last) = (self.suffix(0), self.suffix(count - 1));
-        if suffix > last {
+        if compare_keys(suffix, last).is_gt() {
             return (count, count);
         }
-        if suffix <= first {
+        if compare_keys(suffix, first).is_le() {
             return (0, 1);
         }
         let skip = first.iter().zip(last).take_while(|(a, b)| a == b).count();
@@ -194,12 +199,12 @@ impl<'a> Node<'a> {
     /// Searches outwards from `guess` in doubling steps until the range encloses the key.
     fn widen(&self, suffix: &[u8], guess: usize) -> (usize, usize) {
         let (count, mut step) = (self.count(), 1);
-        match self.suffix(guess).cmp(suffix) {
+        match compare_keys(self.suffix(guess), suffix) {
             Ordering::Equal => (guess, guess + 1),
             Ordering::Less => {
                 let mut from = guess + 1;
                 while from + step <= count {
-                    if self.suffix(from + step - 1) >= suffix {
+                    if compare_keys(self.suffix(from + step - 1), suffix).is_ge() {
                         return (from, from + step);
                     }
                     from += step;
@@ -210,7 +215,7 @@ impl<'a> Node<'a> {
             Ordering::Greater => {
                 let mut to = guess;
                 while step <= to {
-                    if self.suffix(to - step) <= suffix {
+                    if compare_keys(self.suffix(to - step), suffix).is_le() {
                         return (to - step, to);
                     }
                     to -= step;
@@ -222,11 +227,22 @@ impl<'a> Node<'a> {
     }
 }
 
+/// Compares keys bytewise. Most differ within their first eight bytes, for which a call of `memcmp` costs more than the comparison.
+#[inline]
+pub(super) fn compare_keys(a: &[u8], b: &[u8]) -> Ordering {
+    match (a.split_first_chunk(), b.split_first_chunk()) {
+        (Some((x, a)), Some((y, b))) => {
+            u64::from_be_bytes(*x).cmp(&u64::from_be_bytes(*y)).then_with(|| a.cmp(b))
+        }
+        _ => a.iter().cmp(b),
+    }
+}
+
 /// Returns eight bytes of a key, starting at `skip`, as a big-endian number padded with zeros.
 fn window(key: &[u8], skip: usize) -> u64 {
     let rest = key.get(skip..).unwrap_or(&[]);
-    let mut raw = [0; 8];
-    let len = rest.len().min(8);
-    raw[..len].copy_from_slice(&rest[..len]);
-    u64::from_be_bytes(raw)
+    match rest.first_chunk() {
+        Some(raw) => u64::from_be_bytes(*raw),
+        None => rest.iter().enumerate().map(|(n, byte)| u64::from(*byte) << (56 - 8 * n)).sum(),
+    }
 }
