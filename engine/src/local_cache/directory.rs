@@ -62,6 +62,11 @@ impl Directory {
         is_current
     }
 
+    /// Forgets all pages.
+    pub(super) fn clear(&mut self) {
+        self.entries.clear();
+    }
+
     /// Forgets the page at an assigned position, unless it has been stored again since.
     pub(super) fn remove_at(&mut self, position: u64) {
         let page = self.owners[(position % self.slots) as usize];

@@ -40,6 +40,8 @@ const BUFFER_PAGES: u64 = 512;
 const READ_TIMEOUT: Duration = Duration::from_secs(if cfg!(test) { 60 } else { 1 });
 /// How long the disk is not used after a failure.
 const SUSPENSION: Duration = Duration::from_secs(10);
+/// A read error this soon after another failure suggests that much of the file is damaged.
+const RECURRENCE: Duration = Duration::from_secs(60);
 
 /// Gives a new page cache its local cache, if one is configured. The engine runs without it if the file cannot be created.
 pub(crate) fn attach(config: &EngineConfig, pool: &BufferPool) {
@@ -180,6 +182,12 @@ impl Shared {
         }
         let forget = |error: &io::Error| {
             state.directory.remove_at(entry.position);
+            // Otherwise each damaged page would cause a suspension of its own.
+            if error.kind() != io::ErrorKind::TimedOut
+                && state.failed_at.is_some_and(|at| at.elapsed() < RECURRENCE)
+            {
+                state.directory.clear();
+            }
             state.record_failure("read", error);
         };
         result.unwrap_or_else(|elapsed| Err(elapsed.into())).inspect_err(forget).ok()

@@ -82,3 +82,17 @@ async fn a_lost_write_a_flipped_bit_and_a_truncated_file_are_misses() {
         assert!(!cache.contains(PageId(0)) && cache.contains(PageId(1)), "{fault}");
     }
 }
+
+#[tokio::test]
+async fn a_file_that_fails_twice_is_filled_anew() {
+    let cache = new_cache();
+    store(&cache, 0..64, 7);
+    cache.0.file.file.set_len(0).unwrap();
+    for id in 0..2 {
+        assert_eq!(cache.read(PageId(id)).await, None);
+        cache.0.state.lock().failed_at = Instant::now().checked_sub(SUSPENSION);
+    }
+    assert!(!cache.contains(PageId(2)));
+    store(&cache, 0..64, 7);
+    assert_eq!(cache.read(PageId(2)).await, Some(image(2, 7)));
+}
