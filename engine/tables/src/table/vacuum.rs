@@ -4,6 +4,8 @@
 
 use std::ops::Bound;
 
+use sextant_pages::buffer::PrefetchWindow;
+
 use super::index::split_entry;
 use super::leaves::{copy_leaf, copy_rows};
 use super::method::{IndexStorage, Vacuum};
@@ -102,14 +104,22 @@ impl Sweep<'_> {
     ) -> Result<(), TxnError> {
         let mut build = covering.map(|covering| (covering, self.table.shared.visibility.begin_build(index)));
         let (mut from, mut ahead) = (Some(Bound::Unbounded), TreePrefetch::default());
+        let mut row_prefetch = PrefetchWindow::default();
         while let Some(start) = from {
             ahead.next(&self.table.system, &index.tree, &start);
             let (entries, next) = copy_leaf(self.pool(), &index.tree, start).await?;
-            for (entry, value) in entries {
+            for (at, (entry, value)) in entries.iter().enumerate() {
+                if let Some(upcoming) = row_prefetch.advance(at..entries.len()) {
+                    let rows: Vec<_> = entries[upcoming]
+                        .iter()
+                        .filter_map(|(entry, _)| Some(split_entry(entry)?.1))
+                        .collect();
+                    self.table.prefetch_rows_by_id(&rows).await?;
+                }
                 report.entries_seen += 1;
-                let Some((key, row)) = split_entry(&entry) else { continue };
+                let Some((key, row)) = split_entry(entry) else { continue };
                 if let Some((covering, map)) = &mut build
-                    && self.prepare_entry(covering, &entry, &value).await?
+                    && self.prepare_entry(covering, entry, value).await?
                 {
                     map.passed.insert(row);
                     continue;
