@@ -1,6 +1,7 @@
 //! Measures CPU time per process role by reading `/proc` before and after a run.
 
 use std::collections::BTreeMap;
+use std::time::{Duration, Instant};
 
 use crate::process::{self, Stat, TICKS};
 
@@ -8,6 +9,9 @@ use crate::process::{self, Stat, TICKS};
 pub(crate) const CLIENT_ROLE: &str = "client";
 /// Role name, and thread name, of the threads of this process that emulate the network between zones.
 pub(crate) const NETWORK_ROLE: &str = "network";
+/// A system is quiet when it uses less than this share of a processor during [`QUIET_INTERVAL`].
+const QUIET: f64 = 0.15;
+const QUIET_INTERVAL: Duration = Duration::from_millis(200);
 
 /// A process and its role.
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -45,6 +49,25 @@ pub fn cpu_time_delta(before: &CpuSecondsByRole, after: &CpuSecondsByRole) -> Cp
         (role.clone(), (used - before.get(role).copied().unwrap_or(0.0)).max(0.0))
     };
     after.iter().map(less).collect()
+}
+
+/// Waits, at most for `limit`, until a system has finished the background work that would slow the next one measured.
+pub(crate) fn wait_until_quiet(processes: &[Process], limit: Duration) {
+    let began = Instant::now();
+    let used = || -> f64 {
+        let roles = cpu_time_used(processes).into_iter();
+        roles
+            .filter(|(role, _)| role != CLIENT_ROLE && role != NETWORK_ROLE)
+            .map(|(_, seconds)| seconds)
+            .sum()
+    };
+    loop {
+        let before = used();
+        std::thread::sleep(QUIET_INTERVAL);
+        if used() - before < QUIET * QUIET_INTERVAL.as_secs_f64() || began.elapsed() >= limit {
+            return;
+        }
+    }
 }
 
 fn process_tree_cpu_time(stats: &[Stat], pid: u32) -> f64 {

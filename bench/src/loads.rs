@@ -3,7 +3,7 @@
 
 use std::path::Path;
 use std::pin::pin;
-use std::time::Instant;
+use std::time::{Duration, Instant};
 
 use bytes::Bytes;
 use futures_util::SinkExt;
@@ -20,6 +20,8 @@ use crate::{BenchArgs, BenchError};
 const MESSAGE: usize = 8 << 10;
 /// Length of the text column in `Rows::Text` rows.
 const TEXT: usize = 84;
+/// The longest wait for standbys or storage nodes to apply a load.
+const CATCH_UP_LIMIT: Duration = Duration::from_secs(60);
 
 const ACCOUNTS: &str = "(aid int not null, bid int, abalance int, filler char(84))";
 const KEYED: &str = "(aid int primary key, bid int, abalance int, filler char(84))";
@@ -134,6 +136,8 @@ pub(crate) fn run(args: &BenchArgs, sextant: &Path) -> Result<ResultTable, Bench
             };
             for (side, times) in sides.iter().zip(times) {
                 measure(step, *side, (rows, &data), times)?;
+                cpu::wait_until_quiet(&side.processes()?, CATCH_UP_LIMIT);
+                eprintln!("{}: {} is done", side.name(), step.title);
             }
         }
     }

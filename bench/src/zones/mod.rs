@@ -24,7 +24,7 @@ pub(crate) use self::network::SUBNET;
 pub(crate) use self::placement::{COPIES, Host, Placement};
 use self::plan::DataSet;
 pub use self::plan::{DataSize, ZoneArgs};
-use crate::cpu::{self, CLIENT_ROLE, NETWORK_ROLE};
+use crate::cpu;
 use crate::peer::{Postgres, SystemUnderTest, ZonedCluster};
 use crate::report::{Metric, Report, SystemResults};
 use crate::rounds::{Series, ms, paired_ratio};
@@ -34,9 +34,6 @@ use crate::{BenchArgs, BenchError, BenchName, command, compare, sql};
 
 /// The number of clients that warm the caches.
 const WARM_UP_CLIENTS: u32 = 16;
-/// A system is quiet when it uses less than this share of a processor during [`QUIET_INTERVAL`].
-const QUIET: f64 = 0.15;
-const QUIET_INTERVAL: Duration = Duration::from_millis(200);
 /// The longest waits for background work, after the load and after a round.
 const AFTER_LOAD: Duration = Duration::from_secs(30);
 const AFTER_ROUND: Duration = Duration::from_secs(3);
@@ -119,7 +116,7 @@ impl Side {
         eprintln!("{}: loading ...", system.name());
         workload::from_name(set.workloads[0], &set.args)?.load(&system.target())?;
         let side = Side { data_mib: sql::database_mib(&system.target())?, system, placement };
-        side.wait_until_quiet(AFTER_LOAD)?;
+        cpu::wait_until_quiet(&side.system.processes()?, AFTER_LOAD);
         command::output(Command::new("sync").arg("--file-system").arg(std::env::temp_dir()))?;
         eprintln!(
             "{}: {:.0} MiB are ready after {} s",
@@ -145,25 +142,8 @@ impl Side {
             )));
         }
         let outcome = outcome.map_err(|error| BenchError::Peer(format!("{name}: {error}")))?;
-        self.wait_until_quiet(AFTER_ROUND).map(|()| outcome)
-    }
-
-    fn wait_until_quiet(&self, limit: Duration) -> Result<(), BenchError> {
-        let (began, processes) = (Instant::now(), self.system.processes()?);
-        let used = || -> f64 {
-            let roles = cpu::cpu_time_used(&processes).into_iter();
-            roles
-                .filter(|(role, _)| role != CLIENT_ROLE && role != NETWORK_ROLE)
-                .map(|(_, seconds)| seconds)
-                .sum()
-        };
-        loop {
-            let before = used();
-            std::thread::sleep(QUIET_INTERVAL);
-            if used() - before < QUIET * QUIET_INTERVAL.as_secs_f64() || began.elapsed() >= limit {
-                return Ok(());
-            }
-        }
+        cpu::wait_until_quiet(&self.system.processes()?, AFTER_ROUND);
+        Ok(outcome)
     }
 }
 
