@@ -172,3 +172,17 @@ explain (costs off) select o.id from orders o left join customers c on c.id = o.
 -->         ->  Index Only Scan using orders_customer_placed_id_idx on orders o
 -->               Index Cond: (customer = $outer1)
 -->         ->  Seq Scan on orders o
+
+-- A subquery computes the join key once for each customer.
+explain (costs off) select o.courier from customers c left join orders o on o.id = (select max(id) from orders x where x.customer = c.id);
+--> Hash Left Join
+-->   Hash Cond: (SubPlan(c.id) = o.id)
+-->   Adaptive: Nested Loop
+-->   ->  Seq Scan on customers c
+-->         ->  SubPlan
+-->               ->  Aggregate
+-->                     ->  Index Only Scan using orders_customer_placed_id_idx on orders x
+-->                           Index Cond: (customer = $outer1)
+-->   ->  Index Scan using orders_pkey on orders o
+-->         Index Cond: (id = $outer1)
+-->   ->  Seq Scan on orders o

@@ -7,6 +7,7 @@
 //! | `remove_left_join` | a left join is removed if it adds neither rows nor used columns |
 //! | `hoist_inner_joins` | inner joins move before the left joins that they do not depend on |
 //! | `drive_semi_join` | a semi join becomes an inner join if its subquery has few rows |
+//! | `precompute_join_key` | a join key with a subquery becomes a column of its input (switch `join_subquery`) |
 //! | `limit_lookups` | ORDER BY with LIMIT is also applied to each lookup of a join |
 //! | `limit_window` | an upper bound on `row_number()` becomes a LIMIT |
 
@@ -14,6 +15,7 @@ mod drive_semi_join;
 mod hoist_inner_joins;
 mod limit_lookups;
 mod limit_window;
+mod precompute_join_key;
 mod reduce_outer_joins;
 mod remove_left_join;
 
@@ -25,7 +27,7 @@ use crate::expr::Expr;
 
 /// The result of [`rewrite_join`].
 pub(super) enum Rewritten {
-    /// A join with the original columns.
+    /// A join with the original columns, or a projection of a join to them.
     Join(Rel),
     /// Another relation, with the column or NULL that replaces each original column.
     Replaced(Rel, Vec<Expr>),
@@ -44,6 +46,9 @@ pub(super) fn rewrite_join(mut join: Rel, request: &mut Request) -> Rewritten {
         if !above.is_empty() {
             return Rewritten::Filtered(join, above);
         }
+    }
+    if Rewrite::JoinSubquery.is_enabled() {
+        precompute_join_key::rewrite(&mut join, &mut request.filters);
     }
     match join {
         Rel::Join { kind: JoinKind::Left, .. } if Rewrite::RemoveLeftJoin.is_enabled() => {
