@@ -8,14 +8,14 @@
 //! | any other replica | none |
 //!
 //! Replicas therefore pause first. The metadata group records the paused writer, and a process that needs a writer wakes that
-//! engine. If it does not resume, a normal failover follows.
+//! engine. If it does not resume, a normal failover follows. Failover targets resume when the writer has clients again.
 
 use std::sync::LazyLock;
 use std::time::{Duration, Instant};
 
 use prometheus::{Gauge, IntCounter, IntGauge, register_gauge, register_int_counter, register_int_gauge};
 use sextant_meta::{MetaClient, MetaError, WriterInfo};
-use sextant_node::{sql_port, usage};
+use sextant_node::{http_get, sql_port, usage};
 use sextant_redo::VolumeId;
 use tokio::time::{sleep, timeout};
 
@@ -26,6 +26,8 @@ use crate::server::Server;
 
 /// The interval between checks for connected clients.
 const POLL_INTERVAL: Duration = Duration::from_millis(250);
+/// The interval at which a paused failover target checks whether the writer is in use.
+const WRITER_POLL_INTERVAL: Duration = Duration::from_secs(1);
 /// The timeout for requests to the metadata group.
 const TOLD: Duration = Duration::from_secs(2);
 /// How long to wait for the paused writer to resume before continuing without it.
@@ -103,7 +105,15 @@ pub(crate) async fn pause_until_client(
     usage::release_unused_memory();
     let seconds = config.pause_after_s.unwrap_or_default();
     tracing::info!(seconds, "engine is idle; pausing until a client connects");
-    let mut client = std::pin::pin!(port.wait_for_client());
+    let is_needed = async {
+        if was_writer || config.tier > HOT_STANDBY_TIER_MAX {
+            return std::future::pending().await;
+        }
+        while writer_idle_seconds(config, meta).await.is_none_or(|idle| idle >= seconds) {
+            sleep(WRITER_POLL_INTERVAL).await;
+        }
+    };
+    let mut client = std::pin::pin!(port.wait_for_client(is_needed));
     tokio::select! {
         arrived = &mut client => arrived?,
         () = recording, if !is_recorded => client.await?,
@@ -113,6 +123,12 @@ pub(crate) async fn pause_until_client(
         wake_writer(config, meta).await;
     }
     Ok(())
+}
+
+/// Returns how long the writer has had no clients, or `None` if no writer says so.
+async fn writer_idle_seconds(config: &EngineConfig, meta: &MetaClient) -> Option<u64> {
+    let writer = timeout(TOLD, meta.volume(&config.volume)).await.ok()?.ok()?.writer?;
+    http_get::health(&writer.http, TOLD).await.ok()?["detail"]["idle_s"].as_u64()
 }
 
 /// Records the writer's pause, without which routers cannot wake it. Retries while the metadata group is unavailable.

@@ -257,6 +257,7 @@ impl EngineStatus {
                     "tier": open.tier,
                     "connections": open.server.connection_count(),
                     "load": self.capacity.load(open.server.connection_count()),
+                    "idle_s": open.server.idle_time().as_secs(),
                     "oldest_transaction": oldest_transaction(&open.server),
                     "vdl": open.store.vdl().0,
                     "lag_ms": volume.get("lag_ms"),

@@ -92,8 +92,8 @@ impl Port {
         }
     }
 
-    /// Waits until a client sends data. Connections that send nothing, such as TCP health checks, do not count.
-    pub(crate) async fn wait_for_client(&self) -> std::io::Result<()> {
+    /// Waits until a client sends data, or `is_needed` returns. Connections that send nothing, such as TCP health checks, do not count.
+    pub(crate) async fn wait_for_client(&self, is_needed: impl Future<Output = ()>) -> std::io::Result<()> {
         let before = std::mem::take(&mut *self.state.lock());
         let (listener, mut came) = match before {
             State::Served(listener) => (listener, Vec::new()),
@@ -103,7 +103,10 @@ impl Port {
         // Restore the state immediately, so that the port stays open if this future is cancelled.
         *self.state.lock() = State::Waiting(listener.try_clone()?, Vec::new());
         let listener = TcpListener::from_std(listener)?;
-        poll_fn(|cx| poll_client(cx, &listener, &mut came)).await;
+        tokio::select! {
+            () = poll_fn(|cx| poll_client(cx, &listener, &mut came)) => {}
+            () = is_needed => {}
+        }
         *self.state.lock() = State::Waiting(listener.into_std()?, came);
         *self.woken.lock() = Some(Instant::now());
         Ok(())
@@ -162,7 +165,7 @@ mod tests {
         let look = TcpStream::connect(port.listen).await.expect("still open");
         drop(look);
         assert!(
-            timeout(Duration::from_millis(50), port.wait_for_client()).await.is_err(),
+            timeout(Duration::from_millis(50), port.wait_for_client(std::future::pending())).await.is_err(),
             "nobody has said anything"
         );
         let mut clients = Vec::new();
@@ -170,7 +173,10 @@ mod tests {
             clients.push(TcpStream::connect(port.listen).await.expect("still open"));
         }
         clients[1].write_all(b"hello").await.expect("sent");
-        timeout(Duration::from_secs(5), port.wait_for_client()).await.expect("in time").expect("works");
+        timeout(Duration::from_secs(5), port.wait_for_client(std::future::pending()))
+            .await
+            .expect("in time")
+            .expect("works");
         let mut acceptor = port.open().await.expect("opens");
         for client in &clients {
             let accepted = timeout(Duration::from_secs(5), acceptor.accept()).await.expect("it waits");

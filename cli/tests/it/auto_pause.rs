@@ -117,6 +117,13 @@ async fn a_replica_rests_with_its_writer_and_wakes_it() {
         assert_eq!(health["ok"], is_writer, "a load balancer must find only the writer: {health}");
     }
 
+    // A writer in use needs its failover target again.
+    let client = connect_to(port).await;
+    until_role(&cluster, 2, "replica").await;
+    drop(client);
+    until_role(&cluster, 2, "paused").await;
+    until_role(&cluster, 1, "paused").await;
+
     let client = any_engine(reader).await;
     assert_eq!(text(&client, "select pg_is_in_recovery()").await, "t");
     assert_eq!(text(&client, SUM).await, "200010000");
