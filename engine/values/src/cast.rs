@@ -147,6 +147,7 @@ pub fn cast(
         (Datum::Text(s), oids::INT4) if from.oid == oids::CHAR => {
             return Ok(Datum::Int4(i32::from(char_byte(s) as i8)));
         }
+        (Datum::Oid(oid), oids::INT4) => Datum::Int4(oid.cast_signed()),
         // An xid is the lower 32 bits of an xid8.
         (Datum::Int8(n), oids::XID) if from.oid == oids::XID8 => Datum::Oid(xid::xid8_from_stored(*n) as u32),
         (Datum::Array(array), oids::HSTORE) => return hstore::from_text_array(array),
@@ -221,8 +222,8 @@ fn elements(
 }
 
 fn string_to_string(s: &std::sync::Arc<str>, from: SqlType, to: SqlType) -> Datum {
-    // char(n) loses its padding when it becomes another string type.
-    if from.oid == oids::BPCHAR && to.oid != oids::BPCHAR {
+    // char(n) loses its padding when it becomes another string type, except "char".
+    if from.oid == oids::BPCHAR && !matches!(to.oid, oids::BPCHAR | oids::CHAR) {
         let trimmed = trim_blanks(s);
         if trimmed.len() < s.len() {
             return Datum::text(trimmed);
