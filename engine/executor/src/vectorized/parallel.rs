@@ -50,7 +50,11 @@ impl Parallelism {
 
     /// Returns the parallelism for reading a table of this many rows.
     pub(super) fn of(rows: u64, cx: &ExecCx<'_>) -> Parallelism {
-        let is_disabled = || cx.ctx.session().numeric_setting("max_parallel_workers_per_gather") == Some(0.0);
+        let is_disabled = || {
+            ["max_parallel_workers_per_gather", "max_parallel_workers"]
+                .iter()
+                .any(|name| cx.ctx.session().numeric_setting(name) == Some(0.0))
+        };
         match cx.ctx.execution_paths().parallel {
             _ if cx.snapshot.is_tracked() => Parallelism::NONE,
             ExecutionPathSwitch::Force => Parallelism::Forced,

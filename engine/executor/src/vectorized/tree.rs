@@ -19,6 +19,8 @@ use crate::spill::hash_budget;
 const ROWS_MIN: u64 = 500;
 /// The smallest memory budget of a worker, in bytes. With less, the groups of a single chunk may not fit.
 pub(super) const MEMORY_MIN: usize = 1 << 20;
+/// Under a tighter limit on an operator, in bytes, the vectors of a chunk of long texts could exceed the limit of the statement.
+const OPERATOR_LIMIT_MIN: usize = 4 << 20;
 
 /// The executor node that replays the right rows loaded for a pipeline, followed by the unread rest of that input.
 pub struct LoadedBuildRows {
@@ -144,6 +146,7 @@ pub(crate) async fn is_worthwhile(node: &mut Node, cx: &ExecCx<'_>) -> SqlResult
             paths.spill != ExecutionPathSwitch::Force
                 && table.store.row_count_upper_bound().await? >= ROWS_MIN
                 && hash_budget(cx).limit() >= MEMORY_MIN
+                && sextant_resources::operator_limit() >= OPERATOR_LIMIT_MIN
         }
         ExecutionPathSwitch::Force => true,
         ExecutionPathSwitch::Off => false,

@@ -16,7 +16,7 @@ use crate::transaction_modes::READ_ONLY;
 pub(super) const PATH: &str = "search_path";
 const ROLE: &str = "role";
 /// The settings that the binder, planner and executor read from [`crate::SessionInfo::settings`].
-pub const STATEMENT_SETTINGS: [&str; 31] = [
+pub const STATEMENT_SETTINGS: [&str; 32] = [
     "auto_explain.log_analyze",
     "auto_explain.log_buffers",
     "auto_explain.log_format",
@@ -36,6 +36,7 @@ pub const STATEMENT_SETTINGS: [&str; 31] = [
     "enable_tidscan",
     "hash_mem_multiplier",
     "maintenance_work_mem",
+    "max_parallel_workers",
     "max_parallel_workers_per_gather",
     "plan_cache_mode",
     "row_security",
