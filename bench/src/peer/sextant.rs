@@ -128,17 +128,6 @@ impl SextantCluster {
         SextantCluster::launch_with(sextant, segments, &[])
     }
 
-    /// Starts a cluster with continuous backup and `replicas` read replicas, in which each engine has a page cache of `bytes`.
-    pub(crate) fn with_replicas_and_archive(
-        sextant: &Path,
-        segments: SegmentLayout,
-        replicas: u16,
-        bytes: u64,
-    ) -> Result<SextantCluster, BenchError> {
-        let options = ["--replicas", &replicas.to_string(), "--cache-bytes", &bytes.to_string()];
-        SextantCluster::launch_with(sextant, segments, &options)
-    }
-
     /// Starts a cluster that uses TLS between its processes and to clients that request it, as pgbench does.
     pub(crate) fn with_tls(sextant: &Path, segments: SegmentLayout) -> Result<SextantCluster, BenchError> {
         SextantCluster::launch(sextant, segments, &["--tls"])
@@ -200,7 +189,7 @@ impl SextantCluster {
         SextantCluster::launch_with(sextant, segments, &options)
     }
 
-    fn launch_with(
+    pub(crate) fn launch_with(
         sextant: &Path,
         segments: SegmentLayout,
         options: &[&str],
@@ -342,6 +331,30 @@ impl SextantCluster {
         )))
     }
 
+    /// Kills the writer, waits until a replica has replaced it, and returns its PID. The supervisor is stopped meanwhile, because a
+    /// restarted writer would take its lease back first.
+    pub(crate) fn fail_over(&self, limit: Duration) -> Result<u32, BenchError> {
+        let (writer, members, started) = (self.wait_for_writer(limit)?, self.members()?, Instant::now());
+        let is_promoted = |member: &Member| {
+            member.role == ENGINE
+                && member.name != writer.name
+                && get(member.http, "/health").is_ok_and(|health| is_ok(&health))
+        };
+        super::signal("-STOP", &[self.supervisor.id()])?;
+        let outcome = super::signal("-KILL", &[writer.pid]).and_then(|_| {
+            while !members.iter().any(is_promoted) {
+                if started.elapsed() > limit {
+                    return Err(BenchError::Peer(format!(
+                        "no replica replaced the killed writer within {limit:?}"
+                    )));
+                }
+                std::thread::sleep(Duration::from_millis(50));
+            }
+            Ok(writer.pid)
+        });
+        super::signal("-CONT", &[self.supervisor.id()]).and(outcome)
+    }
+
     /// Returns the page cache hit and miss counters of each reachable engine, by engine name.
     pub(crate) fn cache_lookups(&self) -> Result<BTreeMap<String, CacheLookups>, BenchError> {
         let engines = self.members()?.into_iter().filter(|member| member.role == ENGINE);
@@ -470,7 +483,7 @@ pub(crate) fn cache_hit_ratio(
 /// Returns the option for a page cache of 256 MiB, unless `options` give a size. The engine's own default follows the host, which
 /// would change what a benchmark measures.
 pub(crate) fn default_cache(options: &[&str]) -> Option<&'static str> {
-    (!options.contains(&"--cache-bytes")).then_some("--cache-bytes=268435456")
+    (!options.iter().any(|option| option.starts_with("--cache-bytes"))).then_some("--cache-bytes=268435456")
 }
 
 /// Whether the command `verb` of the program `sextant` has `option`.

@@ -11,7 +11,7 @@ use std::time::{Duration, Instant};
 use sextant_redo::SegmentLayout;
 
 use self::period::{Allowance, Period, Usage};
-use crate::peer::{SextantCluster, SystemUnderTest, signal};
+use crate::peer::{SextantCluster, SystemUnderTest};
 use crate::run::BenchResult;
 use crate::table::ResultTable;
 use crate::workload::Workload;
@@ -24,6 +24,9 @@ const FULL_PERIOD_S: u32 = 600;
 const GROWTH_MAX: f64 = 1.2;
 const REPLICAS: u16 = 2;
 const CACHE_MIB: u64 = 256;
+/// The budgets of a storage node are small enough to fill in the first period, so that later growth is a leak.
+const STORAGE_MEMORY_MIB: u64 = 48;
+const LOG_BUDGET_MIB: u64 = 128;
 /// Samples of memory and disk in each period. The writer is killed after a quarter of them.
 const SAMPLES: u32 = 20;
 /// Timeout for a new writer to take over, and for the old one to rejoin.
@@ -47,14 +50,24 @@ fn soak(args: &BenchArgs, sextant: &Path, table: &mut ResultTable) -> Result<(),
     let seconds = args.period_seconds.unwrap_or(if args.quick { 10 } else { FULL_PERIOD_S });
     let load = Tpcc::new(args);
     table.configuration = vec![
-        format!("{}; {PERIODS} periods of {seconds} s, in each of which the writer is killed", load.title()),
+        format!(
+            "{}; {PERIODS} periods of {seconds} s, in each of which a replica replaces the killed writer",
+            load.title()
+        ),
         format!(
             "1 router, {REPLICAS} replicas with read-only clients, continuous backup, {} segments, page caches of {CACHE_MIB} MiB",
             args.segments
         ),
+        format!("storage nodes with {STORAGE_MEMORY_MIB} MiB of memory and {LOG_BUDGET_MIB} MiB of hot log"),
+    ];
+    let options = [
+        format!("--replicas={REPLICAS}"),
+        format!("--cache-bytes={}", CACHE_MIB << 20),
+        format!("--storage-memory-bytes={}", STORAGE_MEMORY_MIB << 20),
+        format!("--log-budget-bytes={}", LOG_BUDGET_MIB << 20),
     ];
     let cluster =
-        SextantCluster::with_replicas_and_archive(sextant, args.segments, REPLICAS, CACHE_MIB << 20)?;
+        SextantCluster::launch_with(sextant, args.segments, &options.each_ref().map(String::as_str))?;
     let writer = || cluster.wait_for_writer(LIMIT).map(|engine| engine.target);
     eprintln!("loading ...");
     load.load(&writer()?)?;
@@ -141,7 +154,7 @@ fn watch(
         usage.disk += share(allocated_bytes(&data, &archive));
         usage.archive += share(allocated_bytes(&archive, &archive));
         if sample == SAMPLES / 4 {
-            signal("-KILL", &[*killed.insert(cluster.wait_for_writer(LIMIT)?.pid)])?;
+            killed = Some(cluster.fail_over(LIMIT)?);
         }
     }
     Ok((usage, killed))

@@ -138,6 +138,10 @@ pub(crate) struct Layout {
     pub(crate) cache_bytes: Option<u64>,
     /// Size of each engine's cache on the local disk, if it has one.
     pub(crate) local_cache_bytes: Option<u64>,
+    /// The sum of each storage node's `memory_bytes` and `page_cache_bytes`, if not the default.
+    pub(crate) storage_memory_bytes: Option<u64>,
+    /// Each storage node's `log_budget_bytes`, if not the default.
+    pub(crate) log_budget_bytes: Option<u64>,
     /// Pages per protection group of a new volume, if not the default.
     pub(crate) pages_per_pg: Option<u64>,
     /// The router's `pool_size`.
@@ -179,6 +183,8 @@ impl Layout {
             pause_after_s: None,
             cache_bytes: None,
             local_cache_bytes: None,
+            storage_memory_bytes: None,
+            log_budget_bytes: None,
             pages_per_pg: None,
             pool_size: None,
             children,
@@ -279,11 +285,18 @@ impl Layout {
             Role::Segment => {
                 option("--data", child.data.clone().into());
                 option("--az", child.az.unwrap_or(0).to_string().into());
-                option("--memory-bytes", self.memory_share(&STORAGE_MEMORY, child.role).to_string().into());
-                option(
-                    "--page-cache-bytes",
-                    self.memory_share(&STORAGE_PAGE_CACHE, child.role).to_string().into(),
-                );
+                for (name, rule, thirds) in
+                    [("--memory-bytes", &STORAGE_MEMORY, 2), ("--page-cache-bytes", &STORAGE_PAGE_CACHE, 1)]
+                {
+                    let given = self.storage_memory_bytes.map(|bytes| bytes / 3 * thirds);
+                    option(
+                        name,
+                        given.unwrap_or_else(|| self.memory_share(rule, child.role)).to_string().into(),
+                    );
+                }
+                self.log_budget_bytes
+                    .iter()
+                    .for_each(|bytes| option("--log-budget-bytes", bytes.to_string().into()));
                 self.encryption_key.iter().for_each(|key| option("--encryption-key-file", key.into()));
                 self.of(Role::Meta).for_each(|member| option("--meta", member.address.to_string().into()));
             }

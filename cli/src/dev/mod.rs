@@ -84,6 +84,12 @@ struct Start {
     /// Cache on the local disk for each engine in bytes, 16 MiB at least. Default: none
     #[arg(long, value_name = "BYTES", value_parser = clap::value_parser!(u64).range(16 << 20..))]
     local_cache_bytes: Option<u64>,
+    /// Memory of each storage node in bytes, a third of which caches pages. Default: a share of the host's
+    #[arg(long, value_name = "BYTES", value_parser = clap::value_parser!(u64).range(6 << 20..))]
+    storage_memory_bytes: Option<u64>,
+    /// Hot log that each storage node keeps, in bytes, 128 MiB at least. Default: 1 GiB
+    #[arg(long, value_name = "BYTES", value_parser = clap::value_parser!(u64).range(128 << 20..))]
+    log_budget_bytes: Option<u64>,
     /// Pages of 8 KiB per protection group; use a small value to watch a volume grow. Applies at the first start only. Default: 10
     /// GiB
     #[arg(long, value_name = "PAGES", value_parser = clap::value_parser!(u64).range(64..))]
@@ -242,6 +248,8 @@ async fn start(start: Start, logs: Logs) -> Result<(), DevError> {
     let mut layout = layout(&dir, kept, &start, by_load.as_ref())?;
     (layout.pause_after_s, layout.cache_bytes) = (start.pause_after_s, start.cache_bytes);
     layout.local_cache_bytes = start.local_cache_bytes;
+    layout.storage_memory_bytes = start.storage_memory_bytes;
+    layout.log_budget_bytes = start.log_budget_bytes;
     (layout.pages_per_pg, layout.pool_size) = (start.pages_per_pg, start.pool_size);
     // Never regenerate a lost key: a new one could not decrypt the existing data.
     if let Some(path) = layout.encryption_key.as_ref().filter(|_| is_new) {
