@@ -40,7 +40,7 @@ select v, ok from c, o where o.id = (select id from o x where x.c = c.id order b
 --> b|f
 --> d|-
 
-select * from c join o on o.id = (select id from o x where x.c = c.id) where ok order by 1
+select * from (select * from c where ok) c join o on o.id = (select id from o x where x.c = c.id) order by 1
 --> 1|t|10|1|a
 
 select * from c join o on ok and o.id = (select id from o x where x.c = c.id) order by 1
