@@ -27,6 +27,11 @@ select '(1,a)'::cube;
 --! 22P02 invalid input syntax for cube
 --. DETAIL: syntax error at or near "a"
 
+select '-nan,nan'::cube;
+--! 22P02 invalid input syntax for cube
+--- DETAIL: syntax error at or near "-"
+--+ DETAIL: syntax error at or near "-nan"
+
 select ''::cube;
 --! 22P02 invalid input syntax for cube
 --- DETAIL: syntax error at end of input

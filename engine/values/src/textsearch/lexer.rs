@@ -357,8 +357,12 @@ fn is_of_url(c: char) -> bool {
 /// Returns the end of a file path whose first word ends at `head`, or `None` if there is no path.
 fn path(text: &str, head: usize) -> Option<usize> {
     let is_name = |at: usize| byte(text, at).is_ascii_alphanumeric() || byte(text, at) == b'_';
+    let is_parent = |at: usize| {
+        let rest = text[at..].strip_prefix("..");
+        rest.is_some_and(|rest| rest.chars().next().is_none_or(|c| c == '/' || c.is_whitespace()))
+    };
     let first = match &text[..head] {
-        "" if text.starts_with("../") => 2,
+        "" if is_parent(0) => 2,
         "" if text.starts_with("./") => 1,
         "" if text.starts_with('~') && is_name(1) => 1 + run(&text[1..], is_of_label),
         "" if text.starts_with('~') => 1,
@@ -369,7 +373,7 @@ fn path(text: &str, head: usize) -> Option<usize> {
     let mut end = first;
     loop {
         let next = match (byte(text, end), byte(text, end + 1)) {
-            (b'/', b'.') if byte(text, end + 2) == b'.' && !is_name(end + 3) => end + 3,
+            (b'/', b'.') if is_parent(end + 1) => end + 3,
             (b'/', b'.') if is_name(end + 2) => end + 2,
             (b'.', _) if end == head && is_number => break,
             (b'/' | b'.', _) if is_name(end + 1) => end + 1,
@@ -377,7 +381,7 @@ fn path(text: &str, head: usize) -> Option<usize> {
         };
         end = next + run(&text[next..], is_of_label);
     }
-    let is_path = end > first || (text.starts_with('~') && first > 1);
+    let is_path = end > first || (head == 0 && first > 1);
     is_path.then_some(end)
 }
 

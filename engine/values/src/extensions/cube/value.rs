@@ -79,7 +79,8 @@ fn parse_coordinates(text: &str) -> SqlResult<Vec<f64>> {
         return Err(invalid_input(too_many_dimensions()));
     }
     let coordinate = |text: &str| match decode_text(text, SqlType::FLOAT8, &FormatContext::default()) {
-        Ok(Datum::Float8(number)) => Ok(number),
+        // Unlike in a float, NaN cannot have a sign.
+        Ok(Datum::Float8(number)) if !(number.is_nan() && text.contains(['+', '-'])) => Ok(number),
         Err(error) if error.sqlstate == sqlstate::NUMERIC_OUT_OF_RANGE => Err(error),
         _ => Err(invalid_input(format!("syntax error at or near \"{}\"", text.trim()))),
     };
