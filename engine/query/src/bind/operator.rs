@@ -380,6 +380,7 @@ impl Binder<'_> {
                     functions::common_type(&[a, b]).filter(|_| a.category() == b.category() && !a.is_array())
                 })
                 .or_else(|| oid_and_integer(a, b))
+                .or_else(|| time_and_interval(a, b))
                 .or((a.oid == b.oid).then_some(a))
                 .or((a.is_row() && b.is_row()).then_some(SqlType::RECORD))
                 .ok_or_else(|| self.no_operator(symbol, a, b))?
@@ -577,4 +578,10 @@ fn number_type(a: SqlType, b: SqlType) -> Option<SqlType> {
 fn oid_and_integer(a: SqlType, b: SqlType) -> Option<SqlType> {
     let fits = (a.is_oid() || is_integer(a)) && (b.is_oid() || is_integer(b));
     fits.then_some(SqlType::OID)
+}
+
+/// A time is compared with an interval as the interval since midnight, although the types are of different categories.
+fn time_and_interval(a: SqlType, b: SqlType) -> Option<SqlType> {
+    matches!((a.oid, b.oid), (oids::TIME, oids::INTERVAL) | (oids::INTERVAL, oids::TIME))
+        .then_some(SqlType::INTERVAL)
 }
