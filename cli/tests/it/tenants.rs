@@ -387,6 +387,21 @@ async fn a_long_call_does_not_stall_the_sessions_of_its_thread() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
+async fn distinct_counts_of_long_texts_keep_a_tight_memory_limit() {
+    let mut cluster = Cluster::started();
+    let client = cluster.connect().await;
+    let query = "SELECT count(DISTINCT t) + count(DISTINCT t || 'a') + count(DISTINCT t || 'b') + count(DISTINCT t || 'c') FROM wide";
+    let steps = [
+        ("CREATE TABLE wide AS SELECT repeat('a', 1700) || g AS t FROM generate_series(1, 1500) g", ""),
+        ("ANALYZE wide", ""),
+        ("SET sextant.statement_memory_limit = '4MB'", ""),
+        (query, "6000"),
+    ];
+    expect(&client, &steps).await;
+    cluster.stop();
+}
+
+#[tokio::test(flavor = "multi_thread")]
 async fn notices_arrive_while_their_statement_runs() {
     let mut cluster = Cluster::started();
     let admin = cluster.connect().await;

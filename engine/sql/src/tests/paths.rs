@@ -58,6 +58,16 @@ async fn parallel_workers_can_be_forced_and_forbidden() {
 }
 
 #[tokio::test]
+async fn either_worker_setting_turns_parallel_scans_off() {
+    let mut c = filled(&MemoryStore::new(), 140_000).await;
+    for setting in ["max_parallel_workers", "max_parallel_workers_per_gather"] {
+        c.run(&["reset all", &format!("set {setting} = 0")]).await;
+        let plan = c.sql("explain analyze select sum(k) from t").await;
+        assert!(plan.contains("Vectorized: true") && !plan.contains("Workers Launched"), "{plan}");
+    }
+}
+
+#[tokio::test]
 async fn analytical_queries_stay_vectorized_and_parallel_beyond_work_mem() {
     let mut c = filled(&MemoryStore::new(), 9000).await;
     c.run(&["set work_mem = '64kB'", "set sextant.debug_parallel = force"]).await;
