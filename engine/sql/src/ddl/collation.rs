@@ -100,7 +100,7 @@ impl<'a> Options<'a> {
 
 impl Ddl<'_> {
     pub(super) async fn create_collation(&mut self, create: &CreateCollation) -> SqlResult<()> {
-        let (namespace, name) = self.creation_namespace(&create.name)?;
+        let (namespace, name) = self.object_namespace(&create.name).await?;
         let (locale, deterministic, version) = match &create.from {
             Some(from) => self.copied_collation(from)?,
             None => {

@@ -24,7 +24,7 @@ impl Ddl<'_> {
             return Err(SqlError::unsupported("only a single relation is allowed in CREATE STATISTICS"));
         };
         let table = self.lock(&relation.name, TableLock::ShareUpdateExclusive).await?;
-        let (namespace, name) = self.creation_namespace(&create.name)?;
+        let (namespace, name) = self.object_namespace(&create.name).await?;
         if self
             .view()
             .extended_statistics()

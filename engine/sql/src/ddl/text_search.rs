@@ -156,7 +156,7 @@ impl Ddl<'_> {
 
     /// Executes CREATE TEXT SEARCH CONFIGURATION or DICTIONARY, and returns the command tag.
     pub(super) async fn create_text_search(&mut self, create: &CreateTextSearch) -> SqlResult<&'static str> {
-        let (namespace, name) = self.creation_namespace(&create.name)?;
+        let (namespace, name) = self.object_namespace(&create.name).await?;
         let (definition, tag, index, columns) = match create.kind {
             ObjectKind::TextSearchDictionary => (
                 self.new_dictionary(&create.options)?,

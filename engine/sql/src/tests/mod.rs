@@ -41,6 +41,7 @@ mod privileges;
 mod queries;
 mod serializable;
 mod spill;
+mod temporary;
 mod tpch;
 mod transaction_status;
 mod types;

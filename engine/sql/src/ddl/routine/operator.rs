@@ -62,7 +62,7 @@ fn named(operator: &ast::Operator) -> ObjectName {
 impl Ddl<'_> {
     pub(crate) async fn create_operator(&mut self, create: &CreateOperator) -> SqlResult<()> {
         let options = &create.options[..];
-        let (namespace, name) = self.creation_namespace(&named(&create.operator))?;
+        let (namespace, name) = self.object_namespace(&named(&create.operator)).await?;
         for option in options.iter().filter(|option| !KNOWN.contains(&option.name.as_str())) {
             let message = format!("operator attribute \"{}\" not recognized", option.name);
             self.notices.push(Notice { severity: "WARNING", fields: SqlError::syntax(message) });

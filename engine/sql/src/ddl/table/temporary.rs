@@ -21,7 +21,7 @@ use crate::ddl::cascade::DropBehavior;
 use crate::handle::STARTUP_LOCK_TIMEOUT;
 
 impl Ddl<'_> {
-    /// Returns the schema and name of a new routine or type. Creates the session's temporary schema if the name is in `pg_temp`.
+    /// Returns the schema and name of a new object other than a relation. Creates the session's temporary schema if the name is in `pg_temp`.
     pub(crate) async fn object_namespace(&mut self, name: &ObjectName) -> SqlResult<(u32, String)> {
         self.creation_namespace_for(Persistence::Permanent, name).await
     }
