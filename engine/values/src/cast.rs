@@ -295,6 +295,11 @@ fn from_float(value: &Datum, to: SqlType) -> SqlResult<Datum> {
 }
 
 fn from_numeric(n: &Numeric, to: SqlType) -> SqlResult<Datum> {
+    if to.oid == oids::FLOAT8
+        && let Some(float) = n.short_to_f64()
+    {
+        return Ok(Datum::Float8(float));
+    }
     let whole = || {
         if n.is_nan() || n.is_infinite() {
             let what = if n.is_nan() { "NaN" } else { "infinity" };

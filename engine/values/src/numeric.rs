@@ -193,7 +193,14 @@ impl Numeric {
     /// Converts to a float, which may lose precision.
     #[must_use]
     pub fn to_f64(&self) -> f64 {
-        self.to_string().parse().unwrap_or(f64::NAN)
+        self.short_to_f64().unwrap_or_else(|| self.to_string().parse().unwrap_or(f64::NAN))
+    }
+
+    /// Converts to a float if both the digits and the power of ten are exact floats. Their quotient is then correctly rounded.
+    pub(crate) fn short_to_f64(&self) -> Option<f64> {
+        let (unscaled, scale) = self.to_unscaled_and_scale()?;
+        let power = 10u64.checked_pow(scale)?;
+        (unscaled.unsigned_abs() <= 1 << f64::MANTISSA_DIGITS).then_some(unscaled as f64 / power as f64)
     }
 
     /// Rounds half away from zero to an `i64`. Returns `None` for NaN, infinity and out-of-range values.

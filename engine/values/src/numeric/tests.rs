@@ -60,3 +60,12 @@ fn floats_become_fifteen_digits() {
     assert_eq!(Numeric::from_f64(0.1).unwrap().to_string(), "0.1");
     assert_eq!(Numeric::from_f64(1e20).unwrap().to_string(), "100000000000000000000");
 }
+
+proptest::proptest! {
+    #[test]
+    fn a_number_converts_to_the_same_float_as_its_text(digits in i64::MIN..i64::MAX, shift in 0..64u32, scale in 0..25u32) {
+        let number = Numeric::from_parts(i128::from(digits >> shift), scale);
+        let parsed: f64 = number.to_string().parse().unwrap();
+        proptest::prop_assert_eq!(number.to_f64().to_bits(), parsed.to_bits());
+    }
+}
