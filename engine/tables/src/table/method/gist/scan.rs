@@ -11,7 +11,6 @@ use sextant_values::{Datum, SqlResult};
 use super::super::{
     Candidate, Candidates, IndexCondition, IndexOperation, IndexQuery, IndexStorage, Pending,
 };
-use super::summaries::key_of;
 use super::{ENTRIES, Gist, TOP, split_entry};
 use crate::txn::TxnError;
 
@@ -39,15 +38,18 @@ struct Item {
 }
 
 enum Target {
-    /// The first key of a block, and the key at which it ends.
-    Block(Vec<u8>, Vec<u8>),
+    /// `first` is the number of the block's first key in [`Boundaries`]. The block ends at the next key there.
+    Block {
+        level: u8,
+        first: usize,
+    },
     Row(crate::table::RowId),
 }
 
 impl Item {
     /// Among equally near items, rows come first and then the lowest blocks, so that the queue stays short.
     fn level(&self) -> Option<u8> {
-        if let Target::Block(first, _) = &self.target { first.first().copied() } else { None }
+        if let Target::Block { level, .. } = self.target { Some(level) } else { None }
     }
 }
 
@@ -72,10 +74,32 @@ impl PartialEq for Item {
 
 impl Eq for Item {}
 
+/// The keys that delimit the queued blocks. They share a buffer, because a nearest-neighbour scan queues many blocks and reads few.
+#[derive(Default)]
+struct Boundaries {
+    bytes: Vec<u8>,
+    starts: Vec<usize>,
+}
+
+impl Boundaries {
+    /// Appends a key, and returns the block that starts there.
+    fn push(&mut self, level: u8, boundary: &[u8]) -> Target {
+        self.starts.push(self.bytes.len());
+        self.bytes.push(level);
+        self.bytes.extend_from_slice(boundary);
+        Target::Block { level, first: self.starts.len() - 1 }
+    }
+
+    fn key(&self, number: usize) -> &[u8] {
+        &self.bytes[self.starts[number]..self.starts.get(number + 1).copied().unwrap_or(self.bytes.len())]
+    }
+}
+
 pub(super) struct GistScan {
     test: Test,
     order: Option<(usize, BoundsDistance)>,
     queue: BinaryHeap<Item>,
+    boundaries: Boundaries,
 }
 
 impl Gist {
@@ -113,41 +137,45 @@ impl GistScan {
             Some(by) => Some((by.column, (index.0[by.column].0.distance)(&index.operation(by, query)?))),
             None => None,
         };
-        let top = Item { distance: f64::NEG_INFINITY, target: Target::Block(vec![TOP], vec![TOP + 1]) };
-        Ok(Some(GistScan { test, order, queue: BinaryHeap::from([top]) }))
+        let mut boundaries = Boundaries::default();
+        let top = Item { distance: f64::NEG_INFINITY, target: boundaries.push(TOP, &[]) };
+        boundaries.push(TOP + 1, &[]);
+        Ok(Some(GistScan { test, order, queue: BinaryHeap::from([top]), boundaries }))
     }
 
     /// Queues the keys of a block that pass the test.
-    async fn read_block(&mut self, at: IndexStorage<'_>, first: &[u8], end: &[u8]) -> Result<(), TxnError> {
-        let (level, GistScan { test, order, queue }) = (first[0], self);
+    async fn read_block(&mut self, at: IndexStorage<'_>, first: usize) -> Result<(), TxnError> {
+        let GistScan { test, order, queue, boundaries } = self;
+        let (first, end) = (boundaries.key(first).to_vec(), boundaries.key(first + 1).to_vec());
+        let level = first[0];
         let distance = |bounds: &[u8]| {
             let to = |(column, by): &(usize, BoundsDistance)| by.to(BoundsRef::of_column(bounds, *column));
             (!bounds.is_empty() && test.passes(bounds)).then(|| order.as_ref().map_or(f64::INFINITY, to))
         };
-        // A block that passed, whose end is the next boundary.
-        let mut open: Option<(f64, Vec<u8>)> = None;
-        at.visit(Bound::Included(first), Direction::Forward, |key, value| {
-            if key >= end {
+        // Whether the last block passed, so that the next boundary is needed as its end.
+        let mut is_open = false;
+        at.visit(Bound::Included(first.as_slice()), Direction::Forward, |key, value| {
+            if key >= end.as_slice() {
                 return ControlFlow::Break(());
             }
             if level == ENTRIES {
-                queue.extend(split_entry(key).and_then(|(bounds, row)| {
-                    Some(Item { distance: distance(bounds)?, target: Target::Row(row) })
-                }));
-                return ControlFlow::Continue(());
+                if let Some((bounds, row)) = split_entry(key)
+                    && let Some(distance) = distance(bounds)
+                {
+                    queue.push(Item { distance, target: Target::Row(row) });
+                }
+            } else if let Some(distance) = distance(value) {
+                queue.push(Item { distance, target: boundaries.push(level - 1, &key[1..]) });
+                is_open = true;
+            } else if std::mem::take(&mut is_open) {
+                boundaries.push(level - 1, &key[1..]);
             }
-            let below = || key_of(level - 1, &key[1..]);
-            queue.extend(
-                open.take().map(|(distance, first)| Item { distance, target: Target::Block(first, below()) }),
-            );
-            open = distance(value).map(|distance| (distance, below()));
             ControlFlow::Continue(())
         })
         .await?;
-        queue.extend(open.map(|(distance, first)| Item {
-            distance,
-            target: Target::Block(first, key_of(end[0] - 1, &end[1..])),
-        }));
+        if is_open {
+            boundaries.push(end[0] - 1, &end[1..]);
+        }
         Ok(())
     }
 }
@@ -163,11 +191,11 @@ impl Candidates for GistScan {
             while let Some(item) = self.queue.pop() {
                 match &item.target {
                     Target::Row(row) => out.push(Candidate { row: *row, distance: item.distance }),
-                    Target::Block(first, end) if out.len() == earlier => {
+                    Target::Block { first, .. } if out.len() == earlier => {
                         crate::yielding::yield_if_due_amortized().await;
-                        self.read_block(at, first, end).await?;
+                        self.read_block(at, *first).await?;
                     }
-                    Target::Block(..) => {
+                    Target::Block { .. } => {
                         let distance = item.distance;
                         self.queue.push(item);
                         return Ok(Some(distance));

@@ -20,7 +20,7 @@ const PART_SIZES: std::ops::RangeInclusive<usize> = 24..=44;
 /// The number of summaries that a build writes at a time.
 const WRITTEN_AT_ONCE: usize = 1024;
 
-pub(super) fn key_of(level: u8, boundary: &[u8]) -> Vec<u8> {
+fn key_of(level: u8, boundary: &[u8]) -> Vec<u8> {
     [&[level], boundary].concat()
 }
 
