@@ -59,9 +59,10 @@ async fn parallel_workers_can_be_forced_and_forbidden() {
 
 #[tokio::test]
 async fn either_worker_setting_turns_parallel_scans_off() {
-    let mut c = filled(&MemoryStore::new(), 140_000).await;
+    let c = filled(&MemoryStore::new(), 140_000).await;
     for setting in ["max_parallel_workers", "max_parallel_workers_per_gather"] {
-        c.run(&["reset all", &format!("set {setting} = 0")]).await;
+        let mut c = Client::new(&c.db);
+        c.sql(&format!("set {setting} = 0")).await;
         let plan = c.sql("explain analyze select sum(k) from t").await;
         assert!(plan.contains("Vectorized: true") && !plan.contains("Workers Launched"), "{plan}");
     }
