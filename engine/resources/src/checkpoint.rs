@@ -72,7 +72,8 @@ pub fn checkpoint_after(bytes: usize) {
 fn check() {
     STEPS_LEFT.set(STEPS_PER_CHECK);
     if SCOPE.get() == Scope::Outside {
-        // Such code cannot be stopped, but it need not delay other sessions.
+        // Such code cannot be stopped, so the check stays due for the next scope. Other sessions need not wait for that.
+        EARLIER_STEPS.set(STEPS_PER_CHECK);
         with_frame(Frame::hand_over_if_due);
     } else if let Some(Err(stop)) = with_frame(|frame| {
         frame.check_interrupt().and_then(|()| frame.check_memory(0)).and_then(|()| check_stack())

@@ -9,7 +9,7 @@ use std::time::{Duration, Instant};
 
 use sextant_resources::{
     Account, CountingAllocator, Host, Lazy, LimitScope, Limits, Stop, TempFileUsage, call, check_memory,
-    checkpoint, interruptible, reserve, unattributed,
+    checkpoint, checkpoint_after, count_call, interruptible, reserve, unattributed,
 };
 
 #[global_allocator]
@@ -81,6 +81,17 @@ fn only_the_outermost_scope_of_an_account_reports_a_stop() {
         assert_eq!(scope_of(interruptible(|| reserve(1 << 30))), Some(LimitScope::Statement));
     });
     assert_eq!(account.enter(|| interruptible(|| 1)), Ok(1));
+}
+
+#[test]
+fn the_first_scope_after_long_work_reports_an_interrupt() {
+    account(Limits::default()).enter(|| {
+        checkpoint_after(1 << 20);
+        std::thread::sleep(Duration::from_millis(60));
+        // This hands the thread over, which the test's server takes as an interrupt.
+        checkpoint_after(1 << 20);
+        assert_eq!(count_call(), Err(Stop::Interrupted));
+    });
 }
 
 #[test]

@@ -22,3 +22,11 @@ mod sql;
 mod stops;
 mod tools;
 mod types;
+
+use std::alloc::System;
+
+use sextant_resources::CountingAllocator;
+
+/// Allocations count as work between two checks for an interrupt, so the tests must count them as the `sextant` binary does.
+#[global_allocator]
+static ALLOCATOR: CountingAllocator<System> = CountingAllocator(System);
