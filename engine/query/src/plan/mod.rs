@@ -386,6 +386,11 @@ fn filtered(plan: Plan, filters: Vec<Expr>) -> Plan {
 
 fn build(rel: Rel, mut request: Request) -> Plan {
     sextant_resources::checkpoint();
+    if matches!(rel, Rel::Table { locking: None, with_id: false, .. })
+        && let Some(rel) = rewrites::with_precomputed_key(&rel, &request.filters)
+    {
+        return build(rel, Request { filters: Vec::new(), ..request });
+    }
     match rel {
         Rel::SingleRow => filtered(Plan::One, request.filters),
         Rel::Table { table, alias, locking, with_id } => {

@@ -186,3 +186,16 @@ explain (costs off) select o.courier from customers c left join orders o on o.id
 -->   ->  Index Scan using orders_pkey on orders o
 -->         Index Cond: (id = $outer1)
 -->   ->  Seq Scan on orders o
+
+-- A subquery computes the index key before each scan.
+explain (costs off) select (select courier from orders o where o.id = (select max(id) from orders x where x.customer = c.id)) from customers c;
+--> Seq Scan on customers c
+-->   ->  SubPlan
+-->         ->  Nested Loop
+-->               ->  Result
+-->                     ->  SubPlan
+-->                           ->  Aggregate
+-->                                 ->  Index Only Scan using orders_customer_placed_id_idx on orders x
+-->                                       Index Cond: (customer = $outer1)
+-->               ->  Index Scan using orders_pkey on orders o
+-->                     Index Cond: (id = $outer1)

@@ -8,6 +8,7 @@
 //! | `hoist_inner_joins` | inner joins move before the left joins that they do not depend on |
 //! | `drive_semi_join` | a semi join becomes an inner join if its subquery has few rows |
 //! | `precompute_join_key` | a join key with a subquery becomes a column of its input (switch `join_subquery`) |
+//! | `precompute_scan_key` | an index key with a subquery is computed before the scan (switch `join_subquery`) |
 //! | `limit_lookups` | ORDER BY with LIMIT is also applied to each lookup of a join |
 //! | `limit_window` | an upper bound on `row_number()` becomes a LIMIT |
 
@@ -16,11 +17,13 @@ mod hoist_inner_joins;
 mod limit_lookups;
 mod limit_window;
 mod precompute_join_key;
+mod precompute_scan_key;
 mod reduce_outer_joins;
 mod remove_left_join;
 
 pub(super) use self::limit_lookups::with_limited_lookups;
 pub(super) use self::limit_window::limit_window_input;
+pub(super) use self::precompute_scan_key::with_precomputed_key;
 use super::{Request, Rewrite, system_join};
 use crate::bind::{JoinKind, Rel};
 use crate::expr::Expr;
