@@ -13,6 +13,9 @@
 //! `store` is the model volume, and `explore` runs a model under the schedulers. The models do not cover memory orderings weaker
 //! than sequential consistency, or the internals of tokio's and the volume's channels, whose operations count as one step.
 
+// Cargo ignores `test = false` when it is given a test name, and the unit tests of these files compile only in their own crate.
+#![cfg(not(test))]
+
 #[allow(dead_code, unreachable_pub, unused_imports, reason = "layers above use what the models do not")]
 #[path = "../../pages/src/btree/mod.rs"]
 mod btree;
