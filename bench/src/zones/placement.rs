@@ -99,6 +99,7 @@ impl Placement {
             .flatten()
             .zip(self.limits_mib(sessions_mib))
             .try_for_each(|(group, mib)| group.limit(mib))
+            .map_err(|error| BenchError::Peer(format!("{error}. Raise --overhead-mib")))
     }
 
     pub(super) fn is_limited(&self) -> bool {

@@ -42,7 +42,7 @@ pub struct ZoneArgs {
     #[arg(
         long,
         value_name = "MIB",
-        default_value_t = 128,
+        default_value_t = 192,
         requires = "zone_delay",
         conflicts_with = "clients"
     )]
