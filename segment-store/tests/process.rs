@@ -229,7 +229,9 @@ fn a_copy_of_a_live_nodes_folder_does_not_take_its_place() {
     let first = config(&dir, meta_addr);
     let addr = first.listen;
     let node = segment(first);
-    let (_, id) = block_on(registered(&client, addr));
+    let (cluster, id) = block_on(registered(&client, addr));
+    // A new node registers before it records its address and opens its files. It is live only once it answers.
+    block_on(ask(addr, cluster, id, Request::Status));
     let copied = root.path().join("copy");
     copy(&dir, &copied);
     let error = ended(segment(config(&copied, meta_addr)));
