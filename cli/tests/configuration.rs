@@ -1,4 +1,4 @@
-//! Checks that `docs/configuration.md` lists the keys of every process exactly as `sextant ROLE --help` does.
+//! Checks that `docs/reference/configuration.md` lists the keys of every process exactly as `sextant ROLE --help` does.
 //!
 //! After changing an option, regenerate the tables with `UPDATE_DOCS=1 cargo test -p sextant --test configuration`.
 
@@ -11,16 +11,16 @@ const FLAGS_ONLY: [&str; 3] = ["config", "help", "version"];
 
 #[test]
 fn the_configuration_page_has_every_key() {
-    let path = Path::new(env!("CARGO_MANIFEST_DIR")).join("../docs/configuration.md");
-    let page = std::fs::read_to_string(&path).expect("docs/configuration.md");
+    let path = Path::new(env!("CARGO_MANIFEST_DIR")).join("../docs/reference/configuration.md");
+    let page = std::fs::read_to_string(&path).expect("docs/reference/configuration.md");
     let fresh = ROLES.iter().fold(page.clone(), |page, role| with_table(&page, role));
     if fresh != page && std::env::var_os("UPDATE_DOCS").is_some() {
-        std::fs::write(&path, &fresh).expect("docs/configuration.md can be written");
+        std::fs::write(&path, &fresh).expect("docs/reference/configuration.md can be written");
         return;
     }
     assert!(
         fresh == page,
-        "docs/configuration.md is not what `sextant ROLE --help` says; \
+        "docs/reference/configuration.md is not what `sextant ROLE --help` says; \
          `UPDATE_DOCS=1 cargo test -p sextant --test configuration` writes it anew"
     );
 }

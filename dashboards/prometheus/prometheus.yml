@@ -1,4 +1,4 @@
-# Scrapes the three hosts of docs/operations.md ("Several hosts"). `sextant dev` writes an equivalent file for its own ports to
+# Scrapes the three hosts of docs/operations/cluster.md ("Several hosts"). `sextant dev` writes an equivalent file for its own ports to
 # DIR/prometheus/. Dashboards use the labels `job`, `instance` and `zone`.
 global:
   scrape_interval: 5s

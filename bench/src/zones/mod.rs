@@ -1,5 +1,5 @@
 //! `--zone-delay`: compares Sextant and PostgreSQL with the same quorum in three zones, with equal memory. Each data set gets new
-//! servers and is loaded once. docs/benchmarks.md describes the method.
+//! servers and is loaded once. docs/internals/benchmarks.md describes the method.
 //!
 //! | module | purpose |
 //! | --- | --- |

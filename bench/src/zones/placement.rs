@@ -1,5 +1,5 @@
 //! Where the processes of one system run, and how much memory they get. Both systems have the same two limits: one for the server
-//! that answers SQL, and one for all other processes together. docs/benchmarks.md gives the reasons.
+//! that answers SQL, and one for all other processes together. docs/internals/benchmarks.md gives the reasons.
 
 use std::io::Write;
 use std::net::Ipv4Addr;

@@ -179,7 +179,7 @@ fn the_guide_for_pull_requests_works() {
         return;
     }
     let mut cluster = Cluster::started();
-    let page = std::fs::read_to_string(Path::new(env!("CARGO_MANIFEST_DIR")).join("../docs/branches.md"))
+    let page = std::fs::read_to_string(Path::new(env!("CARGO_MANIFEST_DIR")).join("../docs/guides/branches.md"))
         .expect("the page");
     let guide = page
         .split("\n## ")

@@ -1,4 +1,4 @@
-//! Injects one failure after another under load, as in "Recovering from failures" in docs/operations.md: `sextant health` reports
+//! Injects one failure after another under load, as in "Recovering from failures" in docs/operations/cluster.md: `sextant health` reports
 //! each within ten seconds, its alert fires, and a panel shows it.
 
 use std::path::Path;

@@ -1,4 +1,4 @@
-# See docs/kubernetes.md. Each `config` holds keys of the role's configuration file (docs/configuration.md).
+# See docs/operations/kubernetes.md. Each `config` holds keys of the role's configuration file (docs/reference/configuration.md).
 
 image:
   # Required. Build the image from deploy/Containerfile and push it to your registry.

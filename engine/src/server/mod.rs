@@ -232,7 +232,7 @@ impl Server {
             if let Some(why) = open.as_ref().filter(|_| open != reported) {
                 tracing::warn!(
                     "{why}. Anyone who can connect can read and change all data. Give the superuser a password (ALTER ROLE postgres \
-                     PASSWORD '...'), or listen on 127.0.0.1. See docs/security.md"
+                     PASSWORD '...'), or listen on 127.0.0.1. See docs/operations/security.md"
                 );
             }
             reported = open;

@@ -8,7 +8,7 @@
 //! first.
 //!
 //! PostgreSQL is not deterministic: when two sessions wait for the same row, the operating system decides which wakes first. So a
-//! schedule that differs is rerun on PostgreSQL several times, and one run must match. See docs/testing.md.
+//! schedule that differs is rerun on PostgreSQL several times, and one run must match. See docs/internals/testing.md.
 
 use std::ops::Range;
 

@@ -1,5 +1,5 @@
 //! I6, integrity: a page is served only with the correct page ID and checksum, and a node with an intact disk starts. Source: P17
-//! section 2.2 (scrubbing), docs/testing.md.
+//! section 2.2 (scrubbing), docs/internals/testing.md.
 //!
 //! On a live cluster, [`check_page_integrity`] checks every page that is served.
 

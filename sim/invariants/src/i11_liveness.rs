@@ -1,5 +1,5 @@
 //! I11, liveness: after the faults end, commits resume and copies converge within the deadlines. Queues are bounded at all times.
-//! Source: docs/testing.md.
+//! Source: docs/internals/testing.md.
 
 use crate::time::{SECOND, Time};
 use crate::{CheckResult, check};

@@ -19,7 +19,7 @@ use crate::{BenchError, sql};
 const TRIES: u32 = 100;
 /// The pause before each transaction of a read-only terminal, which leaves the processors to the other terminals.
 const READER_PAUSE: Duration = Duration::from_millis(20);
-/// The errors other than 40001 that docs/failover.md tells clients to expect from a failover.
+/// The errors other than 40001 that docs/operations/failover.md tells clients to expect from a failover.
 const FAILOVER_ERRORS: [&str; 6] = ["08006", "08007", "25006", "57P01", "57P03", "58030"];
 
 /// The ways in which a terminal departs from the standard's.

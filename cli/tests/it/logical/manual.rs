@@ -39,7 +39,7 @@ fn the_commands_for_change_data_capture_work() {
     cluster.start(&["--replicas", "1"]);
     let database = Database::of(&cluster);
     let (is_done, printed) =
-        shell(&blocks("change-data-capture.md", "## Subscriptions").concat(), &database, &database);
+        shell(&blocks("guides/change-data-capture.md", "## Subscriptions").concat(), &database, &database);
     let streamed = r#"{"action":"U","schema":"public","table":"orders","columns":[{"name":"id","type":"integer","value":1}"#;
     assert!(is_done && printed.contains(r#"{"action":"I""#) && printed.contains(streamed), "{printed}");
     cluster.stop();
@@ -57,7 +57,7 @@ fn a_database_under_load_moves_in_and_back_as_the_manual_says() {
         select format('create table hashed_%s partition of hashed for values with (modulus 4, remainder %1$s)', n) from generate_series(0, 3) n \\gexec
         insert into hashed select from generate_series(1, 20)",
     );
-    let steps = blocks("migrating.md", "## Dump and restore");
+    let steps = blocks("getting-started/migrating.md", "## Dump and restore");
     let [check, start, verify, cutover, back] = &steps[..] else { panic!("{steps:?}") };
     let run = |commands: &str, succeeds: bool, expected: &[&str]| {
         let (is_done, printed) = shell(commands, &old, &new);
