@@ -1,4 +1,4 @@
-//! Checks that the functions named in `docs/ARCHITECTURE.md` and the targets of the manual's links exist.
+//! Checks that the functions and crate dependencies named in `docs/ARCHITECTURE.md` match the code.
 
 use std::fs::read_to_string;
 use std::path::{Path, PathBuf};
@@ -70,32 +70,4 @@ fn a_wrong_name_is_found() {
         assert_eq!(steps(wrong).into_iter().filter_map(|step| missing(&root(), step)).count(), 1, "{wrong}");
     }
     assert_eq!(steps("no steps, `code` alone"), []);
-}
-
-/// Every Markdown file of the manual.
-fn pages(dir: &Path, found: &mut Vec<PathBuf>) {
-    for entry in std::fs::read_dir(dir).expect("a folder").map(|entry| entry.expect("an entry").path()) {
-        if entry.is_dir() {
-            pages(&entry, found);
-        } else if entry.extension().is_some_and(|extension| extension == "md") {
-            found.push(entry);
-        }
-    }
-}
-
-#[test]
-fn links_between_pages_lead_somewhere() {
-    let mut found = vec![root().join("README.md"), root().join("CHANGELOG.md")];
-    pages(&root().join("docs"), &mut found);
-    let mut links = 0;
-    for page in &found {
-        let text = read_to_string(page).expect("a page");
-        let targets = text.split("](").skip(1).filter_map(|rest| rest.split([')', '#']).next());
-        for target in targets.filter(|target| !target.is_empty() && !target.contains("://")) {
-            links += 1;
-            let exists = page.parent().is_some_and(|dir| dir.join(target).exists());
-            assert!(exists, "{} links to {target}, which does not exist", page.display());
-        }
-    }
-    assert!(links > 50, "{links} links in {} pages", found.len());
 }

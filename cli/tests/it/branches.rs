@@ -179,8 +179,9 @@ fn the_guide_for_pull_requests_works() {
         return;
     }
     let mut cluster = Cluster::started();
-    let page = std::fs::read_to_string(Path::new(env!("CARGO_MANIFEST_DIR")).join("../docs/guides/branches.md"))
-        .expect("the page");
+    let page =
+        std::fs::read_to_string(Path::new(env!("CARGO_MANIFEST_DIR")).join("../docs/guides/branches.md"))
+            .expect("the page");
     let guide = page
         .split("\n## ")
         .find(|section| section.starts_with("A branch for each pull request"))

@@ -43,6 +43,7 @@
 //! | [`logical`] | logical replication with PostgreSQL, change data capture and `sextant migrate` |
 //! | [`prewarm`] | cache prewarming after an engine crash or a change of writer |
 //! | [`clients`] | unmodified psql and pgbench, where installed |
+//! | [`manual`], [`tutorial`] | the links and released addresses of the manual; the commands of its tutorial |
 
 mod audit;
 mod auto_pause;
@@ -70,6 +71,7 @@ mod healing;
 mod kept_data;
 mod large_calls;
 mod logical;
+mod manual;
 mod many_groups;
 mod members;
 mod observing;
@@ -92,6 +94,7 @@ mod scheduled_jobs;
 mod status;
 mod tails;
 mod tenants;
+mod tutorial;
 mod two_phase;
 mod upgrading;
 mod verify;
