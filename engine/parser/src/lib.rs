@@ -25,6 +25,7 @@ pub use error::{SyntaxError, SyntaxErrorCode};
 use grammar::cursor::{Parse, Parser, Sign};
 pub use lexer::keywords::Category as KeywordCategory;
 use lexer::keywords::Keyword;
+pub use lexer::stream::{SqlToken, TokenClass, has_token, tokens};
 pub use lexer::text::{double_backslashes, identifiers, identifiers_in};
 pub use lexer::truncate_identifier;
 pub use render::{Piece, Pieces, quote_identifier};

@@ -9,6 +9,7 @@ mod keyword_table;
 pub(crate) mod keywords;
 mod numbers;
 mod operators;
+pub(crate) mod stream;
 mod strings;
 pub(crate) mod text;
 

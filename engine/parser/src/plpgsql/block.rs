@@ -213,26 +213,23 @@ impl Reader<'_> {
             let is_value = r.p.is_sign(Sign::ColonEquals) || r.p.is_sign(Sign::Equal);
             ends(r) || is_value || r.is("not") || r.is("default") || r.is("collate")
         };
-        let text = self.text_until(is_behind)?;
+        let text = self.text_until(|r| is_behind(r) || r.p.is_sign(Sign::Percent))?;
         if text.trim().is_empty() {
             return Err(SyntaxError::at("missing data type declaration", at.0 as usize));
         }
-        if text.trim().eq_ignore_ascii_case("record") {
-            return Ok(DataType::Record);
+        let types = crate::parse_types(text).map_err(|error| Box::new(SyntaxError { at: None, ..error }))?;
+        let Ok([ty]) = <[_; 1]>::try_from(types) else { return Err(self.p.unexpected()) };
+        if !self.p.eat_sign(Sign::Percent) {
+            return Ok(if text.eq_ignore_ascii_case("record") {
+                DataType::Record
+            } else {
+                DataType::Named(ty)
+            });
         }
-        if let Some((of, kind)) = text.rsplit_once('%') {
-            let names = || crate::parse_types(of).ok().and_then(|mut all| all.pop()).map(|ty| ty.name.parts);
-            match (kind.trim().to_ascii_lowercase().as_str(), names()) {
-                ("type", Some(names)) => return Ok(DataType::Of(names)),
-                ("rowtype", Some(names)) => return Ok(DataType::RowOf(names)),
-                _ => {}
-            }
+        if self.eat("rowtype") {
+            return Ok(DataType::RowOf(ty.name.parts));
         }
-        let mut types =
-            crate::parse_types(text).map_err(|error| Box::new(SyntaxError { at: None, ..error }))?;
-        match (types.pop(), types.is_empty()) {
-            (Some(ty), true) => Ok(DataType::Named(ty)),
-            _ => Err(self.p.unexpected()),
-        }
+        self.expect("type")?;
+        Ok(DataType::Of(ty.name.parts))
     }
 }

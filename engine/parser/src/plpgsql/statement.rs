@@ -9,6 +9,9 @@ use crate::grammar::cursor::{Parse, Sign, TokenKind};
 
 /// The keywords that start a loop, which can have a label.
 const LOOPS: [&str; 4] = ["loop", "while", "for", "foreach"];
+/// The keywords that start a statement over whose rows a FOR loop can iterate.
+const QUERIES: [&str; 10] =
+    ["select", "with", "values", "table", "insert", "update", "delete", "explain", "show", "fetch"];
 
 impl Reader<'_> {
     pub(super) fn statement(&mut self) -> Parse<Statement> {
@@ -311,6 +314,7 @@ impl Reader<'_> {
             return Ok(StatementKind::ForDynamic { label, targets, query, using, body });
         }
         let reverse = self.eat("reverse");
+        let is_query = self.is_loop_query();
         let first = self.text_until(|r| r.p.is_sign(Sign::DotDot) || r.is("loop"))?.to_owned();
         if self.p.eat_sign(Sign::DotDot) {
             let [variable] = &targets[..] else {
@@ -338,11 +342,6 @@ impl Reader<'_> {
             return Err(SyntaxError::at("cannot specify REVERSE in query FOR loop", at.0 as usize));
         }
         self.expect("loop")?;
-        let is_query =
-            ["select", "with", "values", "table", "insert", "update", "delete", "explain", "show", "("];
-        let head = first.trim_start().to_ascii_lowercase();
-        let is_query = is_query.iter().any(|word| head.starts_with(word))
-            || head.split_whitespace().next() == Some("fetch");
         if let ([variable], false) = (&targets[..], is_query) {
             let (variable, (cursor, args)) = (variable.name.clone(), self.cursor_call(&first)?);
             let body = self.loop_body(label.as_deref())?;
@@ -351,6 +350,13 @@ impl Reader<'_> {
         let query = self.statement_text(first)?;
         let body = self.loop_body(label.as_deref())?;
         Ok(StatementKind::ForQuery { label, targets, query, body })
+    }
+
+    /// Whether the next token starts the query of a FOR loop, as opposed to naming a cursor.
+    fn is_loop_query(&self) -> bool {
+        let word = self.word();
+        self.p.is_sign(Sign::LeftParen)
+            || QUERIES.contains(&word.as_str()) && !self.cursors.iter().any(|(name, _)| *name == word)
     }
 
     /// Parses `text`, such as `c` or `c(1, b => 2)`, into a cursor name and its arguments.
