@@ -35,6 +35,26 @@ impl ParsedStatement {
     pub fn source(&self) -> &Arc<str> {
         &self.source
     }
+
+    /// Returns the statement as the client wrote it. Unlike `text`, it includes a subscription's connection
+    /// string, so it can be parsed again but must not be shown or logged.
+    #[must_use]
+    pub fn unmasked_text(&self) -> &str {
+        let is_masked =
+            |tree: &&ast::Statement| crate::session::audit::without_connection_string(tree).is_some();
+        let Some(tree) = self.tree.as_deref().filter(is_masked) else { return &self.text };
+        let readings =
+            [sextant_parser::parse(&self.source), sextant_parser::parse_with_backslashes(&self.source)];
+        let own = readings.into_iter().flatten().flatten().find(|one| one.statement == *tree);
+        own.map_or(&*self.source, |one| &self.source[one.text])
+    }
+
+    /// Returns the statement's first keyword in upper case, for error messages.
+    #[must_use]
+    pub fn first_keyword(&self) -> String {
+        let first = sextant_parser::tokens(&self.text, false).next();
+        first.map(|token| token.value.to_ascii_uppercase()).unwrap_or_default()
+    }
 }
 
 /// The kind of a statement. The session layer handles the variants marked "(session)". Unless noted otherwise, the others are run

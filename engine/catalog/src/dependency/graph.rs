@@ -4,6 +4,7 @@ use std::cmp::Reverse;
 use std::collections::{HashMap, HashSet};
 use std::sync::Arc;
 
+use sextant_parser::{TokenClass, tokens};
 use sextant_values::types::{ARRAY_TYPE_OID_OFFSET, ROW_TYPE_OID_OFFSET};
 
 use super::edges::Detail;
@@ -127,8 +128,12 @@ impl SequenceInfo {
     /// identity column also owns its old sequence.
     pub fn is_identity_of(&self, owner: &crate::ColumnInfo) -> bool {
         // Early releases stored the sequence's name instead of its OID.
-        let named = owner.default.as_deref().and_then(|text| text.split('\'').nth(1)?.parse::<u32>().ok());
-        owner.identity.is_some() && named.is_none_or(|oid| oid == self.oid)
+        let named = || {
+            let mut strings =
+                tokens(owner.default.as_deref()?, false).filter(|token| token.class == TokenClass::String);
+            strings.next()?.value.parse::<u32>().ok()
+        };
+        owner.identity.is_some() && named().is_none_or(|oid| oid == self.oid)
     }
 }
 

@@ -3,6 +3,7 @@
 use std::collections::HashSet;
 use std::sync::Arc;
 
+use sextant_parser::Node;
 use sextant_values::{Datum, SqlError, SqlResult, SqlType};
 
 use super::body_names::{BodyNames, stored_types};
@@ -132,8 +133,12 @@ impl IndexExpr {
 
     /// Whether a column or a cast in the expression has a user-defined type.
     pub fn uses_user_types(&self, columns: &[ColumnInfo]) -> bool {
-        let is_named = |info: &Arc<TypeInfo>| self.text.contains(&stored_expr::stored_type_name(info.oid));
-        self.input_columns.iter().any(|n| columns[*n].declared.is_some()) || self.types.iter().any(is_named)
+        let is_user_type = |node: Node<'_>| match node {
+            Node::Type(ty) => stored_expr::type_oid_in_name(&ty.name).is_some(),
+            _ => false,
+        };
+        self.input_columns.iter().any(|n| columns[*n].declared.is_some())
+            || stored_expr::has_node(&self.text, is_user_type)
     }
 
     /// Returns the result type.

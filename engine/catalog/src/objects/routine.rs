@@ -2,6 +2,7 @@
 
 use std::sync::Arc;
 
+use sextant_parser::ast::{ExprKind, QueryBody};
 use sextant_values::functions::Volatility;
 use sextant_values::types::ARRAY_TYPE_OID_OFFSET;
 use sextant_values::{RowField, RowShape, SqlType, oids};
@@ -207,8 +208,14 @@ impl RoutineInfo {
     /// Whether CREATE TYPE ... AS RANGE created the function as a constructor of its result type.
     #[must_use]
     pub fn is_range_constructor(&self) -> bool {
-        let constructs =
-            |text: &String| text.contains("_range_constructor(") || text.contains("_multirange_constructor(");
+        let constructs = |text: &String| {
+            let Ok(query) = sextant_parser::parse_query(text) else { return false };
+            let QueryBody::Select(select) = &query.body else { return false };
+            let [target] = &select.targets[..] else { return false };
+            let ExprKind::Call(call) = &target.value.kind else { return false };
+            call.name.schema() == Some("pg_catalog")
+                && matches!(call.name.name(), "_range_constructor" | "_multirange_constructor")
+        };
         self.result.ty.is_user_range()
             && matches!(&self.body, RoutineBody::Statements(body, true) if body.iter().any(constructs))
     }

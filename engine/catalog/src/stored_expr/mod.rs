@@ -54,6 +54,15 @@ pub fn parse_stored_expression(text: &str) -> SqlResult<Expr> {
     Ok(expr)
 }
 
+/// Whether a stored expression has a node that passes `test`. One that cannot be parsed has no nodes.
+pub fn has_node(text: &str, test: impl Fn(Node<'_>) -> bool) -> bool {
+    let mut is_found = false;
+    if let Ok(mut expr) = sextant_parser::parse_expression(text) {
+        walk_expression(&mut expr, &mut |node| is_found |= test(node));
+    }
+    is_found
+}
+
 /// Parses a stored query.
 pub fn parse_stored_query(text: &str) -> SqlResult<Query> {
     let mut query = sextant_parser::parse_query(text).map_err(|error| unreadable(text, &error))?;

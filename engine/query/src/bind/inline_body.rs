@@ -61,11 +61,8 @@ pub(super) fn body_as_query(routine: &RoutineInfo) -> Option<ast::Query> {
         },
         BodyKind::Block(_) if routine.volatility != Volatility::Immutable => None,
         BodyKind::Block(function) => {
-            // Do not inline a recursive function, because its body would be expanded repeatedly.
-            let own_call = format!("{}(", routine.name);
-            let text = block_as_query(&function.block, routine.result.ty).filter(|text| {
-                !text.contains(&own_call) && crate::parse::refuse_reserved_names(text, false).is_ok()
-            })?;
+            let text = block_as_query(&function.block, routine.result.ty)?;
+            crate::parse::refuse_reserved_names(&text, false).ok()?;
             sextant_parser::parse_query(&text).ok()
         }
     }

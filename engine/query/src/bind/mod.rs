@@ -393,6 +393,10 @@ pub struct Binder<'a> {
     untyped_json_aggregate: Option<sextant_parser::ast::SourcePosition>,
     /// The number of calls that have been inlined below the outermost call.
     inlined_calls: usize,
+    /// The OID of the PL/pgSQL function whose body is being bound as an expression.
+    inlined_block: Option<u32>,
+    /// Whether a call in that body has resolved to the function itself.
+    is_block_recursive: bool,
     /// The number of stored definitions that are being bound, one inside another.
     stored_depth: usize,
     /// The number of stored definitions that have been bound below the outermost definition or inlined call.
@@ -503,6 +507,8 @@ impl<'a> Binder<'a> {
             has_rule_text: false,
             untyped_json_aggregate: None,
             inlined_calls: 0,
+            inlined_block: None,
+            is_block_recursive: false,
             stored_depth: 0,
             nested_definitions: 0,
             ctes_outside_rule: 0,
@@ -518,6 +524,14 @@ impl<'a> Binder<'a> {
     #[must_use]
     pub fn with_source(self, source: &'a str) -> Binder<'a> {
         self.with_scanned_source(source, may_mention_system_columns(source))
+    }
+
+    /// Like [`Binder::with_source`], for one statement of a query string.
+    #[must_use]
+    pub fn with_statement(self, statement: &'a crate::ParsedStatement) -> Binder<'a> {
+        // The query that computes the arguments of EXECUTE has no text of its own.
+        let text = if statement.text.is_empty() { &statement.source } else { &statement.text };
+        self.with_scanned_source(&statement.source, may_mention_system_columns(text))
     }
 
     /// Like [`Binder::with_source`], for a caller that binds many parts of one text. `uses_system_columns` is the result of

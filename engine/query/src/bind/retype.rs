@@ -3,8 +3,12 @@
 //! Stored text leaves literals untyped and casts implicit, so binding it to the new type could change its meaning. As in
 //! PostgreSQL, such an expression is replaced with its deparsed text, which spells out the types that it had.
 
-use sextant_catalog::stored_expr::{BinderResolutions, parse_stored_expression};
+use sextant_catalog::stored_expr::{
+    BinderResolutions, has_node, parse_stored_expression, routine_oid_in_name,
+};
 use sextant_catalog::{ColumnInfo, TableInfo};
+use sextant_parser::Node;
+use sextant_parser::ast::ExprKind;
 use sextant_values::{FormatSettings, SqlError, SqlResult, SqlType, oids};
 
 use super::constraints::refuse_mutable;
@@ -47,8 +51,11 @@ impl Binder<'_> {
         // Between `text` and `varchar`, only a user-defined call can change its meaning. Added casts could keep
         // queries from matching the index.
         let is_text = |oid: u32| matches!(oid, oids::TEXT | oids::VARCHAR);
-        let differs =
-            |from: u32, to: u32| from != to && (text.contains("pg_proc.") || !(is_text(from) && is_text(to)));
+        let calls_routine = has_node(text, |node| {
+            let Node::Expr(expr) = node else { return false };
+            matches!(&expr.kind, ExprKind::Call(call) if routine_oid_in_name(&call.name).is_some())
+        });
+        let differs = |from: u32, to: u32| from != to && (calls_routine || !(is_text(from) && is_text(to)));
         if let Some((retyped, bound)) = self.retyped(text, old, new, differs)? {
             refuse_mutable(&bound, what)?;
             return self.spelled_out_key(new, &retyped);

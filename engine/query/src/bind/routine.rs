@@ -2,7 +2,9 @@
 
 use std::sync::Arc;
 
-use sextant_catalog::{DefinitionId, NameResolver, PG_CATALOG, RoutineInfo, signature, stored_expr};
+use sextant_catalog::{
+    DefinitionId, Language, NameResolver, PG_CATALOG, RoutineInfo, signature, stored_expr,
+};
 use sextant_parser::ast;
 use sextant_parser::ast::{FunctionCall, ObjectName, QueryBody};
 use sextant_values::functions::Volatility;
@@ -382,7 +384,10 @@ impl Binder<'_> {
     /// Binds a function's body as a single expression over its arguments, if possible.
     fn direct(&mut self, routine: &Arc<RoutineInfo>, types: &[SqlType], result: SqlType) -> Option<Expr> {
         self.inlined_calls = if self.direct == 0 { 0 } else { self.inlined_calls + 1 };
-        if self.direct >= INLINE_DEPTH_MAX
+        // A recursive block is not inlined, because its body would be expanded repeatedly.
+        self.is_block_recursive |= self.inlined_block == Some(routine.oid);
+        if self.is_block_recursive
+            || self.direct >= INLINE_DEPTH_MAX
             || self.inlined_calls > INLINED_CALLS_MAX
             || types.iter().any(|ty| ty.is_row())
         {
@@ -408,12 +413,13 @@ impl Binder<'_> {
         inner.db = self.db;
         inner.variables = Some(Arc::new(variables));
         inner.direct = self.direct + 1;
+        inner.inlined_block = (routine.language == Language::PlPgSql).then_some(routine.oid);
         inner.session = self.session;
         let nested = if self.stored_depth + self.direct == 0 { 0 } else { self.nested_definitions };
         (inner.inlined_calls, inner.nested_definitions) = (self.inlined_calls, nested);
         let typed = inner.query_as_expression(&query);
         (self.inlined_calls, self.nested_definitions) = (inner.inlined_calls, inner.nested_definitions);
-        let typed = typed.ok()??;
+        let typed = typed.ok()?.filter(|_| !inner.is_block_recursive)?;
         let typed = inner.coerce(typed, result, Context::Assignment).ok()?;
         let info = self.catalog_snapshot.type_info(routine.result.defining_oid()).cloned();
         let typed = inner.coerce_to_domain(typed, info.as_deref()).ok()?;

@@ -244,7 +244,8 @@ impl Binder<'_> {
         let on_empty = self.json_behavior(call.on_empty.as_ref(), target.ty)?;
         let on_error = call.on_error.as_ref().or((kind == options::EXISTS).then_some(&JsonBehavior::False));
         let on_error = self.json_behavior(on_error, target.ty)?;
-        let ignores_time_zone = matches!(&path.expr, Expr::Const(Datum::JsonPath(path)) if !path.to_string().contains(".datetime("));
+        let ignores_time_zone =
+            matches!(&path.expr, Expr::Const(Datum::JsonPath(path)) if !path.uses_datetime());
         let name = if ignores_time_zone && has_fixed_format(target.ty) {
             "_json_query"
         } else {

@@ -15,10 +15,14 @@ pub fn is_system_column(name: &str) -> bool {
     NAMES.contains(&name)
 }
 
-/// Whether the statement text may mention a system column. False positives are possible.
+/// Whether SQL text has an identifier that is the name of a system column.
 pub fn may_mention_system_columns(source: &str) -> bool {
+    // Most texts need no tokenizing: such an identifier ends in one of these ways, or has Unicode escapes.
     let ends = [b"ctid", b"eoid", b"xmin", b"xmax", b"cmin", b"cmax"];
-    source.as_bytes().windows(4).any(|word| ends.iter().any(|end| word.eq_ignore_ascii_case(*end)))
+    let is_suspect =
+        |bytes: &[u8]| bytes.starts_with(b"&\"") || ends.iter().any(|end| bytes.eq_ignore_ascii_case(*end));
+    source.as_bytes().windows(4).any(is_suspect)
+        && sextant_parser::has_token(source, |token| NAMES.iter().any(|name| token.is_name(name)))
 }
 
 impl Binder<'_> {

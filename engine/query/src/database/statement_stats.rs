@@ -6,6 +6,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use parking_lot::Mutex;
+use sextant_parser::{TokenClass, tokens};
 
 /// The maximum number of entries, which is PostgreSQL's default. Beyond it, the least frequently called entries are evicted.
 const TEXTS_MAX: usize = 5000;
@@ -109,85 +110,21 @@ impl StatementStatsTable {
 
 /// Replaces string and number literals with `$n`, numbered after the statement's own parameters.
 fn without_constants(text: &str) -> String {
-    let bytes = text.as_bytes();
-    let is_word = |byte: u8| byte.is_ascii_alphanumeric() || byte == b'_' || byte >= 0x80;
-    let (mut out, mut at, mut copied, mut next) =
-        (String::with_capacity(text.len()), 0, 0, parameters(bytes) + 1);
-    while at < bytes.len() {
-        let rest = &bytes[at..];
-        let constant = match rest {
-            [b'\'', ..] => string(rest, false),
-            [b'e' | b'E', b'\'', ..] => 1 + string(&rest[1..], true),
-            [b'b' | b'B' | b'x' | b'X' | b'n' | b'N', b'\'', ..] => 1 + string(&rest[1..], false),
-            [b'$', ..] => dollars(rest),
-            [b'.', digit, ..] | [digit, ..] if digit.is_ascii_digit() => number(rest),
-            _ => 0,
-        };
-        if constant > 0 {
-            out.push_str(&text[copied..at]);
-            out.push_str(&format!("${next}"));
-            next += 1;
-            at += constant;
-            copied = at;
-            continue;
-        }
-        at += match rest {
-            [b'"', ..] => string(rest, false),
-            [b'-', b'-', ..] => rest.iter().position(|byte| *byte == b'\n').unwrap_or(rest.len()),
-            [b'/', b'*', ..] => {
-                rest.windows(2).position(|two| two == b"*/").map_or(rest.len(), |end| end + 2)
-            }
-            [b'$', ..] => 1 + rest[1..].iter().take_while(|byte| is_word(**byte)).count(),
-            [first, ..] if is_word(*first) => rest.iter().take_while(|byte| is_word(**byte)).count(),
-            _ => 1,
-        };
-    }
-    out.push_str(&text[copied..]);
-    out
-}
-
-/// Returns the highest parameter number in the text.
-fn parameters(bytes: &[u8]) -> usize {
-    let after = bytes.split(|byte| *byte == b'$').skip(1);
-    let number = |part: &[u8]| {
-        let digits = part.iter().take(5).take_while(|byte| byte.is_ascii_digit());
-        digits.fold(0, |n, digit| n * 10 + usize::from(digit - b'0'))
-    };
-    after.map(number).max().unwrap_or_default()
-}
-
-/// Returns the length of the quoted token at the start of `rest`, including its quotes.
-fn string(rest: &[u8], escapes: bool) -> usize {
-    let quote = rest[0];
-    let mut at = 1;
-    while at < rest.len() {
-        match rest[at] {
-            b'\\' if escapes => at += 2,
-            byte if byte == quote && rest.get(at + 1) == Some(&quote) => at += 2,
-            byte if byte == quote => return at + 1,
-            _ => at += 1,
+    let (mut constants, mut parameters) = (Vec::new(), 0_u32);
+    for token in tokens(text, false) {
+        match token.class {
+            TokenClass::String | TokenClass::Number | TokenClass::Invalid => constants.push(token.range),
+            TokenClass::Parameter => parameters = parameters.max(token.value[1..].parse().unwrap_or(0)),
+            _ => {}
         }
     }
-    rest.len()
-}
-
-/// Returns the length of the dollar-quoted string at the start of `rest`, or 0 if it is a parameter.
-fn dollars(rest: &[u8]) -> usize {
-    let tag = 1 + rest[1..].iter().take_while(|byte| byte.is_ascii_alphanumeric() || **byte == b'_').count();
-    if rest.get(1).is_some_and(u8::is_ascii_digit) || rest.get(tag) != Some(&b'$') {
-        return 0;
+    let (mut out, mut copied) = (String::with_capacity(text.len()), 0);
+    for (constant, number) in constants.into_iter().zip(u64::from(parameters) + 1..) {
+        out.push_str(&text[copied..constant.start]);
+        out.push_str(&format!("${number}"));
+        copied = constant.end;
     }
-    let tag = &rest[..=tag];
-    let end = rest[tag.len()..].windows(tag.len()).position(|some| some == tag);
-    end.map_or(rest.len(), |end| end + 2 * tag.len())
-}
-
-fn number(rest: &[u8]) -> usize {
-    let is_part = |(n, byte): &(usize, &u8)| {
-        let after_e = *n > 0 && matches!(rest[n - 1], b'e' | b'E');
-        byte.is_ascii_alphanumeric() || matches!(byte, b'.' | b'_') || after_e && matches!(byte, b'+' | b'-')
-    };
-    rest.iter().enumerate().take_while(is_part).count()
+    out + &text[copied..]
 }
 
 #[cfg(test)]
@@ -204,6 +141,7 @@ mod tests {
                 "select $2, $3 || $4, $5 -- it's 5\n, $6",
             ),
             ("select \"a 1\" /* '5 */ where é = .5", "select \"a 1\" /* '5 */ where é = $1"),
+            ("select 'costs $50' /* /* $7 */ it's */, 'x'", "select $1 /* /* $7 */ it's */, $2"),
             ("select 'open", "select $1"),
         ] {
             assert_eq!(without_constants(text), wanted);

@@ -6,6 +6,7 @@
 //! | `kind` | classifies statements |
 //! | `copy` | the options of COPY |
 //! | `nested_execute` | EXECUTE nested in another statement |
+//! | `passwords` | masks the passwords in SQL text |
 //! | `reserved_names` | the names that only stored definitions may use |
 //! | `tag` | command tags |
 
@@ -13,6 +14,7 @@ mod copy;
 pub mod explain;
 mod kind;
 mod nested_execute;
+mod passwords;
 mod reserved_names;
 pub mod tag;
 
@@ -21,6 +23,7 @@ use std::sync::Arc;
 pub use copy::select_from_table;
 pub(crate) use kind::spelled_lock;
 pub use kind::{boolean_option, setting_value};
+pub use passwords::without_passwords;
 pub(crate) use reserved_names::refuse_reserved_names;
 use sextant_parser::{SyntaxError, ast};
 use sextant_values::{SqlError, SqlResult};

@@ -163,3 +163,17 @@ proptest::proptest! {
         let _ = parse(&words.join(" "));
     }
 }
+
+#[test]
+fn the_unmasked_text_is_the_statement_as_written() {
+    let written = [
+        "select 1",
+        "create subscription s connection 'password=secret' publication p",
+        "alter subscription s connection 'password=secret'",
+    ];
+    let parsed = parse(&written.join("; ")).unwrap();
+    assert!(parsed.iter().all(|one| !one.text.contains("secret")));
+    assert_eq!(parsed.iter().map(|one| one.unmasked_text()).collect::<Vec<_>>(), written);
+    let with_comment = parse(&format!("{} -- {}", written[2], parsed[2].text)).unwrap();
+    assert_eq!(with_comment[0].unmasked_text(), written[2]);
+}

@@ -69,12 +69,9 @@ pub(super) async fn check(
             findings.push(of.bad_row(kind, row.id, problem));
         } else if !is_indexed {
             let problem = format!("a search of index {} does not find this row", name());
-            findings.push(of.finding(
-                "missing_index_entry",
-                row.id,
-                problem,
-                format!("REINDEX INDEX {};", name()),
-            ));
+            let repair = format!("REINDEX INDEX {};", name());
+            let finding = of.finding("missing_index_entry", row.id, problem, repair);
+            findings.push(Finding { only_indexes_row: true, ..finding });
         }
     }
     Ok(())

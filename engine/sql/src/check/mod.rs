@@ -33,6 +33,10 @@ struct Finding {
     problem: String,
     /// The SQL statement that repairs the problem.
     repair: String,
+    /// Whether the repair does nothing but add the row to an index.
+    only_indexes_row: bool,
+    /// Whether the repair is commented out, because the row may be right.
+    is_doubtful: bool,
     /// What the repair changes: the row and, if it moves or recomputes the row, the keys of its partition tree.
     changes: Vec<String>,
     /// What the problem rests on. If another finding `changes` that, its repair may end this problem too.
@@ -67,7 +71,7 @@ fn with_escaped_names(statement: &str) -> String {
 }
 
 fn as_json(findings: Vec<Finding>) -> Datum {
-    let one = |Finding { kind, object, row, problem, repair, changes, rests_on }| {
+    let one = |Finding { kind, object, row, problem, repair, changes, rests_on, .. }| {
         let repair = with_escaped_names(&repair);
         json!({
             "kind": kind, "object": object, "row": row, "problem": problem, "repair": repair, "changes": changes, "rests_on": rests_on,

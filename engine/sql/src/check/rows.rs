@@ -129,10 +129,11 @@ fn is_certain(expr: &Expr) -> bool {
 
 /// Comments the repair out if the finding rests on an expression that may depend on the session.
 fn with_doubt(mut finding: Finding, is_doubtful: bool) -> Finding {
-    if is_doubtful && !finding.repair.starts_with(DOUBTFUL) {
+    if is_doubtful && !finding.is_doubtful {
         finding.problem +=
             " The expression may depend on the session, so the row may have been right when it was written.";
         finding.repair.insert_str(0, DOUBTFUL);
+        finding.is_doubtful = true;
     }
     finding
 }
@@ -185,6 +186,8 @@ impl CheckedTable {
             kind,
             changes,
             rests_on: None,
+            only_indexes_row: false,
+            is_doubtful: false,
             object: format!("table {}", self.table.qualified_name()),
             row: Some(ctid(id)),
             problem,
@@ -243,7 +246,7 @@ impl CheckedTable {
     async fn row(&self, row: Row<'_>, findings: &mut Vec<Finding>, cx: &mut ExecCx<'_>) -> SqlResult<()> {
         let first = findings.len();
         let recomputed = self.generated_columns(row, findings, cx).await?;
-        let is_doubtful = findings[first..].iter().any(|finding| finding.repair.starts_with(DOUBTFUL));
+        let is_doubtful = findings[first..].iter().any(|finding| finding.is_doubtful);
         let row = Row { values: recomputed.as_deref().unwrap_or(row.values), ..row };
         let mut found = Vec::from_iter(partitions::check(self, row, cx).await?);
         let is_moved = !found.is_empty() && !self.deletes(&found, row.id);
@@ -256,7 +259,7 @@ impl CheckedTable {
             indexes::check(self, row, &mut found, cx).await?;
         }
         // The UPDATE that recomputes the row also adds its index entries.
-        found.retain(|finding| recomputed.is_none() || !finding.repair.starts_with("REINDEX"));
+        found.retain(|finding| recomputed.is_none() || !finding.only_indexes_row);
         findings.extend(found.into_iter().map(|finding| with_doubt(finding, is_doubtful)));
         Ok(())
     }

@@ -8,6 +8,7 @@ use std::sync::atomic::{AtomicU32, Ordering};
 use std::sync::{Arc, OnceLock};
 
 use parking_lot::Mutex;
+use sextant_parser::{TokenClass, has_token};
 use sextant_query::plan::PlanShape;
 use sextant_query::session::debug_switches::PlanCacheMode;
 use sextant_query::{OpenDatabase, SessionContext};
@@ -32,6 +33,8 @@ const RELATIVE_TIMES: [&str; 4] = ["now", "today", "tomorrow", "yesterday"];
 pub(super) struct CustomPlanHistory {
     /// The signature of the generic plan, or `None` if parameter values cannot improve it.
     generic: OnceLock<Option<u64>>,
+    /// The result of [`may_have_relative_time`] for the statement.
+    has_relative_time: OnceLock<bool>,
     /// The number of executions since a custom plan last differed from the generic plan.
     executions: AtomicU32,
     /// The last custom plan that differed from the generic plan, with its parameter values.
@@ -54,7 +57,9 @@ impl PreparedPlan {
             }
             _ => false,
         };
-        Ok(is_wanted && !self.has_stale_settings(ctx) && !may_have_relative_time(&self.statement.text))
+        Ok(is_wanted
+            && !self.has_stale_settings(ctx)
+            && !*self.custom_plans.has_relative_time.get_or_init(|| may_have_relative_time(self.text())))
     }
 
     /// Plans the statement for these parameter values. Returns `None` if that fails, because the generic plan raises any error
@@ -128,6 +133,8 @@ fn is_exact_key(value: &Datum) -> bool {
 
 /// Whether a string literal may hold a time such as `'now'`, to which a custom plan would give a later value than the generic plan.
 fn may_have_relative_time(text: &str) -> bool {
-    let mut words = text.split('\'').skip(1).step_by(2).flat_map(str::split_whitespace);
-    words.any(|word| RELATIVE_TIMES.iter().any(|time| word.eq_ignore_ascii_case(time)))
+    let is_relative = |field: &str| RELATIVE_TIMES.iter().any(|time| field.eq_ignore_ascii_case(time));
+    has_token(text, |token| {
+        token.class == TokenClass::String && token.value.split(|c: char| !c.is_alphabetic()).any(is_relative)
+    })
 }

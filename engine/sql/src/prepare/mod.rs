@@ -469,7 +469,7 @@ async fn bind(
         return Ok(made);
     }
     let recorder = LookupRecorder::start();
-    let mut binder = Binder::new(db, ctx, view.clone(), declared)?.with_source(&statement.source);
+    let mut binder = Binder::new(db, ctx, view.clone(), declared)?.with_statement(statement);
     binder.variables = statement.variables.clone();
     binder.parameter_values = parameter_values;
     binder.first_catalog.clone_from(&first_catalog);

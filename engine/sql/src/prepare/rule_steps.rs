@@ -4,8 +4,9 @@ use std::sync::Arc;
 
 use sextant_catalog::CatalogSnapshot;
 use sextant_executor::{ReturnedRows, ReturnedRowsBuilder};
-use sextant_parser::ast::Statement;
+use sextant_parser::ast::{ExprKind, Statement};
 use sextant_parser::plpgsql::VariableConflict;
+use sextant_parser::{Node, TokenClass, has_token, walk_statement};
 use sextant_query::bind::{Binder, VariableUse};
 use sextant_query::parse::parse_generated;
 use sextant_query::rewrite::{RewrittenStatements, RuleExpansion, rewrite};
@@ -95,7 +96,7 @@ fn rewritten(
 ) -> SqlResult<Option<(RewrittenStatements, Vec<u32>)>> {
     let Some(tree) = statement.tree.as_deref() else { return Ok(None) };
     let new_binder = || {
-        let mut binder = Binder::new(db, ctx, view.clone(), declared)?.with_source(&statement.source);
+        let mut binder = Binder::new(db, ctx, view.clone(), declared)?.with_statement(statement);
         binder.variables = statement.variables.clone();
         if let Some(fired) = &statement.rule_expansion {
             binder.enter_rule_expansion(fired);
@@ -115,8 +116,8 @@ fn rewritten(
     binder.check_privileges()?;
     new_binder()?.check_rewritten_statement(tree)?;
     let mut types = declared.to_vec();
-    if let (true, Some(whole)) =
-        (statement.source.contains('$') && statement.variables.is_none(), &made.parameter_query)
+    if let (None, Some(whole)) = (&statement.variables, &made.parameter_query)
+        && has_token(&statement.text, |token| token.class == TokenClass::Parameter)
     {
         binder.bind_query(whole).map_err(SqlError::without_position)?;
         types = binder.param_types.iter().map(|ty| ty.map_or(0, |ty| ty.oid)).collect();
@@ -131,9 +132,7 @@ fn parsed(tree: &Statement, fired: Arc<RuleExpansion>, of: &ParsedStatement) -> 
     let unread = || SqlError::internal(format!("could not parse a statement produced by a rule: {text}"));
     let read = parse_generated(&text).map_err(|error| match error.sqlstate {
         sqlstate::STATEMENT_TOO_COMPLEX => error.without_position(),
-        _ if text.contains("CURRENT OF ") => {
-            SqlError::unsupported("WHERE CURRENT OF on a relation with rules")
-        }
+        _ if has_current_of(tree) => SqlError::unsupported("WHERE CURRENT OF on a relation with rules"),
         _ => unread(),
     });
     let mut step = read?.into_iter().next().ok_or_else(unread)?;
@@ -146,6 +145,14 @@ fn parsed(tree: &Statement, fired: Arc<RuleExpansion>, of: &ParsedStatement) -> 
         variables
     });
     Ok(step)
+}
+
+fn has_current_of(tree: &Statement) -> bool {
+    let mut is_found = false;
+    walk_statement(&mut tree.clone(), &mut |node| {
+        is_found |= matches!(node, Node::Expr(expr) if matches!(expr.kind, ExprKind::CurrentOf(_)));
+    });
+    is_found
 }
 
 impl RuleSteps {

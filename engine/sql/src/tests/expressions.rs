@@ -169,3 +169,11 @@ async fn types_that_postgresql_finds() {
     .await;
     assert_eq!(c.err("select - '1'").await.sqlstate, "42725");
 }
+
+#[tokio::test]
+async fn only_a_call_of_datetime_keeps_a_json_path_out_of_an_index() {
+    let mut c = fresh().await;
+    c.run(&["create table t (j jsonb)", r#"create index on t (json_exists(j, '$."a.datetime("'))"#]).await;
+    let compares_times = "create index on t (json_exists(j, '$ ? (@.a.datetime() < @.b.datetime())'))";
+    assert_eq!(c.err(compares_times).await.sqlstate, "42P17");
+}

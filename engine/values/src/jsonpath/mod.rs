@@ -35,6 +35,41 @@ pub struct JsonPath {
     root: Expr,
 }
 
+impl JsonPath {
+    /// Whether the path calls `.datetime()`, whose results may depend on the time zone.
+    pub fn uses_datetime(&self) -> bool {
+        let mut pending = vec![&self.root];
+        while let Some(expr) = pending.pop() {
+            match expr {
+                Expr::Root | Expr::Current | Expr::Last | Expr::Variable(_) | Expr::Literal(_) => {}
+                Expr::Sign(_, one)
+                | Expr::Not(one)
+                | Expr::IsUnknown(one)
+                | Expr::Exists(one)
+                | Expr::LikeRegex(one, _) => pending.push(one),
+                Expr::Arithmetic(_, two) | Expr::Compare(_, two) | Expr::StartsWith(two) => {
+                    pending.extend([&two.0, &two.1])
+                }
+                Expr::And(all) | Expr::Or(all) => pending.extend(all),
+                Expr::Path(start, accessors) => {
+                    pending.push(start);
+                    for accessor in accessors {
+                        match accessor {
+                            Accessor::Datetime(_) => return true,
+                            Accessor::Filter(condition) => pending.push(condition),
+                            Accessor::Elements(ranges) => {
+                                pending.extend(ranges.iter().flat_map(|(from, to)| to.iter().chain([from])))
+                            }
+                            _ => {}
+                        }
+                    }
+                }
+            }
+        }
+        false
+    }
+}
+
 /// A jsonpath expression or predicate.
 #[derive(Debug, Clone, PartialEq)]
 enum Expr {

@@ -238,21 +238,23 @@ impl<'a> DefinitionEditor<'a> {
         // Search for each alphanumeric part of the name, because quoting may escape the characters between
         // the parts.
         let has = |name: &String| name.split(|c: char| !c.is_alphanumeric()).all(|part| text.contains(part));
+        let has_word = |words: &[&str]| {
+            sextant_parser::has_token(text, |token| words.iter().any(|word| token.is_name(word)))
+        };
         match &self.edit {
             DefinitionEdit::RenameLabel { old_name, .. } => has(old_name),
             DefinitionEdit::RenameField { old_name, new_name, .. } => {
                 // A whole row of a FROM item has the column without naming it.
-                has(old_name) || has(new_name) || ["FROM", "USING"].iter().any(|word| text.contains(word))
+                has(old_name) || has(new_name) || has_word(&["from", "using"])
             }
             DefinitionEdit::MoveFields { new_columns, .. } => {
-                text.contains(['(', '{', ':']) || new_columns.iter().any(has) || text.contains("NATURAL")
+                text.contains(['(', '{', ':']) || new_columns.iter().any(has) || has_word(&["natural"])
             }
-            DefinitionEdit::RenameArbiter { .. } => text.contains("ON CONSTRAINT"),
+            DefinitionEdit::RenameArbiter { .. } => has_word(&["constraint"]),
             DefinitionEdit::PinCasts(_) => true,
             DefinitionEdit::BindNames => {
                 let is_routine = |word: &str| !self.catalog_before_edit.routines_named(word).is_empty();
-                text.split([' ', '(', ')', ',', '.', '[', '"']).chain(text.split('"')).any(is_routine)
-                    || text.contains("SELECT")
+                sextant_parser::identifiers(text).iter().any(|word| word == "select" || is_routine(word))
             }
         }
     }
