@@ -10,7 +10,7 @@ pub(crate) async fn transaction_status(
     db: &OpenDatabase,
     txn: &mut Transaction,
 ) -> SqlResult<Datum> {
-    Ok(match db.txns.read_outcome(id).await? {
+    Ok(match db.txns.read_status(id).await? {
         Some(Outcome::Committed(lsn)) => {
             // Delay the reply until the commit is durable, so that a crash cannot undo a reported commit.
             txn.record_read_dependency(lsn);

@@ -68,6 +68,14 @@ pub(crate) async fn run(function: F, args: &[Datum], cx: &mut ExecCx<'_>) -> Sql
             "must be superuser or replication role to use replication slots",
         ));
     }
+    let outlasts_rollback = match function {
+        F::CreateSlot | F::DropSlot | F::AdvanceSlot | F::GetChanges | F::GetBinaryChanges => true,
+        F::EmitText | F::EmitBytes => args.first() != Some(&Datum::Bool(true)),
+        _ => false,
+    };
+    if outlasts_rollback {
+        cx.txn.record_lasting_effect().await?;
+    }
     Ok(FunctionResult::Row(match (function, args) {
         (F::CreateSlot, [.., Datum::Bool(true)]) => return Err(SqlError::unsupported("two-phase commit")),
         (F::CreateSlot, [name, plugin, temporary, _]) => {

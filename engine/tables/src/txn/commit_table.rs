@@ -5,7 +5,7 @@
 //! [`RootSlots::COMMIT_TABLE`], maps a block number (u64 BE) to its page (u64 LE). A commit record is a mini-transaction with one
 //! `stamp` patch, which writes the record's own LSN into the slot. A subtransaction's slot gets [`LINK`] and the id of its
 //! transaction, in the same mini-transaction or, if there are many, in earlier ones. A link to a transaction that never commits
-//! has no effect.
+//! has no effect. The commit record also stamps the slot of the session's [receipt](super::Receipt), if it has one.
 //!
 //! Invariants: a block's page exists before any of its ids is assigned. [`RootSlots::TXID_HIGH_WATER`] is above every assigned id, so
 //! ids restart above it after a crash and are never reused. A transaction that is neither running nor prepared, and whose slot is 0,
@@ -14,7 +14,7 @@
 use std::sync::Arc;
 use std::sync::atomic::{AtomicU64, Ordering};
 
-use foldhash::HashMap;
+use foldhash::{HashMap, HashSet};
 use parking_lot::{Mutex, RwLock};
 use sextant_pages::btree::{Edit, Tree};
 use sextant_pages::buffer::{BufferPool, Step, StepInterruption, StorageError};
@@ -57,6 +57,12 @@ pub(crate) struct CommitTable {
     limit: AtomicU64,
     /// The logged high-water mark of ids. The mutex also serializes the preparation of blocks.
     high_water: tokio::sync::Mutex<u64>,
+    /// The newest high-water mark, and the LSN of the record that set it.
+    last_raise: Mutex<(u64, Lsn)>,
+    /// A high-water mark that is known to be durable.
+    durable_high_water: AtomicU64,
+    /// The ids of the receipts that sessions hold.
+    reserved: Mutex<HashSet<TxId>>,
     /// The outcome of a transaction that has no commit record and is not running on this engine: aborted on the writer, in
     /// progress on a replica.
     unwritten: Outcome,
@@ -117,6 +123,9 @@ impl CommitTable {
             handing_out: RwLock::default(),
             limit: AtomicU64::new(high_water),
             high_water: tokio::sync::Mutex::new(high_water),
+            last_raise: Mutex::new((high_water, Lsn::ZERO)),
+            durable_high_water: AtomicU64::new(high_water),
+            reserved: Mutex::default(),
             unwritten: Outcome::Aborted,
         })
     }
@@ -149,6 +158,45 @@ impl CommitTable {
             std::mem::forget(started);
             return Ok(active);
         }
+    }
+
+    /// Reserves a durable id for a receipt, unless that would have to wait. Returns it with its slot.
+    pub(super) fn reserve(&self, pool: &BufferPool) -> Option<(TxId, (PageId, usize))> {
+        loop {
+            let id = TxId(self.next.load(Ordering::Acquire));
+            if id.0 >= self.limit.load(Ordering::Acquire) || !self.is_durable(pool, id) {
+                return None;
+            }
+            let page = *self.blocks.lock().get(&(id.0 / IDS_PER_PAGE))?;
+            // Dropping the guard marks the id as ended for snapshots.
+            if self.take(id.0).is_some() {
+                self.reserved.lock().insert(id);
+                return Some((id, (page, slot_offset(id))));
+            }
+        }
+    }
+
+    /// Records that a receipt's slot will not change any more.
+    pub(super) fn release(&self, id: TxId) {
+        self.reserved.lock().remove(&id);
+    }
+
+    /// Whether a durable high-water mark is above the id.
+    pub(super) fn is_durable(&self, pool: &BufferPool, id: TxId) -> bool {
+        if id.0 >= self.durable_high_water.load(Ordering::Relaxed) {
+            let (mark, lsn) = *self.last_raise.lock();
+            if lsn <= pool.store().vdl() {
+                self.durable_high_water.fetch_max(mark, Ordering::Relaxed);
+            }
+        }
+        id.0 < self.durable_high_water.load(Ordering::Relaxed)
+    }
+
+    /// Makes the next id available, and waits until the high-water mark is durable.
+    pub(super) async fn prepare_durable_ids(&self, pool: &BufferPool) -> Result<(), StorageError> {
+        self.prepare_block(pool).await?;
+        let (_, lsn) = *self.last_raise.lock();
+        Ok(pool.store().durable(lsn).await?)
     }
 
     /// Registers an assigned id as in progress.
@@ -184,7 +232,7 @@ impl CommitTable {
         let end = (block + 1) * IDS_PER_PAGE;
         let new_high = if end > *high_water { (block + BLOCKS_AHEAD) * IDS_PER_PAGE } else { *high_water };
         let raise = new_high != *high_water;
-        let (page, _) = pool
+        let (page, lsn) = pool
             .write(|mtr| {
                 let handle = mtr.allocate()?;
                 mtr.set_image(handle, &MARK);
@@ -199,6 +247,9 @@ impl CommitTable {
             })
             .await?;
         *high_water = new_high;
+        if raise {
+            *self.last_raise.lock() = (new_high, lsn);
+        }
         self.blocks.lock().insert(block, page);
         self.limit.store(end, Ordering::Release);
         Ok(())
@@ -269,9 +320,22 @@ impl CommitTable {
         if id.0 >= end {
             return Ok(None);
         }
-        let has_page =
-            self.directory.lookup(pool, &(id.0 / IDS_PER_PAGE).to_be_bytes(), |page| page.is_some())?;
-        if has_page { self.outcome(pool, id).map(Some) } else { Ok(Some(self.unwritten)) }
+        if self.has_page(pool, id)? { self.outcome(pool, id).map(Some) } else { Ok(Some(self.unwritten)) }
+    }
+
+    /// Like [`CommitTable::outcome_of_any`], but also right for receipts, which the caches show as aborted.
+    pub(super) fn status(&self, pool: &BufferPool, id: TxId) -> Step<Option<Outcome>> {
+        if self.reserved.lock().contains(&id) {
+            return Ok(Some(Outcome::InProgress));
+        }
+        match self.outcome_of_any(pool, id)? {
+            Some(Outcome::Aborted) if self.has_page(pool, id)? => self.stored_outcome(pool, id).map(Some),
+            outcome => Ok(outcome),
+        }
+    }
+
+    fn has_page(&self, pool: &BufferPool, id: TxId) -> Step<bool> {
+        self.directory.lookup(pool, &(id.0 / IDS_PER_PAGE).to_be_bytes(), |page| page.is_some())
     }
 
     fn slot(&self, pool: &BufferPool, id: TxId) -> Step<u64> {
@@ -300,6 +364,7 @@ impl CommitTable {
         pool: &BufferPool,
         active: &ActiveTxn,
         subs: &[Arc<ActiveTxn>],
+        receipt: Option<(PageId, usize)>,
         changes_catalog: bool,
     ) -> Result<Lsn, StorageError> {
         // The ids are ascending, so commit table pages are latched in the same order as everywhere else,
@@ -310,6 +375,11 @@ impl CommitTable {
         }
         let (page, offset) = active.slot;
         let step = |mtr: &mut MiniTxn<'_>| {
+            // A receipt is nearly always older than its transaction, so its page comes first.
+            if let Some((page, offset)) = receipt {
+                let handle = mtr.latch(page)?;
+                mtr.stamp_lsn(handle, offset);
+            }
             let handle = mtr.latch(page)?;
             link(mtr, active.id, with, Some((page, handle)))?;
             mtr.stamp_lsn(handle, offset);

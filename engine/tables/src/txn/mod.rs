@@ -20,6 +20,7 @@
 //! | `bulk_inserts` | coordination of unique checks with bulk index insertions |
 //! | `moves` | rows that were deleted by a move to another partition |
 //! | `in_flight` | whether a statement is waiting for its commit to become durable |
+//! | `receipt` | whether a session has committed anything, for a router that lost its engine |
 //! | `advisory` | advisory locks |
 //! | `savepoint`, `own` | subtransactions, and which ids belong to a transaction |
 //! | `transaction`, `system`, `attached` | one transaction; the shared state; state attached by higher layers |
@@ -56,6 +57,7 @@ mod metrics;
 mod moves;
 mod own;
 mod prepared;
+mod receipt;
 mod running;
 mod savepoint;
 mod sizes;
@@ -81,6 +83,7 @@ pub use lock_status::{LockEntry, LockTarget};
 pub(crate) use metrics::METRICS;
 pub(crate) use own::OwnTxIds;
 pub use prepared::{PREPARED_TRANSACTIONS_MAX, PreparedInfo, PreparedState, PreparedTransaction};
+pub use receipt::Receipt;
 pub use running::RunningTransactions;
 pub use snapshot::Snapshot;
 pub(crate) use ssi::{KeyRange, SsiHandle};

@@ -16,8 +16,8 @@ use super::savepoint::Savepoint;
 use super::snapshot::Pin;
 use super::undo::UndoSlot;
 use super::{
-    Isolation, KeyRange, LockKey, LockOwner, LockWait, METRICS, OwnTxIds, RowLock, SessionLocks, Snapshot,
-    SsiHandle, TableLock, TransactionAttachment, TransactionSystem, TxId, TxnError,
+    Isolation, KeyRange, LockKey, LockOwner, LockWait, METRICS, OwnTxIds, Receipt, RowLock, SessionLocks,
+    Snapshot, SsiHandle, TableLock, TransactionAttachment, TransactionSystem, TxId, TxnError,
 };
 
 /// A transaction of one session. Dropping it rolls it back.
@@ -29,6 +29,7 @@ pub struct Transaction {
     pub(super) owner: LockOwner,
     isolation: Isolation,
     pub(super) session: Option<Arc<SessionLocks>>,
+    pub(super) receipt: Option<Arc<Receipt>>,
     /// A guard that registers this transaction with the log store as open, meaning that a commit record may
     /// follow.
     pub(super) open: OpenTransaction,
@@ -91,6 +92,7 @@ impl Transaction {
             owner,
             isolation,
             session: None,
+            receipt: None,
             open,
             active: None,
             subs: Vec::new(),
@@ -122,6 +124,7 @@ impl Transaction {
     pub fn begin_next_in_session(&self, isolation: Isolation) -> Transaction {
         let mut next = Transaction::new(self.system.clone(), self.owner, isolation);
         next.session.clone_from(&self.session);
+        next.receipt.clone_from(&self.receipt);
         (next.lock_timeout, next.successions) = (self.lock_timeout, self.successions + 1);
         next
     }
@@ -591,7 +594,8 @@ impl Transaction {
             }
         }
         let changes_catalog = self.attached.iter().any(|attached| attached.changes_catalog());
-        let append = system.commits.commit(system.pool(), &active, &self.subs, changes_catalog);
+        let receipt = self.receipt.as_ref().and_then(|receipt| receipt.begin_use());
+        let append = system.commits.commit(system.pool(), &active, &self.subs, receipt, changes_catalog);
         let appended = in_flight::noted(append, || active.commit_lsn()).await;
         if active.commit_lsn().is_none() {
             return Ok(appended?);

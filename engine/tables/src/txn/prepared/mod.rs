@@ -116,6 +116,7 @@ impl Transaction {
             ));
         }
         self.release_savepoint(0);
+        self.receipt = None;
         let (id, system) = (self.assign_id().await?, self.system.clone());
         if let Some(session) = self.session.clone() {
             self.locks.extend(session.leave_to_transaction(system.new_owner())?);
