@@ -16,8 +16,6 @@ pub struct ParsedBody {
     /// A unique ID, under which the plans of the body's statements are cached.
     pub plan_cache_id: u64,
     pub kind: BodyKind,
-    /// Whether the body may end a transaction, because its text contains COMMIT, ROLLBACK or CALL.
-    pub may_end_transaction: bool,
     /// The objects that the names in a SQL-standard body resolved to when the routine was created.
     references: Option<Arc<[ViewReference]>>,
 }
@@ -30,9 +28,9 @@ pub enum BodyKind {
 static NEXT_BODY_NUMBER: AtomicU64 = AtomicU64::new(0);
 
 impl ParsedBody {
-    fn new(kind: BodyKind, may_end_transaction: bool) -> ParsedBody {
+    fn new(kind: BodyKind) -> ParsedBody {
         let number = NEXT_BODY_NUMBER.fetch_add(1, Ordering::Relaxed);
-        ParsedBody { plan_cache_id: number, kind, may_end_transaction, references: None }
+        ParsedBody { plan_cache_id: number, kind, references: None }
     }
 
     /// Parses statements that were bound when their routine, operator or cast was created.
@@ -47,7 +45,7 @@ impl ParsedBody {
             walk_statement(Arc::make_mut(tree), &mut mark_as_stored);
         }
         let references = (!references.is_empty()).then(|| references.into());
-        Ok(Arc::new(ParsedBody { references, ..ParsedBody::new(BodyKind::Sql(statements), false) }))
+        Ok(Arc::new(ParsedBody { references, ..ParsedBody::new(BodyKind::Sql(statements)) }))
     }
 }
 
@@ -77,7 +75,7 @@ pub fn parse_body(routine: &RoutineInfo) -> SqlResult<Arc<ParsedBody>> {
         (RoutineBody::Text(_), Language::Internal) => ParsedBody::from_stored(&[]),
         (RoutineBody::Text(text), Language::PlPgSql) => parse_plpgsql_block(text),
         (RoutineBody::Text(text), Language::Sql) => {
-            parse(text).map(|all| Arc::new(ParsedBody::new(BodyKind::Sql(all), false)))
+            parse(text).map(|all| Arc::new(ParsedBody::new(BodyKind::Sql(all))))
         }
         (RoutineBody::Statements(texts, _), _) => ParsedBody::from_stored(texts),
     }
@@ -87,9 +85,5 @@ pub fn parse_plpgsql_block(text: &str) -> SqlResult<Arc<ParsedBody>> {
     refuse_reserved_names(text, false)?;
     // Omit the error position, because it refers to the body and not to the client's statement.
     let refused = |error: sextant_parser::SyntaxError| SqlError::new(error.code.sqlstate(), error.message);
-    let lower = text.to_ascii_lowercase();
-    let may_end = ["commit", "rollback", "call"].iter().any(|word| lower.contains(word));
-    plpgsql::parse(text)
-        .map(|function| Arc::new(ParsedBody::new(BodyKind::Block(function), may_end)))
-        .map_err(refused)
+    plpgsql::parse(text).map(|function| Arc::new(ParsedBody::new(BodyKind::Block(function)))).map_err(refused)
 }

@@ -2,6 +2,9 @@
 //! cursor's name can continue fetching where the routine stopped.
 //!
 //! While a statement runs, the session lends its own cursors to the transaction, so that routines find all cursors in one place.
+//!
+//! Every FOR loop over rows reads from a *pinned* cursor, which only the loop can close. As in PostgreSQL, a
+//! COMMIT or ROLLBACK at any depth of calls materializes the pinned cursors, so that their loops continue.
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -26,8 +29,10 @@ pub struct RoutineCursor {
     /// The text that `pg_cursors` shows.
     statement: Arc<str>,
     pub options: CursorOptions,
-    /// Whether the cursor is materialized and its transaction has committed (WITH HOLD).
+    /// Whether the cursor is materialized and has outlived its transaction.
     pub is_held: bool,
+    /// Whether a FOR loop is reading the cursor.
+    pub(crate) is_pinned: bool,
     /// Whether the session has lent the cursor to the transaction.
     is_lent: bool,
     /// The time the cursor was opened, in microseconds since 2000-01-01 UTC.
@@ -97,6 +102,7 @@ impl RoutineCursor {
             statement,
             options,
             is_held: false,
+            is_pinned: false,
             is_lent: false,
             created: now_micros(),
             rows: CursorRows::new(db, ctx, keeping),
@@ -115,7 +121,9 @@ impl RoutineCursor {
     async fn reach(&mut self, count: u64, txn: &mut Transaction) -> SqlResult<bool> {
         while self.rows.count() < count {
             let Some(execution) = &mut self.execution else { return Ok(false) };
-            match execution.next_batch(txn).await? {
+            let batch = execution.next_batch(txn).await?;
+            execution.forward_notices();
+            match batch {
                 Some(batch) => self.rows.push(batch).await?,
                 None => self.execution = None,
             }
@@ -163,7 +171,7 @@ impl RoutineCursor {
             return Err(forward_only_error());
         }
         let Some(row) = self.rows.get(target - 1).await? else { return Ok((passed, None)) };
-        self.places = Some(self.prepared.source_row_locations(row));
+        self.places = (!self.is_held).then(|| self.prepared.source_row_locations(row));
         Ok((passed, Some(row[..self.prepared.columns.len()].to_vec())))
     }
 
@@ -242,9 +250,14 @@ pub fn reclaim_cursors(
     })
 }
 
-/// Reads the remaining rows of the WITH HOLD cursors before a procedure commits. Returns whether there were such cursors.
-pub(crate) async fn materialize_holdable(ctx: &SessionContext, txn: &mut Transaction) -> SqlResult<bool> {
-    let holdable = take_all(txn, |cursor| cursor.options.hold && !cursor.is_held);
+/// Reads the remaining rows of the cursors for which `is_meant` holds, before a procedure ends its
+/// transaction. Returns whether there were such cursors.
+pub(crate) async fn materialize(
+    ctx: &SessionContext,
+    txn: &mut Transaction,
+    is_meant: fn(&RoutineCursor) -> bool,
+) -> SqlResult<bool> {
+    let holdable = take_all(txn, |cursor| is_meant(cursor) && !cursor.is_held);
     let has_any = !holdable.is_empty();
     for (name, mut cursor) in holdable {
         cursor.execution.iter_mut().for_each(|execution| execution.continue_as(ctx));
@@ -265,7 +278,7 @@ pub(crate) fn carry_over(
     take_all(from, survives).into_iter().for_each(|(name, cursor)| open(to, &name, cursor));
 }
 
-/// Records that the transaction from which the cursors were carried over has committed.
+/// Records that the transaction from which the cursors were carried over has ended.
 pub(crate) fn mark_held(txn: &mut Transaction) {
     if let Some(open) = txn.attached_mut::<OpenCursors>() {
         open.all.get_mut().values_mut().for_each(|cursor| cursor.is_held = true);
@@ -274,7 +287,9 @@ pub(crate) fn mark_held(txn: &mut Transaction) {
 
 /// Gives a cursor back to the transaction after [`take_cursor`].
 pub(crate) fn put_back(txn: &mut Transaction, name: &str, cursor: RoutineCursor) {
-    if let Some(open) = txn.attached_mut::<OpenCursors>() {
+    if let Some(open) = attached(txn) {
+        // The transaction is a new one if the cursor's statement is a CALL that has committed.
+        open.opened = open.opened.max(cursor.serial + 1);
         open.all.get_mut().insert(name.into(), cursor);
     }
 }
@@ -294,6 +309,26 @@ pub fn cursor_query(txn: &Transaction, name: &str) -> Option<Arc<PreparedPlan>> 
 /// Removes a routine cursor from the transaction and returns it.
 pub fn take_cursor(txn: &mut Transaction, name: &str) -> Option<RoutineCursor> {
     txn.attached_mut::<OpenCursors>()?.all.get_mut().remove(name)
+}
+
+/// Closes a cursor for a routine, or all cursors if there is no name. Fails with 24000 for a pinned cursor.
+pub(crate) fn close(txn: &mut Transaction, name: Option<&str>) -> SqlResult<()> {
+    if let Some(open) = txn.attached_mut::<OpenCursors>() {
+        let all = &*open.all.get_mut();
+        let pinned = match name {
+            Some(name) => all.get_key_value(name).filter(|(_, cursor)| cursor.is_pinned),
+            None => all.iter().find(|(_, cursor)| cursor.is_pinned),
+        };
+        if let Some((name, _)) = pinned {
+            let message = format!("cannot drop pinned portal \"{name}\"");
+            return Err(SqlError::new(sqlstate::INVALID_CURSOR_STATE, message));
+        }
+    }
+    let Some(name) = name else {
+        close_cursors(txn);
+        return Ok(());
+    };
+    take_cursor(txn, name).map(drop).ok_or_else(|| undefined_cursor(name))
 }
 
 /// Closes all cursors that routines have opened.
@@ -324,11 +359,22 @@ pub(crate) fn assign_variable(txn: &mut Transaction, variable: &str, name: &str)
 
 /// Resolves a name in WHERE CURRENT OF: the cursor with that name, or else the newest cursor opened through a variable with that
 /// name.
+fn resolve<'a>(all: &'a BTreeMap<Box<str>, RoutineCursor>, name: &str) -> Option<&'a RoutineCursor> {
+    let of_variable = all.values().filter(|cursor| &*cursor.variable == name);
+    all.get(name).or_else(|| of_variable.max_by_key(|cursor| cursor.serial))
+}
+
+/// Describes the cursor that a name in WHERE CURRENT OF refers to.
 pub(crate) fn find_for_current_of(txn: &Transaction, name: &str) -> Option<CursorInfo> {
-    let all = txn.attached::<OpenCursors>()?.all.lock();
-    let of_variable = || {
-        let own = all.iter().filter(|(_, cursor)| &*cursor.variable == name);
-        own.max_by_key(|(_, cursor)| cursor.serial).map(|(_, cursor)| cursor)
-    };
-    all.get(name).or_else(of_variable).map(|cursor| cursor.info(name))
+    resolve(&txn.attached::<OpenCursors>()?.all.lock(), name).map(|cursor| cursor.info(name))
+}
+
+/// Fails with 24000 if a name in WHERE CURRENT OF refers to a held cursor, whose rows are only copies.
+pub(crate) fn refuse_held(txn: &Transaction, name: &str) -> SqlResult<()> {
+    let is_held = |open: &OpenCursors| resolve(&open.all.lock(), name).is_some_and(|cursor| cursor.is_held);
+    if txn.attached::<OpenCursors>().is_some_and(is_held) {
+        let message = format!("cursor \"{name}\" is held from a previous transaction");
+        return Err(SqlError::new(sqlstate::INVALID_CURSOR_STATE, message));
+    }
+    Ok(())
 }

@@ -2,6 +2,8 @@
 //!
 //! A block with an EXCEPTION clause sets a savepoint, and its changes are rolled back before a handler runs.
 
+use std::sync::Arc;
+
 use sextant_parser::plpgsql::{Block, Declaration, DeclarationKind, Handler, Statement};
 use sextant_query::NotifyChannels;
 use sextant_query::session::changed_settings::SettingsSavepoint;
@@ -9,7 +11,7 @@ use sextant_values::{Datum, SqlError, SqlResult, SqlType, sqlstate};
 use sextant_volume::BoxFuture;
 
 use super::conditions::catches;
-use super::frame::{Slot, SlotType};
+use super::frame::{BoundCursor, Slot, SlotType};
 use super::runner::Runner;
 use super::statement::Flow;
 
@@ -130,10 +132,19 @@ impl Runner<'_> {
                 };
                 self.frame.name(&one.name, place.ok_or_else(undefined)?);
             }
-            DeclarationKind::Cursor { .. } => {
+            DeclarationKind::Cursor { scroll, parameters, query } => {
+                let bound = BoundCursor {
+                    scroll: *scroll,
+                    parameters: parameters.clone(),
+                    query: query.clone(),
+                    scopes: self.frame.scopes.len(),
+                };
                 let holds = SlotType::Value(SqlType::REFCURSOR, None);
-                self.frame.declare(Slot::new(&one.name, holds, Datum::text(&*one.name)));
-                self.cursors.bind(&one.name, &one.what);
+                let variable = Slot::new(&one.name, holds, Datum::text(&*one.name));
+                self.frame.declare(Slot { cursor: Some(Arc::new(bound)), ..variable });
+                let arguments =
+                    parameters.iter().map(|(name, _)| Slot::new(name, SlotType::Record, Datum::Null));
+                self.frame.slots.extend(arguments);
             }
         }
         Ok(())

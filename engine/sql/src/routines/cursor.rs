@@ -1,15 +1,14 @@
 //! PL/pgSQL cursor statements. A cursor variable holds only a name; the open cursor belongs to the transaction (`crate::cursors`).
 
-use std::collections::HashMap;
 use std::sync::Arc;
 
 use sextant_parser::ast::{self, ColumnTarget, FetchDirection, SourcePosition};
-use sextant_parser::plpgsql::{CursorSource, DataType, DeclarationKind, Direction, SqlFragment, Statement};
+use sextant_parser::plpgsql::{CursorSource, Direction, SqlFragment, Statement};
 use sextant_query::CursorOptions;
 use sextant_values::{Datum, SqlError, SqlResult, SqlType, sqlstate};
 
-use super::frame::{Slot, SlotType};
-use super::loops::{LoopControl, loop_control};
+use super::frame::{BoundCursor, Slot, SlotType};
+use super::loops::Prefetch;
 use super::plans::FragmentPlan;
 use super::queries::{shape_of, within_statement};
 use super::runner::Runner;
@@ -17,27 +16,26 @@ use super::statement::Flow;
 use crate::cursors::{RoutineCursor, undefined_cursor};
 use crate::{PreparedPlan, cursors, has_cursor, take_cursor};
 
-/// The bound cursors (those declared with a query) of one call, by variable name.
-#[derive(Default)]
-pub(super) struct Cursors(HashMap<String, Bound>);
-
-#[derive(Clone)]
-struct Bound {
-    scroll: Option<bool>,
-    parameters: Vec<(String, DataType)>,
-    query: SqlFragment,
-}
-
-impl Cursors {
-    pub(super) fn bind(&mut self, name: &str, declared: &DeclarationKind) {
-        if let DeclarationKind::Cursor { scroll, parameters, query } = declared {
-            let bound = Bound { scroll: *scroll, parameters: parameters.clone(), query: query.clone() };
-            self.0.insert(name.to_owned(), bound);
-        }
+/// Returns the name in a statement's WHERE CURRENT OF.
+pub(super) fn current_of(prepared: &PreparedPlan) -> Option<&str> {
+    let filter = match prepared.statement().tree.as_deref()? {
+        ast::Statement::Update(update) => update.filter.as_ref()?,
+        ast::Statement::Delete(delete) => delete.filter.as_ref()?,
+        _ => return None,
+    };
+    match &filter.kind {
+        ast::ExprKind::CurrentOf(name) => Some(name),
+        _ => None,
     }
 }
 
 impl Runner<'_> {
+    /// Returns the slot and the declaration of a bound cursor's variable.
+    fn bound_cursor(&self, variable: &str) -> Option<(usize, Arc<BoundCursor>)> {
+        let place = self.frame.find(variable)?;
+        Some((place, self.frame.slots[place].cursor.clone()?))
+    }
+
     /// Plans the query of a bound cursor. Returns the plan, its parameter values and its text.
     pub(super) async fn bound_query(
         &mut self,
@@ -45,7 +43,7 @@ impl Runner<'_> {
         args: &[SqlFragment],
     ) -> SqlResult<(Arc<PreparedPlan>, Vec<Datum>, String)> {
         let unbound = || SqlError::syntax("cursor FOR loop must use a bound cursor variable");
-        let bound = self.cursors.0.get(name).cloned().ok_or_else(unbound)?;
+        let (place, bound) = self.bound_cursor(name).ok_or_else(unbound)?;
         if args.len() != bound.parameters.len() {
             let which = if args.len() < bound.parameters.len() { "not enough" } else { "too many" };
             return Err(SqlError::syntax(format!("{which} arguments for cursor \"{name}\"")));
@@ -61,15 +59,19 @@ impl Runner<'_> {
             };
             given.push(Slot::new(own, holds, value));
         }
+        let inner_scopes = self.frame.scopes.split_off(bound.scopes);
         let before = self.frame.open(Some(name));
-        given.into_iter().for_each(|slot| _ = self.frame.declare(slot));
+        for (slot, place) in given.into_iter().zip(place + 1..) {
+            self.frame.name(&slot.name, place);
+            self.frame.slots[place] = slot;
+        }
         let planned = self.cursor_planned(&bound.query).await;
+        self.frame.close(before);
+        self.frame.scopes.extend(inner_scopes);
         let planned = planned.map_err(|error| within_statement(error, &bound.query.text))?;
         let Ok(planned) = planned else { return Err(unbound()) };
         let FragmentPlan::Query(prepared) = &planned.what else { return Err(unbound()) };
-        let params = self.frame.values(&planned.used);
-        self.frame.close(before);
-        Ok((prepared.clone(), params, bound.query.text))
+        Ok((prepared.clone(), self.frame.values(&planned.used), bound.query.text.clone()))
     }
 
     pub(super) async fn open_cursor(
@@ -100,7 +102,6 @@ impl Runner<'_> {
                 prepared.map_err(|error| within_statement(error, &text))?
             }
         };
-        let scroll = scroll.or_else(|| self.cursors.0.get(variable)?.scroll);
         self.start_cursor((variable, &name), scroll, prepared, params).await
     }
 
@@ -111,6 +112,7 @@ impl Runner<'_> {
         prepared: Arc<PreparedPlan>,
         params: Vec<Datum>,
     ) -> SqlResult<()> {
+        let scroll = scroll.or_else(|| self.bound_cursor(variable)?.1.scroll);
         let mut execution = self.execution(&prepared, params)?;
         execution.open(self.txn).await?;
         let (options, text) = (CursorOptions { scroll, ..CursorOptions::default() }, prepared.text().clone());
@@ -126,18 +128,23 @@ impl Runner<'_> {
     /// the name is in use.
     fn free_name(&self, variable: &str) -> SqlResult<String> {
         let place = self.frame.find(variable).ok_or_else(|| undefined_cursor(variable))?;
-        let is_taken = |name: &str| has_cursor(self.txn, name);
         let Some(name) = self.frame.slots[place].value.as_str() else {
-            let mut name = self.ctx.next_cursor_name();
-            while is_taken(&name) {
-                name = self.ctx.next_cursor_name();
-            }
-            return Ok(name);
+            return Ok(self.generated_cursor_name());
         };
-        if is_taken(name) {
+        if has_cursor(self.txn, name) {
             return Err(SqlError::new("42P03", format!("cursor \"{name}\" already in use")));
         }
         Ok(name.to_owned())
+    }
+
+    /// Returns a name such as `<unnamed portal 1>` that no open cursor has.
+    pub(super) fn generated_cursor_name(&self) -> String {
+        loop {
+            let name = self.ctx.next_cursor_name();
+            if !has_cursor(self.txn, &name) {
+                return name;
+            }
+        }
     }
 
     /// Returns the cursor name that a variable holds.
@@ -152,12 +159,7 @@ impl Runner<'_> {
 
     /// Makes the variable in a statement's WHERE CURRENT OF refer to the cursor whose name it holds.
     pub(super) fn resolve_current_of(&mut self, prepared: &PreparedPlan) {
-        let filter = match prepared.statement().tree.as_deref() {
-            Some(ast::Statement::Update(update)) => update.filter.as_ref(),
-            Some(ast::Statement::Delete(delete)) => delete.filter.as_ref(),
-            _ => None,
-        };
-        if let Some(ast::ExprKind::CurrentOf(variable)) = filter.map(|filter| &filter.kind)
+        if let Some(variable) = current_of(prepared)
             && let Ok(name) = self.cursor_of(variable)
         {
             cursors::assign_variable(self.txn, variable, &name);
@@ -166,7 +168,7 @@ impl Runner<'_> {
 
     pub(super) fn close_cursor(&mut self, variable: &str) -> SqlResult<()> {
         let name = self.cursor_of(variable)?;
-        take_cursor(self.txn, &name).map(|_| ()).ok_or_else(|| undefined_cursor(&name))
+        cursors::close(self.txn, Some(&name))
     }
 
     pub(super) async fn fetch(
@@ -217,36 +219,17 @@ impl Runner<'_> {
     ) -> SqlResult<Flow> {
         let name = self.free_name(cursor)?;
         let (prepared, params, text) = self.bound_query(cursor, args).await?;
+        let unnamed = self.frame.find(cursor).filter(|place| self.frame.slots[*place].value.is_null());
+        let shape = shape_of(&prepared.columns);
+        self.start_cursor((cursor, &name), None, prepared, params).await?;
         let before = self.frame.open(label.map(String::as_str));
         self.frame.declare(Slot::new(variable, SlotType::Record, Datum::Null));
         let target = ColumnTarget { name: variable.to_owned(), path: Vec::new(), at: SourcePosition(0) };
-        let targets = std::slice::from_ref(&target);
-        if self.ctx.may_end_transaction() && self.code.may_end_transaction {
-            let flow = self.over_rows(label, targets, (&prepared, params, &text), body).await;
-            self.frame.close(before);
-            return flow;
-        }
-        let (shape, mut any, mut leads) = (shape_of(&prepared.columns), false, Flow::Next);
-        self.start_cursor((cursor, &name), Some(false), prepared, params).await?;
-        loop {
-            let mut open = take_cursor(self.txn, &name).ok_or_else(|| undefined_cursor(&name))?;
-            let next = open.move_to(FetchDirection::Forward(Some(1)), &self.ctx, self.txn).await;
-            let (_, Some(row)) = next.map_err(|error| within_statement(error, &text))? else { break };
-            cursors::put_back(self.txn, &name, open);
-            any = true;
-            self.assign_targets(targets, &shape, Some(row)).await?;
-            match loop_control(self.inner(body).await?, label) {
-                LoopControl::Again => {}
-                LoopControl::Break => break,
-                LoopControl::Propagate(flow) => {
-                    leads = flow;
-                    break;
-                }
-            }
-        }
-        take_cursor(self.txn, &name);
+        let flow = self.iterate(label, (&[target], &shape), (&name, &text), Prefetch::Nothing, body).await?;
         self.frame.close(before);
-        self.set_found(any);
-        Ok(leads)
+        if let Some(place) = unnamed {
+            self.frame.slots[place].value = Datum::Null;
+        }
+        Ok(flow)
     }
 }

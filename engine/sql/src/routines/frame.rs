@@ -2,7 +2,7 @@
 
 use std::sync::Arc;
 
-use sextant_parser::plpgsql::VariableConflict;
+use sextant_parser::plpgsql::{DataType, SqlFragment, VariableConflict};
 use sextant_query::bind::{
     TransitionTable, ValueDomain, VariableNames, VariableType, VariableUse, Variables,
 };
@@ -30,6 +30,19 @@ pub(super) struct Slot {
     pub(super) shape: Option<Arc<RowShape>>,
     pub(super) constant: bool,
     pub(super) not_null: bool,
+    /// The declaration, if this is the variable of a bound cursor.
+    pub(super) cursor: Option<Arc<BoundCursor>>,
+}
+
+/// A cursor that is declared with a query. The slots after its variable hold its arguments, so that the
+/// query's cached plan finds them wherever the cursor is opened.
+#[derive(Debug)]
+pub(super) struct BoundCursor {
+    pub(super) scroll: Option<bool>,
+    pub(super) parameters: Vec<(String, DataType)>,
+    pub(super) query: SqlFragment,
+    /// The number of scopes around the declaration. The query sees the variables of no others.
+    pub(super) scopes: usize,
 }
 
 /// The variables of one routine call. Blocks push and pop variables like a stack, so each variable has the same slot index in
@@ -50,7 +63,7 @@ impl Slot {
             (SlotType::Record, Datum::Record(record)) => Some(record.shape.clone()),
             _ => None,
         };
-        Slot { name: name.to_owned(), holds, value, shape, constant: false, not_null: false }
+        Slot { name: name.to_owned(), holds, value, shape, constant: false, not_null: false, cursor: None }
     }
 
     pub(super) fn constant(self) -> Slot {

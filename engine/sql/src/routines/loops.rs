@@ -2,20 +2,18 @@
 
 use std::sync::Arc;
 
-use sextant_catalog::RowBatch;
-use sextant_executor::{ReturnedRows, ReturnedRowsBuilder};
-use sextant_parser::ast::ColumnTarget;
+use sextant_parser::ast::{ColumnTarget, FetchDirection};
 use sextant_parser::plpgsql::{SqlFragment, Statement, StatementKind as K};
+use sextant_query::CursorOptions;
 use sextant_tables::yielding;
-use sextant_values::{Array, Datum, SqlError, SqlResult, SqlType, sqlstate};
+use sextant_values::{Array, Datum, RowShape, SqlError, SqlResult, SqlType, sqlstate};
 
 use super::frame::{Slot, SlotType};
 use super::queries::{shape_of, within_statement};
 use super::runner::Runner;
 use super::statement::Flow;
 use crate::PreparedPlan;
-use crate::prepare::Execution;
-use crate::routines::plain_cx;
+use crate::cursors::{self, RoutineCursor, take_cursor, undefined_cursor};
 
 /// The number of rows that a FOR loop reads before its first iteration, as in PostgreSQL. With FOR UPDATE,
 /// prefetching decides whether a row is read before or after the loop's body changes it.
@@ -23,8 +21,19 @@ const FIRST_PREFETCH: usize = 10;
 /// The number of rows that a FOR loop reads in each later fetch.
 const PREFETCH: usize = 50;
 
+/// What a FOR loop takes from its cursor besides the row of the next iteration.
+#[derive(Clone, Copy)]
+pub(super) enum Prefetch {
+    /// The cursor stays on the loop's row, because the body can use it.
+    Nothing,
+    /// The loop takes only rows that the query has already computed.
+    Computed,
+    /// The loop reads [`FIRST_PREFETCH`] rows, and then [`PREFETCH`] at a time.
+    Batches,
+}
+
 /// What a loop does after one iteration.
-pub(super) enum LoopControl {
+enum LoopControl {
     /// Run the next iteration.
     Again,
     /// Leave the loop and continue after it.
@@ -33,7 +42,7 @@ pub(super) enum LoopControl {
     Propagate(Flow),
 }
 
-pub(super) fn loop_control(flow: Flow, label: Option<&String>) -> LoopControl {
+fn loop_control(flow: Flow, label: Option<&String>) -> LoopControl {
     match flow {
         Flow::Next | Flow::Continue(None) => LoopControl::Again,
         Flow::Exit(None) => LoopControl::Break,
@@ -152,7 +161,7 @@ impl Runner<'_> {
         Ok(leads)
     }
 
-    pub(super) async fn over_rows(
+    async fn over_rows(
         &mut self,
         label: Option<&String>,
         targets: &[ColumnTarget],
@@ -162,70 +171,80 @@ impl Runner<'_> {
         if prepared.columns.is_empty() {
             return Err(SqlError::syntax("cannot open a cursor for a statement that does not return rows"));
         }
-        let (shape, mut any) = (shape_of(&prepared.columns), false);
-        let mut execution = self.execution(prepared, params)?;
-        let mut kept = match self.ctx.may_end_transaction() && self.code.may_end_transaction {
-            true => {
-                let kept = self.read_all(&mut execution, shape.fields.len()).await;
-                Some(kept.map_err(|error| within_statement(error, text))?)
-            }
-            false => None,
-        };
+        let (name, shape) = (self.open_unnamed(prepared, params)?, shape_of(&prepared.columns));
+        // PostgreSQL does not prefetch where a procedure could commit.
+        let prefetch = if self.ctx.may_end_transaction() { Prefetch::Computed } else { Prefetch::Batches };
         let before = self.frame.open(label.map(String::as_str));
-        let (mut leads, mut prefetch) = (Flow::Next, FIRST_PREFETCH);
-        'rows: loop {
-            let batch = match &mut kept {
-                Some(rows) => rows.next_batch().await,
-                // PostgreSQL does not prefetch where a procedure could commit.
-                None if self.ctx.may_end_transaction() => execution.next_batch(self.txn).await,
-                None => self.fetch_at_least(&mut execution, std::mem::replace(&mut prefetch, PREFETCH)).await,
-            };
-            let Some(batch) = batch.map_err(|error| within_statement(error, text))? else { break };
-            for row in batch.into_rows() {
+        let flow = self.iterate(label, (targets, &shape), (&name, text), prefetch, body).await?;
+        self.frame.close(before);
+        Ok(flow)
+    }
+
+    /// Opens a cursor for the query of a FOR loop, and returns its name.
+    fn open_unnamed(&mut self, prepared: &Arc<PreparedPlan>, params: Vec<Datum>) -> SqlResult<String> {
+        let (name, query) =
+            (self.generated_cursor_name(), (prepared.clone(), self.execution(prepared, params)?));
+        let options = CursorOptions { scroll: Some(false), ..CursorOptions::default() };
+        let cursor = RoutineCursor::new((self.db, &self.ctx), query, options, prepared.text().clone());
+        cursors::open(self.txn, &name, cursor);
+        Ok(name)
+    }
+
+    /// Runs `body` for each row of the open cursor `name`, whose query is `text`, and closes the cursor.
+    /// After an error, the rollback closes it.
+    pub(super) async fn iterate(
+        &mut self,
+        label: Option<&String>,
+        (targets, shape): (&[ColumnTarget], &Arc<RowShape>),
+        (name, text): (&str, &str),
+        prefetch: Prefetch,
+        body: &[Statement],
+    ) -> SqlResult<Flow> {
+        let mut any = false;
+        let flow = 'rows: loop {
+            let rows =
+                self.fetch_and_pin(name, prefetch).await.map_err(|error| within_statement(error, text))?;
+            if rows.is_empty() {
+                break Flow::Next;
+            }
+            for row in rows {
+                yielding::yield_if_due_amortized().await;
                 any = true;
-                self.assign_targets(targets, &shape, Some(row)).await?;
+                self.assign_targets(targets, shape, Some(row)).await?;
                 match loop_control(self.inner(body).await?, label) {
                     LoopControl::Again => {}
-                    LoopControl::Break => break 'rows,
-                    LoopControl::Propagate(flow) => {
-                        leads = flow;
-                        break 'rows;
-                    }
+                    LoopControl::Break => break 'rows Flow::Next,
+                    LoopControl::Propagate(flow) => break 'rows flow,
                 }
             }
-        }
-        execution.forward_notices();
-        self.frame.close(before);
+        };
+        take_cursor(self.txn, name);
         if !any {
-            self.assign_targets(targets, &shape, None).await?;
+            self.assign_targets(targets, shape, None).await?;
         }
         self.set_found(any);
-        Ok(leads)
+        Ok(flow)
     }
 
-    /// Returns at least `count` more rows, or all remaining rows if there are fewer.
-    async fn fetch_at_least(
-        &mut self,
-        execution: &mut Execution,
-        count: usize,
-    ) -> SqlResult<Option<RowBatch>> {
-        let Some(mut rows) = execution.next_batch(self.txn).await? else { return Ok(None) };
+    /// Returns the next rows of a loop's cursor, or none at its end, and leaves the cursor pinned.
+    async fn fetch_and_pin(&mut self, name: &str, prefetch: Prefetch) -> SqlResult<Vec<Vec<Datum>>> {
+        let mut cursor = take_cursor(self.txn, name).ok_or_else(|| undefined_cursor(name))?;
+        let count = match prefetch {
+            Prefetch::Nothing => 1,
+            Prefetch::Computed => (cursor.rows.count().saturating_sub(cursor.at) as usize).clamp(1, PREFETCH),
+            Prefetch::Batches if cursor.at == 0 => FIRST_PREFETCH,
+            Prefetch::Batches => PREFETCH,
+        };
+        let mut rows = Vec::new();
         while rows.len() < count
-            && let Some(more) = execution.next_batch(self.txn).await?
+            && let (_, Some(row)) =
+                cursor.move_to(FetchDirection::Forward(Some(1)), &self.ctx, self.txn).await?
         {
-            more.into_rows().for_each(|row| rows.push(row));
+            rows.push(row);
         }
-        Ok(Some(rows))
-    }
-
-    /// Materializes all rows of a query, because the loop body may end the transaction.
-    async fn read_all(&mut self, execution: &mut Execution, width: usize) -> SqlResult<ReturnedRows> {
-        let mut all = ReturnedRowsBuilder::new(width);
-        while let Some(batch) = execution.next_batch(self.txn).await? {
-            let snapshot = self.txn.snapshot();
-            all.push_batch(batch, &plain_cx(self.db, &self.ctx, self.txn, &snapshot)).await?;
-        }
-        all.finish().await
+        cursor.is_pinned = true;
+        cursors::put_back(self.txn, name, cursor);
+        Ok(rows)
     }
 
     async fn over_elements(

@@ -9,12 +9,13 @@ use sextant_query::parse::parse;
 use sextant_query::{Column, ParsedStatement, ReindexObjectKind, StatementKind, checkpoint};
 use sextant_values::{Datum, RowField, RowShape, SqlError, SqlResult, sqlstate};
 
+use super::cursor::current_of;
 use super::plans::{CachedFragment, FragmentPlan};
 use super::runner::Runner;
 use super::session_objects::Runnable;
 use super::{procedure, refused};
 use crate::prepare::{Execution, execute, prepare};
-use crate::{PreparedPlan, reindex, vacuum};
+use crate::{PreparedPlan, cursors, reindex, vacuum};
 
 /// Returns the record type of a result with these columns.
 pub(super) fn shape_of(columns: &[Column]) -> Arc<RowShape> {
@@ -76,6 +77,9 @@ impl Runner<'_> {
         }
         if self.ctx.session().read_only && !prepared.modifies_only_temporary_tables() {
             prepared.write_command_name().map_or(Ok(()), |what| self.ctx.refuse_if_read_only(&what))?;
+        }
+        if let Some(name) = current_of(prepared) {
+            cursors::refuse_held(self.txn, name)?;
         }
         let execution = execute(self.db, &self.ctx, self.txn, prepared, params);
         Ok(execution.with_snapshot(self.caller_snapshot.clone()))
@@ -428,10 +432,7 @@ impl Runner<'_> {
                     let message = format!("{what} cannot be executed from a function");
                     SqlError::new(sqlstate::ACTIVE_TRANSACTION, message)
                 }
-                None => {
-                    let words = statement.text.split_whitespace().next().unwrap_or_default();
-                    refused(&words.to_ascii_uppercase())
-                }
+                None => refused(&statement.first_keyword()),
             }),
         }
     }

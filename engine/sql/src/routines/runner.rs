@@ -18,7 +18,6 @@ use sextant_values::functions::Volatility;
 use sextant_values::{Datum, RowShape, SqlError, SqlResult, SqlType, TypeCatalog, oids, sqlstate};
 
 use super::altered_rows::RowCatalogs;
-use super::cursor::Cursors;
 use super::evaluate::coerce_value;
 use super::frame::{Frame, Slot, SlotType};
 use super::statement::Flow;
@@ -68,7 +67,6 @@ pub(super) struct Runner<'a> {
     pub(super) has_just_begun: bool,
     /// The routine's name as shown in error context.
     pub(super) name: String,
-    pub(super) cursors: Cursors,
     pub(super) input_collation: InputCollation,
 }
 
@@ -212,7 +210,6 @@ impl<'a> Runner<'a> {
             has_error_context: false,
             has_just_begun: false,
             name: String::new(),
-            cursors: Cursors::default(),
             input_collation: InputCollation::default(),
         }
     }

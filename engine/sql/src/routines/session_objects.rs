@@ -190,10 +190,6 @@ impl Runner<'_> {
     pub(super) fn close_named(&mut self, name: Option<&str>) -> SqlResult<()> {
         self.require_volatile("CLOSE CURSOR")?;
         self.ctx.refuse_if_restricted("execute CLOSE")?;
-        let Some(name) = name else {
-            cursors::close_cursors(self.txn);
-            return Ok(());
-        };
-        cursors::take_cursor(self.txn, name).map(drop).ok_or_else(|| undefined_cursor(name))
+        cursors::close(self.txn, name)
     }
 }

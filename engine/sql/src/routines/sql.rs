@@ -55,7 +55,7 @@ impl Runner<'_> {
     ) -> SqlResult<()> {
         self.follow_settings()?;
         let refused = |place: &str| {
-            let word = statement.text.split_whitespace().next().unwrap_or_default().to_ascii_uppercase();
+            let word = statement.first_keyword();
             Err(SqlError::new(sqlstate::FEATURE_NOT_SUPPORTED, format!("{word} is not allowed in {place}")))
         };
         match &statement.kind {

@@ -19,11 +19,16 @@ impl Runner<'_> {
             let what = if commit { "commit" } else { "roll back" };
             return refused(&format!("cannot {what} while a subtransaction is active"));
         }
+        cursors::materialize(&self.ctx, self.txn, |cursor| cursor.is_pinned).await?;
         if commit {
             run_pre_commit(self.db, &self.ctx, self.txn).await?;
             // The queries of the cursors may write rows, whose deferred checks are then pending.
-            if cursors::materialize_holdable(&self.ctx, self.txn).await? {
+            if cursors::materialize(&self.ctx, self.txn, |cursor| cursor.options.hold).await? {
                 run_pre_commit(self.db, &self.ctx, self.txn).await?;
+            }
+            // The commit delivers notifications even if it writes no record.
+            if self.txn.id().is_none() && self.ctx.channels().is_some_and(|channels| channels.mark() > 0) {
+                self.txn.record_lasting_effect().await?;
             }
         }
         let chained = if chain { self.modes("") } else { TransactionModes::default() };
@@ -31,7 +36,9 @@ impl Runner<'_> {
         // session's settings have been committed or rolled back.
         let next = self.txn.begin_next_in_session(self.txn.isolation());
         let mut ended = std::mem::replace(self.txn, next);
-        cursors::carry_over(&mut ended, self.txn, |cursor| cursor.is_held || commit && cursor.options.hold);
+        cursors::carry_over(&mut ended, self.txn, |cursor| {
+            cursor.is_held || cursor.is_pinned || commit && cursor.options.hold
+        });
         if commit {
             let committed = Box::pin(async { Ok(ended.commit().await?) });
             let lsn = match self.ctx.channels() {
@@ -39,11 +46,11 @@ impl Runner<'_> {
                 None => committed.await?,
             };
             self.ctx.record_commit(lsn);
-            cursors::mark_held(self.txn);
         } else {
             ended.rollback();
             self.ctx.channels().inspect(|channels| channels.rollback_to(0));
         }
+        cursors::mark_held(self.txn);
         self.end_settings(commit);
         self.ctx.record_transaction_start_time();
         self.ctx.transaction_timer.iter().for_each(|timer| timer.restart());
