@@ -186,7 +186,7 @@ fn masked(statement: &Statement) -> String {
             alter.to_string()
         }
         // A routine's body may also contain a password.
-        Statement::CreateFunction(create) => without_passwords(&create.to_string()),
+        Statement::CreateFunction(create) => crate::parse::without_passwords(&create.to_string()),
         other => without_connection_string(other).unwrap_or_else(|| other.to_string()),
     }
 }
@@ -208,45 +208,6 @@ pub(crate) fn without_connection_string(statement: &Statement) -> Option<String>
         }
         _ => None,
     }
-}
-
-/// Masks every string literal that follows the word PASSWORD.
-fn without_passwords(text: &str) -> String {
-    const WORD: &str = "password";
-    let lower = text.to_ascii_lowercase();
-    let (mut out, mut told) = (String::with_capacity(text.len()), 0);
-    while let Some(found) = lower[told..].find(WORD) {
-        let behind = told + found + WORD.len();
-        let gap = lower[behind..].len() - lower[behind..].trim_start_matches([' ', '\t', '\n', 'e']).len();
-        out.push_str(&text[told..behind + gap]);
-        told = behind + gap;
-        // Quotes are doubled once for each enclosing string literal.
-        let quotes = run_of_quotes(&text[told..]);
-        if quotes > 0 {
-            let quote = "'".repeat(quotes);
-            out.push_str(&format!("{quote}{MASK}{quote}"));
-            told = end_of_string(text, told + quotes, quotes);
-        }
-    }
-    out.push_str(&text[told..]);
-    out
-}
-
-fn run_of_quotes(text: &str) -> usize {
-    text.len() - text.trim_start_matches('\'').len()
-}
-
-/// Returns the offset after the string that continues at `at` and is closed by `quotes` quote characters. Twice that many are an
-/// escaped quote.
-fn end_of_string(text: &str, mut at: usize, quotes: usize) -> usize {
-    while let Some(found) = text[at..].find('\'') {
-        let run = run_of_quotes(&text[at + found..]);
-        at += found + run;
-        if run / quotes % 2 == 1 {
-            return at;
-        }
-    }
-    text.len()
 }
 
 /// Returns the command name of a statement: `ALTER ROLE` for `ALTER ROLE ann ...`, `GRANT` for `GRANT SELECT ...`.
@@ -304,7 +265,5 @@ mod tests {
             assert!(!seen_text.contains("secret'") && !seen_text.contains("se'"), "{seen_text}");
         }
         assert_eq!(seen("discard temp").0, None);
-        assert_eq!(without_passwords("a password 'x' b PASSWORD  null"), "a password '***' b PASSWORD  null");
-        assert_eq!(without_passwords("password e'x''y' is it"), "password e'***' is it");
     }
 }
