@@ -16,6 +16,9 @@ pub struct ParsedBody {
     /// A unique ID, under which the plans of the body's statements are cached.
     pub plan_cache_id: u64,
     pub kind: BodyKind,
+    /// Whether the body's language can end a transaction.
+    #[deprecated(since = "0.4.0", note = "only running a body shows whether it ends a transaction")]
+    pub may_end_transaction: bool,
     /// The objects that the names in a SQL-standard body resolved to when the routine was created.
     references: Option<Arc<[ViewReference]>>,
 }
@@ -30,7 +33,9 @@ static NEXT_BODY_NUMBER: AtomicU64 = AtomicU64::new(0);
 impl ParsedBody {
     fn new(kind: BodyKind) -> ParsedBody {
         let number = NEXT_BODY_NUMBER.fetch_add(1, Ordering::Relaxed);
-        ParsedBody { plan_cache_id: number, kind, references: None }
+        let may_end_transaction = matches!(kind, BodyKind::Block(_));
+        #[expect(deprecated, reason = "release 0.3.0 exported the field")]
+        ParsedBody { plan_cache_id: number, kind, may_end_transaction, references: None }
     }
 
     /// Parses statements that were bound when their routine, operator or cast was created.
