@@ -2,7 +2,7 @@
 //! over TCP, TLS between processes, host name resolution, data folder identity and locking, encryption at rest, shutdown and exit
 //! codes, resource usage, backoff, and statement IDs.
 //!
-//! [`proxy`] implements the PROXY protocol. [`sql_port`] probes for an SQL server. [`router_key`], [`sql_startup`] and
+//! [`proxy`] implements the PROXY protocol. [`sql_port`] probes for an SQL server. [`router_key`], [`router_protocol`], [`sql_startup`] and
 //! [`client_switch`] have what routers and engines share. [`settings`] reports a process's settings, and [`live`] changes them at run time.
 //!
 //! This crate is independent of process roles. Invariants: a data folder is used by at most one process at a time, and only by the
@@ -35,6 +35,7 @@ pub mod pem;
 pub mod printable;
 pub mod proxy;
 pub mod router_key;
+pub mod router_protocol;
 pub mod settings;
 pub mod shutdown;
 pub mod sql_port;

@@ -18,6 +18,9 @@ const TCP6: u8 = 0x21;
 const SSL: u8 = 0x20;
 /// The flag that is set if the client connected over TLS.
 const CLIENT_SSL: u8 = 1;
+/// The type of the empty TLV with which a router says that it reads the engine's messages itself. It is from
+/// the range for custom types.
+const ROUTER: u8 = 0xE5;
 /// The maximum accepted header size. Common proxies send a few hundred bytes.
 const BYTES_MAX: usize = 4096;
 
@@ -34,6 +37,16 @@ impl ProxiedClient {
     /// Encodes the PROXY header. `server` is the address that the client connected to.
     #[must_use]
     pub fn encode_header(&self, server: SocketAddr) -> Vec<u8> {
+        self.encode_with(server, &[])
+    }
+
+    /// Like [`ProxiedClient::encode_header`], with the mark that distinguishes a router from other proxies.
+    #[must_use]
+    pub fn encode_router_header(&self, server: SocketAddr) -> Vec<u8> {
+        self.encode_with(server, &[ROUTER, 0, 0])
+    }
+
+    fn encode_with(&self, server: SocketAddr, tlvs: &[u8]) -> Vec<u8> {
         let mut rest = Vec::new();
         let (client, server) = (canonical(self.client), canonical(server));
         let family = match (client.ip(), server.ip()) {
@@ -51,6 +64,7 @@ impl ProxiedClient {
             // No client certificate was requested, so report "not verified".
             rest.extend([SSL, 0, 5, CLIENT_SSL, 0, 0, 0, 1]);
         }
+        rest.extend(tlvs);
         let mut header = SIGNATURE.to_vec();
         header.extend([PROXY, family]);
         header.extend((rest.len() as u16).to_be_bytes());
@@ -63,6 +77,25 @@ impl ProxiedClient {
     /// # Errors
     /// The connection is lost, or the header is malformed.
     pub async fn read_header(stream: &mut TcpStream) -> io::Result<Option<ProxiedClient>> {
+        Ok(ProxyHeader::read(stream).await?.and_then(|header| header.client))
+    }
+}
+
+/// The contents of a PROXY header.
+#[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
+pub struct ProxyHeader {
+    /// The client, unless the connection is the proxy's own or has no IP address.
+    pub client: Option<ProxiedClient>,
+    /// Whether the header has a router's mark. A client behind another proxy cannot set it.
+    pub is_from_router: bool,
+}
+
+impl ProxyHeader {
+    /// Reads a header and nothing beyond it. Returns `None` if there is none.
+    ///
+    /// # Errors
+    /// The connection is lost, or the header is malformed.
+    pub async fn read(stream: &mut TcpStream) -> io::Result<Option<ProxyHeader>> {
         let mut first = [0];
         if stream.peek(&mut first).await? == 0 || first[0] != SIGNATURE[0] {
             return Ok(None);
@@ -76,11 +109,11 @@ impl ProxiedClient {
         }
         let mut rest = vec![0; len];
         stream.read_exact(&mut rest).await?;
-        if version == LOCAL { Ok(None) } else { parse(family, &rest) }
+        Ok(Some(if version == LOCAL { ProxyHeader::default() } else { parse(family, &rest)? }))
     }
 }
 
-fn parse(family: u8, rest: &[u8]) -> io::Result<Option<ProxiedClient>> {
+fn parse(family: u8, rest: &[u8]) -> io::Result<ProxyHeader> {
     let (client, more) = match family {
         TCP4 => {
             let (addresses, more) = rest.split_first_chunk::<12>().ok_or_else(garbage)?;
@@ -93,22 +126,23 @@ fn parse(family: u8, rest: &[u8]) -> io::Result<Option<ProxiedClient>> {
             (SocketAddr::new(Ipv6Addr::from(*ip).into(), u16::from_be_bytes([behind[16], behind[17]])), more)
         }
         // Unix-domain sockets and unspecified families have no usable address.
-        _ => return Ok(None),
+        _ => return Ok(ProxyHeader::default()),
     };
-    Ok(Some(ProxiedClient { client: canonical(client), encrypted: is_encrypted(more) }))
+    let encrypted = find_tlv(more, SSL).and_then(<[u8]>::first).is_some_and(|flags| flags & CLIENT_SSL != 0);
+    let client = Some(ProxiedClient { client: canonical(client), encrypted });
+    Ok(ProxyHeader { client, is_from_router: find_tlv(more, ROUTER).is_some() })
 }
 
-/// Whether the TLVs after the addresses report a TLS connection.
-fn is_encrypted(mut more: &[u8]) -> bool {
-    while let Some(([kind, high, low], rest)) = more.split_first_chunk::<3>() {
-        let len = usize::from(u16::from_be_bytes([*high, *low]));
-        let Some((value, behind)) = rest.split_at_checked(len) else { return false };
-        if *kind == SSL {
-            return value.first().is_some_and(|flags| flags & CLIENT_SSL != 0);
+/// Returns the value of one of the TLVs after the addresses.
+fn find_tlv(mut more: &[u8], wanted: u8) -> Option<&[u8]> {
+    loop {
+        let ([kind, high, low], rest) = more.split_first_chunk::<3>()?;
+        let (value, behind) = rest.split_at_checked(usize::from(u16::from_be_bytes([*high, *low])))?;
+        if *kind == wanted {
+            return Some(value);
         }
         more = behind;
     }
-    false
 }
 
 fn canonical(address: SocketAddr) -> SocketAddr {

@@ -6,13 +6,15 @@
 use std::net::{IpAddr, SocketAddr};
 use std::time::{Duration, Instant};
 
-use bytes::Bytes;
+use bytes::{BufMut, Bytes};
+use sextant_node::router_protocol::GRANT_REQUEST;
 use sextant_sql::catalog::CatalogSnapshot;
 use sextant_sql::{Database, LoginInfo};
 use sextant_values::password::{Key, Scram, Verifier, hmac_sha256, md5_hex};
 use sextant_values::{SqlError, SqlResult, now_micros};
 use subtle::ConstantTimeEq;
 
+use super::grant::Grantor;
 use super::rules::{ClientCertificate, ConnectionAttempt, MatchContext, Method, Network};
 use super::scram::Mechanism;
 use super::{Authenticator, metrics, needs_passwords, scram, tls};
@@ -27,7 +29,7 @@ const POLLS_MAX: u32 = 10;
 const POLL_INTERVAL: Duration = Duration::from_millis(100);
 
 /// The unauthenticated identity and origin of a client, from its startup packet.
-#[derive(Debug, Clone, Copy)]
+#[derive(Clone, Copy)]
 pub(crate) struct LoginRequest<'a> {
     pub(crate) user: &'a str,
     pub(crate) database: &'a str,
@@ -35,6 +37,8 @@ pub(crate) struct LoginRequest<'a> {
     pub(crate) peer: SocketAddr,
     /// Whether the client's connection to the trusted proxy is encrypted.
     pub(crate) encrypted: bool,
+    /// The checker of the grant that a trusted router offers.
+    pub(crate) grantor: Option<Grantor>,
 }
 
 /// A successfully authenticated client.
@@ -42,6 +46,8 @@ pub(crate) struct Authenticated {
     pub(crate) login: LoginInfo,
     /// The client key, if the client authenticated with SCRAM.
     pub(crate) client_key: Option<Key>,
+    /// Whether a grant has replaced the password.
+    pub(crate) is_resumed: bool,
 }
 
 /// The reason for a failed login, for the log and metrics.
@@ -217,8 +223,14 @@ impl Authenticator {
                 if claim.encrypted { error.hint(hint) } else { error },
             ));
         }
+        // After an invalid grant, the login goes on as if none had been offered.
+        let granted_settings = match claim.grantor {
+            Some(grantor) => check_grant(wire, grantor, &login).await?,
+            None => None,
+        };
+        let is_resumed = granted_settings.is_some();
         let client_key = match method {
-            Method::Scram | Method::Md5 | Method::Password => {
+            Method::Scram | Method::Md5 | Method::Password if !is_resumed => {
                 let secret = secret(database).unwrap_or(self.secret);
                 self.check_password(wire, method, &login, address, secret).await?
             }
@@ -237,7 +249,8 @@ impl Authenticator {
             return Err(refused(LoginFailure::NoRole, format!("role \"{}\" does not exist", claim.user)));
         }
         login.check_can_login().map_err(|error| Stop::Refused(LoginFailure::NoLogin, error))?;
-        Ok(Authenticated { login, client_key })
+        let login = LoginInfo { settings: granted_settings.unwrap_or(login.settings), ..login };
+        Ok(Authenticated { login, client_key, is_resumed })
     }
 
     /// Returns how long to delay the rejection of a wrong password, or `None` if too many attempts are already being delayed.
@@ -364,6 +377,20 @@ fn password(body: &Bytes) -> SqlResult<&str> {
         Ok("") => Err(SqlError::new(codes::INVALID_PASSWORD, "empty password returned by client")),
         text => text.map_err(|_| violation("invalid password packet size")),
     }
+}
+
+/// Asks a router for its grant. Returns the defaults of the original login if the grant is valid.
+async fn check_grant(
+    wire: &mut Wire,
+    grantor: Grantor,
+    login: &LoginInfo,
+) -> Result<Option<Vec<(String, String)>>, Stop> {
+    let nonce: [u8; 18] = random_bytes()?;
+    backend::message(&mut wire.out, b'R', |out| {
+        out.put_i32(GRANT_REQUEST);
+        out.put_slice(&nonce);
+    });
+    Ok(grantor.check(login, &nonce, &answer(wire, "grant").await?))
 }
 
 async fn md5(wire: &mut Wire, digits: &str) -> Result<bool, Stop> {

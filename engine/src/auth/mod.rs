@@ -5,7 +5,8 @@
 //! | this one | holds and reloads the current rules and certificates |
 //! | [`rules`] | pg_hba.conf rules |
 //! | `login` | the authentication exchange |
-//! | `key_handoff` | hands a SCRAM client key to a router, so that it can move the session |
+//! | `grant` | lets a router continue a session without its password |
+//! | `key_handoff` | encrypts a grant's key or a SCRAM client key for a router |
 //! | [`scram`] | the server side of SCRAM-SHA-256 |
 //! | [`tls`] | certificates and channel binding |
 //! | `throttle` | throttles password guessing |
@@ -14,6 +15,7 @@
 //! Invariants: without rules and passwords, every client is accepted as a superuser. Once a superuser has a password, every client
 //! needs one. Reloading invalid files changes nothing. New rules and certificates do not affect open sessions.
 
+pub(crate) mod grant;
 pub(crate) mod key_handoff;
 mod login;
 mod metrics;
@@ -134,6 +136,10 @@ impl Authenticator {
     /// Whether `address` belongs to a trusted proxy, which may report its client's address.
     pub(crate) fn is_trusted_proxy(&self, address: IpAddr) -> bool {
         self.proxies.iter().any(|network| network.contains(address.to_canonical()))
+    }
+
+    pub(crate) fn has_trusted_proxies(&self) -> bool {
+        !self.proxies.is_empty()
     }
 
     /// Returns the audit trail for failed logins and for changes made by sessions.

@@ -1,10 +1,11 @@
 //! Handles one connection from accept to close: reads messages, passes them to the session, and waits for the client.
 
-use std::net::SocketAddr;
+use std::net::{IpAddr, SocketAddr};
 use std::pin::pin;
 use std::sync::Arc;
 
-use sextant_node::proxy::ProxiedClient;
+use sextant_node::proxy::{ProxiedClient, ProxyHeader};
+use sextant_node::router_protocol::{GRANT, OUTCOMES, RESUME};
 use sextant_node::sql_startup::NO_BINDING_PARAMETER;
 use sextant_node::{client_switch, statement};
 use sextant_pages::waits;
@@ -19,6 +20,7 @@ use super::registry::{Registry, Ticket};
 use super::startup::{Opening, Parameters};
 use super::{Server, metrics, startup};
 use crate::audit::SessionAudit;
+use crate::auth::grant::Grantor;
 use crate::auth::{Authenticated, LoginRequest, key_handoff};
 use crate::session::{Failure, Flow, Session, TerminationReason, accounted, codes, printable_ascii, report};
 use crate::wire::{Frame, Wire, WireError, backend};
@@ -36,6 +38,8 @@ struct Arrival {
     here: Option<SocketAddr>,
     /// Whether the connection comes through a trusted proxy.
     through_proxy: bool,
+    /// The peer's address, unless its PROXY header shows that it is another kind of proxy than a router.
+    router: Option<IpAddr>,
 }
 
 /// Serves one client until it disconnects or is terminated.
@@ -44,11 +48,15 @@ pub(super) async fn serve(mut stream: TcpStream, peer: SocketAddr, server: Arc<S
         tracing::debug!(%peer, "could not set TCP_NODELAY: {error}");
     }
     let here = stream.local_addr().ok();
-    let Some(from) = client_address(&mut stream, peer, &server).await else {
+    let Ok(header) = proxy_header(&mut stream, peer, &server).await else {
         metrics::STARTUPS.with_label_values(&["garbage"]).inc();
         return;
     };
-    let came = Arrival { from, here, through_proxy: server.authenticator.is_trusted_proxy(peer.ip()) };
+    let itself = ProxiedClient { client: peer, encrypted: false };
+    let from = header.and_then(|header| header.client).unwrap_or(itself);
+    let router = header.is_none_or(|header| header.is_from_router).then_some(peer.ip());
+    let came =
+        Arrival { from, here, through_proxy: server.authenticator.is_trusted_proxy(peer.ip()), router };
     let peer = from.client;
     let mut wire = Wire::new(stream, LOGIN_BYTES_MAX);
     let opening = startup::read(&mut wire, peer, &server.registry, &server.authenticator);
@@ -72,22 +80,18 @@ pub(super) async fn serve(mut stream: TcpStream, peer: SocketAddr, server: Arc<S
     metrics::STARTUPS.with_label_values(&[outcome]).inc();
 }
 
-/// Returns the client's address: the peer's own, or the one that a trusted proxy reports. Returns `None` if the PROXY header is
-/// invalid or late.
-async fn client_address(stream: &mut TcpStream, peer: SocketAddr, server: &Server) -> Option<ProxiedClient> {
-    let itself = ProxiedClient { client: peer, encrypted: false };
+/// Reads the PROXY header, if the peer is a trusted proxy and sends one. Fails if it is invalid or late.
+async fn proxy_header(
+    stream: &mut TcpStream,
+    peer: SocketAddr,
+    server: &Server,
+) -> Result<Option<ProxyHeader>, ()> {
     if !server.authenticator.is_trusted_proxy(peer.ip()) {
-        return Some(itself);
+        return Ok(None);
     }
-    match tokio::time::timeout(server.limits.startup, ProxiedClient::read_header(stream)).await {
-        Ok(Ok(proxied)) => Some(proxied.unwrap_or(itself)),
-        Ok(Err(error)) => {
-            tracing::warn!(%peer, "closed a connection from a trusted proxy: {error}");
-            None
-        }
-        // A timeout is not logged, just as for a direct client that sends nothing.
-        Err(_) => None,
-    }
+    // A timeout is not logged, just as for a direct client that sends nothing.
+    let read = tokio::time::timeout(server.limits.startup, ProxyHeader::read(stream)).await.map_err(drop)?;
+    read.map_err(|error| tracing::warn!(%peer, "closed a connection from a trusted proxy: {error}"))
 }
 
 /// Refuses a client because the engine is out of file descriptors. This blocks the accept loop, so it has a short timeout.
@@ -112,8 +116,11 @@ async fn log_in(
     ProxiedClient { client: peer, encrypted }: ProxiedClient,
     server: &Server,
     parameters: &Parameters,
+    grantor: Option<Grantor>,
 ) -> Option<(Wire, Authenticated)> {
-    let claim = LoginRequest { user: &parameters.user, database: &parameters.database, peer, encrypted };
+    let grantor = grantor.filter(|_| parameters.setting(RESUME).is_some());
+    let claim =
+        LoginRequest { user: &parameters.user, database: &parameters.database, peer, encrypted, grantor };
     // A router asks for this if it has shown the client another certificate than the engine's.
     if encrypted && parameters.setting(NO_BINDING_PARAMETER).is_some() {
         wire.disable_channel_binding();
@@ -143,9 +150,18 @@ async fn log_in(
 }
 
 async fn session(wire: Wire, came: Arrival, server: &Arc<Server>, parameters: Parameters) {
-    let Arrival { from, here, through_proxy } = came;
-    let Some((mut wire, admitted)) = log_in(wire, from, server, &parameters).await else { return };
-    let Authenticated { login, client_key } = admitted;
+    let Arrival { from, here, through_proxy, router } = came;
+    // If the proxy only relays an encrypted connection, the client itself would receive the router's secrets.
+    let is_from_router = through_proxy && from.encrypted == wire.is_encrypted() && !parameters.is_replication;
+    let wants_outcomes = parameters.setting(OUTCOMES).is_some();
+    let grantor = match router.filter(|_| is_from_router && wants_outcomes) {
+        Some(router) => Box::pin(server.grant_secret.load(&server.database))
+            .await
+            .map(|secret| Grantor::new(&secret, router, &parameters.database)),
+        None => None,
+    };
+    let Some((mut wire, admitted)) = log_in(wire, from, server, &parameters, grantor).await else { return };
+    let Authenticated { login, client_key, is_resumed } = admitted;
     let peer = from.client;
     let client = Client {
         user: parameters.user.clone(),
@@ -188,13 +204,18 @@ async fn session(wire: Wire, came: Arrival, server: &Arc<Server>, parameters: Pa
     {
         backend::parameter_status(&mut wire.out, key_handoff::LOGIN_KEY_PARAMETER, &sealed);
     }
+    if let Some((grantor, router)) = grantor.zip(parameters.setting(key_handoff::ROUTER_KEY_PARAMETER))
+        && !is_resumed
+        && let Some(grant) = grantor.issue(&login, router)
+    {
+        backend::parameter_status(&mut wire.out, GRANT, &grant);
+    }
+    session.start_outcome_reports(wants_outcomes, &mut wire.out).await;
     if let Err(failure) = session.apply_initial_as_of(&mut wire).await {
         end(wire, peer, failure).await;
         return;
     }
     session.warn_if_unlisted(&mut wire);
-    // If the proxy only relays an encrypted connection, the client itself would receive the secret.
-    let is_from_router = through_proxy && from.encrypted == wire.is_encrypted() && !parameters.is_replication;
     if is_from_router && parameters.setting(client_switch::POOL_PARAMETER).is_some() {
         session.allow_client_switches(&mut wire.out);
     }
@@ -220,6 +241,7 @@ pub(super) async fn run_to_end(
     )));
     let result = accounted(account, statement::with_statement_ids(conversation)).await;
     session.close();
+    let result = result.map_err(|failure| session.report_session_end(failure, &mut wire.out));
     session.drop_temporary_tables().await;
     drop(database);
     count(&mut wire);

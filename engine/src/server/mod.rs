@@ -32,6 +32,7 @@ use tokio::sync::Semaphore;
 pub(crate) use workers::WorkerSession;
 
 use crate::auth::Authenticator;
+use crate::auth::grant::GrantSecret;
 use crate::session::{NotificationHub, TerminationReason};
 use crate::time_travel::TimeTravel;
 
@@ -80,6 +81,7 @@ pub struct Server {
     /// The shared state for LISTEN and NOTIFY.
     hub: Arc<NotificationHub>,
     authenticator: Arc<Authenticator>,
+    grant_secret: GrantSecret,
     limits: Limits,
     threads: Threads,
     time_travel: OnceLock<Arc<TimeTravel>>,
@@ -126,6 +128,7 @@ impl Server {
             registry,
             hub: Arc::default(),
             authenticator,
+            grant_secret: GrantSecret::default(),
             limits,
             threads,
             time_travel: OnceLock::new(),
@@ -150,6 +153,13 @@ impl Server {
     /// Returns a warning with the reason if remote clients can connect without authentication.
     pub(crate) fn is_open_to_all(&self) -> Option<String> {
         self.authenticator.open_access_warning(&self.database)
+    }
+
+    /// Creates the volume's secret for login grants, which replicas cannot do.
+    pub(crate) async fn prepare_grants(&self) {
+        if self.authenticator.has_trusted_proxies() {
+            self.grant_secret.load(&self.database).await;
+        }
     }
 
     pub(crate) fn set_volume_name(&self, name: &str) {

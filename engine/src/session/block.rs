@@ -119,6 +119,7 @@ impl Session {
             Some(locks) => self.db.txns.begin_in_session(locks, isolation),
             None => self.db.txns.begin(isolation),
         }));
+        self.attach_receipt();
         self.show_modes();
         self.context.record_transaction_start_time();
     }

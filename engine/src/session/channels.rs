@@ -113,6 +113,11 @@ impl Mailbox {
         !self.wishes.lock().is_empty()
     }
 
+    /// Whether the transaction has executed LISTEN.
+    pub(super) fn has_pending_listen(&self) -> bool {
+        self.wishes.lock().iter().any(|action| matches!(action, PendingAction::Listen(_)))
+    }
+
     /// Takes the commit order lock and reserves queue space for the transaction's notifications. Returns `None` if there are none.
     pub(super) async fn prepare(&self) -> SqlResult<Option<Outgoing>> {
         if !self.wishes.lock().iter().any(|request| matches!(request, PendingAction::Notify(..))) {

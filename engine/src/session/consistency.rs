@@ -55,6 +55,11 @@ impl Session {
         if self.db.is_replica() { Lsn(0) } else { self.guard.unresolved_commit() }
     }
 
+    /// Whether a commit that ended with 08007 is not durable yet.
+    pub(super) fn has_unresolved_commit(&self) -> bool {
+        self.unresolved_commit() > self.db.txns.pool().store().vdl()
+    }
+
     /// Waits until the required commits are visible, if a statement of this kind reads data.
     pub(super) async fn await_commits(&self, kind: &StatementKind, wire: &Wire) -> SqlResult<()> {
         match self.waits_for_commits() && reads(kind) {

@@ -240,7 +240,10 @@ impl Session {
         }
         self.send_pending_notices(wire);
         match ran {
-            PortalOutcome::Done(tag) => complete(statement.kind(), Some(tag), wire),
+            PortalOutcome::Done(tag) => {
+                self.report_completion(false, &mut wire.out);
+                complete(statement.kind(), Some(tag), wire);
+            }
             PortalOutcome::Suspended => backend::portal_suspended(&mut wire.out),
         }
         self.guard.send_if_full(wire).await

@@ -305,9 +305,11 @@ impl Guard {
     /// Flushes the write buffer if it is full. As in PostgreSQL, a client that does not read blocks its statement, and only a
     /// forced termination interrupts that wait.
     pub(super) async fn send_if_full(&self, wire: &mut Wire) -> Result<(), super::Failure> {
-        if !wire.needs_flush() {
-            return Ok(());
-        }
+        if wire.needs_flush() { self.send(wire).await } else { Ok(()) }
+    }
+
+    /// Flushes the write buffer in the middle of a statement.
+    pub(super) async fn send(&self, wire: &mut Wire) -> Result<(), super::Failure> {
         tokio::select! {
             biased;
             sent = wire.flush() => Ok(sent?),

@@ -20,7 +20,7 @@ const TERMINATE: u8 = 64;
 const LEAVE: u8 = 128;
 
 /// The value of the ErrorResponse field "routine" in errors that end a session because its engine stops. It
-/// tells a router that the session can continue elsewhere and that unanswered requests had no effect.
+/// tells a router that the session can continue elsewhere. [`super::outcomes`] tells it what has committed.
 const ENGINE_SHUTDOWN_ROUTINE: &str = "EngineEnds";
 
 /// Why a session must end.

@@ -21,6 +21,7 @@
 //! | `background` | statements without a client, for the workers of subscriptions |
 //! | `travel` | time travel (`sextant.as_of`) |
 //! | `routed` | reports session state to a router, so that it can move the session |
+//! | `outcomes` | tells a router what has committed, so that it can answer an interrupted request |
 //! | `pooled` | switches between the clients of a router's pool |
 //!
 //! Invariants: ReadyForQuery reports the true transaction status. A commit is answered only when it is durable on a write quorum,
@@ -44,6 +45,7 @@ mod function_call;
 mod guard;
 mod interrupt;
 mod metrics;
+mod outcomes;
 mod plans;
 mod pooled;
 mod portal;
@@ -132,6 +134,8 @@ pub struct Session {
     travel: Travel,
     /// The state last reported to a router, if one requested reports.
     routed: Option<Box<Routed>>,
+    /// The receipt of a router's session.
+    outcomes: Option<Box<outcomes::Outcomes>>,
     /// The state of a connection that belongs to a router's pool.
     pooled: Option<Box<pooled::Pooled>>,
     /// Whether an extended-protocol sequence has started and awaits its Sync.
@@ -185,6 +189,7 @@ impl Session {
             stopwatch: Stopwatch::default(),
             travel: Travel::default(),
             routed: None,
+            outcomes: None,
             pooled: None,
             in_cycle: false,
             replication: None,
@@ -400,6 +405,9 @@ impl Session {
         if tag == sextant_node::client_switch::TAG && self.pooled.is_some() {
             return self.switch_client(&frame.body, wire);
         }
+        if tag == sextant_node::router_protocol::COMMIT_POSITION_TAG && self.reports_outcomes() {
+            return self.set_commit_position(&frame.body);
+        }
         let frame = match encoding::decode_frame(frame, self.derived.encoding) {
             Ok(frame) => frame,
             Err(error) => return Box::pin(self.refuse_frame(tag, &error, wire)).await,
@@ -505,6 +513,10 @@ impl Session {
         {
             return Err(Failure::Fatal(expired));
         }
+        if let Some(end) = self.engine_end_behind(error) {
+            return Err(Failure::Fatal(end.error()));
+        }
+        self.report_block(&mut wire.out);
         // Drivers report the last error before ReadyForQuery. So after a commit with an unknown outcome, termination is postponed
         // until ReadyForQuery is sent.
         let is_unknown = error.sqlstate == codes::TRANSACTION_RESOLUTION_UNKNOWN;
@@ -526,6 +538,7 @@ impl Session {
             backend::parameter_status(out, name, value);
         });
         self.report_to_router(out);
+        self.report_request_end(out);
         backend::ready_for_query(out, self.block.status());
     }
 
@@ -541,6 +554,8 @@ impl Session {
             self.recode(wire);
         }
         self.send_pending_notices(wire);
+        self.renew_receipt(false, &mut wire.out);
+        self.await_reportable_ids().await;
         self.ready(&mut wire.out);
         // Update the activity before the flush, because the client may immediately query it from another session.
         self.activity.mark_idle(self.transaction_lock_count());

@@ -12,8 +12,12 @@
 //! | `sextant.roles` | the OIDs of the login role, the session user and the current user |
 //! | `sextant.point` | the time that `sextant.as_of` resolved to; empty in the present |
 //! | `sextant.sequences` | for a pooled connection, the values of `currval` and `lastval` |
+//! | `sextant.idle_limit` | for a pooled connection, `idle_session_timeout` in milliseconds |
+
+use std::time::Duration;
 
 use bytes::BytesMut;
+use sextant_node::router_protocol::IDLE_LIMIT;
 use sextant_redo::Lsn;
 
 use super::Session;
@@ -26,7 +30,8 @@ use crate::wire::backend::parameter_status;
 pub(super) struct Routed {
     settings: ReportedSettings,
     kept: Option<String>,
-    commit: Lsn,
+    pub(super) commit: Lsn,
+    idle_limit: Option<Duration>,
     roles: [u32; 3],
     point: Option<u64>,
     /// A catalog version, and whether the session had temporary objects at that version.
@@ -44,9 +49,7 @@ pub(super) fn definition(statement: &Statement) -> String {
     let types = statement.with_parameters().map(|plan| plan.parameter_oids().map(|oid| oid.to_string()));
     let types: Vec<String> = types.into_iter().flatten().collect();
     // The statement is prepared again from this text, so a connection string in it must not be masked.
-    let text = statement.parsed.as_ref().map_or("", |parsed| {
-        if parsed.source.contains(&*parsed.text) { &*parsed.text } else { &*parsed.source }
-    });
+    let text = statement.parsed.as_ref().map_or("", |parsed| parsed.unmasked_text());
     format!("{};{text}", types.join(","))
 }
 
@@ -100,6 +103,10 @@ impl Session {
                 &point.map(|micros| micros.to_string()).unwrap_or_default(),
             );
         }
+        let limit = self.derived.idle_session_timeout.filter(|_| self.leaves_idle_timeout_to_router());
+        if !self.block.is_explicit() && std::mem::replace(&mut routed.idle_limit, limit) != limit {
+            parameter_status(out, IDLE_LIMIT, &limit.unwrap_or_default().as_millis().to_string());
+        }
         self.report_to_pool(&routed, out);
         self.routed = Some(routed);
     }
@@ -130,6 +137,7 @@ impl Session {
             activity: _,
             stopwatch: _,
             routed: _,
+            outcomes: _,
             pooled: _,
             // These are checked below.
             db: _,
@@ -153,6 +161,7 @@ impl Session {
             (self.travel.micros.is_some() && self.has_changed_as_of(), "its view of past data"),
             (self.context.has_random_seed(), "the seed of random()"),
             (self.has_temporary_slots(), "temporary replication slots"),
+            (self.pooled.is_some() && self.has_unresolved_commit(), "its wait for a commit"),
         ];
         let has: Vec<&str> = has.into_iter().filter_map(|(has, what)| has.then_some(what)).collect();
         has.join(", ")

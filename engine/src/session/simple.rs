@@ -148,6 +148,7 @@ impl Session {
             self.finish_implicit(wire).await?;
         }
         self.send_pending_notices(wire);
+        self.report_completion(last, &mut wire.out);
         complete(kind, tag, wire);
         Ok(())
     }

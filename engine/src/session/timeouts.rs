@@ -43,10 +43,17 @@ impl Session {
         Some(SqlError::new(codes::TRANSACTION_TIMEOUT, "terminating connection due to transaction timeout"))
     }
 
+    /// Whether the router applies `idle_session_timeout`. A pooled connection is idle at other times than its
+    /// clients.
+    pub(super) fn leaves_idle_timeout_to_router(&self) -> bool {
+        self.pooled.is_some() && self.reports_outcomes()
+    }
+
     /// Returns how long the session may wait for the client's next message.
     #[must_use]
     pub fn idle_timeout(&self) -> Option<Duration> {
         match self.block.status() {
+            TransactionStatus::Idle if self.leaves_idle_timeout_to_router() => None,
             TransactionStatus::Idle => self.derived.idle_session_timeout,
             _ => self.within_transaction_timeout(self.derived.idle_timeout),
         }

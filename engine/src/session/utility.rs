@@ -85,6 +85,7 @@ impl Session {
         {
             sextant_resources::check_memory(0).map_err(SqlError::from)?;
         }
+        self.use_receipt_for(kind, wire).await?;
         match kind {
             K::PrepareTransaction(gid) => Ok(self.prepare_transaction(gid, wire).await?.into()),
             K::FinishPrepared { gid, commits } => Ok(self.finish_prepared(gid, *commits, wire).await?.into()),
@@ -163,7 +164,10 @@ impl Session {
                 self.begin(*modes, wire)?;
                 Ok(*tag)
             }
-            StatementKind::Commit { chain } => Ok(self.commit_block(*chain, wire).await?),
+            StatementKind::Commit { chain } => {
+                self.announce_commit(wire).await?;
+                Ok(self.commit_block(*chain, wire).await?)
+            }
             StatementKind::Rollback { chain } => {
                 self.rollback_block(*chain, wire)?;
                 Ok("ROLLBACK")

@@ -14,6 +14,7 @@ mod life;
 mod migrations;
 mod monitoring;
 mod nesting;
+mod outcomes;
 mod protocol;
 mod raw;
 mod routed;

@@ -2,6 +2,7 @@
 
 pub(crate) mod name;
 mod prepared;
+mod properties;
 pub mod sessions;
 pub mod statement_stats;
 

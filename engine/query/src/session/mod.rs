@@ -368,6 +368,11 @@ impl SessionContext {
         self.own.last_commit.fetch_max(lsn.0, Ordering::Relaxed);
     }
 
+    /// Replaces the LSN of the last commit with that of a client that a router has brought here.
+    pub fn set_last_commit_lsn(&self, lsn: Lsn) {
+        self.own.last_commit.store(lsn.0, Ordering::Relaxed);
+    }
+
     /// Returns the LSN of the session's last commit, or zero before the first.
     #[must_use]
     pub fn last_commit_lsn(&self) -> Lsn {

@@ -24,6 +24,11 @@ impl Settings {
         self.saved.get(key).map_or_else(|| self.value(key), |saved| &saved.before)
     }
 
+    /// Whether a commit of the open transaction leaves other values than a rollback.
+    pub(in crate::session) fn commit_changes_values(&self) -> bool {
+        self.saved.values().any(|saved| saved.committed.as_ref().is_some_and(|value| *value != saved.before))
+    }
+
     /// Returns the OIDs of the session user and the current user once the open transaction is rolled back.
     pub(in crate::session) fn committed_roles(&self) -> Option<[u32; 2]> {
         let committed = |name| table::find(name).map(|at| self.committed_value(&Key::Known(at)));

@@ -1,0 +1,150 @@
+//! Login grants, with which a router continues a client's session on another connection or engine.
+//!
+//! A grant names the role that a client has authenticated as, and the defaults that the role had then. Its key
+//! is an HMAC under a secret of the volume, so every engine can check it. The router receives the key
+//! encrypted, and proves possession by answering a nonce.
+//!
+//! Invariants: a grant replaces only the password, so the rules of pg_hba.conf and NOLOGIN still apply. It is
+//! valid for one role, database and volume, and only from the address of the trusted router that received it.
+
+use std::net::IpAddr;
+use std::time::Duration;
+
+use serde::{Deserialize, Serialize};
+use sextant_sql::{Database, LoginInfo};
+use sextant_values::password::{Key, hmac_sha256};
+use subtle::ConstantTimeEq;
+use tokio::sync::OnceCell;
+
+use super::key_handoff;
+
+/// The role setting whose change revokes a role's grants.
+const GENERATION: &str = "sextant.login_generation";
+/// The longest text of a grant. It must fit into a message before authentication.
+const TEXT_BYTES_MAX: usize = 9_000;
+/// How long a login waits for storage to deliver the secret. It then goes on without a grant.
+const SECRET_TIMEOUT: Duration = Duration::from_millis(400);
+
+#[derive(Serialize, Deserialize)]
+struct Grant {
+    role: u32,
+    settings: Vec<(String, String)>,
+}
+
+/// The volume's secret, once it has been read.
+#[derive(Default)]
+pub(crate) struct GrantSecret(OnceCell<Key>);
+
+impl GrantSecret {
+    /// Returns the secret, which a writer creates if necessary.
+    pub(crate) async fn load(&self, database: &Database) -> Option<Key> {
+        let load = self.0.get_or_try_init(|| async {
+            let mut new = Key::default();
+            getrandom::fill(&mut new).map_err(drop)?;
+            let stored = database.grant_secret(new).await.ok().flatten().ok_or(())?;
+            // A clone has the secret of its origin, but must not accept its grants.
+            let (cluster, volume) = database
+                .txns
+                .pool()
+                .store()
+                .identity()
+                .map_or((0, 0), |(cluster, volume)| (cluster.0, volume.0));
+            Ok::<Key, ()>(hmac_sha256(&stored, &[&cluster.to_be_bytes(), &volume.to_be_bytes()]))
+        });
+        tokio::time::timeout(SECRET_TIMEOUT, load).await.ok()?.ok().copied()
+    }
+}
+
+/// Issues and checks the grants of one router for one database.
+#[derive(Clone, Copy)]
+pub(crate) struct Grantor(Key);
+
+impl Grantor {
+    pub(crate) fn new(secret: &Key, router: IpAddr, database: &str) -> Grantor {
+        let address = router.to_canonical().to_string();
+        Grantor(hmac_sha256(secret, &[address.as_bytes(), &[0], database.as_bytes()]))
+    }
+
+    fn key(&self, login: &LoginInfo, text: &[u8]) -> Key {
+        let generations = login.settings.iter().filter(|(name, _)| name.eq_ignore_ascii_case(GENERATION));
+        let names = generations.map(|(_, value)| value).chain([&login.name]);
+        let names: Vec<&[u8]> = names.flat_map(|name| [name.as_bytes(), &[0]]).collect();
+        hmac_sha256(&hmac_sha256(&self.0, &names), &[text])
+    }
+
+    /// Returns the value of the ParameterStatus that hands a grant to the router with this public key.
+    pub(crate) fn issue(&self, login: &LoginInfo, router_key: &str) -> Option<String> {
+        let text = text_of(login)?;
+        let sealed = key_handoff::sealed(&self.key(login, text.as_bytes()), router_key)?;
+        Some(format!("{text} {sealed}"))
+    }
+
+    /// Checks a router's response to `nonce`. Returns the defaults of the original login.
+    pub(super) fn check(
+        &self,
+        login: &LoginInfo,
+        nonce: &[u8],
+        response: &[u8],
+    ) -> Option<Vec<(String, String)>> {
+        let (proof, text) = response.split_at_checked(size_of::<Key>())?;
+        if !bool::from(hmac_sha256(&self.key(login, text), &[nonce]).as_slice().ct_eq(proof)) {
+            return None;
+        }
+        let grant: Grant = serde_json::from_slice(text).ok()?;
+        (grant.role == login.role).then_some(grant.settings)
+    }
+}
+
+fn text_of(login: &LoginInfo) -> Option<String> {
+    let grant = Grant { role: login.role, settings: login.settings.clone() };
+    serde_json::to_string(&grant).ok().filter(|text| text.len() <= TEXT_BYTES_MAX)
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    fn login(settings: &[(&str, &str)]) -> LoginInfo {
+        LoginInfo {
+            role: 20_000,
+            name: "app".to_owned(),
+            is_role: true,
+            superuser: false,
+            can_login: true,
+            connection_limit: None,
+            password: None,
+            valid_until: None,
+            settings: settings
+                .iter()
+                .map(|(name, value)| ((*name).to_owned(), (*value).to_owned()))
+                .collect(),
+        }
+    }
+
+    #[test]
+    fn a_grant_outlives_a_password_and_nothing_else() {
+        let grantor =
+            |secret, host, database| Grantor::new(&[secret; 32], [127, 0, 0, host].into(), database);
+        let (own, first) = (grantor(1, 1, "shop"), login(&[("work_mem", "1MB")]));
+        let text = text_of(&first).expect("a short text");
+        let proof = hmac_sha256(&own.key(&first, text.as_bytes()), &[b"nonce"]);
+        let response = [&proof, text.as_bytes()].concat();
+        let altered = LoginInfo { password: Some("new".to_owned()), ..login(&[("work_mem", "2MB")]) };
+        assert_eq!(own.check(&altered, b"nonce", &response), Some(first.settings.clone()));
+
+        for other in [grantor(2, 1, "shop"), grantor(1, 2, "shop"), grantor(1, 1, "bank")] {
+            assert_eq!(other.check(&first, b"nonce", &response), None);
+        }
+        let (recreated, renamed) =
+            (LoginInfo { role: 20_001, ..login(&[]) }, LoginInfo { name: "admin".to_owned(), ..login(&[]) });
+        for other in [recreated, renamed, login(&[(GENERATION, "2")])] {
+            assert_eq!(own.check(&other, b"nonce", &response), None);
+        }
+        assert_eq!(own.check(&first, b"another", &response), None);
+        assert_eq!(
+            own.check(&first, b"nonce", &[&proof, text.replace("1MB", "9GB").as_bytes()].concat()),
+            None
+        );
+        assert_eq!(own.check(&first, b"nonce", b""), None);
+    }
+}
