@@ -357,7 +357,7 @@ fn main() -> ExitCode {
                 roles::exit(runtime.block_on(roles::engine::run(*options)))
             })
         }
-        Verb::Router(options) => on(Builder::new_multi_thread(), |runtime| {
+        Verb::Router(options) => on(router_runtime(), |runtime| {
             roles::prepare("router");
             roles::exit(runtime.block_on(roles::router::run(options)))
         }),
@@ -379,6 +379,13 @@ fn on(mut builder: Builder, work: impl FnOnce(&Runtime) -> ExitCode) -> ExitCode
         }
         Err(error) => report(Err(error)),
     }
+}
+
+/// Returns the router's runtime, whose stacks leave ample room for parsing the deepest statements.
+fn router_runtime() -> Builder {
+    let mut builder = Builder::new_multi_thread();
+    builder.thread_stack_size(8 << 20);
+    builder
 }
 
 /// Like [`on`], with the stack of a session for every thread. Startup and vacuum bind and evaluate users' definitions too.

@@ -4,17 +4,18 @@ use std::io;
 use std::sync::Arc;
 use std::time::Duration;
 
-use bytes::{Buf, Bytes};
+use bytes::{Buf, BufMut, Bytes};
+use sextant_node::router_protocol::{COMMIT_POSITION_TAG, ReceiptReport};
 use tokio::time::timeout;
 
 use crate::conn::Conn;
+use crate::conversation::Link;
 use crate::engines::{Engine, SessionSlot};
 use crate::keys::CancelTarget;
 use crate::login::{AuthResponse, Login};
 use crate::opening::{OpenError, Opening};
-use crate::packet::{HEADER, RouterError, message, put_text};
+use crate::packet::{self, HEADER, RouterError, is_engine_end, is_fatal, message};
 use crate::session_state::{ParameterKind, SessionState};
-use crate::{packet, session_state};
 
 /// Timeout for each reply during startup. It is needed because a paused engine's port still accepts connections.
 const TIMEOUT: Duration = Duration::from_secs(1);
@@ -22,17 +23,14 @@ const TIMEOUT: Duration = Duration::from_secs(1);
 const JUDGEMENT: Duration = Duration::from_secs(30);
 /// Maximum size of an engine's message during startup, which can carry the text of a prepared statement.
 const ANSWER_MAX: usize = 1 << 27;
-/// The routine field (`R`) of the error that an engine sends when it shuts down. It guarantees that the session's unanswered
-/// requests were rolled back or never started. A fatal error without it terminates only that session.
-const ENGINE_ENDS: &str = "EngineEnds";
-/// The SQLSTATE `cannot_connect_now`.
-const CANNOT_CONNECT_NOW: &str = "57P03";
 
 /// A session's connection to one engine.
 pub(crate) struct Backend {
     pub(crate) conn: Conn,
     pub(crate) engine: Arc<Engine>,
     pub(crate) target: CancelTarget,
+    /// What the engine has stated. While a session uses the connection, its conversation has the current value.
+    pub(crate) link: Link,
     /// Whether the engine asked for credentials.
     pub(crate) was_challenged: bool,
     _place: SessionSlot,
@@ -42,8 +40,8 @@ pub(crate) struct Backend {
 pub(crate) enum Authenticator<'a> {
     /// The client itself, on its first connection to an engine.
     Client(&'a mut Conn),
-    /// The router, which can log in only if it has the session's SCRAM client key.
-    Router(Option<Login>),
+    /// The router, which can log in with the session's grant or SCRAM client key.
+    Router(Login),
 }
 
 /// The outcome of an attempt to start a session on an engine.
@@ -58,16 +56,6 @@ pub(crate) enum StartupOutcome {
     ClientGone,
 }
 
-/// Whether an ErrorResponse ends the session.
-pub(crate) fn is_fatal(body: &[u8]) -> bool {
-    matches!(packet::field(body, b'V'), "FATAL" | "PANIC")
-}
-
-/// Whether a fatal error reports that the whole engine is shutting down or unavailable, not just this session.
-pub(crate) fn is_engine_shutdown(body: &[u8]) -> bool {
-    packet::field(body, b'R') == ENGINE_ENDS || packet::field(body, b'C') == CANNOT_CONNECT_NOW
-}
-
 /// Whether the client must reply to an authentication request of this kind.
 fn asks_client(kind: i32) -> bool {
     // These request types are cleartext password (3), MD5 (5), GSS and SSPI (7 to 9), and SASL (10 and 11).
@@ -78,7 +66,7 @@ fn asks_client(kind: i32) -> bool {
 fn asks_for_password() -> RouterError {
     RouterError {
         code: "57P01",
-        message: "terminating connection because its engine is gone, and the new engine requires a password"
+        message: "terminating connection because it needs another engine connection, and the engine requires a password"
             .to_owned(),
         hint: "Connect again. Commits that were acknowledged are safe.",
     }
@@ -103,14 +91,21 @@ impl Backend {
         who: Authenticator<'_>,
     ) -> io::Result<StartupOutcome> {
         let place = engine.register_session();
-        let conn = match Box::pin(opening.open(engine)).await {
+        let offers_grant = matches!(&who, Authenticator::Router(login) if login.has_grant());
+        let conn = match Box::pin(opening.open(engine, offers_grant)).await {
             Ok(conn) => conn,
             Err(OpenError::Unreachable(error)) => return Err(error),
             Err(OpenError::Insecure(error)) => return Ok(StartupOutcome::Refused(error.response("FATAL"))),
         };
         let target = CancelTarget { address: engine.address.as_str().into(), key: (0, 0) };
-        let backend =
-            Backend { conn, engine: Arc::clone(engine), target, was_challenged: false, _place: place };
+        let backend = Backend {
+            conn,
+            engine: Arc::clone(engine),
+            target,
+            link: Link::default(),
+            was_challenged: false,
+            _place: place,
+        };
         backend.complete_startup(writes, who).await
     }
 
@@ -140,10 +135,7 @@ impl Backend {
                     let client = match &mut who {
                         Authenticator::Client(client) => client,
                         Authenticator::Router(login) => {
-                            match login
-                                .as_ref()
-                                .map_or(AuthResponse::NeedsClient, |login| login.answer(kind, body))
-                            {
+                            match login.answer(kind, body) {
                                 AuthResponse::Send(message) => self.conn.send(message),
                                 AuthResponse::Wait => {}
                                 AuthResponse::NeedsClient => {
@@ -171,19 +163,16 @@ impl Backend {
                     }
                 }
                 b'K' if body.len() >= 8 => self.target.key = (body.get_i32(), body.get_i32()),
-                b'S' => {
-                    if session_state.record_parameter_status(body) == ParameterKind::ForClient {
-                        greeting.push(answer);
-                    }
-                }
-                b'E' if is_engine_shutdown(body) && !was_asked => {
+                b'S' => match session_state.record_parameter_status(body) {
+                    ParameterKind::ForClient => greeting.push(answer),
+                    report => self.link.record(&report),
+                },
+                b'E' if is_engine_end(body) && !was_asked => {
                     return Ok(StartupOutcome::Unavailable(packet::field(body, b'M').to_owned()));
                 }
-                // The engine rejected the router's login for a moved session: the password has changed, or
-                // the role can no longer log in.
-                b'E' if matches!(who, Authenticator::Router(Some(_)))
-                    && packet::field(body, b'C').starts_with("28") =>
-                {
+                // The engine rejected the router's login for a moved session: the password has changed, and
+                // the session has no valid grant.
+                b'E' if matches!(who, Authenticator::Router(_)) && packet::field(body, b'C') == "28P01" => {
                     return Ok(StartupOutcome::Refused(asks_for_password().response("FATAL")));
                 }
                 b'E' => return Ok(StartupOutcome::Refused(answer)),
@@ -193,6 +182,9 @@ impl Backend {
                     return Ok(StartupOutcome::Unavailable(why.to_owned()));
                 }
                 b'Z' => {
+                    if session_state.is_standby() && !session_state.is_past() {
+                        self.link.receipt = ReceiptReport::ReadOnly;
+                    }
                     return Ok(StartupOutcome::Started(Box::new(self), Box::new(session_state), greeting));
                 }
                 _ => greeting.push(answer),
@@ -200,34 +192,65 @@ impl Backend {
         }
     }
 
-    /// Restores the state `session` on this new connection, whose initial state is `fresh`. `in_failed_block` puts the session
-    /// into a failed transaction block, and `after` is a commit LSN that its statements must see. Returns the state that the
-    /// engine reports afterwards.
+    /// Tells the engine the position of the client's last commit, if the engine can take it.
+    pub(crate) fn set_commit_position(&mut self, lsn: u64) {
+        if self.link.volume.is_some() {
+            self.conn.send(message(COMMIT_POSITION_TAG, |out| out.put_u64(lsn)));
+        }
+    }
+
+    /// Runs statements whose rows have one column, and returns the values. Returns `None` after an SQL error.
+    pub(crate) async fn query_values(&mut self, sql: &str) -> io::Result<Option<Vec<String>>> {
+        // A DataRow has the number of columns and the length of the value before the value.
+        const VALUE_AT: usize = 6;
+        self.conn.send(packet::query(sql));
+        self.conn.flush().await?;
+        let mut values = Vec::new();
+        loop {
+            let answer = self.conn.message(ANSWER_MAX).await?;
+            let body = &answer[HEADER..];
+            match answer[0] {
+                b'D' => values.push(String::from_utf8_lossy(body.get(VALUE_AT..).unwrap_or_default()).into()),
+                // These classes of errors come from the engine's condition, and may pass.
+                b'E' if is_fatal(body)
+                    || matches!(packet::field(body, b'C').get(..2), Some("53" | "57" | "58")) =>
+                {
+                    return Err(io::Error::other(packet::field(body, b'M').to_owned()));
+                }
+                b'E' => return Ok(None),
+                b'Z' => return Ok(Some(values)),
+                _ => {}
+            }
+        }
+    }
+
+    /// Sends Terminate. A failure does not matter, because the session also ends when its connection closes.
+    pub(crate) fn terminate(&mut self) {
+        self.conn.send(message(b'X', |_| {}));
+        let _ = self.conn.try_flush();
+    }
+
+    /// Ends the session, and waits briefly for the engine to close it, so that it counts toward no limit.
+    pub(crate) async fn close(&mut self) {
+        self.terminate();
+        let _ = timeout(TIMEOUT, async { while self.conn.read().await.is_ok() {} }).await;
+    }
+
+    /// Restores the state `session` on this new connection, whose initial state is `fresh`. Returns the state
+    /// that the engine reports afterwards.
     pub(crate) async fn restore_session(
         &mut self,
         session: &SessionState,
         mut fresh: SessionState,
-        (in_failed_block, after): (bool, Option<u64>),
     ) -> io::Result<SessionState> {
         let (messages, mut answers) = session.restore(&fresh);
         self.conn.send(messages);
-        if let Some(lsn) = after {
-            self.conn.send(session_state::await_commit(lsn));
-            answers.push_back(None);
-        }
-        if in_failed_block {
-            // The second statement fails on purpose, which leaves the transaction block in the aborted state.
-            for text in ["begin", "rollback to savepoint lost_with_its_engine"] {
-                self.conn.send(message(b'Q', |out| put_text(out, text)));
-                answers.push_back(None);
-            }
-        }
         self.conn.flush().await?;
         while let Some(setting) = answers.front() {
             let answer = timeout(TIMEOUT, self.conn.message(ANSWER_MAX)).await??;
             let body = &answer[HEADER..];
             match answer[0] {
-                b'S' => _ = fresh.record_parameter_status(body),
+                b'S' => self.link.record(&fresh.record_parameter_status(body)),
                 b'E' if is_fatal(body) => return Err(io::Error::other(packet::field(body, b'M').to_owned())),
                 b'E' => {
                     setting.iter().for_each(|name| fresh.record_refusal(name));
@@ -241,28 +264,5 @@ impl Backend {
             }
         }
         Ok(fresh)
-    }
-}
-
-#[cfg(test)]
-mod tests {
-    use super::*;
-
-    #[test]
-    fn the_end_of_an_engine_is_told_from_that_of_a_session() {
-        let error = |fields: &[(u8, &str)]| {
-            message(b'E', |out| {
-                for (field, value) in fields {
-                    out.extend_from_slice(&[*field]);
-                    put_text(out, value);
-                }
-                out.extend_from_slice(&[0]);
-            })
-        };
-        let ends = error(&[(b'V', "FATAL"), (b'C', "57P01"), (b'R', ENGINE_ENDS)]);
-        assert!(is_fatal(&ends[HEADER..]) && is_engine_shutdown(&ends[HEADER..]));
-        let terminated = error(&[(b'V', "FATAL"), (b'C', "57P01")]);
-        assert!(is_fatal(&terminated[HEADER..]) && !is_engine_shutdown(&terminated[HEADER..]));
-        assert!(!is_fatal(&error(&[(b'V', "ERROR")])[HEADER..]));
     }
 }

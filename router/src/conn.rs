@@ -26,6 +26,8 @@ pub(crate) struct Conn {
     /// The space to reserve for the next read. It grows when a read fills it.
     read_size: usize,
     output: VecDeque<Bytes>,
+    /// Whether output is discarded, because a write has failed.
+    is_write_closed: bool,
     tls: Option<Box<rustls::Connection>>,
 }
 
@@ -100,7 +102,14 @@ impl Drop for Conn {
 
 impl Conn {
     pub(crate) fn new(stream: TcpStream) -> Conn {
-        Conn { stream, input: BytesMut::new(), read_size: READ_MIN, output: VecDeque::new(), tls: None }
+        Conn {
+            stream,
+            input: BytesMut::new(),
+            read_size: READ_MIN,
+            output: VecDeque::new(),
+            is_write_closed: false,
+            tls: None,
+        }
     }
 
     /// Performs a TLS handshake, whose first bytes may be in `input`. All later data is encrypted.
@@ -137,14 +146,20 @@ impl Conn {
 
     /// Appends `bytes` to the output queue.
     pub(crate) fn send(&mut self, bytes: Bytes) {
-        if !bytes.is_empty() {
+        if !bytes.is_empty() && !self.is_write_closed {
             self.output.push_back(bytes);
         }
     }
 
     /// Whether output is waiting to be sent.
     pub(crate) fn has_pending_output(&self) -> bool {
-        !self.output.is_empty() || self.tls().is_some_and(|tls| tls.wants_write())
+        !self.output.is_empty() || !self.is_write_closed && self.tls().is_some_and(|tls| tls.wants_write())
+    }
+
+    /// Discards all output from now on. What the peer has sent can still be read.
+    pub(crate) fn stop_writing(&mut self) {
+        self.output.clear();
+        self.is_write_closed = true;
     }
 
     /// Sends as much queued output as the socket accepts without blocking.

@@ -11,7 +11,7 @@
 //! | `engines` | tracks the writer, the replicas and their lag; chooses an engine for each session |
 //! | `session` | proxies a client's session and moves it between engines |
 //! | `pool` | the engine connections that clients share, and the queue for them |
-//! | `cycles` | tracks unanswered requests and resolves them when the engine is lost (pure) |
+//! | `conversation` | decides what is forwarded, and what a client is told when its engine is lost (pure) |
 //! | `session_state` | tracks session state and restores it on another engine (pure) |
 //! | `opening` | connects to an engine, over TLS if the client uses it |
 //! | `backend` | opens a session on an engine, for a new client or a moved session |
@@ -27,7 +27,7 @@
 mod backend;
 mod choice;
 mod conn;
-mod cycles;
+mod conversation;
 mod deprecated;
 mod engines;
 mod keys;

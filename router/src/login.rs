@@ -1,12 +1,16 @@
-//! Re-authenticates a moved session without its client, using the SCRAM-SHA-256 client key (RFC 5802) that the first engine
-//! provided.
+//! Authenticates a session on another connection without its client.
 //!
-//! The router sends a public key in each startup packet, in the setting [`ROUTER_KEY_PARAMETER`]. An engine that authenticates a client by SCRAM,
-//! and trusts the router's address, replies with the client key encrypted to that public key (HPKE, RFC 9180). The next engine
-//! sees an ordinary login: it applies its authentication rules and rejects a role that was dropped, cannot log in or has a new
-//! password.
+//! The router sends a public key in each startup packet, in the setting [`ROUTER_KEY_PARAMETER`]. An engine that
+//! trusts the router's address replies with two keys, encrypted to that public key (HPKE, RFC 9180):
 //!
-//! Invariants: the client key exists only in memory and only as long as its session; a passive eavesdropper cannot learn it.
+//! - The key of a grant, which stands for this login with its defaults, whatever becomes of the password.
+//! - The SCRAM-SHA-256 client key (RFC 5802), if the client has used SCRAM. It serves where the grant does not:
+//!   on an engine of release 0.3.0, and after a reset or a rewind of the volume.
+//!
+//! The next engine applies its authentication rules, and rejects a role that was dropped or cannot log in.
+//!
+//! Invariants: the keys exist only in memory and only as long as their session; a passive eavesdropper cannot
+//! learn them.
 
 use base64::Engine as _;
 use base64::engine::general_purpose::STANDARD as BASE64;
@@ -15,6 +19,7 @@ use rustls::crypto::aws_lc_rs::hpke::DH_KEM_X25519_HKDF_SHA256_AES_256 as SUITE;
 use rustls::crypto::hpke::{EncapsulatedSecret, Hpke, HpkePrivateKey};
 use sextant_node::router_key::HPKE_INFO;
 pub(crate) use sextant_node::router_key::ROUTER_KEY_PARAMETER;
+use sextant_node::router_protocol::GRANT_REQUEST;
 use sextant_values::password::{Key, hash, hmac_sha256};
 
 use crate::packet::{message, put_text, text};
@@ -46,9 +51,12 @@ impl Recipient {
     }
 }
 
-/// The client side of a SCRAM exchange, performed by the router.
+/// The client side of an authentication exchange, performed by the router.
 pub(crate) struct Login {
-    key: Key,
+    /// The SCRAM client key.
+    key: Option<Key>,
+    /// The text and the key of the grant.
+    grant: Option<(String, Key)>,
     nonce: String,
 }
 
@@ -63,15 +71,25 @@ pub(crate) enum AuthResponse {
 }
 
 impl Login {
-    /// Starts a SCRAM exchange. `chance` must be fresh random bytes, which form the nonce.
-    pub(crate) fn new(key: Key, chance: [u8; 18]) -> Login {
-        Login { key, nonce: BASE64.encode(chance) }
+    /// Starts an exchange. `chance` must be fresh random bytes, which form SCRAM's nonce.
+    pub(crate) fn new(key: Option<Key>, grant: Option<(String, Key)>, chance: [u8; 18]) -> Login {
+        Login { key, grant, nonce: BASE64.encode(chance) }
+    }
+
+    pub(crate) fn has_grant(&self) -> bool {
+        self.grant.is_some()
     }
 
     /// Returns the response to an authentication request of type `kind`.
     pub(crate) fn answer(&self, kind: i32, body: &[u8]) -> AuthResponse {
         match kind {
-            10 if offers(body) => {
+            GRANT_REQUEST => AuthResponse::Send(message(b'p', |out| {
+                if let Some((text, key)) = &self.grant {
+                    out.put_slice(&hmac_sha256(key, &[body]));
+                    out.put_slice(text.as_bytes());
+                }
+            })),
+            10 if self.key.is_some() && offers(body) => {
                 let first = format!("n,,{}", self.first());
                 AuthResponse::Send(message(b'p', |out| {
                     put_text(out, MECHANISM);
@@ -97,8 +115,8 @@ impl Login {
         }
         let last = format!("c=biws,r={nonce}");
         let transcript = format!("{},{challenge},{last}", self.first());
-        let mut proof = hmac_sha256(&hash(&self.key), &[transcript.as_bytes()]);
-        proof.iter_mut().zip(self.key).for_each(|(byte, key)| *byte ^= key);
+        let mut proof = hmac_sha256(&hash(&self.key?), &[transcript.as_bytes()]);
+        proof.iter_mut().zip(self.key?).for_each(|(byte, key)| *byte ^= key);
         let reported = format!("{last},p={}", BASE64.encode(proof));
         Some(message(b'p', |out| out.put_slice(reported.as_bytes())))
     }
@@ -136,7 +154,7 @@ mod tests {
     /// Uses the example of RFC 7677, with the router's empty user name.
     #[test]
     fn the_proof_gives_the_client_key_back() {
-        let login = Login::new([9; 32], [1; 18]);
+        let login = Login::new(Some([9; 32]), None, [1; 18]);
         assert_eq!(login.answer(3, b""), AuthResponse::NeedsClient, "a password in clear");
         assert_eq!(login.answer(10, b"SCRAM-SHA-256-PLUS\0\0"), AuthResponse::NeedsClient);
         let AuthResponse::Send(first) = login.answer(10, b"SCRAM-SHA-256-PLUS\0SCRAM-SHA-256\0\0") else {

@@ -7,6 +7,7 @@ use prometheus::{
     register_int_counter, register_int_counter_vec, register_int_gauge, register_int_gauge_vec,
 };
 
+use crate::conversation::Resolution;
 use crate::run::RouterPort;
 
 static SESSIONS: LazyLock<IntGaugeVec> = LazyLock::new(|| {
@@ -68,6 +69,25 @@ pub(crate) static POOL_REFUSED: LazyLock<IntCounterVec> = LazyLock::new(|| {
         .expect("registered once")
 });
 
+static INTERRUPTED: LazyLock<IntCounterVec> = LazyLock::new(|| {
+    let help = "Requests that were in flight when their engine was lost, by outcome";
+    register_int_counter_vec!("sextant_router_interrupted_total", help, &["outcome"])
+        .expect("registered once")
+});
+
+const OUTCOMES: [(Resolution, &str); 4] = [
+    (Resolution::Resent, "resent"),
+    (Resolution::RolledBack, "rolled_back"),
+    (Resolution::Committed, "committed"),
+    (Resolution::Unknown, "unknown"),
+];
+
+pub(crate) fn count_interrupted(resolution: Resolution) {
+    if let Some((_, outcome)) = OUTCOMES.iter().find(|(one, _)| *one == resolution) {
+        INTERRUPTED.with_label_values(&[outcome]).inc();
+    }
+}
+
 /// Registers all metrics, so that they are exported before their first use.
 pub(crate) fn register() {
     for side in [RouterPort::Writer, RouterPort::Reader] {
@@ -75,6 +95,9 @@ pub(crate) fn register() {
     }
     for reason in ["queue_full", "timeout"] {
         POOL_REFUSED.with_label_values(&[reason]);
+    }
+    for (_, outcome) in OUTCOMES {
+        INTERRUPTED.with_label_values(&[outcome]);
     }
     for gauge in [&POOL_CONNECTIONS, &POOL_PINNED, &POOL_WAITING] {
         LazyLock::force(gauge);

@@ -6,6 +6,7 @@ use std::time::Duration;
 
 use bytes::{Buf, Bytes};
 use rustls::pki_types::CertificateDer;
+use sextant_node::router_protocol::RESUME;
 use sextant_node::sql_startup::NO_BINDING_PARAMETER;
 use tokio::net::TcpStream;
 use tokio::time::timeout;
@@ -52,12 +53,12 @@ fn insecure(engine: &Engine, cause: &str, hint: &'static str) -> OpenError {
 
 impl Opening {
     /// Connects to an engine, and sends it the client's first packet.
-    pub(crate) async fn open(&self, engine: &Engine) -> Result<Conn, OpenError> {
+    pub(crate) async fn open(&self, engine: &Engine, offers_grant: bool) -> Result<Conn, OpenError> {
         let late = |_| io::Error::new(ErrorKind::TimedOut, "the engine timed out");
-        timeout(TIMEOUT, self.connect(engine)).await.map_err(late)?
+        timeout(TIMEOUT, self.connect(engine, offers_grant)).await.map_err(late)?
     }
 
-    async fn connect(&self, engine: &Engine) -> Result<Conn, OpenError> {
+    async fn connect(&self, engine: &Engine, offers_grant: bool) -> Result<Conn, OpenError> {
         let stream = TcpStream::connect(&engine.address).await?;
         stream.set_nodelay(true)?;
         let (mut conn, mut packet) = (Conn::new(stream), self.packet.clone());
@@ -68,6 +69,9 @@ impl Opening {
             if conn.tls().and_then(|tls| tls.peer_certificates()?.first()) != Some(seen) {
                 packet = packet::with_setting(&packet, NO_BINDING_PARAMETER, "on");
             }
+        }
+        if offers_grant {
+            packet = packet::with_setting(&packet, RESUME, "on");
         }
         conn.send(packet);
         conn.flush().await?;

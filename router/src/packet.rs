@@ -17,6 +17,11 @@ const TLS_HANDSHAKE: u8 = 0x16;
 /// The size of a TLS record's header, which ends with the length.
 const TLS_HEADER: usize = 5;
 
+/// The routine field (`R`) of the error that an engine sends when it stops.
+pub(crate) const ENGINE_ENDS: &str = "EngineEnds";
+/// The SQLSTATE `cannot_connect_now`.
+const CANNOT_CONNECT_NOW: &str = "57P03";
+
 /// The error for input that is not a valid PostgreSQL protocol message.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, thiserror::Error)]
 #[error("invalid PostgreSQL protocol message")]
@@ -108,6 +113,17 @@ pub(crate) fn text(body: &[u8]) -> (&str, &[u8]) {
     (std::str::from_utf8(&body[..end]).unwrap_or_default(), body.get(end + 1..).unwrap_or_default())
 }
 
+/// Like [`text`], in any encoding. Returns `None` if the string's end is missing.
+pub(crate) fn c_string(body: &[u8]) -> Option<(&[u8], &[u8])> {
+    let end = body.iter().position(|byte| *byte == 0)?;
+    Some((&body[..end], &body[end + 1..]))
+}
+
+/// Whether `message` is a whole message, and not only the start of a long one.
+pub(crate) fn is_whole(message: &[u8]) -> bool {
+    matches!(head(message), Ok(Some((_, len))) if len == message.len())
+}
+
 /// Builds a message of type `tag`, whose body is written by the closure.
 pub(crate) fn message(tag: u8, body: impl FnOnce(&mut BytesMut)) -> Bytes {
     let mut out = BytesMut::with_capacity(64);
@@ -123,6 +139,16 @@ pub(crate) fn message(tag: u8, body: impl FnOnce(&mut BytesMut)) -> Bytes {
 pub(crate) fn put_text(out: &mut BytesMut, text: &str) {
     out.extend(text.bytes().filter(|byte| *byte != 0));
     out.put_u8(0);
+}
+
+/// Builds a Query message.
+pub(crate) fn query(sql: &str) -> Bytes {
+    message(b'Q', |out| put_text(out, sql))
+}
+
+/// Builds a ParameterStatus message.
+pub(crate) fn parameter_status(name: &str, value: &str) -> Bytes {
+    message(b'S', |out| [name, value].into_iter().for_each(|text| put_text(out, text)))
 }
 
 /// Builds a ReadyForQuery message.
@@ -180,6 +206,22 @@ pub(crate) fn field(mut body: &[u8], wanted: u8) -> &str {
     ""
 }
 
+/// Whether an ErrorResponse ends the session.
+pub(crate) fn is_fatal(body: &[u8]) -> bool {
+    matches!(field(body, b'V'), "FATAL" | "PANIC")
+}
+
+/// Whether an ErrorResponse says that the whole engine stops or is not ready, and not only this session ends.
+/// A routine can raise any SQLSTATE, but not as FATAL.
+pub(crate) fn is_engine_end(body: &[u8]) -> bool {
+    field(body, b'R') == ENGINE_ENDS || is_fatal(body) && field(body, b'C') == CANNOT_CONNECT_NOW
+}
+
+/// Whether an ErrorResponse refuses a login because of a limit on connections.
+pub(crate) fn is_too_many_connections(body: &[u8]) -> bool {
+    field(body, b'C') == "53300"
+}
+
 #[cfg(test)]
 mod tests {
     use proptest::prelude::*;
@@ -232,6 +274,25 @@ mod tests {
         assert_eq!(head(&error), Ok(Some((b'E', error.len()))));
         let body = &error[HEADER..];
         assert_eq!((field(body, b'C'), field(body, b'H'), field(body, b'R')), ("40001", "h", ""));
+    }
+
+    #[test]
+    fn the_end_of_an_engine_is_told_from_that_of_a_session() {
+        let error = |fields: &[(u8, &str)]| {
+            message(b'E', |out| {
+                for (field, value) in fields {
+                    out.extend_from_slice(&[*field]);
+                    put_text(out, value);
+                }
+                out.extend_from_slice(&[0]);
+            })
+        };
+        let ends = error(&[(b'V', "FATAL"), (b'C', "57P01"), (b'R', ENGINE_ENDS)]);
+        assert!(is_fatal(&ends[HEADER..]) && is_engine_end(&ends[HEADER..]));
+        let terminated = error(&[(b'V', "FATAL"), (b'C', "57P01")]);
+        assert!(is_fatal(&terminated[HEADER..]) && !is_engine_end(&terminated[HEADER..]));
+        assert!(!is_fatal(&error(&[(b'V', "ERROR")])[HEADER..]));
+        assert!(!is_engine_end(&error(&[(b'V', "ERROR"), (b'C', CANNOT_CONNECT_NOW)])[HEADER..]));
     }
 
     proptest! {

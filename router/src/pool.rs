@@ -1,7 +1,8 @@
 //! Transaction pooling: the engine connections that clients of one volume, port, user and database share.
 //!
 //! Each client first logs in at an engine itself. It then borrows a connection for each transaction, in the order of arrival. A
-//! connection serves only clients that sent the same startup packet, so RESET gives each client its own initial values.
+//! connection serves only clients whose logins had the same startup packet and the same defaults, and it is opened with the grant of
+//! one of them. So RESET gives each client its own initial values.
 //!
 //! Invariant: the borrowed and the idle connections of a pool never exceed its size. A pinned connection no longer counts.
 
@@ -39,10 +40,10 @@ pub struct PoolLimits {
     pub wait_max: Duration,
 }
 
-/// The clients of a pool that sent the same startup packet.
+/// The clients of a pool whose logins were alike.
 #[derive(Default)]
 pub(crate) struct Group {
-    /// The SCRAM client key of the newest login, with which connections are opened also after a change of the password.
+    /// The SCRAM client key of the newest login, for an engine that does not accept a client's grant.
     pub(crate) key: Mutex<Option<Key>>,
 }
 
@@ -53,12 +54,14 @@ pub(crate) struct Shared {
     pub(crate) initial: SessionState,
     /// The state in which its last client left it.
     pub(crate) held: Digests,
+    /// The commit position that it has.
+    pub(crate) commit: u64,
     /// The cancel key of that client's session, which is not reused while the connection is idle.
     pub(crate) last_client: Option<(i32, i32)>,
     pub(crate) _counted: GaugeGuard,
 }
 
-type GroupKey = (Bytes, bool, Option<String>);
+type GroupKey = (Bytes, bool, Key, Option<String>);
 
 struct Idle {
     backend: Box<Backend>,
@@ -67,12 +70,13 @@ struct Idle {
 }
 
 pub(crate) struct Pool {
-    limits: PoolLimits,
+    pub(crate) limits: PoolLimits,
     places: Arc<Semaphore>,
     waiting: AtomicUsize,
     /// The most recently used connection is last.
     idle: Mutex<VecDeque<Idle>>,
-    /// By startup packet, by whether the client uses TLS, and by the roles, because a name can be given to another role.
+    /// By startup packet, by whether the client uses TLS, by the initial settings and roles, and by the grant's
+    /// text, which also has the defaults that only superusers can set.
     groups: Mutex<BTreeMap<GroupKey, Arc<Group>>>,
 }
 
@@ -88,12 +92,12 @@ impl Drop for Waiter<'_> {
     }
 }
 
-fn exhausted(reason: &str, message: String) -> RouterError {
+pub(crate) fn exhausted(reason: &str, message: String) -> RouterError {
     metrics::POOL_REFUSED.with_label_values(&[reason]).inc();
     RouterError {
         code: "53300",
         message,
-        hint: "The statement was not run. Retry it, shorten the transactions, or raise the router's pool_size.",
+        hint: "The statement was not run. If it was to start a transaction, roll that back. Retry, shorten the transactions, or raise the router's pool_size.",
     }
 }
 
@@ -139,6 +143,14 @@ impl Pool {
         }
     }
 
+    /// Closes an idle connection of another group, to make room under an engine's limit on connections.
+    pub(crate) fn close_one_outside(&self, group: &Arc<Group>) {
+        let mut idle = self.idle.lock();
+        if let Some(at) = idle.iter().position(|one| !Arc::ptr_eq(&one.shared.group, group)) {
+            idle.remove(at);
+        }
+    }
+
     /// Returns a connection together with its place.
     pub(crate) fn put(&self, backend: Box<Backend>, shared: Box<Shared>, place: Place) {
         let mut idle = self.idle.lock();
@@ -173,7 +185,7 @@ impl Pools {
     pub(crate) fn join(
         &self,
         side: RouterPort,
-        (opening, state): (&Opening, &SessionState),
+        (opening, state): (&Opening, &mut SessionState),
         limits: PoolLimits,
     ) -> (Arc<Pool>, Arc<Group>) {
         let named = |name| parameter(&opening.packet, name).filter(|value| !value.is_empty());
@@ -194,7 +206,12 @@ impl Pools {
         let group = Arc::clone(
             pool.groups
                 .lock()
-                .entry((opening.packet.clone(), opening.tls.is_some(), state.roles.clone()))
+                .entry((
+                    opening.packet.clone(),
+                    opening.tls.is_some(),
+                    state.digests().settings,
+                    state.grant().map(|(text, _)| text.to_owned()),
+                ))
                 .or_default(),
         );
         (pool, group)

@@ -14,7 +14,8 @@
 //! | `sextant.roles` | the OIDs of the login role, the session user and the current user |
 //! | `sextant.pool`, `sextant.sequences` | on a pooled connection: the secret for switching clients; `currval` and `lastval` |
 //! | any other `sextant.NAME` | state that the router cannot restore, so a new session must report the same value by itself |
-//! | `sextant.login` | the encrypted key for re-authentication; see [`crate::login`] |
+//! | `sextant.login`, `sextant.grant` | the encrypted keys for re-authentication; see [`crate::login`] |
+//! | `sextant.outcomes`, `sextant.receipt`, `sextant.block`, `sextant.idle_limit` | see [`sextant_node::router_protocol`] |
 //!
 //! These messages are always in UTF-8, and are not forwarded to the client. An engine that does not send `sextant.kept` is too old for its sessions to be
 //! moved.
@@ -25,9 +26,13 @@
 
 use std::collections::{BTreeMap, VecDeque};
 use std::net::SocketAddr;
+use std::time::Duration;
 
 use bytes::{BufMut, Bytes, BytesMut};
 use sextant_node::client_switch::{self, ClientSwitch, SwitchedStatement};
+use sextant_node::router_protocol::{
+    BLOCK, BlockReport, GRANT, IDLE_LIMIT, OUTCOMES, RECEIPT, RESUME, ReceiptReport,
+};
 use sextant_values::password::{Key, hmac_sha256};
 
 use crate::packet;
@@ -94,6 +99,14 @@ pub(crate) struct SessionState {
     refused: Vec<String>,
     /// The SCRAM client key for re-authentication, as encrypted by the engine.
     login: Option<String>,
+    /// The text of the login's grant, and its encrypted key.
+    grant: Option<String>,
+    /// The LSN of the session's last commit, or 0.
+    pub(crate) commit: u64,
+    /// The value of `idle_session_timeout`, if the engine leaves it to the router.
+    pub(crate) idle_limit: Option<Duration>,
+    /// Whether a value in `told` has changed since the last transaction ended.
+    has_new_parameters: bool,
     /// The secret with which a connection can be switched to another client.
     pub(crate) pool_secret: Option<String>,
     sequences: String,
@@ -110,6 +123,10 @@ pub(crate) enum ParameterKind {
     ForRouter,
     /// The LSN of a commit, for the router only.
     Commit(u64),
+    /// The ID of the engine's volume.
+    Volume(u64),
+    Receipt(ReceiptReport),
+    Block(BlockReport),
 }
 
 impl SessionState {
@@ -117,11 +134,16 @@ impl SessionState {
     pub(crate) fn record_parameter_status(&mut self, body: &[u8]) -> ParameterKind {
         let (name, rest) = packet::text(body);
         let (value, _) = packet::text(rest);
-        if !matches!(name, "sextant.commit" | "sextant.sequences") {
-            self.digests = None;
+        match name {
+            RECEIPT => return ParameterKind::Receipt(ReceiptReport::parse(value)),
+            BLOCK => return value.parse().map_or(ParameterKind::ForRouter, ParameterKind::Block),
+            OUTCOMES => return value.parse().map_or(ParameterKind::ForRouter, ParameterKind::Volume),
+            "sextant.commit" | "sextant.sequences" => {}
+            _ => self.digests = None,
         }
         let Some(ours) = name.strip_prefix(OURS) else {
             self.told.insert(name.to_owned(), value.to_owned());
+            self.has_new_parameters = true;
             return ParameterKind::ForClient;
         };
         match ours.split_once('.') {
@@ -131,35 +153,89 @@ impl SessionState {
             None if ours == "pool" => self.pool_secret = Some(value.to_owned()),
             None if ours == "sequences" => value.clone_into(&mut self.sequences),
             None if ours == "commit" => {
-                return value.parse().map_or(ParameterKind::ForRouter, ParameterKind::Commit);
+                self.commit = value.parse().unwrap_or(self.commit);
+                return ParameterKind::Commit(self.commit);
             }
+            None if name == GRANT => self.grant = Some(value.to_owned()),
+            None if name == IDLE_LIMIT => {
+                self.idle_limit = value.parse().ok().filter(|ms| *ms > 0).map(Duration::from_millis);
+            }
+            // This startup parameter belongs to one connection, not to the session.
+            Some(("set", RESUME)) => {}
             Some(("set", name)) => _ = self.set.insert(name.to_owned(), value.to_owned()),
             Some(("prepared" | "result", SETTER)) => {}
             Some(("result", name)) => _ = self.results.insert(name.to_owned(), value.to_owned()),
-            Some(("prepared", name)) => {
-                self.results.remove(name);
-                match value {
-                    "" => self.prepared.remove(name),
-                    _ => self.prepared.insert(name.to_owned(), Prepared { definition: value.to_owned() }),
-                };
-            }
+            Some(("prepared", name)) => self.define(name, value),
             _ if value.is_empty() => _ = self.opaque.remove(ours),
             _ => _ = self.opaque.insert(ours.to_owned(), value.to_owned()),
         }
         ParameterKind::ForRouter
     }
 
-    /// Tracks the unnamed prepared statement, which lasts until the client's next unnamed Parse or simple query.
-    pub(crate) fn on_client_message(&mut self, tag: u8, message: &[u8]) {
-        match tag {
-            b'P' if message.get(packet::HEADER) == Some(&0) => {
-                // Only the first part of a long message is available here, and that cannot be replayed.
-                let is_whole = matches!(packet::head(message), Ok(Some((_, len))) if len == message.len());
-                self.unnamed = is_whole.then(|| Bytes::copy_from_slice(message));
+    /// Follows the prepared statements through a client message that has been answered. An engine reports a
+    /// named statement too, but may be lost before it does.
+    pub(crate) fn record_success(&mut self, message: &[u8]) {
+        match (message[0], &message[packet::HEADER..]) {
+            // Only the first part of a long message is available here, and that cannot be replayed.
+            (b'P', [0, ..]) => {
+                self.unnamed = packet::is_whole(message).then(|| Bytes::copy_from_slice(message))
             }
-            b'Q' => self.unnamed = None,
+            (b'Q', _) | (b'C', b"S\0") => self.unnamed = None,
+            (b'P', body) if packet::is_whole(message) => {
+                let (name, rest) = packet::text(body);
+                let Some((text, types)) = packet::c_string(rest) else { return };
+                let is_utf8 = text.is_ascii() || self.told.get(ENCODING).is_some_and(|name| name == "UTF8");
+                let Some(text) = std::str::from_utf8(text).ok().filter(|_| is_utf8) else { return };
+                let (types, _) = types.get(2..).unwrap_or_default().as_chunks();
+                let types: Vec<String> =
+                    types.iter().map(|oid| u32::from_be_bytes(*oid).to_string()).collect();
+                self.define(name, &format!("{};{text}", types.join(",")));
+            }
+            (b'C', [b'S', name @ ..]) => self.define(packet::text(name).0, ""),
             _ => {}
         }
+    }
+
+    /// Follows a client message that has failed. The unnamed statement that it would have replaced is gone.
+    pub(crate) fn record_failure(&mut self, message: &[u8]) {
+        if replaces_unnamed(message) {
+            self.unnamed = None;
+        }
+    }
+
+    /// Records a prepared statement, or removes it if `definition` is empty.
+    fn define(&mut self, name: &str, definition: &str) {
+        self.digests = None;
+        self.results.remove(name);
+        match definition {
+            "" => self.prepared.remove(name),
+            _ => self.prepared.insert(name.to_owned(), Prepared { definition: definition.to_owned() }),
+        };
+    }
+
+    /// Records that no transaction is open, so that the values that the client knows are the committed ones.
+    /// Only the connection that has reported a committed value keeps that report up to date.
+    pub(crate) fn end_transaction(&mut self) {
+        if std::mem::take(&mut self.has_new_parameters) {
+            self.digests = None;
+            for (name, value) in &self.told {
+                self.set.get_mut(name).into_iter().for_each(|committed| committed.clone_from(value));
+            }
+        }
+    }
+
+    /// Returns the client's parameters to their committed values, for a transaction that was lost with its
+    /// engine. Returns the ParameterStatus messages that say so.
+    pub(crate) fn roll_back_parameters(&mut self) -> Vec<Bytes> {
+        let mut news = Vec::new();
+        for (name, value) in &mut self.told {
+            if let Some(committed) = self.set.get(name).filter(|committed| *committed != value) {
+                value.clone_from(committed);
+                news.push(packet::parameter_status(name, value));
+                self.digests = None;
+            }
+        }
+        news
     }
 
     /// Describes the state that prevents the session from being moved, if any.
@@ -176,21 +252,21 @@ impl SessionState {
         self.login.as_deref()
     }
 
+    /// Returns the text of the login's grant, and its encrypted key.
+    pub(crate) fn grant(&self) -> Option<(&str, &str)> {
+        self.grant.as_ref()?.rsplit_once(' ')
+    }
+
     /// Returns the value of a setting that the engine reports only to the router.
     pub(crate) fn setting(&self, name: &str) -> Option<&str> {
         self.set.get(name).map(String::as_str)
     }
 
-    /// Returns the SQL text that a client message runs or prepares, if it is known.
-    pub(crate) fn text_of<'a>(&'a self, tag: u8, body: &'a [u8]) -> Option<&'a str> {
-        match tag {
-            b'Q' => Some(packet::text(body).0),
-            b'P' => Some(packet::text(packet::text(body).1).0),
-            b'B' => match packet::text(packet::text(body).1).0 {
-                "" => self.unnamed.as_ref().map(|parse| packet::text(&parse[packet::HEADER + 1..]).0),
-                name => self.prepared.get(name).map(Prepared::text),
-            },
-            _ => None,
+    /// Returns the text of a prepared statement, if it is known.
+    pub(crate) fn statement_text(&self, name: &[u8]) -> Option<&[u8]> {
+        match std::str::from_utf8(name).ok()? {
+            "" => Some(packet::c_string(&self.unnamed.as_ref()?[packet::HEADER + 1..])?.0),
+            name => Some(self.prepared.get(name)?.text().as_bytes()),
         }
     }
 
@@ -250,8 +326,10 @@ impl SessionState {
         if let Some(digests) = self.digests {
             return digests;
         }
+        // A value that is reported in both ways counts once, so that equal settings have equal digests.
+        let set = self.set.iter().filter(|(name, value)| self.told.get(*name) != Some(*value));
         let values =
-            self.told.iter().chain(&self.set).filter(|(name, _)| *name != ACKNOWLEDGED && *name != STANDBY);
+            self.told.iter().chain(set).filter(|(name, _)| *name != ACKNOWLEDGED && *name != STANDBY);
         let settings =
             digest(values.flat_map(|(name, value)| [name, value]).chain(&self.roles).map(String::as_str));
         let statements = digest(self.statements().flat_map(|one| [one.name, one.definition, one.result]));
@@ -296,8 +374,7 @@ impl SessionState {
 
     /// Returns the Parse message of the unnamed statement and a Sync, unless the client's `next` message replaces that statement.
     pub(crate) fn unnamed_statement_for(&self, next: &[u8]) -> Option<Bytes> {
-        let is_replaced = next[0] == b'Q' || next[0] == b'P' && next.get(packet::HEADER) == Some(&0);
-        let mut out = BytesMut::from(&self.unnamed.as_ref().filter(|_| !is_replaced)?[..]);
+        let mut out = BytesMut::from(&self.unnamed.as_ref().filter(|_| !replaces_unnamed(next))?[..]);
         sync(&mut out);
         Some(out.freeze())
     }
@@ -367,15 +444,15 @@ impl SessionState {
     /// for values that changed.
     pub(crate) fn replace(&mut self, restored: SessionState) -> Vec<Bytes> {
         let (unnamed, sequences) = (self.unnamed.take(), std::mem::take(&mut self.sequences));
-        let before = std::mem::replace(self, SessionState { unnamed, sequences, ..restored });
+        // An engine that has accepted the grant sends no new keys.
+        let (login, grant) = (restored.login.or(self.login.take()), restored.grant.or(self.grant.take()));
+        let restored = SessionState { unnamed, sequences, login, grant, commit: self.commit, ..restored };
+        let before = std::mem::replace(self, restored);
         for name in before.prepared.keys().filter(|name| !self.prepared.contains_key(*name)) {
             tracing::warn!(name, "a prepared statement could not be recreated on the new engine");
         }
         let news = self.told.iter().filter(|(name, value)| before.told.get(*name) != Some(*value));
-        let status = |(name, value): (&String, &String)| {
-            message(b'S', |out| [name, value].into_iter().for_each(|text| put_text(out, text)))
-        };
-        news.map(status).collect()
+        news.map(|(name, value)| packet::parameter_status(name, value)).collect()
     }
 }
 
@@ -385,6 +462,10 @@ pub(crate) fn await_commit(lsn: u64) -> Bytes {
     let mut out = BytesMut::new();
     set(&mut out, ACKNOWLEDGED, &lsn.to_string());
     out.freeze()
+}
+
+fn replaces_unnamed(message: &[u8]) -> bool {
+    message[0] == b'Q' || message[0] == b'P' && message.get(packet::HEADER) == Some(&0)
 }
 
 /// Whether a setting is neither restored nor compared. `value` is the moving session's value, if it has one.
@@ -484,7 +565,7 @@ mod tests {
             ("sextant.prepared.two", ";select 2"),
             ("sextant.prepared.two", ""),
         ]);
-        session.on_client_message(b'P', b"P\0\0\0\x0e\0select\0\0\0");
+        session.record_success(b"P\0\0\0\x0e\0select\0\0\0");
         assert_eq!(session.unmovable_state(), None);
         let fresh = made(&[("server_version", "16"), ("TimeZone", "UTC"), ("sextant.kept", "")]);
         let (messages, answers) = session.restore(&fresh);
@@ -498,7 +579,7 @@ mod tests {
         assert_eq!(news.iter().map(|one| shown(one)).collect::<String>(), "S(server_version|16) ");
         assert!(session.unnamed.is_some());
         // A truncated Parse must not be replayed: the engine would read the following messages as its remainder.
-        session.on_client_message(b'P', b"P\0\x10\0\0\0select");
+        session.record_success(b"P\0\x10\0\0\0select");
         assert!(session.unnamed.is_none());
     }
 
@@ -561,11 +642,26 @@ mod tests {
     }
 
     #[test]
-    fn the_text_that_runs_is_found() {
-        let session = made(&[("sextant.prepared.c", ";commit")]);
-        assert_eq!(session.text_of(b'Q', b"select 1\0"), Some("select 1"));
-        assert_eq!(session.text_of(b'P', b"name\0rollback\0\0\0"), Some("rollback"));
-        assert_eq!(session.text_of(b'B', b"\0c\0\0\0"), Some("commit"));
-        assert_eq!(session.text_of(b'B', b"\0d\0\0\0"), None);
+    fn statements_follow_the_answered_messages() {
+        let mut session = made(&[("sextant.prepared.c", ";commit")]);
+        let mut messages = [BytesMut::new(), BytesMut::new()];
+        parse(&mut messages[0], "", "begin", &[]);
+        parse(&mut messages[1], "d", "select $1", &[23]);
+        messages.iter().for_each(|message| session.record_success(message));
+        assert_eq!(session.statement_text(b"c"), Some(&b"commit"[..]));
+        assert_eq!(session.statement_text(b""), Some(&b"begin"[..]));
+        assert_eq!(session.prepared["d"].definition, "23;select $1");
+        session.record_failure(&messages[0]);
+        session.record_success(b"C\0\0\0\x07Sc\0");
+        assert_eq!([session.statement_text(b""), session.statement_text(b"c")], [None, None]);
+    }
+
+    #[test]
+    fn a_committed_value_follows_a_change_on_another_connection() {
+        let mut session = made(&[("sextant.set.TimeZone", "EET"), ("TimeZone", "CET")]);
+        assert_eq!(shown(&session.clone().roll_back_parameters().concat()), "S(TimeZone|EET) ");
+        session.end_transaction();
+        assert_eq!(session.committed("TimeZone"), Some("CET"));
+        assert_eq!(session.digests(), made(&[("TimeZone", "CET")]).digests());
     }
 }

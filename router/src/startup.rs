@@ -124,7 +124,7 @@ impl Arrival {
     fn opening(&self, packet: Bytes) -> Opening {
         let header = match (self.client.stream.peer_addr(), self.client.stream.local_addr()) {
             (Ok(client), Ok(here)) if self.router.config.proxy_protocol => {
-                ProxiedClient { client, encrypted: self.tls.is_some() }.encode_header(here).into()
+                ProxiedClient { client, encrypted: self.tls.is_some() }.encode_router_header(here).into()
             }
             _ => Bytes::new(),
         };

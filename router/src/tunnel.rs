@@ -48,7 +48,7 @@ async fn forward(route: &Route, opening: &Opening) -> Result<(Arc<Engine>, Conn)
         loop {
             let engine = route.side.engine(&engines.borrow_and_update(), config, &[]);
             if let Some(engine) = engine {
-                match opening.open(&engine).await {
+                match opening.open(&engine, false).await {
                     Ok(mut conn) => {
                         if let Ok(Ok(())) = timeout(TIMEOUT, conn.read()).await {
                             return Ok((engine, conn));

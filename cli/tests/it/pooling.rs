@@ -117,6 +117,48 @@ async fn clients_keep_their_own_state_and_see_none_of_another() {
     cluster.stop();
 }
 
+#[tokio::test(flavor = "multi_thread")]
+async fn a_pooled_client_lives_by_its_own_login() {
+    let mut cluster = Cluster::new();
+    cluster.start(&["--replicas", "1", "--pool-size", "2"]);
+    let port = cluster.port() + 10;
+    let login = async |who: &str| connect(&format!("host=127.0.0.1 port={port} dbname=postgres {who}")).await;
+    let admin = login("user=postgres").await;
+    let alter = |n| {
+        format!(
+            "alter role app password '{n}'; alter role app set work_mem = '{n}MB'; alter role app set temp_file_limit = '{n}GB'"
+        )
+    };
+    run(&admin, "create role app login; create table t (a int); grant all on t to app; alter role postgres password 'admin'").await;
+    run(&admin, &alter(1)).await;
+    let (early, peer) = (login("user=app password=1").await, login("user=app password=1").await);
+    run(&admin, &alter(2)).await;
+    let late = login("user=app password=2").await;
+    run(&admin, &alter(3)).await;
+    run(&early, "insert into t values (1)").await;
+    let position = text(&early, "select sextant_commit_lsn()").await;
+    assert!(position.parse::<u64>().is_ok(), "{position}");
+    let check = async || {
+        for (client, expected) in
+            [(&peer, "1MB 1GB"), (&late, "2MB 2GB"), (&early, &*format!("1MB 1GB {position}"))]
+        {
+            run(client, "set work_mem = '9MB'; reset all").await;
+            let state = "select concat_ws(' ', current_setting('work_mem'), current_setting('temp_file_limit'), sextant_commit_lsn())";
+            assert_eq!(text(client, state).await, expected);
+        }
+    };
+    check().await;
+    run(&admin, "alter role app connection limit 1").await;
+    switch_over(&cluster).await;
+    check().await;
+
+    // One client's idle timeout ends that client, and not the connection that it has used.
+    let process = text(&peer, "set idle_session_timeout = 100; select pg_backend_pid()").await;
+    tokio::task::block_in_place(|| wait_until(PATIENCE, "the idle timeout", || peer.is_closed()));
+    assert_eq!(text(&early, "select pg_backend_pid()").await, process);
+    cluster.stop();
+}
+
 /// Sends messages, and returns the response up to its ReadyForQuery.
 async fn exchange(stream: &mut TcpStream, write: impl FnOnce(&mut BytesMut)) -> String {
     let (mut request, mut response) = (BytesMut::new(), Vec::new());
@@ -177,7 +219,10 @@ async fn the_queue_is_bounded_and_the_unnamed_statement_is_kept() {
             Some(1.0)
         );
     }
+    assert_eq!(state_of(&first, "begin").await, "53300");
     run(&holder, "commit").await;
+    assert_eq!(state_of(&first, "create table unwanted (a int)").await, "25P02");
+    run(&first, "rollback").await;
     assert_eq!([text(&first, "select 1").await, text(&second, "select 2").await], ["1", "2"]);
 
     let mut streams = Vec::new();

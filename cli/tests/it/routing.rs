@@ -76,7 +76,7 @@ pub(crate) async fn switch_over(cluster: &Cluster) {
 
 /// Commits one row at a time through the router, and returns the longest gap between commits.
 async fn write_until(port: u16, mut stop: tokio::sync::oneshot::Receiver<()>) -> Duration {
-    let client = any_engine(port).await;
+    let mut client = any_engine(port).await;
     let (mut last, mut longest) = (Instant::now(), Duration::ZERO);
     while stop.try_recv().is_err() {
         match client.batch_execute("insert into log default values").await {
@@ -88,6 +88,9 @@ async fn write_until(port: u16, mut stop: tokio::sync::oneshot::Receiver<()>) ->
             Err(error) => {
                 let code = error.code().map(|code| code.code().to_owned());
                 assert!(matches!(code.as_deref(), Some("08007" | "40001" | "57P01")), "{error}: {code:?}");
+                if code.as_deref() != Some("40001") {
+                    client = any_engine(port).await;
+                }
             }
         }
     }
@@ -189,6 +192,59 @@ async fn idle_sessions_outlive_a_switchover_and_a_killed_writer() {
     cluster.stop();
 }
 
+#[tokio::test(flavor = "multi_thread")]
+async fn interrupted_requests_get_their_true_answers() {
+    let mut cluster = Cluster::new();
+    cluster.start(&["--replicas", "1"]);
+    let port = cluster.port() + 10;
+    let (admin, first, second) = (any_engine(port).await, any_engine(port).await, any_engine(port).await);
+    run(&admin, "create table t (what text)").await;
+    let rows = "select string_agg(what, ' ' order by what) from t";
+    let running = |pattern| {
+        format!(
+            "select count(*) from pg_stat_activity where state = 'active' and query ~ '{pattern}' and pid <> pg_backend_pid()"
+        )
+    };
+
+    run(&first, "begin; insert into t values ('debit')").await;
+    let (case, call, ()) = tokio::join!(
+        text(&first, "select case when true then pg_sleep(60) end as end_date"),
+        text(&second, "do $$ begin insert into t values ('once'); commit; perform pg_sleep(60); end $$"),
+        async {
+            until(&admin, &running("pg_sleep"), "2").await;
+            until(&admin, rows, "once").await;
+            switch_over(&cluster).await;
+        }
+    );
+    assert_eq!(
+        [case, call, text(&first, "insert into t values ('credit')").await],
+        ["40001", "08007", "25P02"]
+    );
+    run(&first, "commit").await;
+    assert_eq!(text(&admin, rows).await, "once");
+
+    // One commit waits for paused storage nodes, and the other has not been reached when the writer dies.
+    let (second, writer) = (any_engine(port).await, writer_of(&cluster, &admin).await);
+    run(&first, "begin; insert into t values ('sent')").await;
+    let nodes: Vec<u32> = cluster.role("segment").iter().take(3).filter_map(|node| node.pid).collect();
+    assert_eq!(nodes.len(), 3);
+    nodes.iter().for_each(|node| signal(*node, libc::SIGSTOP));
+    let (sent, unreached, ()) = tokio::join!(
+        text(&first, "commit"),
+        text(&second, "begin; select pg_sleep(60); insert into t values ('unreached'); commit"),
+        async {
+            until(&admin, &running("commit|pg_sleep"), "2").await;
+            signal(writer, libc::SIGKILL);
+            nodes.iter().for_each(|node| signal(*node, libc::SIGCONT));
+        }
+    );
+    assert_eq!(unreached, "40001");
+    let outcome = (sent, text(&second, rows).await);
+    assert!(matches!((&*outcome.0, &*outcome.1), ("", "once sent") | ("40001", "once")), "{outcome:?}");
+    assert_eq!(text(&first, rows).await, outcome.1);
+    cluster.stop();
+}
+
 /// Logs in as `ann` with `password`.
 async fn of_ann(port: u16, password: &str) -> Result<Client, tokio_postgres::Error> {
     let mut config = tokio_postgres::Config::new();
@@ -199,7 +255,7 @@ async fn of_ann(port: u16, password: &str) -> Result<Client, tokio_postgres::Err
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn a_session_with_a_password_moves_while_it_is_the_same() {
+async fn a_session_with_a_password_moves_until_its_login_is_revoked() {
     let mut cluster = Cluster::new();
     cluster.start(&["--replicas", "1", "--no-restart"]);
     let writers = cluster.port() + 10;
@@ -220,8 +276,13 @@ async fn a_session_with_a_password_moves_while_it_is_the_same() {
         }
         assert_eq!(text(&ends, "select session_user").await, "ann");
     }
-    // The next engine rejects a session that authenticated with the old password.
     run(&stays, "alter role ann password 'crayon'").await;
+    let position = text(&stays, "select sextant_commit_lsn()").await;
+    switch_over(&cluster).await;
+    assert_eq!(text(&stays, "select sextant_commit_lsn()").await, position);
+    assert!(of_ann(writers, "pencil").await.is_err(), "a new login needs the new password");
+    // The next engine now rejects a session that authenticated with the old password.
+    run(&stays, "alter role ann set sextant.login_generation = 2").await;
     switch_over(&cluster).await;
     assert_eq!(text(&ends, "select 1").await, "57P01");
     let again = of_ann(writers, "crayon").await.expect("the new password");

@@ -5,15 +5,22 @@
 
 use std::net::SocketAddr;
 use std::sync::{Arc, Once};
+use std::time::Duration;
 
-use tokio::time::Instant;
+use tokio::time::{Instant, timeout};
 
 use super::{Session, SessionEnd, fatal};
 use crate::backend::Backend;
 use crate::engines::Advice;
 use crate::metrics::{self, GaugeGuard};
-use crate::packet::{self, RouterError};
-use crate::pool::{Group, Place, Pool, Shared};
+use crate::packet::{self, HEADER, RouterError};
+use crate::pool::{Group, Place, Pool, Shared, exhausted};
+
+/// While an engine refuses further connections, how often a client looks for an idle one, and asks again.
+const POLL_INTERVAL: Duration = Duration::from_millis(2);
+const REOPEN_INTERVAL: Duration = Duration::from_millis(200);
+
+type Connection = (Box<Backend>, Box<Shared>);
 
 /// A session's membership in a pool.
 pub(super) struct Pooling {
@@ -30,6 +37,10 @@ fn cannot_switch(what: &str) -> SessionEnd {
     fatal("57P01", message, "Connect again. Commits that were acknowledged are safe.")
 }
 
+fn cancelled() -> RouterError {
+    RouterError { code: "57014", message: "canceling statement due to user request".to_owned(), hint: "" }
+}
+
 impl Pooling {
     /// Gives up the place of a connection that is gone.
     pub(super) fn forget_connection(&mut self) {
@@ -42,26 +53,26 @@ impl Session {
     /// the engine cannot switch clients, or if the router could not log in for it.
     pub(super) fn join_pool(&mut self) {
         let (Some(limits), Some(backend)) = (self.router.options.pool, &mut self.backend) else { return };
-        let key = self.session_state.login().and_then(|sealed| self.router.recipient.open(sealed));
-        if self.session_state.pool_secret.is_none() {
+        let state = &mut self.conversation.state;
+        let key = state.login().and_then(|sealed| self.router.recipient.open(sealed));
+        if state.pool_secret.is_none() {
             static WARNING: Once = Once::new();
             WARNING.call_once(|| {
                 tracing::warn!(instance = backend.engine.instance, "an engine does not allow pooling; upgrade it, or add the router to its proxy_protocol_networks");
             });
         }
-        if self.session_state.pool_secret.is_none()
-            || self.session_state.is_pinned()
-            || backend.was_challenged && key.is_none()
+        if state.pool_secret.is_none()
+            || state.is_pinned()
+            || backend.was_challenged && key.is_none() && state.grant().is_none()
         {
             self.unpooled = Some(GaugeGuard::new(&metrics::POOL_PINNED));
             return;
         }
-        backend.conn.send(packet::message(b'X', |_| {}));
-        // The engine also ends the session when the connection closes.
-        let _ = backend.conn.try_flush();
+        backend.terminate();
         self.backend = None;
         self.key.set_target(None);
-        let (pool, group) = self.volume.pools.join(self.side, (&self.opening, &self.session_state), limits);
+        let (pool, group) = self.volume.pools.join(self.side, (&self.opening, state), limits);
+        self.conversation.detach();
         *group.key.lock() = key;
         let address = self.client.stream.peer_addr().ok().filter(|_| self.router.config.proxy_protocol);
         self.pooling = Some(Pooling { pool, group, address, borrowed: None });
@@ -81,33 +92,74 @@ impl Session {
                     Ok(place) => place,
                     Err(error) => return Ok(Err(error)),
                 },
-                () = self.key.cancelled() => {
-                    let message = "canceling statement due to user request".to_owned();
-                    return Ok(Err(RouterError { code: "57014", message, hint: "" }));
-                }
+                () = self.key.cancelled() => return Ok(Err(cancelled())),
             },
         };
         let began = Instant::now();
-        let (mut backend, shared) = loop {
+        let (mut backend, shared, is_as_left) = loop {
             let (mut backend, mut shared) = match self.idle_connection() {
                 Some(idle) => idle,
-                None => Box::pin(self.open_pooled_connection(began)).await?,
+                None => match Box::pin(self.new_or_returned_connection(began)).await? {
+                    Ok(connection) => connection,
+                    Err(error) => return Ok(Err(error)),
+                },
             };
-            if self.switch_connection(&mut backend, &mut shared, next).await? {
-                break (backend, shared);
+            let is_as_left = shared.last_client == Some((self.key.process, self.key.secret))
+                && self.last_connection.as_ref() == Some(&backend.target);
+            if is_as_left || self.switch_connection(&mut backend, &mut shared).await? {
+                break (backend, shared, is_as_left);
             }
         };
-        self.key.set_target(Some(backend.target.clone()));
-        self.cycles.unanswered().for_each(|message| backend.conn.send(message));
-        self.backend = Some(backend);
+        if !is_as_left && let Some(messages) = self.conversation.state.unnamed_statement_for(next) {
+            self.conversation.push_internal_request();
+            backend.conn.send(messages);
+        }
+        self.use_backend(backend);
         if let Some(pooling) = &mut self.pooling {
             pooling.borrowed = Some((shared, Ok(place)));
         }
         Ok(Ok(()))
     }
 
+    /// Opens a connection. If a limit of the engine or the role forbids that, the client has been admitted all
+    /// the same, and waits for one that another client returns.
+    async fn new_or_returned_connection(
+        &mut self,
+        began: Instant,
+    ) -> Result<Result<Connection, RouterError>, SessionEnd> {
+        let mut attempt = began;
+        loop {
+            let refusal = match self.open_pooled_connection(attempt).await {
+                Err(SessionEnd::WithError(error)) if packet::is_too_many_connections(&error[HEADER..]) => {
+                    error
+                }
+                opened => return opened.map(Ok),
+            };
+            let Some(Pooling { pool, group, .. }) = &self.pooling else {
+                return Err(SessionEnd::WithError(refusal));
+            };
+            pool.close_one_outside(group);
+            attempt = Instant::now() + REOPEN_INTERVAL;
+            while Instant::now() < attempt {
+                if let Some(idle) = self.idle_connection() {
+                    return Ok(Ok(idle));
+                }
+                if began.elapsed() >= pool.limits.wait_max {
+                    let cause = packet::field(&refusal[HEADER..], b'M');
+                    return Ok(Err(exhausted(
+                        "timeout",
+                        format!("the pool could not open a connection: {cause}"),
+                    )));
+                }
+                if timeout(POLL_INTERVAL, self.key.cancelled()).await.is_ok() {
+                    return Ok(Err(cancelled()));
+                }
+            }
+        }
+    }
+
     /// Takes an idle connection that is still open, and whose engine is still the right one.
-    fn idle_connection(&self) -> Option<(Box<Backend>, Box<Shared>)> {
+    fn idle_connection(&self) -> Option<Connection> {
         let Pooling { pool, group, .. } = self.pooling.as_ref()?;
         let engines = &self.volume.engines;
         std::iter::from_fn(|| pool.take(group)).find_map(|(mut backend, shared)| {
@@ -118,11 +170,8 @@ impl Session {
         })
     }
 
-    async fn open_pooled_connection(
-        &mut self,
-        began: Instant,
-    ) -> Result<(Box<Backend>, Box<Shared>), SessionEnd> {
-        let (backend, mut initial, _) = self.find_engine(began, false).await?;
+    async fn open_pooled_connection(&mut self, began: Instant) -> Result<Connection, SessionEnd> {
+        let (backend, mut initial, _) = self.find_engine(self.side, began, false).await?;
         let group = self
             .pooling
             .as_ref()
@@ -131,7 +180,10 @@ impl Session {
         let group =
             group.ok_or_else(|| cannot_switch("a session on an engine that does not support pooling"))?;
         let (held, counted) = (initial.digests(), GaugeGuard::new(&metrics::POOL_CONNECTIONS));
-        Ok((backend, Box::new(Shared { group, initial, held, last_client: None, _counted: counted })))
+        Ok((
+            backend,
+            Box::new(Shared { group, initial, held, commit: 0, last_client: None, _counted: counted }),
+        ))
     }
 
     /// Gives a connection this session's state. Returns false if the connection has failed.
@@ -139,38 +191,26 @@ impl Session {
         &mut self,
         backend: &mut Backend,
         shared: &mut Shared,
-        next: &[u8],
     ) -> Result<bool, SessionEnd> {
-        let in_failed_block = self.cycles.in_failed_block();
-        let is_as_left = shared.last_client == Some((self.key.process, self.key.secret))
-            && self.last_connection.as_ref() == Some(&backend.target);
-        if is_as_left && !in_failed_block {
-            return Ok(true);
-        }
+        let state = &mut self.conversation.state;
         let address = self.pooling.as_ref().and_then(|pooling| pooling.address);
         let secret = shared.initial.pool_secret.as_deref().unwrap_or_default();
-        backend.conn.send(self.session_state.switch_message(secret, address, shared.held));
+        backend.conn.send(state.switch_message(secret, address, shared.held));
+        if state.commit != shared.commit {
+            backend.set_commit_position(state.commit);
+        }
         self.awaited = 0;
-        let own = self.session_state.digests().settings;
-        let has_settings = own == shared.held.settings || own == shared.initial.digests().settings;
-        if !has_settings || in_failed_block {
-            let wanted = self.session_state.settings_only();
-            let fresh = if has_settings { wanted.clone() } else { shared.initial.settings_only() };
-            let Ok(restored) =
-                Box::pin(backend.restore_session(&wanted, fresh, (in_failed_block, None))).await
-            else {
-                self.volume.engines.report_unreachable(&backend.engine);
-                return Ok(false);
-            };
-            if let Some(what) = wanted.lost_in(&restored) {
-                return Err(cannot_switch(&what));
-            }
+        let own = state.digests().settings;
+        if own == shared.held.settings || own == shared.initial.digests().settings {
+            return Ok(true);
         }
-        if let Some(messages) = self.session_state.unnamed_statement_for(next) {
-            self.cycles.push_internal_request_first();
-            backend.conn.send(messages);
-        }
-        Ok(true)
+        let wanted = state.settings_only();
+        let Ok(restored) = Box::pin(backend.restore_session(&wanted, shared.initial.settings_only())).await
+        else {
+            self.volume.engines.report_unreachable(&backend.engine);
+            return Ok(false);
+        };
+        wanted.lost_in(&restored).map_or(Ok(true), |what| Err(cannot_switch(&what)))
     }
 
     /// Returns the session's connection to its pool if the session is between transactions, unless the session must keep it.
@@ -179,24 +219,25 @@ impl Session {
             return;
         };
         let is_quiet = backend.conn.input.is_empty() && !backend.conn.has_pending_output();
-        if !self.cycles.is_idle() || !is_quiet || self.engine_rest > 0 || self.client_rest.0 > 0 {
+        if !self.conversation.is_idle() || !is_quiet || self.engine_rest > 0 || self.client_rest.0 > 0 {
             return;
         }
-        if self.session_state.is_pinned() {
+        if self.conversation.state.is_pinned() {
             if let Some((_, place @ Ok(_))) = borrowed {
                 *place = Err(GaugeGuard::new(&metrics::POOL_PINNED));
             }
             return;
         }
-        let (Some(backend), Some((mut shared, place))) = (self.backend.take(), borrowed.take()) else {
+        let (Some(mut backend), Some((mut shared, place))) = (self.backend.take(), borrowed.take()) else {
             return;
         };
+        (backend.link, shared.commit) = (self.conversation.detach(), self.conversation.state.commit);
         // A cancel request that is still on its way would hit the next client.
         let was_cancelled = self.key.set_target(None);
         self.last_words = None;
         if let Some(place) = place.ok().or_else(|| pool.free_place()).filter(|_| !was_cancelled) {
             (shared.held, shared.last_client) =
-                (self.session_state.digests(), Some((self.key.process, self.key.secret)));
+                (self.conversation.state.digests(), Some((self.key.process, self.key.secret)));
             self.last_connection = Some(backend.target.clone());
             pool.put(backend, shared, place);
         }
