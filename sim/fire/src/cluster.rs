@@ -9,6 +9,7 @@
 //! | 31 to 36, 41 to 46 | storage nodes, their HTTP |
 //! | 2 to 7 | the storage nodes' proxies |
 //! | 50, 51 | the engines' HTTP |
+//! | 54 to 59 | the two routers of the ledger's clients |
 //! | 8, 9, 52, 53 | with backups: SQL and HTTP of the operator's engines |
 //! | 37, 47 | with backups: a spare storage node, which no fault targets individually |
 //!
@@ -23,6 +24,7 @@ use sextant_meta::MetaClient;
 use sextant_sim::rng::Rng;
 
 use crate::backups::Tools;
+use crate::ledger::{Pooling, Router};
 use crate::ports::Ports;
 use crate::process::RoleProcess;
 use crate::proxy::{Fault, Proxy};
@@ -162,6 +164,12 @@ impl Cluster {
         self.engines[writer].start()
     }
 
+    /// Starts an unpooled and a pooled router, with logs in `dir/logs`. No fault targets them.
+    pub(crate) fn start_routers(&self, sextant: &Path, dir: &Path) -> io::Result<[Router; 2]> {
+        let start = |pooling| Router::start(sextant, dir, self.ports.base, &self.flags(), pooling);
+        Ok([start(Pooling::Unpooled)?, start(Pooling::Pooled)?])
+    }
+
     /// Kills all processes at once and returns how many were running.
     pub fn kill_all(&mut self) -> u64 {
         self.processes_mut().for_each(|role| role.send_sigkill());
@@ -292,6 +300,7 @@ impl Addresses {
         let mut out = line("engine", self.sql(place), self.port(50, place));
         let options = [
             ("--instance", format!("engine-{}", place + 1)),
+            ("--proxy-protocol-networks", Ipv4Addr::LOCALHOST.to_string()),
             ("--cache-bytes", CACHE_BYTES.to_string()),
             ("--pages-per-pg", PAGES_PER_PG.to_string()),
         ];

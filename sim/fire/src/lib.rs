@@ -7,6 +7,7 @@
 //! | [`process`], [`ports`], [`disk`] | child processes, port reservation and a small private disk |
 //! | [`cluster`] | the cluster's roles and their addresses |
 //! | [`bank`] | the workload and its clients' records |
+//! | `ledger` | random client scripts through routers, and the check of what the clients were told |
 //! | [`plan`] | choosing the next fault, within the limits that the cluster must tolerate |
 //! | [`storm`] | starting and ending faults, and checking liveness meanwhile |
 //! | [`catch_up`] | checking that a storage node has caught up with its peers |
@@ -14,6 +15,8 @@
 //! | [`backups`] | concurrent clones, restores and rewinds |
 //! | `subscriber` | a second database that follows the bank by logical replication |
 //! | [`run`] | the whole run: start, inject faults, recover, verify, kill everything, verify again |
+//! | `verify` | the checks after the cluster has recovered |
+//! | `failovers` | another kind of run: the ledger alone, across switchovers and kills of the writer |
 //! | [`report`] | the results of a run |
 //!
 //! Invariant: a run takes bounded time, terminates by itself, and leaves no process, mount or file, however it ends.
@@ -24,7 +27,9 @@ mod catch_up;
 pub mod cluster;
 mod deprecated;
 pub mod disk;
+mod failovers;
 mod full_disk;
+mod ledger;
 pub mod plan;
 pub mod ports;
 pub mod process;
@@ -34,7 +39,9 @@ pub mod report;
 pub mod run;
 pub mod storm;
 mod subscriber;
+mod verify;
 
+pub use failovers::{FailoverConfig, FailoverReport, run_failovers};
 pub use report::Report;
 pub use run::{ExtraOptions, FireConfig, FireError, StopCondition, run, run_with_options};
 

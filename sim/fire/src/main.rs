@@ -1,12 +1,15 @@
 //! `sextant-fire` injects faults into a cluster of real processes and verifies the data. The exit code is 0 if all checks pass, 1
 //! if a check fails, and 2 if the run could not be completed.
 
+use std::fmt::Display;
 use std::path::PathBuf;
 use std::process::ExitCode;
 use std::time::Duration;
 
 use clap::Parser;
-use sextant_fire::{ExtraOptions, FireConfig, StopCondition};
+use sextant_fire::{
+    ExtraOptions, FailoverConfig, FailoverReport, FireConfig, FireError, Report, StopCondition,
+};
 
 /// Injects faults into a cluster of real processes under a bank workload, and reports any lost data
 #[derive(Debug, Parser)]
@@ -18,6 +21,10 @@ struct Arguments {
     /// Inject faults until this many processes were killed; killing all at once counts as one
     #[arg(long)]
     kills: Option<u64>,
+    /// Instead of the other faults, run clients through the routers of a `sextant dev` cluster across this
+    /// many switchovers, and as many kills of the writer as --kills says
+    #[arg(long, conflicts_with_all = ["seconds", "backups", "tls", "short"])]
+    switchovers: Option<u64>,
     /// The random seed for faults. Timing depends on the machine, so a seed repeats the kinds of faults but not the exact run
     #[arg(long, default_value_t = 1)]
     seed: u64,
@@ -37,23 +44,29 @@ struct Arguments {
 
 fn main() -> ExitCode {
     let arguments = Arguments::parse();
+    let (sextant, seed) = (arguments.sextant.unwrap_or_else(beside), arguments.seed);
+    if let Some(switchovers) = arguments.switchovers {
+        let config = FailoverConfig { sextant, switchovers, kills: arguments.kills.unwrap_or(0), seed };
+        return conclude(sextant_fire::run_failovers(&config), FailoverReport::is_clean);
+    }
     let limit = match arguments.kills {
         Some(kills) => StopCondition::Kills(kills),
         None => StopCondition::Time(Duration::from_secs(arguments.seconds)),
     };
-    let config =
-        FireConfig { sextant: arguments.sextant.unwrap_or_else(beside), limit, seed: arguments.seed };
-    match sextant_fire::run_with_options(
-        &config,
-        ExtraOptions {
-            uses_backups: arguments.backups,
-            uses_tls: arguments.tls,
-            is_short_run: arguments.short,
-        },
-    ) {
+    let extras = ExtraOptions {
+        uses_backups: arguments.backups,
+        uses_tls: arguments.tls,
+        is_short_run: arguments.short,
+    };
+    conclude(sextant_fire::run_with_options(&FireConfig { sextant, limit, seed }, extras), Report::is_clean)
+}
+
+/// Prints the result of a run and returns its exit code.
+fn conclude<R: Display>(result: Result<R, FireError>, is_clean: fn(&R) -> bool) -> ExitCode {
+    match result {
         Ok(report) => {
             println!("\n{report}");
-            if report.is_clean() { ExitCode::SUCCESS } else { ExitCode::FAILURE }
+            if is_clean(&report) { ExitCode::SUCCESS } else { ExitCode::FAILURE }
         }
         Err(error) => {
             eprintln!("sextant-fire: {error}");

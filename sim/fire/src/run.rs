@@ -3,7 +3,7 @@
 
 use std::cell::Cell;
 use std::path::{Path, PathBuf};
-use std::process::{Command, Stdio};
+use std::process::Command;
 use std::time::{Duration, Instant};
 
 use sextant_node::{cluster_transport, shutdown};
@@ -11,25 +11,30 @@ use sextant_sim::rng::Rng;
 use tempfile::TempDir;
 
 use crate::backups::Operator;
-use crate::bank::{BankWorkload, LoadConfig, WorkloadResult};
+use crate::bank::{BankWorkload, LoadConfig};
 use crate::cluster::{Cluster, SMALL_DISK_BYTES};
 use crate::disk::SmallDisk;
+use crate::ledger::{self, LedgerWorkload};
 use crate::plan::{FaultGenerator, PlannedFault, initial_faults};
 use crate::ports::Ports;
 use crate::report::Report;
 use crate::storm::{FaultInjector, START_LIMIT};
+use crate::verify::verify;
 use crate::{bank, subscriber};
 
 /// The clients of the bank workload.
 const CREW: LoadConfig = LoadConfig { first: 0, tellers: 8, readers: 2, patience: Duration::from_secs(3) };
 /// The pause between the transactions of a client in a short run.
 const THINK_TIME: Duration = Duration::from_millis(200);
+/// The pause between the scripts of a router's client, in an ordinary and in a short run. It leaves most of
+/// the processor time to the bank.
+const SCRIPT_THINK_TIMES: (Duration, Duration) = (Duration::from_millis(400), Duration::from_secs(2));
+/// The number of scripts that must commit through each router after the cluster has recovered.
+const SCRIPTS_AFTER: u64 = 3;
 /// The number of commits that a recovered cluster must acknowledge, and the time limit for them.
 const COMMITS_AFTER: (u64, Duration) = (50, Duration::from_secs(30));
 /// The time allowed per requested kill, which bounds the length of the run.
 const TIME_A_KILL: Duration = Duration::from_secs(20);
-/// How long `sextant verify` may take.
-const VERIFY_LIMIT: Duration = Duration::from_secs(120);
 
 /// When to stop injecting faults.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -130,8 +135,10 @@ pub fn run_with_options(config: &FireConfig, extras: ExtraOptions) -> Result<Rep
         if extras.uses_backups {
             cluster.use_archive(&config.sextant, folder.path())?;
         }
+        let run =
+            under_fire(config, extras.is_short_run, folder.path(), &mut cluster, disk.as_ref(), &mut report);
         tokio::select! {
-            outcome = under_fire(config, extras.is_short_run, &mut cluster, disk.as_ref(), &mut report) => outcome,
+            outcome = run => outcome,
             () = shutdown::wait_for_signal() => Err(FireError::Interrupted),
         }
         // Dropping the cluster kills its remaining processes.
@@ -159,7 +166,7 @@ fn certificate(sextant: &Path, folder: &Path) -> std::io::Result<PathBuf> {
 }
 
 /// Moves the process logs out of the temporary directory, so that a failed run can be debugged.
-fn keep_logs(folder: &Path) {
+pub(crate) fn keep_logs(folder: &Path) {
     let kept = folder.with_extension("logs");
     match std::fs::rename(folder.join("logs"), &kept) {
         Ok(()) => println!("logs of all processes: {}", kept.display()),
@@ -170,17 +177,18 @@ fn keep_logs(folder: &Path) {
 async fn under_fire(
     config: &FireConfig,
     is_short: bool,
+    dir: &Path,
     cluster: &mut Cluster,
     disk: Option<&SmallDisk>,
     report: &mut Report,
 ) -> Result<(), FireError> {
-    println!("starting three metadata processes, six storage nodes and an engine");
+    println!("starting three metadata processes, six storage nodes, an engine and two routers");
     cluster.start_all()?;
     let ports = cluster.sql_ports();
-    let client = bank::connect_to_writer(&ports, START_LIMIT).await;
-    let client = client
-        .ok_or_else(|| FireError::Bank(format!("no engine accepted connections within {START_LIMIT:?}")))?;
+    let client = connect_to_writer(&ports).await?;
+    let routers = cluster.start_routers(&config.sextant, dir)?;
     bank::create_tables(&client).await?;
+    ledger::create(&client).await?;
     // A rewind drops the slots and disables the subscriptions.
     if cluster.tools.is_none() {
         subscriber::create(&client, &ports).await?;
@@ -191,6 +199,8 @@ async fn under_fire(
         None => None,
     };
     let load = BankWorkload::start_paced(&ports, CREW, if is_short { THINK_TIME } else { Duration::ZERO });
+    let think_time = if is_short { SCRIPT_THINK_TIMES.1 } else { SCRIPT_THINK_TIMES.0 };
+    let scripts = LedgerWorkload::start(&routers, config.seed, think_time);
     let mut storm = FaultInjector::new(cluster, disk, report, load.commit_progress().clone());
     let is_over = Cell::new(false);
     let faults = async {
@@ -216,6 +226,13 @@ async fn under_fire(
     }
     (storm.report.longest_stall, storm.report.longest_due_stall) = load.commit_progress().longest_gaps();
     let mut outcome = load.stop().await;
+    if let Err(what) = scripts.wait_for_commits(SCRIPTS_AFTER, START_LIMIT).await {
+        storm.report.finding(format!("{what} after all faults ended"));
+    }
+    let scripts = scripts.stop().await;
+    for router in routers {
+        storm.print_progress(&format!("interrupted requests of the {}", router.interruptions().await));
+    }
     storm.report.lasted = lasted;
     storm.report.refused = outcome.error_counts_by_sqlstate();
     storm.report.reads = std::mem::take(&mut outcome.reads);
@@ -223,11 +240,11 @@ async fn under_fire(
         operator.finish(storm.report).await;
     }
     let pages = if is_short { "100" } else { "1000" };
-    verify(config, pages, &mut storm, &outcome).await?;
+    verify(config, pages, &mut storm, &outcome, &scripts).await?;
     storm.print_progress("killing all processes once more");
     storm.kill_and_restart_all(Duration::ZERO).await?;
     storm.heal_all().await?;
-    verify(config, pages, &mut storm, &outcome).await?;
+    verify(config, pages, &mut storm, &outcome, &scripts).await?;
     report.flips = cluster.proxies().map(|link| link.flipped_bit_count()).sum();
     for link in cluster.proxies() {
         let (connections, resets) = link.accepted_and_reset_counts();
@@ -277,71 +294,10 @@ async fn strike(
     Ok(())
 }
 
-/// Checks the bank against the clients' records, and the cluster against its invariants on `pages` pages of each group.
-async fn verify(
-    config: &FireConfig,
-    pages: &str,
-    storm: &mut FaultInjector<'_>,
-    outcome: &WorkloadResult,
-) -> Result<(), FireError> {
-    let ports = storm.cluster.sql_ports();
-    let client = bank::connect_to_writer(&ports, START_LIMIT).await;
-    let client = client
-        .ok_or_else(|| FireError::Bank(format!("no engine accepted connections within {START_LIMIT:?}")))?;
-    let verdict = outcome.verify(&client).await?;
-    storm.print_progress(&format!("the bank: {verdict}"));
-    storm.report.verdicts.push(verdict);
-    if storm.cluster.tools.is_none() {
-        match subscriber::difference(&client).await? {
-            Some(difference) => storm.report.finding(difference),
-            None => storm.print_progress("the subscriber: equal to the bank"),
-        }
-    }
-    let (clean, printed) = sextant_verify(&config.sextant, pages, storm.cluster)?;
-    storm.print_progress(&format!("sextant verify: {printed}"));
-    if !clean {
-        storm.report.finding(format!("sextant verify: {printed}"));
-    }
-    storm.report.verified.push(printed);
-    Ok(())
-}
-
-/// Runs `sextant verify` against the cluster. Returns whether it passed, and a one-line summary of its output.
-fn sextant_verify(sextant: &Path, pages: &str, cluster: &Cluster) -> std::io::Result<(bool, String)> {
-    let mut command = Command::new(sextant);
-    command.args(["verify", "--output", "json", "--pages", pages]);
-    command.args(cluster.flags());
-    let printed = tempfile::tempfile()?;
-    let mut child =
-        command.stdin(Stdio::null()).stdout(printed.try_clone()?).stderr(printed.try_clone()?).spawn()?;
-    let deadline = Instant::now() + VERIFY_LIMIT;
-    let status = loop {
-        if let Some(status) = child.try_wait()? {
-            break status;
-        }
-        if Instant::now() > deadline {
-            child.kill()?;
-            child.wait()?;
-            return Ok((false, format!("did not finish within {VERIFY_LIMIT:?}")));
-        }
-        std::thread::sleep(Duration::from_millis(20));
-    };
-    let text = read_from_start(printed)?;
-    let Ok(report) = serde_json::from_str::<serde_json::Value>(&text) else {
-        return Ok((false, format!("{status}: {}", text.trim())));
-    };
-    let mut parts = Vec::new();
-    for check in report["checks"].as_array().into_iter().flatten() {
-        let word = |key: &str| check[key].as_str().unwrap_or("?").to_owned();
-        parts.push(format!("{} {} ({})", word("invariant"), check["checked"], word("unit")));
-        for violation in check["violations"].as_array().into_iter().flatten() {
-            parts.push(format!("VIOLATED: {violation}"));
-        }
-        for open in check["unchecked"].as_array().into_iter().flatten() {
-            parts.push(format!("unchecked: {open}"));
-        }
-    }
-    Ok((status.success() && report["ok"] == true, parts.join(", ")))
+/// Connects to the writer of a cluster in which no fault is active.
+pub(crate) async fn connect_to_writer(ports: &[u16]) -> Result<tokio_postgres::Client, FireError> {
+    let client = bank::connect_to_writer(ports, START_LIMIT).await;
+    client.ok_or_else(|| FireError::Bank(format!("no engine accepted connections within {START_LIMIT:?}")))
 }
 
 pub(crate) fn read_from_start(mut file: std::fs::File) -> std::io::Result<String> {
