@@ -60,3 +60,30 @@ async fn maintenance_is_counted_as_in_postgresql() {
     let counters = "select relname, n_tup_ins, vacuum_count, analyze_count, last_analyze is not null from pg_stat_user_tables order by 1";
     assert_eq!(rows(&mut raw, counters).await, "p\t0\t0\t1\tt\np1\t2\t1\t1\tt\n");
 }
+
+#[tokio::test(flavor = "multi_thread")]
+async fn a_session_is_blocked_only_by_the_holder_of_its_lock() {
+    let (front, mut holder) = session("create table t as select 1 as n").await;
+    let (mut waiter, _) = Raw::session(front.addr, &[]).await;
+    let holder_pid = rows(&mut holder, "select pg_backend_pid()").await;
+    let waiter_pid = rows(&mut waiter, "select pg_backend_pid()").await;
+    let is_blocked = |pid: &str, others: &str| {
+        format!("select pg_isolation_test_session_is_blocked({pid}, array[{others}]::int[])")
+    };
+    let both = format!("{waiter_pid}, {holder_pid}");
+    for lock in ["begin; lock table t", "begin; update t set n = 2"] {
+        holder.ask(&query(lock)).await;
+        waiter.send(&query("update t set n = 3")).await;
+        in_time(async { while rows(&mut holder, &is_blocked(&waiter_pid, &both)).await != "t\n" {} }).await;
+        assert_eq!(rows(&mut holder, &is_blocked(&waiter_pid, &waiter_pid)).await, "f\n");
+        assert_eq!(rows(&mut holder, &is_blocked(&waiter_pid, "")).await, "f\n");
+        assert_eq!(rows(&mut holder, &is_blocked(&holder_pid, &both)).await, "f\n");
+        assert_eq!(rows(&mut holder, &is_blocked("-1", &both)).await, "f\n");
+        holder.ask(&query("commit")).await;
+        // The empty request reads the answer to the UPDATE.
+        waiter.ask(&[]).await;
+        assert_eq!(rows(&mut holder, &is_blocked(&waiter_pid, &both)).await, "f\n");
+    }
+    let error = front.connect().await.batch_execute(&is_blocked("1", "null")).await.expect_err("a NULL");
+    assert_eq!(error.as_db_error().expect("an SQL error").message(), "array must not contain nulls");
+}

@@ -131,8 +131,8 @@ fn tablespace_size(cx: &EvalCx<'_>, tablespace: &Datum) -> SqlResult<Datum> {
     }
 }
 
-/// Implements `pg_blocking_pids`: returns the sessions that block the session `pid`.
-fn blocking(cx: &EvalCx<'_>, pid: i64) -> SqlResult<Datum> {
+/// Returns the process IDs of the sessions that block the session `pid`.
+fn blocking_pids(cx: &EvalCx<'_>, pid: i64) -> SqlResult<Vec<i32>> {
     let sessions = cx.ctx.sessions().map(|sessions| sessions.all()).unwrap_or_default();
     let owner = sessions.iter().find(|session| i64::from(session.pid) == pid).and_then(|of| of.owner);
     let blocking: Vec<LockOwner> = match owner {
@@ -141,8 +141,22 @@ fn blocking(cx: &EvalCx<'_>, pid: i64) -> SqlResult<Datum> {
     };
     let in_the_way =
         sessions.iter().filter(|session| session.owner.is_some_and(|own| blocking.contains(&own)));
-    let pids = in_the_way.map(|session| Datum::Int4(session.pid)).collect();
+    Ok(in_the_way.map(|session| session.pid).collect())
+}
+
+/// Implements `pg_blocking_pids`.
+fn blocking(cx: &EvalCx<'_>, pid: i64) -> SqlResult<Datum> {
+    let pids = blocking_pids(cx, pid)?.into_iter().map(Datum::Int4).collect();
     Ok(Datum::array(Array::from_items(SqlType::INT4, pids)))
+}
+
+/// Implements `pg_isolation_test_session_is_blocked`: tests whether one of the sessions in the array `others` blocks the session
+/// `pid`. PostgreSQL also reports a wait for a safe snapshot, but the engine does not record which session waits for one.
+fn is_blocked_by(cx: &EvalCx<'_>, pid: i64, others: &Datum) -> SqlResult<Datum> {
+    let others = others.as_array().map_or(&[][..], |array| &array.items[..]);
+    let others: Option<Vec<i64>> = others.iter().map(Datum::as_i64).collect();
+    let others = others.ok_or_else(|| SqlError::new("XX000", "array must not contain nulls"))?;
+    Ok(Datum::Bool(blocking_pids(cx, pid)?.into_iter().any(|blocker| others.contains(&i64::from(blocker)))))
 }
 
 fn listening(cx: &EvalCx<'_>) -> SqlResult<Datum> {
@@ -253,6 +267,12 @@ pub(super) static ALL: &[SessionFunction] = &[
     Function {
         result: INT4_ARRAY,
         ..function!(volatile "pg_blocking_pids", [INT4] -> INT4, |cx, a| blocking(cx, a[0].as_i64().unwrap_or_default()))
+    },
+    Function {
+        args: &[SqlType::INT4, INT4_ARRAY],
+        ..function!(volatile "pg_isolation_test_session_is_blocked", [] -> BOOL, |cx, a| {
+            is_blocked_by(cx, a[0].as_i64().unwrap_or_default(), &a[1])
+        })
     },
     function!(volatile "pg_stat_statements_reset", [] -> VOID, |cx, _| {
         super::privileges::require_execute(cx, "pg_stat_statements_reset")?;

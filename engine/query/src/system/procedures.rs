@@ -46,6 +46,9 @@ const INTERNAL: u32 = 12;
 /// The first OID of a built-in function.
 const FIRST: u32 = 10_000;
 
+/// The functions that are numbered after all others, in this order, so that they do not move the OIDs of release 0.3.0.
+const APPENDED: &[&str] = &["pg_isolation_test_session_is_blocked"];
+
 /// The name prefixes of the selectivity estimators, such as `eqsel` and `eqjoinsel`. Operators can name them, but nothing calls them.
 const ESTIMATORS: &str = "area arraycont cont eq iclike icnlike icregexeq icregexne like matching neq network nlike \
     position prefix regexeq regexne scalarge scalargt scalarle scalarlt tsmatch";
@@ -163,7 +166,8 @@ static KNOWN: Lazy<Vec<BuiltinProc>> = Lazy::new(|| {
     let mut all: Vec<BuiltinProc> =
         called.chain(rows).chain(internal).chain(of_operators).chain(over_many).collect();
     let order = |procedure: &BuiltinProc| {
-        (procedure.name.clone(), procedure.args.iter().map(|ty| ty.oid).collect::<Vec<_>>())
+        let appended = APPENDED.iter().position(|name| *name == procedure.name);
+        (appended, procedure.name.clone(), procedure.args.iter().map(|ty| ty.oid).collect::<Vec<_>>())
     };
     all.sort_by_cached_key(order);
     let lines = include_str!("extension_functions.txt").lines().filter_map(|line| line.split_once(' '));
