@@ -73,7 +73,14 @@ async fn clients_keep_their_own_state_and_see_none_of_another() {
     check().await;
     switch_over(&cluster).await;
     check().await;
-    run(&ann, "reset role").await;
+    run(&ann, "reset role; select set_config('transaction_timeout', '1h', false); set transaction_of.id = 4")
+        .await;
+    assert_eq!(text(&bob, "show transaction_timeout").await, "0");
+    assert_eq!(
+        text(&ann, "select current_setting('transaction_timeout') || current_setting('transaction_of.id')")
+            .await,
+        "1h4"
+    );
     assert_eq!(state_of(&bob, "select lastval()").await, "55000");
     assert_eq!(text(&ann, "select lastval()").await, "1");
     assert_eq!(state_of(&bob, "prepare mine as select 2").await, "42P05");

@@ -482,6 +482,11 @@ pub(super) fn canonical_name(name: &str) -> &str {
     table::find(name).map_or(name, |at| TABLE[at].name)
 }
 
+/// Whether the setting with this canonical name lasts only for a transaction.
+fn is_transaction_mode(name: &str) -> bool {
+    matches!(name, "transaction_isolation" | "transaction_read_only" | "transaction_deferrable")
+}
+
 /// Builds the pg_settings row for a setting.
 fn info(setting: &'static Setting, value: &str, reset: &str) -> SettingInfo {
     let (kind, unit, min, max) = match &setting.kind {

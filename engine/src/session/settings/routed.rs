@@ -49,7 +49,7 @@ impl ReportedSettings {
         }
         for key in settings.values.keys() {
             let name: &str = match (key.setting(), key) {
-                (Some(setting), _) if setting.name.starts_with("transaction_") => continue,
+                (Some(setting), _) if super::is_transaction_mode(setting.name) => continue,
                 // Each engine has its own value, which no session can set.
                 (Some(setting), _) if matches!(setting.context, table::Context::Postmaster) => continue,
                 (Some(setting), _) => setting.name,
@@ -101,5 +101,8 @@ mod tests {
         assert_eq!(news(&settings), "TimeZone=UTC");
         settings.end_transaction(true);
         assert_eq!(news(&settings), "work_mem=1MB");
+        settings.set("transaction_timeout", Some("1s"), false).unwrap();
+        settings.end_transaction(true);
+        assert_eq!(news(&settings), "transaction_timeout=1s");
     }
 }

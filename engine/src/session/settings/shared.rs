@@ -30,7 +30,7 @@ impl SessionSettings for SharedSettings {
         }
         let mut settings = self.lock();
         // Transaction modes are always local to the transaction.
-        settings.set(name, value, local || super::canonical_name(name).starts_with("transaction_"))?;
+        settings.set(name, value, local || super::is_transaction_mode(super::canonical_name(name)))?;
         settings.show(name).map(str::to_owned)
     }
 
