@@ -245,7 +245,6 @@ impl Backend {
     ) -> io::Result<SessionState> {
         let (messages, mut answers) = session.restore(&fresh);
         self.conn.send(messages);
-        self.conn.flush().await?;
         while let Some(setting) = answers.front() {
             let answer = timeout(TIMEOUT, self.conn.message(ANSWER_MAX)).await??;
             let body = &answer[HEADER..];
@@ -259,7 +258,10 @@ impl Backend {
                         "error while restoring a session on a new engine"
                     );
                 }
-                b'Z' => _ = answers.pop_front(),
+                b'Z' => {
+                    fresh.end_transaction();
+                    answers.pop_front();
+                }
                 _ => {}
             }
         }

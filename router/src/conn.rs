@@ -232,10 +232,12 @@ impl Conn {
         Ok(Some(input.len() - before).filter(|plaintext| *plaintext > 0 || is_over))
     }
 
-    /// Waits for more input, and fails at end of stream. This is cancel-safe.
+    /// Waits for more input, and fails at end of stream. Queued output is sent meanwhile, because the peer may
+    /// read no more of it until its replies are read. This is cancel-safe.
     pub(crate) async fn read(&mut self) -> io::Result<()> {
         loop {
-            self.stream.readable().await?;
+            self.try_flush()?;
+            self.ready(true).await?;
             match self.try_read()? {
                 Some(0) => return Err(ErrorKind::UnexpectedEof.into()),
                 Some(_) => return Ok(()),

@@ -51,7 +51,8 @@ const CONFIGURED: [&str; 2] = ["log_min_duration_statement", "ssl"];
 const OURS: &str = "sextant.";
 
 /// Parameters that are reported to clients but that no session can set.
-const FIXED: [&str; 5] = [STANDBY, "integer_datetimes", "is_superuser", "server_encoding", "server_version"];
+const FIXED: [&str; 6] =
+    [STANDBY, "integer_datetimes", "is_superuser", "server_encoding", "server_version", "server_version_num"];
 
 /// A prepared statement.
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -90,6 +91,8 @@ pub(crate) struct SessionState {
     results: BTreeMap<String, String>,
     /// The Parse message of the unnamed statement.
     unnamed: Option<Bytes>,
+    /// Whether the unnamed statement was too long to keep, so that only its connection has it.
+    has_long_unnamed: bool,
     unmovable_state: Option<String>,
     /// The OIDs of the session's roles. Engines of release 0.2.0 do not report them.
     pub(crate) roles: Option<String>,
@@ -142,7 +145,10 @@ impl SessionState {
             _ => self.digests = None,
         }
         let Some(ours) = name.strip_prefix(OURS) else {
-            self.told.insert(name.to_owned(), value.to_owned());
+            // The value before is the committed one, which a pooled connection may have reported to another client.
+            if let Some(before) = self.told.insert(name.to_owned(), value.to_owned()) {
+                self.set.entry(name.to_owned()).or_insert(before);
+            }
             self.has_new_parameters = true;
             return ParameterKind::ForClient;
         };
@@ -176,11 +182,8 @@ impl SessionState {
     /// named statement too, but may be lost before it does.
     pub(crate) fn record_success(&mut self, message: &[u8]) {
         match (message[0], &message[packet::HEADER..]) {
-            // Only the first part of a long message is available here, and that cannot be replayed.
-            (b'P', [0, ..]) => {
-                self.unnamed = packet::is_whole(message).then(|| Bytes::copy_from_slice(message))
-            }
-            (b'Q', _) | (b'C', b"S\0") => self.unnamed = None,
+            (b'P', [0, ..]) => self.set_unnamed(Some(message)),
+            (b'Q', _) | (b'C', b"S\0") => self.set_unnamed(None),
             (b'P', body) if packet::is_whole(message) => {
                 let (name, rest) = packet::text(body);
                 let Some((text, types)) = packet::c_string(rest) else { return };
@@ -199,8 +202,13 @@ impl SessionState {
     /// Follows a client message that has failed. The unnamed statement that it would have replaced is gone.
     pub(crate) fn record_failure(&mut self, message: &[u8]) {
         if replaces_unnamed(message) {
-            self.unnamed = None;
+            self.set_unnamed(None);
         }
+    }
+
+    fn set_unnamed(&mut self, parse: Option<&[u8]>) {
+        self.unnamed = parse.filter(|parse| packet::is_whole(parse)).map(Bytes::copy_from_slice);
+        self.has_long_unnamed = parse.is_some() && self.unnamed.is_none();
     }
 
     /// Records a prepared statement, or removes it if `definition` is empty.
@@ -289,7 +297,7 @@ impl SessionState {
         }
         // Change the identity last, because the new one may lack the privileges to change the other settings.
         settings.sort_by_key(|(name, _)| [AUTHORIZATION, "role"].iter().position(|last| last == name));
-        // The reported values and statements are in UTF-8, but the unnamed statement is in the client's encoding.
+        // The reported values and statements are in UTF-8.
         let is_other = |encoding: &&str| *encoding != "UTF8";
         if fresh.committed(ENCODING).filter(is_other).is_some() {
             settings.insert(0, (ENCODING, Some("UTF8")));
@@ -302,7 +310,7 @@ impl SessionState {
             }
             answers.push_back(Some(name.to_owned()));
         }
-        for (name, prepared) in &self.prepared {
+        for (name, prepared) in self.prepared.iter().filter(|(name, _)| !fresh.prepared.contains_key(*name)) {
             parse(&mut out, name, prepared.text(), &prepared.types());
             sync(&mut out);
             answers.push_back(None);
@@ -310,11 +318,6 @@ impl SessionState {
         if let Some(encoding) = self.committed(ENCODING).filter(is_other) {
             set(&mut out, ENCODING, encoding);
             answers.push_back(Some(ENCODING.to_owned()));
-        }
-        if let Some(unnamed) = &self.unnamed {
-            out.extend_from_slice(unnamed);
-            sync(&mut out);
-            answers.push_back(None);
         }
         (out.freeze(), answers)
     }
@@ -362,6 +365,16 @@ impl SessionState {
         message(client_switch::TAG, |out| switch.encode(|text| put_text(out, text)))
     }
 
+    /// Builds the message that hands the named statements to a new session, which prepares each at its first use.
+    /// `fresh` is that session's state, which has them afterwards.
+    pub(crate) fn hand_over_statements(&self, fresh: &mut SessionState) -> Bytes {
+        (fresh.prepared, fresh.results) = (self.prepared.clone(), self.results.clone());
+        let statements = Some(self.statements().collect());
+        let switch =
+            ClientSwitch { secret: "", address: None, resets_settings: false, sequences: "", statements };
+        message(client_switch::TAG, |out| switch.encode(|text| put_text(out, text)))
+    }
+
     /// Returns a copy without what a switch restores.
     pub(crate) fn settings_only(&self) -> SessionState {
         SessionState {
@@ -381,7 +394,7 @@ impl SessionState {
 
     /// Whether the session must keep its connection, because another one could not be given its state.
     pub(crate) fn is_pinned(&self) -> bool {
-        self.unmovable_state().is_some() || !self.opaque.is_empty() || self.is_past()
+        self.unmovable_state().is_some() || !self.opaque.is_empty() || self.is_past() || self.has_long_unnamed
     }
 
     /// Returns this session's settings that have another value in the session `other`.
@@ -569,8 +582,8 @@ mod tests {
         assert_eq!(session.unmovable_state(), None);
         let fresh = made(&[("server_version", "16"), ("TimeZone", "UTC"), ("sextant.kept", "")]);
         let (messages, answers) = session.restore(&fresh);
-        let reported = shown(&messages);
-        assert_eq!(answers.len(), 5, "{reported}");
+        let reported = shown(&[messages, session.unnamed_statement_for(b"B").expect("kept")].concat());
+        assert_eq!(answers.len(), 4, "{reported}");
         let order = ["Asia/Tokyo", "8MB", "role", "select $1, $2", "P(select)"];
         let places: Vec<_> = order.iter().map(|word| reported.find(word).expect(word)).collect();
         assert!(places.is_sorted(), "{reported}");
@@ -580,7 +593,7 @@ mod tests {
         assert!(session.unnamed.is_some());
         // A truncated Parse must not be replayed: the engine would read the following messages as its remainder.
         session.record_success(b"P\0\x10\0\0\0select");
-        assert!(session.unnamed.is_none());
+        assert!(session.unnamed.is_none() && session.has_long_unnamed);
     }
 
     #[test]
@@ -600,7 +613,11 @@ mod tests {
         let (_, answers) = session.restore(&made(&fresh));
         let order: Vec<String> = answers.into_iter().flatten().collect();
         assert_eq!(order, ["search_path", "work_mem", "session_authorization", "role"]);
-        let lost = |changes: &[(&str, &str)]| session.lost_in(&made(&[&state[..], changes].concat()));
+        let lost = |changes: &[(&str, &str)]| {
+            let mut restored = made(&[&state[..], changes].concat());
+            restored.end_transaction();
+            session.lost_in(&restored)
+        };
         assert_eq!(lost(&[]), None);
         assert!(
             lost(&[("session_authorization", "postgres")])
@@ -658,7 +675,7 @@ mod tests {
 
     #[test]
     fn a_committed_value_follows_a_change_on_another_connection() {
-        let mut session = made(&[("sextant.set.TimeZone", "EET"), ("TimeZone", "CET")]);
+        let mut session = made(&[("TimeZone", "EET"), ("TimeZone", "CET")]);
         assert_eq!(shown(&session.clone().roll_back_parameters().concat()), "S(TimeZone|EET) ");
         session.end_transaction();
         assert_eq!(session.committed("TimeZone"), Some("CET"));

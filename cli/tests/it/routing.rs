@@ -359,7 +359,10 @@ async fn a_move_changes_neither_the_role_nor_the_time_of_a_session() {
     run(in_block, "rollback").await;
     let state = "select concat_ws('|', current_user, current_setting('timezone'), current_setting('app.id'), current_setting('app.empty'))";
     assert_eq!(text(in_block, state).await, "app|UTC||");
-    stale.batch_execute("execute p").await.expect_err("its result columns have changed");
+    run(&admin, "begin; lock changed").await;
+    assert_eq!(text(stale, "select 1").await, "1", "a move waits for no lock");
+    run(&admin, "commit").await;
+    assert_eq!(text(stale, "execute p").await, "0A000", "its result columns have changed");
     with_type.batch_execute("select 1").await.expect_err("its type cannot be moved");
     past.batch_execute("select 1").await.expect_err("it must not continue in the present");
     replaced.batch_execute("select 1").await.expect_err("its role is now another one");

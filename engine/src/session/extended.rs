@@ -77,6 +77,7 @@ impl Session {
         if !name.is_empty() {
             sextant_resources::check_memory(name.len()).map_err(SqlError::from)?;
         }
+        self.record_reply_about(statement.kind());
         self.is_unnamed_statement_new |= name.is_empty();
         self.statements.list(name, text, &statement, false);
         self.statements.put(name, statement);
@@ -109,6 +110,7 @@ impl Session {
     async fn bind(&mut self, bind: &Bind<'_>, wire: &mut Wire) -> Result<(), Failure> {
         let statement = self.prepared_statement(bind.statement, wire).await?;
         self.refuse_in_failed(statement.kind())?;
+        self.record_reply_about(statement.kind());
         self.portals.check_free(bind.portal)?;
         self.await_commits(statement.kind(), wire).await?;
         let is_new = bind.statement.is_empty() && std::mem::take(&mut self.is_unnamed_statement_new);
@@ -179,6 +181,7 @@ impl Session {
     async fn describe_statement(&mut self, name: &str, wire: &mut Wire) -> Result<(), Failure> {
         let statement = self.prepared_statement(name, wire).await?;
         self.refuse_in_failed(statement.kind())?;
+        self.record_reply_about(statement.kind());
         self.is_unnamed_statement_new &= !name.is_empty();
         let statement = self.replan_if_stale(name, statement).await?;
         let types: Vec<u32> = statement.plan.iter().flat_map(|plan| plan.parameter_oids()).collect();
@@ -191,6 +194,7 @@ impl Session {
         let portal = self.portals.get(name)?;
         self.refuse_in_failed(portal.kind())?;
         self.describe_columns(&portal.statement, &portal.formats, wire);
+        self.record_reply_about(Arc::clone(&portal.statement).kind());
         Ok(())
     }
 
@@ -208,6 +212,7 @@ impl Session {
         let mut portal = taken?;
         let statement = Arc::clone(&portal.statement);
         self.announce(&statement);
+        self.record_reply_about(statement.kind());
         let ran = match statement.kind() {
             StatementKind::Empty => {
                 backend::empty_query(&mut wire.out);

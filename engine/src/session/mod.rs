@@ -402,7 +402,7 @@ impl Session {
 
     async fn answer(&mut self, frame: Frame, wire: &mut Wire) -> Result<Flow, Failure> {
         let tag = frame.tag;
-        if tag == sextant_node::client_switch::TAG && self.pooled.is_some() {
+        if tag == sextant_node::client_switch::TAG && (self.pooled.is_some() || self.reports_outcomes()) {
             return self.switch_client(&frame.body, wire);
         }
         if tag == sextant_node::router_protocol::COMMIT_POSITION_TAG && self.reports_outcomes() {

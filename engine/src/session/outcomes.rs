@@ -35,8 +35,8 @@ pub(super) struct Outcomes {
     /// Whether the receipt has no ID because none was ready when its predecessor was used.
     awaits_id: bool,
     block: BlockReport,
-    /// Whether the write buffer may hold the result of a statement.
-    has_buffered_results: bool,
+    /// Whether the write buffer may hold replies that the router could not give in a COMMIT's place.
+    has_other_replies: bool,
 }
 
 async fn prepare_ids(system: &TransactionSystem) {
@@ -73,7 +73,7 @@ impl Session {
             is_reported,
             awaits_id: false,
             block: BlockReport::default(),
-            has_buffered_results: false,
+            has_other_replies: false,
         }));
     }
 
@@ -159,11 +159,18 @@ impl Session {
                 && catalog.snapshot_for(txn).namespace(self.context.temporary_schema()).is_some()
     }
 
+    /// Records that an extended-protocol message about a statement of this kind gets a reply.
+    pub(super) fn record_reply_about(&mut self, kind: &StatementKind) {
+        if let Some(outcomes) = &mut self.outcomes {
+            outcomes.has_other_replies |= !matches!(kind, StatementKind::Commit { .. });
+        }
+    }
+
     /// Writes the reports that precede CommandComplete. If ReadyForQuery follows at once, the session's state
     /// is reported with that.
     pub(super) fn report_completion(&mut self, ends_request: bool, out: &mut BytesMut) {
         let Some(outcomes) = self.outcomes.as_mut().filter(|outcomes| outcomes.is_reported) else { return };
-        outcomes.has_buffered_results = true;
+        outcomes.has_other_replies = true;
         if !ends_request {
             self.report_to_router(out);
         }
@@ -174,7 +181,7 @@ impl Session {
     /// Writes the reports that precede ReadyForQuery.
     pub(super) fn report_request_end(&mut self, out: &mut BytesMut) {
         let Some(outcomes) = &mut self.outcomes else { return };
-        outcomes.has_buffered_results = false;
+        outcomes.has_other_replies = false;
         self.report_block(out);
         self.renew_receipt(true, out);
     }
@@ -196,8 +203,8 @@ impl Session {
             return Ok(());
         }
         self.await_reportable_ids().await;
-        let has_results = self.outcomes.as_ref().is_some_and(|outcomes| outcomes.has_buffered_results);
-        if self.report_block(&mut wire.out) || has_results {
+        let has_replies = self.outcomes.as_ref().is_some_and(|outcomes| outcomes.has_other_replies);
+        if self.report_block(&mut wire.out) || has_replies {
             Box::pin(self.guard.send(wire)).await?;
         }
         Ok(())

@@ -51,9 +51,15 @@ impl Session {
 
     pub(super) fn switch_client(&mut self, body: &[u8], wire: &mut Wire) -> Result<Flow, Failure> {
         let is_between_transactions = !self.is_in_block_or_pipeline() && !self.skipping;
-        let (switch, pooled) = ClientSwitch::decode(body)
+        let switch = ClientSwitch::decode(body).filter(|_| is_between_transactions);
+        // A session that moves here brings only its statements, which any client may prepare, so it needs no secret.
+        if let Some(ClientSwitch { secret: "", statements: Some(statements), .. }) = &switch {
+            self.statements.replace_named(statements, |_, _| false);
+            return Ok(Flow::Continue);
+        }
+        let (switch, pooled) = switch
             .zip(self.pooled.as_mut())
-            .filter(|(switch, pooled)| switch.secret == pooled.secret && is_between_transactions)
+            .filter(|(switch, pooled)| switch.secret == pooled.secret)
             .ok_or_else(|| protocol_violation("invalid request to switch clients"))?;
         self.activity.switch_client(switch.address);
         self.context.import_sequence_values(switch.sequences);

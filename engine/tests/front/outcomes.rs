@@ -121,6 +121,20 @@ async fn the_next_writer_finds_the_receipt_as_it_finds_the_data() {
 }
 
 #[tokio::test]
+async fn the_reply_to_another_parse_is_sent_before_a_commit() {
+    let front = with_table().await;
+    let (mut raw, _) = Raw::session(front.addr, &ROUTER).await;
+    raw.ask(&query("begin; insert into t values (1)")).await;
+    front.store.hold_vdl(true);
+    raw.send(
+        &[parse("other", "select 1"), parse("", "commit"), bind("", "", &[]), execute("", 0), sync()]
+            .concat(),
+    )
+    .await;
+    assert_eq!(raw.next().await.map(|reply| reply.tag), Some('1'));
+}
+
+#[tokio::test]
 async fn a_receipt_is_undecided_while_its_session_lives_and_delays_no_snapshot() {
     let front = with_table().await;
     let ((raw, greeting), client) = (Raw::session(front.addr, &ROUTER).await, front.connect().await);

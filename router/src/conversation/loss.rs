@@ -39,7 +39,8 @@ pub(super) enum Verdict {
 pub(crate) struct Question {
     /// The volume in which the IDs have their meaning.
     pub(crate) volume: u64,
-    pub(crate) receipt: u64,
+    /// The receipt, unless the engine had no ID ready for one.
+    pub(crate) receipt: Option<u64>,
     /// The open block's transaction, if it has written.
     pub(crate) transaction: Option<u64>,
 }
@@ -125,7 +126,10 @@ impl Conversation {
             (Reach::Nothing, ..) => Ok(self.release_unstarted()),
             (Reach::Uncommitted, ..) => Ok(Resolution::RolledBack),
             (Reach::Commit, ReceiptReport::Id(receipt), Some(volume)) => {
-                Err(Question { volume, receipt, transaction: self.block.id })
+                Err(Question { volume, receipt: Some(receipt), transaction: self.block.id })
+            }
+            (Reach::Commit, _, Some(volume)) if self.block.id.is_some() => {
+                Err(Question { volume, receipt: None, transaction: self.block.id })
             }
             (Reach::Commit, ..) => Ok(self.resolve(Answer::Unknown)),
         }

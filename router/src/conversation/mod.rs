@@ -123,6 +123,8 @@ pub(crate) struct Conversation {
     block: BlockReport,
     /// Whether a new connection has yet to be given the failed block that the client is in.
     owes_failed_block: bool,
+    /// Whether the failed block consists of nothing but its failed BEGIN, which the client may then repeat.
+    may_repeat_begin: bool,
     progress: Progress,
     /// The last answered Bind, unless its statement may have changed since.
     last_bind: Option<Bytes>,

@@ -32,6 +32,8 @@ pub(super) struct Intent {
     /// Whether the failed statement was inside a block and did not end it. `None` before that statement.
     stays_failed: Option<bool>,
     has_unknown: bool,
+    /// Whether the request began outside a block, and has run no statement but BEGIN.
+    is_only_begin: bool,
 }
 
 impl Intent {
@@ -40,6 +42,7 @@ impl Intent {
             Action::Runs(kinds) => {
                 for kind in kinds {
                     self.stays_failed.get_or_insert(self.is_open && !kind.ends_transaction());
+                    self.is_only_begin &= kind == Kind::Begin;
                     self.has_unknown |= kind == Kind::Unknown;
                     self.is_open = kind.leaves_block_open(self.is_open);
                 }
@@ -93,6 +96,14 @@ impl Conversation {
         let message = self.pending.front()?.clone();
         if message[0] == b'X' {
             return Some(Step::End(None));
+        }
+        if self.may_repeat_begin {
+            // Some drivers do not roll back after a failed BEGIN, because in PostgreSQL it opens no block.
+            let first = self.names().follow(&message, &self.state).first();
+            self.may_repeat_begin = first.is_none();
+            if first == Some(Kind::Begin) {
+                self.block = BlockReport::default();
+            }
         }
         if self.needs_engine(&message) {
             return Some(Step::NeedEngine(message));
@@ -162,7 +173,9 @@ impl Conversation {
             };
             out.put(error.response("ERROR"));
             let is_open = self.block.status != IDLE;
-            let mut intent = Intent { names, error, is_open, stays_failed: None, has_unknown: false };
+            let is_only_begin = !is_open && !self.progress.has_results;
+            let mut intent =
+                Intent { names, error, is_open, stays_failed: None, has_unknown: false, is_only_begin };
             intent.follow(action);
             self.skipping = Some(Box::new(Skipping::AfterOwnError(intent)));
         } else {
@@ -225,13 +238,9 @@ impl Conversation {
 
     /// Returns the error for a message that cannot run. An `Err` ends the session.
     fn error_for(&self, action: &Action) -> Result<RouterError, RouterError> {
-        let first = match action {
-            Action::Runs(kinds) => kinds.first().copied(),
-            Action::Prepares(kind) => Some(*kind),
-            Action::Nothing => None,
-        };
         // An engine would accept these in a failed block, so the client must learn that the block is gone.
-        let is_exit = first.is_some_and(|kind| kind == Kind::RollbackToSavepoint || kind.ends_transaction());
+        let is_exit =
+            action.first().is_some_and(|kind| kind == Kind::RollbackToSavepoint || kind.ends_transaction());
         match &self.verdict {
             Verdict::Committed | Verdict::Unknown => Err(outcome_unknown()),
             _ if self.progress.has_committed => Err(partly_committed()),
@@ -252,6 +261,7 @@ impl Conversation {
                 return self.end_now(RouterError { code: intent.error.code, message, hint });
             };
             self.block = BlockReport::of_status(status);
+            self.may_repeat_begin = intent.is_only_begin && status == FAILED;
         }
         if self.block.status == IDLE {
             self.state.roll_back_parameters().into_iter().for_each(|news| out.put(news));

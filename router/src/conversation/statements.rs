@@ -55,6 +55,17 @@ pub(super) enum Action {
     Nothing,
 }
 
+impl Action {
+    /// Returns the first statement that the message concerns.
+    pub(super) fn first(&self) -> Option<Kind> {
+        match self {
+            Action::Runs(kinds) => kinds.first().copied(),
+            Action::Prepares(kind) => Some(*kind),
+            Action::Nothing => None,
+        }
+    }
+}
+
 /// Resolves the names of statements and portals in a sequence of messages.
 #[derive(Debug, Default)]
 pub(super) struct Names {

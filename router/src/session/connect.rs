@@ -54,13 +54,21 @@ impl Session {
         self.backend = Some(backend);
     }
 
+    /// Gives a connection the unnamed statement, unless the client's `next` message replaces it.
+    pub(super) fn restore_unnamed_statement(&mut self, backend: &mut Backend, next: &[u8]) {
+        if let Some(messages) = self.conversation.state.unnamed_statement_for(next) {
+            self.conversation.push_internal_request();
+            backend.conn.send(messages);
+        }
+    }
+
     /// Finds a connection for a request that starts with the message `next`, or refuses that request.
     pub(super) async fn attach(&mut self, next: &[u8]) -> Result<(), SessionEnd> {
         // Earlier replies must not wait too.
         self.client.try_flush()?;
         let held_since = std::mem::take(&mut self.has_lost_engine).then(Instant::now);
         if self.pooling.is_none() {
-            Box::pin(self.reconnect_and_restore()).await?;
+            Box::pin(self.reconnect_and_restore(next)).await?;
         } else if let Err(error) = self.borrow_connection(next).await? {
             self.conversation.refuse(error);
         }
@@ -78,7 +86,8 @@ impl Session {
             return;
         }
         let Some(mut former) = self.backend.take() else { return };
-        if let Ok(Ok(())) = timeout(MOVE, self.reconnect_and_restore()).await {
+        // The next message is not known yet. A Flush stands for one that keeps the unnamed statement.
+        if let Ok(Ok(())) = timeout(MOVE, self.reconnect_and_restore(b"H")).await {
             return former.terminate();
         }
         tracing::debug!(
@@ -88,12 +97,16 @@ impl Session {
         self.backend = Some(former);
     }
 
-    async fn reconnect_and_restore(&mut self) -> Result<(), SessionEnd> {
+    async fn reconnect_and_restore(&mut self, next: &[u8]) -> Result<(), SessionEnd> {
         let began = Instant::now();
         loop {
-            let (mut backend, fresh, _) = self.find_engine(self.side, began, false).await?;
+            let (mut backend, mut fresh, _) = self.find_engine(self.side, began, false).await?;
             let state = &mut self.conversation.state;
             backend.set_commit_position(state.commit);
+            // An engine of release 0.3.0 must prepare them all now, which waits for the locks on their tables.
+            if backend.link.volume.is_some() {
+                backend.conn.send(state.hand_over_statements(&mut fresh));
+            }
             let restored = match backend.restore_session(state, fresh).await {
                 Ok(restored) => restored,
                 Err(error) => {
@@ -107,6 +120,7 @@ impl Session {
             }
             state.replace(restored).into_iter().for_each(|news| self.client.send(news));
             self.awaited = 0;
+            self.restore_unnamed_statement(&mut backend, next);
             self.use_backend(backend);
             metrics::MOVED.inc();
             return Ok(());

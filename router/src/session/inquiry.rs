@@ -58,7 +58,7 @@ async fn ask(backend: &mut Backend, question: Question) -> io::Result<Answer> {
     let sql = format!(
         "begin isolation level read committed; select {}; select {}; commit; \
          begin isolation level read committed; select pg_catalog.pg_current_wal_lsn(); commit",
-        status(question.receipt),
+        question.receipt.map_or("''".to_owned(), status),
         question.transaction.map_or("''".to_owned(), status),
     );
     loop {
@@ -71,7 +71,7 @@ async fn ask(backend: &mut Backend, question: Question) -> io::Result<Answer> {
                 continue;
             }
             ["aborted", ..] => Answer::NothingCommitted,
-            ["committed", "committed", position] => {
+            [_, "committed", position] => {
                 sextant_values::lsn::parse_lsn(position).map_or(Answer::Unknown, Answer::BlockCommitted)
             }
             _ => Answer::Unknown,

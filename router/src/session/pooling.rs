@@ -110,9 +110,8 @@ impl Session {
                 break (backend, shared, is_as_left);
             }
         };
-        if !is_as_left && let Some(messages) = self.conversation.state.unnamed_statement_for(next) {
-            self.conversation.push_internal_request();
-            backend.conn.send(messages);
+        if !is_as_left {
+            self.restore_unnamed_statement(&mut backend, next);
         }
         self.use_backend(backend);
         if let Some(pooling) = &mut self.pooling {

@@ -125,6 +125,9 @@ fn a_refused_begin_leaves_a_failed_block() {
     for (messages, expected) in [
         (vec![query("select 1")], "53300 I"),
         (vec![query("begin"), query("delete from t"), query("rollback")], "53300 E 25P02 E ROLLBACK I"),
+        (vec![query("begin"), query("begin")], "53300 E engine"),
+        (vec![query("begin; delete from t"), query("begin")], "53300 E 25P02 E"),
+        (vec![query("begin"), query("delete from t"), query("begin")], "53300 E 25P02 E 25P02 E"),
         (vec![prepare, bare(b'S')], "53300 E"),
     ] {
         let mut conversation = movable_session();

@@ -168,7 +168,7 @@ impl World<'_> {
 
     fn answer(&mut self, question: Question) -> Answer {
         let has_committed = |id| self.volume.committed.contains(&id);
-        match (has_committed(question.receipt), question.transaction.is_some_and(has_committed)) {
+        match (question.receipt.is_none_or(has_committed), question.transaction.is_some_and(has_committed)) {
             _ if self.fault == Fault::PowerLoss && self.rng.u8(..8) == 0 => Answer::Unknown,
             (false, _) => Answer::NothingCommitted,
             (true, true) => Answer::BlockCommitted(1),
@@ -196,7 +196,8 @@ impl World<'_> {
         let (mut engine, link) =
             Engine::connect(&mut self.volume, self.has_old_engines && self.rng.u8(..4) > 0);
         let (restore, _) = self.conversation.state.restore(&movable_session().state);
-        for parse in split(restore).filter(|message| message[0] == b'P') {
+        let unnamed = self.conversation.state.unnamed_statement_for(b"H").unwrap_or_default();
+        for parse in split(restore).chain(split(unnamed)).filter(|message| message[0] == b'P') {
             let (name, rest) = packet::text(&parse[HEADER..]);
             engine.statements.insert(name.to_owned(), Op::of(packet::text(rest).0));
         }
