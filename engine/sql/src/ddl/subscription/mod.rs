@@ -151,6 +151,7 @@ impl Ddl<'_> {
         // The slot is created before this transaction writes. A publisher in the same volume would otherwise wait for it forever.
         let slot = subscription.slot.as_ref().filter(|_| creates_slot);
         if let Some(slot) = slot {
+            self.txn.record_lasting_effect().await?;
             let created = publisher.create_slot(slot, SlotKind::Permanent).await;
             created.map_err(|error| error.could_not(format!("create replication slot \"{slot}\"")))?;
             self.notices.push(Notice::new(format!("created replication slot \"{slot}\" on publisher")));
@@ -320,6 +321,7 @@ impl Ddl<'_> {
         let Some(slot) = &subscription.slot else { return Ok(()) };
         let mut publisher =
             connect_to_publisher(&subscription).await.map_err(|error| error.hint(DETACH_HINT))?;
+        self.txn.record_lasting_effect().await?;
         self.notices.push(match publisher.drop_slot(slot).await {
             Ok(()) => Notice::new(format!("dropped replication slot \"{slot}\" on publisher")),
             Err(error) if error.has_code(sqlstate::UNDEFINED_OBJECT) => {
