@@ -241,6 +241,19 @@ impl Backend {
     pub(crate) async fn restore_session(
         &mut self,
         session: &SessionState,
+        fresh: SessionState,
+    ) -> io::Result<SessionState> {
+        let restored = self.restore_once(session, fresh).await?;
+        // The session's own role, which is restored last, may set what the initial role could not.
+        match session.lost_in(&restored) {
+            Some(_) => self.restore_once(session, restored).await,
+            None => Ok(restored),
+        }
+    }
+
+    async fn restore_once(
+        &mut self,
+        session: &SessionState,
         mut fresh: SessionState,
     ) -> io::Result<SessionState> {
         let (messages, mut answers) = session.restore(&fresh);

@@ -110,8 +110,9 @@ impl Key {
     }
 
     /// Resolves at the next cancel request.
-    pub(crate) async fn cancelled(&self) {
-        self.entry.cancelled.notified().await;
+    pub(crate) fn cancelled(&self) -> impl Future<Output = ()> + use<> {
+        let entry = Arc::clone(&self.entry);
+        async move { entry.cancelled.notified().await }
     }
 }
 

@@ -9,6 +9,7 @@
 //! | `sextant.set.NAME` | the committed value of a setting, unless the ordinary ParameterStatus messages give it |
 //! | `sextant.prepared.NAME` | the parameter types and text of a prepared statement, `23,25;select ...`; empty if deallocated |
 //! | `sextant.result.NAME` | the type OIDs and names of a prepared statement's result columns, if it has any |
+//! | `sextant.described` | the parameter types and result columns with which the unnamed statement was described |
 //! | `sextant.kept` | a description of session state that cannot be moved; empty if there is none |
 //! | `sextant.commit` | the LSN of the last commit |
 //! | `sextant.roles` | the OIDs of the login role, the session user and the current user |
@@ -45,6 +46,8 @@ const ACKNOWLEDGED: &str = "sextant.acknowledged";
 const AUTHORIZATION: &str = "session_authorization";
 const STANDBY: &str = "in_hot_standby";
 const AS_OF: &str = "sextant.as_of";
+/// The setting with which a statement of a restore could wait for a safe snapshot.
+const DEFERRABLE: &str = "default_transaction_deferrable";
 const ENCODING: &str = "client_encoding";
 /// Settings whose initial values come from the engine's configuration, which may differ between engines.
 const CONFIGURED: [&str; 2] = ["log_min_duration_statement", "ssl"];
@@ -93,6 +96,8 @@ pub(crate) struct SessionState {
     unnamed: Option<Bytes>,
     /// Whether the unnamed statement was too long to keep, so that only its connection has it.
     has_long_unnamed: bool,
+    /// The value of `sextant.described`, or nothing if the unnamed statement has not been described.
+    described: String,
     unmovable_state: Option<String>,
     /// The OIDs of the session's roles. Engines of release 0.2.0 do not report them.
     pub(crate) roles: Option<String>,
@@ -141,7 +146,7 @@ impl SessionState {
             RECEIPT => return ParameterKind::Receipt(ReceiptReport::parse(value)),
             BLOCK => return value.parse().map_or(ParameterKind::ForRouter, ParameterKind::Block),
             OUTCOMES => return value.parse().map_or(ParameterKind::ForRouter, ParameterKind::Volume),
-            "sextant.commit" | "sextant.sequences" => {}
+            "sextant.commit" | "sextant.sequences" | "sextant.described" => {}
             _ => self.digests = None,
         }
         let Some(ours) = name.strip_prefix(OURS) else {
@@ -158,6 +163,7 @@ impl SessionState {
             None if ours == "login" => self.login = Some(value.to_owned()),
             None if ours == "pool" => self.pool_secret = Some(value.to_owned()),
             None if ours == "sequences" => value.clone_into(&mut self.sequences),
+            None if ours == "described" => value.clone_into(&mut self.described),
             None if ours == "commit" => {
                 self.commit = value.parse().unwrap_or(self.commit);
                 return ParameterKind::Commit(self.commit);
@@ -185,18 +191,21 @@ impl SessionState {
             (b'P', [0, ..]) => self.set_unnamed(Some(message)),
             (b'Q', _) | (b'C', b"S\0") => self.set_unnamed(None),
             (b'P', body) if packet::is_whole(message) => {
-                let (name, rest) = packet::text(body);
-                let Some((text, types)) = packet::c_string(rest) else { return };
-                let is_utf8 = text.is_ascii() || self.told.get(ENCODING).is_some_and(|name| name == "UTF8");
-                let Some(text) = std::str::from_utf8(text).ok().filter(|_| is_utf8) else { return };
-                let (types, _) = types.get(2..).unwrap_or_default().as_chunks();
-                let types: Vec<String> =
-                    types.iter().map(|oid| u32::from_be_bytes(*oid).to_string()).collect();
-                self.define(name, &format!("{};{text}", types.join(",")));
+                if let Some((types, text)) = self.decode_parse(message) {
+                    self.define(packet::text(body).0, &format!("{types};{text}"));
+                }
             }
             (b'C', [b'S', name @ ..]) => self.define(packet::text(name).0, ""),
             _ => {}
         }
+    }
+
+    /// Returns the list of parameter types and the text of a Parse message, if that is in UTF-8.
+    fn decode_parse<'a>(&self, message: &'a [u8]) -> Option<(String, &'a str)> {
+        let (text, types) = packet::c_string(packet::c_string(&message[packet::HEADER..])?.1)?;
+        let is_utf8 = text.is_ascii() || self.told.get(ENCODING).is_some_and(|name| name == "UTF8");
+        let types = types.get(2..)?.as_chunks().0.iter().map(|oid| u32::from_be_bytes(*oid).to_string());
+        Some((types.collect::<Vec<_>>().join(","), std::str::from_utf8(text).ok().filter(|_| is_utf8)?))
     }
 
     /// Follows a client message that has failed. The unnamed statement that it would have replaced is gone.
@@ -208,6 +217,7 @@ impl SessionState {
 
     fn set_unnamed(&mut self, parse: Option<&[u8]>) {
         self.unnamed = parse.filter(|parse| packet::is_whole(parse)).map(Bytes::copy_from_slice);
+        self.described.clear();
         self.has_long_unnamed = parse.is_some() && self.unnamed.is_none();
     }
 
@@ -296,13 +306,19 @@ impl SessionState {
             settings.extend(self.setting("role").map(|role| ("role", Some(role))));
         }
         // Change the identity last, because the new one may lack the privileges to change the other settings.
-        settings.sort_by_key(|(name, _)| [AUTHORIZATION, "role"].iter().position(|last| last == name));
+        // Only the settings that make later statements wait follow it.
+        let last = [AUTHORIZATION, "role", "sextant.read_consistency", "sextant.read_after"];
+        settings.sort_by_key(|(name, _)| last.iter().position(|last| last == name));
         // The reported values and statements are in UTF-8.
         let is_other = |encoding: &&str| *encoding != "UTF8";
         if fresh.committed(ENCODING).filter(is_other).is_some() {
             settings.insert(0, (ENCODING, Some("UTF8")));
         }
+        let is_deferrable = [self, fresh].iter().any(|state| state.setting(DEFERRABLE) == Some("on"));
         for (name, value) in settings {
+            if is_deferrable {
+                execute(&mut out, "set transaction not deferrable", &[]);
+            }
             match value {
                 Some(value) => set(&mut out, name, value),
                 None if name == "role" => set(&mut out, name, "none"),
@@ -369,10 +385,16 @@ impl SessionState {
     /// `fresh` is that session's state, which has them afterwards.
     pub(crate) fn hand_over_statements(&self, fresh: &mut SessionState) -> Bytes {
         (fresh.prepared, fresh.results) = (self.prepared.clone(), self.results.clone());
-        let statements = Some(self.statements().collect());
-        let switch =
-            ClientSwitch { secret: "", address: None, resets_settings: false, sequences: "", statements };
-        message(client_switch::TAG, |out| switch.encode(|text| put_text(out, text)))
+        handover(self.statements().collect())
+    }
+
+    /// Builds the message that hands the unnamed statement over in the same way. Returns `None` if the client's
+    /// `next` message replaces it, or its text is not in UTF-8.
+    pub(crate) fn hand_over_unnamed(&self, next: &[u8]) -> Option<Bytes> {
+        let (declared, text) =
+            self.decode_parse(self.unnamed.as_ref().filter(|_| !replaces_unnamed(next))?)?;
+        let (types, result) = self.described.split_once(';').unwrap_or((&declared, ""));
+        Some(handover(vec![SwitchedStatement { name: "", definition: &format!("{types};{text}"), result }]))
     }
 
     /// Returns a copy without what a switch restores.
@@ -459,7 +481,9 @@ impl SessionState {
         let (unnamed, sequences) = (self.unnamed.take(), std::mem::take(&mut self.sequences));
         // An engine that has accepted the grant sends no new keys.
         let (login, grant) = (restored.login.or(self.login.take()), restored.grant.or(self.grant.take()));
-        let restored = SessionState { unnamed, sequences, login, grant, commit: self.commit, ..restored };
+        let described = std::mem::take(&mut self.described);
+        let restored =
+            SessionState { unnamed, described, sequences, login, grant, commit: self.commit, ..restored };
         let before = std::mem::replace(self, restored);
         for name in before.prepared.keys().filter(|name| !self.prepared.contains_key(*name)) {
             tracing::warn!(name, "a prepared statement could not be recreated on the new engine");
@@ -475,6 +499,14 @@ pub(crate) fn await_commit(lsn: u64) -> Bytes {
     let mut out = BytesMut::new();
     set(&mut out, ACKNOWLEDGED, &lsn.to_string());
     out.freeze()
+}
+
+/// Builds a switch without a secret, which changes only the statements.
+fn handover(statements: Vec<SwitchedStatement<'_>>) -> Bytes {
+    let statements = Some(statements);
+    let switch =
+        ClientSwitch { secret: "", address: None, resets_settings: false, sequences: "", statements };
+    message(client_switch::TAG, |out| switch.encode(|text| put_text(out, text)))
 }
 
 fn replaces_unnamed(message: &[u8]) -> bool {
@@ -500,8 +532,13 @@ fn set(out: &mut BytesMut, name: &str, value: &str) {
     run(out, "select pg_catalog.set_config($1, $2, false)", &[name, value]);
 }
 
-/// Builds the messages that run a statement with text parameters.
+/// Builds a request that runs a statement with text parameters.
 fn run(out: &mut BytesMut, statement: &str, parameters: &[&str]) {
+    execute(out, statement, parameters);
+    sync(out);
+}
+
+fn execute(out: &mut BytesMut, statement: &str, parameters: &[&str]) {
     // After an error, the engine skips the Close that follows Execute.
     close_setter(out);
     parse(out, SETTER, statement, &vec![25; parameters.len()]);
@@ -520,7 +557,6 @@ fn run(out: &mut BytesMut, statement: &str, parameters: &[&str]) {
         out.put_u32(0);
     }));
     close_setter(out);
-    sync(out);
 }
 
 fn close_setter(out: &mut BytesMut) {

@@ -256,6 +256,40 @@ async fn the_queue_is_bounded_and_the_unnamed_statement_is_kept() {
         let response = response.await;
         assert!(response.starts_with('2') && response.contains(*name), "{name}: {response:?}");
     }
+    // A described statement delays no other request, and does not change its columns unnoticed.
+    let direct = cluster.connect().await;
+    run(&direct, "create table t (a int)").await;
+    let described = exchange(&mut streams[0].1, |out| {
+        frontend::parse("", "table t", [], out).expect("a message");
+        frontend::describe(b'S', "", out).expect("a message");
+        frontend::sync(out);
+    });
+    assert!(!described.await.contains("sextant"));
+    run(&first, "select 1").await;
+    run(&direct, "begin; alter table t alter a type real").await;
+    let unrelated = exchange(&mut streams[0].1, |out| {
+        frontend::parse("other", "select 1", [], out).expect("a message");
+        frontend::sync(out);
+    });
+    assert!(tokio::time::timeout(PATIENCE, unrelated).await.expect("no wait for the lock").starts_with('1'));
+    run(&direct, "commit").await;
+    let bound =
+        exchange(&mut streams[0].1, |out| out.extend_from_slice(b"B\0\0\0\x0c\0\0\0\0\0\0\0\0S\0\0\0\x04"));
+    assert!(bound.await.contains("0A000"));
+
+    // Restoring settings waits for no safe snapshot, and can use the privileges of the session's own role.
+    run(&direct, "create role plain; create role boss login superuser; alter role boss set role plain").await;
+    let boss = format!("host=127.0.0.1 port={port} user=boss dbname=postgres");
+    let (one, other) = (connect(&boss).await, connect(&boss).await);
+    run(&direct, "begin isolation level serializable; insert into t select count(*) from t").await;
+    run(&one, "set role none; set session_replication_role = replica").await;
+    run(
+        &one,
+        "set session characteristics as transaction isolation level serializable, read only, deferrable",
+    )
+    .await;
+    run(&other, "select 1").await;
+    assert_eq!(text(&one, "show session_replication_role").await, "replica");
     let forged = exchange(&mut streams[0].1, |out| out.extend_from_slice(b"r\0\0\0\x04")).await;
     assert!(forged.contains("08P01"), "{forged:?}");
     router.stop();

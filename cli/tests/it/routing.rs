@@ -189,6 +189,22 @@ async fn idle_sessions_outlive_a_switchover_and_a_killed_writer() {
 
     let _ = stop.send(());
     println!("result router_longest_stall {} ms", load.await.expect("the load").as_millis());
+
+    // A statement that waits for a writer can be cancelled.
+    for pid in cluster.role("engine").iter().filter_map(|engine| engine.pid).filter(|pid| *pid != writer) {
+        signal(pid, libc::SIGKILL);
+        crate::cluster::wait_gone(pid);
+    }
+    let cancel = async {
+        loop {
+            tokio::time::sleep(Duration::from_millis(50)).await;
+            first.cancel_token().cancel_query(tokio_postgres::NoTls).await.expect("sent");
+        }
+    };
+    tokio::select! {
+        answer = text(&first, "delete from t") => assert_eq!(answer, "57014"),
+        () = cancel => {}
+    }
     cluster.stop();
 }
 

@@ -185,6 +185,9 @@ impl Session {
         self.is_unnamed_statement_new &= !name.is_empty();
         let statement = self.replan_if_stale(name, statement).await?;
         let types: Vec<u32> = statement.plan.iter().flat_map(|plan| plan.parameter_oids()).collect();
+        if name.is_empty() {
+            self.report_unnamed_description(&statement, &mut wire.out);
+        }
         backend::parameter_description(&mut wire.out, types.into_iter());
         self.describe_columns(&statement, &Formats::Text, wire);
         Ok(())

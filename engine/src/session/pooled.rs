@@ -54,7 +54,10 @@ impl Session {
         let switch = ClientSwitch::decode(body).filter(|_| is_between_transactions);
         // A session that moves here brings only its statements, which any client may prepare, so it needs no secret.
         if let Some(ClientSwitch { secret: "", statements: Some(statements), .. }) = &switch {
-            self.statements.replace_named(statements, |_, _| false);
+            match &statements[..] {
+                [unnamed] if unnamed.name.is_empty() => self.statements.replace_unnamed(unnamed),
+                named => self.statements.replace_named(named, |_, _| false),
+            }
             return Ok(Flow::Continue);
         }
         let (switch, pooled) = switch
@@ -104,8 +107,8 @@ impl Session {
             Some(statement) => statement,
             None => self.parse_anew(&text, types, wire).await?,
         };
-        // The client may have cached the columns.
-        if result_columns(&statement) != *result {
+        // The client may have cached the columns. None are recorded for a statement that it has not seen described.
+        if !result.is_empty() && result_columns(&statement) != *result {
             let error =
                 SqlError::new(sqlstate::FEATURE_NOT_SUPPORTED, "cached plan must not change result type");
             return Err(error.routine("RevalidateCachedQuery").into());

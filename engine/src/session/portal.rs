@@ -115,13 +115,21 @@ impl Portal {
     }
 }
 
-/// A statement that a pooled client prepared on another connection.
+/// A statement that a router's client prepared on another connection.
 #[derive(Clone)]
 pub(super) struct Unprepared {
     pub(super) text: Arc<str>,
     pub(super) types: Box<[u32]>,
     /// The result columns that the client was told.
     pub(super) result: Box<str>,
+}
+
+impl Unprepared {
+    fn of(switched: &SwitchedStatement<'_>) -> Unprepared {
+        let (types, text) = switched.definition.split_once(';').unwrap_or_default();
+        let types = types.split(',').filter_map(|oid| oid.parse().ok()).collect();
+        Unprepared { text: text.into(), types, result: switched.result.into() }
+    }
 }
 
 /// A session's prepared statements. The unnamed one is stored separately, so that finding it needs no hashing.
@@ -201,16 +209,11 @@ impl Statements {
         self.listed.clear();
         let created = now_micros();
         for one in statements {
-            let (types, text) = one.definition.split_once(';').unwrap_or_default();
-            let (types, text): (Vec<u32>, Arc<str>) =
-                (types.split(',').filter_map(|oid| oid.parse().ok()).collect(), text.into());
+            let later = Unprepared::of(one);
+            let (types, text) = (later.types.to_vec(), later.text.clone());
             match before.remove_entry(one.name).filter(|(_, statement)| is_same(one, statement)) {
                 Some((name, statement)) => _ = self.named.insert(name, statement),
-                None => {
-                    let later =
-                        Unprepared { text: text.clone(), types: types[..].into(), result: one.result.into() };
-                    self.unprepared.insert(one.name.into(), later);
-                }
+                None => _ = self.unprepared.insert(one.name.into(), later),
             }
             self.listed.put(one.name, PreparedInfo { statement: text, created, types, from_sql: false });
         }
@@ -218,9 +221,17 @@ impl Statements {
 
     /// Stores the prepared form of an [`Unprepared`] statement.
     pub(super) fn put_prepared(&mut self, name: &str, statement: Arc<Statement>) {
-        if let Some((name, _)) = self.unprepared.remove_entry(name) {
-            self.named.insert(name, statement);
+        match self.unprepared.remove_entry(name) {
+            Some(_) if name.is_empty() => self.unnamed = Some(statement),
+            Some((name, _)) => _ = self.named.insert(name, statement),
+            None => {}
         }
+    }
+
+    /// Replaces the unnamed statement by one that is prepared when it is used.
+    pub(super) fn replace_unnamed(&mut self, switched: &SwitchedStatement<'_>) {
+        self.unnamed = None;
+        self.unprepared.insert("".into(), Unprepared::of(switched));
     }
 
     /// Fails with 42P05 if the name is in use. The unnamed statement may always be replaced.
@@ -236,7 +247,10 @@ impl Statements {
 
     pub(super) fn put(&mut self, name: &str, statement: Arc<Statement>) {
         match name {
-            "" => self.unnamed = Some(statement),
+            "" => {
+                self.remove("");
+                self.unnamed = Some(statement);
+            }
             name => {
                 self.changes([name]);
                 statement.plan.iter().for_each(|plan| self.listed.set_plan(name, plan.clone()));
@@ -264,7 +278,9 @@ impl Statements {
     /// Removes a statement and returns whether it existed.
     pub(super) fn remove(&mut self, name: &str) -> bool {
         match name {
-            "" => self.unnamed.take().is_some(),
+            "" => {
+                self.unnamed.take().is_some() || self.has_unprepared() && self.unprepared.remove("").is_some()
+            }
             name => {
                 self.changes([name]);
                 self.listed.remove(name);
@@ -274,7 +290,7 @@ impl Statements {
     }
 
     pub(super) fn clear(&mut self) {
-        self.unnamed = None;
+        self.remove("");
         self.listed.clear();
         let gone = std::mem::take(&mut self.named);
         let unprepared = std::mem::take(&mut self.unprepared);

@@ -7,6 +7,7 @@
 //! | `sextant.set.NAME` | the committed value of a setting, unless the ordinary ParameterStatus messages give it |
 //! | `sextant.prepared.NAME` | a prepared statement's types and text: `23,25;select ...`; empty once it is deallocated |
 //! | `sextant.result.NAME` | the type OIDs and names of a prepared statement's result columns, if it has any |
+//! | `sextant.described` | the unnamed statement's parameter types, a semicolon and its result columns, when it is described |
 //! | `sextant.kept` | session state that cannot move to another engine; empty if there is none |
 //! | `sextant.commit` | the LSN of the last commit |
 //! | `sextant.roles` | the OIDs of the login role, the session user and the current user |
@@ -44,13 +45,16 @@ pub(super) fn result_columns(statement: &Statement) -> String {
     columns.map(|column| format!("{} {}", column.type_oid, column.name)).collect::<Vec<_>>().join(",")
 }
 
+fn parameter_types(statement: &Statement) -> String {
+    let types = statement.with_parameters().map(|plan| plan.parameter_oids().map(|oid| oid.to_string()));
+    types.into_iter().flatten().collect::<Vec<_>>().join(",")
+}
+
 /// Returns the value of `sextant.prepared.NAME`.
 pub(super) fn definition(statement: &Statement) -> String {
-    let types = statement.with_parameters().map(|plan| plan.parameter_oids().map(|oid| oid.to_string()));
-    let types: Vec<String> = types.into_iter().flatten().collect();
     // The statement is prepared again from this text, so a connection string in it must not be masked.
     let text = statement.parsed.as_ref().map_or("", |parsed| parsed.unmasked_text());
-    format!("{};{text}", types.join(","))
+    format!("{};{text}", parameter_types(statement))
 }
 
 impl Session {
@@ -60,6 +64,14 @@ impl Session {
             self.routed = Some(Box::default());
             // The first call starts tracking changes to prepared statements.
             let _ = self.statements.take_changed().count();
+        }
+    }
+
+    /// Reports what the client is told about the unnamed statement, which it may bind on another connection.
+    pub(super) fn report_unnamed_description(&self, statement: &Statement, out: &mut BytesMut) {
+        if self.reports_outcomes() {
+            let value = format!("{};{}", parameter_types(statement), result_columns(statement));
+            parameter_status(out, "sextant.described", &value);
         }
     }
 

@@ -10,6 +10,7 @@ use super::{Session, SessionEnd, fatal};
 use crate::backend::{Authenticator, Backend, StartupOutcome};
 use crate::conversation::{IDLE, cannot_move};
 use crate::login::Login;
+use crate::packet::RouterError;
 use crate::run::RouterPort;
 use crate::session_state::SessionState;
 use crate::{metrics, packet};
@@ -21,6 +22,10 @@ const MOVE: Duration = Duration::from_secs(1);
 
 /// How long a login keeps others waiting. A client that is slow to answer must not stop them.
 const LOGIN_TURN: Duration = Duration::from_millis(250);
+
+fn cancelled() -> RouterError {
+    RouterError { code: "57014", message: "canceling statement due to user request".to_owned(), hint: "" }
+}
 
 impl Session {
     /// Connects to the session's first engine and forwards the startup messages to the client.
@@ -56,7 +61,10 @@ impl Session {
 
     /// Gives a connection the unnamed statement, unless the client's `next` message replaces it.
     pub(super) fn restore_unnamed_statement(&mut self, backend: &mut Backend, next: &[u8]) {
-        if let Some(messages) = self.conversation.state.unnamed_statement_for(next) {
+        let state = &self.conversation.state;
+        if let Some(message) = backend.link.volume.and_then(|_| state.hand_over_unnamed(next)) {
+            backend.conn.send(message);
+        } else if let Some(messages) = state.unnamed_statement_for(next) {
             self.conversation.push_internal_request();
             backend.conn.send(messages);
         }
@@ -67,9 +75,20 @@ impl Session {
         // Earlier replies must not wait too.
         self.client.try_flush()?;
         let held_since = std::mem::take(&mut self.has_lost_engine).then(Instant::now);
-        if self.pooling.is_none() {
-            Box::pin(self.reconnect_and_restore(next)).await?;
-        } else if let Err(error) = self.borrow_connection(next).await? {
+        let cancel = self.key.cancelled();
+        // Until its last step, this changes nothing of the session, so it can be abandoned.
+        let connecting = async {
+            match self.pooling {
+                Some(_) => self.borrow_connection(next).await,
+                None => Box::pin(self.reconnect_and_restore(next)).await.map(Ok),
+            }
+        };
+        let connected = tokio::select! {
+            biased;
+            () = cancel => Err(cancelled()),
+            connected = connecting => connected?,
+        };
+        if let Err(error) = connected {
             self.conversation.refuse(error);
         }
         if let Some(began) = held_since {

@@ -7,7 +7,7 @@ use std::net::SocketAddr;
 use std::sync::{Arc, Once};
 use std::time::Duration;
 
-use tokio::time::{Instant, timeout};
+use tokio::time::{Instant, sleep};
 
 use super::{Session, SessionEnd, fatal};
 use crate::backend::Backend;
@@ -35,10 +35,6 @@ pub(super) struct Pooling {
 fn cannot_switch(what: &str) -> SessionEnd {
     let message = format!("terminating connection because {what} cannot be restored on a pooled connection");
     fatal("57P01", message, "Connect again. Commits that were acknowledged are safe.")
-}
-
-fn cancelled() -> RouterError {
-    RouterError { code: "57014", message: "canceling statement due to user request".to_owned(), hint: "" }
 }
 
 impl Pooling {
@@ -86,13 +82,9 @@ impl Session {
         let Some(Pooling { pool, .. }) = &self.pooling else { return Ok(Ok(())) };
         let place = match pool.free_place() {
             Some(place) => place,
-            None => tokio::select! {
-                biased;
-                place = pool.wait_for_place() => match place {
-                    Ok(place) => place,
-                    Err(error) => return Ok(Err(error)),
-                },
-                () = self.key.cancelled() => return Ok(Err(cancelled())),
+            None => match pool.wait_for_place().await {
+                Ok(place) => place,
+                Err(error) => return Ok(Err(error)),
             },
         };
         let began = Instant::now();
@@ -150,9 +142,7 @@ impl Session {
                         format!("the pool could not open a connection: {cause}"),
                     )));
                 }
-                if timeout(POLL_INTERVAL, self.key.cancelled()).await.is_ok() {
-                    return Ok(Err(cancelled()));
-                }
+                sleep(POLL_INTERVAL).await;
             }
         }
     }
