@@ -137,7 +137,7 @@ pub(crate) fn message(tag: u8, body: impl FnOnce(&mut BytesMut)) -> Bytes {
 
 /// Appends a zero-terminated string.
 pub(crate) fn put_text(out: &mut BytesMut, text: &str) {
-    out.extend(text.bytes().filter(|byte| *byte != 0));
+    text.as_bytes().split(|byte| *byte == 0).for_each(|part| out.extend_from_slice(part));
     out.put_u8(0);
 }
 

@@ -1,5 +1,6 @@
 //! Finds an engine for a session: at its start, after the loss of its engine, and to balance the replicas.
 
+use std::pin::pin;
 use std::sync::Arc;
 use std::time::Duration;
 
@@ -75,18 +76,21 @@ impl Session {
         // Earlier replies must not wait too.
         self.client.try_flush()?;
         let held_since = std::mem::take(&mut self.has_lost_engine).then(Instant::now);
-        let cancel = self.key.cancelled();
-        // Until its last step, this changes nothing of the session, so it can be abandoned.
-        let connecting = async {
-            match self.pooling {
-                Some(_) => self.borrow_connection(next).await,
-                None => Box::pin(self.reconnect_and_restore(next)).await.map(Ok),
+        let connected = {
+            // The futures are pinned in place, because `select!` would move them for each transaction.
+            let cancel = pin!(self.key.cancelled());
+            // Until its last step, this changes nothing of the session, so it can be abandoned.
+            let connecting = pin!(async {
+                match self.pooling {
+                    Some(_) => self.borrow_connection(next).await,
+                    None => Box::pin(self.reconnect_and_restore(next)).await.map(Ok),
+                }
+            });
+            tokio::select! {
+                biased;
+                () = cancel => Err(cancelled()),
+                connected = connecting => connected?,
             }
-        };
-        let connected = tokio::select! {
-            biased;
-            () = cancel => Err(cancelled()),
-            connected = connecting => connected?,
         };
         if let Err(error) = connected {
             self.conversation.refuse(error);

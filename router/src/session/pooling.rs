@@ -193,9 +193,14 @@ impl Session {
         if own == shared.held.settings || own == shared.initial.digests().settings {
             return Ok(true);
         }
-        let wanted = state.settings_only();
-        let Ok(restored) = Box::pin(backend.restore_session(&wanted, shared.initial.settings_only())).await
-        else {
+        // Boxed, so that the future of every transaction does not include copies of the state.
+        Box::pin(self.restore_settings(backend, shared)).await
+    }
+
+    /// Gives a connection with its initial settings those of this session. Returns false if it has failed.
+    async fn restore_settings(&self, backend: &mut Backend, shared: &Shared) -> Result<bool, SessionEnd> {
+        let wanted = self.conversation.state.settings_only();
+        let Ok(restored) = backend.restore_session(&wanted, shared.initial.settings_only()).await else {
             self.volume.engines.report_unreachable(&backend.engine);
             return Ok(false);
         };
