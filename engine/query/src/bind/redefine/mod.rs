@@ -254,7 +254,9 @@ impl<'a> DefinitionEditor<'a> {
             DefinitionEdit::PinCasts(_) => true,
             DefinitionEdit::BindNames => {
                 let is_routine = |word: &str| !self.catalog_before_edit.routines_named(word).is_empty();
+                // An operator is a routine whose name is its symbol.
                 sextant_parser::identifiers(text).iter().any(|word| word == "select" || is_routine(word))
+                    || sextant_parser::has_token(text, |token| is_routine(&text[token.range.clone()]))
             }
         }
     }
