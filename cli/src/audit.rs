@@ -4,9 +4,9 @@ use std::fmt::{self, Display, Formatter};
 
 use clap::{Args, ValueEnum};
 use serde::Serialize;
+use sextant_control::moment::{time, truncate_to_seconds};
 use sextant_meta::{AuditClass, AuditRecord, MetaClient};
 
-use crate::events::{time, truncate_to_seconds};
 use crate::status::StatusError;
 use crate::table::{Table, or_dash};
 use crate::target::Ask;

@@ -2,9 +2,9 @@
 
 use std::fmt::{self, Display, Formatter};
 
-use chrono::DateTime;
 use clap::Args;
 use serde::Serialize;
+use sextant_control::moment::{time, truncate_to_seconds};
 use sextant_meta::{Event, MetaClient};
 
 use crate::status::StatusError;
@@ -41,17 +41,6 @@ pub(crate) async fn run(events: Events) -> Result<(), StatusError> {
     let shown = known.split_off(known.len().saturating_sub(last));
     let shown = shown.into_iter().map(|event| Shown { at: time(event.at_ms), event });
     Ok(ask.output.print(&Shows(shown.collect()))?)
-}
-
-/// Formats Unix time in milliseconds as an ISO 8601 UTC timestamp.
-pub(crate) fn time(at_ms: u64) -> String {
-    let at = i64::try_from(at_ms).ok().and_then(DateTime::from_timestamp_millis);
-    at.map_or_else(|| "-".to_owned(), |at| at.format("%Y-%m-%dT%H:%M:%S%.3fZ").to_string())
-}
-
-/// Shortens an ISO 8601 timestamp to whole seconds, for tables.
-pub(crate) fn truncate_to_seconds(at: &str) -> String {
-    at.get(..19).unwrap_or(at).replace('T', " ")
 }
 
 impl Display for Shows {

@@ -3,22 +3,19 @@
 //! | module | purpose |
 //! | --- | --- |
 //! | [`address`] | `HOST:PORT` in flags and files |
-//! | [`allocator`] | the global allocator |
 //! | [`logs`] | log filter and format |
-//! | [`roles`] | `sextant meta`, `segment`, `engine`, `router`: one server process, configured by flags or a TOML file |
+//! | [`roles`] | `sextant meta`, `segment`, `engine`, `router`, `controller`: one server process, configured by flags or a TOML file |
 //! | [`dev`] | `sextant dev`: all roles under one supervisor |
-//! | [`archive_key`] | options for the archive encryption key |
+//! | [`archive_key_flags`] | options for the archive encryption key |
+//! | [`cluster_file`] | `cluster.json`, where commands look up a development cluster |
 //! | [`certs`] | `sextant certs`: creates cluster certificates |
-//! | [`tls`] | options for TLS within the cluster |
 //! | [`status`] | `sextant status`: cluster overview |
 //! | [`health`] | `sextant health`: problems and remedies |
 //! | [`top`] | `sextant top`: live activity |
 //! | [`events`] | `sextant events`: cluster event log |
-//! | [`caretaker`] | repairs and archives volumes that no engine has open |
 //! | [`history`] | `sextant history`: the archive and restore points |
-//! | [`branch`] | `sextant clone`, `restore` and `rewind`: point-in-time recovery |
+//! | [`recovery`] | `sextant clone`, `restore` and `rewind`: point-in-time recovery |
 //! | [`managed`] | `sextant branch` and `endpoint`: volumes with a URL, whose engines run on demand |
-//! | [`controller`] | `sextant controller`: runs those engines, deletes expired branches, and serves the HTTP API |
 //! | [`region`] | `sextant region`: cross-region replication |
 //! | [`audit`] | `sextant audit`: the audit log |
 //! | [`inventory`] | `sextant node list`, `volume list` and `show`, `instance list` |
@@ -30,11 +27,14 @@
 //! | [`verify`] | `sextant verify`: checks the invariants of a live cluster |
 //! | [`check`] | `sextant check`: checks tables, indexes, constraints and stored definitions |
 //! | [`migrate`] | `sextant migrate`: moves a database in from PostgreSQL, and back |
-//! | [`progress`] | the progress line on stderr |
+//! | [`progress`] | progress and warnings on stderr |
 //! | [`replace`] | `sextant segment replace` and `revert`: moves a copy to another storage node |
 //! | [`upgrade`] | `sextant finish-upgrade`: raises the cluster's feature level |
 //! | [`volume`] | `sextant volume drop`: deletes a volume |
 //! | `sextant_bench` | `sextant bench`: comparative benchmarks |
+//!
+//! The operations on volumes and engines are in [`sextant_control`], and the steps of a migration in
+//! [`sextant_migrate`].
 //!
 //! Invariants: logic belongs in the lower crates wherever possible. Every error that reaches `main` is printed once, with advice,
 //! and becomes an exit code.
@@ -48,17 +48,14 @@ use sextant_resources::STACK_BYTES;
 use tokio::runtime::{Builder, Runtime};
 
 mod address;
-mod allocator;
-mod archive_key;
+mod archive_key_flags;
 mod audit;
 mod az;
-mod branch;
-mod caretaker;
 mod certs;
 mod change_key;
 mod check;
+mod cluster_file;
 mod config;
-mod controller;
 mod dev;
 mod events;
 mod health;
@@ -74,6 +71,7 @@ mod migrate;
 mod node;
 mod private_file;
 mod progress;
+mod recovery;
 mod region;
 #[cfg(test)]
 mod released;
@@ -82,7 +80,6 @@ mod roles;
 mod status;
 mod table;
 mod target;
-mod tls;
 mod top;
 mod upgrade;
 mod verify;
@@ -117,13 +114,13 @@ enum Verb {
     Migrate(migrate::Verb),
     /// Create, list, reset and delete branches: copies of a volume that have their own URL
     #[command(subcommand)]
-    Branch(managed::commands::BranchVerb),
+    Branch(managed::BranchVerb),
     /// List and change endpoints, which start a volume's engines on demand
     #[command(subcommand)]
-    Endpoint(managed::commands::EndpointVerb),
-    Clone(branch::CloneOf),
-    Restore(branch::Restore),
-    Rewind(branch::Rewind),
+    Endpoint(managed::EndpointVerb),
+    Clone(recovery::CloneOf),
+    Restore(recovery::Restore),
+    Rewind(recovery::Rewind),
     FinishUpgrade(upgrade::FinishUpgrade),
     /// Replicate volumes across regions, and switch or fail over between regions
     #[command(subcommand)]
@@ -198,11 +195,11 @@ fn main() -> ExitCode {
         return ExitCode::FAILURE;
     }
     let logs = cli.logs.or_from_file(match &cli.verb {
-        Verb::Meta(Meta { member, verb: None }) => member.config.as_deref(),
-        Verb::Segment(Segment { node, verb: None }) => node.config.as_deref(),
-        Verb::Engine(options) => options.config.as_deref(),
-        Verb::Router(options) => options.config.as_deref(),
-        Verb::Controller(options) => options.config.as_deref(),
+        Verb::Meta(Meta { member, verb: None }) => member.config.path(),
+        Verb::Segment(Segment { node, verb: None }) => node.config.path(),
+        Verb::Engine(options) => options.config.path(),
+        Verb::Router(options) => options.config.path(),
+        Verb::Controller(options) => options.config.path(),
         _ => None,
     });
     // These commands print only their result, which scripts read.
@@ -240,24 +237,24 @@ fn main() -> ExitCode {
         Verb::Audit(audit) => {
             on(Builder::new_current_thread(), |runtime| report(runtime.block_on(audit::run(audit))))
         }
-        Verb::Branch(verb) => on(Builder::new_current_thread(), |runtime| {
-            report(runtime.block_on(managed::commands::branch(verb)))
-        }),
-        Verb::Endpoint(verb) => on(Builder::new_current_thread(), |runtime| {
-            report(runtime.block_on(managed::commands::endpoint(verb)))
-        }),
+        Verb::Branch(verb) => {
+            on(Builder::new_current_thread(), |runtime| report(runtime.block_on(managed::branch(verb))))
+        }
+        Verb::Endpoint(verb) => {
+            on(Builder::new_current_thread(), |runtime| report(runtime.block_on(managed::endpoint(verb))))
+        }
         Verb::Controller(options) => on(Builder::new_current_thread(), |runtime| {
             roles::prepare("controller");
             roles::exit(runtime.block_on(roles::controller::run(options)))
         }),
         Verb::Clone(clone) => {
-            on(Builder::new_current_thread(), |runtime| report(runtime.block_on(branch::clone(clone))))
+            on(Builder::new_current_thread(), |runtime| report(runtime.block_on(recovery::clone(clone))))
         }
         Verb::Restore(restore) => {
-            on(Builder::new_current_thread(), |runtime| report(runtime.block_on(branch::restore(restore))))
+            on(Builder::new_current_thread(), |runtime| report(runtime.block_on(recovery::restore(restore))))
         }
         Verb::Rewind(rewind) => {
-            on(Builder::new_current_thread(), |runtime| report(runtime.block_on(branch::rewind(rewind))))
+            on(Builder::new_current_thread(), |runtime| report(runtime.block_on(recovery::rewind(rewind))))
         }
         Verb::FinishUpgrade(finish) => {
             on(Builder::new_current_thread(), |runtime| report(runtime.block_on(upgrade::run(finish))))
@@ -350,10 +347,10 @@ fn main() -> ExitCode {
         Verb::Certs(verb) => report(certs::run(verb)),
         Verb::Bench(arguments) => report(bench(&arguments)),
         Verb::Engine(options) => {
-            allocator::purge_promptly();
+            sextant_allocator::purge_promptly();
             on_large_stacks(|runtime| {
                 roles::prepare("engine");
-                usage::set_memory_release_hook(allocator::collect);
+                usage::set_memory_release_hook(sextant_allocator::collect);
                 roles::exit(runtime.block_on(roles::engine::run(*options)))
             })
         }

@@ -3,6 +3,8 @@
 use std::io::{IsTerminal, Write, stderr};
 use std::time::{Duration, Instant};
 
+use sextant_control::notices::Notices;
+
 use crate::table::printable;
 
 /// Moves to the start of the line and clears it.
@@ -36,4 +38,9 @@ impl Progress {
             let _ = write!(stderr(), "{CLEAR_LINE}");
         }
     }
+}
+
+/// Returns a receiver that prints an operation's warnings and progress on stderr.
+pub(crate) fn notices() -> Notices {
+    Notices::new(|message| eprintln!("sextant: {message}"))
 }

@@ -3,6 +3,7 @@
 use std::fmt::{self, Display, Formatter};
 
 pub(crate) use sextant_node::printable::printable;
+pub(crate) use sextant_node::units::bytes;
 
 /// Formats a count with its noun, which takes an "s" unless the count is 1.
 pub(crate) fn counted(count: impl Display, noun: &str) -> String {
@@ -53,17 +54,6 @@ pub(crate) fn or_dash(value: Option<impl Display>) -> String {
     value.map_or_else(|| "-".to_owned(), |value| value.to_string())
 }
 
-/// Formats a byte count in the unit that needs at most four digits.
-pub(crate) fn bytes(count: u64) -> String {
-    let units = ["B", "KiB", "MiB", "GiB", "TiB"];
-    let (mut value, mut unit) = (count, 0);
-    while value >= 10_000 && unit + 1 < units.len() {
-        value /= 1024;
-        unit += 1;
-    }
-    format!("{value} {}", units[unit])
-}
-
 #[cfg(test)]
 mod tests {
     use super::*;
@@ -74,13 +64,5 @@ mod tests {
         table.row(["a-long-name".to_owned(), "up".to_owned()]);
         table.row(["b\u{1b}[2J".to_owned(), or_dash(None::<u8>)]);
         assert_eq!(table.to_string(), "NAME         STATE\na-long-name  up\nb\\u{1b}[2J   -\n");
-    }
-
-    #[test]
-    fn sizes_keep_their_digits() {
-        assert_eq!(
-            [bytes(0), bytes(9_999), bytes(10_240), bytes(5 << 40)],
-            ["0 B", "9999 B", "10 KiB", "5120 GiB"]
-        );
     }
 }

@@ -1,18 +1,19 @@
 //! Options shared by the administration commands: which cluster to contact, output format and dry run.
 
+use std::fmt::{self, Display, Formatter};
 use std::net::SocketAddr;
 use std::path::{Path, PathBuf};
 
 use clap::{Args, ValueEnum};
 use serde::Serialize;
+use sextant_control::Consent;
 use sextant_meta::MetaClient;
 use sextant_node::cluster_transport;
 use sextant_node::cluster_transport::Mode;
 use sextant_node::pem::TlsError;
 
 use crate::address::{Address, LookupError};
-use crate::dev::cluster_file::ClusterFile;
-use crate::dev::{DEFAULT_DATA, DevError};
+use crate::cluster_file::{ClusterFile, ClusterFileError, DEFAULT_DATA};
 
 /// Options that locate a cluster's metadata group.
 #[derive(Debug, Clone, Args)]
@@ -38,13 +39,27 @@ pub(crate) enum Output {
     Json,
 }
 
+/// The text form of a library's result, for which this crate cannot implement `Display`.
+pub(crate) trait Render: Serialize {
+    fn render(&self, f: &mut Formatter<'_>) -> fmt::Result;
+}
+
 impl Output {
     /// Prints `report` to stdout as text or JSON.
-    pub(crate) fn print(self, report: &(impl Serialize + std::fmt::Display)) -> std::io::Result<()> {
+    pub(crate) fn print(self, report: &(impl Serialize + Display)) -> std::io::Result<()> {
+        self.print_either(report, report)
+    }
+
+    /// Like [`Output::print`], for a library's result.
+    pub(crate) fn render(self, report: &impl Render) -> std::io::Result<()> {
+        self.print_either(&fmt::from_fn(|f| report.render(f)), report)
+    }
+
+    fn print_either(self, text: &dyn Display, json: &impl Serialize) -> std::io::Result<()> {
         use std::io::Write;
         let text = match self {
-            Output::Text => report.to_string(),
-            Output::Json => json_text(report)?,
+            Output::Text => text.to_string(),
+            Output::Json => json_text(json)?,
         };
         writeln!(std::io::stdout(), "{}", text.trim_end())
     }
@@ -84,6 +99,15 @@ pub(crate) struct Change {
 }
 
 impl Change {
+    /// Combines `--dry-run` with a command's `--yes`.
+    pub(crate) fn consent(&self, yes: bool) -> Consent {
+        match (self.dry_run, yes) {
+            (true, _) => Consent::DryRun,
+            (false, true) => Consent::Given,
+            (false, false) => Consent::Missing,
+        }
+    }
+
     /// Returns a metadata client that identifies the operator for the audit log.
     pub(crate) fn client(&self) -> Result<MetaClient, TargetError> {
         Ok(MetaClient::new(self.ask.target.addresses()?).with_operator(&operator()))
@@ -95,7 +119,7 @@ impl Change {
 #[non_exhaustive]
 pub(crate) enum TargetError {
     #[error(transparent)]
-    File(#[from] DevError),
+    File(#[from] ClusterFileError),
     #[error("--tls-dir: {0}")]
     Tls(#[from] TlsError),
     #[error("--meta: {0}")]

@@ -23,8 +23,7 @@ use crate::front::EngineStatus;
 use crate::server::activity::{Activity, State};
 use crate::server::{Limits, Server};
 use crate::session::{Interrupt, Session, Settings, TerminationReason};
-use crate::wire::cursor::Cursor;
-use crate::wire::{EncodingConverter, Frame, MessageError, Wire, WireError};
+use crate::wire::{EncodingConverter, Frame, Wire, WireError};
 use crate::{EngineConfig, auth};
 
 #[rustfmt::skip]
@@ -47,12 +46,6 @@ impl Authenticator {
     pub fn plain() -> Arc<Authenticator> { Self::without_rules_or_tls() }
     #[deprecated(since = "0.3.0", note = "renamed to `watch_files`")]
     pub async fn watch(self: Arc<Authenticator>) -> Infallible { self.watch_files().await }
-}
-
-#[rustfmt::skip]
-impl<'a> Cursor<'a> {
-    #[deprecated(since = "0.3.0", note = "renamed to `expect_end`")]
-    pub fn end(self) -> Result<(), MessageError> { self.expect_end() }
 }
 
 #[rustfmt::skip]

@@ -30,7 +30,6 @@ const POINTS_PER_ROLE_MAX: usize = 4;
 
 /// The seconds from the Unix epoch (1970) to PostgreSQL's epoch (2000).
 pub(crate) const EPOCH: i64 = 946_684_800;
-const IO_ERROR: &str = "58030";
 const INSUFFICIENT_RESOURCES: &str = "53000";
 
 /// A log position in this volume or in a volume from which it was cloned or restored, with that volume's identity.
@@ -149,7 +148,7 @@ fn point_error(error: PointError) -> SqlError {
             message,
         )
         .detail(format!("The archive has {} to {}.", time(first), time(last))),
-        error => SqlError::new(IO_ERROR, format!("{message}: {error}")),
+        error => SqlError::new(sqlstate::IO_ERROR, format!("{message}: {error}")),
     }
 }
 

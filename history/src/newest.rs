@@ -11,6 +11,7 @@ use std::collections::BinaryHeap;
 use sextant_redo::points::ContiguousChain;
 use sextant_redo::{Lsn, RecordLinks};
 
+use crate::archive::LocalFuture;
 use crate::list::RunList;
 use crate::page::GroupHistory;
 use crate::run::ReadError;
@@ -46,8 +47,8 @@ impl Records<'_, '_> {
 
 impl VolumeHistory<'_> {
     /// Returns the highest LSN up to which all groups are archived.
-    pub async fn newest_point(&self) -> Result<Lsn, VolumeHistoryError> {
-        self.newest_point_within_budget(u64::MAX).await
+    pub fn newest_point(&self) -> LocalFuture<'_, Result<Lsn, VolumeHistoryError>> {
+        Box::pin(async move { self.newest_point_within_budget(u64::MAX).await })
     }
 
     /// Returns the LSN from which the archived log of every group is contiguous. The record chain cannot be followed across a gap,
@@ -59,12 +60,14 @@ impl VolumeHistory<'_> {
 
     /// Like [`VolumeHistory::newest_point`], but stops after reading about `bytes` of runs, and so may return
     /// a lower LSN.
-    pub async fn newest_point_within_budget(&self, bytes: u64) -> Result<Lsn, VolumeHistoryError> {
-        self.check_first_group()?;
-        let first = self.first();
-        let whole = first.list().whole.unwrap_or(first.beginning());
-        let Some(above) = self.chain_start(whole).await? else { return Ok(whole) };
-        Ok(self.follow_chain(above, Lsn::MAX, bytes).await?.0)
+    pub fn newest_point_within_budget(&self, bytes: u64) -> LocalFuture<'_, Result<Lsn, VolumeHistoryError>> {
+        Box::pin(async move {
+            self.check_first_group()?;
+            let first = self.first();
+            let whole = first.list().whole.unwrap_or(first.beginning());
+            let Some(above) = self.chain_start(whole).await? else { return Ok(whole) };
+            Ok(self.follow_chain(above, Lsn::MAX, bytes).await?.0)
+        })
     }
 
     /// Returns the consistency point from which the record chain can be followed: the first known one that is

@@ -7,7 +7,7 @@ use bytes::Bytes;
 use serde::Serialize;
 use sextant_redo::{BranchCopyMode, ClusterId, Lsn, NodeId, Origin, PgId, SegmentId, VolumeId};
 
-use crate::archive::{Archive, ArchiveError, ObjectInfo};
+use crate::archive::{Archive, ArchiveError, LocalFuture, ObjectInfo};
 use crate::list::{
     DocumentError, NewestVersion, RunList, StoredNames, VolumeDescription, read_newest, read_newest_in,
 };
@@ -185,33 +185,35 @@ pub async fn verify(archive: &dyn Archive, group: Group) -> Result<Option<Verify
 
 /// Verifies every group of a volume as [`verify`] does, and checks that no group, description or origin is missing. A lost group
 /// gets a report too. Faults that belong to no known group are reported with group 0.
-pub async fn verify_volume(
+pub fn verify_volume(
     archive: &dyn Archive,
     of: (ClusterId, VolumeId),
-) -> Result<Vec<VerifyReport>, DocumentError> {
-    let mut reports = BTreeMap::new();
-    for group in list_volume_groups(archive, of).await? {
-        reports.extend(verify(archive, group).await?.map(|report| (group.segment.pg, report)));
-    }
-    let is_intact = reports.values().all(|report| report.faults.is_empty());
-    let mut faults = match VolumeHistory::open(archive, of).await {
-        Ok(history) => missing_groups(&history, is_intact).await,
-        Err(VolumeHistoryError::Archive(error)) => return Err(error.into()),
-        Err(VolumeHistoryError::Document(error)) => return Err(error),
-        // The volume has no description or no log yet.
-        Err(_) => Vec::new(),
-    };
-    faults.extend(missing_description_or_origin(archive, of).await?.map(|fault| (PgId(0), fault)));
-    for (pg, fault) in faults {
-        let unlisted = || {
-            let group = Group { cluster: of.0, segment: SegmentId { volume: of.1, pg } };
-            let none = NewestVersion { number: 0, document: RunList::empty(NodeId(0), Lsn::ZERO) };
-            let survey = GroupSummary { from: None, ..GroupSummary::new(group, &none) };
-            VerifyReport { survey, pages: 0, faults: Vec::new() }
+) -> LocalFuture<'_, Result<Vec<VerifyReport>, DocumentError>> {
+    Box::pin(async move {
+        let mut reports = BTreeMap::new();
+        for group in list_volume_groups(archive, of).await? {
+            reports.extend(verify(archive, group).await?.map(|report| (group.segment.pg, report)));
+        }
+        let is_intact = reports.values().all(|report| report.faults.is_empty());
+        let mut faults = match VolumeHistory::open(archive, of).await {
+            Ok(history) => missing_groups(&history, is_intact).await,
+            Err(VolumeHistoryError::Archive(error)) => return Err(error.into()),
+            Err(VolumeHistoryError::Document(error)) => return Err(error),
+            // The volume has no description or no log yet.
+            Err(_) => Vec::new(),
         };
-        reports.entry(pg).or_insert_with(unlisted).fault(fault);
-    }
-    Ok(reports.into_values().collect())
+        faults.extend(missing_description_or_origin(archive, of).await?.map(|fault| (PgId(0), fault)));
+        for (pg, fault) in faults {
+            let unlisted = || {
+                let group = Group { cluster: of.0, segment: SegmentId { volume: of.1, pg } };
+                let none = NewestVersion { number: 0, document: RunList::empty(NodeId(0), Lsn::ZERO) };
+                let survey = GroupSummary { from: None, ..GroupSummary::new(group, &none) };
+                VerifyReport { survey, pages: 0, faults: Vec::new() }
+            };
+            reports.entry(pg).or_insert_with(unlisted).fault(fault);
+        }
+        Ok(reports.into_values().collect())
+    })
 }
 
 /// Returns a fault for each lost group. If none is known and all runs are intact, searches the whole record chain for a break.

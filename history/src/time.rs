@@ -9,6 +9,7 @@ use std::cmp::Reverse;
 
 use sextant_redo::Lsn;
 
+use crate::archive::LocalFuture;
 use crate::list::RunInfo;
 use crate::page::GroupHistory;
 use crate::run::MICROS_PER_SECOND;
@@ -35,30 +36,32 @@ impl<'a> VolumeHistory<'a> {
     ///
     /// # Errors
     /// [`VolumeHistoryError::NoSuchTime`] if the log of that time was deleted or never archived.
-    pub async fn position_at_time(&self, micros: u64) -> Result<TimePosition, VolumeHistoryError> {
-        let (beginning, newest) = (self.first().beginning(), self.newest_point().await?);
-        let (mut point, mut is_exact) = self.last_sealed_before(micros).await?;
-        // So far, `point` is based only on the run lists already loaded. Load the lists of groups with later
-        // log, and search again.
-        let known = self.groups.loaded().count();
-        self.read_lists_from(point).await?;
-        if self.groups.loaded().count() > known {
-            (point, is_exact) = self.last_sealed_before(micros).await?;
-        }
-        if !is_exact {
-            point = point.max(self.by_whole_seconds(micros, newest).await?);
-        }
-        let point = point.max(beginning).min(newest);
-        // If log is missing directly after this LSN, it may have held commits from before the requested time.
-        let hides =
-            |group: &GroupHistory<'_>| group.list().gaps().any(|[from, to]| from <= point && point < to);
-        if self.groups.loaded().any(hides) {
-            return Err(self.time_not_covered_error());
-        }
-        Ok(match point {
-            point if point == newest => TimePosition::AfterLast(point),
-            point if point == beginning => TimePosition::BeforeFirst,
-            point => TimePosition::At(point),
+    pub fn position_at_time(&self, micros: u64) -> LocalFuture<'_, Result<TimePosition, VolumeHistoryError>> {
+        Box::pin(async move {
+            let (beginning, newest) = (self.first().beginning(), self.newest_point().await?);
+            let (mut point, mut is_exact) = self.last_sealed_before(micros).await?;
+            // So far, `point` is based only on the run lists already loaded. Load the lists of groups with later
+            // log, and search again.
+            let known = self.groups.loaded().count();
+            self.read_lists_from(point).await?;
+            if self.groups.loaded().count() > known {
+                (point, is_exact) = self.last_sealed_before(micros).await?;
+            }
+            if !is_exact {
+                point = point.max(self.by_whole_seconds(micros, newest).await?);
+            }
+            let point = point.max(beginning).min(newest);
+            // If log is missing directly after this LSN, it may have held commits from before the requested time.
+            let hides =
+                |group: &GroupHistory<'_>| group.list().gaps().any(|[from, to]| from <= point && point < to);
+            if self.groups.loaded().any(hides) {
+                return Err(self.time_not_covered_error());
+            }
+            Ok(match point {
+                point if point == newest => TimePosition::AfterLast(point),
+                point if point == beginning => TimePosition::BeforeFirst,
+                point => TimePosition::At(point),
+            })
         })
     }
 
@@ -102,29 +105,31 @@ impl<'a> VolumeHistory<'a> {
 
     /// Returns a time (Unix time in microseconds) at which the volume was at LSN `point`, or `None` if the archive has no times
     /// for it.
-    pub async fn time_at_lsn(&self, point: Lsn) -> Result<Option<u64>, VolumeHistoryError> {
-        self.read_lists_from(point).await?;
-        let covers = |run: &RunInfo| run.seconds.is_some() && run.from < point && point <= run.to;
-        let mut runs: Vec<_> = self.runs().filter(|(_, run)| covers(run)).collect();
-        runs.sort_by_key(|(_, run)| run.to);
-        let mut nearest = None;
-        for (group, run) in runs {
-            let times = group.seal_times(run).await?;
-            if times.start_lsn >= point {
-                let seconds = group.seconds_of(run).await?;
-                let second = seconds.iter().rfind(|second| second.cpl <= point).or(seconds.first());
-                return Ok(second.map(|second| (u64::from(second.second) + 1) * MICROS_PER_SECOND));
+    pub fn time_at_lsn(&self, point: Lsn) -> LocalFuture<'_, Result<Option<u64>, VolumeHistoryError>> {
+        Box::pin(async move {
+            self.read_lists_from(point).await?;
+            let covers = |run: &RunInfo| run.seconds.is_some() && run.from < point && point <= run.to;
+            let mut runs: Vec<_> = self.runs().filter(|(_, run)| covers(run)).collect();
+            runs.sort_by_key(|(_, run)| run.to);
+            let mut nearest = None;
+            for (group, run) in runs {
+                let times = group.seal_times(run).await?;
+                if times.start_lsn >= point {
+                    let seconds = group.seconds_of(run).await?;
+                    let second = seconds.iter().rfind(|second| second.cpl <= point).or(seconds.first());
+                    return Ok(second.map(|second| (u64::from(second.second) + 1) * MICROS_PER_SECOND));
+                }
+                let batch = times.batch_times.iter().find(|batch| batch.last_consistency_point >= point);
+                nearest = nearest
+                    .into_iter()
+                    .chain(batch.map(|batch| (batch.last_consistency_point, batch.sealed_at_micros)))
+                    .min();
+                if nearest.is_some_and(|(last, _)| last == point) {
+                    break;
+                }
             }
-            let batch = times.batch_times.iter().find(|batch| batch.last_consistency_point >= point);
-            nearest = nearest
-                .into_iter()
-                .chain(batch.map(|batch| (batch.last_consistency_point, batch.sealed_at_micros)))
-                .min();
-            if nearest.is_some_and(|(last, _)| last == point) {
-                break;
-            }
-        }
-        Ok(nearest.map(|(_, micros)| micros + 1))
+            Ok(nearest.map(|(_, micros)| micros + 1))
+        })
     }
 
     /// Returns the earliest and the latest time (Unix time in microseconds) to which the volume can be restored from its own log.

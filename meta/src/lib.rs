@@ -63,10 +63,11 @@ pub use error::{MetaError, Result};
 pub use facts::{FAILOVER_ALERT_THRESHOLD, FAILOVER_WINDOW, name_swaps_of, recent_failover_counts};
 pub use server::run;
 pub use sextant_redo::Origin;
+pub use sextant_redo::groups::{Member, PgInfo, Replacement};
 pub use state::{AuditClass, AuditRecord, EncryptionState, Event};
 pub use types::{
-    Candidate, CandidateReply, ClusterView, LeaseGrant, LeaseRenewal, Member, MemberChange, MemberChangePlan,
-    MetaMember, NodeInfo, PgInfo, Replacement, Standby, Switchover, VolumeEngines, VolumeInfo, WriterInfo,
+    Candidate, CandidateReply, ClusterView, LeaseGrant, LeaseRenewal, MemberChange, MemberChangePlan,
+    MetaMember, NodeInfo, Standby, Switchover, VolumeEngines, VolumeInfo, WriterInfo,
 };
 
 // Names that release 0.2.0 exported.

@@ -4,9 +4,10 @@ use std::collections::BTreeMap;
 use std::net::SocketAddr;
 
 use serde::{Deserialize, Serialize};
+use sextant_redo::groups::PgInfo;
 use sextant_redo::{
-    AzId, ClusterId, FeatureLevel, Geometry, GeometryEpoch, MembershipEpoch, NodeId, Origin, PgId,
-    SegmentKind, SegmentLayout, VolumeEpoch, VolumeId,
+    AzId, ClusterId, FeatureLevel, Geometry, GeometryEpoch, NodeId, Origin, PgId, SegmentLayout, VolumeEpoch,
+    VolumeId,
 };
 
 use crate::promotion::CandidateStatus;
@@ -38,54 +39,6 @@ pub struct NodeInfo {
     /// The remaining seconds of the node's maintenance window, during which it is not replaced even if it is silent.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub maintenance_s: Option<u64>,
-}
-
-/// One member of a protection group: a storage node that holds a segment.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
-pub struct Member {
-    pub node: NodeId,
-    /// The node's availability zone.
-    pub az: AzId,
-    /// The node's current address.
-    pub addr: SocketAddr,
-    /// Whether a writer has reported that the segment exists on the node.
-    pub created: bool,
-    /// Whether the segment is full (log and pages) or a tail (log only).
-    #[serde(default, skip_serializing_if = "SegmentKind::is_full")]
-    pub kind: SegmentKind,
-}
-
-/// A protection group and the nodes that hold its segments.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
-pub struct PgInfo {
-    /// The protection group's number within the volume.
-    pub pg: PgId,
-    /// The membership epoch, incremented by each step of a membership change.
-    pub membership: MembershipEpoch,
-    /// Six members on distinct nodes, two in each availability zone, followed by the successors of members that are being
-    /// replaced.
-    pub members: Vec<Member>,
-    /// The replacements in progress, at most two. Choosing the old or the new node of each replacement gives
-    /// up to four member sets, and a write needs a quorum in *every* set (P18 section 4.1): 4 of 6 or, in a
-    /// volume with tail segments, all full segments.
-    #[serde(default)]
-    pub replacements: Vec<Replacement>,
-    /// Former members that have not yet reported that their segment is deleted.
-    #[serde(default)]
-    pub former: Vec<NodeId>,
-}
-
-/// A replacement of one protection group member by another node. Both are members until it is finished or reverted.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
-pub struct Replacement {
-    /// The member that is being replaced.
-    pub old: NodeId,
-    /// The successor: a node in the same availability zone that held no segment of this group when it was chosen.
-    pub new: NodeId,
-    /// Whether a writer has reported that the successor has all of the group's durable log.
-    pub hydrated: bool,
-    /// Whether the metadata leader started the replacement automatically, because the old node was silent for too long.
-    pub automatic: bool,
 }
 
 /// The engine that was granted a volume's writer lease.

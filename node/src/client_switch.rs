@@ -7,6 +7,9 @@
 //!
 //! The body is a list of zero-terminated strings: the secret, the client's address, `1` or `0` for each of `resets_settings` and
 //! `replaces_statements`, the sequence values, and then three strings for each statement.
+//!
+//! A message with an empty secret only hands over the prepared statements of a session that moves to this
+//! engine: either all named ones, or the unnamed one. It needs no pool, but [`crate::router_protocol`].
 
 use std::net::SocketAddr;
 

@@ -44,6 +44,7 @@ pub mod statement;
 #[doc(hidden)]
 pub mod testing;
 pub mod tries;
+pub mod units;
 pub mod usage;
 
 /// A boxed future.

@@ -12,6 +12,7 @@
 //! | [`batch_name`] | names for batches in process logs |
 //! | [`mod@apply`] | `apply(record, page)`, which never panics |
 //! | [`segments`] | full segments (log and pages) and tail segments (log only) |
+//! | [`groups`] | the members of protection groups, and their compact encoding |
 //! | [`truncation`] | log ranges that were voided when a volume was opened |
 //! | [`level`] | feature levels for mixed-version clusters |
 //! | [`points`] | computes VCL and VDL from record links |
@@ -31,6 +32,7 @@ pub mod codec;
 mod deprecated;
 pub mod excerpt;
 pub mod frame;
+pub mod groups;
 pub mod ids;
 pub mod level;
 pub mod mtr;

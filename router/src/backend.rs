@@ -6,15 +6,16 @@ use std::time::Duration;
 
 use bytes::{Buf, BufMut, Bytes};
 use sextant_node::router_protocol::{COMMIT_POSITION_TAG, ReceiptReport};
+use sextant_pgwire::packet::{self, HEADER, is_fatal, message};
 use tokio::time::timeout;
 
 use crate::conn::Conn;
 use crate::conversation::Link;
 use crate::engines::{Engine, SessionSlot};
+use crate::errors::{RouterError, is_engine_end};
 use crate::keys::CancelTarget;
 use crate::login::{AuthResponse, Login};
 use crate::opening::{OpenError, Opening};
-use crate::packet::{self, HEADER, RouterError, is_engine_end, is_fatal, message};
 use crate::session_state::{ParameterKind, SessionState};
 
 /// Timeout for each reply during startup. It is needed because a paused engine's port still accepts connections.
@@ -154,7 +155,8 @@ impl Backend {
                         return Ok(StartupOutcome::ClientGone);
                     }
                     if asks_client(kind) {
-                        let Ok(reported) = client.message(packet::STARTUP_BYTES_MAX).await else {
+                        let Ok(reported) = client.message(sextant_pgwire::startup::PACKET_BYTES_MAX).await
+                        else {
                             return Ok(StartupOutcome::ClientGone);
                         };
                         self.conn.send(reported);
@@ -194,7 +196,7 @@ impl Backend {
 
     /// Tells the engine the position of the client's last commit, if the engine can take it.
     pub(crate) fn set_commit_position(&mut self, lsn: u64) {
-        if self.link.volume.is_some() {
+        if self.link.reports_outcomes() {
             self.conn.send(message(COMMIT_POSITION_TAG, |out| out.put_u64(lsn)));
         }
     }

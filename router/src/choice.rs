@@ -2,8 +2,9 @@
 
 use bytes::Bytes;
 use sextant_node::sql_startup::{VOLUME_PARAMETER, parse_options};
+use sextant_pgwire::packet;
 
-use crate::packet::{self, RouterError};
+use crate::errors::RouterError;
 use crate::run::RouterOptions;
 
 /// Separates a database from its volume, as in `shop--test`. Unlike `@`, it means nothing to any parser of URLs.

@@ -6,10 +6,9 @@ use std::io::{self, ErrorKind, IoSlice, Read, Write};
 use std::task::{Context, Poll};
 
 use bytes::{Buf, Bytes, BytesMut};
+use sextant_pgwire::packet::{self, InvalidMessage};
 use tokio::io::Interest;
 use tokio::net::TcpStream;
-
-use crate::packet::{self, InvalidMessage};
 
 /// The least and the most buffer space reserved for a read, in bytes. Most clients never need more than the least.
 const READ_MIN: usize = 1024;

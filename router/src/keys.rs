@@ -8,12 +8,11 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use parking_lot::Mutex;
+use sextant_pgwire::packet;
 use tokio::io::{AsyncReadExt, AsyncWriteExt};
 use tokio::net::TcpStream;
 use tokio::sync::Notify;
 use tokio::time::timeout;
-
-use crate::packet;
 
 /// Timeout for an engine to process a cancel request.
 const TIMEOUT: Duration = Duration::from_secs(3);

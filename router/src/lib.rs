@@ -18,7 +18,7 @@
 //! | `login` | authenticates a moved session without its client |
 //! | `tunnel` | relays connections that cannot move, byte for byte |
 //! | `keys` | cancel keys |
-//! | `packet`, `conn` | PostgreSQL's message framing; buffered sockets |
+//! | `errors`, `conn` | the router's and the engines' errors; buffered sockets |
 //! | `metrics` | Prometheus metrics |
 //!
 //! Invariants: the router never decides which engine writes; a session never stays on a writer whose epoch has been superseded; a
@@ -30,11 +30,11 @@ mod conn;
 mod conversation;
 mod deprecated;
 mod engines;
+mod errors;
 mod keys;
 mod login;
 mod metrics;
 mod opening;
-mod packet;
 mod pool;
 pub mod run;
 mod session;

@@ -20,9 +20,8 @@ use rustls::crypto::hpke::{EncapsulatedSecret, Hpke, HpkePrivateKey};
 use sextant_node::router_key::HPKE_INFO;
 pub(crate) use sextant_node::router_key::ROUTER_KEY_PARAMETER;
 use sextant_node::router_protocol::GRANT_REQUEST;
-use sextant_values::password::{Key, hash, hmac_sha256};
-
-use crate::packet::{message, put_text, text};
+use sextant_pgwire::packet::{message, put_text, text};
+use sextant_pgwire::password::{Key, hash, hmac_sha256};
 
 /// The size of an X25519 public key.
 const PUBLIC_BYTES: usize = 32;
@@ -139,7 +138,7 @@ mod tests {
     use rustls::crypto::hpke::HpkePublicKey;
 
     use super::*;
-    use crate::packet::HEADER;
+    use sextant_pgwire::packet::HEADER;
 
     #[test]
     fn a_sealed_key_is_for_one_router() {

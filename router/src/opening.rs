@@ -8,12 +8,13 @@ use bytes::{Buf, Bytes};
 use rustls::pki_types::CertificateDer;
 use sextant_node::router_protocol::RESUME;
 use sextant_node::sql_startup::NO_BINDING_PARAMETER;
+use sextant_pgwire::packet;
 use tokio::net::TcpStream;
 use tokio::time::timeout;
 
 use crate::conn::Conn;
 use crate::engines::Engine;
-use crate::packet::{self, RouterError};
+use crate::errors::RouterError;
 use crate::tls::WatchedTls;
 
 /// Timeout for connecting, including the TLS handshake. It is needed because a paused engine's port still accepts connections.

@@ -13,14 +13,14 @@ use std::time::{Duration, Instant};
 
 use bytes::Bytes;
 use parking_lot::Mutex;
-use sextant_values::password::Key;
+use sextant_pgwire::password::Key;
 use tokio::sync::{OwnedSemaphorePermit, Semaphore};
 
 use crate::backend::Backend;
 use crate::choice::parameter;
+use crate::errors::RouterError;
 use crate::metrics::{self, GaugeGuard};
 use crate::opening::Opening;
-use crate::packet::RouterError;
 use crate::run::RouterPort;
 use crate::session_state::{Digests, SessionState};
 

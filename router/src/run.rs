@@ -14,9 +14,9 @@ use tokio::time::{sleep, timeout};
 
 use crate::conn::Conn;
 use crate::engines::{Engine, State};
+use crate::errors::RouterError;
 use crate::keys::CancelKeys;
 use crate::login::Recipient;
-use crate::packet::RouterError;
 use crate::pool::PoolLimits;
 use crate::tls::{TlsFiles, WatchedTls};
 use crate::volumes::{Volume, Volumes};

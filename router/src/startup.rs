@@ -6,14 +6,15 @@ use std::time::Duration;
 
 use bytes::Bytes;
 use sextant_node::proxy::ProxiedClient;
+use sextant_pgwire::packet::{self, InitialPacket};
 use tokio::net::TcpStream;
 use tokio::time::timeout;
 
 use crate::choice::choose_volume;
 use crate::conn::Conn;
+use crate::errors::RouterError;
 use crate::keys::{CancelTarget, FIRST_PROCESS_ID};
 use crate::opening::Opening;
-use crate::packet::{self, InitialPacket, RouterError};
 use crate::run::{Route, Router, RouterPort};
 use crate::session::Session;
 use crate::tls::Tls;

@@ -10,8 +10,8 @@ use tokio::time::{Duration, timeout};
 
 use crate::conn::Conn;
 use crate::engines::{Advice, Engine};
+use crate::errors::RouterError;
 use crate::opening::{OpenError, Opening};
-use crate::packet::RouterError;
 use crate::run::Route;
 
 /// Timeout for an engine to answer the first packet.

@@ -12,7 +12,7 @@ use sextant_redo::{VolumeEpoch, VolumeId};
 use tokio::task::AbortHandle;
 
 use crate::engines::Engines;
-use crate::packet::RouterError;
+use crate::errors::RouterError;
 use crate::pool::Pools;
 use crate::run::RouterConfig;
 

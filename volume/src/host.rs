@@ -20,18 +20,10 @@ use bytes::BytesMut;
 use rustix::time::{ClockId, clock_gettime};
 use sextant_node::cluster_transport;
 use sextant_node::cluster_transport::Stream;
+pub use sextant_volume_interface::clock::{Clock, Moment};
 
 /// A boxed future that is not `Send`.
 pub type LocalFuture<'a, T> = Pin<Box<dyn Future<Output = T> + 'a>>;
-
-/// A point in time, measured from an arbitrary origin that is fixed for the host's lifetime.
-pub type Moment = Duration;
-
-/// The host's clock, usable from every thread of the process.
-pub trait Clock: Send + Sync {
-    /// Returns the current time. It never goes back, and it advances while the machine is suspended, as leases require.
-    fn now(&self) -> Moment;
-}
 
 /// The clock, timers, tasks and connections that the driver uses from its single thread.
 pub trait Host {

@@ -7,21 +7,15 @@ mod copied_log;
 mod deprecated;
 pub mod directory;
 mod driver;
-mod error;
-mod feed;
 pub mod follow;
 mod group_commit;
 mod hand_over;
 pub mod host;
 mod images;
-mod lag_bound;
-mod lease;
 mod log;
 mod log_quota;
 mod lost;
 pub mod membership;
-#[cfg(feature = "memory")]
-pub mod memory;
 mod metrics;
 mod open;
 mod outages;
@@ -31,7 +25,6 @@ pub mod recovery;
 mod renewer;
 mod rounds;
 pub mod status;
-mod store;
 #[cfg(test)]
 mod testing;
 #[cfg(test)]
@@ -41,12 +34,14 @@ mod tuning;
 mod volume;
 
 pub use candidacy::Candidacy;
-pub use error::VolumeError;
-pub use feed::{Feed, FeedCursor, FollowerLagError};
-pub use images::{FilteredPagesFuture, PageImage};
 pub use open::{IfMissing, LAL_BYTES, OpenOptions, OpenReport, OpenResult, Opener, WriteGrant};
 pub use sextant_node::{BoxFuture, statement};
-pub use store::{LogStore, OpenTransaction, Reservation};
+#[cfg(feature = "memory")]
+pub use sextant_volume_interface::memory;
+pub use sextant_volume_interface::{
+    Feed, FeedCursor, FilteredPagesFuture, FollowerLagError, LogStore, OpenTransaction, PageImage,
+    Reservation, VolumeError,
+};
 pub use tuning::Tuning;
 pub use volume::Volume;
 

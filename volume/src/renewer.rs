@@ -10,13 +10,13 @@ use std::time::Duration;
 
 use sextant_meta::MetaError;
 use sextant_redo::{VolumeEpoch, VolumeId};
+use sextant_volume_interface::Lease;
 use tokio::sync::{oneshot, watch};
 
 use crate::VolumeError;
 use crate::directory::{Instance, MetadataService, from_meta};
 use crate::hand_over::HandOver;
 use crate::host::{Host, Moment, TokioHost};
-use crate::lease::Lease;
 
 /// The number of renewals per lease period, so that some may be late.
 const RENEWALS: u32 = 3;

@@ -1,19 +1,18 @@
 //! Starts, monitors and signals one process of a development cluster.
 
-use std::fs::{File, OpenOptions};
+use std::fs::File;
 use std::io::{self, Read, Seek, SeekFrom};
 use std::path::Path;
 use std::process::{ExitStatus, Stdio};
 use std::time::{Duration, Instant};
 
+use sextant_control::log_file::open_log;
 use tokio::process::Command;
 use tokio::sync::mpsc;
 
 use super::SupervisorOptions;
 use super::layout::{ChildSpec, Layout};
 
-/// Size in bytes above which a log is rotated when its process restarts. One old log is retained.
-const LOG_BYTES_MAX: u64 = 64 << 20;
 /// Number of bytes at the end of a log that are searched for its last line.
 const LOG_TAIL_BYTES: u64 = 4096;
 /// Initial restart delay. It doubles up to [`BACKOFF_MAX`] until the process stays up for [`STEADY`].
@@ -96,14 +95,6 @@ impl Child {
         // SAFETY: kill touches no memory. The pid belongs to a child whose exit has not been reported yet.
         unsafe { libc::kill(pid, signal) };
     }
-}
-
-/// Opens a log for appending, after rotating it if it is large.
-pub(crate) fn open_log(path: &Path) -> io::Result<File> {
-    if std::fs::metadata(path).is_ok_and(|meta| meta.len() > LOG_BYTES_MAX) {
-        std::fs::rename(path, path.with_extension("log.old"))?;
-    }
-    OpenOptions::new().create(true).append(true).open(path)
 }
 
 /// Returns the last non-empty line of a log, for the message about an exited process.

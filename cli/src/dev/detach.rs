@@ -11,9 +11,9 @@ use tokio::process::Command;
 use tokio::time::sleep;
 
 use super::DevError;
-use super::cluster_file::ClusterFile;
 use super::layout::Layout;
 use super::supervisor::{postgres_url, print_line};
+use crate::cluster_file::ClusterFile;
 
 /// Timeout for the cluster to accept SQL connections. Startup normally takes one or two seconds.
 const READY_TIMEOUT: Duration = Duration::from_secs(60);

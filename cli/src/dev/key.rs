@@ -3,8 +3,10 @@
 
 use std::path::{Path, PathBuf};
 
+use sextant_control::archive_key;
+
 use super::DevError;
-use crate::{archive_key, private_file};
+use crate::private_file;
 
 const FILE: &str = "encryption.key";
 

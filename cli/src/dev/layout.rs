@@ -22,11 +22,11 @@ use std::ffi::OsString;
 use std::net::{Ipv4Addr, SocketAddr};
 use std::path::{Path, PathBuf};
 
-use serde::{Deserialize, Serialize};
 use sextant_node::cluster_transport;
 use sextant_redo::SegmentLayout;
 
 use super::DevError;
+use crate::cluster_file::Role;
 use crate::memory_defaults::{ENGINE_CACHE, MemoryDefault, STORAGE_MEMORY, STORAGE_PAGE_CACHE};
 
 /// The default base port, close to PostgreSQL's 5432.
@@ -53,20 +53,6 @@ const ROUTER: u16 = 10;
 const ROUTER_READER: u16 = 20;
 const ROUTER_HTTP: u16 = 30;
 const CONTROLLER_HTTP: u16 = 40;
-
-/// The role of a process in the cluster.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
-#[serde(rename_all = "lowercase")]
-pub(crate) enum Role {
-    /// Member of the metadata group.
-    Meta,
-    /// Storage node.
-    Segment,
-    /// SQL engine.
-    Engine,
-    /// Router.
-    Router,
-}
 
 impl Role {
     /// Returns the subcommand that runs this role.
@@ -142,6 +128,8 @@ pub(crate) struct Layout {
     pub(crate) storage_memory_bytes: Option<u64>,
     /// Each storage node's `log_budget_bytes`, if not the default.
     pub(crate) log_budget_bytes: Option<u64>,
+    /// Each storage node's `log_file_bytes`, if not the default.
+    pub(crate) log_file_bytes: Option<u64>,
     /// Pages per protection group of a new volume, if not the default.
     pub(crate) pages_per_pg: Option<u64>,
     /// The router's `pool_size`.
@@ -185,6 +173,7 @@ impl Layout {
             local_cache_bytes: None,
             storage_memory_bytes: None,
             log_budget_bytes: None,
+            log_file_bytes: None,
             pages_per_pg: None,
             pool_size: None,
             children,
@@ -297,6 +286,9 @@ impl Layout {
                 self.log_budget_bytes
                     .iter()
                     .for_each(|bytes| option("--log-budget-bytes", bytes.to_string().into()));
+                if let Some(bytes) = self.log_file_bytes {
+                    option("--log-file-bytes", bytes.to_string().into());
+                }
                 self.encryption_key.iter().for_each(|key| option("--encryption-key-file", key.into()));
                 self.of(Role::Meta).for_each(|member| option("--meta", member.address.to_string().into()));
             }

@@ -4,7 +4,6 @@
 //! | --- | --- |
 //! | [`layout`] | the processes, their ports and folders |
 //! | [`replicas`] | the `--replicas` option |
-//! | [`cluster_file`] | `cluster.json`, where other commands look up the layout |
 //! | [`key`] | the keys of an encrypted cluster |
 //! | [`child`] | starts, watches and signals one process |
 //! | [`scrape`] | a configuration for Prometheus |
@@ -16,34 +15,29 @@
 
 use std::path::{Path, PathBuf};
 
-pub(crate) use child::open_log;
 use clap::{Args, Subcommand};
-use cluster_file::ClusterFile;
 pub(crate) use detach::is_running;
-use layout::{DEFAULT_BASE_PORT, Layout, NODES_PER_AZ, NODES_PER_AZ_MAX, Role};
+use layout::{DEFAULT_BASE_PORT, Layout, NODES_PER_AZ, NODES_PER_AZ_MAX};
 use replicas::Replicas;
+use sextant_control::archive_key;
+use sextant_control::autoscale::{AutoscalePolicy, PolicyFileError};
 use sextant_node::identity::{DataDir, IdentityError};
 use sextant_node::logging::Format;
 use sextant_node::net::BindError;
 use sextant_node::pem::TlsError;
 use sextant_redo::SegmentLayout;
 
-use crate::certs::CertsError;
-use crate::instance::autoscale::policy::{AutoscalePolicy, PolicyFileError};
+use crate::certs::{self, CertsError};
+use crate::cluster_file::{ClusterFile, ClusterFileError, DEFAULT_DATA, Role};
 use crate::logs::Logs;
-use crate::{archive_key, certs};
 
 mod child;
-pub(crate) mod cluster_file;
 mod detach;
 mod key;
 pub(crate) mod layout;
 mod replicas;
 mod scrape;
 mod supervisor;
-
-/// Data folder when none is given.
-pub(crate) const DEFAULT_DATA: &str = "./sextant-data";
 
 /// Run a whole cluster on this machine: 3 metadata processes, 6 storage nodes in 3 zones, 1 writer
 #[derive(Debug, Args)]
@@ -90,6 +84,9 @@ struct Start {
     /// Hot log that each storage node keeps, in bytes, 128 MiB at least. Default: 1 GiB
     #[arg(long, value_name = "BYTES", value_parser = clap::value_parser!(u64).range(128 << 20..))]
     log_budget_bytes: Option<u64>,
+    /// Size of each hot log file in bytes. Tests use small files, because a new node fills one with zeros
+    #[arg(long, hide = true, value_name = "BYTES")]
+    log_file_bytes: Option<u64>,
     /// Pages of 8 KiB per protection group; use a small value to watch a volume grow. Applies at the first start only. Default: 10
     /// GiB
     #[arg(long, value_name = "PAGES", value_parser = clap::value_parser!(u64).range(64..))]
@@ -189,6 +186,8 @@ pub(crate) enum DevError {
     #[error("--replica-load applies only to autoscaling: give --replicas MIN..MAX, such as 1..4")]
     LoadOfFixed,
     #[error(transparent)]
+    ClusterFile(#[from] ClusterFileError),
+    #[error(transparent)]
     Autoscale(#[from] PolicyFileError),
     #[error("cannot set up the cluster's certificate: {0}")]
     Tls(#[from] TlsError),
@@ -250,6 +249,7 @@ async fn start(start: Start, logs: Logs) -> Result<(), DevError> {
     layout.local_cache_bytes = start.local_cache_bytes;
     layout.storage_memory_bytes = start.storage_memory_bytes;
     layout.log_budget_bytes = start.log_budget_bytes;
+    layout.log_file_bytes = start.log_file_bytes;
     (layout.pages_per_pg, layout.pool_size) = (start.pages_per_pg, start.pool_size);
     // Never regenerate a lost key: a new one could not decrypt the existing data.
     if let Some(path) = layout.encryption_key.as_ref().filter(|_| is_new) {

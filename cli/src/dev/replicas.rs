@@ -2,9 +2,10 @@
 
 use std::str::FromStr;
 
+use sextant_control::autoscale::{AutoscalePolicy, PolicyFileError};
+
 use super::DevError;
 use super::layout::REPLICAS_MAX;
-use crate::instance::autoscale::policy::{AutoscalePolicy, PolicyFileError};
 
 /// The value of `--replicas`.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]

@@ -8,7 +8,8 @@ use std::fmt::Write;
 use std::path::Path;
 
 use super::DevError;
-use super::layout::{ChildSpec, Layout, Role};
+use super::layout::{ChildSpec, Layout};
+use crate::cluster_file::Role;
 
 /// File that lists the autoscaled replicas. Prometheus reloads it when it changes.
 const REPLICAS: &str = "replicas.yml";

@@ -16,9 +16,9 @@ use tokio::task::JoinHandle;
 use tokio::time::{sleep, timeout};
 
 use super::child::{Child, Exited, last_line};
-use super::cluster_file::ClusterFile;
-use super::layout::{Layout, Role};
-use super::{DevError, SupervisorOptions, cluster_file, scrape};
+use super::layout::Layout;
+use super::{DevError, SupervisorOptions, scrape};
+use crate::cluster_file::{self, ClusterFile, Role};
 use crate::region;
 
 mod controller;
@@ -375,7 +375,7 @@ impl Supervisor<'_> {
             ready: self.ready,
             children: children.collect(),
         };
-        file.write(self.dir)
+        Ok(file.write(self.dir)?)
     }
 
     fn announce(&self) {

@@ -1,8 +1,7 @@
 //! Collects the archive problems reported by storage nodes, merged into one problem per kind.
 
 use super::rules::warning;
-use crate::status::problems::Problem;
-use crate::status::report::Report;
+use crate::status::report::{Problem, Report};
 
 /// Each kind of archive problem, with its effect on the data and the recommended action.
 const KINDS: [(&str, &str, &str); 4] = [

@@ -8,8 +8,7 @@ use tokio::time::timeout;
 
 use super::rules::warning;
 use crate::certs;
-use crate::status::problems::Problem;
-use crate::status::report::Report;
+use crate::status::report::{Problem, Report};
 
 /// Timeout for the TLS handshake with a process.
 const TIMEOUT: Duration = Duration::from_secs(2);

@@ -3,7 +3,7 @@
 use sextant_meta::{Event, FAILOVER_ALERT_THRESHOLD, FAILOVER_WINDOW, recent_failover_counts};
 
 use super::rules::warning;
-use crate::status::problems::Problem;
+use crate::status::report::Problem;
 
 pub(super) fn find(events: &[Event], now_ms: u64) -> Vec<Problem> {
     let problem = |(volume, count)| {

@@ -7,7 +7,7 @@ use sextant_meta::{MetaClient, MetaError};
 use tokio::task::JoinSet;
 use tokio::time::timeout;
 
-use crate::status::problems::{Problem, Severity};
+use crate::status::report::{Problem, Severity};
 
 /// How long a member may take to answer.
 const TIMEOUT: Duration = Duration::from_secs(2);

@@ -16,9 +16,11 @@ use std::fmt::{self, Display, Formatter};
 use clap::Args;
 use serde::Serialize;
 use sextant_meta::MetaClient;
+use sextant_node::units::Since;
 use sextant_volume::past::now_micros;
 
-use crate::status::problems::{Problem, Severity, Since, summarise};
+use crate::status::problems::summarise;
+use crate::status::report::{Problem, Severity};
 use crate::status::{StatusError, collect};
 use crate::target::Ask;
 

@@ -1,8 +1,7 @@
 //! Finds problems that can exist while every process responds.
 
 use super::Limits;
-use crate::status::problems::{Problem, Severity};
-use crate::status::report::{Disk, Node, Report, Volume};
+use crate::status::report::{Disk, Node, Problem, Report, Severity, Volume};
 use crate::table::{bytes, printable};
 
 /// Finds nearly full disks, damaged log files, old transactions and broken definitions.

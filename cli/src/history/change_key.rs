@@ -5,11 +5,11 @@ use std::fmt::{self, Display, Formatter};
 
 use clap::Args;
 use serde::Serialize;
+use sextant_control::archive_key::read;
 use sextant_history::archive::{self, ArchiveError, StoredArchive};
 use sextant_history::survey::list_volumes;
 
 use super::HistoryError;
-use crate::archive_key::read;
 use crate::change_key::Keys;
 use crate::target::Output;
 

@@ -3,11 +3,12 @@
 use std::hash::{BuildHasher, Hasher, RandomState};
 
 use clap::Args;
+use sextant_control::branch::BranchError;
+use sextant_control::moment::now;
 use sextant_history::marker::ArchiveMarker;
 
 use super::HistoryError;
-use crate::branch::source::now;
-use crate::branch::{BranchError, How};
+use crate::recovery::How;
 
 /// Initialize a new archive after the cluster's archive was permanently lost. Storage nodes write only to an archive that has the
 /// cluster's marker
@@ -35,7 +36,7 @@ impl std::fmt::Display for Initialized {
 
 pub(super) async fn run(Init { yes, how }: &Init) -> Result<(), HistoryError> {
     let place = how.place().await?;
-    let cluster = how.client()?.cluster().await.map_err(BranchError::from)?.cluster;
+    let cluster = how.change.client()?.cluster().await.map_err(BranchError::from)?.cluster;
     let is_done = !how.change.dry_run;
     if is_done {
         if !yes {

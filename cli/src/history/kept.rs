@@ -4,6 +4,7 @@ use std::fmt::{self, Display, Formatter};
 
 use clap::Args;
 use serde::Serialize;
+use sextant_control::moment;
 use sextant_history::archive::EncryptedArchive;
 use sextant_history::list::{VolumeDescription, read_newest};
 use sextant_history::retention::{self, PIN_TEXT_PREFIX, RetentionMark};
@@ -12,7 +13,7 @@ use sextant_history::volume::VolumeHistory;
 use sextant_redo::{ClusterId, Lsn, VolumeId};
 
 use super::{HistoryError, Options};
-use crate::branch::{How, moment};
+use crate::recovery::How;
 use crate::table::{Table, or_dash};
 
 #[derive(Debug, Args)]
@@ -69,7 +70,7 @@ pub(super) async fn keep(Keep { volume, name, at, how }: &Keep) -> Result<(), Hi
     if points(&place.archive).await?.iter().any(|point| point.name == *name) {
         return Err(HistoryError::KeptAlready { name: name.clone() });
     }
-    let begin = how.point_of(&place, volume, *at).await?;
+    let begin = place.point_of(&how.change.client()?, volume, *at).await?;
     let mark = if how.change.dry_run { None } else { Some(begin.keep(name).await?) };
     let ((cluster, id), lsn) = (begin.source, begin.point);
     let point = Point {

@@ -11,6 +11,9 @@ use std::path::PathBuf;
 
 use clap::{Args, Subcommand};
 use serde::Serialize;
+use sextant_control::archive_key::ArchiveKeyError;
+use sextant_control::branch::BranchError;
+use sextant_control::moment::{now, time, truncate_to_seconds};
 use sextant_history::archive::{self, Archive, ArchiveError, EncryptedArchive};
 use sextant_history::list::DocumentError;
 use sextant_history::survey::{
@@ -20,13 +23,10 @@ use sextant_history::survey::{
 use sextant_node::encryption::KeyError;
 use sextant_redo::{ClusterId, NodeId, VolumeId};
 
-use crate::archive_key::{ArchiveKeyError, ArchiveKeys};
-use crate::branch::BranchError;
-use crate::branch::source::now;
-use crate::dev::DEFAULT_DATA;
-use crate::events::{time, truncate_to_seconds};
+use crate::archive_key_flags::ArchiveKeyFlags;
+use crate::cluster_file::DEFAULT_DATA;
 use crate::table::{Table, bytes, or_dash};
-use crate::target::Output;
+use crate::target::{Output, TargetError};
 use volumes::Summary;
 
 /// The archive of `sextant dev` in its default data folder.
@@ -58,7 +58,7 @@ pub(crate) struct Options {
     #[arg(long, value_name = "DIR", default_value = DEFAULT_DATA)]
     data: PathBuf,
     #[command(flatten)]
-    keys: ArchiveKeys,
+    keys: ArchiveKeyFlags,
     /// Output format
     #[arg(long, value_enum, default_value_t = Output::Text)]
     output: Output,
@@ -70,7 +70,7 @@ impl Options {
     }
 
     async fn open(&self) -> Result<EncryptedArchive, HistoryError> {
-        self.keys.start_for(&self.address()).await?;
+        self.keys.to_keys().start_for(&self.address()).await?;
         Ok(archive::open(&self.address())?)
     }
 
@@ -87,6 +87,8 @@ impl Options {
 /// A failure of `sextant history`. Nothing was changed unless the message states otherwise.
 #[derive(Debug, thiserror::Error)]
 pub(crate) enum HistoryError {
+    #[error(transparent)]
+    Target(#[from] TargetError),
     #[error(transparent)]
     Archive(#[from] ArchiveError),
     #[error(transparent)]

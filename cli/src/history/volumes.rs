@@ -1,13 +1,13 @@
 //! The volumes in `sextant history status`: their names, and the times that can be restored.
 
 use serde::Serialize;
+use sextant_control::moment::text;
 use sextant_history::archive::Archive;
 use sextant_history::catalog::read_entry;
 use sextant_history::list::DocumentError;
 use sextant_history::volume::{VolumeHistory, VolumeHistoryError};
 use sextant_redo::{ClusterId, VolumeId};
 
-use crate::branch::moment::text;
 use crate::table::{Table, or_dash};
 
 /// Summary of an archived volume. The JSON output repeats these fields for each protection group.

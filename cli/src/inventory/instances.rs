@@ -4,8 +4,8 @@ use std::collections::BTreeMap;
 
 use serde::Serialize;
 use serde_json::Value;
+use sextant_node::units::Since;
 
-use crate::status::problems::Since;
 use crate::status::report::{Paused, Report};
 use crate::table::{Table, or_dash};
 

@@ -3,9 +3,9 @@
 use std::collections::BTreeMap;
 
 use serde::Serialize;
+use sextant_node::units::Since;
 use sextant_redo::NodeId;
 
-use crate::status::problems::Since;
 use crate::status::report::{Node, Report};
 use crate::table::{Table, bytes, or_dash};
 

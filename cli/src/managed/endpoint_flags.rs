@@ -1,9 +1,8 @@
 //! The flags for an endpoint's size and idle time.
 
 use clap::Args;
+use sextant_control::moment::parse_duration_or_never;
 use sextant_meta::managed::EndpointSettings;
-
-use super::parse_duration_or_never;
 
 /// An optional minimum and a maximum.
 type Range<T> = (Option<T>, T);

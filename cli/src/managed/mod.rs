@@ -1,228 +1,257 @@
-//! Branches and endpoints: volumes that have a URL, and whose engines a [controller](crate::controller) runs on demand. The commands
-//! and the HTTP API both use [`Manager`].
-//!
-//! | module | purpose |
-//! | --- | --- |
-//! | here | finds the controller, and changes endpoints, expiry times and protection |
-//! | `create` | creates, resets and deletes branches |
-//! | `schema` | copies roles and schema for `--schema-only` |
-//! | `list` | describes the volumes |
-//! | `url` | makes a volume's URL |
-//! | `commands` | `sextant branch` and `sextant endpoint` |
-//! | `endpoint_flags` | the flags for an endpoint's size and idle time |
-//!
-//! Invariant: a name is reserved in the metadata group before anything is created for it, so a controller can remove whatever an
-//! interrupted command has left.
+//! `sextant branch`, `sextant endpoint`, and the commands of `sextant volume` that concern managed volumes.
 
-pub(crate) mod commands;
-mod create;
-pub(crate) mod endpoint_flags;
-mod list;
-mod schema;
-mod url;
+mod endpoint_flags;
+mod tables;
 
-use std::hash::{BuildHasher, Hasher, RandomState};
-use std::time::Duration;
+use std::io::Write;
 
-pub(crate) use create::{NewBranch, Source};
-use sextant_meta::managed::{
-    ControllerInfo, Endpoint, EndpointSettings, ManagedVolume, ManagedVolumes, Phase, VolumeChange,
-};
+use clap::{Args, Subcommand};
+use endpoint_flags::{EndpointFlags, Seconds};
+use sextant_control::managed::{DEFAULT_ENDPOINT, ManageError, Manager, NewBranch, Source};
+use sextant_control::moment::{self, Moment, now_ms, parse_duration_or_never};
+use sextant_meta::managed::VolumeChange;
 use sextant_meta::{MetaClient, MetaError};
-use sextant_volume::past::now_micros;
-use tokio::time::{Instant, sleep};
-pub(crate) use url::check_router_url;
+use tables::BranchList;
 
-use crate::archive_key::ArchiveKeys;
-use crate::branch::BranchError;
-use crate::branch::moment::parse_duration_seconds;
-use crate::branch::source::ArchiveLocation;
-use crate::target::TargetError;
+use crate::archive_key_flags::ArchiveKeyFlags;
+use crate::progress::notices;
+use crate::target::{Ask, Output, TargetError, json_text, operator};
 
-/// The settings of a new endpoint.
-pub(crate) const DEFAULT_ENDPOINT: EndpointSettings = EndpointSettings {
-    cache_bytes_min: None,
-    cache_bytes_max: None,
-    millicores_min: None,
-    millicores_max: None,
-    replicas: 0,
-    idle_s: Some(300),
-};
-/// How long a command waits for a controller to report to a new metadata leader.
-const CONTROLLER_TIMEOUT: Duration = Duration::from_secs(3);
-const POLL_INTERVAL: Duration = Duration::from_millis(20);
+#[derive(Debug, Subcommand)]
+pub(crate) enum BranchVerb {
+    /// Create a branch of a volume, and print its connection URL
+    Create {
+        #[command(flatten)]
+        new: NewVolume,
+        /// The parent volume
+        #[arg(long, value_name = "VOLUME", default_value = "main")]
+        from: String,
+        /// Point in time of the parent: 2026-12-20 22:15:00 (UTC), or 10m for ten minutes ago. Default: now
+        #[arg(long, value_name = "TIME", value_parser = moment::parse)]
+        at: Option<Moment>,
+        /// Copy only the roles and the schema. This runs pg_dumpall and psql, which take a password from PGPASSWORD or ~/.pgpass
+        #[arg(long)]
+        schema_only: bool,
+    },
+    /// List the volumes as a tree, with the parent, age, own size and state of each
+    List(Cluster),
+    /// Print the connection URL of a volume
+    Url(Named),
+    /// Discard a branch's changes, and give it the data of its parent. The URL stays the same
+    Reset {
+        #[command(flatten)]
+        branch: Discarded,
+        /// Point in time of the parent: 2026-12-20 22:15:00 (UTC), or 10m for ten minutes ago. Default: now
+        #[arg(long, value_name = "TIME", value_parser = moment::parse)]
+        at: Option<Moment>,
+    },
+    /// Set the time after which a branch is deleted
+    Expire {
+        #[command(flatten)]
+        branch: Named,
+        /// The time from now, such as 12h or 7d, or never
+        #[arg(long, value_name = "DURATION", value_parser = parse_duration_or_never, required = true)]
+        after: Seconds,
+    },
+    /// Permanently delete a branch and its archive. Its own branches are not affected
+    Delete(Discarded),
+}
 
-/// A failure of an operation on a branch or an endpoint.
+#[derive(Debug, Subcommand)]
+pub(crate) enum EndpointVerb {
+    /// List the endpoints with their states and settings
+    List(Cluster),
+    /// Give a volume an endpoint, or change its settings. Running engines are replaced
+    Set {
+        #[command(flatten)]
+        volume: Named,
+        #[command(flatten)]
+        flags: EndpointFlags,
+    },
+    /// Stop an endpoint's engines until the next client connects
+    Stop(Named),
+    /// Stop an endpoint's engines, and start them no more. The volume stays
+    Remove(Named),
+}
+
+#[derive(Debug, Subcommand)]
+pub(crate) enum VolumeVerb {
+    /// Create an empty volume with an endpoint, and print its connection URL
+    Create(NewVolume),
+    /// Make a volume refuse to be dropped, deleted or reset, and keep it from expiring
+    Protect(Named),
+    /// Remove a volume's protection
+    Unprotect(Named),
+}
+
+#[derive(Debug, Args)]
+#[group(skip)]
+pub(crate) struct Cluster {
+    /// The storage nodes' archive: a folder, or an s3://, gs:// or az:// URL. Default: the controller's
+    #[arg(long, value_name = "URL")]
+    archive: Option<String>,
+    #[command(flatten)]
+    keys: ArchiveKeyFlags,
+    #[command(flatten)]
+    ask: Ask,
+}
+
+#[derive(Debug, Args)]
+#[group(skip)]
+pub(crate) struct Named {
+    /// The volume's name
+    #[arg(value_name = "NAME")]
+    name: String,
+    #[command(flatten)]
+    cluster: Cluster,
+}
+
+/// A branch whose data a command discards.
+#[derive(Debug, Args)]
+#[group(skip)]
+pub(crate) struct Discarded {
+    #[command(flatten)]
+    named: Named,
+    /// Accepted as by the other commands that discard data. Branches need no confirmation; protect those that must stay
+    #[arg(long)]
+    yes: bool,
+}
+
+#[derive(Debug, Args)]
+#[group(skip)]
+pub(crate) struct NewVolume {
+    #[command(flatten)]
+    named: Named,
+    /// Delete the volume after this time, such as 12h or 7d. Default: never
+    #[arg(long, value_name = "DURATION", value_parser = parse_duration_or_never)]
+    expires: Option<Seconds>,
+    #[command(flatten)]
+    endpoint: EndpointFlags,
+}
+
+/// A failure of a command on a branch or an endpoint.
 #[derive(Debug, thiserror::Error)]
-pub(crate) enum ManageError {
+pub(crate) enum CommandError {
     #[error(transparent)]
     Target(#[from] TargetError),
     #[error(transparent)]
     Meta(#[from] MetaError),
     #[error(transparent)]
-    Branch(#[from] BranchError),
-    #[error("{0}")]
-    Invalid(String),
-    /// The request does not fit the volume's state.
-    #[error("{0}")]
-    Conflict(String),
-    #[error(
-        "no controller is running, so nothing would start the volume's engines; nothing was changed. Start `sextant controller`"
-    )]
-    NoController,
-    #[error("cannot copy the schema: {0}")]
-    Schema(String),
-    #[error("engine {instance} does not answer: {why}")]
-    Engine { instance: String, why: String },
+    Manage(#[from] ManageError),
     #[error("cannot print: {0}")]
     Output(#[from] std::io::Error),
 }
 
-pub(crate) fn now_ms() -> u64 {
-    now_micros() / 1000
-}
-
-/// Parses a duration such as `7d` into seconds, and `never` into `None`.
-pub(crate) fn parse_duration_or_never(text: &str) -> Result<Option<u64>, String> {
-    match parse_duration_seconds(text.trim()) {
-        Some(seconds) if seconds > 0 => Ok(Some(seconds.into())),
-        None if text == "never" => Ok(None),
-        _ => Err(format!("\"{text}\" is not a duration: write it as 90s, 10m, 2h or 7d, or never")),
-    }
-}
-
-/// Returns the record of a volume that has no endpoint yet, and is not a branch.
-fn new_record() -> ManagedVolume {
-    ManagedVolume {
-        id: RandomState::new().build_hasher().finish(),
-        created_ms: now_ms(),
-        phase: Phase::Ready,
-        is_branch: false,
-        parent: None,
-        is_schema_only: false,
-        expires_ms: None,
-        is_protected: false,
-        endpoint: None,
-    }
-}
-
-/// Access to one cluster's branches.
-#[derive(Debug, Clone)]
-pub(crate) struct Manager {
-    pub(crate) client: MetaClient,
-    /// The cluster's archive, if it need not be asked from the controller.
-    pub(crate) archive: Option<String>,
-    pub(crate) keys: ArchiveKeys,
-}
-
-impl Manager {
-    /// Returns the managed volumes, and the controller if one is running.
-    async fn read(&self) -> Result<(ManagedVolumes, Option<ControllerInfo>), MetaError> {
-        let reply = self.client.poll_managed_volumes(None, None).await?;
-        Ok((reply.volumes.unwrap_or_default(), reply.controller))
-    }
-
-    async fn controller(&self) -> Result<ControllerInfo, ManageError> {
-        let deadline = Instant::now() + CONTROLLER_TIMEOUT;
-        loop {
-            match self.read().await?.1 {
-                Some(controller) => return Ok(controller),
-                None if Instant::now() >= deadline => return Err(ManageError::NoController),
-                None => sleep(5 * POLL_INTERVAL).await,
-            }
-        }
-    }
-
-    /// Returns the record of a volume, or `None` if the volume exists without one.
-    async fn record(&self, name: &str) -> Result<Option<ManagedVolume>, MetaError> {
-        self.take_record(&mut self.read().await?.0, name).await
-    }
-
-    /// Like [`Manager::record`], for managed volumes that have been read already.
-    async fn take_record(
-        &self,
-        volumes: &mut ManagedVolumes,
-        name: &str,
-    ) -> Result<Option<ManagedVolume>, MetaError> {
-        match volumes.by_name.remove(name) {
-            None => self.client.volume(name).await.map(|_| None),
-            record => Ok(record),
-        }
-    }
-
-    pub(crate) async fn open_archive(
-        &self,
-        controller: Option<&ControllerInfo>,
-    ) -> Result<ArchiveLocation, BranchError> {
-        let address = self.archive.as_ref().or(controller.and_then(|controller| controller.archive.as_ref()));
-        let address = address.ok_or(BranchError::NoArchive)?;
-        self.keys.start_for(address).await?;
-        Ok(ArchiveLocation::open(address)?)
-    }
-
-    /// Returns the URL of a volume.
-    pub(crate) async fn url(&self, name: &str) -> Result<String, ManageError> {
-        let (mut volumes, controller) = self.read().await?;
-        let is_unused = volumes.is_unused();
-        if self.take_record(&mut volumes, name).await?.is_some_and(|record| record.phase != Phase::Ready) {
-            return Err(ManageError::Conflict(format!(
-                "volume \"{name}\" is being created or deleted; see `sextant branch list`"
-            )));
-        }
-        let controller = match controller {
-            Some(controller) => controller,
-            None => self.controller().await?,
-        };
-        Ok(match is_unused {
-            true => url::without_router(&controller.url, name, &self.client).await?,
-            false => url::once_reachable(&controller.url, name).await,
+impl Cluster {
+    fn manager(&self) -> Result<Manager, CommandError> {
+        Ok(Manager {
+            client: MetaClient::new(self.ask.target.addresses()?).with_operator(&operator()),
+            archive: self.archive.clone().or_else(|| self.ask.target.archive()),
+            keys: self.keys.to_keys(),
+            notices: notices(),
         })
     }
+}
 
-    /// Changes the record of a volume, which first gets one if necessary.
-    pub(crate) async fn change(&self, name: &str, change: VolumeChange) -> Result<(), ManageError> {
-        if self.record(name).await?.is_none() {
-            self.client.manage_volume(name, VolumeChange::Add(new_record())).await?;
-        }
-        Ok(self.client.manage_volume(name, change).await?)
-    }
-
-    /// Returns the settings of a volume's endpoint, or the defaults if it has none.
-    pub(crate) async fn endpoint_settings(&self, name: &str) -> Result<EndpointSettings, MetaError> {
-        let endpoint = self.record(name).await?.and_then(|record| record.endpoint);
-        Ok(endpoint.map_or(DEFAULT_ENDPOINT, |endpoint| endpoint.settings))
-    }
-
-    /// Stops the engines of a volume's endpoint until the next client connects.
-    pub(crate) async fn stop(&self, name: &str) -> Result<(), ManageError> {
-        match self.record(name).await?.and_then(|record| record.endpoint) {
-            Some(_) => Ok(self.client.manage_volume(name, VolumeChange::Stop).await?),
-            None => Err(ManageError::Conflict(format!(
-                "volume \"{name}\" has no endpoint; its engines were started in another way"
-            ))),
-        }
-    }
-
-    /// Sets the time, in seconds from now, after which a branch is deleted.
-    pub(crate) async fn expire_after(&self, name: &str, seconds: Option<u64>) -> Result<(), ManageError> {
-        self.change(name, VolumeChange::SetExpiry { at_ms: seconds.map(|seconds| now_ms() + 1000 * seconds) })
-            .await
-    }
-
-    /// Gives an endpoint to a volume that `clone`, `restore` or `rewind` has made, and returns its URL. Returns `None` if the cluster has
-    /// no controller. A clone has a `parent`, and counts as a branch.
-    pub(crate) async fn adopt(&self, name: &str, parent: Option<&str>) -> Option<String> {
-        let controller = self.read().await.ok()?.1?;
-        let record = ManagedVolume {
-            is_branch: parent.is_some(),
-            parent: parent.map(str::to_owned),
-            endpoint: Some(Endpoint { settings: DEFAULT_ENDPOINT, run: None }),
-            ..new_record()
+impl Named {
+    /// Prints `text`, or the volume's description in JSON.
+    async fn report(&self, manager: &Manager, text: &str) -> Result<(), CommandError> {
+        let text = match self.cluster.ask.output {
+            Output::Text => text.to_owned(),
+            Output::Json => json_text(&manager.describe(&self.name).await?).map_err(std::io::Error::from)?,
         };
-        if let Err(error) = self.client.manage_volume(name, VolumeChange::Add(record)).await {
-            eprintln!("sextant: volume \"{name}\" has no endpoint: {error}. `sextant endpoint set` adds one");
-            return None;
+        Ok(writeln!(std::io::stdout(), "{text}")?)
+    }
+
+    async fn change(&self, change: VolumeChange, outcome: &str) -> Result<(), CommandError> {
+        let manager = self.cluster.manager()?;
+        manager.change(&self.name, change).await?;
+        self.report(&manager, &format!("volume \"{}\" {outcome}", self.name)).await
+    }
+}
+
+impl NewVolume {
+    async fn create(&self, source: Source) -> Result<(), CommandError> {
+        let (name, manager) = (self.named.name.clone(), self.named.cluster.manager()?);
+        let new = NewBranch {
+            name,
+            source,
+            expires_s: self.expires.flatten(),
+            endpoint: self.endpoint.over(DEFAULT_ENDPOINT),
+        };
+        self.named.report(&manager, &manager.create(&new).await?).await
+    }
+}
+
+pub(crate) async fn branch(verb: BranchVerb) -> Result<(), CommandError> {
+    match verb {
+        BranchVerb::Create { new, from: parent, at, schema_only: false } => {
+            new.create(Source::Data { parent, at }).await
         }
-        Some(url::once_reachable(&controller.url, name).await)
+        BranchVerb::Create { new, from: parent, at, .. } => new.create(Source::Schema { parent, at }).await,
+        BranchVerb::List(cluster) => {
+            Ok(cluster.ask.output.print(&BranchList(cluster.manager()?.list().await?))?)
+        }
+        BranchVerb::Url(volume) => {
+            let manager = volume.cluster.manager()?;
+            volume.report(&manager, &manager.url(&volume.name).await?).await
+        }
+        BranchVerb::Reset { branch: Discarded { named, .. }, at } => {
+            let manager = named.cluster.manager()?;
+            named.report(&manager, &manager.reset(&named.name, at).await?).await
+        }
+        BranchVerb::Expire { branch, after } => {
+            let manager = branch.cluster.manager()?;
+            manager.expire_after(&branch.name, after).await?;
+            let when = after.map_or("never expires".to_owned(), |seconds| {
+                format!("expires at {} UTC", moment::text((now_ms() / 1000 + seconds) * 1_000_000))
+            });
+            branch.report(&manager, &format!("branch \"{}\" {when}", branch.name)).await
+        }
+        BranchVerb::Delete(Discarded { named: Named { name, cluster }, .. }) => {
+            cluster.manager()?.delete(&name).await?;
+            let text = match cluster.ask.output {
+                Output::Text => format!("branch \"{name}\" is deleted"),
+                Output::Json => serde_json::json!({ "name": name, "state": "deleted" }).to_string(),
+            };
+            Ok(writeln!(std::io::stdout(), "{text}")?)
+        }
+    }
+}
+
+pub(crate) async fn endpoint(verb: EndpointVerb) -> Result<(), CommandError> {
+    match verb {
+        EndpointVerb::List(cluster) => {
+            Ok(cluster.ask.output.print(&BranchList(cluster.manager()?.list().await?).endpoints(None))?)
+        }
+        EndpointVerb::Set { volume, flags } => {
+            let manager = volume.cluster.manager()?;
+            let settings = flags.over(manager.endpoint_settings(&volume.name).await?);
+            manager.change(&volume.name, VolumeChange::SetEndpoint(Some(settings))).await?;
+            volume
+                .report(
+                    &manager,
+                    BranchList(manager.list().await?).endpoints(Some(&volume.name)).to_string().trim_end(),
+                )
+                .await
+        }
+        EndpointVerb::Stop(volume) => {
+            let manager = volume.cluster.manager()?;
+            manager.stop(&volume.name).await?;
+            volume.report(&manager, &format!("the engines of volume \"{}\" are stopping", volume.name)).await
+        }
+        EndpointVerb::Remove(volume) => {
+            volume.change(VolumeChange::SetEndpoint(None), "has no endpoint").await
+        }
+    }
+}
+
+pub(crate) async fn volume(verb: VolumeVerb) -> Result<(), CommandError> {
+    match verb {
+        VolumeVerb::Create(new) => new.create(Source::Empty).await,
+        VolumeVerb::Protect(volume) => volume.change(VolumeChange::Protect(true), "is protected").await,
+        VolumeVerb::Unprotect(volume) => {
+            volume.change(VolumeChange::Protect(false), "is not protected").await
+        }
     }
 }

@@ -1,42 +1,26 @@
-//! `sextant migrate`: moves a database with logical replication.
-//!
-//! | module | purpose |
-//! | --- | --- |
-//! | [`server`] | a connection to one of the two databases |
-//! | [`schema`] | the statements that create the roles and the schema |
-//! | [`check`] | finds what would stop a migration |
-//! | [`start`] | creates the schema and the subscription, and follows the copy |
-//! | [`verify`] | compares checksums at one position of the source's log |
-//! | [`cutover`] | moves the writes, or cancels the migration |
-//!
-//! Invariants: all state is in the two databases, so every command can be interrupted and run again. At most one of the two databases
-//! accepts writes by default.
+//! `sextant migrate`: the flags and the output of [`sextant_migrate`].
 
-mod check;
-mod cutover;
-mod schema;
-mod server;
-mod start;
-mod verify;
+mod reports;
+
+use std::path::PathBuf;
+use std::time::Duration;
 
 use clap::{Args, Subcommand};
-use server::Server;
-use sextant_client::ClientError;
+use sextant_migrate::{CutoverOptions, MigrateError, StartOptions, Urls};
 
 use crate::progress::Progress;
-use crate::table::printable;
-use crate::target::Output;
+use crate::target::{Output, Render};
 
 #[derive(Debug, Subcommand)]
 pub(crate) enum Verb {
     /// List what would stop the migration, without changing anything. Exit code 0: nothing would; 1: something would
-    Check(start::Start),
+    Check(Start),
     /// Copy roles, schema and data to Sextant, and wait until it follows the source. Sextant goes on if this is interrupted
-    Start(start::Start),
+    Start(Start),
     /// Compare all tables by checksums while writes go on. Exit code 0: they are equal; 1: they differ
     Verify(Databases),
     /// Stop the writes at the source, wait for the target, set its sequences, and let it accept writes
-    Cutover(cutover::Cutover),
+    Cutover(Cutover),
     /// Stop replicating, drop the slot and the publication, and let the source accept writes. The target keeps its data
     Cancel(Databases),
 }
@@ -58,82 +42,120 @@ pub(crate) struct Databases {
     quiet: bool,
 }
 
-/// Why a step did not finish. It can be run again.
+#[derive(Debug, Args)]
+// Skip clap's implicit argument group, whose name would clash with that of another subcommand.
+#[group(skip)]
+pub(crate) struct Start {
+    #[command(flatten)]
+    databases: Databases,
+    /// The URL with which Sextant's engines reach the source, if it differs from --from
+    #[arg(long, value_name = "URL")]
+    source_url: Option<String>,
+    /// Set REPLICA IDENTITY FULL on the source's tables that have no primary key
+    #[arg(long)]
+    replica_identity_full: bool,
+    /// Leave out the objects that Sextant lacks, except tables, and the data that is not replicated
+    #[arg(long)]
+    skip_unsupported: bool,
+    /// The pg_dump program, which must be at least as new as the source
+    #[arg(long, value_name = "FILE", default_value = "pg_dump")]
+    pg_dump: PathBuf,
+}
+
+#[derive(Debug, Args)]
+// Skip clap's implicit argument group, whose name would clash with that of another subcommand.
+#[group(skip)]
+pub(crate) struct Cutover {
+    #[command(flatten)]
+    databases: Databases,
+    /// Replicate in the other direction afterward, so that a cutover with --from and --to exchanged moves the writes back
+    #[arg(long)]
+    way_back: bool,
+    /// The URL with which the source's server reaches the target, if it differs from --to
+    #[arg(long, value_name = "URL", requires = "way_back")]
+    target_url: Option<String>,
+    /// Give up, and let the source accept writes again, if the target has not caught up within this many seconds
+    #[arg(long, value_name = "S", default_value_t = 30)]
+    timeout_s: u64,
+}
+
+/// A failure of `sextant migrate`.
 #[derive(Debug, thiserror::Error)]
-pub(crate) enum MigrateError {
-    #[error("{side}: {}", printable(&.error.to_string()))]
-    Server { side: &'static str, error: ClientError },
-    #[error("{}", printable(.0))]
-    Refused(String),
+pub(crate) enum CommandError {
+    #[error(transparent)]
+    Migrate(#[from] MigrateError),
     #[error("cannot print: {0}")]
-    Print(#[from] std::io::Error),
+    Output(#[from] std::io::Error),
 }
 
-type Result<T> = std::result::Result<T, MigrateError>;
-
-fn refused<T>(why: impl Into<String>) -> Result<T> {
-    Err(MigrateError::Refused(why.into()))
-}
-
-/// The two databases of a migration.
-struct Migration {
-    source: Server,
-    target: Server,
-    progress: Progress,
-}
-
-impl Migration {
-    async fn open(databases: &Databases) -> Result<Migration> {
-        let (source, target) =
-            (Server::open("--from", &databases.from).await?, Server::open("--to", &databases.to).await?);
-        Ok(Migration { source, target, progress: Progress::new(databases.quiet) })
+impl Start {
+    fn options(&self) -> StartOptions {
+        StartOptions {
+            source_url: self.source_url.clone(),
+            replica_identity_full: self.replica_identity_full,
+            skip_unsupported: self.skip_unsupported,
+            pg_dump: self.pg_dump.clone(),
+        }
     }
+}
 
-    /// Returns the name of the source's publication and slot, and of the target's subscription.
-    fn name(&self) -> String {
-        self.source.replication_name()
+impl Cutover {
+    fn options(&self) -> CutoverOptions {
+        CutoverOptions {
+            way_back: self.way_back,
+            target_url: self.target_url.clone(),
+            timeout: Duration::from_secs(self.timeout_s),
+        }
+    }
+}
+
+impl sextant_migrate::Progress for Progress {
+    fn report(&mut self, activity: &str) {
+        self.show(|| activity.to_owned());
     }
 }
 
 /// Runs a step and prints its report. Returns false if that lists obstacles or differences.
-pub(crate) async fn run(verb: Verb) -> Result<bool> {
+pub(crate) async fn run(verb: Verb) -> Result<bool, CommandError> {
     let databases = match &verb {
         Verb::Check(start) | Verb::Start(start) => &start.databases,
         Verb::Cutover(cutover) => &cutover.databases,
         Verb::Verify(databases) | Verb::Cancel(databases) => databases,
     };
-    let (mut migration, output) = (Migration::open(databases).await?, databases.output);
-    let outcome = match &verb {
-        Verb::Check(start) => migration
-            .check(start)
-            .await
-            .map(|(report, _)| (migration.print(output, &report), report.is_ready)),
-        Verb::Start(start) => migration
-            .start(start)
-            .await
-            .map(|report| (migration.print(output, &report), report.check.is_ready)),
+    let urls = Urls { source: &databases.from, target: &databases.to };
+    let (progress, output) = (&mut Progress::new(databases.quiet), databases.output);
+    match &verb {
+        Verb::Check(start) => {
+            let outcome = sextant_migrate::check(urls, &start.options(), progress).await;
+            print(outcome, progress, output).map(|report| report.is_ready)
+        }
+        Verb::Start(start) => {
+            let outcome = sextant_migrate::start(urls, &start.options(), progress).await;
+            print(outcome, progress, output).map(|report| report.check.is_ready)
+        }
         Verb::Verify(_) => {
-            migration.verify().await.map(|report| (migration.print(output, &report), report.is_equal))
+            let outcome = sextant_migrate::verify(urls, progress).await;
+            print(outcome, progress, output).map(|report| report.is_equal)
         }
         Verb::Cutover(cutover) => {
-            migration.cut_over(cutover).await.map(|report| (migration.print(output, &report), true))
+            let outcome = sextant_migrate::cut_over(urls, &cutover.options(), progress).await;
+            print(outcome, progress, output).map(|_| true)
         }
-        Verb::Cancel(_) => migration.cancel().await.map(|report| (migration.print(output, &report), true)),
-    };
-    migration.progress.finish();
-    migration.source.close().await;
-    migration.target.close().await;
-    let (printed, is_good) = outcome?;
-    Ok(printed.map(|()| is_good)?)
+        Verb::Cancel(_) => {
+            let outcome = sextant_migrate::cancel(urls, progress).await;
+            print(outcome, progress, output).map(|_| true)
+        }
+    }
 }
 
-impl Migration {
-    fn print(
-        &self,
-        output: Output,
-        report: &(impl serde::Serialize + std::fmt::Display),
-    ) -> std::io::Result<()> {
-        self.progress.finish();
-        output.print(report)
-    }
+/// Clears the progress line, and prints the report of a step that has finished.
+fn print<R: Render>(
+    outcome: Result<R, MigrateError>,
+    progress: &Progress,
+    output: Output,
+) -> Result<R, CommandError> {
+    progress.finish();
+    let report = outcome?;
+    output.render(&report)?;
+    Ok(report)
 }

@@ -8,11 +8,11 @@ use std::fmt::{self, Display, Formatter};
 
 use clap::Args;
 use serde::Serialize;
+use sextant_control::moment::parse_duration_seconds;
+use sextant_node::units::Since;
 use sextant_redo::{AzId, NodeId};
 
 use super::{NodeError, can_stop};
-use crate::branch::moment::parse_duration_seconds;
-use crate::status::problems::Since;
 use crate::target::Change;
 
 /// Options of the maintenance commands.

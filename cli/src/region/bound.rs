@@ -4,9 +4,9 @@ use std::fmt::{self, Display, Formatter};
 
 use clap::Args;
 use serde::Serialize;
-use sextant_meta::region::RegionChange;
+use sextant_control::region::set_bound;
 
-use super::RegionError;
+use super::CommandError;
 use crate::target::Change;
 
 /// The largest allowed lag bound, in milliseconds.
@@ -69,13 +69,9 @@ impl Display for Set {
     }
 }
 
-pub(super) async fn run(options: Options) -> Result<(), RegionError> {
+pub(super) async fn run(options: Options) -> Result<(), CommandError> {
     let Options { volume, bound: Bound(rpo_ms), change } = options;
-    let client = change.client()?;
-    let info = client.volume(&volume).await?;
-    if !change.dry_run {
-        client.change_region_state(info.id, RegionChange::Bound { rpo_ms }).await?;
-    }
+    set_bound(&change.client()?, &volume, rpo_ms, change.dry_run).await?;
     Ok(change.ask.output.print(&Set { volume, bound_ms: rpo_ms, is_set: !change.dry_run })?)
 }
 

@@ -5,20 +5,21 @@ use std::path::PathBuf;
 
 use clap::{Args, ValueEnum};
 use serde::Deserialize;
+use sextant_control::archive_key::ArchiveKeys;
+use sextant_control::branch::ArchiveLocation;
+use sextant_control::controller::{self, Controller, Engines, Host, Kubernetes, Processes};
+use sextant_control::managed::{Manager, check_router_url};
 use sextant_meta::MetaClient;
 use sextant_meta::managed::ControllerInfo;
-use sextant_node::cluster_transport::Mode;
-use sextant_node::logging::Format;
 use sextant_node::shutdown;
 
-use super::{RoleError, address, from_file, metadata, required, settings, token};
+use super::config_file::from_file;
+use super::shared_flags::{ConfigFile, MetaAddresses};
+use super::tls::Tls;
+use super::{RoleError, address, required, settings, token};
 use crate::address::Address;
-use crate::archive_key::ArchiveKeys;
-use crate::branch::source::ArchiveLocation;
-use crate::controller::runner::{Host, Kubernetes, Processes, Systemd};
-use crate::controller::{self, Controller};
-use crate::managed::{Manager, check_router_url};
-use crate::tls::Tls;
+use crate::archive_key_flags::ArchiveKeyFlags;
+use crate::progress::notices;
 
 /// Where Kubernetes mounts a pod's service account.
 const ACCOUNT_DIR: &str = "/var/run/secrets/kubernetes.io/serviceaccount";
@@ -33,19 +34,11 @@ enum RunnerKind {
 
 /// Run a stateless controller, which starts and stops the engines of branches, deletes expired branches, and serves the HTTP API
 #[derive(Debug, Default, Args, Deserialize)]
-#[serde(deny_unknown_fields, default)]
+#[serde(default)]
 pub(crate) struct Options {
-    /// TOML configuration file. Its keys are the options below, written with underscores; flags override it
-    #[arg(long, value_name = "FILE")]
+    #[command(flatten)]
     #[serde(skip)]
-    pub(crate) config: Option<PathBuf>,
-    /// Accepts the file keys that [`crate::logs`] reads. The corresponding flags are global.
-    #[arg(skip)]
-    #[serde(rename = "log")]
-    _log: Option<String>,
-    #[arg(skip)]
-    #[serde(rename = "log_format")]
-    _log_format: Option<Format>,
+    pub(crate) config: ConfigFile,
     /// Address of the API, the console, /metrics and /health. Required
     #[arg(long, value_name = "HOST:PORT")]
     http: Option<Address>,
@@ -53,9 +46,8 @@ pub(crate) struct Options {
     /// clients and those with a cluster certificate are admitted
     #[arg(long, value_name = "TOKEN")]
     http_token: Option<String>,
-    /// Address of a metadata process; repeat for each member (a list in the file). Required
-    #[arg(long, value_name = "HOST:PORT")]
-    meta: Vec<Address>,
+    #[command(flatten)]
+    meta: MetaAddresses,
     /// URL of the routers, which need all_volumes, such as postgresql://postgres@db.example.com:6432/postgres. The URL of a branch
     /// has its name in place of {volume}, or else in an added option. Required
     #[arg(long, value_name = "URL")]
@@ -87,23 +79,9 @@ pub(crate) struct Options {
     #[command(flatten)]
     #[serde(skip)]
     tls: Tls,
-    /// Accepts the configuration file's keys that [`Tls`] reads, so that they are not rejected as unknown.
-    #[arg(skip)]
-    #[serde(rename = "tls_dir")]
-    _tls_dir: Option<PathBuf>,
-    #[arg(skip)]
-    #[serde(rename = "tls_mode")]
-    _tls_mode: Option<Mode>,
     #[command(flatten)]
     #[serde(skip)]
-    archive_keys: ArchiveKeys,
-    /// Accepts the configuration file's keys that [`ArchiveKeys`] reads, so that they are not rejected as unknown.
-    #[arg(skip)]
-    #[serde(rename = "archive_key_file")]
-    _archive_key_file: Option<PathBuf>,
-    #[arg(skip)]
-    #[serde(rename = "archive_key_command")]
-    _archive_key_command: Option<String>,
+    archive_keys: ArchiveKeyFlags,
 }
 
 impl Options {
@@ -112,15 +90,19 @@ impl Options {
         check_router_url(&url).map_err(RoleError::Wrong)?;
         // Commands in other folders use this address, so a path is made absolute.
         let absolute = |given: &String| {
-            ArchiveLocation::open(given).map_or_else(|_| given.clone(), |place| place.address)
+            ArchiveLocation::open(given, &notices()).map_or_else(|_| given.clone(), |place| place.address)
         };
         let archive = self.archive.as_ref().or(file.archive.as_ref()).map(absolute);
-        let client =
-            MetaClient::new(metadata(self.meta.clone(), file.meta.clone())?).with_operator("controller");
+        let client = MetaClient::new(self.meta.resolve(&file.meta)?).with_operator("controller");
         Ok(Controller {
             http: address(self.http.clone(), file.http.clone(), "http")?,
             http_token: token(self.http_token.clone(), file.http_token.clone())?,
-            manager: Manager { client, archive: archive.clone(), keys: ArchiveKeys::default() },
+            manager: Manager {
+                client,
+                archive: archive.clone(),
+                keys: ArchiveKeys::default(),
+                notices: notices(),
+            },
             info: ControllerInfo { url, archive },
         })
     }
@@ -128,32 +110,27 @@ impl Options {
 
 /// Serves until SIGINT or SIGTERM.
 pub(crate) async fn run(options: Options) -> Result<(), RoleError> {
-    let file: Options = from_file(options.config.as_deref())?;
-    options.tls.start(options.config.as_deref())?;
-    options.archive_keys.start(options.config.as_deref()).await?;
+    let file: Options = from_file(options.config.path())?;
+    options.tls.start(options.config.path())?;
+    options.archive_keys.to_keys().start(options.config.path()).await?;
     let controller = options.resolve(&file)?;
-    settings::publish("controller", options.config.as_deref(), [], controller.http_token.clone());
+    settings::publish("controller", options.config.path(), [], controller.http_token.clone());
     let (host, stop) = (options.host.or(file.host).unwrap_or_default(), shutdown::wait_for_server_signal());
-    let running = match required(options.runner.or(file.runner), "runner")? {
+    let engines = match required(options.runner.or(file.runner), "runner")? {
         RunnerKind::Processes => {
             let config = required(options.engine_config.or(file.engine_config), "engine_config")?;
             from_file::<super::engine::Options>(Some(&config))?;
             let arguments: Vec<OsString> = vec!["engine".into(), "--config".into(), config.into()];
-            controller::start(
-                controller,
-                (Processes::new(arguments, options.log_dir.or(file.log_dir)), host),
-                || (),
-                stop,
-            )
+            Engines::Processes(Processes::new(arguments, options.log_dir.or(file.log_dir)), host)
         }
-        RunnerKind::Systemd => controller::start(controller, (Systemd, host), || (), stop),
+        RunnerKind::Systemd => Engines::Systemd(host),
         RunnerKind::Kubernetes => {
             let template = required(options.pod_template.or(file.pod_template), "pod_template")?;
             let account =
                 options.kubernetes_account_dir.or(file.kubernetes_account_dir).unwrap_or(ACCOUNT_DIR.into());
             let runner = Kubernetes::new(&template, account).map_err(RoleError::Wrong)?;
-            controller::start(controller, (runner, Host::default()), || (), stop)
+            Engines::Kubernetes(runner)
         }
     };
-    Ok(running.await?)
+    Ok(controller::start(controller, engines, &|| (), Box::pin(stop)).await?)
 }

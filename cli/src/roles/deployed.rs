@@ -45,7 +45,7 @@ fn units_and_files_fit_together() {
     let Verb::Instance(instance::Verb::Autoscale(_)) = started("autoscale") else { panic!("another verb") };
 
     let Verb::Controller(controller) = started("controller") else { panic!("another role") };
-    let file = super::from_file(controller.config.as_deref()).expect("a valid file");
+    let file = super::config_file::from_file(controller.config.path()).expect("a valid file");
     assert_eq!(controller.resolve(&file).expect("complete").http.ip(), meta.listen.ip());
 
     // The engines' configurations are complete except for the password file, which is not in the repository.

@@ -8,42 +8,30 @@ use serde::Deserialize;
 use sextant_engine::EngineConfig;
 use sextant_engine::audit::classes::AuditClasses;
 use sextant_engine::auth::rules::Network;
-use sextant_node::cluster_transport::Mode;
-use sextant_node::logging::Format;
 use sextant_node::{open_files, shutdown};
 use sextant_redo::{AzId, SegmentLayout};
 use sextant_volume::IfMissing;
 
-use super::{
-    RoleError, address, endpoint, from_file, list, metadata, password, required, sessions_within, settings,
-    token,
-};
+use super::config_file::from_file;
+use super::shared_flags::{AdvertisedHttp, ConfigFile, HttpAddress, MetaAddresses};
+use super::tls::Tls;
+use super::{RoleError, address, endpoint, list, password, required, sessions_within, settings, token};
 use crate::address::Address;
-use crate::archive_key::ArchiveKeys;
+use crate::archive_key_flags::ArchiveKeyFlags;
 use crate::memory_defaults::{ENDPOINT_CACHE, ENGINE_CACHE};
-use crate::tls::Tls;
 
 /// Run one SQL engine over a volume. It keeps no data of its own
 #[derive(Debug, Default, Args, Deserialize)]
-#[serde(deny_unknown_fields, default)]
+#[serde(default)]
 pub(crate) struct Options {
-    /// TOML configuration file. Its keys are the options below, written with underscores; flags override it
-    #[arg(long, value_name = "FILE")]
+    #[command(flatten)]
     #[serde(skip)]
-    pub(crate) config: Option<PathBuf>,
-    /// Accepts the file keys that [`crate::logs`] reads. The corresponding flags are global.
-    #[arg(skip)]
-    #[serde(rename = "log")]
-    _log: Option<String>,
-    #[arg(skip)]
-    #[serde(rename = "log_format")]
-    _log_format: Option<Format>,
+    pub(crate) config: ConfigFile,
     /// Address for SQL clients. Required, because each engine on a host needs its own
     #[arg(long, value_name = "HOST:PORT")]
     listen: Option<Address>,
-    /// Address of /metrics and /health. Required, because each process on a host needs its own
-    #[arg(long, value_name = "HOST:PORT")]
-    http: Option<Address>,
+    #[command(flatten)]
+    http: HttpAddress,
     /// Token that clients on other hosts must present to see running statements at /activity. Default: none, so only local clients
     /// see them
     #[arg(long, value_name = "TOKEN")]
@@ -51,12 +39,10 @@ pub(crate) struct Options {
     /// Address at which clients reach this engine; set it behind NAT. Default: --listen
     #[arg(long, value_name = "HOST:PORT")]
     advertise: Option<String>,
-    /// Address at which others reach /metrics and /health. Default: --http, with the host of --advertise if --http is 0.0.0.0
-    #[arg(long, value_name = "HOST:PORT")]
-    advertise_http: Option<Address>,
-    /// Address of a metadata process; repeat for each member (a list in the file). Required
-    #[arg(long, value_name = "HOST:PORT")]
-    meta: Vec<Address>,
+    #[command(flatten)]
+    advertise_http: AdvertisedHttp,
+    #[command(flatten)]
+    meta: MetaAddresses,
     /// Unique name under which this engine holds the writer lease. Required: two engines with the same name would keep taking the
     /// lease from each other
     #[arg(long, value_name = "NAME")]
@@ -189,41 +175,26 @@ pub(crate) struct Options {
     #[command(flatten)]
     #[serde(skip)]
     tls: Tls,
-    /// Accepts the configuration file's keys that [`Tls`] reads, so that they are not rejected as unknown.
-    #[arg(skip)]
-    #[serde(rename = "tls_dir")]
-    _tls_dir: Option<PathBuf>,
-    #[arg(skip)]
-    #[serde(rename = "tls_mode")]
-    _tls_mode: Option<Mode>,
     #[command(flatten)]
     #[serde(skip)]
-    archive_keys: ArchiveKeys,
-    /// Accepts the configuration file's keys that [`ArchiveKeys`] reads, so that they are not rejected as
-    /// unknown.
-    #[arg(skip)]
-    #[serde(rename = "archive_key_file")]
-    _archive_key_file: Option<PathBuf>,
-    #[arg(skip)]
-    #[serde(rename = "archive_key_command")]
-    _archive_key_command: Option<String>,
+    archive_keys: ArchiveKeyFlags,
 }
 
 impl Options {
     fn if_missing(&self) -> Result<IfMissing, RoleError> {
-        let file: Options = from_file(self.config.as_deref())?;
+        let file: Options = from_file(self.config.path())?;
         Ok(if self.must_exist || file.must_exist { IfMissing::Fail } else { IfMissing::Create })
     }
 
     pub(super) fn resolve(self) -> Result<EngineConfig, RoleError> {
-        let file: Options = from_file(self.config.as_deref())?;
+        let file: Options = from_file(self.config.path())?;
         let cache_default =
             if self.endpoint.is_some() || file.endpoint.is_some() { ENDPOINT_CACHE } else { ENGINE_CACHE };
         let cache_bytes_min = self.cache_bytes_min.or(file.cache_bytes_min);
         let defaults = EngineConfig::new(
             address(self.listen, file.listen, "listen")?,
-            address(self.http, file.http, "http")?,
-            metadata(self.meta, file.meta)?,
+            self.http.resolve(&file.http)?,
+            self.meta.resolve(&file.meta)?,
             required(self.endpoint.or(file.endpoint).or(self.instance).or(file.instance), "instance")?,
         );
         Ok(EngineConfig {
@@ -295,11 +266,11 @@ const FILES_BESIDE_SESSIONS: u64 = 192;
 
 /// Serves until SIGINT or SIGTERM, or until another writer has taken the volume.
 pub(crate) async fn run(options: Options) -> Result<(), RoleError> {
-    options.tls.start(options.config.as_deref())?;
-    options.archive_keys.start(options.config.as_deref()).await?;
+    options.tls.start(options.config.path())?;
+    options.archive_keys.to_keys().start(options.config.path()).await?;
     let file = options.config.clone();
     let mut if_missing = options.if_missing()?;
-    let is_endpoint = options.endpoint.is_some() || from_file::<Options>(file.as_deref())?.endpoint.is_some();
+    let is_endpoint = options.endpoint.is_some() || from_file::<Options>(file.path())?.endpoint.is_some();
     let mut config = options.resolve()?;
     if is_endpoint {
         if !endpoint::configure(&mut config).await? {
@@ -325,7 +296,7 @@ pub(crate) async fn run(options: Options) -> Result<(), RoleError> {
         ("tier", config.tier.into()),
         ("volume", config.volume.clone().into()),
     ];
-    settings::publish("engine", file.as_deref(), used, config.http_token.clone());
+    settings::publish("engine", file.path(), used, config.http_token.clone());
     // SIGHUP does not stop the engine: it reloads the authentication and TLS files.
     Ok(sextant_engine::run_with_create_policy(config, if_missing, shutdown::wait_for_signal()).await?)
 }
@@ -341,13 +312,13 @@ mod tests {
         let text = "listen = \"127.0.0.1:1\"\nhttp = \"127.0.0.1:2\"\nmeta = [\"127.0.0.1:3\"]\ncache_bytes = 8388608\n\
             temp_dir = \"/file\"\n";
         std::fs::write(&path, text).expect("write");
-        let options = || Options { config: Some(path.clone()), ..Options::default() };
+        let options = || Options { config: ConfigFile { config: Some(path.clone()) }, ..Options::default() };
         let error = options().resolve().expect_err("no name").to_string();
         assert!(error.contains("--instance"), "{error}");
         let named = Options {
             instance: Some("a".into()),
             temp_dir: Some("/flag".into()),
-            meta: vec!["127.0.0.1:9".parse().expect("address")],
+            meta: MetaAddresses { meta: vec!["127.0.0.1:9".parse().expect("address")] },
             ..options()
         };
         let config = named.resolve().expect("complete");

@@ -2,52 +2,41 @@
 
 use std::collections::BTreeMap;
 use std::net::SocketAddr;
-use std::path::PathBuf;
 use std::str::FromStr;
 
 use clap::Args;
 use serde::Deserialize;
+use sextant_control::caretaker;
 use sextant_meta::{MetaClient, MetaConfig, MetaError};
-use sextant_node::cluster_transport::Mode;
-use sextant_node::logging::Format;
 use sextant_node::shutdown;
 
-use super::{RoleError, address, from_file, list, look_up, required, settings, token};
+use super::config_file::from_file;
+use super::shared_flags::{ConfigFile, DataFolder, HttpAddress};
+use super::tls::Tls;
+use super::{RoleError, address, list, look_up, required, settings, token};
 use crate::address::Address;
-use crate::caretaker;
-use crate::tls::Tls;
 
 /// Run one metadata process: membership, epochs, writer leases. A cluster has three
 #[derive(Debug, Default, Args, Deserialize)]
-#[serde(deny_unknown_fields, default)]
+#[serde(default)]
 pub(crate) struct Options {
-    /// TOML configuration file. Its keys are the options below, written with underscores; flags override it
-    #[arg(long, value_name = "FILE")]
+    #[command(flatten)]
     #[serde(skip)]
-    pub(crate) config: Option<PathBuf>,
-    /// Accepts the file keys that [`crate::logs`] reads. The corresponding flags are global.
-    #[arg(skip)]
-    #[serde(rename = "log")]
-    _log: Option<String>,
-    #[arg(skip)]
-    #[serde(rename = "log_format")]
-    _log_format: Option<Format>,
+    pub(crate) config: ConfigFile,
     /// This member's ID, one of those in --peer; never reuse it for another machine. Required
     #[arg(long)]
     id: Option<u64>,
     /// Address for clients and members. Required: every other process must know it
     #[arg(long, value_name = "HOST:PORT")]
     listen: Option<Address>,
-    /// Address of /metrics and /health. Required, because each process on a host needs its own
-    #[arg(long, value_name = "HOST:PORT")]
-    http: Option<Address>,
+    #[command(flatten)]
+    http: HttpAddress,
     /// Token that browsers on other hosts must present to see the console. Default: none, so the console is local only. The
     /// console also uses it to query engines for their statements, so give all processes the same token
     #[arg(long, value_name = "TOKEN")]
     http_token: Option<String>,
-    /// Data folder; created if missing, refused if another process, role or cluster owns it. Required
-    #[arg(long, value_name = "DIR")]
-    data: Option<PathBuf>,
+    #[command(flatten)]
+    data: DataFolder,
     /// ID and address of a member, including this one; repeat for each member (a list in the file). Used at the group's first
     /// start; afterwards the stored membership applies. Required
     #[arg(long = "peer", value_name = "ID=HOST:PORT")]
@@ -63,13 +52,6 @@ pub(crate) struct Options {
     #[command(flatten)]
     #[serde(skip)]
     tls: Tls,
-    /// Accepts the configuration file's keys that [`Tls`] reads, so that they are not rejected as unknown.
-    #[arg(skip)]
-    #[serde(rename = "tls_dir")]
-    _tls_dir: Option<PathBuf>,
-    #[arg(skip)]
-    #[serde(rename = "tls_mode")]
-    _tls_mode: Option<Mode>,
 }
 
 /// A member of the group, written `ID=HOST:PORT`.
@@ -103,15 +85,15 @@ impl TryFrom<String> for Peer {
 
 impl Options {
     pub(super) fn resolve(self) -> Result<MetaConfig, RoleError> {
-        let file: Options = from_file(self.config.as_deref())?;
+        let file: Options = from_file(self.config.path())?;
         let peers = list(self.peer, file.peer);
         let id = required(self.id.or(file.id), "id")?;
         Ok(MetaConfig {
             id,
             listen: address(self.listen, file.listen, "listen")?,
-            http: address(self.http, file.http, "http")?,
+            http: self.http.resolve(&file.http)?,
             http_token: token(self.http_token, file.http_token)?,
-            data: required(self.data.or(file.data), "data")?,
+            data: self.data.resolve(file.data)?,
             peers: members(&required((!peers.is_empty()).then_some(peers), "peer")?, id)?,
             lease_ms: self.lease_ms.or(file.lease_ms).unwrap_or(MetaConfig::DEFAULT_LEASE_MS),
             replace_after_s: self.replace_after_s.or(file.replace_after_s).unwrap_or(300),
@@ -136,7 +118,7 @@ fn members(peers: &[Peer], own: u64) -> Result<BTreeMap<u64, SocketAddr>, RoleEr
 
 /// Serves until SIGINT or SIGTERM.
 pub(crate) async fn run(options: Options) -> Result<(), RoleError> {
-    options.tls.start(options.config.as_deref())?;
+    options.tls.start(options.config.path())?;
     let file = options.config.clone();
     let config = options.resolve()?;
     config.check().map_err(|error| match error {
@@ -144,7 +126,7 @@ pub(crate) async fn run(options: Options) -> Result<(), RoleError> {
         other => other.into(),
     })?;
     let used = [("lease_ms", config.lease_ms.into()), ("replace_after_s", config.replace_after_s.into())];
-    settings::publish("meta", file.as_deref(), used, config.http_token.clone());
+    settings::publish("meta", file.path(), used, config.http_token.clone());
     let caretaker =
         caretaker::run(MetaClient::new(config.peers.values().copied().collect::<Vec<_>>()), config.id);
     tokio::select! {
@@ -155,6 +137,8 @@ pub(crate) async fn run(options: Options) -> Result<(), RoleError> {
 
 #[cfg(test)]
 mod tests {
+    use std::path::PathBuf;
+
     use super::*;
 
     fn file(text: &str) -> (tempfile::TempDir, PathBuf) {
@@ -175,14 +159,21 @@ mod tests {
     #[test]
     fn a_file_alone_is_enough() {
         let (_dir, path) = file(WHOLE);
-        let config = Options { config: Some(path), ..Options::default() }.resolve().expect("complete");
+        let config = Options { config: ConfigFile { config: Some(path) }, ..Options::default() }
+            .resolve()
+            .expect("complete");
         assert_eq!((config.id, config.lease_ms, config.peers.len()), (2, MetaConfig::DEFAULT_LEASE_MS, 3));
     }
 
     #[test]
     fn a_flag_overrides_the_file() {
         let (_dir, path) = file(WHOLE);
-        let options = Options { config: Some(path), id: Some(3), lease_ms: Some(700), ..Options::default() };
+        let options = Options {
+            config: ConfigFile { config: Some(path) },
+            id: Some(3),
+            lease_ms: Some(700),
+            ..Options::default()
+        };
         let config = options.resolve().expect("complete");
         assert_eq!((config.id, config.lease_ms), (3, 700));
     }
@@ -192,7 +183,7 @@ mod tests {
         let error = Options::default().resolve().expect_err("nothing given").to_string();
         assert!(error.contains("--id"), "{error}");
         let (_dir, path) = file("lease_s = 5\n");
-        let options = Options { config: Some(path), ..Options::default() };
+        let options = Options { config: ConfigFile { config: Some(path) }, ..Options::default() };
         let error = options.resolve().expect_err("unknown").to_string();
         assert!(
             error.contains("lease_s") && error.contains("meta.toml") && error.contains("line 1"),
@@ -212,7 +203,9 @@ mod tests {
     fn a_member_is_named_once() {
         let text = WHOLE.replace("\"2=127.0.0.1:5452\", \"3=", "\"2=localhost:5452\", \"2=");
         let (_dir, path) = file(&text);
-        let error = Options { config: Some(path), ..Options::default() }.resolve().expect_err("twice");
+        let error = Options { config: ConfigFile { config: Some(path) }, ..Options::default() }
+            .resolve()
+            .expect_err("twice");
         assert!(error.to_string().contains("member 2 more than once"), "{error}");
     }
 }

@@ -6,19 +6,18 @@
 //! Invariants: an invalid configuration exits with [`exit::USAGE`] before anything is opened.
 
 use std::net::SocketAddr;
-use std::path::Path;
 use std::process::ExitCode;
 
-use serde::de::DeserializeOwned;
+use sextant_control::archive_key::ArchiveKeyError;
 use sextant_engine::EngineError;
-use sextant_node::config::{self, ConfigError};
+use sextant_node::config::ConfigError;
 use sextant_node::pem::TlsError;
 use sextant_node::{build_info, exit, open_files, shutdown};
 use sextant_segment_store::NodeError;
 
 use crate::address::{Address, LookupError};
-use crate::archive_key::ArchiveKeyError;
 
+mod config_file;
 pub(crate) mod controller;
 #[cfg(test)]
 mod deployed;
@@ -29,6 +28,8 @@ mod password;
 pub(crate) mod router;
 pub(crate) mod segment;
 pub(crate) mod settings;
+mod shared_flags;
+mod tls;
 
 /// An error that ended a server role. Shutdown by signal is not an error.
 #[derive(Debug, thiserror::Error)]
@@ -91,11 +92,6 @@ pub(crate) fn exit(outcome: Result<(), RoleError>) -> ExitCode {
     }
 }
 
-/// Loads the options from the configuration file, or returns defaults if there is no file.
-fn from_file<T: DeserializeOwned + Default>(path: Option<&Path>) -> Result<T, ConfigError> {
-    path.map_or_else(|| Ok(T::default()), config::load)
-}
-
 fn required<T>(value: Option<T>, key: &'static str) -> Result<T, RoleError> {
     value.ok_or(RoleError::Missing { key })
 }
@@ -122,13 +118,6 @@ fn token(flag: Option<String>, file: Option<String>) -> Result<Option<String>, R
         }
         _ => Ok(token),
     }
-}
-
-/// Resolves the metadata addresses, of which at least one is required.
-fn metadata(flags: Vec<Address>, file: Vec<Address>) -> Result<Vec<SocketAddr>, RoleError> {
-    let given = list(flags, file);
-    required((!given.is_empty()).then_some(()), "meta")?;
-    Address::look_up_all(&given).map_err(|source| RoleError::Lookup { key: "meta", source })
 }
 
 /// Returns the list from the flags if it is not empty, and otherwise the list from the configuration file.

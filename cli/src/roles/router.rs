@@ -5,30 +5,22 @@ use std::time::Duration;
 
 use clap::Args;
 use serde::Deserialize;
-use sextant_node::cluster_transport::Mode;
-use sextant_node::logging::Format;
 use sextant_node::{open_files, shutdown};
 use sextant_router::{PoolLimits, RouterConfig, RouterOptions, TlsFiles};
 
-use super::{RoleError, address, from_file, metadata, sessions_within, settings};
+use super::config_file::from_file;
+use super::shared_flags::{ConfigFile, HttpAddress, MetaAddresses};
+use super::tls::Tls;
+use super::{RoleError, address, sessions_within, settings};
 use crate::address::Address;
-use crate::tls::Tls;
 
 /// Run a stateless router, which provides one stable address for writes and one for reads as engines change
 #[derive(Debug, Default, Args, Deserialize)]
-#[serde(deny_unknown_fields, default)]
+#[serde(default)]
 pub(crate) struct Options {
-    /// TOML configuration file. Its keys are the options below, written with underscores; flags override it
-    #[arg(long, value_name = "FILE")]
+    #[command(flatten)]
     #[serde(skip)]
-    pub(crate) config: Option<PathBuf>,
-    /// Accepts the file keys that [`crate::logs`] reads. The corresponding flags are global.
-    #[arg(skip)]
-    #[serde(rename = "log")]
-    _log: Option<String>,
-    #[arg(skip)]
-    #[serde(rename = "log_format")]
-    _log_format: Option<Format>,
+    pub(crate) config: ConfigFile,
     /// Address for read-write SQL clients, which are routed to the volume's writer. Required
     #[arg(long, value_name = "HOST:PORT")]
     listen: Option<Address>,
@@ -36,12 +28,10 @@ pub(crate) struct Options {
     /// replica. Required
     #[arg(long, value_name = "HOST:PORT")]
     listen_reader: Option<Address>,
-    /// Address of /metrics and /health. Required, because each process on a host needs its own
-    #[arg(long, value_name = "HOST:PORT")]
-    http: Option<Address>,
-    /// Address of a metadata process; repeat for each member (a list in the file). Required
-    #[arg(long, value_name = "HOST:PORT")]
-    meta: Vec<Address>,
+    #[command(flatten)]
+    http: HttpAddress,
+    #[command(flatten)]
+    meta: MetaAddresses,
     /// The volume for clients that name none. Default "main"
     #[arg(long, value_name = "NAME")]
     volume: Option<String>,
@@ -92,13 +82,6 @@ pub(crate) struct Options {
     #[command(flatten)]
     #[serde(skip)]
     tls: Tls,
-    /// Accepts the configuration file's keys that [`Tls`] reads, so that they are not rejected as unknown.
-    #[arg(skip)]
-    #[serde(rename = "tls_dir")]
-    _tls_dir: Option<PathBuf>,
-    #[arg(skip)]
-    #[serde(rename = "tls_mode")]
-    _tls_mode: Option<Mode>,
 }
 
 /// File descriptors reserved for purposes other than client connections.
@@ -167,7 +150,7 @@ impl Options {
     }
 
     pub(super) fn resolve(self) -> Result<(RouterConfig, RouterOptions), RoleError> {
-        let file: Options = from_file(self.config.as_deref())?;
+        let file: Options = from_file(self.config.path())?;
         let features = self.features(&file)?;
         let ms = |flag: Option<u64>, file: Option<u64>, default| {
             flag.or(file).map_or(default, Duration::from_millis)
@@ -184,8 +167,8 @@ impl Options {
         let config = RouterConfig {
             listen: address(self.listen, file.listen, "listen")?,
             listen_reader: address(self.listen_reader, file.listen_reader, "listen_reader")?,
-            http: address(self.http, file.http, "http")?,
-            meta: metadata(self.meta, file.meta)?,
+            http: self.http.resolve(&file.http)?,
+            meta: self.meta.resolve(&file.meta)?,
             volume: self.volume.or(file.volume).unwrap_or_else(|| "main".to_owned()),
             hold: ms(self.hold_ms, file.hold_ms, RouterConfig::DEFAULT_HOLD),
             lag_max: ms(self.lag_max_ms, file.lag_max_ms, RouterConfig::DEFAULT_LAG_MAX),
@@ -198,7 +181,7 @@ impl Options {
 
 /// Serves until SIGINT or SIGTERM.
 pub(crate) async fn run(options: Options) -> Result<(), RoleError> {
-    options.tls.start(options.config.as_deref())?;
+    options.tls.start(options.config.path())?;
     let file = options.config.clone();
     let (config, features) = options.resolve()?;
     let ms = |of: Duration| u64::try_from(of.as_millis()).unwrap_or(u64::MAX).into();
@@ -208,7 +191,7 @@ pub(crate) async fn run(options: Options) -> Result<(), RoleError> {
         ("lag_max_ms", ms(config.lag_max)),
         ("volume", config.volume.clone().into()),
     ];
-    settings::publish("router", file.as_deref(), used, None);
+    settings::publish("router", file.path(), used, None);
     Ok(sextant_router::run_with_options(config, features, shutdown::wait_for_server_signal()).await?)
 }
 
@@ -221,8 +204,8 @@ mod tests {
         let at = |text: &str| Some(text.parse().expect("an address"));
         let options = || Options {
             listen: at("127.0.0.1:1"),
-            http: at("127.0.0.1:3"),
-            meta: vec!["127.0.0.1:4".parse().expect("an address")],
+            http: HttpAddress { http: at("127.0.0.1:3") },
+            meta: MetaAddresses { meta: vec!["127.0.0.1:4".parse().expect("an address")] },
             ..Options::default()
         };
         let error = options().resolve().expect_err("one port").to_string();

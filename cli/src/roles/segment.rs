@@ -4,56 +4,44 @@ use std::path::PathBuf;
 
 use clap::Args;
 use serde::Deserialize;
-use sextant_node::cluster_transport::Mode;
-use sextant_node::logging::Format;
 use sextant_node::{live, shutdown};
 use sextant_redo::AzId;
 use sextant_segment_store::{SegmentConfig, health};
 use tokio::runtime::Builder;
 
-use super::{RoleError, address, from_file, look_up, metadata, required, settings};
+use super::config_file::from_file;
+use super::shared_flags::{AdvertisedHttp, ConfigFile, DataFolder, HttpAddress, MetaAddresses};
+use super::tls::Tls;
+use super::{RoleError, address, look_up, required, settings};
 use crate::address::Address;
-use crate::archive_key::ArchiveKeys;
+use crate::archive_key_flags::ArchiveKeyFlags;
 use crate::memory_defaults::{STORAGE_MEMORY, STORAGE_PAGE_CACHE};
-use crate::tls::Tls;
 
 /// Run one storage node: log and pages of its segments. A cluster has at least six, two in each of three zones
 #[derive(Debug, Default, Args, Deserialize)]
-#[serde(deny_unknown_fields, default)]
+#[serde(default)]
 pub(crate) struct Options {
-    /// TOML configuration file. Its keys are the options below, written with underscores; flags override it
-    #[arg(long, value_name = "FILE")]
+    #[command(flatten)]
     #[serde(skip)]
-    pub(crate) config: Option<PathBuf>,
-    /// Accepts the file keys that [`crate::logs`] reads. The corresponding flags are global.
-    #[arg(skip)]
-    #[serde(rename = "log")]
-    _log: Option<String>,
-    #[arg(skip)]
-    #[serde(rename = "log_format")]
-    _log_format: Option<Format>,
+    pub(crate) config: ConfigFile,
     /// Address for engines and other storage nodes. Required
     #[arg(long, value_name = "HOST:PORT")]
     listen: Option<Address>,
-    /// Address of /metrics and /health. Required, because each process on a host needs its own
-    #[arg(long, value_name = "HOST:PORT")]
-    http: Option<Address>,
+    #[command(flatten)]
+    http: HttpAddress,
     /// Address at which others reach this node; set it behind NAT. Default: --listen
     #[arg(long, value_name = "HOST:PORT")]
     advertise: Option<Address>,
-    /// Address at which others reach /metrics and /health. Default: --http, with the host of --advertise if --http is 0.0.0.0
-    #[arg(long, value_name = "HOST:PORT")]
-    advertise_http: Option<Address>,
-    /// Data folder; created if missing, refused if another process, role or cluster owns it. Required
-    #[arg(long, value_name = "DIR")]
-    data: Option<PathBuf>,
+    #[command(flatten)]
+    advertise_http: AdvertisedHttp,
+    #[command(flatten)]
+    data: DataFolder,
     /// Availability zone, a number from 0. Nodes that can fail together belong in the same zone, which holds two of the six
     /// copies. Required
     #[arg(long)]
     az: Option<u16>,
-    /// Address of a metadata process; repeat for each member (a list in the file). Required
-    #[arg(long, value_name = "HOST:PORT")]
-    meta: Vec<Address>,
+    #[command(flatten)]
+    meta: MetaAddresses,
     /// Size of each hot log file in bytes, a multiple of 4096. Space is freed one file at a time. Default 67108864 (64 MiB)
     #[arg(long, value_name = "BYTES")]
     log_file_bytes: Option<u64>,
@@ -107,37 +95,22 @@ pub(crate) struct Options {
     #[command(flatten)]
     #[serde(skip)]
     tls: Tls,
-    /// Accepts the configuration file's keys that [`Tls`] reads, so that they are not rejected as unknown.
-    #[arg(skip)]
-    #[serde(rename = "tls_dir")]
-    _tls_dir: Option<PathBuf>,
-    #[arg(skip)]
-    #[serde(rename = "tls_mode")]
-    _tls_mode: Option<Mode>,
     #[command(flatten)]
     #[serde(skip)]
-    archive_keys: ArchiveKeys,
-    /// Accepts the configuration file's keys that [`ArchiveKeys`] reads, so that they are not rejected as
-    /// unknown.
-    #[arg(skip)]
-    #[serde(rename = "archive_key_file")]
-    _archive_key_file: Option<PathBuf>,
-    #[arg(skip)]
-    #[serde(rename = "archive_key_command")]
-    _archive_key_command: Option<String>,
+    archive_keys: ArchiveKeyFlags,
 }
 
 impl Options {
     pub(super) fn resolve(self) -> Result<SegmentConfig, RoleError> {
-        let file: Options = from_file(self.config.as_deref())?;
+        let file: Options = from_file(self.config.path())?;
         let advertise = self.advertise.or(file.advertise);
         let advertise_http = self.advertise_http.or(file.advertise_http);
         let defaults = SegmentConfig::new(
-            required(self.data.or(file.data), "data")?,
+            self.data.resolve(file.data)?,
             address(self.listen, file.listen, "listen")?,
-            address(self.http, file.http, "http")?,
+            self.http.resolve(&file.http)?,
             AzId(required(self.az.or(file.az), "az")?),
-            metadata(self.meta, file.meta)?,
+            self.meta.resolve(&file.meta)?,
         );
         Ok(SegmentConfig {
             advertise: advertise.map(|address| look_up(&address, "advertise")).transpose()?,
@@ -183,16 +156,16 @@ impl Options {
 
 /// Serves until SIGINT or SIGTERM. The storage node runs on its own single-threaded runtime.
 pub(crate) fn run(options: Options) -> Result<(), RoleError> {
-    options.tls.start(options.config.as_deref())?;
+    options.tls.start(options.config.path())?;
     let runtime = Builder::new_current_thread().enable_all().build()?;
-    runtime.block_on(options.archive_keys.start(options.config.as_deref()))?;
+    runtime.block_on(options.archive_keys.to_keys().start(options.config.path()))?;
     drop(runtime);
     let file = options.config.clone();
     let config = options.resolve()?;
     // The fields of `SegmentConfig` have the same names as the configuration keys, so serializing it yields
     // the effective settings.
     let used = serde_json::to_value(&config).and_then(serde_json::from_value).unwrap_or_default();
-    settings::publish_all("segment", file.as_deref(), &used, None);
+    settings::publish_all("segment", file.path(), &used, None);
     live::register_numeric_setting("copy_bytes_per_s", 1, health::set_copy_rate);
     live::register_numeric_setting("scrub_bytes_per_s", 1, health::set_scrub_rate);
     Ok(sextant_segment_store::run(config, shutdown::wait_for_server_signal())?)

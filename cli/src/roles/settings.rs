@@ -11,8 +11,7 @@ use sextant_node::access::AccessPolicy;
 use sextant_node::config;
 use sextant_node::settings::{self, Setting, Settings, Source};
 
-/// Configuration keys that every role has in addition to its own options.
-const OF_ALL: [&str; 2] = ["log", "log_format"];
+use super::config_file;
 
 /// The configuration keys of this process's role, each with its command-line value, if any.
 static KEYS: OnceLock<Vec<(String, Option<String>)>> = OnceLock::new();
@@ -21,13 +20,12 @@ static KEYS: OnceLock<Vec<(String, Option<String>)>> = OnceLock::new();
 pub(crate) fn record_flags(program: &Command, given: &ArgMatches) {
     let Some((role, given)) = given.subcommand() else { return };
     let Some(role) = program.find_subcommand(role) else { return };
-    let ids = role.get_arguments().map(|argument| argument.get_id().as_str()).filter(|id| *id != "config");
     let flag = |id: &str| {
         let is_given = given.value_source(id) == Some(ValueSource::CommandLine);
         let values = given.get_raw(id).filter(|_| is_given)?;
         Some(values.map(|value| value.to_string_lossy()).collect::<Vec<_>>().join(","))
     };
-    let keys = OF_ALL.into_iter().chain(ids).map(|id| (id.to_owned(), flag(id)));
+    let keys = config_file::keys(role).map(|id| (id.to_owned(), flag(id)));
     // `set` cannot fail, because a process parses its command line only once.
     let _ = KEYS.set(keys.collect());
 }

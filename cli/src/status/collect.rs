@@ -4,13 +4,12 @@ use std::collections::BTreeMap;
 use std::net::SocketAddr;
 use std::time::Duration;
 
+use sextant_control::segment_states::{States, fetch_segment_states};
 use sextant_meta::{
     ClusterView, MetaClient, MetaError, MetaMember, NodeInfo, PgInfo, Standby, VolumeInfo, WriterInfo,
 };
 use sextant_node::http_get;
-use sextant_redo::wire::SegmentState;
-use sextant_redo::{ClusterId, Lsn, NodeId, SegmentId, VolumeId};
-use sextant_segment_store::admin::{AdminClient, AdminError};
+use sextant_redo::{Lsn, NodeId, SegmentId, VolumeId};
 use tokio::task::JoinSet;
 use tokio::time::timeout;
 
@@ -24,8 +23,6 @@ use super::report::{
 const TIMEOUT: Duration = Duration::from_secs(2);
 /// A process counts as unresponsive if the metadata leader has not heard from it for this long.
 pub(crate) const UNRESPONSIVE_AFTER_MS: u64 = 3000;
-
-pub(crate) type States = Result<Vec<SegmentState>, String>;
 
 /// Queries the cluster's processes concurrently and builds the report.
 pub(crate) async fn collect(meta: Vec<SocketAddr>) -> Result<Report, StatusError> {
@@ -249,22 +246,6 @@ fn seconds(ms: u64) -> u64 {
     ms / 1000
 }
 
-/// Returns each node's sorted segment states, or the error from querying it.
-pub(crate) async fn fetch_segment_states(view: &ClusterView) -> BTreeMap<NodeId, States> {
-    let mut asking = JoinSet::new();
-    for NodeInfo { id, addr, .. } in &view.nodes {
-        let (cluster, id, addr) = (view.cluster, *id, *addr);
-        asking.spawn(async move {
-            let states = match timeout(TIMEOUT, ask_node(cluster, id, addr)).await {
-                Ok(states) => states.map_err(|error| error.to_string()),
-                Err(_) => Err(format!("no answer within {TIMEOUT:?}")),
-            };
-            (id, states)
-        });
-    }
-    asking.join_all().await.into_iter().collect()
-}
-
 /// Values from a storage node's `/health` and `/metrics`.
 struct Health {
     space: Option<Space>,
@@ -326,14 +307,4 @@ fn space(detail: &serde_json::Value) -> Option<Space> {
         page_bytes: bytes("page_bytes")?,
         page_free_bytes: bytes("page_free_bytes")?,
     })
-}
-
-async fn ask_node(
-    cluster: ClusterId,
-    node: NodeId,
-    addr: SocketAddr,
-) -> Result<Vec<SegmentState>, AdminError> {
-    let mut states = AdminClient::connect(addr, cluster, node, TIMEOUT).await?.status().await?;
-    states.sort_unstable_by_key(|state| state.segment);
-    Ok(states)
 }

@@ -4,42 +4,14 @@
 use std::collections::BTreeMap;
 use std::fmt::{self, Display, Formatter};
 
-use serde::Serialize;
+use sextant_node::units::Since;
 
-use super::report::{Member, Node, PgStatus, Report, Volume};
+use super::report::{Member, Node, PgStatus, Problem, Report, Severity, Volume};
 
 /// Up to this many problems with the same symptom and remedy are listed one by one.
 const SAME_PROBLEMS_SHOWN: usize = 8;
 /// The text between the volume and the group number in the subject of a protection group's problem.
 const GROUP_IN_SUBJECT: &str = ", protection group ";
-
-/// The urgency of a problem.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Serialize)]
-#[serde(rename_all = "lowercase")]
-pub(crate) enum Severity {
-    /// Clients wait or are refused.
-    Critical,
-    /// Clients are not affected yet.
-    Warning,
-}
-
-/// A process or a volume that does not work as it should.
-#[derive(Debug, Clone, PartialEq, Eq, Serialize)]
-pub(crate) struct Problem {
-    pub(crate) severity: Severity,
-    /// The affected process or volume.
-    pub(crate) who: String,
-    /// The symptom.
-    pub(crate) what: String,
-    /// Duration in seconds, if known.
-    pub(crate) for_s: Option<u64>,
-    /// The effect on writes.
-    pub(crate) writes: String,
-    /// The effect on data.
-    pub(crate) data: String,
-    /// The recommended action.
-    pub(crate) todo: String,
-}
 
 impl Display for Problem {
     fn fmt(&self, f: &mut Formatter<'_>) -> fmt::Result {
@@ -50,18 +22,10 @@ impl Display for Problem {
     }
 }
 
-/// An optional duration in seconds that displays as " for 42 s", or as nothing.
-pub(crate) struct Since(pub(crate) Option<u64>);
-
-impl Display for Since {
-    fn fmt(&self, f: &mut Formatter<'_>) -> fmt::Result {
-        match self.0 {
-            None => Ok(()),
-            Some(s @ ..120) => write!(f, " for {s} s"),
-            Some(s @ ..7200) => write!(f, " for {} min", s / 60),
-            Some(s @ ..172_800) => write!(f, " for {} h", s / 3600),
-            Some(s) => write!(f, " for {} days", s / 86_400),
-        }
+impl Report {
+    /// Fills in `problems` from the rest of the report.
+    pub(crate) fn with_problems(self) -> Report {
+        Report { problems: find(&self), ..self }
     }
 }
 

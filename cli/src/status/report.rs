@@ -13,8 +13,6 @@ use sextant_volume::quorum::{MemberSet, QuorumSet};
 
 use crate::table::counted;
 
-use super::problems::{self, Problem};
-
 /// The status of a whole cluster.
 #[derive(Debug, Clone, PartialEq, Serialize)]
 pub(crate) struct Report {
@@ -31,12 +29,35 @@ pub(crate) struct Report {
     pub(crate) problems: Vec<Problem>,
 }
 
-impl Report {
-    /// Fills in `problems` from the rest of the report.
-    pub(crate) fn with_problems(self) -> Report {
-        Report { problems: problems::find(&self), ..self }
-    }
+/// The urgency of a problem.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Serialize)]
+#[serde(rename_all = "lowercase")]
+pub(crate) enum Severity {
+    /// Clients wait or are refused.
+    Critical,
+    /// Clients are not affected yet.
+    Warning,
+}
 
+/// A process or a volume that does not work as it should.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize)]
+pub(crate) struct Problem {
+    pub(crate) severity: Severity,
+    /// The affected process or volume.
+    pub(crate) who: String,
+    /// The symptom.
+    pub(crate) what: String,
+    /// Duration in seconds, if known.
+    pub(crate) for_s: Option<u64>,
+    /// The effect on writes.
+    pub(crate) writes: String,
+    /// The effect on data.
+    pub(crate) data: String,
+    /// The recommended action.
+    pub(crate) todo: String,
+}
+
+impl Report {
     /// Returns a line with the numbers of members, nodes and volumes.
     pub(crate) fn summary(&self) -> String {
         let Report { members, nodes, volumes, .. } = self;

@@ -4,9 +4,10 @@ use std::collections::BTreeMap;
 use std::fmt::{self, Display, Formatter};
 
 use sextant_meta::{Replacement, Standby};
+use sextant_node::units::Since;
 use sextant_redo::PgId;
 
-use super::problems::{Since, summarise};
+use super::problems::summarise;
 use super::report::{Leftover, Paused, PgStatus, Report, Space, Volume, Writer};
 
 /// Maximum number of protection groups listed per volume. Larger volumes show counts by state and list only groups that need

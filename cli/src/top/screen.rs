@@ -6,9 +6,9 @@ use ratatui::layout::{Constraint, Layout, Rect};
 use ratatui::style::{Color, Modifier, Style, Stylize};
 use ratatui::text::{Line, Span};
 use ratatui::widgets::{Paragraph, Row, Table, Widget, Wrap};
+use sextant_node::units::Since;
 
 use super::sample::{Sample, Session};
-use crate::status::problems::Since;
 use crate::status::report::{Node, Report};
 use crate::table::bytes;
 

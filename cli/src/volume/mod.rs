@@ -10,17 +10,18 @@ use std::io::Write;
 use std::time::Duration;
 
 use clap::{Args, Subcommand};
+use sextant_control::archive_key::ArchiveKeys;
+use sextant_control::branch::{ArchiveLocation, BranchError, archive_of_branches, pins};
+use sextant_control::segment_states::fetch_segment_states;
 use sextant_meta::{ClusterView, MetaClient, MetaError, VolumeInfo};
 use sextant_redo::{NodeId, VolumeId};
 use sextant_volume::past::PointError;
 
-use crate::archive_key::ArchiveKeys;
-use crate::branch::source::{ArchiveLocation, archive_of_branches};
-use crate::branch::{BranchError, pins};
+use crate::archive_key_flags::ArchiveKeyFlags;
 use crate::inventory;
-use crate::managed::{ManageError, commands};
+use crate::managed;
+use crate::progress::notices;
 use crate::status::StatusError;
-use crate::status::collect::fetch_segment_states;
 use crate::target::{Ask, Change, Output, Target, TargetError};
 use crate::verify::{self, Verify};
 use plan::{Plan, State};
@@ -62,7 +63,7 @@ pub(crate) enum Verb {
     /// Permanently delete a volume that no engine has open, and free its space
     Drop(Drop),
     #[command(flatten)]
-    Managed(commands::VolumeVerb),
+    Managed(managed::VolumeVerb),
 }
 
 #[derive(Debug, Args)]
@@ -81,7 +82,7 @@ pub(crate) struct Drop {
     #[arg(long, value_name = "URL")]
     archive: Option<String>,
     #[command(flatten)]
-    keys: ArchiveKeys,
+    keys: ArchiveKeyFlags,
     #[command(flatten)]
     change: Change,
 }
@@ -97,7 +98,7 @@ pub(crate) enum DropError {
     #[error(transparent)]
     Meta(MetaError),
     #[error(transparent)]
-    Managed(#[from] ManageError),
+    Managed(#[from] managed::CommandError),
     #[error(
         "volume \"{name}\" is open at {holder}; nothing was changed. Stop that engine first, with `sextant endpoint stop` if it belongs to an endpoint; if it is dead, its lease expires \
          within {remaining_ms} ms: try again then"
@@ -121,14 +122,14 @@ pub(crate) async fn run(verb: Verb) -> Result<bool, DropError> {
         Verb::Verify { name, verify } => return Ok(verify::run(verify, Some(name)).await?),
         Verb::Encrypt { name, target } => encrypt(&name, target).await?,
         Verb::Drop(drop) => drop_volume(drop).await?,
-        Verb::Managed(verb) => commands::volume(verb).await?,
+        Verb::Managed(verb) => managed::volume(verb).await?,
     }
     Ok(true)
 }
 
 async fn drop_volume(drop: Drop) -> Result<(), DropError> {
     let Drop { name, yes, no_wait, archive, keys, change } = drop;
-    let (client, output) = (change.client()?, change.ask.output);
+    let (client, output, keys) = (change.client()?, change.ask.output, keys.to_keys());
     let view = client.cluster().await.map_err(DropError::Meta)?;
     let Some(volume) = view.volumes.iter().find(|volume| volume.name == name) else {
         return Err(DropError::Meta(MetaError::UnknownVolume { name }));
@@ -162,7 +163,7 @@ async fn drop_volume(drop: Drop) -> Result<(), DropError> {
     drop_it(&client, volume).await?;
     plan.state = State::Dropped;
     if let Err(error) =
-        pins::release(&view, (volume.id, &volume.name, volume.origin.as_ref()), &keys, |_| false).await
+        pins::release(&view, (volume.id, &volume.name, volume.origin.as_ref()), &keys, &|_| false).await
     {
         eprintln!(
             "sextant: could not release the archived history retained for this volume's origin: {error}. Run `sextant history release` to free it"
@@ -181,8 +182,7 @@ async fn archive_last_commits(
     view: &ClusterView,
     volume: &VolumeInfo,
 ) -> Result<(), BranchError> {
-    keys.start_for(address).await?;
-    match ArchiveLocation::open(address)?.of_present(view, volume).await {
+    match ArchiveLocation::open_with_keys(address, keys, &notices()).await?.of_present(view, volume).await {
         Ok(_) | Err(BranchError::Point(PointError::Unwritten { .. })) => Ok(()),
         Err(error) => Err(error),
     }

@@ -118,6 +118,12 @@ pub trait QueryLayer: Debug + Sync {
 
     /// Returns the OIDs of the built-in functions that belong to an extension.
     fn functions_of(&self, extension: &crate::Extension) -> Vec<u32>;
+
+    /// Returns a `&'static dyn sextant_functions::DefinitionBinder`, whose type this crate cannot name.
+    /// Without one, the SQL functions that print definitions fail.
+    fn definition_binder(&self) -> &'static dyn Any {
+        &()
+    }
 }
 
 impl CatalogSnapshot {

@@ -6,7 +6,7 @@ use sextant_pages::space;
 use sextant_redo::{FeatureLevel, Lsn};
 use sextant_tables::txn::TxnError;
 use sextant_values::SqlResult;
-use sextant_volume::BoxFuture;
+use sextant_volume_interface::BoxFuture;
 
 use crate::Catalog;
 

@@ -2,7 +2,7 @@
 //!
 //! These columns do not exist in PostgreSQL: `pg_class.relroot` (the root page of the relation's tree), `pg_sequence.seqowner` and
 //! `seqownatt` (the column that owns the sequence, which PostgreSQL records in pg_depend), and `pg_enum.enumkey` (a label's
-//! encoding in index keys). Columns that are arrays in PostgreSQL are stored as text, and `sextant_query::system` presents them as
+//! encoding in index keys). Columns that are arrays in PostgreSQL are stored as text, and `sextant_system_views` presents them as
 //! PostgreSQL does. The tables that format 16 added are in `object_tables`.
 
 use sextant_values::{Datum, SqlType};

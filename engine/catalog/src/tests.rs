@@ -5,8 +5,8 @@ use sextant_pages::space;
 use sextant_tables::txn::Isolation;
 use sextant_values::key::KeyOrder;
 use sextant_values::{Datum, SqlType, sqlstate};
-use sextant_volume::LogStore;
-use sextant_volume::memory::MemoryStore;
+use sextant_volume_interface::LogStore;
+use sextant_volume_interface::memory::MemoryStore;
 
 use super::system_tables::SystemTable;
 use super::*;

@@ -1,7 +1,8 @@
 //! An open connection: message framing, simple queries and COPY TO.
 
-use bytes::{Buf, Bytes, BytesMut};
+use bytes::{Bytes, BytesMut};
 use postgres_protocol::message::frontend;
+use sextant_pgwire::frame::{self, Frame};
 use sextant_redo::Lsn;
 use tokio::io::{AsyncRead, AsyncReadExt, AsyncWrite, AsyncWriteExt};
 
@@ -166,16 +167,10 @@ impl Connection {
 
     /// Like `receive`, but returns `None` instead of reading from the socket.
     pub(crate) fn take_buffered(&mut self) -> ClientResult<Option<(u8, Bytes)>> {
-        while let [tag, a, b, c, d, ..] = self.input[..] {
-            let length = u32::from_be_bytes([a, b, c, d]) as usize;
-            if !(4..=MESSAGE_BYTES_MAX).contains(&length) {
-                return Err(ClientError::protocol("a message has an impossible length"));
-            }
-            if self.input.len() <= length {
-                break;
-            }
-            self.input.advance(5);
-            let body = self.input.split_to(length - 4).freeze();
+        let invalid = |_| ClientError::protocol("a message has an impossible length");
+        while let Some(Frame { tag, body }) =
+            frame::split(&mut self.input, MESSAGE_BYTES_MAX).map_err(invalid)?
+        {
             match tag {
                 b'S' => self.record_parameter(&body),
                 b'N' | b'A' => {}

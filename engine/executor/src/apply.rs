@@ -3,9 +3,9 @@
 use std::sync::Arc;
 
 use sextant_catalog::RowBatch;
+use sextant_expr::rel::JoinKind;
 use sextant_pages::buffer::PrefetchWindow;
-use sextant_query::bind::JoinKind;
-use sextant_query::plan::{Apply, Instrumentation, Plan};
+use sextant_planner::{Apply, Instrumentation, Plan};
 use sextant_values::{Datum, SqlResult};
 
 use super::ExecCx;

@@ -3,7 +3,7 @@
 use std::sync::Arc;
 
 use sextant_catalog::RowBatch;
-use sextant_query::plan::FrequentValues;
+use sextant_planner::FrequentValues;
 use sextant_values::SqlResult;
 
 use super::ExecCx;

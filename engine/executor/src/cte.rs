@@ -5,8 +5,9 @@ use std::sync::Arc;
 
 use parking_lot::Mutex;
 use sextant_catalog::RowBatch;
-use sextant_query::bind::Cte;
-use sextant_query::expr::Expr;
+use sextant_expr::Expr;
+use sextant_expr::rel::Cte;
+use sextant_planner::CtePlan;
 use sextant_tables::spill::Budget;
 use sextant_values::{Datum, SqlResult};
 

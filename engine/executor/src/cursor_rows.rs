@@ -4,7 +4,7 @@
 use std::sync::Arc;
 
 use sextant_catalog::RowBatch;
-use sextant_query::{OpenDatabase, SessionContext};
+use sextant_session::{OpenDatabase, SessionContext};
 use sextant_tables::spill::{Budget, SpillFile};
 use sextant_values::{Datum, SqlResult};
 

@@ -5,8 +5,8 @@ use std::collections::HashSet;
 use std::sync::Arc;
 
 use sextant_catalog::RowBatch;
-use sextant_query::expr::Expr;
-use sextant_query::plan::Aggregation;
+use sextant_expr::Expr;
+use sextant_planner::Aggregation;
 use sextant_tables::spill::Budget;
 use sextant_values::{Datum, SqlResult, SqlType};
 

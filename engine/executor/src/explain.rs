@@ -3,9 +3,9 @@
 use std::time::{Duration, Instant};
 
 use sextant_catalog::RowBatch;
-use sextant_query::OpenDatabase;
-use sextant_query::parse::explain::ExplainOptions;
-use sextant_query::plan::{ExplainOutput, Instrumentation, Plan, Value, format_millis};
+use sextant_planner::{ExplainOutput, Instrumentation, Plan, Value, format_millis};
+use sextant_session::OpenDatabase;
+use sextant_session::parse::explain::ExplainOptions;
 use sextant_values::{Datum, SqlResult};
 
 use crate::subquery::InitPlans;

@@ -6,7 +6,7 @@ use std::sync::Arc;
 
 use parking_lot::Mutex;
 use sextant_catalog::RowBatch;
-use sextant_query::expr::{EvalCx, FunctionScanItem, RowsSource};
+use sextant_expr::{EvalCx, FunctionScanItem, RowsSource};
 use sextant_tables::yielding;
 use sextant_tables::yielding::YieldCheck;
 use sextant_values::functions::Rows;

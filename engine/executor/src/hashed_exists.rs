@@ -4,11 +4,11 @@ use std::collections::HashMap;
 use std::sync::Arc;
 
 use parking_lot::Mutex;
-use sextant_query::plan::{HashedExists, Instrumentation};
-use sextant_query::subquery::CorrelatedSubquery;
+use sextant_expr::rel::CorrelatedSubquery;
+use sextant_planner::{HashedExists, Instrumentation, SubqueryPlans};
 use sextant_tables::spill::{KeySet, KeySetBuilder};
 use sextant_values::{SqlResult, key};
-use sextant_volume::BoxFuture;
+use sextant_volume_interface::BoxFuture;
 
 use crate::join::join_key;
 use crate::{ExecCx, Node, hash_budget};

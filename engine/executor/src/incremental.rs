@@ -4,8 +4,8 @@
 use std::sync::{Arc, Mutex, PoisonError};
 
 use sextant_catalog::RowBatch;
-use sextant_query::bind::SortKey;
-use sextant_query::plan::{Aggregation, Instrumentation, Plan};
+use sextant_expr::SortKey;
+use sextant_planner::{Aggregation, Instrumentation, Plan};
 use sextant_values::{SqlError, SqlResult, SqlType};
 
 use super::ExecCx;

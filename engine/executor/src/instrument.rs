@@ -4,7 +4,7 @@
 use std::sync::Arc;
 
 use sextant_catalog::RowBatch;
-use sextant_query::plan::{NodeStatistics, Work};
+use sextant_planner::{NodeStatistics, Work};
 use sextant_values::SqlResult;
 
 use super::ExecCx;

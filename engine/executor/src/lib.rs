@@ -75,13 +75,13 @@ pub use modify::returned::{ReturnedRows, ReturnedRowsBuilder};
 pub use modify::statement::PendingCteEvents;
 pub use modify::triggers::{AfterRowEvent, FireTriggers};
 pub use node::Node;
-use sextant_query::bind::Cte;
-use sextant_query::expr::{
+use sextant_expr::rel::Cte;
+use sextant_expr::{
     ASSIGNED_XID_MEMO_KEY, CURRENT_SNAPSHOT_MEMO_KEY, EXPORT_SNAPSHOT_MEMO_KEY, EvalCx, PendingCall,
     SubplanResults, SubqueryResult, VolatileMemo, crypt_memo_key, encode_values, large_object_memo_key,
     transaction_status_memo_key,
 };
-use sextant_query::{OpenDatabase, SessionContext};
+use sextant_session::{OpenDatabase, SessionContext};
 use sextant_tables::spill::Spill;
 use sextant_tables::table::RowId;
 use sextant_tables::txn::{RunningTransactions, Snapshot, Transaction};
@@ -89,7 +89,7 @@ use sextant_tables::yielding;
 use sextant_values::crypt::crypt;
 use sextant_values::xid::{PgSnapshot, xid8_to_datum};
 use sextant_values::{Datum, SqlError, SqlResult};
-use sextant_volume::BoxFuture;
+use sextant_volume_interface::BoxFuture;
 pub(crate) use spill::hash_budget;
 pub use subplan_cache::SubplanCache;
 pub use vectorized::set_max_processors;

@@ -3,7 +3,7 @@
 use std::sync::Arc;
 
 use sextant_catalog::RowBatch;
-use sextant_query::expr::{EvalCx, Expr};
+use sextant_expr::{EvalCx, Expr};
 use sextant_values::{SqlError, SqlResult, sqlstate};
 
 use super::ExecCx;

@@ -10,8 +10,8 @@ use std::collections::VecDeque;
 use std::sync::Arc;
 
 use sextant_catalog::{RowBatch, TableInfo};
-use sextant_query::bind::{LockMarkKind, RowLocking};
-use sextant_query::plan::RowMarks;
+use sextant_expr::rel::{LockMarkKind, RowLocking};
+use sextant_planner::RowMarks;
 use sextant_tables::table::{LockOutcome, RowId};
 use sextant_tables::txn::{RowLock, TxnError};
 use sextant_values::{Datum, SqlError, SqlResult, sqlstate};

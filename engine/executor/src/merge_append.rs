@@ -5,8 +5,8 @@ use std::collections::BinaryHeap;
 use std::sync::Arc;
 
 use sextant_catalog::RowBatch;
-use sextant_query::bind::SortKey;
-use sextant_query::plan::PartitionPruning;
+use sextant_expr::SortKey;
+use sextant_planner::PartitionPruning;
 use sextant_values::SqlResult;
 
 use super::ExecCx;

@@ -5,14 +5,13 @@ use std::collections::VecDeque;
 use std::sync::Arc;
 
 use sextant_catalog::{RetainProgress, RowBatch};
-use sextant_query::bind::SortKey;
-use sextant_query::expr::{EvalCx, Expr};
-use sextant_query::plan::{Instrumentation, PartitionPruning, Plan, SystemScan};
+use sextant_expr::{EvalCx, Expr, SortKey};
+use sextant_planner::{Instrumentation, PartitionPruning, Plan, SystemScan};
 use sextant_tables::yielding;
 use sextant_tables::yielding::YieldCheck;
 use sextant_values::key::KeyOrder;
 use sextant_values::{Comparison, Datum, SqlResult, SqlType, key};
-use sextant_volume::BoxFuture;
+use sextant_volume_interface::BoxFuture;
 
 use super::ExecCx;
 use super::aggregate::AggregateNode;

@@ -4,7 +4,7 @@ use std::borrow::Cow;
 use std::sync::Arc;
 
 use sextant_catalog::RowBatch;
-use sextant_query::expr::{EvalCx, Expr};
+use sextant_expr::{EvalCx, Expr};
 use sextant_tables::yielding;
 use sextant_tables::yielding::YieldCheck;
 use sextant_values::{Datum, SqlResult};

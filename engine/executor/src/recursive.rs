@@ -6,8 +6,8 @@ use std::sync::Arc;
 use std::sync::atomic::{AtomicU64, Ordering};
 
 use sextant_catalog::RowBatch;
-use sextant_query::bind::WorkingTable;
-use sextant_query::plan::{Instrumentation, Plan, RecursiveUnion};
+use sextant_expr::rel::WorkingTable;
+use sextant_planner::{Instrumentation, Plan, RecursiveUnion};
 use sextant_tables::spill::Budget;
 use sextant_values::{Datum, SqlError, SqlResult};
 

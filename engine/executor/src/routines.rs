@@ -3,12 +3,11 @@
 use std::sync::Arc;
 
 use sextant_catalog::{RoutineInfo, TriggerEventSet, TriggerInfo};
-use sextant_query::CursorInfo;
-use sextant_query::bind::TransitionTable;
-use sextant_query::expr::Callee;
+use sextant_expr::Callee;
+use sextant_session::{CursorInfo, TransitionTable};
 use sextant_tables::txn::Transaction;
 use sextant_values::{Datum, RowShape, SqlResult};
-use sextant_volume::BoxFuture;
+use sextant_volume_interface::BoxFuture;
 
 use super::{ExecCx, ReturnedRows};
 

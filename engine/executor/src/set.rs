@@ -8,7 +8,7 @@ use std::sync::Arc;
 
 use foldhash::fast::RandomState;
 use sextant_catalog::RowBatch;
-use sextant_query::bind::SetOperation;
+use sextant_expr::rel::SetOperation;
 use sextant_tables::spill::Budget;
 use sextant_values::{SqlResult, SqlType};
 

@@ -3,9 +3,8 @@
 use std::sync::Arc;
 
 use sextant_catalog::RowBatch;
-use sextant_query::bind::SortKey;
-use sextant_query::expr::EvalCx;
-use sextant_query::session::debug_switches::ExecutionPathSwitch;
+use sextant_expr::{EvalCx, SortKey};
+use sextant_session::session::debug_switches::ExecutionPathSwitch;
 use sextant_tables::spill::{SortedReader, Sorter};
 use sextant_tables::yielding;
 use sextant_tables::yielding::YieldCheck;

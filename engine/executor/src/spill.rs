@@ -9,9 +9,9 @@ use std::sync::Arc;
 
 use foldhash::quality::FixedState;
 use sextant_catalog::RowBatch;
-use sextant_query::SessionContext;
-use sextant_query::expr::row_codec::{decode_row, decode_row_into, encode_row};
-use sextant_query::session::debug_switches::ExecutionPathSwitch;
+use sextant_expr::row_codec::{decode_row, decode_row_into, encode_row};
+use sextant_session::SessionContext;
+use sextant_session::session::debug_switches::ExecutionPathSwitch;
 use sextant_tables::spill::{Budget, Payload, Run, RunReader, RunWriter, Spill, SpillFile};
 use sextant_values::{Datum, SqlResult};
 

@@ -9,10 +9,9 @@ use std::sync::Arc;
 use std::sync::atomic::{AtomicU64, Ordering};
 
 use parking_lot::Mutex;
-use sextant_query::bind::{Cte, SubqueryKind, WorkingTable};
-use sextant_query::expr::{HashedInListCache, SubplanResults, encode_values};
-use sextant_query::plan::Instrumentation;
-use sextant_query::subquery::CorrelatedSubquery;
+use sextant_expr::rel::{CorrelatedSubquery, Cte, SubqueryKind, WorkingTable};
+use sextant_expr::{HashedInListCache, SubplanResults, encode_values};
+use sextant_planner::{Instrumentation, SubqueryPlans};
 use sextant_tables::spill::Budget;
 use sextant_values::{Datum, SqlResult};
 

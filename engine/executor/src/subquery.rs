@@ -2,11 +2,11 @@
 
 use std::sync::Arc;
 
-use sextant_query::bind::{BoundModifyingCte, Cte, Subquery, SubqueryKind};
-use sextant_query::expr::{SubqueryResult, SubqueryValueSetBuilder};
-use sextant_query::plan::{Instrumentation, PlanShape};
-use sextant_query::session::debug_switches::RewriteMode;
-use sextant_query::subquery::PlannedSubquery;
+use sextant_expr::rel::{Cte, Subquery, SubqueryKind};
+use sextant_expr::{SubqueryResult, SubqueryValueSetBuilder};
+use sextant_planner::{Instrumentation, PlanShape, PlannedSubquery};
+use sextant_query::bind::BoundModifyingCte;
+use sextant_session::session::debug_switches::RewriteMode;
 use sextant_values::{Array, Datum, SqlError, SqlResult, sqlstate};
 
 use super::{ExecCx, ModifyTable, Node, PendingCteEvents, SubplanCache, hash_budget};

@@ -3,7 +3,7 @@
 use std::sync::Arc;
 
 use sextant_catalog::RowBatch;
-use sextant_query::plan::WithTiesParams;
+use sextant_planner::WithTiesParams;
 use sextant_values::{Datum, SqlResult, key, sqlstate};
 
 use super::ExecCx;
@@ -82,7 +82,7 @@ impl LimitWithTiesNode {
         })
     }
 
-    fn key(&self, row: &[Datum], eval: &sextant_query::expr::EvalCx<'_>) -> SqlResult<Vec<u8>> {
+    fn key(&self, row: &[Datum], eval: &sextant_expr::EvalCx<'_>) -> SqlResult<Vec<u8>> {
         let mut bytes = Vec::new();
         for sort in &self.ties.keys {
             key::encode(&*sort.expr.eval(row, eval)?, sort.ty, sort.order, &mut bytes);

@@ -1,6 +1,6 @@
 //! Implements `pg_xact_status`, with which a client resolves a commit whose outcome it did not learn.
 
-use sextant_query::OpenDatabase;
+use sextant_session::OpenDatabase;
 use sextant_tables::txn::{Outcome, Transaction};
 use sextant_values::{Datum, SqlError, SqlResult, sqlstate};
 

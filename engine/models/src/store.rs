@@ -1,4 +1,4 @@
-//! The model volume under the page cache. It wraps `sextant_volume::memory`, makes reads slow and fallible, and checks that the
+//! The model volume under the page cache. It wraps `sextant_volume_interface::memory`, makes reads slow and fallible, and checks that the
 //! cache uses the volume correctly.
 
 use std::collections::BTreeSet;
@@ -7,8 +7,8 @@ use std::sync::atomic::{AtomicBool, AtomicI64, AtomicU64, Ordering};
 
 use parking_lot::Mutex;
 use sextant_redo::{Lsn, Mtr, Page, PageId};
-use sextant_volume::memory::MemoryStore;
-use sextant_volume::{BoxFuture, LogStore, PageImage, Reservation, VolumeError};
+use sextant_volume_interface::memory::MemoryStore;
+use sextant_volume_interface::{BoxFuture, LogStore, PageImage, Reservation, VolumeError};
 
 use crate::sync::{one_in, scheduling_point, yield_now};
 

@@ -6,7 +6,7 @@ use std::sync::Arc;
 
 use sextant_redo::excerpt::{FilteredPage, Selection};
 use sextant_redo::{Lsn, PageId};
-use sextant_volume::LogStore;
+use sextant_volume_interface::LogStore;
 
 use crate::btree::free::FreeProgress;
 use crate::btree::{PositionHint, RunEntry, RunFilter, Tree};

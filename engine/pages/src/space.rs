@@ -405,7 +405,7 @@ pub use self::prefetch_free_pages as read_free;
 
 #[cfg(test)]
 mod tests {
-    use sextant_volume::memory::MemoryStore;
+    use sextant_volume_interface::memory::MemoryStore;
 
     use super::*;
     use crate::buffer::StepInterruption;

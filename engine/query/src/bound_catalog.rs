@@ -1,5 +1,7 @@
 //! Connects the catalog to the binder and to the built-in relations and functions.
 
+use std::any::Any;
+use std::ops::Deref;
 use std::sync::Arc;
 
 use sextant_catalog::query_layer::{
@@ -8,20 +10,29 @@ use sextant_catalog::query_layer::{
 use sextant_catalog::{
     Catalog, CatalogSnapshot, ColumnInfo, RoutineBody, RoutineInfo, RuleInfo, quote_if_needed, stored_expr,
 };
+use sextant_expr::immutable::{DETACHED_SESSION, WithTextSearch, may_use_user_text_search};
+use sextant_expr::{EvalCx, Expr};
+use sextant_functions::{DeparseScope, SystemTrigger, procedures};
 use sextant_parser::ast::Query;
 use sextant_redo::Lsn;
+use sextant_system_views::{privilege_views, typed_views, usage_views, views};
 use sextant_tables::txn::TransactionSystem;
 use sextant_values::{SqlError, SqlResult, SqlType};
 
-use crate::bind::{
-    Binder, Scope, SystemTrigger, expression_uses, extension_function_oid, rule_uses, view_columns,
-};
-use crate::database::BoundCatalog;
-use crate::deparse::DeparseScope;
-use crate::expr::immutable::{DETACHED_SESSION, WithTextSearch, may_use_user_text_search};
-use crate::expr::{EvalCx, Expr};
-use crate::system::{privilege_views, procedures, typed_views, usage_views, views};
-use crate::{deparse, system};
+use crate::bind::{Binder, Scope, expression_uses, extension_function_oid, rule_uses, view_columns};
+use crate::definition_binder::DEFINITION_BINDER;
+use crate::deparse;
+
+/// The catalog of one database, with its stored expressions bound by this crate's binder.
+pub struct BoundCatalog(pub Catalog);
+
+impl Deref for BoundCatalog {
+    type Target = Catalog;
+
+    fn deref(&self) -> &Catalog {
+        &self.0
+    }
+}
 
 impl BoundCatalog {
     /// Opens the catalog, or creates it in a new volume.
@@ -148,15 +159,15 @@ impl QueryLayer for BuiltinQueryLayer {
     }
 
     fn relation_name(&self, oid: u32) -> Option<&'static str> {
-        system::all().find(|relation| relation.oid == oid).map(|relation| relation.name)
+        sextant_system_views::all().find(|relation| relation.oid == oid).map(|relation| relation.name)
     }
 
     fn relation_columns(&self, oid: u32) -> Option<&'static [(&'static str, SqlType)]> {
-        system::all().find(|relation| relation.oid == oid).map(|relation| &relation.columns[..])
+        sextant_system_views::all().find(|relation| relation.oid == oid).map(|relation| &relation.columns[..])
     }
 
     fn relation_oid(&self, schema: Option<&str>, name: &str) -> Option<u32> {
-        system::find(schema, name).map(|relation| relation.oid)
+        sextant_system_views::find(schema, name).map(|relation| relation.oid)
     }
 
     fn function_name(&self, oid: u32) -> Option<String> {
@@ -174,5 +185,9 @@ impl QueryLayer for BuiltinQueryLayer {
 
     fn functions_named(&self, name: &str) -> Vec<u32> {
         procedures::named(name).iter().map(|procedure| procedure.oid).collect()
+    }
+
+    fn definition_binder(&self) -> &'static dyn Any {
+        &DEFINITION_BINDER
     }
 }

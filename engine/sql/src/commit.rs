@@ -5,11 +5,10 @@ use std::sync::Arc;
 use sextant_catalog::deferred::DeferredChecks;
 use sextant_catalog::{CatalogSnapshot, ForeignKeyInfo, TableInfo};
 use sextant_executor::modify::deferred::run_checks;
-use sextant_query::statement::ConstraintSettings;
-use sextant_query::{OpenDatabase, SessionContext};
+use sextant_session::{ConstraintSettings, OpenDatabase, SessionContext};
 use sextant_tables::txn::Transaction;
 use sextant_values::{SqlError, SqlResult, sqlstate};
-use sextant_volume::BoxFuture;
+use sextant_volume_interface::BoxFuture;
 
 use crate::ddl::before_commit;
 use crate::routines::plain_cx;

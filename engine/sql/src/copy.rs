@@ -11,16 +11,16 @@ use sextant_executor::modify::foreign_keys::AfterEventQueue;
 use sextant_executor::modify::leaves::{LeafTable, TargetLeafTables};
 use sextant_executor::modify::statement::end_statement;
 use sextant_executor::{EnforceConstraints, FireTriggers};
+use sextant_expr::{EvalCx, Expr};
 use sextant_query::bind::{Binder, ForeignKeyGraph, RowConstraints, Scope, resolve_column_positions};
-use sextant_query::expr::{EvalCx, Expr};
-use sextant_query::statement::CopyFilter;
-use sextant_query::{Column, CopySpec, OpenDatabase, SessionContext};
 use sextant_resources::interruptible;
+use sextant_session::statement::CopyFilter;
+use sextant_session::{Column, CopySpec, OpenDatabase, SessionContext};
 use sextant_tables::txn::{TableLock, Transaction};
 use sextant_values::{
     Datum, FormatContext, SqlError, SqlResult, SqlType, UserTypes, decode_binary, decode_text, sqlstate,
 };
-use sextant_volume::BoxFuture;
+use sextant_volume_interface::BoxFuture;
 
 use crate::prepare::lock_tables;
 use crate::routines::plain_cx;
@@ -235,7 +235,7 @@ impl CopyIn {
 
     /// Queues a notice for the client.
     pub fn notice(&self, message: String) {
-        self.ctx.queue_notice(sextant_query::Notice {
+        self.ctx.queue_notice(sextant_session::Notice {
             severity: "NOTICE",
             fields: SqlError::new("00000", message),
         });

@@ -12,8 +12,8 @@ use std::sync::Arc;
 use parking_lot::Mutex;
 use sextant_executor::{CursorRetention, CursorRows};
 use sextant_parser::ast::FetchDirection as To;
-use sextant_query::{CursorInfo, CursorOptions, OpenDatabase, RowLocation, SessionContext};
 use sextant_redo::Lsn;
+use sextant_session::{CursorInfo, CursorOptions, OpenDatabase, RowLocation, SessionContext};
 use sextant_tables::txn::{Transaction, TransactionAttachment};
 use sextant_values::{Datum, SqlError, SqlResult, now_micros, sqlstate};
 

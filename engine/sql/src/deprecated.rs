@@ -7,11 +7,11 @@ use std::sync::Arc;
 
 use sextant_catalog::NameResolver;
 use sextant_pages::buffer::BufferPool;
-use sextant_query::{RowLocation, SessionContext};
 use sextant_redo::Lsn;
+use sextant_session::{RowLocation, SessionContext};
 use sextant_tables::txn::Transaction;
 use sextant_values::{Datum, SqlResult};
-use sextant_volume::{BoxFuture, LogStore};
+use sextant_volume_interface::{BoxFuture, LogStore};
 
 use crate::{CopyErrorLocation, CopyIn, Database, DatabaseConnection, Execution, PreparedPlan};
 

@@ -3,8 +3,8 @@
 use std::sync::Arc;
 
 use sextant_catalog::quote_if_needed;
-use sextant_query::OpenDatabase;
-use sextant_query::system::procedures;
+use sextant_functions::procedures;
+use sextant_session::OpenDatabase;
 use sextant_tables::txn::Transaction;
 use sextant_values::{SqlError, SqlResult, sqlstate};
 

@@ -6,11 +6,12 @@ use std::sync::Arc;
 
 use sextant_executor::analyze;
 use sextant_pages::buffer::BufferPool;
-use sextant_query::{BuiltinQueryLayer, OpenDatabase, SessionSlot};
+use sextant_query::BuiltinQueryLayer;
 use sextant_redo::{FeatureLevel, Lsn};
+use sextant_session::{OpenDatabase, SessionSlot};
 use sextant_tables::txn::TxnError;
 use sextant_values::SqlResult;
-use sextant_volume::{BoxFuture, LogStore};
+use sextant_volume_interface::{BoxFuture, LogStore};
 
 use crate::ddl::{bind_old_definitions, drop_orphaned_temp_schemas};
 

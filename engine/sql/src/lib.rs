@@ -12,7 +12,7 @@
 //! | COPY FROM, VACUUM and ANALYZE | `copy`, `vacuum` |
 //! | consistency checks of definitions, rows and indexes | `check` |
 //!
-//! The layers below are the crates `sextant-executor`, `sextant-query` and `sextant-catalog`. This crate re-exports the part of
+//! The layers below are the crates from `sextant-executor` down to `sextant-catalog`. This crate re-exports the part of
 //! them that a server needs; their other public items are internal to the SQL engine.
 //!
 //! Invariants: a prepared plan is immutable and shared. It records the catalog version that it was planned for and is replanned
@@ -64,9 +64,9 @@ pub use sextant_catalog::{
     FollowerState, IndexExpr, ReceiverState, Replication, RowBatch, STACK_BYTES, search_path,
 };
 pub use sextant_executor::{CursorRetention, CursorRows, set_max_processors};
-pub use sextant_query::plan::Rewrite;
-pub use sextant_query::session::changed_settings::STATEMENT_SETTINGS;
-pub use sextant_query::{
+pub use sextant_session::session::changed_settings::STATEMENT_SETTINGS;
+pub use sextant_session::session::planner_switches::Rewrite;
+pub use sextant_session::{
     AuditTrail, AuditedChange, ChangeClass, Column, ConstraintSettings, CopyEncoding, CopyErrorSkipping,
     CopyFormat, CopySpec, CursorInfo, CursorOptions, HostRule, HostRuleColumns, Identity, IsolationLevel,
     LoginInfo, NestedExecute, Notice, NotifyChannels, OpenDatabase, ParsedStatement, PreparedInfo,

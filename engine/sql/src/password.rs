@@ -1,7 +1,7 @@
 //! Sets the initial password of the bootstrap superuser.
 
 use sextant_catalog::{BOOTSTRAP_SUPERUSER_OID, RoleInfo};
-use sextant_query::OpenDatabase;
+use sextant_session::OpenDatabase;
 use sextant_tables::txn::Isolation;
 use sextant_values::SqlResult;
 use sextant_values::password::Verifier;

@@ -5,9 +5,9 @@ use std::sync::Arc;
 use sextant_catalog::{ObjectAddress, ReplicationFunction as F, RowBatch};
 use sextant_executor::{ExecCx, ReturnedRows, ReturnedRowsBuilder};
 use sextant_logical::{ActiveSlot, Decoder, NewSlot, Output, Plugin, PluginOption, SubscriptionHold};
-use sextant_query::Notice;
-use sextant_query::system::publications::columns_and_filter;
 use sextant_redo::Lsn;
+use sextant_session::Notice;
+use sextant_system_views::publications::columns_and_filter;
 use sextant_values::lsn::{format_lsn, lsn_from_stored, lsn_to_datum};
 use sextant_values::{Datum, RowShape, SqlError, SqlResult, sqlstate};
 

@@ -1,7 +1,7 @@
 //! Decides whether an error may show the values of a row. A role may be allowed to write a table but not to read all of it.
 
 use sextant_catalog::{CatalogSnapshot, ObjectAddress, PrivilegeSet, TableInfo};
-use sextant_query::{OpenDatabase, SessionContext};
+use sextant_session::{OpenDatabase, SessionContext};
 use sextant_tables::txn::Transaction;
 use sextant_values::SqlError;
 

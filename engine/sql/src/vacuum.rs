@@ -8,10 +8,10 @@ use sextant_executor::analyze::{
     analyze_in_transaction, compute_statistics, is_analyzable, store_statistics,
 };
 use sextant_query::bind::find_relation;
-use sextant_query::{Notice, OpenDatabase, SessionContext, VacuumSpec};
+use sextant_session::{Notice, OpenDatabase, SessionContext, VacuumSpec};
 use sextant_tables::txn::{Isolation, LockWait, TableLock, Transaction, TxnError};
 use sextant_values::{SqlError, SqlResult, sqlstate};
-use sextant_volume::BoxFuture;
+use sextant_volume_interface::BoxFuture;
 
 /// How long ANALYZE waits for a table lock held by concurrent DDL.
 const ANALYZE_LOCK_TIMEOUT: Duration = Duration::from_secs(5);

@@ -13,7 +13,7 @@ use sextant_node::router_protocol::{BLOCK, BlockReport, OUTCOMES, RECEIPT, Recei
 use sextant_redo::Lsn;
 use sextant_sql::StatementKind;
 use sextant_tables::txn::{Receipt, Transaction, TransactionSystem};
-use sextant_values::{SqlError, SqlResult};
+use sextant_values::{SqlError, SqlResult, sqlstate};
 
 use super::{Failure, Flow, Session, TerminationReason, codes, protocol_violation};
 use crate::wire::Wire;
@@ -22,8 +22,6 @@ use crate::wire::backend::parameter_status;
 /// How long a reply waits for storage so that a transaction ID can be reported. An engine needs that once for
 /// every 65,280 IDs. Without the ID, the router may have to report an outcome as unknown.
 const ID_TIMEOUT: Duration = Duration::from_millis(400);
-/// The SQLSTATE `io_error`.
-const STORAGE_FAILED: &str = "58030";
 
 /// The receipt of a router's session, and what the router has been told.
 pub(super) struct Outcomes {
@@ -220,7 +218,7 @@ impl Session {
         };
         match self.guard.ended().filter(|end| !end.can_finish_statement()) {
             Some(end) => end.stops_engine().then_some(end),
-            None => (matches!(error.sqlstate, codes::TRANSACTION_RESOLUTION_UNKNOWN | STORAGE_FAILED)
+            None => (matches!(error.sqlstate, codes::TRANSACTION_RESOLUTION_UNKNOWN | sqlstate::IO_ERROR)
                 && has_lost_volume())
             .then_some(TerminationReason::Lost),
         }

@@ -6,24 +6,23 @@
 
 use std::time::Duration;
 
-use bytes::{Buf, Bytes, BytesMut};
+use bytes::{Bytes, BytesMut};
 use rustls::pki_types::CertificateDer;
 use rustls::{CipherSuite, ProtocolVersion};
+pub use sextant_pgwire::frame::Frame;
+use sextant_pgwire::frame::{self, LengthError, TLS_HANDSHAKE};
 use socket2::{SockRef, TcpKeepalive};
 use tokio::io::{AsyncReadExt, AsyncWriteExt, Interest};
 use tokio::net::TcpStream;
 use tokio_rustls::TlsAcceptor;
 
 use super::socket::Socket;
-use super::startup;
 
 /// The write buffer size that triggers a flush, so that large results are streamed at the client's pace.
 pub const FLUSH_THRESHOLD_BYTES: usize = 64 * 1024;
 const READ_BYTES: usize = 8 * 1024;
 /// The size from which a message counts toward the memory limits while it arrives, and its buffer is not kept.
 const LARGE_FRAME_BYTES: usize = 1 << 20;
-/// The first byte of a TLS handshake. A startup packet cannot start with it, because its length would exceed the limit.
-const HANDSHAKE: u8 = 0x16;
 
 /// An error that ends the connection.
 #[derive(Debug, thiserror::Error)]
@@ -50,6 +49,15 @@ pub enum WireError {
     },
 }
 
+impl From<LengthError> for WireError {
+    fn from(error: LengthError) -> WireError {
+        match error {
+            LengthError::Impossible(claimed) => WireError::Length(claimed.into()),
+            LengthError::TooLong { bytes, limit } => WireError::TooLong { bytes, limit },
+        }
+    }
+}
+
 /// The TCP keepalive options, named after PostgreSQL's `tcp_keepalives_*` and `tcp_user_timeout` settings. `None` uses the system
 /// default.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
@@ -62,15 +70,6 @@ pub struct Keepalive {
     pub count: Option<u32>,
     /// How long sent data may remain unacknowledged.
     pub user_timeout: Option<Duration>,
-}
-
-/// An undecoded message: its type and its body without the length.
-#[derive(Debug, Clone)]
-pub struct Frame {
-    /// The message's type byte.
-    pub tag: u8,
-    /// The message body.
-    pub body: Bytes,
 }
 
 /// A function that converts outgoing messages to the client encoding.
@@ -129,7 +128,7 @@ impl Wire {
     pub async fn is_direct_tls(&self) -> Result<bool, WireError> {
         let Some(stream) = self.stream.tcp() else { return Ok(false) };
         let mut first = [0];
-        Ok(stream.peek(&mut first).await? == 1 && first[0] == HANDSHAKE)
+        Ok(stream.peek(&mut first).await? == 1 && first[0] == TLS_HANDSHAKE)
     }
 
     /// Performs the TLS handshake. Both buffers must be empty, and a failure closes the connection. `binding` is the certificate's
@@ -344,18 +343,7 @@ impl Wire {
 /// # Errors
 /// [`WireError::Length`] or [`WireError::TooLong`], after which the stream cannot be resynchronized.
 pub fn split_frame(input: &mut BytesMut, frame_bytes_max: usize) -> Result<Option<Frame>, WireError> {
-    let Some((head, _)) = input.split_first_chunk::<5>() else {
-        return Ok(None);
-    };
-    let tag = head[0];
-    let claimed = i32::from_be_bytes([head[1], head[2], head[3], head[4]]);
-    let len = length(claimed, frame_bytes_max)?;
-    if input.len() < 1 + len {
-        return Ok(None);
-    }
-    let mut body = input.split_to(1 + len);
-    body.advance(5);
-    Ok(Some(Frame { tag, body: body.freeze() }))
+    Ok(frame::split(input, frame_bytes_max)?)
 }
 
 /// Splits a complete startup packet off `input` and returns its body without the length.
@@ -363,23 +351,7 @@ pub fn split_frame(input: &mut BytesMut, frame_bytes_max: usize) -> Result<Optio
 /// # Errors
 /// As [`split_frame`].
 pub fn split_startup_packet(input: &mut BytesMut) -> Result<Option<Bytes>, WireError> {
-    let Some((head, _)) = input.split_first_chunk::<4>() else {
-        return Ok(None);
-    };
-    let len = length(i32::from_be_bytes(*head), startup::PACKET_BYTES_MAX)?;
-    if input.len() < len {
-        return Ok(None);
-    }
-    Ok(Some(input.split_to(len).freeze().slice(4..)))
-}
-
-fn length(claimed: i32, limit: usize) -> Result<usize, WireError> {
-    let len =
-        usize::try_from(claimed).ok().filter(|len| *len >= 4).ok_or(WireError::Length(i64::from(claimed)))?;
-    if len > limit {
-        return Err(WireError::TooLong { bytes: len, limit });
-    }
-    Ok(len)
+    Ok(frame::split_startup(input)?.map(|packet| packet.slice(4..)))
 }
 
 // Names that release 0.2.0 exported.

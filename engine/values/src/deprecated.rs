@@ -10,7 +10,6 @@ use crate::functions::Function;
 use crate::functions::resolve::PolymorphicTypes;
 use crate::inverted::{GinOperatorClass, GinStrategy, KeyCondition};
 use crate::large::{LargeRef, LargeValueInliner};
-use crate::password::Verifier;
 use crate::row::RowLayout;
 use crate::textsearch::{
     Configuration, Lexeme, LexemePosition, Node, NormalizedToken, QueryOperand, TokenKind,
@@ -310,10 +309,4 @@ impl TsVector {
 impl UserTypes {
     #[deprecated(since = "0.3.0", note = "renamed to `collect_from`")]
     pub fn needed(types: impl IntoIterator<Item = SqlType>, catalog: &dyn TypeCatalog) -> UserTypes { Self::collect_from(types, catalog) }
-}
-
-#[rustfmt::skip]
-impl Verifier {
-    #[deprecated(since = "0.3.0", note = "renamed to `verify_password`")]
-    pub fn admits(&self, user: &str, password: &str) -> bool { self.verify_password(user, password) }
 }

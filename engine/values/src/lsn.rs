@@ -1,6 +1,8 @@
 //! The `pg_lsn` type. An LSN is unsigned, and is held in a [`Datum::Int8`] with its top bit flipped so that it sorts like a
 //! `bigint`.
 
+pub use sextant_pgwire::lsn::{format_lsn, parse_lsn};
+
 use crate::{Datum, SqlError, SqlResult};
 
 const SIGN: u64 = 1 << 63;
@@ -17,29 +19,12 @@ pub fn lsn_from_stored(value: i64) -> u64 {
     value.cast_unsigned() ^ SIGN
 }
 
-/// Formats an LSN as PostgreSQL does, such as `1/9A5B3C0`.
-#[must_use]
-pub fn format_lsn(lsn: u64) -> String {
-    format!("{:X}/{:X}", lsn >> 32, lsn & 0xffff_ffff)
-}
-
 pub(crate) fn text(value: i64) -> String {
     format_lsn(lsn_from_stored(value))
 }
 
 pub(crate) fn parse(text: &str) -> SqlResult<Datum> {
     parse_lsn(text).map(lsn_to_datum).ok_or_else(|| SqlError::invalid_text("pg_lsn", text))
-}
-
-/// Parses the text that [`format_lsn`] writes.
-#[must_use]
-pub fn parse_lsn(text: &str) -> Option<u64> {
-    let half = |half: &str| {
-        let is_hex = (1..=8).contains(&half.len()) && half.bytes().all(|byte| byte.is_ascii_hexdigit());
-        is_hex.then(|| u64::from_str_radix(half, 16).ok()).flatten()
-    };
-    let (high, low) = text.split_once('/')?;
-    Some(half(high)? << 32 | half(low)?)
 }
 
 // Names that release 0.2.0 exported.

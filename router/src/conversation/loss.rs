@@ -12,11 +12,12 @@
 //! other case the session ends with 08007.
 
 use sextant_node::router_protocol::ReceiptReport;
+use sextant_pgwire::packet;
 
 use super::stand_in::Skipping;
 use super::statements::{Action, Kind, Names};
 use super::{Conversation, IDLE, ends_request};
-use crate::packet::{self, RouterError};
+use crate::errors::RouterError;
 
 /// The SQLSTATE `transaction_resolution_unknown`.
 pub(crate) const OUTCOME_UNKNOWN: &str = "08007";
@@ -113,7 +114,7 @@ impl Conversation {
         (self.pending, self.verdict) = (messages, Verdict::RolledBack);
         self.ending = self.state.unmovable_state().map(|what| Box::new(cannot_move(what)));
         // Without block reports, a finished statement may have committed, or started or ended a block.
-        if link.volume.is_none() && self.progress.has_results {
+        if !link.reports_outcomes() && self.progress.has_results {
             return Ok(self.resolve(Answer::Unknown));
         }
         if self.withheld == 0 {

@@ -31,11 +31,12 @@ use std::collections::VecDeque;
 use bytes::Bytes;
 pub(crate) use loss::{Answer, OUTCOME_UNKNOWN, Question, Resolution, cannot_move};
 use sextant_node::router_protocol::{BlockReport, ReceiptReport};
+use sextant_pgwire::packet;
 
 use self::loss::Verdict;
 use self::stand_in::Skipping;
 use self::unanswered::Unanswered;
-use crate::packet::{self, RouterError};
+use crate::errors::{RouterError, is_engine_end};
 use crate::session_state::{ParameterKind, SessionState};
 
 /// The ReadyForQuery status outside a transaction block.
@@ -57,6 +58,11 @@ pub(crate) struct Link {
 }
 
 impl Link {
+    /// Whether the engine speaks [`sextant_node::router_protocol`] on this connection.
+    pub(crate) fn reports_outcomes(&self) -> bool {
+        self.volume.is_some()
+    }
+
     /// Records a report that arrives while no client request is in flight.
     pub(crate) fn record(&mut self, report: &ParameterKind) {
         match *report {
@@ -216,7 +222,7 @@ impl Conversation {
         match tag {
             b'A' => return Relay::Pass,
             b'S' => return self.on_parameter_status(body),
-            b'E' if packet::is_engine_end(body) => return self.on_engine_end(packet::is_fatal(body)),
+            b'E' if is_engine_end(body) => return self.on_engine_end(packet::is_fatal(body)),
             b'E' if packet::is_fatal(body) => return Relay::Fatal,
             _ => {}
         }
@@ -255,7 +261,7 @@ impl Conversation {
     fn on_engine_end(&mut self, is_fatal: bool) -> Relay {
         // An engine of release 0.3.0 ends a statement that it has started with an ERROR, which says nothing
         // about its commits. A FATAL in its place says that the engine never started the request.
-        if is_fatal && !self.progress.has_replies && self.link.is_some_and(|link| link.volume.is_none()) {
+        if is_fatal && !self.progress.has_replies && self.link.is_some_and(|link| !link.reports_outcomes()) {
             self.record_no_effect();
         }
         Relay::EngineEnds

@@ -7,11 +7,12 @@
 
 use bytes::{BufMut, Bytes, BytesMut};
 use sextant_node::router_protocol::BlockReport;
+use sextant_pgwire::packet::{self, HEADER};
 
 use super::loss::{Reach, Verdict, cannot_move, outcome_unknown};
 use super::statements::{Action, Kind, Names};
 use super::{Conversation, FAILED, IDLE, IN_BLOCK, Step, ends_request, has_no_reply};
-use crate::packet::{self, HEADER, RouterError};
+use crate::errors::RouterError;
 
 /// The state while the rest of a failed request is skipped.
 #[derive(Debug)]

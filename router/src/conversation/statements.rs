@@ -5,8 +5,8 @@ use std::collections::BTreeMap;
 
 use bytes::Bytes;
 use sextant_parser::ast::Statement;
+use sextant_pgwire::packet::{self, HEADER};
 
-use crate::packet::{self, HEADER};
 use crate::session_state::SessionState;
 
 /// The effect of a statement on the transaction block.

@@ -5,16 +5,17 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use bytes::Bytes;
+use sextant_pgwire::packet;
 use tokio::time::{Instant, timeout};
 
 use super::{Session, SessionEnd, fatal};
 use crate::backend::{Authenticator, Backend, StartupOutcome};
 use crate::conversation::{IDLE, cannot_move};
+use crate::errors::RouterError;
 use crate::login::Login;
-use crate::packet::RouterError;
+use crate::metrics;
 use crate::run::RouterPort;
 use crate::session_state::SessionState;
-use crate::{metrics, packet};
 
 /// Delay between attempts to connect to a writer that appears to be available.
 const AGAIN: Duration = Duration::from_millis(5);
@@ -127,7 +128,7 @@ impl Session {
             let state = &mut self.conversation.state;
             backend.set_commit_position(state.commit);
             // An engine of release 0.3.0 must prepare them all now, which waits for the locks on their tables.
-            if backend.link.volume.is_some() {
+            if backend.link.reports_outcomes() {
                 backend.conn.send(state.hand_over_statements(&mut fresh));
             }
             let restored = match backend.restore_session(state, fresh).await {

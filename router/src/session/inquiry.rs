@@ -3,12 +3,13 @@
 use std::io;
 use std::time::Duration;
 
+use sextant_pgwire::packet::HEADER;
 use tokio::time::{Instant, sleep, timeout, timeout_at};
 
 use super::{Session, SessionEnd};
 use crate::backend::Backend;
 use crate::conversation::{Answer, Question};
-use crate::packet::{self, HEADER};
+use crate::errors::is_too_many_connections;
 use crate::run::RouterPort;
 
 /// The delay before a question is repeated.
@@ -40,8 +41,7 @@ impl Session {
                             tracing::debug!(%error, "a writer did not give the outcome of a request")
                         }
                     },
-                    Err(SessionEnd::WithError(error))
-                        if packet::is_too_many_connections(&error[HEADER..]) => {}
+                    Err(SessionEnd::WithError(error)) if is_too_many_connections(&error[HEADER..]) => {}
                     Err(_) => return Answer::Unknown,
                 }
                 sleep(AGAIN).await;
@@ -72,7 +72,7 @@ async fn ask(backend: &mut Backend, question: Question) -> io::Result<Answer> {
             }
             ["aborted", ..] => Answer::NothingCommitted,
             [_, "committed", position] => {
-                sextant_values::lsn::parse_lsn(position).map_or(Answer::Unknown, Answer::BlockCommitted)
+                sextant_pgwire::lsn::parse_lsn(position).map_or(Answer::Unknown, Answer::BlockCommitted)
             }
             _ => Answer::Unknown,
         });

@@ -12,6 +12,7 @@ use std::time::Duration;
 use bytes::{Buf, Bytes};
 use sextant_node::client_switch::{self, POOL_PARAMETER};
 use sextant_node::router_protocol::{COMMIT_POSITION_TAG, OUTCOMES};
+use sextant_pgwire::packet::{self, HEADER, InvalidMessage};
 use tokio::sync::watch;
 use tokio::time::{Instant, sleep_until, timeout};
 
@@ -19,12 +20,12 @@ use crate::backend::Backend;
 use crate::conn::Conn;
 use crate::conversation::{Answer, Conversation, OUTCOME_UNKNOWN, Relay, Resolution, Step};
 use crate::engines::{Advice, State};
+use crate::errors::RouterError;
 use crate::keys::{CancelTarget, Key};
 use crate::opening::Opening;
-use crate::packet::{HEADER, InvalidMessage, RouterError};
 use crate::run::{Route, Router, RouterPort};
 use crate::volumes::Volume;
-use crate::{login, metrics, packet, session_state};
+use crate::{login, metrics, session_state};
 
 /// Client messages longer than this are forwarded in parts and cannot be resent to another engine.
 const CLIENT_PART: usize = 1 << 20;

@@ -7,13 +7,14 @@ use std::net::SocketAddr;
 use std::sync::{Arc, Once};
 use std::time::Duration;
 
+use sextant_pgwire::packet::{self, HEADER};
 use tokio::time::{Instant, sleep};
 
 use super::{Session, SessionEnd, fatal};
 use crate::backend::Backend;
 use crate::engines::Advice;
+use crate::errors::{RouterError, is_too_many_connections};
 use crate::metrics::{self, GaugeGuard};
-use crate::packet::{self, HEADER, RouterError};
 use crate::pool::{Group, Place, Pool, Shared, exhausted};
 
 /// While an engine refuses further connections, how often a client looks for an idle one, and asks again.
@@ -121,9 +122,7 @@ impl Session {
         let mut attempt = began;
         loop {
             let refusal = match self.open_pooled_connection(attempt).await {
-                Err(SessionEnd::WithError(error)) if packet::is_too_many_connections(&error[HEADER..]) => {
-                    error
-                }
+                Err(SessionEnd::WithError(error)) if is_too_many_connections(&error[HEADER..]) => error,
                 opened => return opened.map(Ok),
             };
             let Some(Pooling { pool, group, .. }) = &self.pooling else {

@@ -37,11 +37,11 @@ use sextant_node::client_switch::SwitchedStatement;
 use sextant_node::router_protocol::{
     BLOCK, BlockReport, GRANT, IDLE_LIMIT, OUTCOMES, RECEIPT, RESUME, ReceiptReport,
 };
-use sextant_values::password::{Key, hmac_sha256};
+use sextant_pgwire::packet;
+use sextant_pgwire::password::{Key, hmac_sha256};
 
 use self::restore::SETTER;
 pub(crate) use self::restore::await_commit;
-use crate::packet;
 
 /// The startup setting that tells an engine that its client is a router.
 pub(crate) const ROUTER_SETTING: &str = "sextant.router";

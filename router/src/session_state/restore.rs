@@ -5,9 +5,9 @@ use std::net::SocketAddr;
 
 use bytes::{BufMut, Bytes, BytesMut};
 use sextant_node::client_switch::{self, ClientSwitch, SwitchedStatement};
+use sextant_pgwire::packet::{self, message, put_text};
 
 use super::{ACKNOWLEDGED, AS_OF, Digests, ENCODING, OURS, STANDBY, SessionState, replaces_unnamed};
-use crate::packet::{self, message, put_text};
 
 const AUTHORIZATION: &str = "session_authorization";
 /// The setting with which a statement of a restore could wait for a safe snapshot.

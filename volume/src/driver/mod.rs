@@ -56,13 +56,13 @@ use sextant_node::statement;
 use sextant_redo::{
     AzId, ClusterId, Geometry, Lsn, Page, PgId, SegmentId, StatementId, VolumeEpoch, VolumeId,
 };
+use sextant_volume_interface::Lease;
 use tokio::sync::{Notify, mpsc, oneshot, watch};
 
 use crate::commit::CommitQueue;
 use crate::directory::{Instance, MetadataService, from_meta};
 use crate::hand_over::HandOver;
 use crate::host::{Host, Moment, timeout};
-use crate::lease::Lease;
 use crate::log::Log;
 use crate::lost::LossSignal;
 use crate::outages::Outages;

@@ -2,17 +2,17 @@
 
 use std::thread::JoinHandle;
 
+use sextant_control::archive_key::ArchiveKeys;
+use sextant_control::controller::{self, Controller, Engines, Host, Processes};
+use sextant_control::managed::Manager;
 use sextant_meta::MetaClient;
 use sextant_meta::managed::ControllerInfo;
 use tokio::runtime::Builder;
 use tokio::sync::oneshot;
 
 use super::{Event, Role, Supervisor, print_line};
-use crate::archive_key::ArchiveKeys;
-use crate::controller::runner::{Host, Processes};
-use crate::controller::{self, Controller};
 use crate::dev::DevError;
-use crate::managed::Manager;
+use crate::progress::notices;
 
 pub(super) struct ControllerThread {
     stop: oneshot::Sender<()>,
@@ -40,7 +40,12 @@ impl Supervisor<'_> {
         let controller = Controller {
             http: self.layout.controller(),
             http_token: None,
-            manager: Manager { client, archive: archive.clone(), keys: ArchiveKeys::default() },
+            manager: Manager {
+                client,
+                archive: archive.clone(),
+                keys: ArchiveKeys::default(),
+                notices: notices(),
+            },
             info: ControllerInfo { url: self.layout.router_url(), archive },
         };
         let mut arguments = self.layout.endpoint_arguments();
@@ -51,11 +56,10 @@ impl Supervisor<'_> {
             std::thread::Builder::new().name("controller".to_owned()).spawn(move || {
                 // If the queue is full, the next change reports again.
                 let on_volumes = || _ = events.try_send(Event::Branches);
-                let runner = (Processes::new(arguments, Some(logs)), Host::default());
+                let stop = Box::pin(async { _ = stopped.await });
+                let engines = Engines::Processes(Processes::new(arguments, Some(logs)), Host::default());
                 if let Err(error) =
-                    runtime.block_on(controller::start(controller, runner, on_volumes, async {
-                        _ = stopped.await
-                    }))
+                    runtime.block_on(controller::start(controller, engines, &on_volumes, stop))
                 {
                     print_line(&format!("branches are unavailable: {error}"));
                 }

@@ -1,4 +1,4 @@
-//! Autoscales the replicas of a development cluster according to `DIR/autoscale.json`. [`crate::instance::autoscale::plan`] makes
+//! Autoscales the replicas of a development cluster according to `DIR/autoscale.json`. [`Plan`] makes
 //! the decisions.
 //!
 //! Invariants: a surplus replica gets time to shut down gracefully, and its exit is not treated as a crash.
@@ -6,15 +6,14 @@
 use std::collections::BTreeMap;
 use std::time::{Duration, Instant};
 
+use sextant_control::autoscale::{
+    Action, AutoscalePolicy, EngineSnapshot, POLL_INTERVAL, Plan, Task, Watcher,
+};
 use sextant_meta::MetaClient;
 use tokio::time::sleep;
 
 use super::{Child, Event, Role, Supervisor, print_line, scrape};
 use crate::dev::layout::REPLICAS_MAX;
-use crate::instance::autoscale::POLL_INTERVAL;
-use crate::instance::autoscale::plan::{Action, EngineSnapshot, Plan, Task};
-use crate::instance::autoscale::policy::AutoscalePolicy;
-use crate::instance::autoscale::poll::Watcher;
 
 /// The name of the volume in a development cluster.
 const VOLUME: &str = "main";

@@ -289,7 +289,7 @@ fn versions(page: &[u8; PAGE_SIZE], first: usize, end: u64) -> Vec<(RowId, Heade
 
 #[cfg(test)]
 mod tests {
-    use sextant_volume::memory::MemoryStore;
+    use sextant_volume_interface::memory::MemoryStore;
 
     use super::*;
     use crate::system_tables::PG_CLASS;

@@ -12,7 +12,7 @@ use sextant_values::extensions::ClassSupport;
 use sextant_values::gist::GistClass;
 use sextant_values::inverted::GinOperatorClass;
 use sextant_values::{Datum, SqlResult, sqlstate};
-use sextant_volume::BoxFuture;
+use sextant_volume_interface::BoxFuture;
 
 use super::access_method::{AccessMethod, IndexEntryKind};
 use super::index::{IndexColumn, IndexInfo, input_decoder};

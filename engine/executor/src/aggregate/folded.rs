@@ -2,9 +2,9 @@
 //! path leaves rows to the row executor, its groups become the first groups of the row executor's pass.
 
 use sextant_catalog::RowBatch;
-use sextant_query::aggregates::PartialAggregate;
-use sextant_query::expr::EvalCx;
-use sextant_query::plan::Aggregation;
+use sextant_expr::EvalCx;
+use sextant_expr::aggregates::PartialAggregate;
+use sextant_planner::Aggregation;
 use sextant_tables::yielding;
 use sextant_tables::yielding::YieldCheck;
 use sextant_values::key::KeyOrder;

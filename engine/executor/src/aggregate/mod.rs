@@ -11,9 +11,9 @@ use std::sync::Arc;
 
 use foldhash::fast::RandomState;
 use sextant_catalog::RowBatch;
-use sextant_query::bind::AggregateCall;
-use sextant_query::expr::EvalCx;
-use sextant_query::plan::Aggregation;
+use sextant_expr::EvalCx;
+use sextant_expr::rel::AggregateCall;
+use sextant_planner::Aggregation;
 use sextant_tables::spill::{Budget, Sorter};
 use sextant_tables::yielding;
 use sextant_tables::yielding::YieldCheck;

@@ -3,9 +3,9 @@
 use std::borrow::Cow;
 use std::collections::HashSet;
 
-use sextant_query::aggregates::{AggregateContext, InputOrder, TransitionState};
-use sextant_query::bind::AggregateCall;
-use sextant_query::expr::EvalCx;
+use sextant_expr::EvalCx;
+use sextant_expr::aggregates::{AggregateContext, InputOrder, TransitionState};
+use sextant_expr::rel::AggregateCall;
 use sextant_values::functions::CallContext;
 use sextant_values::key::KeyOrder;
 use sextant_values::{Datum, SqlResult, key};

@@ -3,9 +3,9 @@
 use std::borrow::Cow;
 use std::sync::Arc;
 
-use sextant_query::aggregates::UserAggregateState;
-use sextant_query::bind::{AggregateSupportCall, UserAggregateFunctions};
-use sextant_query::expr::Expr;
+use sextant_expr::Expr;
+use sextant_expr::aggregates::UserAggregateState;
+use sextant_expr::rel::{AggregateSupportCall, UserAggregateFunctions};
 use sextant_values::{Datum, SqlError, SqlResult, sqlstate};
 
 use crate::ExecCx;

@@ -4,7 +4,7 @@ use std::sync::{Arc, Weak};
 use std::time::Duration;
 
 use sextant_catalog::{TEMP_SCHEMA_PREFIX, TableInfo};
-use sextant_query::OpenDatabase;
+use sextant_session::OpenDatabase;
 use sextant_values::SqlResult;
 
 use super::{build_due_visibility_maps, compute_statistics, is_analyzable, store_statistics};

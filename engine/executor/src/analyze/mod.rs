@@ -20,13 +20,12 @@ use std::time::Duration;
 
 use sextant_catalog::{ExtendedStatistics, JointStatistics, TableInfo, TableStatistics};
 use sextant_pages::btree::Tree;
-use sextant_query::OpenDatabase;
+use sextant_session::OpenDatabase;
 use sextant_tables::stats::RelationCounter;
 use sextant_tables::txn::{Isolation, LockWait, Snapshot, TableLock, Transaction, TxnError};
 use sextant_values::{SqlError, SqlResult, now_micros};
 
-pub use self::background::analyze_due_tables;
-pub use self::background::start_auto_analyze;
+pub use self::background::{analyze_due_tables, start_auto_analyze};
 use self::column::{Sample, summarize};
 pub use self::visibility_maps::build_due_visibility_maps;
 

@@ -2,7 +2,7 @@
 //! rows are looked up by id in ascending order, so that the cost does not grow with the table.
 
 use sextant_catalog::TableInfo;
-use sextant_query::session::random::Random;
+use sextant_session::session::random::Random;
 use sextant_tables::table::{RowBatch, RowId, TableScan};
 use sextant_tables::txn::Snapshot;
 use sextant_tables::yielding;

@@ -4,7 +4,7 @@
 use std::sync::Arc;
 
 use sextant_catalog::{IndexInfo, TableInfo};
-use sextant_query::OpenDatabase;
+use sextant_session::OpenDatabase;
 use sextant_tables::txn::{Isolation, LockWait, TableLock, TxnError};
 use sextant_values::SqlResult;
 

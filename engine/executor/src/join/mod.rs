@@ -31,19 +31,18 @@ mod probe;
 mod rows;
 mod table;
 
-pub(crate) use self::rows::join_key;
-
 use std::collections::VecDeque;
 use std::sync::Arc;
 
 use sextant_catalog::RowBatch;
-use sextant_query::bind::JoinKind;
-use sextant_query::plan::{IndexLookupJoin, Instrumentation, Join, LookupTarget};
+use sextant_expr::rel::JoinKind;
+use sextant_planner::{IndexLookupJoin, Instrumentation, Join, LookupTarget};
 use sextant_values::SqlResult;
 
 use self::blocks::BlockNestedLoop;
 use self::build::{Build, Fit};
 use self::probe::Probe;
+pub(crate) use self::rows::join_key;
 use super::ExecCx;
 use super::apply::ApplyNode;
 use super::node::Node;

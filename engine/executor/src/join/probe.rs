@@ -4,8 +4,8 @@
 use std::sync::Arc;
 
 use sextant_catalog::RowBatch;
-use sextant_query::bind::JoinKind;
-use sextant_query::plan::Join;
+use sextant_expr::rel::JoinKind;
+use sextant_planner::Join;
 use sextant_tables::yielding;
 use sextant_tables::yielding::YieldCheck;
 use sextant_values::SqlResult;

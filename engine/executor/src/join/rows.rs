@@ -1,9 +1,9 @@
 //! How a join computes the keys of its input rows and builds its output rows.
 
 use sextant_catalog::RowBatch;
-use sextant_query::bind::JoinKind;
-use sextant_query::expr::{EvalCx, Expr};
-use sextant_query::plan::Join;
+use sextant_expr::rel::JoinKind;
+use sextant_expr::{EvalCx, Expr};
+use sextant_planner::Join;
 use sextant_values::{Datum, SqlResult, SqlType, key};
 
 /// The row operations of a join, which all its algorithms share.

@@ -1,8 +1,8 @@
 //! Implements the server-side large object functions, such as `lo_open`, `loread` and `lowrite`.
 
 use sextant_catalog::{CatalogSnapshot, ObjectAddress, PrivilegeSet};
-use sextant_query::expr::LargeObjectOp;
-use sextant_query::{OpenDatabase, SessionContext};
+use sextant_expr::LargeObjectOp;
+use sextant_session::{OpenDatabase, SessionContext};
 use sextant_tables::txn::Transaction;
 use sextant_values::{Datum, SqlError, SqlResult, sqlstate};
 

@@ -2,9 +2,10 @@
 
 use std::sync::Arc;
 
-use sextant_catalog::large_object_tables;
-use sextant_catalog::{Acl, AclObjectKind, CatalogSnapshot, PrivilegeSet, TableInfo, relation};
-use sextant_query::SessionContext;
+use sextant_catalog::{
+    Acl, AclObjectKind, CatalogSnapshot, PrivilegeSet, TableInfo, large_object_tables, relation,
+};
+use sextant_session::SessionContext;
 use sextant_tables::table::RowId;
 use sextant_tables::txn::{Snapshot, Transaction};
 use sextant_values::{Datum, SqlError, SqlResult, sqlstate};

@@ -5,8 +5,8 @@
 //! other finds it, and they do not deadlock.
 
 use sextant_catalog::{RowBatch, TableInfo, TriggerEventSet, relation};
+use sextant_expr::Expr;
 use sextant_query::bind::{deferrable_arbiter_error, no_arbiter_error};
-use sextant_query::expr::Expr;
 use sextant_tables::table::{LockOutcome, RowId};
 use sextant_tables::txn::{LockWait, RowLock, TxnError};
 use sextant_values::{Datum, SqlError, SqlResult, sqlstate};

@@ -7,10 +7,10 @@
 use std::sync::Arc;
 
 use sextant_catalog::{RowBatch, TableInfo, TriggerEventSet, relation};
+use sextant_expr::Expr;
 use sextant_logical::RowAction;
+use sextant_planner::{Instrumentation, Plan, Work};
 use sextant_query::bind::{BoundCheck, ForeignKeyGraph, RowSecurityChecks, Triggers};
-use sextant_query::expr::Expr;
-use sextant_query::plan::{Instrumentation, Plan, Work};
 use sextant_tables::table::RowId;
 use sextant_tables::txn::RowLock;
 use sextant_tables::yielding;

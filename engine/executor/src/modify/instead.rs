@@ -3,11 +3,10 @@
 use std::sync::Arc;
 
 use sextant_catalog::{RowBatch, TriggerEventSet, TriggerFiringTime};
+use sextant_expr::Expr;
+use sextant_planner::Plan;
 use sextant_query::bind::{BoundCheck, BoundInsteadOfDml, Triggers};
-use sextant_query::expr::Expr;
-use sextant_query::plan;
-use sextant_query::plan::Plan;
-use sextant_query::session::debug_switches::RewriteMode;
+use sextant_session::session::debug_switches::RewriteMode;
 use sextant_tables::yielding;
 use sextant_values::SqlResult;
 
@@ -38,7 +37,7 @@ impl InsteadOfPlan {
             triggers,
             event,
             assigned_columns,
-            rows: plan::plan(rel, rewrites),
+            rows: sextant_planner::plan(rel, rewrites),
             returning: returning.exprs,
             view_checks,
         }

@@ -6,10 +6,10 @@
 use std::sync::Arc;
 
 use sextant_catalog::{RowBatch, TableInfo, TriggerEventSet, relation};
+use sextant_expr::Expr;
+use sextant_planner::Instrumentation;
 use sextant_query::bind::{MergeAction, MergeWhenClause, SourcePresence, TargetRowSource, Triggers};
-use sextant_query::expr::Expr;
-use sextant_query::plan::Instrumentation;
-use sextant_query::session::debug_switches::RewriteMode;
+use sextant_session::session::debug_switches::RewriteMode;
 use sextant_tables::table::RowId;
 use sextant_tables::txn::RowLock;
 use sextant_values::{Datum, SqlError, SqlResult, sqlstate};

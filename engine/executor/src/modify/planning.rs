@@ -3,14 +3,13 @@
 use std::sync::Arc;
 
 use sextant_catalog::TableInfo;
+use sextant_expr::Expr;
+use sextant_planner::{ExplainOutput, Plan, PlanShape};
 use sextant_query::bind::{
     BoundCheck, BoundDelete, BoundInsert, BoundMerge, BoundModifyingCte, BoundUpdate, ForeignKeyGraph,
     InsertSource, OnConflict, RowSecurityChecks,
 };
-use sextant_query::expr::Expr;
-use sextant_query::plan::{ExplainOutput, Plan, PlanShape};
-use sextant_query::session::debug_switches::RewriteMode;
-use sextant_query::{functions, plan};
+use sextant_session::session::debug_switches::RewriteMode;
 
 use super::conflict::arbiters_of;
 use super::dml::{ModifyKind, ModifyTable, OnConflictPlan, SetClause};
@@ -48,7 +47,7 @@ impl ModifyTable {
         let width = bound.table.columns.len();
         let source = match bound.source {
             InsertSource::Values(rows) => Plan::Values(Arc::new(rows), width),
-            InsertSource::Query(rel) => plan::plan(rel, rewrites),
+            InsertSource::Query(rel) => sextant_planner::plan(rel, rewrites),
         };
         let leaves = TargetLeafTables::new(bound.leaf_tables);
         let conflict = bound.on_conflict.map(|OnConflict { arbiter_index_oids, has_target, do_update }| {
@@ -191,7 +190,7 @@ fn replaced(returning: &[Expr]) -> Vec<Expr> {
     fn replace(expr: &mut Expr) {
         if let Expr::Call(call) = expr
             && call.function.name == "_xmax_of_new_row"
-            && let Ok(locker) = functions::find("_xmin_of_new_row", &[])
+            && let Ok(locker) = sextant_functions::find("_xmin_of_new_row", &[])
         {
             call.function = locker.function;
         }

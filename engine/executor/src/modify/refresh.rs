@@ -5,7 +5,7 @@ use std::collections::BTreeMap;
 use std::sync::Arc;
 
 use sextant_catalog::{IndexInfo, RowBatch, TableInfo, relation};
-use sextant_query::plan::Plan;
+use sextant_planner::Plan;
 use sextant_tables::table::{RowBatch as Stored, RowId, TableScan};
 use sextant_values::{Datum, FormatContext, SqlError, SqlResult, sqlstate, to_text};
 

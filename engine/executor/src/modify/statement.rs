@@ -4,14 +4,13 @@
 use std::sync::Arc;
 
 use sextant_catalog::{TriggerEventSet, TriggerFiringTime};
+use sextant_planner::Instrumentation;
 use sextant_query::bind::{ForeignKeyGraph, Triggers};
-use sextant_query::plan::Instrumentation;
 use sextant_values::SqlResult;
 
 use super::deferred;
 use super::dml::{ModifyKind, ModifyResult, ModifyTable, OnConflictPlan};
 use super::foreign_keys::{AfterEventQueue, run_queues};
-
 use super::triggers::{FireTriggers, TransitionTables};
 use crate::ExecCx;
 use crate::subquery::ModifyingCte;

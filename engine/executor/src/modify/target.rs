@@ -3,11 +3,10 @@
 use std::sync::Arc;
 
 use sextant_catalog::{RowBatch, TableInfo, stored};
+use sextant_expr::Expr;
+use sextant_planner::{Instrumentation, NodeStatistics, Plan, Scan, SemiJoinRecheck};
 use sextant_query::bind::{ForeignKeyGraph, TargetRowSource};
-use sextant_query::expr::Expr;
-use sextant_query::plan;
-use sextant_query::plan::{Instrumentation, NodeStatistics, Plan, Scan, SemiJoinRecheck};
-use sextant_query::session::debug_switches::RewriteMode;
+use sextant_session::session::debug_switches::RewriteMode;
 use sextant_tables::table::{LockOutcome, RowId};
 use sextant_tables::txn::{LockWait, RowLock};
 use sextant_values::{Datum, SqlError, SqlResult};
@@ -61,7 +60,7 @@ impl TargetRows {
         let scan = |table: Arc<TableInfo>, alias, filter, mut fetched: Vec<usize>| {
             let all: Vec<usize> = (0..table.columns.len()).collect();
             fetched.extend(looked_at.unwrap_or(&all));
-            plan::plan_target_scan(table, alias, filter, &fetched, rewrites)
+            sextant_planner::plan_target_scan(table, alias, filter, &fetched, rewrites)
         };
         match found {
             TargetRowSource::SingleTable { alias, filter, semi_joins, has_hidden_rows } => {
@@ -82,7 +81,7 @@ impl TargetRows {
                 let needed = (0..rel.width()).map(needed).collect();
                 let beside = TargetRowExtraColumns { table: divided, others: rel.width() > last + 1 };
                 TargetRows::Joined(
-                    plan::plan_for_needed_columns(rel, needed, rewrites),
+                    sextant_planner::plan_for_needed_columns(rel, needed, rewrites),
                     condition,
                     beside,
                     semi_joins,

@@ -8,7 +8,8 @@ use std::sync::atomic::{AtomicI16, Ordering};
 use parking_lot::Mutex;
 use sextant_catalog::deferred::DeferredChecks;
 use sextant_catalog::{TriggerEventSet, TriggerFiringTime, TriggerInfo, check_exclusion};
-use sextant_query::bind::{BoundTrigger, TransitionTable, TriggerAction, Triggers};
+use sextant_query::bind::{BoundTrigger, TriggerAction, Triggers};
+use sextant_session::TransitionTable;
 use sextant_values::{Datum, SqlResult};
 
 use super::bulk_insert;
@@ -144,7 +145,7 @@ pub(super) async fn fire_for_statement(
     triggers: &Triggers,
     (time, event, set): (TriggerFiringTime, TriggerEventSet, AssignedColumns<'_>),
     moved: Option<&TransitionTables>,
-    condition_ctx: &sextant_query::SessionContext,
+    condition_ctx: &sextant_session::SessionContext,
     cx: &mut ExecCx<'_>,
 ) -> SqlResult<()> {
     for one in triggers.matching_triggers(time, false, event, set) {

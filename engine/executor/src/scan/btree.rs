@@ -3,7 +3,7 @@
 use sextant_catalog::{EntryDecoder, RowBatch};
 use sextant_pages::btree::PositionHint;
 use sextant_pages::buffer::PrefetchWindow;
-use sextant_query::plan::{AccessPath, IndexAccess, Scan};
+use sextant_planner::{AccessPath, IndexAccess, Scan};
 use sextant_tables::stats::RelationCounter;
 use sextant_tables::table;
 use sextant_tables::table::{EntryValues, IndexScan, RowId};

@@ -5,11 +5,11 @@ use std::cmp::Reverse;
 use std::collections::{BinaryHeap, HashSet};
 
 use sextant_catalog::RowBatch;
+use sextant_expr::{EvalCx, Expr, SortKey};
+use sextant_functions::similarity_threshold;
 use sextant_pages::btree::PositionHint;
 use sextant_pages::buffer::PrefetchWindow;
-use sextant_query::expr::{EvalCx, Expr, SortKey};
-use sextant_query::functions::similarity_threshold;
-use sextant_query::plan::{MethodAccess, Scan};
+use sextant_planner::{MethodAccess, Scan};
 use sextant_tables::stats::RelationCounter;
 use sextant_tables::table::RowId;
 use sextant_tables::table::method::{

@@ -3,8 +3,8 @@
 use std::ops::{Bound, Range};
 
 use sextant_catalog::RowBatch;
-use sextant_query::expr::{EvalCx, Expr};
-use sextant_query::plan::{AccessPath, IndexAccess, Plan, Scan};
+use sextant_expr::{EvalCx, Expr};
+use sextant_planner::{AccessPath, IndexAccess, Plan, Scan};
 use sextant_values::{Datum, SqlResult};
 
 use super::range::{KeyRange, ranges};

@@ -4,8 +4,8 @@ use std::borrow::Cow;
 use std::ops::Bound;
 
 use sextant_catalog::IndexColumn;
-use sextant_query::expr::{EvalCx, Expr};
-use sextant_query::plan::{Bounds, IndexAccess, KeyValues};
+use sextant_expr::{EvalCx, Expr};
+use sextant_planner::{Bounds, IndexAccess, KeyValues};
 use sextant_values::{Datum, SqlResult, SqlType, key, oids};
 
 /// A range of encoded index keys. Each bound is a key prefix, as in [`sextant_tables::table::IndexScan`].

@@ -4,7 +4,7 @@
 use sextant_catalog::RowBatch;
 use sextant_pages::btree::{Direction, PositionHint};
 use sextant_pages::buffer::PrefetchWindow;
-use sextant_query::plan::{AccessPath, IndexAccess, KeyValues, Scan};
+use sextant_planner::{AccessPath, IndexAccess, KeyValues, Scan};
 use sextant_tables::table;
 use sextant_tables::table::{IndexScan, RowId};
 use sextant_values::SqlResult;

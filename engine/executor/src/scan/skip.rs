@@ -2,7 +2,7 @@
 
 use std::ops::Bound;
 
-use sextant_query::plan::IndexAccess;
+use sextant_planner::IndexAccess;
 use sextant_tables::table::{IndexScan, RowBatch, Table};
 use sextant_values::{SqlError, SqlResult, key};
 

@@ -7,8 +7,8 @@
 use std::slice;
 use std::sync::Arc;
 
-use sextant_query::expr::{EvalCx, Expr};
-use sextant_query::plan::{Aggregation, Work};
+use sextant_expr::{EvalCx, Expr};
+use sextant_planner::{Aggregation, Work};
 use sextant_tables::spill::Budget;
 use sextant_tables::yielding;
 use sextant_values::SqlResult;

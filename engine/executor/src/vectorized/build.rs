@@ -1,9 +1,9 @@
 //! Fills the hash tables of a pipeline's joins, innermost first, and decides for each join whether index lookups are faster.
 
 use sextant_catalog::RowBatch;
-use sextant_query::session::debug_switches::ExecutionPathSwitch;
+use sextant_session::session::debug_switches::ExecutionPathSwitch;
 use sextant_values::{SqlError, SqlResult};
-use sextant_volume::BoxFuture;
+use sextant_volume_interface::BoxFuture;
 
 use super::gather::{gather, outputs};
 use super::parallel::Parallelism;

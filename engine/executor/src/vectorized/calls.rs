@@ -3,7 +3,7 @@
 use std::borrow::Cow;
 use std::cmp::Ordering;
 
-use sextant_query::bind::AggregateCall;
+use sextant_expr::rel::AggregateCall;
 use sextant_values::{SqlType, oids};
 
 use super::code::{Typed, VectorExpr};

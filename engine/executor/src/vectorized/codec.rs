@@ -1,7 +1,7 @@
 //! The encoding of accumulators for temporary files and for other workers. It never outlives a statement.
 
-use sextant_query::aggregates::Moments;
-use sextant_query::expr::row_codec::{decode_row, encode_row};
+use sextant_expr::aggregates::Moments;
+use sextant_expr::row_codec::{decode_row, encode_row};
 use sextant_values::Datum;
 
 use super::decimal::Decimal;

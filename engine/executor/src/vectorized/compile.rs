@@ -1,7 +1,7 @@
 //! Compiles expressions for vectorized evaluation. Parts that have no vectorized form go to [`scalar`](super::scalar).
 //! Row-independent subexpressions are evaluated once, at compile time.
 
-use sextant_query::expr::{Call, Cast, EvalCx, Expr};
+use sextant_expr::{Call, Cast, EvalCx, Expr};
 use sextant_values::operators::{ADD, Binary, DIV, MUL, REM, SUB};
 use sextant_values::{Comparison, Datum, SqlType, oids};
 

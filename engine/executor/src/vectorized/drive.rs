@@ -6,7 +6,7 @@ use std::sync::atomic::Ordering::Relaxed;
 use std::sync::atomic::{AtomicBool, AtomicU64};
 use std::time::Instant;
 
-use sextant_query::session::debug_switches::ExecutionPathSwitch;
+use sextant_session::session::debug_switches::ExecutionPathSwitch;
 use sextant_tables::table::{RowBatch, RowId, TableScan};
 use sextant_tables::txn::Snapshot;
 use sextant_tables::yielding;

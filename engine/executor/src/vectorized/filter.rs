@@ -1,7 +1,7 @@
 //! The vectorized filter of a scan. Only rows that pass it are decoded.
 
-use sextant_query::expr::{EvalCx, Expr};
-use sextant_query::plan::Scan;
+use sextant_expr::{EvalCx, Expr};
+use sextant_planner::Scan;
 use sextant_tables::table::RowBatch;
 
 use super::ROWS;

@@ -7,8 +7,8 @@ use std::sync::atomic::AtomicUsize;
 use std::sync::atomic::Ordering::Relaxed;
 
 use sextant_catalog::RowBatch;
-use sextant_query::expr::{EvalCx, Expr};
-use sextant_query::plan::Work;
+use sextant_expr::{EvalCx, Expr};
+use sextant_planner::Work;
 use sextant_tables::table::RowId;
 use sextant_values::{Datum, SqlResult};
 

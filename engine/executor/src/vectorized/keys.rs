@@ -6,7 +6,7 @@
 //! spelling  for each such column, what tells equal values apart: the sign of a zero, a display scale, a whole Datum
 //! ```
 
-use sextant_query::expr::row_codec::{decode_row, encode_row};
+use sextant_expr::row_codec::{decode_row, encode_row};
 use sextant_values::key::KeyOrder;
 use sextant_values::{Datum, key};
 

@@ -4,7 +4,7 @@
 use std::sync::Arc;
 
 use parking_lot::Mutex;
-use sextant_query::aggregates::PartialAggregate;
+use sextant_expr::aggregates::PartialAggregate;
 use sextant_tables::spill::Budget;
 use sextant_values::{Datum, SqlResult};
 

@@ -8,10 +8,10 @@ use std::task::Poll;
 use std::thread::available_parallelism;
 
 use sextant_pages::buffer::PageUsage;
-use sextant_query::session::debug_switches::ExecutionPathSwitch;
 use sextant_resources::{Delegation, Stop};
+use sextant_session::session::debug_switches::ExecutionPathSwitch;
 use sextant_values::{SqlError, SqlResult};
-use sextant_volume::{BoxFuture, statement};
+use sextant_volume_interface::{BoxFuture, statement};
 use tokio::runtime::Handle;
 use tokio::sync::{Semaphore, SemaphorePermit};
 use tokio::task::JoinHandle;

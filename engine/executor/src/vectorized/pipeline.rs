@@ -3,10 +3,10 @@
 use std::ops::Range;
 use std::sync::Arc;
 
-use sextant_query::bind::JoinKind;
-use sextant_query::expr::{EvalCx, Expr};
-use sextant_query::plan::{Join, Scan};
-use sextant_query::session::debug_switches::ExecutionPathSwitch;
+use sextant_expr::rel::JoinKind;
+use sextant_expr::{EvalCx, Expr};
+use sextant_planner::{Join, Scan};
+use sextant_session::session::debug_switches::ExecutionPathSwitch;
 use sextant_tables::table::RowBatch;
 use sextant_tables::table::excerpt::Selection;
 

@@ -2,9 +2,9 @@
 
 use std::sync::Arc;
 
-use sextant_query::bind::JoinKind;
-use sextant_query::expr::{EvalCx, Expr};
-use sextant_query::plan::Join;
+use sextant_expr::rel::JoinKind;
+use sextant_expr::{EvalCx, Expr};
+use sextant_planner::Join;
 use sextant_values::Datum;
 
 use super::code::VectorExpr;

@@ -4,8 +4,8 @@
 use std::ops::RangeInclusive;
 use std::sync::Arc;
 
-use sextant_query::plan::Scan;
-use sextant_query::session::debug_switches::ExecutionPathSwitch;
+use sextant_planner::Scan;
+use sextant_session::session::debug_switches::ExecutionPathSwitch;
 use sextant_tables::table::excerpt::{Column, Predicate, Selection};
 use sextant_values::Comparison;
 use sextant_values::row::fixed_len;

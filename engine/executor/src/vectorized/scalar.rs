@@ -3,8 +3,8 @@
 
 use std::borrow::Cow;
 
-use sextant_query::SessionContext;
-use sextant_query::expr::{Call, EvalCx, Expr, FunctionImpl};
+use sextant_expr::{Call, EvalCx, Expr, FunctionImpl};
+use sextant_session::SessionContext;
 use sextant_values::functions::{CallContext, ScalarBody};
 use sextant_values::{Datum, SqlResult, SqlType};
 

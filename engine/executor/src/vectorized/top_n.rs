@@ -5,9 +5,8 @@ use std::cmp::Ordering;
 use std::collections::BinaryHeap;
 use std::sync::Arc;
 
-use sextant_query::bind::SortKey;
-use sextant_query::expr::{EvalCx, Expr};
-use sextant_query::plan::Work;
+use sextant_expr::{EvalCx, Expr, SortKey};
+use sextant_planner::Work;
 use sextant_tables::table::RowId;
 use sextant_values::key::KeyOrder;
 use sextant_values::{Datum, SqlResult, SqlType, compare, key};

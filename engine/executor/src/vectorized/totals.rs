@@ -3,7 +3,7 @@
 
 use std::cmp::Ordering;
 
-use sextant_query::aggregates::{Moments, PartialAggregate};
+use sextant_expr::aggregates::{Moments, PartialAggregate};
 use sextant_values::{Datum, compare, oids};
 
 use super::VectorResult;

@@ -5,9 +5,9 @@
 use std::sync::Arc;
 
 use sextant_catalog::{RowBatch, TableInfo};
-use sextant_query::expr::Expr;
-use sextant_query::plan::{NodeStatistics, Scan, Work};
-use sextant_query::session::debug_switches::ExecutionPathSwitch;
+use sextant_expr::Expr;
+use sextant_planner::{NodeStatistics, Scan, Work};
+use sextant_session::session::debug_switches::ExecutionPathSwitch;
 use sextant_values::{Datum, SqlError, SqlResult, SqlType};
 
 use super::{ColumnarJoinTable, Pipeline, PipelineColumn};

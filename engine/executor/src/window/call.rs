@@ -6,10 +6,10 @@
 use std::borrow::Cow;
 use std::ops::Range;
 
+use sextant_expr::Expr;
+use sextant_expr::aggregates::{TransitionState, WindowFunction};
+use sextant_expr::rel::{AggregateCall, Frame, FrameEdge, UserAggregate, WindowCall};
 use sextant_parser::ast::FrameExclusion;
-use sextant_query::aggregates::{TransitionState, WindowFunction};
-use sextant_query::bind::{AggregateCall, Frame, FrameEdge, UserAggregate, WindowCall};
-use sextant_query::expr::Expr;
 use sextant_tables::yielding;
 use sextant_values::{Datum, SqlError, SqlResult};
 

@@ -3,9 +3,9 @@
 
 use std::borrow::Cow;
 
+use sextant_expr::EvalCx;
+use sextant_expr::rel::{Frame, FrameEdge, FrameOffset, RangeOffsetExprs};
 use sextant_parser::ast::{FrameExclusion, FrameUnits};
-use sextant_query::bind::{Frame, FrameEdge, FrameOffset, RangeOffsetExprs};
-use sextant_query::expr::EvalCx;
 use sextant_values::{Datum, SqlError, SqlResult, USECS_PER_DAY, sqlstate};
 
 use super::partition::Partition;

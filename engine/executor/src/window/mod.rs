@@ -16,7 +16,7 @@ mod rows;
 use std::sync::Arc;
 
 use sextant_catalog::RowBatch;
-use sextant_query::bind::WindowGroup;
+use sextant_expr::rel::WindowGroup;
 use sextant_tables::yielding;
 use sextant_values::{Datum, SqlResult};
 

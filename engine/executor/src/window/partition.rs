@@ -2,7 +2,7 @@
 
 use std::sync::Arc;
 
-use sextant_query::bind::WindowGroup;
+use sextant_expr::rel::WindowGroup;
 use sextant_tables::yielding;
 use sextant_values::key::KeyOrder;
 use sextant_values::{Datum, SqlResult, SqlType, compare_nulls_last};

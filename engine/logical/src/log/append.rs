@@ -8,7 +8,7 @@ use sextant_redo::Lsn;
 use sextant_redo::codec::{DecodeError, Reader as Fields, put_varint};
 use sextant_tables::txn::{PreparedState, Transaction, TransactionAttachment, TxId, TxnError};
 use sextant_values::{SqlResult, now_micros};
-use sextant_volume::BoxFuture;
+use sextant_volume_interface::BoxFuture;
 
 use super::ChangeLog;
 use super::segment::{EntryKey, EntryKind, Segment, description_key};

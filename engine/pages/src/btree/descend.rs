@@ -305,7 +305,7 @@ mod tests {
     use crate::btree::tests::{fresh, put};
     use crate::space::{PAGE_TYPE, page_type};
     use sextant_redo::PAGE_SIZE;
-    use sextant_volume::memory::MemoryStore;
+    use sextant_volume_interface::memory::MemoryStore;
 
     /// Returns a tree and a copy of a leaf from its middle.
     async fn middle() -> (Tree, Box<[u8; PAGE_SIZE]>) {

@@ -109,7 +109,7 @@ mod tests {
     use std::collections::HashSet;
     use std::sync::Arc;
 
-    use sextant_volume::memory::MemoryStore;
+    use sextant_volume_interface::memory::MemoryStore;
 
     use super::super::node::Node;
     use super::super::tests::{free_all, fresh, get, put, remove};

@@ -1,7 +1,7 @@
 //! The errors of the page layer, and whether the caller can retry.
 
 use sextant_redo::PageId;
-use sextant_volume::VolumeError;
+use sextant_volume_interface::VolumeError;
 
 /// An error of the page layer.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]

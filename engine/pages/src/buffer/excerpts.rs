@@ -8,7 +8,7 @@ use std::sync::Arc;
 
 use sextant_redo::excerpt::{FilteredPage, Selection};
 use sextant_redo::{Lsn, PageId};
-use sextant_volume::FilteredPagesFuture;
+use sextant_volume_interface::FilteredPagesFuture;
 
 use super::BufferPool;
 use crate::sync::WaitTimer;

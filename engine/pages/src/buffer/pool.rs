@@ -10,7 +10,7 @@ use std::sync::{Arc, OnceLock, Weak};
 use std::time::Duration;
 
 use sextant_redo::{Lsn, PAGE_SIZE, PageId, page};
-use sextant_volume::LogStore;
+use sextant_volume_interface::LogStore;
 
 use super::entry_hints::EntryPlace;
 use super::frame::{Arena, Claimed, Exclusive, Pinned, Shared};

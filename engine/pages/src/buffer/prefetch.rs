@@ -4,7 +4,7 @@
 use std::sync::Arc;
 
 use sextant_redo::PageId;
-use sextant_volume::{PageImage, statement};
+use sextant_volume_interface::{PageImage, statement};
 
 use super::fetch::{FRAME_WAIT_WITH_PINS, Loading, verify};
 use super::{BufferPool, StorageError};

@@ -5,11 +5,11 @@
 //! 2. The read point for fetches is raised before an MTR looks up its pages. A fetch that starts after the lookup gets the record
 //!    from storage. For a fetch that started earlier, the record is buffered and applied to the fetched page.
 //! 3. A fetched page becomes resident only after every MTR in it has been applied to all other pages
-//!    ([`sextant_volume::LogStore::replayed`]).
+//!    ([`sextant_volume_interface::LogStore::replayed`]).
 
 use sextant_redo::{ApplyError, Lsn, PAGE_SIZE, PageId, Record, RecordLinks, apply, page};
-use sextant_volume::VolumeError;
-use sextant_volume::follow::{EncodedRecord, ReorderBuffer, ReplicaStore};
+use sextant_volume_interface::VolumeError;
+use sextant_volume_interface::follow::{EncodedRecord, ReorderBuffer, ReplicaStore};
 
 use super::frame::Exclusive;
 use super::pool::Wait;

@@ -7,7 +7,7 @@
 use std::sync::Arc;
 
 use sextant_redo::{Lsn, PageId};
-use sextant_volume::{LogStore, Reservation};
+use sextant_volume_interface::{LogStore, Reservation};
 
 use super::pool::Pin;
 use super::{BufferPool, Step, StepInterruption, StorageError};

@@ -5,7 +5,7 @@
 //! removes it. Both happen under the lock of the page's shard, so a fetch that is registered afterwards cannot find the old version.
 
 use sextant_redo::{Lsn, PAGE_SIZE, Page, PageId};
-use sextant_volume::BoxFuture;
+use sextant_volume_interface::BoxFuture;
 
 use super::BufferPool;
 

@@ -1,13 +1,13 @@
 //! A log store for tests, which adds latency, injected failures and counters to the in-memory store in
-//! `sextant_volume::memory`.
+//! `sextant_volume_interface::memory`.
 
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, AtomicI64, AtomicU32, AtomicU64, Ordering};
 
 use parking_lot::Mutex;
 use sextant_redo::{Lsn, Mtr, Page, PageId};
-use sextant_volume::memory::MemoryStore;
-use sextant_volume::{BoxFuture, LogStore, PageImage, Reservation, VolumeError};
+use sextant_volume_interface::memory::MemoryStore;
+use sextant_volume_interface::{BoxFuture, LogStore, PageImage, Reservation, VolumeError};
 use tokio::sync::Semaphore;
 
 /// An in-memory log store with latency, injected failures and counters.

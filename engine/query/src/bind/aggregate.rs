@@ -3,72 +3,18 @@
 
 use std::sync::Arc;
 
+use sextant_expr::aggregates::InputOrder;
+use sextant_expr::rel::AggregateCall;
+use sextant_expr::{Expr, SortKey, aggregates};
 use sextant_parser::ast::{Argument, FunctionCall};
+use sextant_values::cast::Context;
 use sextant_values::functions::resolve::ResolvedBuiltin;
 use sextant_values::key::KeyOrder;
 use sextant_values::{SqlError, SqlResult, SqlType, sqlstate};
 
-use super::rel::SortKey;
 use super::routine::UserAggregateCall;
 use super::select::{key_order, ordered_by};
-use super::{Binder, Scope, TypedExpr, UserAggregate};
-use crate::aggregates;
-use crate::aggregates::{Aggregate, InputOrder};
-use crate::expr::Expr;
-use crate::expr::cast::Context;
-
-/// A bound aggregate call.
-#[derive(Debug, Clone)]
-pub struct AggregateCall {
-    pub aggregate: &'static Aggregate,
-    /// The definition of the aggregate, if it is user-defined.
-    pub user_defined: Option<Arc<UserAggregate>>,
-    /// The aggregated arguments, evaluated for each input row.
-    pub args: Vec<Expr>,
-    /// The direct arguments of an ordered-set aggregate, evaluated once per group. After grouping they refer to the group keys.
-    pub direct_args: Vec<Expr>,
-    /// The types of all arguments, the direct ones first.
-    pub arg_types: Vec<SqlType>,
-    pub distinct: bool,
-    /// The order of the input rows. Empty if the order does not affect the result.
-    pub sort_keys: Vec<SortKey>,
-    pub filter: Option<Expr>,
-    pub result_type: SqlType,
-}
-
-impl PartialEq for AggregateCall {
-    fn eq(&self, other: &AggregateCall) -> bool {
-        std::ptr::eq(self.aggregate, other.aggregate)
-            && self.user_defined == other.user_defined
-            && (&self.args, &self.direct_args, &self.arg_types)
-                == (&other.args, &other.direct_args, &other.arg_types)
-            && (self.distinct, &self.sort_keys, &self.filter)
-                == (other.distinct, &other.sort_keys, &other.filter)
-    }
-}
-
-impl AggregateCall {
-    /// Whether this is a built-in ordered-set or hypothetical-set aggregate, which requires WITHIN GROUP.
-    pub fn is_ordered_set(&self) -> bool {
-        matches!(self.aggregate.run.input_order, InputOrder::OrderedSet(_) | InputOrder::Hypothetical)
-    }
-
-    /// Returns the expressions evaluated for each input row: arguments, FILTER and ORDER BY.
-    pub fn exprs(&self) -> impl Iterator<Item = &Expr> {
-        self.args.iter().chain(&self.filter).chain(self.sort_keys.iter().map(|by| &by.expr))
-    }
-
-    /// Mutable version of `exprs`.
-    pub(crate) fn exprs_mut(&mut self) -> impl Iterator<Item = &mut Expr> {
-        self.args.iter_mut().chain(&mut self.filter).chain(self.sort_keys.iter_mut().map(|by| &mut by.expr))
-    }
-
-    /// Returns all expressions of the call, including the direct arguments.
-    pub(super) fn all_exprs_mut(&mut self) -> Vec<&mut Expr> {
-        let own = self.args.iter_mut().chain(&mut self.filter).chain(&mut self.direct_args);
-        own.chain(self.sort_keys.iter_mut().map(|by| &mut by.expr)).collect()
-    }
-}
+use super::{Binder, Scope, TypedExpr};
 
 /// The parts of a WITHIN GROUP call: direct arguments, ORDER BY items and FILTER.
 type WithinGroupParts = (Vec<TypedExpr>, Vec<(TypedExpr, KeyOrder)>, Option<Expr>);

@@ -1,12 +1,12 @@
 //! Binds the expressions that ALTER TABLE evaluates for existing rows.
 
 use sextant_catalog::{ColumnInfo, TableInfo};
+use sextant_expr::Expr;
 use sextant_parser::ast;
+use sextant_values::cast::Context;
 use sextant_values::{SqlError, SqlResult, sqlstate};
 
 use super::{Binder, ResolvedType, Scope, TypedExpr};
-use crate::expr::Expr;
-use crate::expr::cast::Context;
 
 fn mismatch(message: String) -> SqlError {
     SqlError::new(sqlstate::DATATYPE_MISMATCH, message)

@@ -1,13 +1,14 @@
 //! Matches the arguments of a call with the parameters of a user-defined routine: their order, types, defaults and collation.
 
 use sextant_catalog::{Parameter, RoutineBody, RoutineInfo, stored_expr};
+use sextant_expr::{Expr, InputCollation};
+use sextant_session::is_polymorphic;
+use sextant_values::cast::Context;
 use sextant_values::{Collation, Datum, SqlResult, SqlType, oids};
 
 use super::collation::DerivedCollation;
 use super::routine::Candidate;
-use super::{Binder, Scope, TypedExpr, is_polymorphic};
-use crate::expr::cast::Context;
-use crate::expr::{Expr, InputCollation};
+use super::{Binder, Scope, TypedExpr};
 
 /// The arguments of a call, one for each input parameter.
 pub(super) struct PlacedArguments {

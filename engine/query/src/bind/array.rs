@@ -2,8 +2,10 @@
 
 use std::sync::Arc;
 
+use sextant_expr::Expr;
 use sextant_parser::ast;
 use sextant_parser::ast::{ExprKind, Subscript};
+use sextant_values::cast::Context;
 use sextant_values::functions::resolve::ResolvedBuiltin;
 use sextant_values::{Datum, RowField, RowShape, SqlError, SqlResult, SqlType, oids, sqlstate};
 
@@ -11,9 +13,6 @@ use super::notation::Notation;
 use super::operator::placeholder_call;
 use super::routine::RoutineResolution;
 use super::{Binder, Scope, TypedExpr};
-use crate::expr::Expr;
-use crate::expr::cast::Context;
-use crate::functions;
 
 impl Binder<'_> {
     /// Binds `ARRAY[a, b]`.
@@ -80,8 +79,8 @@ impl Binder<'_> {
             SqlError::new(sqlstate::UNDEFINED_OBJECT, message)
         })?;
         let types = vec![element; count];
-        let call = crate::expr::Call {
-            function: &functions::ARRAY,
+        let call = sextant_expr::Call {
+            function: &sextant_functions::ARRAY,
             args,
             arg_types: types,
             result_type: result,
@@ -162,8 +161,11 @@ impl Binder<'_> {
         }
         // A slice of an int2vector or oidvector is an ordinary array.
         let slice = element.array().filter(|_| ty.is_int2vector_or_oidvector()).unwrap_or(ty);
-        let (function, result) =
-            if is_slice { (&*functions::SLICE, slice) } else { (&*functions::SUBSCRIPT, element) };
+        let (function, result) = if is_slice {
+            (&*sextant_functions::SLICE, slice)
+        } else {
+            (&*sextant_functions::SUBSCRIPT, element)
+        };
         self.build_call(ResolvedBuiltin { function, types, result }, args, false)
     }
 
@@ -322,7 +324,7 @@ impl Binder<'_> {
         let is_stored = self.source.is_none() || self.recorded_references().is_some();
         if is_stored
             && self.recorded_routines(&call.name).is_none()
-            && functions::find(name, &[row.ty]).is_ok()
+            && sextant_functions::find(name, &[row.ty]).is_ok()
         {
             routines.clear();
         }
@@ -337,7 +339,7 @@ impl Binder<'_> {
                 self.notation = Some(Notation::Call(Some(callee.routine.oid)));
                 self.build_routine_call(callee, args, collation).map(Some)
             }
-            RoutineResolution::Other(args) => match functions::find(name, &[row.ty]) {
+            RoutineResolution::Other(args) => match sextant_functions::find(name, &[row.ty]) {
                 Ok(found) => {
                     self.note_in(|notes| notes.row_calls.push((name.to_owned(), row.ty.oid, None)));
                     let call = self.build_call(found, args, false)?;

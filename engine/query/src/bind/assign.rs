@@ -1,8 +1,10 @@
 //! Binds SET assignments to whole columns, array elements and composite fields.
 
 use sextant_catalog::{ColumnInfo, PrivilegeSet};
+use sextant_expr::{Call, Expr};
 use sextant_parser::ast;
 use sextant_parser::ast::{Assignment, ColumnTarget, ExprKind, IndirectionStep, Subscript};
+use sextant_values::cast::Context;
 use sextant_values::{Datum, SqlError, SqlResult, SqlType, oids, sqlstate};
 
 use super::dml::{ValueOrDefault, reject_generated_always, undefined_column_in};
@@ -10,9 +12,6 @@ use super::privileges::WritePath;
 use super::view::DmlTarget;
 use super::view_stack::ViewStack;
 use super::{Binder, Scope, TypedExpr};
-use crate::expr::cast::Context;
-use crate::expr::{Call, Expr};
-use crate::functions;
 
 /// Pairs of a column's position in the table and its new value.
 pub(crate) type NewValues = Vec<(usize, Expr)>;
@@ -335,11 +334,12 @@ impl Binder<'_> {
             _ => {
                 let args = [vec![base.expr.clone()], at.clone()].concat();
                 let of = [vec![array], types.clone()].concat();
-                let inner = call(&functions::SUBSCRIPT, args, of, element);
+                let inner = call(&sextant_functions::SUBSCRIPT, args, of, element);
                 self.assign_at_path(TypedExpr::new(inner, element), rest, value, name, seen)?
             }
         };
-        let function = if is_slice { &functions::ASSIGN_SLICE } else { &functions::ASSIGN_ELEMENT };
+        let function =
+            if is_slice { &sextant_functions::ASSIGN_SLICE } else { &sextant_functions::ASSIGN_ELEMENT };
         let args = [vec![base.expr, value], at].concat();
         Ok(call(function, args, [vec![array, wanted], types].concat(), array))
     }
@@ -369,7 +369,7 @@ impl Binder<'_> {
             });
             types.push(ty);
         }
-        Ok(call(&functions::ASSIGN_MEMBER, args, types, base.ty))
+        Ok(call(&sextant_functions::ASSIGN_MEMBER, args, types, base.ty))
     }
 
     fn with_field(
@@ -434,7 +434,7 @@ impl Binder<'_> {
 }
 
 fn call(
-    function: &'static functions::Function,
+    function: &'static sextant_expr::Function,
     args: Vec<Expr>,
     types: Vec<SqlType>,
     result: SqlType,

@@ -6,15 +6,15 @@ use std::sync::Arc;
 use sextant_catalog::{
     FIRST_USER_OID, PrivilegeSet, Relation, TriggerEventSet, TriggerFiringTime, ViewInfo, stored_expr,
 };
+use sextant_expr::Expr;
+use sextant_expr::rel::Rel;
 use sextant_parser::ast;
 use sextant_values::{Datum, SqlError, SqlResult};
 
 use super::locking::Locks;
-use super::rel::Rel;
 use super::view::{DmlKind, single_relation_query};
 use super::view_stack::ViewStack;
 use super::{Binder, Scope, ScopeColumn, undefined_table};
-use crate::expr::Expr;
 
 /// The alias under which a rewritten statement reads the relation below its target view. The columns are named by their numbers.
 /// The rewriter asks for them by giving the view a single column alias: this text, followed by the relation's OID.

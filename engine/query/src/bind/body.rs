@@ -4,9 +4,10 @@ use std::sync::Arc;
 
 use sextant_catalog::stored_expr::body_statement_text;
 use sextant_parser::ast::Statement;
+use sextant_session::Variables;
 use sextant_values::SqlResult;
 
-use super::{Binder, Variables};
+use super::Binder;
 
 impl Binder<'_> {
     /// Binds one statement of a function body. Returns the text to store, which records the object that each

@@ -1,23 +1,20 @@
 //! Binds function calls.
 
 use sextant_catalog::{Extension, Relation};
+use sextant_expr::aggregates::WindowFunction;
+use sextant_expr::{Arm, Call, Expr, FunctionImpl, SimpleCase, aggregates};
 use sextant_parser::ast::{FunctionCall, SpecialCallSyntax};
 use sextant_tables::txn::TableLock;
-
+use sextant_values::cast::Context;
 use sextant_values::functions::resolve::{OverloadError, ResolvedBuiltin};
-use sextant_values::{Datum, SqlError, SqlResult, SqlType, TypeCategory, oids, sqlstate};
+use sextant_values::{Datum, SqlError, SqlResult, SqlType, TypeCategory, cast, oids, sqlstate};
 
 use super::coerce::convert;
 use super::operator::is_integer;
 use super::routine::RoutineResolution;
 use super::set_returning::{ARRAY_BACKED_FUNCTIONS, wrap_in_unnest};
 use super::sql_json::plain_json_call;
-use super::{Binder, Scope, TypedExpr, ValueDomain};
-use crate::aggregates::WindowFunction;
-use crate::expr::cast::Context;
-use crate::expr::{Arm, Call, Expr, SimpleCase, cast};
-use crate::functions::FunctionImpl;
-use crate::{aggregates, functions};
+use super::{Binder, Scope, TypedExpr};
 
 impl Binder<'_> {
     pub(super) fn function(&mut self, call: &FunctionCall, scope: &Scope) -> SqlResult<TypedExpr> {
@@ -51,7 +48,7 @@ impl Binder<'_> {
         };
         let (schema, name) = (call.name.schema(), call.name.name());
         let is_there = |schema: &&str| match name {
-            _ if functions::is_information_schema_function(name) => *schema == "information_schema",
+            _ if sextant_functions::is_information_schema_function(name) => *schema == "information_schema",
             _ if *schema == "pg_catalog" => true,
             _ => self.names_extension_function(&call.name),
         };
@@ -82,7 +79,9 @@ impl Binder<'_> {
             return self.aggregate(call, scope);
         }
         if let Err(error) = refuse_clauses_of_aggregates(call, name) {
-            let is_known = functions::exists(name) || functions::is_set_returning(name) || args.is_some();
+            let is_known = sextant_functions::exists(name)
+                || sextant_functions::is_set_returning(name)
+                || args.is_some();
             if is_known || SqlType::from_name(name).is_some() {
                 return Err(error);
             }
@@ -98,11 +97,13 @@ impl Binder<'_> {
             None => self.arguments(call, scope)?,
         };
         let args = self.arguments_of_extension_overload(&call.name, args)?;
-        if functions::is_set_returning(name) {
+        if sextant_functions::is_set_returning(name) {
             return self.set_returning_call(call, args);
         }
         match (name, call.spelled) {
-            (_, Some(spelling)) if !functions::exists(name) => Err(SqlError::unsupported(words(spelling))),
+            (_, Some(spelling)) if !sextant_functions::exists(name) => {
+                Err(SqlError::unsupported(words(spelling)))
+            }
             (_, Some(SpecialCallSyntax::IsNotNormalized | SpecialCallSyntax::IsNotDocument)) => {
                 Ok(TypedExpr::new(Expr::Not(Box::new(self.call(name, args)?.expr)), SqlType::BOOL))
             }
@@ -170,7 +171,8 @@ impl Binder<'_> {
             return Err(SqlError::new(sqlstate::DATATYPE_MISMATCH, message));
         };
         *last = element;
-        let mut call = functions::find(name, &types).map_err(|why| self.unresolved(name, &types, why))?;
+        let mut call =
+            sextant_functions::find(name, &types).map_err(|why| self.unresolved(name, &types, why))?;
         if !call.function.variadic {
             return Err(self.undefined_function(name, &types));
         }
@@ -232,19 +234,19 @@ impl Binder<'_> {
 
     pub(super) fn undefined_function(&self, name: &str, given: &[SqlType]) -> SqlError {
         let types: Vec<String> = given.iter().map(|ty| self.type_display_name(*ty)).collect();
-        functions::undefined(name, &types.join(", "))
+        sextant_functions::undefined(name, &types.join(", "))
     }
 
     pub(super) fn coalesce(&mut self, args: Vec<TypedExpr>) -> SqlResult<TypedExpr> {
         let collated = self.common_collation(&args)?;
-        let domain = ValueDomain::common(&args);
+        let domain = TypedExpr::common_domain(&args);
         let (args, ty) = self.unify(args, "COALESCE")?;
         Ok(TypedExpr::new(Expr::Coalesce(args), ty).collated(collated).with_domain(domain))
     }
 
     pub(super) fn greatest_or_least(&mut self, greatest: bool, args: Vec<TypedExpr>) -> SqlResult<TypedExpr> {
         let collated = self.common_collation(&args)?;
-        let domain = ValueDomain::common(&args);
+        let domain = TypedExpr::common_domain(&args);
         let (args, ty) = self.unify(args, if greatest { "GREATEST" } else { "LEAST" })?;
         let compared = self.comparison_type(ty)?;
         Ok(TypedExpr::new(Expr::MinMax(greatest, compared, args), ty).collated(collated).with_domain(domain))
@@ -279,7 +281,7 @@ impl Binder<'_> {
             let arms = vec![Arm { converted, ty, when: b, then: null }];
             Expr::Switch(Box::new(SimpleCase { operand: value.expr, arms, else_result: None }))
         } else {
-            let equal = Expr::Compare(crate::expr::Comparison::Eq, ty, Box::new((compared, b)));
+            let equal = Expr::Compare(sextant_values::Comparison::Eq, ty, Box::new((compared, b)));
             Expr::Case(vec![(equal, null)], Box::new(value.expr))
         };
         Ok(TypedExpr::new(expr, value.ty).collated(collated))

@@ -1,20 +1,19 @@
 //! Type coercion: assigns types to untyped literals and parameters, and casts values to the type that their context requires.
 
 use sextant_catalog::{NameResolver, identifiers, row_shape};
+use sextant_expr::{Cast, Expr, is_printed_with_floats};
+use sextant_functions::common_type;
 use sextant_parser::ast::{self, ExprKind, SourcePosition};
+use sextant_session::parse::refuse_reserved_names;
+use sextant_values::cast::Context;
 use sextant_values::types::ROW_TYPE_OID_OFFSET;
 use sextant_values::{
-    Collation, Datum, RowField, RowShape, SqlError, SqlResult, SqlType, TypeCatalog, decode_text, oids,
+    Collation, Datum, RowField, RowShape, SqlError, SqlResult, SqlType, TypeCatalog, cast, decode_text, oids,
     sqlstate,
 };
 
 use super::operands::NodeKey;
 use super::{Binder, TypedExpr};
-use crate::expr::cast::Context;
-use crate::expr::is_printed_with_floats;
-use crate::expr::{Cast, Expr, cast};
-use crate::functions::common_type;
-use crate::parse::refuse_reserved_names;
 
 impl TypedExpr {
     pub(super) fn constant(value: Datum, ty: SqlType) -> TypedExpr {

@@ -10,12 +10,12 @@ use sextant_catalog::{
 };
 use sextant_parser::ast;
 use sextant_parser::ast::SourcePosition;
+use sextant_session::SessionContext;
 use sextant_values::collation::{DEFAULT_COLLATION, known};
 use sextant_values::{Collation, Datum, SqlError, SqlResult, SqlType, TextOrder, oids, sqlstate};
 
 use super::expr::constant;
 use super::{Binder, Scope, TypedExpr};
-use crate::SessionContext;
 
 /// `42P21`: conflicting collations.
 const MISMATCH: &str = "42P21";

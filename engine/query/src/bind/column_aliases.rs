@@ -5,13 +5,14 @@
 use std::collections::HashSet;
 
 use sextant_catalog::{Relation, ViewReference};
+use sextant_expr::Expr;
+use sextant_expr::rel::Rel;
 use sextant_parser::ast::{Alias, SourcePosition};
 use sextant_values::SqlResult;
 
 use super::from::aliased;
 use super::operands::UNNOTED;
-use super::{Binder, Rel, Scope, ScopeColumn};
-use crate::expr::Expr;
+use super::{Binder, Scope, ScopeColumn};
 
 /// The source of a FROM item's column: a column of a relation or composite type.
 #[derive(Debug, Clone, Copy)]

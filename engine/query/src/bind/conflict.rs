@@ -3,6 +3,8 @@
 use std::sync::Arc;
 
 use sextant_catalog::{IndexClauses, IndexInfo, KeySource, OperatorClass, PrivilegeSet};
+use sextant_expr::immutable::index_expr_tree;
+use sextant_expr::{Expr, implies};
 use sextant_parser::ast;
 use sextant_parser::ast::ConflictTarget;
 use sextant_values::collation::DEFAULT_COLLATION;
@@ -11,8 +13,6 @@ use sextant_values::{SqlError, SqlResult, sqlstate};
 use super::Binder;
 use super::assign::{DmlScope, NewValues};
 use super::view::DmlTarget;
-use crate::expr::immutable::index_expr_tree;
-use crate::expr::{Expr, implies};
 
 /// A bound ON CONFLICT clause.
 #[derive(Debug)]

@@ -5,14 +5,12 @@ use std::sync::Arc;
 use sextant_catalog::{
     CatalogSnapshot, CheckInfo, ColumnInfo, IndexExpr, Partitions, TableInfo, limits, stored_expr,
 };
+use sextant_expr::immutable::{DETACHED_SESSION, index_expr_tree};
+use sextant_expr::{DomainConstraints, Expr, means_the_same};
 use sextant_parser::ast;
 use sextant_values::{SqlError, SqlResult, SqlType, sqlstate};
 
 use super::{Binder, Scope, TypedExpr};
-use crate::expr::immutable::DETACHED_SESSION;
-use crate::expr::immutable::index_expr_tree;
-use crate::expr::means_the_same;
-use crate::expr::{DomainConstraints, Expr};
 
 /// The generated columns and constraints that apply to every new row of a table.
 #[derive(Debug, Default)]

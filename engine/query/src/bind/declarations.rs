@@ -2,18 +2,16 @@
 
 use std::sync::Arc;
 
-use sextant_catalog::{NameResolver, RoutineInfo};
+use sextant_expr::{DomainConstraints, Expr};
 use sextant_parser::ast;
 use sextant_parser::ast::{ColumnTarget, IndirectionStep, ObjectName};
 use sextant_parser::plpgsql::DataType;
+use sextant_session::{VariableScope, find_variable};
+use sextant_values::cast::Context;
 use sextant_values::{SqlError, SqlResult, SqlType, sqlstate};
 
 use super::types::ResolvedType;
-use super::variables::{ROUTINE_LABEL, VariableScope, VariableType, Variables, find};
-use super::{Binder, TypedExpr, ValueDomain};
-use crate::expr::cast::Context;
-use crate::expr::{DomainConstraints, Expr};
-use crate::routine_body::recorded_references;
+use super::{Binder, TypedExpr};
 
 impl Binder<'_> {
     /// Resolves a type name, also accepting the row type of a relation.
@@ -129,41 +127,6 @@ pub fn unknown_variable_error(name: &str) -> SqlError {
     SqlError::syntax(format!("\"{name}\" is not a known variable"))
 }
 
-impl Variables {
-    /// Returns a routine's arguments as variables, accessible by name and by number.
-    pub fn from_arguments(routine: &RoutineInfo, types: &[SqlType], names: &NameResolver<'_>) -> Variables {
-        use sextant_values::TypeCatalog;
-        let of = |ty: &SqlType| match names.row_shape(ty.oid).filter(|_| ty.is_composite()) {
-            Some(shape) => VariableType::Row(shape),
-            None => VariableType::Value(*ty),
-        };
-        let named = routine.inputs().enumerate().filter_map(|(n, input)| Some((input.name.clone()?, n)));
-        let references = recorded_references(routine);
-        let recorded = references
-            .iter()
-            .flat_map(|all| all.iter())
-            .find_map(|one| one.written.strip_prefix(ROUTINE_LABEL));
-        let label = Some(recorded.unwrap_or(&routine.name).to_owned());
-        let scope = VariableScope { label, variables: named.collect() };
-        Variables {
-            scopes: vec![scope],
-            types: types.iter().map(of).collect(),
-            domains: routine
-                .inputs()
-                .map(|input| match &input.of {
-                    of if super::is_polymorphic(of.ty) => ValueDomain::Unknown,
-                    of if of.oid == of.ty.oid => ValueDomain::Base,
-                    of => ValueDomain::Of(of.defining_oid()),
-                })
-                .collect(),
-            argument_indexes: (0..types.len()).collect(),
-            conflict_resolution: sextant_parser::plpgsql::VariableConflict::Column,
-            transition_tables: Vec::new(),
-            resolved_references: references,
-        }
-    }
-}
-
 /// Resolves an assignment target, which may be qualified by a block label. Returns the variable's index, its name parts and the
 /// remaining subscripts and fields.
 pub fn resolve_assignment_target<'t>(
@@ -171,12 +134,12 @@ pub fn resolve_assignment_target<'t>(
     target: &'t ColumnTarget,
 ) -> SqlResult<(usize, Vec<String>, &'t [IndirectionStep])> {
     let mut names = vec![target.name.clone()];
-    if let Some((place, _)) = find(scopes, &names) {
+    if let Some((place, _)) = find_variable(scopes, &names) {
         return Ok((place, names, &target.path));
     }
     if let Some(IndirectionStep::Field(second)) = target.path.first() {
         names.push(second.clone());
-        if let Some((place, [])) = find(scopes, &names) {
+        if let Some((place, [])) = find_variable(scopes, &names) {
             return Ok((place, names, &target.path[1..]));
         }
     }

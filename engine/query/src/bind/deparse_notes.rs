@@ -7,16 +7,17 @@ use std::sync::Arc;
 
 use sextant_catalog::ViewInfo;
 use sextant_catalog::stored_expr::ExprExpansions;
+use sextant_expr::Expr;
 use sextant_parser::ast;
 use sextant_parser::ast::{FromItem, JoinCondition, SourcePosition};
+use sextant_session::Variables;
 use sextant_values::{Collation, Datum, SqlResult, SqlType};
 
 use super::column_aliases::{AliasList, ColumnOrigin};
 use super::locking::is_hidden;
 use super::operands::NodeKey;
 use super::user_cast::OpenCast;
-use super::{Binder, ResolvedType, Scope, TypedExpr, Variables};
-use crate::expr::Expr;
+use super::{Binder, ResolvedType, Scope, TypedExpr};
 
 /// Annotations for deparsing, each keyed by the position of the node's main token in the definition's text.
 #[derive(Debug, Default)]

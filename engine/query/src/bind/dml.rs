@@ -3,8 +3,11 @@
 use std::sync::Arc;
 
 use sextant_catalog::{ColumnInfo, PolicyCommand as Command, TableInfo, TriggerEventSet};
+use sextant_expr::Expr;
+use sextant_expr::rel::{JoinKind, Rel};
 use sextant_parser::ast;
 use sextant_parser::ast::{ExprKind, FromItem};
+use sextant_planner::SemiJoinRecheck;
 use sextant_tables::txn::TableLock;
 use sextant_values::{Datum, SqlError, SqlResult, sqlstate};
 
@@ -13,12 +16,9 @@ use super::foreign_keys::ForeignKeyGraph;
 use super::from::joined;
 use super::locking::{Locks, id_column, table_column};
 use super::partition::LeafTables;
-use super::rel::{JoinKind, Rel};
 use super::returning::Returning;
 use super::view::{DmlKind, DmlTarget};
 use super::{Binder, BoundCheck, RowSecurityChecks, Scope, TypedExpr, undefined_column};
-use crate::expr::Expr;
-use crate::plan::SemiJoinRecheck;
 
 /// How a data-modifying statement finds its target rows.
 #[derive(Debug)]

@@ -4,12 +4,13 @@ use std::collections::HashMap;
 use std::sync::Arc;
 
 use sextant_catalog::{ColumnInfo, DefinitionId, DomainInfo, TypeInfo, stored_expr};
+use sextant_expr::{DomainConstraints, Expr};
 use sextant_parser::ast;
+use sextant_session::ValueDomain;
 use sextant_values::types::ROW_TYPE_OID_OFFSET;
 use sextant_values::{Collation, Datum, SqlResult, SqlType};
 
-use super::{Binder, Scope, ScopeColumn, TypedExpr, ValueDomain};
-use crate::expr::{DomainConstraints, Expr};
+use super::{Binder, Scope, ScopeColumn, TypedExpr};
 
 /// A function that copies a type, keeping only some of its domain constraints.
 type SelectConstraints = fn(&TypeInfo) -> TypeInfo;

@@ -1,15 +1,16 @@
 //! Binds scalar expressions.
 
 use sextant_catalog::limits::PARAMETERS_MAX;
+use sextant_expr::rel::{Rel, Subquery, SubqueryKind};
+use sextant_expr::{Arm, Expr, SimpleCase};
 use sextant_parser::ast;
 use sextant_parser::ast::{ExprKind, Literal, SqlValueFunction};
-use sextant_values::{Bits, Datum, Numeric, SqlError, SqlResult, SqlType, sqlstate};
+use sextant_session::ValueDomain;
+use sextant_values::cast::Context;
+use sextant_values::{Bits, Comparison, Datum, Numeric, SqlError, SqlResult, SqlType, sqlstate};
 
 use super::operands::NodeKey;
-use super::rel::Rel;
-use super::{Binder, Scope, Subquery, SubqueryKind, TypedExpr, ValueDomain};
-use crate::expr::cast::Context;
-use crate::expr::{Arm, Comparison, Expr, SimpleCase};
+use super::{Binder, Scope, TypedExpr};
 
 /// The maximum size of an inlined function body, which index expressions bind where nothing can stop them.
 const INLINED_NODES_MAX: usize = 100_000;
@@ -350,7 +351,7 @@ impl Binder<'_> {
             results[0] = self.expr(otherwise, scope)?;
         }
         let collated = self.common_collation(&results)?;
-        let domain = ValueDomain::common(&results);
+        let domain = TypedExpr::common_domain(&results);
         let (mut results, ty) = self.unify(results, "CASE")?;
         let otherwise = results.remove(0);
         if let Some(operand) = operand.filter(|_| !arms.is_empty()) {

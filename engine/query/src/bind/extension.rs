@@ -4,15 +4,15 @@ use std::sync::Arc;
 
 use sextant_catalog::stored_expr::is_from_stored_text;
 use sextant_catalog::{Extension, PG_CATALOG, Relation, TypeInfo, ViewReference, identifiers, operators};
+use sextant_expr::FunctionImpl;
 use sextant_parser::ast::{ObjectName, Operator, SourcePosition, TypeName};
+use sextant_values::cast::Context;
 use sextant_values::extensions::{self, Member};
 use sextant_values::functions::resolve::{OverloadError, ResolvedBuiltin};
 use sextant_values::{SqlError, SqlResult, SqlType};
 
 use super::operator::symbol_of;
 use super::{Binder, TypedExpr};
-use crate::expr::cast::Context;
-use crate::functions::{self, FunctionImpl};
 
 impl Binder<'_> {
     /// Whether `schema`, written at position `at`, is a valid qualifier for an extension's members. Any
@@ -119,7 +119,7 @@ impl Binder<'_> {
         given: &[SqlType],
     ) -> Result<ResolvedBuiltin<'static, FunctionImpl>, OverloadError> {
         let is_installed = |member: &Member| self.catalog_snapshot.has_extension(member.extension.name);
-        match functions::find(name, given) {
+        match sextant_functions::find(name, given) {
             Ok(call)
                 if extensions::member(name, call.function.args)
                     .is_some_and(|member| !is_installed(member)) =>
@@ -127,7 +127,8 @@ impl Binder<'_> {
                 Err(OverloadError::None)
             }
             Err(_)
-                if !functions::exists(name) && !extensions::members_named(name).iter().any(is_installed) =>
+                if !sextant_functions::exists(name)
+                    && !extensions::members_named(name).iter().any(is_installed) =>
             {
                 Err(OverloadError::None)
             }
@@ -137,7 +138,7 @@ impl Binder<'_> {
 
     /// Whether an operator with an operand of an extension's type is one of that extension.
     pub(super) fn is_extension_operator(&self, symbol: &str, operands: &[SqlType]) -> bool {
-        functions::has_extension_type(operands)
+        sextant_expr::has_extension_type(operands)
             && self
                 .find_builtin(symbol, operands)
                 .is_ok_and(|call| extensions::member(symbol, call.function.args).is_some())

@@ -8,12 +8,12 @@ use sextant_catalog::{
     ForeignAction, ForeignKeyInfo, IndexInfo, LookupRecorder, Partitions, PlanValidity, TableInfo,
     TriggerEventSet,
 };
+use sextant_expr::Expr;
 use sextant_tables::txn::TableLock;
+use sextant_values::cast::cast;
 use sextant_values::{Datum, FormatContext, SqlError, SqlResult, SqlType, TextOrder, oids, sqlstate};
 
 use super::{Binder, RowConstraints, Triggers};
-use crate::expr::Expr;
-use crate::expr::cast::cast;
 
 /// The tables that a statement may reach through foreign keys, by OID. Empty if no foreign keys are involved.
 #[derive(Debug, Default)]

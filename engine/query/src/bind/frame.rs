@@ -1,75 +1,14 @@
 //! Binds window frame clauses (ROWS, RANGE and GROUPS).
 
+use sextant_expr::rel::{Frame, FrameEdge, FrameOffset, RangeOffsetExprs};
+use sextant_expr::{Expr, SortKey};
 use sextant_parser::ast;
-use sextant_parser::ast::{FrameBound, FrameExclusion, FrameUnits};
-use sextant_values::{Datum, SqlError, SqlResult, SqlType, oids, sqlstate};
+use sextant_parser::ast::{FrameBound, FrameUnits};
+use sextant_values::cast::Context;
+use sextant_values::{Comparison, Datum, SqlError, SqlResult, SqlType, cast, oids, sqlstate};
 
-use super::rel::SortKey;
 use super::window::WINDOWING_ERROR;
 use super::{Binder, Scope, TypedExpr};
-use crate::expr::cast::Context;
-use crate::expr::{Comparison, Expr, cast};
-
-/// A bound window frame.
-#[derive(Debug, Clone, PartialEq)]
-pub struct Frame {
-    pub units: FrameUnits,
-    pub start: FrameEdge,
-    pub end: FrameEdge,
-    pub exclude: FrameExclusion,
-}
-
-/// The start or end bound of a window frame.
-#[derive(Debug, Clone, PartialEq)]
-pub enum FrameEdge {
-    /// UNBOUNDED PRECEDING for a start bound, UNBOUNDED FOLLOWING for an end bound.
-    Unbounded,
-    CurrentRow,
-    Offset(Box<FrameOffset>),
-}
-
-/// An `offset PRECEDING` or `offset FOLLOWING` bound, in rows, peer groups or a value distance.
-#[derive(Debug, Clone, PartialEq)]
-pub struct FrameOffset {
-    pub is_preceding: bool,
-    /// The offset, which is constant for all rows.
-    pub offset: Expr,
-    /// The expressions that compare sort keys with the offset, in RANGE mode only.
-    pub range_exprs: Option<RangeOffsetExprs>,
-}
-
-/// The expressions that test whether a sort key lies within a RANGE offset.
-#[derive(Debug, Clone, PartialEq)]
-pub struct RangeOffsetExprs {
-    /// Computes the boundary value from the current row's sort key (column 0) and the offset (column 1).
-    pub boundary: Expr,
-    /// Tests whether a sort key (column 0) is on the frame's side of the boundary value (column 1).
-    pub in_range_test: Expr,
-    /// Tests whether the offset (column 0) is negative.
-    pub negative_offset_test: Expr,
-}
-
-impl Frame {
-    /// Returns the offset expressions of the frame's bounds.
-    pub fn offsets(&self) -> impl Iterator<Item = &Expr> {
-        [&self.start, &self.end].into_iter().filter_map(|edge| match edge {
-            FrameEdge::Offset(offset) => Some(&offset.offset),
-            FrameEdge::Unbounded | FrameEdge::CurrentRow => None,
-        })
-    }
-}
-
-impl Default for Frame {
-    /// Returns the default frame: from the start of the partition to the last peer of the current row.
-    fn default() -> Frame {
-        Frame {
-            units: FrameUnits::Range,
-            start: FrameEdge::Unbounded,
-            end: FrameEdge::CurrentRow,
-            exclude: FrameExclusion::NoOthers,
-        }
-    }
-}
 
 impl Binder<'_> {
     pub(super) fn frame(&mut self, frame: &ast::Frame, order: &[SortKey]) -> SqlResult<Frame> {

@@ -7,20 +7,20 @@ use std::sync::Arc;
 
 use sextant_catalog::system_tables::is_read_on_demand;
 use sextant_catalog::{CatalogSnapshot, Relation, SequenceInfo, TableInfo, limits};
+use sextant_expr::rel::{JoinKind, Rel};
+use sextant_expr::{Call, EvalCx, Expr};
 use sextant_parser::ast;
 use sextant_parser::ast::{Alias, ExprKind, FromItem, JoinCondition};
+use sextant_session::ValueDomain;
+use sextant_system_views::SystemRelation;
 use sextant_tables::txn::TableLock;
-use sextant_values::{Datum, SqlError, SqlResult, SqlType, sqlstate};
+use sextant_values::cast::Context;
+use sextant_values::{Comparison, Datum, SqlError, SqlResult, SqlType, sqlstate};
 
 use super::locking::{Locks, id_column, is_hidden, table_column};
 use super::privileges::read_privileges;
-use super::rel::{JoinKind, Rel};
 use super::set_returning::TableFunctions;
-use super::{Binder, Scope, ScopeColumn, TypedExpr, ValueDomain, undefined_table};
-use crate::expr::cast::Context;
-use crate::expr::{Call, Comparison, EvalCx, Expr};
-use crate::system::SystemRelation;
-use crate::{functions, system};
+use super::{Binder, Scope, ScopeColumn, TypedExpr, undefined_table};
 
 /// `2202H`: invalid argument for a TABLESAMPLE method.
 const INVALID_SAMPLE: &str = "2202H";
@@ -112,7 +112,8 @@ impl Binder<'_> {
                 if let ([(function, _)], false) = (&functions[..], *ordinality)
                     && let ExprKind::Call(call) = &function.kind
                     && call.args.is_empty()
-                    && let Some(relation) = system::relation_of_function(call.name.schema(), call.name.name())
+                    && let Some(relation) =
+                        sextant_system_views::relation_of_function(call.name.schema(), call.name.name())
                 {
                     return aliased(of_system(relation, &self.catalog_snapshot, call.name.name()), alias);
                 }
@@ -399,7 +400,7 @@ impl Binder<'_> {
             return aliased(given, alias);
         }
         if self.recorded_relation(name.schema(), name.name()).is_none()
-            && let Some(relation) = system::find(name.schema(), name.name())
+            && let Some(relation) = sextant_system_views::find(name.schema(), name.name())
         {
             locks.refuse(shown, "a system catalog")?;
             self.use_relation(relation.oid, read_privileges(locks.lock_for(shown).is_some()));
@@ -583,7 +584,7 @@ fn is_lateral(item: &FromItem) -> bool {
 
 /// Binds a sequence as a one-row table that shows its current state.
 fn of_sequence(sequence: &SequenceInfo, shown: &str) -> (Rel, Scope) {
-    let asked = |function: &'static functions::Function| {
+    let asked = |function: &'static sextant_expr::Function| {
         let args = vec![Expr::Const(Datum::Oid(sequence.oid))];
         let types = vec![SqlType::OID];
         Expr::Call(Box::new(Call {
@@ -608,11 +609,19 @@ fn of_sequence(sequence: &SequenceInfo, shown: &str) -> (Rel, Scope) {
     };
     let names = [("last_value", SqlType::INT8), ("log_cnt", SqlType::INT8), ("is_called", SqlType::BOOL)];
     let columns = names.into_iter().enumerate().map(column).collect();
-    let row = vec![asked(&functions::LAST_VALUE), Expr::Const(Datum::Int8(0)), asked(&functions::IS_CALLED)];
+    let row = vec![
+        asked(&sextant_functions::LAST_VALUE),
+        Expr::Const(Datum::Int8(0)),
+        asked(&sextant_functions::IS_CALLED),
+    ];
     (Rel::Project(Box::new(Rel::SingleRow), row), Scope { columns, ..Scope::default() })
 }
 
-pub(super) fn scope_from_columns(columns: &[crate::Column], domains: &[ValueDomain], table: &str) -> Scope {
+pub(super) fn scope_from_columns(
+    columns: &[sextant_session::Column],
+    domains: &[ValueDomain],
+    table: &str,
+) -> Scope {
     let columns = columns.iter().enumerate().map(|(n, c)| ScopeColumn {
         table_alias: table.to_owned(),
         name: c.name.clone(),

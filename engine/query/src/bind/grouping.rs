@@ -5,16 +5,15 @@
 
 use std::borrow::Cow;
 
+use sextant_expr::rel::{AggregateCall, JoinKind, Rel};
+use sextant_expr::{Call, Expr};
 use sextant_parser::ast;
 use sextant_parser::ast::{ExprKind, GroupBy, GroupingItem};
 use sextant_values::{Array, Datum, SqlError, SqlResult, SqlType, sqlstate};
 
-use super::rel::{JoinKind, Rel};
 use super::select::Output;
 use super::set_returning::SetReturningCalls;
-use super::{AggregateCall, Binder, Scope, ScopeColumn, TypedExpr};
-use crate::expr::{Call, Expr};
-use crate::functions;
+use super::{Binder, Scope, ScopeColumn, TypedExpr};
 
 /// The maximum number of grouping sets, as in PostgreSQL.
 const SETS_MAX: usize = 4096;
@@ -345,7 +344,7 @@ impl Grouping {
         let ty = SqlType::INT4.array().unwrap_or(SqlType::ANYARRAY);
         let of_sets = Expr::Const(Datum::array(Array::from_items(SqlType::INT4, of_sets)));
         Ok(Expr::Call(Box::new(Call {
-            function: &functions::SUBSCRIPT,
+            function: &sextant_functions::SUBSCRIPT,
             args: vec![of_sets, Expr::Column(self.keys.len())],
             arg_types: vec![ty, SqlType::INT4],
             result_type: SqlType::INT4,

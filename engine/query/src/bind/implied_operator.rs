@@ -6,13 +6,13 @@
 use std::sync::Arc;
 
 use sextant_catalog::{RoutineInfo, operators};
+use sextant_expr::Expr;
 use sextant_parser::ast::{ObjectName, SourcePosition};
 use sextant_values::{SqlError, SqlResult, SqlType, oids};
 
 use super::operator::placeholder_call;
 use super::routine::RoutineResolution;
 use super::{Binder, TypedExpr};
-use crate::expr::Expr;
 
 fn name_of(symbol: &str) -> ObjectName {
     ObjectName { parts: vec![symbol.to_owned()], at: SourcePosition(0) }

@@ -5,16 +5,16 @@ use std::fmt::Write;
 use std::sync::Arc;
 
 use sextant_catalog::{Language, NameResolver, RoutineInfo};
+use sextant_expr::Callee;
 use sextant_parser::ast;
 use sextant_parser::plpgsql::{Block, Statement, StatementKind as K};
+use sextant_session::routine_body::{BodyKind, parsed_body};
+use sextant_session::{ParsedStatement, Variables, is_polymorphic};
 use sextant_values::SqlType;
 use sextant_values::functions::Volatility;
 
+use super::Binder;
 use super::routine::INLINED_CALLS_MAX;
-use super::{Binder, Variables, is_polymorphic};
-use crate::expr::Callee;
-use crate::routine_body::{BodyKind, parsed_body};
-use crate::statement::ParsedStatement;
 
 /// The maximum nesting depth of functions whose tables are locked with the calling statement.
 const LOCKED_BODIES_DEPTH_MAX: usize = 4;
@@ -62,7 +62,7 @@ pub(super) fn body_as_query(routine: &RoutineInfo) -> Option<ast::Query> {
         BodyKind::Block(_) if routine.volatility != Volatility::Immutable => None,
         BodyKind::Block(function) => {
             let text = block_as_query(&function.block, routine.result.ty)?;
-            crate::parse::refuse_reserved_names(&text, false).ok()?;
+            sextant_session::parse::refuse_reserved_names(&text, false).ok()?;
             sextant_parser::parse_query(&text).ok()
         }
     }

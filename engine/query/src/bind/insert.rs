@@ -3,6 +3,8 @@
 use std::sync::Arc;
 
 use sextant_catalog::{ColumnInfo, PrivilegeSet, TableInfo, TriggerEventSet};
+use sextant_expr::Expr;
+use sextant_expr::rel::Rel;
 use sextant_parser::ast;
 use sextant_parser::ast::{ExprKind, IndirectionStep, QueryBody};
 use sextant_values::{Datum, SqlError, SqlResult, SqlType, oids, sqlstate};
@@ -14,14 +16,12 @@ use super::foreign_keys::ForeignKeyGraph;
 use super::operands::NodeKey;
 use super::partition::LeafTables;
 use super::privileges::WritePath;
-use super::rel::Rel;
 use super::returning::Returning;
 use super::set::{NO_SETS, is_bare, output_expr, output_position};
 use super::set_returning::SetReturningCalls;
 use super::view::DmlKind;
 use super::view_stack::ViewDefault;
 use super::{Binder, BoundCheck, RowSecurityChecks, Scope, TypedExpr};
-use crate::expr::Expr;
 
 /// The source rows of an INSERT. Each row has all of the table's columns, coerced to their types and with defaults filled in.
 #[derive(Debug)]

@@ -4,8 +4,11 @@
 use std::sync::Arc;
 
 use sextant_catalog::{ColumnInfo, Relation, TriggerEventSet, ViewInfo};
+use sextant_expr::Expr;
+use sextant_expr::rel::Rel;
 use sextant_parser::ast;
 use sextant_parser::ast::FromItem;
+use sextant_session::ValueDomain;
 use sextant_tables::txn::TableLock;
 use sextant_values::{SqlError, SqlResult, sqlstate};
 
@@ -13,13 +16,11 @@ use super::assign::{AssignmentTarget, DmlScope};
 use super::insert::InsertSource;
 use super::locking::Locks;
 use super::privileges::WritePath;
-use super::rel::Rel;
 use super::returning::Returning;
 use super::select::returning_columns;
 use super::view::DmlKind;
 use super::view_stack::ViewStack;
-use super::{Binder, BoundCheck, Scope, Triggers, ValueDomain};
-use crate::expr::Expr;
+use super::{Binder, BoundCheck, Scope, Triggers};
 
 /// A bound statement that INSTEAD OF triggers carry out.
 #[derive(Debug)]

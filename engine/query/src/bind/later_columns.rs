@@ -47,7 +47,7 @@ impl Binder<'_> {
         scope: &Scope,
     ) -> Option<SqlResult<TypedExpr>> {
         let (relation, _, value) = COLUMNS.into_iter().find(|(_, own, _)| *own == name)?;
-        let oid = crate::system::find(None, relation)
+        let oid = sextant_system_views::find(None, relation)
             .filter(|_| self.is_in_stored_text() || self.ctx.reports_version_17())?
             .oid;
         let item = scope
@@ -77,7 +77,8 @@ impl Binder<'_> {
         let is_retyped = column.name == "substream"
             && !self.is_in_stored_text()
             && self.ctx.reports_version_17()
-            && crate::system::find(None, "pg_subscription").is_some_and(|of| of.oid == column.item_oid);
+            && sextant_system_views::find(None, "pg_subscription")
+                .is_some_and(|of| of.oid == column.item_oid);
         if !is_retyped {
             return Ok(value);
         }

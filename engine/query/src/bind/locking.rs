@@ -4,14 +4,15 @@
 //! [`Rel::Lock`], and the planner moves the locks there.
 
 use sextant_catalog::TableInfo;
+use sextant_expr::rel::{JoinKind, Rel, RowLocking};
 use sextant_parser::ast;
 use sextant_parser::ast::{LockStrength, LockingClause};
+use sextant_session::ValueDomain;
+use sextant_session::parse::spelled_lock;
 use sextant_tables::txn::{LockWait, RowLock};
 use sextant_values::{SqlError, SqlResult, SqlType, sqlstate};
 
-use super::rel::{JoinKind, Rel, RowLocking};
-use super::{Scope, ScopeColumn, ValueDomain};
-use crate::parse::spelled_lock;
+use super::{Scope, ScopeColumn};
 
 /// The name of the hidden row ID column. It cannot collide, because no identifier contains a zero byte.
 const ID_COLUMN: &str = "\0id";

@@ -4,7 +4,10 @@ use std::collections::BTreeSet;
 use std::sync::Arc;
 
 use sextant_catalog::{PrivilegeSet, TableInfo};
+use sextant_expr::Expr;
+use sextant_expr::rel::{JoinKind, Rel};
 use sextant_parser::ast;
+use sextant_planner::SemiJoinRecheck;
 use sextant_values::{Datum, SqlError, SqlResult, sqlstate};
 
 use super::assign::DmlScope;
@@ -13,12 +16,9 @@ use super::foreign_keys::ForeignKeyGraph;
 use super::insert::InsertColumns;
 use super::locking::Locks;
 use super::partition::LeafTables;
-use super::rel::{JoinKind, Rel};
 use super::returning::Returning;
 use super::view::{DmlKind, DmlTarget};
 use super::{Binder, RowSecurityChecks};
-use crate::expr::Expr;
-use crate::plan::SemiJoinRecheck;
 
 #[derive(Debug)]
 pub struct BoundMerge {

@@ -54,10 +54,8 @@ mod client_result;
 mod coerce;
 mod collation;
 mod column_aliases;
-mod column_names;
 mod conflict;
 mod constraints;
-mod cte;
 mod declarations;
 mod deparse_notes;
 mod depth;
@@ -93,7 +91,6 @@ mod privileges;
 mod query;
 mod recursive;
 mod redefine;
-mod rel;
 mod renamed;
 mod returning;
 mod retype;
@@ -130,18 +127,14 @@ use std::cell::{OnceCell, RefCell};
 use std::collections::{BTreeMap, HashMap, HashSet};
 use std::sync::Arc;
 
-pub use aggregate::AggregateCall;
 pub(crate) use below_views::RULE_BASE_ALIAS;
 pub use collation::find_collation;
-pub use column_names::{bound_column_name, implied_column_name};
 pub use conflict::{OnConflict, deferrable_arbiter_error, no_arbiter_error};
 pub use constraints::{BoundCheck, PartitionAncestor, PartitionConstraint, RowConstraints};
-pub use cte::Cte;
 pub use declarations::{resolve_assignment_target, unknown_variable_error};
 pub(crate) use deparse_notes::{DeparseNotes, from_item_position, type_key};
 pub use dml::{BoundDelete, BoundUpdate, TargetRowSource};
 pub use foreign_keys::{ForeignKeyGraph, ForeignKeyLink, TableForeignKeys, are_key_compatible};
-pub use frame::{Frame, FrameEdge, FrameOffset, RangeOffsetExprs};
 pub use insert::{BoundInsert, InsertSource, resolve_column_positions};
 pub use instead_of::BoundInsteadOfDml;
 pub use merge::{BoundMerge, MergeAction, MergeWhenClause, SourcePresence};
@@ -150,38 +143,38 @@ pub use policy::{PolicyCheck, RowSecurityChecks};
 pub(crate) use predicate::mixes_bpchar_and_citext;
 pub(crate) use privileges::extension_function_oid;
 pub use redefine::{DefinitionEdit, DefinitionEditor};
-pub use rel::{JoinKind, LockMark, LockMarkKind, Rel, RowLocking, SetOperation, SortKey, WorkingTable};
-pub use routine::is_polymorphic;
 pub use rule::rule_variables;
 pub(crate) use rule::{ASSIGNMENT_CAST, RULE_AUTHOR_PREFIX, RULE_RETURNING_ALIAS, RULE_ROWS_ALIAS};
 use sextant_catalog::{
     CatalogSnapshot, ObjectAddress, PG_CATALOG, Relation, TableInfo, TypeInfo, ViewInfo, identifiers, limits,
 };
+pub use sextant_expr::SortKey;
+pub use sextant_expr::rel::{
+    AggregateCall, AggregateSupportCall, Cte, Frame, FrameEdge, FrameOffset, JoinKind, LockMark,
+    LockMarkKind, RangeOffsetExprs, Rel, RowLocking, SetOperation, Subquery, SubqueryKind, UserAggregate,
+    UserAggregateFunctions, WindowCall, WindowGroup, WorkingTable,
+};
+use sextant_expr::{EvalCx, Expr, FunctionScanItem};
+pub use sextant_functions::SystemTrigger;
 use sextant_parser::ast;
 use sextant_parser::ast::SourcePosition;
+pub use sextant_session::parse::{bound_column_name, char_position, implied_column_name};
+use sextant_session::{Column, OpenDatabase, SessionContext};
+pub use sextant_session::{
+    TransitionTable, ValueDomain, VariableScope as VariableNames, VariableType, VariableUse, Variables,
+    is_polymorphic,
+};
 use sextant_tables::txn::TableLock;
 use sextant_values::types::ARRAY_TYPE_OID_OFFSET;
 use sextant_values::{RowShape, SqlError, SqlResult, SqlType, sqlstate};
 pub use system_columns::{is_system_column, may_mention_system_columns};
-pub(crate) use system_trigger::ALL as SYSTEM_TRIGGERS;
-pub use system_trigger::SystemTrigger;
 pub use trigger::{BoundTrigger, TriggerAction, Triggers};
 pub use types::{ResolvedType, find_type, undefined_type};
 pub(crate) use used_columns::{expression_uses, rule_uses};
-pub use user_aggregate::{AggregateSupportCall, UserAggregate, UserAggregateFunctions};
-pub use value_domain::ValueDomain;
-pub use variables::{
-    TransitionTable, VariableScope as VariableNames, VariableType, VariableUse, Variables,
-    unassigned_record_error,
-};
+pub use variables::unassigned_record_error;
 pub use view_rows::view_columns;
 pub(crate) use view_stack::ViewStack;
-pub use window::{WindowCall, WindowGroup};
 pub use with::BoundModifyingCte;
-
-use super::expr::{EvalCx, Expr, FunctionScanItem};
-use super::{Column, OpenDatabase, SessionContext};
-pub use crate::parse::char_position;
 
 /// An expression with its type. String literals, NULL and parameters start with type unknown until their context assigns one.
 #[derive(Debug, Clone)]
@@ -254,30 +247,6 @@ pub struct BoundQuery {
     pub columns: Vec<Column>,
     /// The domain of each output column. Columns beyond the end of the list have an unknown domain.
     pub domains: Vec<ValueDomain>,
-}
-
-/// A subquery in an expression.
-#[derive(Debug, Clone)]
-pub struct Subquery {
-    pub rel: Rel,
-    pub kind: SubqueryKind,
-    /// The type of the subquery's output column.
-    pub ty: SqlType,
-}
-
-/// How an expression uses the result of a subquery.
-#[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub enum SubqueryKind {
-    /// A single value. More than one row is error 21000.
-    Scalar,
-    /// EXISTS: whether the subquery returns any row.
-    Exists,
-    /// The set of values in the output column, for membership tests.
-    List,
-    /// The values of the output column, as the elements of an array.
-    Elements,
-    /// `ARRAY(subquery)`: an array built from the rows.
-    Array,
 }
 
 /// The state of name and type resolution for one statement.
@@ -528,7 +497,7 @@ impl<'a> Binder<'a> {
 
     /// Like [`Binder::with_source`], for one statement of a query string.
     #[must_use]
-    pub fn with_statement(self, statement: &'a crate::ParsedStatement) -> Binder<'a> {
+    pub fn with_statement(self, statement: &'a sextant_session::ParsedStatement) -> Binder<'a> {
         // The query that computes the arguments of EXECUTE has no text of its own.
         let text = if statement.text.is_empty() { &statement.source } else { &statement.text };
         self.with_scanned_source(&statement.source, may_mention_system_columns(text))

@@ -5,12 +5,12 @@
 
 use std::collections::HashSet;
 
+use sextant_expr::Expr;
 use sextant_parser::ast::{self, ExprKind, ObjectName};
 
 use super::operands::UNNOTED;
 use super::operator::placeholder_call;
 use super::{Binder, TypedExpr};
-use crate::expr::Expr;
 
 /// The meaning that the binder has chosen for a node.
 #[derive(Debug, Clone, Copy)]

@@ -3,19 +3,21 @@
 use std::sync::Arc;
 
 use sextant_catalog::{RoutineInfo, limits, operators, stored_expr};
+use sextant_expr::Expr;
 use sextant_parser::ast;
 use sextant_parser::ast::{ExprKind, InfixOperation, Operator, SourcePosition};
+use sextant_values::cast::Context;
 use sextant_values::functions::resolve::OverloadError;
-use sextant_values::{Collation, SqlError, SqlResult, SqlType, TypeCategory, oids, sqlstate};
+use sextant_values::{
+    Collation, Comparison, SqlError, SqlResult, SqlType, TypeCategory, cast, oids, operators as arith,
+    sqlstate,
+};
 
 use super::call::undetermined_polymorphic_type;
 use super::coerce::convert;
 use super::operands::NodeKey;
 use super::routine::RoutineResolution;
 use super::{Binder, Scope, TypedExpr};
-use crate::expr::cast::Context;
-use crate::expr::{Comparison, Expr, arith, cast};
-use crate::functions;
 
 impl Binder<'_> {
     /// Binds a chain of infix operators: `first op right op right ...`.
@@ -238,8 +240,8 @@ impl Binder<'_> {
 
     /// Binds the built-in binary operator `left symbol right`.
     pub(super) fn binary(&mut self, symbol: &str, left: TypedExpr, right: TypedExpr) -> SqlResult<TypedExpr> {
-        let ty = functions::privileges_as_text(left.ty);
-        if left.ty.oid != right.ty.oid && ty.oid == functions::privileges_as_text(right.ty).oid {
+        let ty = sextant_functions::privileges_as_text(left.ty);
+        if left.ty.oid != right.ty.oid && ty.oid == sextant_functions::privileges_as_text(right.ty).oid {
             let (left, right) =
                 (self.coerce(left, ty, Context::Explicit)?, self.coerce(right, ty, Context::Explicit)?);
             return self.binary(symbol, left, right);
@@ -377,7 +379,8 @@ impl Binder<'_> {
         } else {
             number_type(a, b)
                 .or_else(|| {
-                    functions::common_type(&[a, b]).filter(|_| a.category() == b.category() && !a.is_array())
+                    sextant_functions::common_type(&[a, b])
+                        .filter(|_| a.category() == b.category() && !a.is_array())
                 })
                 .or_else(|| oid_and_integer(a, b))
                 .or_else(|| time_and_interval(a, b))
@@ -479,7 +482,8 @@ impl Binder<'_> {
         let known = if left.ty.oid == oids::UNKNOWN { right.ty } else { left.ty };
         let is_alike = |ty: SqlType| ty.oid == known.oid || ty.oid == oids::UNKNOWN;
         let is_bits = |ty: SqlType| matches!(ty.oid, oids::BIT | oids::VARBIT);
-        let has_own = is_alike(left.ty) && is_alike(right.ty) && functions::has_binary_overload("||", known);
+        let has_own =
+            is_alike(left.ty) && is_alike(right.ty) && sextant_functions::has_binary_overload("||", known);
         if left.ty.is_array() || right.ty.is_array() || is_bits(left.ty) || is_bits(right.ty) || has_own {
             return self.operator("||", vec![left, right]);
         }

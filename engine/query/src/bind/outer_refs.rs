@@ -8,6 +8,8 @@ use std::ops::Range;
 use std::sync::Arc;
 
 use sextant_catalog::{FIRST_USER_OID, Relation, row_shape};
+use sextant_expr::Expr;
+use sextant_expr::rel::AggregateCall;
 use sextant_values::types::ROW_TYPE_OID_OFFSET;
 use sextant_values::{Datum, RowField, RowShape, SqlError, SqlResult, SqlType, TypeCatalog, sqlstate};
 
@@ -15,8 +17,7 @@ use super::grouping::invalid_grouping_argument;
 use super::locking::is_hidden;
 use super::select::{Output, all_columns};
 use super::system_columns::is_system_column;
-use super::{AggregateCall, Binder, Scope, ScopeColumn, TypedExpr};
-use crate::expr::Expr;
+use super::{Binder, Scope, ScopeColumn, TypedExpr};
 
 /// An enclosing query level, or the FROM items that precede a LATERAL item.
 pub(super) struct OuterLevel {

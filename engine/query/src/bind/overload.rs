@@ -4,15 +4,15 @@ use std::sync::Arc;
 
 use sextant_catalog::stored_expr::is_from_stored_text;
 use sextant_catalog::{DeclaredType, Extension, PG_CATALOG, RoutineInfo, operators};
+use sextant_expr::aggregates;
 use sextant_parser::ast::{FunctionCall, ObjectName};
-
+use sextant_session::ValueDomain;
+use sextant_system_views::casts::has_cast_function;
 use sextant_values::functions::resolve::{Callable, OverloadError, ResolvedCall, resolve};
 use sextant_values::{SqlError, SqlResult, SqlType, cast, oids, sqlstate};
 
 use super::routine::Candidate;
-use super::{Binder, Scope, TypedExpr, ValueDomain};
-use crate::system::casts::has_cast_function;
-use crate::{aggregates, functions};
+use super::{Binder, Scope, TypedExpr};
 
 /// The declared types of one overload for the arguments of a call.
 struct Overload {
@@ -35,8 +35,8 @@ impl Overload {
         fn of<F: Callable>(found: ResolvedCall<'_, F>) -> Overload {
             Overload::of(found.function, found.types.len(), true)
         }
-        let found = functions::find(name, given).map(of);
-        let found = found.or_else(|_| functions::find_set_returning(name, given).map(of));
+        let found = sextant_functions::find(name, given).map(of);
+        let found = found.or_else(|_| sextant_functions::find_set_returning(name, given).map(of));
         let found = found.or_else(|_| aggregates::find(name, given).map(of)).ok();
         let found = found.or_else(|| operators::resolve_by_function(name, given).map(of));
         Overload::cast_function(name, given).or(found).or_else(|| Overload::enum_function(name, given))
@@ -248,7 +248,7 @@ impl Binder<'_> {
         let mut qualified = call.clone();
         // The binder rejects named arguments of an unknown built-in function before it looks for the function.
         if call.args.iter().any(|arg| arg.name.is_some())
-            && !functions::exists(call.name.name())
+            && !sextant_functions::exists(call.name.name())
             && sextant_catalog::builtin_routines(call.name.name()).next().is_none()
         {
             return None;

@@ -1,10 +1,10 @@
 //! Puts the values of a statement's parameters into its conditions, for a custom plan. The values replace the parameters only after
 //! a condition has been bound, so they cannot change how names and types are resolved.
 
+use sextant_expr::{Expr, immutable};
 use sextant_values::Datum;
 
 use super::Binder;
-use crate::expr::{Expr, immutable};
 
 impl Binder<'_> {
     /// Replaces the parameters in a condition or row count with their values, if these are known.

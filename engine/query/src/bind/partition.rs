@@ -3,15 +3,15 @@
 use std::sync::Arc;
 
 use sextant_catalog::{PartitionColumnMap, Partitions, TableInfo, is_identity_mapping};
+use sextant_expr::Expr;
+use sextant_expr::rel::Rel;
 use sextant_parser::ast;
 use sextant_tables::txn::TableLock;
+use sextant_values::cast::Context;
 use sextant_values::{Datum, SqlResult, SqlType};
 
 use super::constraints::{PartitionAncestor, PartitionConstraint, RowConstraints};
-use super::rel::Rel;
 use super::{Binder, Scope};
-use crate::expr::Expr;
-use crate::expr::cast::Context;
 
 /// The leaf tables that store the rows of a statement's target table.
 #[derive(Debug)]

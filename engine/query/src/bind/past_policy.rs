@@ -6,11 +6,12 @@
 use std::sync::Arc;
 
 use sextant_catalog::{CatalogSnapshot, FIRST_USER_OID, PolicyCondition, TableInfo};
+use sextant_expr::rel::Rel;
+use sextant_expr::{Expr, FunctionImpl, has_alike_functions, is_printed_as_name};
 use sextant_values::functions::Volatility;
 use sextant_values::{SqlError, SqlResult, SqlType, sqlstate};
 
-use super::{Binder, Rel};
-use crate::expr::{Expr, FunctionImpl, has_alike_functions, is_printed_as_name};
+use super::Binder;
 
 /// The beginnings of the names of the built-in functions that read the session, but no definitions of the past catalog.
 const SESSION_FUNCTIONS: [&str; 12] = [

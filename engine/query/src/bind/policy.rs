@@ -9,14 +9,14 @@ use std::sync::Arc;
 use sextant_catalog::{
     PolicyCommand as Command, PolicyCondition, PolicyInfo, Relation, TableInfo, ViewDefinition,
 };
+use sextant_expr::Expr;
+use sextant_expr::rel::Rel;
 use sextant_parser::ast;
 use sextant_values::{Datum, SqlError, SqlResult, SqlType, sqlstate};
 
 use super::privileges::WritePath;
-use super::rel::Rel;
 use super::view::DmlTarget;
 use super::{Binder, DeparseNotes, Scope};
-use crate::expr::Expr;
 
 /// A policy condition that a row must satisfy, over the table's columns.
 #[derive(Debug, Clone)]

@@ -1,14 +1,16 @@
 //! Binds predicates with special syntax: IS, IN, BETWEEN, LIKE, ANY and ALL, and regular expression matches.
 
+use sextant_expr::{
+    Call, Expr, Function, ILIKE, InListId, LIKE, MATCH, MATCH_ANY_CASE, Quantified as QuantifiedExpr,
+};
+use sextant_functions::common_type;
 use sextant_parser::ast;
 use sextant_parser::ast::{ExprKind, PatternOperator, QuantifiedComparison, QuantifiedOperand};
-use sextant_values::{SqlError, SqlResult, SqlType, TypeCategory, oids, sqlstate};
+use sextant_values::cast::Context;
+use sextant_values::{Comparison, SqlError, SqlResult, SqlType, TypeCategory, oids, sqlstate};
 
 use super::operator::is_integer;
 use super::{Binder, Scope, TypedExpr};
-use crate::expr::cast::Context;
-use crate::expr::{Call, Comparison, Expr, Function, InListId, Quantified as QuantifiedExpr};
-use crate::functions::{ILIKE, LIKE, MATCH, MATCH_ANY_CASE, common_type};
 
 impl Binder<'_> {
     /// Binds a predicate expression. Any expression kind that is not implemented gets an error that names it.

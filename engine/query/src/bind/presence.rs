@@ -4,12 +4,13 @@
 //! A NOT NULL column is enough to distinguish them. A relation without one gets a hidden constant column, but only if its whole
 //! row is referenced.
 
+use sextant_expr::Expr;
+use sextant_expr::rel::Rel;
 use sextant_parser::ast::{ExprKind, FromItem, QueryBody};
 use sextant_parser::{Node, ast, walk_query};
 use sextant_values::{Datum, SqlType};
 
-use super::{Binder, Rel, Scope, ScopeColumn};
-use crate::expr::Expr;
+use super::{Binder, Scope, ScopeColumn};
 
 /// The name of the hidden marker column.
 const PRESENT: &str = "\0present";

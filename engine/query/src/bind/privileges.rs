@@ -9,12 +9,12 @@ use std::sync::Arc;
 
 use sextant_catalog::stored_expr::is_from_stored_text;
 use sextant_catalog::{CatalogSnapshot, Extension, ObjectAddress, PrivilegeSet, RoutineInfo, ViewInfo};
+use sextant_expr::{Call, Expr};
+use sextant_functions::procedures;
 use sextant_parser::ast::ObjectName;
 use sextant_values::{SqlResult, SqlType, oids};
 
 use super::{Binder, Scope, ScopeColumn};
-use crate::expr::{Call, Expr};
-use crate::system::procedures;
 
 /// The role whose privileges are checked. `None` skips the checks, for superusers and for internal definitions.
 pub(super) type PrivilegeRole = Option<u32>;

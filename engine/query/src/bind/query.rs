@@ -1,16 +1,16 @@
 //! Binds whole queries: WITH, the body, and the trailing ORDER BY, LIMIT and locking clauses.
 
+use sextant_expr::Expr;
+use sextant_expr::rel::Rel;
 use sextant_parser::ast;
 use sextant_parser::ast::QueryBody;
+use sextant_session::parse::spelled_lock;
 use sextant_values::{SqlError, SqlResult};
 
 use super::from::scope_from_columns;
 use super::locking::Locks;
-use super::rel::Rel;
 use super::select::{Output, TrailingClauses, find_or_add_output, key_order, ordered_by, sort_key};
 use super::{Binder, BoundQuery, TypedExpr};
-use crate::expr::Expr;
-use crate::parse::spelled_lock;
 
 impl Binder<'_> {
     pub fn bind_query(&mut self, query: &ast::Query) -> SqlResult<BoundQuery> {

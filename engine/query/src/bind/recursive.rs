@@ -6,16 +6,16 @@
 use std::sync::Arc;
 
 use sextant_catalog::quote_if_needed;
+use sextant_expr::Expr;
+use sextant_expr::rel::{Rel, WorkingTable};
 use sextant_parser::ast::{CommonTableExpr, ExprKind, FromItem, QueryBody, SetOperator, Target};
 use sextant_parser::{ast, parse_query};
 use sextant_values::{SqlError, SqlResult, SqlType, sqlstate};
 
 use super::from::{renamed, scope_from_columns};
-use super::rel::{Rel, WorkingTable};
 use super::set::is_bare;
 use super::with::INVALID_RECURSION;
 use super::{Binder, BoundQuery};
-use crate::expr::Expr;
 
 /// The non-recursive (`base`) and recursive (`step`) terms of a recursive query.
 #[derive(Clone)]

@@ -1,7 +1,9 @@
 //! Binds RETURNING, with the row versions OLD and NEW and `merge_action()`.
 
+use sextant_expr::Expr;
 use sextant_parser::ast::{self, ExprKind, RowVersionNames};
 use sextant_parser::{Node, walk_expression};
+use sextant_session::Column;
 use sextant_values::{Comparison, Datum, SqlError, SqlResult, SqlType, sqlstate};
 
 use super::assign::DmlScope;
@@ -9,8 +11,6 @@ use super::from::scope_from_columns;
 use super::select::returning_columns;
 use super::view::DmlTarget;
 use super::{Binder, Scope, ScopeColumn, TypedExpr};
-use crate::Column;
-use crate::expr::Expr;
 
 /// The qualified name of the hidden column that `merge_action()` reads.
 const ACTION: [&str; 2] = ["merge_action()", "merge_action"];

@@ -7,15 +7,16 @@ use sextant_catalog::stored_expr::{
     BinderResolutions, has_node, parse_stored_expression, routine_oid_in_name,
 };
 use sextant_catalog::{ColumnInfo, TableInfo};
+use sextant_expr::Expr;
+use sextant_functions::DeparseScope;
 use sextant_parser::Node;
 use sextant_parser::ast::ExprKind;
+use sextant_session::SessionContext;
 use sextant_values::{FormatSettings, SqlError, SqlResult, SqlType, oids};
 
 use super::constraints::refuse_mutable;
 use super::{Binder, Scope};
-use crate::SessionContext;
-use crate::deparse::{self, DeparseScope};
-use crate::expr::Expr;
+use crate::deparse;
 
 impl Binder<'_> {
     /// Returns the default that a column has after its type is changed to `to`. An untyped literal keeps the old type.
@@ -23,11 +24,11 @@ impl Binder<'_> {
     pub fn retyped_default(&self, column: &ColumnInfo, to: SqlType) -> Option<String> {
         if column.identity.is_none() {
             // A plain NULL counts as no default.
-            deparse::shown_default(column)?;
+            sextant_functions::shown_default(column)?;
         }
         let typed = || {
-            let text = deparse::shown_default(column).filter(|_| column.ty.oid != to.oid)?;
-            let cast = deparse::with_literal_type(&self.catalog_snapshot, text, column.ty);
+            let text = sextant_functions::shown_default(column).filter(|_| column.ty.oid != to.oid)?;
+            let cast = sextant_functions::with_literal_type(&self.catalog_snapshot, text, column.ty);
             (cast != text).then(|| self.resolved_again(&self.deparsed(&cast, None)?, None).ok())?
         };
         typed().or_else(|| column.default.clone())

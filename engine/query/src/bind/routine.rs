@@ -5,8 +5,15 @@ use std::sync::Arc;
 use sextant_catalog::{
     DefinitionId, Language, NameResolver, PG_CATALOG, RoutineInfo, signature, stored_expr,
 };
+use sextant_expr::rel::UserAggregate;
+use sextant_expr::{
+    Callee, ColumnMapping, Expr, FunctionScanItem, InputCollation, RoutineCall, RowsSource, aggregates,
+};
 use sextant_parser::ast;
 use sextant_parser::ast::{FunctionCall, ObjectName, QueryBody};
+use sextant_session::session::changed_settings::apply_routine_search_path;
+use sextant_session::{VariableUse, Variables, is_polymorphic};
+use sextant_values::cast::Context;
 use sextant_values::functions::Volatility;
 use sextant_values::functions::resolve::{Callable, OverloadError, PolymorphicTypes, resolve};
 use sextant_values::{FormatSettings, RowField, RowShape, SqlError, SqlResult, SqlType, oids, sqlstate};
@@ -15,12 +22,7 @@ use super::arguments::PlacedArguments;
 use super::collation::DerivedCollation;
 use super::inline_body::body_as_query;
 use super::set::is_bare;
-use super::variables::{VariableUse, Variables};
-use super::{Binder, Scope, TypedExpr, UserAggregate};
-use crate::expr::cast::Context;
-use crate::expr::{Callee, ColumnMapping, Expr, FunctionScanItem, InputCollation, RoutineCall, RowsSource};
-use crate::session::changed_settings::apply_routine_search_path;
-use crate::{aggregates, functions};
+use super::{Binder, Scope, TypedExpr};
 
 /// The maximum nesting depth of SQL functions that are bound as plain expressions.
 const INLINE_DEPTH_MAX: usize = 12;
@@ -291,7 +293,7 @@ impl Binder<'_> {
         if !candidates.iter().any(is_made) {
             return Ok(false);
         }
-        let has_others = functions::exists(name) || functions::is_set_returning(name);
+        let has_others = sextant_functions::exists(name) || sextant_functions::is_set_returning(name);
         if candidates.iter().all(is_made) && (!has_others || call.name.schema().is_some()) {
             return Ok(true);
         }
@@ -520,7 +522,8 @@ impl Binder<'_> {
         let (callee, args, collation) = match bound {
             RoutineResolution::Routine(callee, args, collation) => (callee, args, collation),
             RoutineResolution::Other(_)
-                if functions::is_set_returning(call.name.name()) || functions::exists(call.name.name()) =>
+                if sextant_functions::is_set_returning(call.name.name())
+                    || sextant_functions::exists(call.name.name()) =>
             {
                 return Ok(None);
             }
@@ -601,7 +604,7 @@ impl Binder<'_> {
             RoutineResolution::Routine(callee, args, _) => Ok(RoutineCall { callee, args }),
             RoutineResolution::Other(args) => {
                 let types: Vec<String> = args.iter().map(|arg| self.type_display_name(arg.ty)).collect();
-                if functions::exists(&name) || !aggregates::overloads(&name).is_empty() {
+                if sextant_functions::exists(&name) || !aggregates::overloads(&name).is_empty() {
                     let message = format!("{name}({}) is not a procedure", types.join(", "));
                     return Err(SqlError::new(sqlstate::WRONG_OBJECT_TYPE, message)
                         .hint("To call a function, use SELECT."));
@@ -628,8 +631,8 @@ impl Binder<'_> {
         let fit: Vec<_> = found.iter().filter(|routine| Candidate::of(routine, call).is_some()).collect();
         match fit[..] {
             [one]
-                if !functions::exists(&one.name)
-                    && !functions::is_set_returning(&one.name)
+                if !sextant_functions::exists(&one.name)
+                    && !sextant_functions::is_set_returning(&one.name)
                     && aggregates::overloads(&one.name).is_empty() =>
             {
                 Some(one.oid)
@@ -647,24 +650,6 @@ impl Binder<'_> {
 const AT_TOP: &str = "set-returning functions must appear at top level of FROM";
 /// An internal error message, which signals to `query_as_expression` that the expression needs a full query.
 const ONLY_QUERY: &str = "this expression can only be evaluated as part of a query";
-
-pub fn is_polymorphic(ty: SqlType) -> bool {
-    matches!(
-        ty.oid,
-        oids::ANY
-            | oids::ANYELEMENT
-            | oids::ANYARRAY
-            | oids::ANYNONARRAY
-            | oids::ANYENUM
-            | oids::ANYRANGE
-            | oids::ANYMULTIRANGE
-            | oids::ANYCOMPATIBLE
-            | oids::ANYCOMPATIBLEARRAY
-            | oids::ANYCOMPATIBLENONARRAY
-            | oids::ANYCOMPATIBLERANGE
-            | oids::ANYCOMPATIBLEMULTIRANGE
-    )
-}
 
 fn ast_name(name: &ObjectName) -> String {
     sextant_catalog::identifiers::display_name(name)

@@ -3,21 +3,20 @@
 use std::sync::Arc;
 
 use sextant_catalog::{CatalogSnapshot, ObjectAddress, Relation, RuleInfo};
-use sextant_parser::ast;
 use sextant_parser::ast::{
     ColumnTarget, ExprKind, FromItem, JoinCondition, Literal, QueryBody, SourcePosition, Statement, Target,
 };
-use sextant_parser::{Clause, Node, Walk};
+use sextant_parser::{Clause, Node, Walk, ast};
+use sextant_session::parse::implied_column_name;
+use sextant_session::statement::RuleExpansion;
+use sextant_session::{VariableScope as VariableNames, VariableType, Variables};
 use sextant_values::types::ROW_TYPE_OID_OFFSET;
 use sextant_values::{RowField, RowShape, SqlError, SqlResult, SqlType, sqlstate};
 
 use super::locking::Locks;
 use super::operands::UNNOTED;
 use super::privileges::{PrivilegeRole, privilege_role};
-use super::{
-    Binder, DeparseNotes, Scope, VariableNames, VariableType, Variables, implied_column_name, undefined_table,
-};
-use crate::rewrite::RuleExpansion;
+use super::{Binder, DeparseNotes, Scope, undefined_table};
 
 /// The alias of the affected-rows query in rewritten statements.
 pub(crate) const RULE_ROWS_ALIAS: &str = "*RULE*";
@@ -157,7 +156,7 @@ impl Binder<'_> {
             let mut outputs = Vec::new();
             super::select::all_columns(&scope, names.last().map(String::as_str), &mut outputs);
             for output in outputs {
-                let crate::expr::Expr::Column(n) = output.typed.expr else { continue };
+                let sextant_expr::Expr::Column(n) = output.typed.expr else { continue };
                 let column = &scope.columns[n];
                 let kind = ExprKind::Column(vec![column.table_alias.clone(), column.name.clone()]);
                 spelled.push(Target { value: ast::Expr { kind, at: SourcePosition(0) }, alias: None });

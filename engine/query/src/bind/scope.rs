@@ -1,10 +1,11 @@
 //! Builds the scope of a query, and finds the columns in it.
 
 use sextant_catalog::{ColumnInfo, TableInfo};
+use sextant_expr::Expr;
+use sextant_session::ValueDomain;
 use sextant_values::{SqlError, SqlResult, SqlType, sqlstate};
 
-use super::{Scope, ScopeColumn, TypedExpr, ValueDomain, undefined_column};
-use crate::expr::Expr;
+use super::{Scope, ScopeColumn, TypedExpr, undefined_column};
 
 impl ScopeColumn {
     /// Returns a column that no name resolves to.

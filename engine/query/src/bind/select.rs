@@ -3,20 +3,20 @@
 use std::borrow::Cow;
 
 use sextant_catalog::limits::OUTPUT_COLUMNS_MAX;
+use sextant_expr::rel::Rel;
+use sextant_expr::{Expr, SortKey};
 use sextant_parser::ast;
 use sextant_parser::ast::{Distinct, ExprKind, Literal, SortBy, Target};
+use sextant_planner::can_lock_in_scan;
+use sextant_session::Column;
+use sextant_session::parse::output_name;
 use sextant_values::key::KeyOrder;
 use sextant_values::{Collation, SqlError, SqlResult, SqlType, sqlstate};
 
-use super::column_names::output_name;
 use super::locking::{Locks, is_hidden, is_id, is_table, skip_updated_rows};
 use super::operator::symbol_of;
-use super::rel::{Rel, SortKey};
 use super::set_returning::SetReturningCalls;
 use super::{Binder, BoundQuery, Scope, ScopeColumn, TypedExpr};
-use crate::Column;
-use crate::expr::Expr;
-use crate::plan::can_lock_in_scan;
 
 /// A column of a select list.
 pub(super) struct Output {
@@ -405,7 +405,7 @@ impl Binder<'_> {
                 ),
                 _ => e,
             })?;
-            let typed = self.coerce(typed, SqlType::INT8, crate::expr::cast::Context::Assignment)?;
+            let typed = self.coerce(typed, SqlType::INT8, sextant_values::cast::Context::Assignment)?;
             let count = self.fold(typed).expr;
             SqlResult::Ok(self.with_parameter_values(count))
         };

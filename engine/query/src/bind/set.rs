@@ -1,17 +1,17 @@
 //! Binds UNION, INTERSECT, EXCEPT and VALUES.
 
 use sextant_catalog::limits;
+use sextant_expr::rel::{Rel, SetOperation};
+use sextant_expr::{Cast, Expr};
 use sextant_parser::ast;
 use sextant_parser::ast::{QueryBody, SetOperator};
+use sextant_session::Column;
+use sextant_values::cast::Context;
 use sextant_values::{Datum, SqlError, SqlResult, SqlType, oids, sqlstate};
 
 use super::locking::Locks;
-use super::rel::{Rel, SetOperation};
 use super::select::TrailingClauses;
-use super::{Binder, BoundQuery, Scope, TypedExpr, ValueDomain};
-use crate::Column;
-use crate::expr::cast::Context;
-use crate::expr::{Cast, Expr};
+use super::{Binder, BoundQuery, Scope, TypedExpr};
 
 pub(super) const NO_SETS: &str = "set-returning functions are not allowed in VALUES";
 
@@ -69,7 +69,7 @@ impl Binder<'_> {
             by_column.iter_mut().zip(fields).for_each(|(column, field)| column.push(field));
         }
         let width = by_column.len();
-        let domains = by_column.iter().map(|column| ValueDomain::common(column)).collect();
+        let domains = by_column.iter().map(|column| TypedExpr::common_domain(column)).collect();
         let mut columns = Vec::with_capacity(width);
         let mut rows: Vec<Vec<Expr>> = values.iter().map(|_| Vec::with_capacity(width)).collect();
         for (n, column) in by_column.into_iter().enumerate() {
@@ -107,7 +107,7 @@ impl Binder<'_> {
         }
         let mut types = Vec::new();
         for (a, b) in left.columns.iter().zip(&right.columns) {
-            let ty = crate::functions::common_type(&[a.ty, b.ty]).ok_or_else(|| {
+            let ty = sextant_functions::common_type(&[a.ty, b.ty]).ok_or_else(|| {
                 SqlError::new(
                     sqlstate::DATATYPE_MISMATCH,
                     format!(

@@ -8,23 +8,22 @@ use std::sync::Arc;
 
 use foldhash::fast::FixedState;
 use sextant_catalog::{EXPANDARRAY_ROW_TYPE, NameResolver};
+use sextant_expr::rel::Rel;
+use sextant_expr::{ColumnMapping, DomainConstraints, Expr, FunctionScanItem, RowsSource, SetReturningCall};
 use sextant_parser::ast;
 use sextant_parser::ast::{Alias, ColumnDeclaration, ExprKind, FunctionCall};
+use sextant_session::ValueDomain;
+use sextant_session::parse::output_name;
+use sextant_values::cast::Context;
 use sextant_values::functions::SetReturningFunction;
 use sextant_values::functions::resolve::ResolvedBuiltin;
 use sextant_values::{RowField, RowShape, SqlError, SqlResult, SqlType, TypeCatalog, oids, sqlstate};
 
 use super::call::refuse_clauses_of_aggregates;
 use super::column_aliases::ColumnOrigin;
-use super::column_names::output_name;
-
 use super::named::defaults;
-use super::rel::Rel;
 use super::row_fields::VisibleField;
-use super::{Binder, Scope, ScopeColumn, TypedExpr, ValueDomain};
-use crate::expr::cast::Context;
-use crate::expr::{ColumnMapping, DomainConstraints, Expr, FunctionScanItem, RowsSource, SetReturningCall};
-use crate::functions;
+use super::{Binder, Scope, ScopeColumn, TypedExpr};
 
 /// The syntax of a function item in FROM.
 pub(super) struct TableFunctions<'q> {
@@ -170,7 +169,7 @@ impl Binder<'_> {
             return Ok(found);
         }
         if let ExprKind::Call(call) = &function.kind
-            && functions::is_set_returning(call.name.name())
+            && sextant_functions::is_set_returning(call.name.name())
         {
             refuse_clauses_of_aggregates(call, call.name.name())?;
             let args = self.without_sets(AT_TOP, |binder| binder.arguments(call, &Scope::default()))?;
@@ -208,7 +207,7 @@ impl Binder<'_> {
             }
             Some(_)
                 if value.ty.oid == oids::RECORD
-                    && crate::functions::out_parameters(&value.expr).is_none() =>
+                    && sextant_functions::out_parameters(&value.expr).is_none() =>
             {
                 return Err(no_definition());
             }
@@ -297,8 +296,8 @@ impl Binder<'_> {
         if call.variadic {
             return Err(self.undefined_function(name, &given));
         }
-        let found =
-            functions::find_set_returning(name, &given).map_err(|why| self.unresolved(name, &given, why))?;
+        let found = sextant_functions::find_set_returning(name, &given)
+            .map_err(|why| self.unresolved(name, &given, why))?;
         let ResolvedBuiltin { function, mut types, result }: ResolvedBuiltin<
             'static,
             &'static SetReturningFunction,
@@ -392,7 +391,7 @@ impl Binder<'_> {
             // A whole-row reference to the nullable side of an outer join.
             Expr::Case(whens, _) if let [(_, Expr::Row(shape, _))] = &whens[..] => Some(shape.clone()),
             Expr::Routine(call) if call.callee.result_shape.is_some() => call.callee.result_shape.clone(),
-            call if let Some(shape) = crate::functions::out_parameters(call) => Some(shape),
+            call if let Some(shape) = sextant_functions::out_parameters(call) => Some(shape),
             Expr::Param(n) if row.ty.is_row() && self.shape_of_parameter(*n).is_some() => {
                 self.shape_of_parameter(*n)
             }

@@ -2,16 +2,16 @@
 
 use std::borrow::Cow;
 
+use sextant_expr::Expr;
+use sextant_expr::rel::{Rel, Subquery, SubqueryKind};
 use sextant_parser::ast::{
     ExprKind, JsonBehavior, JsonCall, JsonFunction, JsonItemKind, JsonWrapper, ObjectName,
 };
+use sextant_values::cast::Context;
 use sextant_values::functions::sql_json::options;
 use sextant_values::{Datum, SqlError, SqlResult, SqlType, TypeCategory, oids, sqlstate};
 
-use super::{Binder, ResolvedType, Scope, Subquery, SubqueryKind, TypedExpr};
-use crate::bind::rel::Rel;
-use crate::expr::Expr;
-use crate::expr::cast::Context;
+use super::{Binder, ResolvedType, Scope, TypedExpr};
 
 /// Returns the construct that an ordinary call with this many arguments stands for. `json(x)` is a cast, and `json_object` with
 /// arguments is a function.

@@ -2,17 +2,16 @@
 
 use std::sync::Arc;
 
+use sextant_expr::rel::{CorrelatedSubquery, Rel, SubPlan, Subquery, SubqueryKind};
+use sextant_expr::{Arm, Expr, InListId, Quantified, SimpleCase};
 use sextant_parser::ast;
 use sextant_parser::ast::ExprKind;
-use sextant_values::{Datum, RowShape, SqlError, SqlResult, SqlType, oids, sqlstate};
+use sextant_planner::is_worth_looking_up;
+use sextant_session::session::debug_switches::RewriteMode;
+use sextant_values::cast::Context;
+use sextant_values::{Comparison, Datum, RowShape, SqlError, SqlResult, SqlType, oids, sqlstate};
 
-use super::rel::Rel;
-use super::{Binder, BoundQuery, Scope, Subquery, SubqueryKind, TypedExpr};
-use crate::expr::cast::Context;
-use crate::expr::{Arm, Comparison, Expr, InListId, Quantified, SimpleCase};
-use crate::plan::is_worth_looking_up;
-use crate::session::debug_switches::RewriteMode;
-use crate::subquery::{CorrelatedSubquery, SubPlan};
+use super::{Binder, BoundQuery, Scope, TypedExpr};
 
 impl Binder<'_> {
     /// Binds a subquery with `scope` as its enclosing query level. Also returns its outer references.

@@ -1,12 +1,12 @@
 //! Binds system columns such as `ctid` and `xmin`. Clients use `xmin` to detect that a row has been modified.
 
 use sextant_catalog::{FIRST_USER_OID, Relation};
+use sextant_expr::Expr;
+use sextant_values::cast::Context;
 use sextant_values::{Datum, SqlError, SqlResult, SqlType, sqlstate};
 
 use super::locking::{is_id, is_table};
 use super::{Binder, Scope, TypedExpr};
-use crate::expr::Expr;
-use crate::expr::cast::Context;
 
 pub(super) const NAMES: [&str; 6] = ["ctid", "tableoid", "xmin", "xmax", "cmin", "cmax"];
 

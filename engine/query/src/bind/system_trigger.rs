@@ -1,47 +1,11 @@
-//! Built-in trigger functions, with PostgreSQL's OIDs. `tsvector_update_trigger` in particular is common in dumps.
+//! Binds the built-in trigger functions. `tsvector_update_trigger` in particular is common in dumps.
 
 use sextant_catalog::{TableInfo, TriggerFiringTime, TriggerInfo, quote_if_needed, stored_expr};
-use sextant_parser::ast;
+use sextant_functions::SystemTrigger;
+use sextant_values::cast::Context;
 use sextant_values::{SqlError, SqlResult, SqlType, oids, sqlstate};
 
 use super::{Binder, Scope, TriggerAction};
-use crate::expr::cast::Context;
-
-/// A built-in trigger function.
-#[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub enum SystemTrigger {
-    /// `tsvector_update_trigger`: computes a tsvector from other columns, with the text search configuration that its second
-    /// argument names.
-    TsvectorUpdate,
-    /// `tsvector_update_trigger_column`: computes a tsvector with the configuration that is stored in a column.
-    TsvectorUpdateColumn,
-    /// `suppress_redundant_updates_trigger`: skips updates that change nothing.
-    SuppressRedundantUpdates,
-}
-
-/// All built-in trigger functions, with their OIDs and names.
-pub(crate) const ALL: [(SystemTrigger, u32, &str); 3] = [
-    (SystemTrigger::SuppressRedundantUpdates, 1291, "suppress_redundant_updates_trigger"),
-    (SystemTrigger::TsvectorUpdate, 3752, "tsvector_update_trigger"),
-    (SystemTrigger::TsvectorUpdateColumn, 3753, "tsvector_update_trigger_column"),
-];
-
-impl SystemTrigger {
-    /// Returns the OID of the built-in trigger function with this name.
-    pub fn oid_by_name(name: &ast::ObjectName) -> Option<u32> {
-        let is_systems = matches!(name.schema(), None | Some("pg_catalog"));
-        ALL.iter().find(|(.., known)| is_systems && *known == name.name()).map(|(_, oid, _)| *oid)
-    }
-
-    pub(super) fn of_oid(oid: u32) -> Option<SystemTrigger> {
-        ALL.iter().find(|(_, known, _)| *known == oid).map(|(of, ..)| *of)
-    }
-
-    /// Returns the name of the built-in trigger function with this OID.
-    pub fn name_by_oid(oid: u32) -> Option<&'static str> {
-        ALL.iter().find(|(_, known, _)| *known == oid).map(|(.., name)| *name)
-    }
-}
 
 impl Binder<'_> {
     /// Validates the arguments of a built-in trigger and binds its action for `table`.

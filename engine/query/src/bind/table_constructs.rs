@@ -2,18 +2,18 @@
 
 use std::sync::Arc;
 
+use sextant_expr::rel::Rel;
+use sextant_expr::{ColumnMapping, Expr, FunctionScanItem, RowsSource, SetReturningCall};
 use sextant_parser::ast::{
     Alias, JsonBehavior, JsonCall, JsonFunction, JsonTableColumn, JsonTablePath, SourcePosition, XmlTable,
 };
+use sextant_session::{Column, ValueDomain};
+use sextant_values::cast::Context;
 use sextant_values::functions::sql_json::options;
 use sextant_values::{Datum, RowShape, SqlError, SqlResult, SqlType, oids, sqlstate};
 
 use super::from::scope_from_columns;
-use super::rel::Rel;
-use super::{Binder, Scope, TypedExpr, ValueDomain};
-use crate::expr::cast::Context;
-use crate::expr::{ColumnMapping, Expr, FunctionScanItem, RowsSource, SetReturningCall};
-use crate::{Column, functions};
+use super::{Binder, Scope, TypedExpr};
 
 const NO_SETS: &str = "set-returning functions must appear at top level of FROM";
 
@@ -174,7 +174,7 @@ impl Binder<'_> {
     ) -> SqlResult<(Rel, Scope)> {
         let (args, arg_types): (Vec<Expr>, Vec<SqlType>) =
             table.args.into_iter().map(|arg| (arg.expr, arg.ty)).unzip();
-        let found = functions::find_set_returning(function, &arg_types)
+        let found = sextant_functions::find_set_returning(function, &arg_types)
             .map_err(|why| self.unresolved(name, &arg_types, why))?;
         let column_definitions = Some(Arc::new(RowShape::anonymous(&table.types)));
         let call = SetReturningCall {

@@ -6,12 +6,13 @@ use sextant_catalog::{
     CatalogSnapshot, IndexInfo, NameResolver, RoutineInfo, TableInfo, TriggerEventSet, TriggerFiringTime,
     TriggerInfo, ViewInfo, should_fire, stored_expr,
 };
+use sextant_expr::Expr;
+use sextant_functions::SystemTrigger;
 use sextant_parser::ast;
 use sextant_values::types::ROW_TYPE_OID_OFFSET;
 use sextant_values::{Datum, RowShape, SqlError, SqlResult, TypeCatalog, sqlstate};
 
-use super::{Binder, Scope, SystemTrigger};
-use crate::expr::Expr;
+use super::{Binder, Scope};
 
 /// The enabled triggers of a table or view.
 #[derive(Debug)]

@@ -7,14 +7,14 @@ use sextant_catalog::{
     CatalogSnapshot, ColumnInfo, Extension, FIRST_USER_OID, NameResolver, PG_CATALOG, TypeInfo, identifiers,
     stored_expr,
 };
+use sextant_expr::Expr;
 use sextant_parser::ast::{Expr as Tree, ObjectName, Statement, TypeName};
+use sextant_session::SessionContext;
 use sextant_values::types::ROW_TYPE_OID_OFFSET;
 use sextant_values::{Array, Datum, EnumType, TypeCatalog, sqlstate};
 
 use super::collation::find_collation;
 use super::{Binder, SqlError, SqlResult, SqlType, TypedExpr};
-use crate::SessionContext;
-use crate::expr::Expr;
 
 /// A resolved type name.
 #[derive(Debug, Clone)]

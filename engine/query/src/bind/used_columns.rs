@@ -6,11 +6,11 @@ use std::sync::Arc;
 use sextant_catalog::query_layer::{BoundUses, ExpressionScope};
 use sextant_catalog::stored_expr::{parse_stored_expression, parse_stored_statement};
 use sextant_catalog::{CatalogSnapshot, RuleInfo};
+use sextant_expr::immutable::DETACHED_SESSION;
 use sextant_values::SqlResult;
 
 use super::view::DependencyRecorder;
 use super::{Binder, Scope, rule_variables};
-use crate::expr::immutable::DETACHED_SESSION;
 
 /// Returns the columns that the callback `bind` uses. If binding fails, returns those found so far, so that a
 /// broken definition can still be dropped.

@@ -4,64 +4,16 @@ use std::borrow::Cow;
 use std::sync::Arc;
 
 use sextant_catalog::{AggregateFunctions, ObjectAddress, PrivilegeSet, RoutineInfo, stored_expr};
+use sextant_expr::rel::{AggregateSupportCall, UserAggregate, UserAggregateFunctions};
+use sextant_expr::{Expr, InputCollation};
 use sextant_parser::ast;
 use sextant_parser::ast::FunctionCall;
+use sextant_session::{VariableType, Variables};
+use sextant_values::cast::Context;
 use sextant_values::{Datum, SqlError, SqlResult, SqlType};
 
 use super::routine::{params_to_columns, resolve_polymorphic};
-use super::variables::VariableType;
-use super::{Binder, Scope, TypedExpr, Variables};
-use crate::expr::cast::Context;
-use crate::expr::{Expr, InputCollation};
-
-/// A bound support function of an aggregate, as an expression over the state followed by the arguments.
-#[derive(Debug, Clone)]
-pub struct AggregateSupportCall {
-    pub expr: Expr,
-    /// Whether the function is strict, and so is not called with NULL inputs.
-    pub is_strict: bool,
-}
-
-/// The initial state and support functions of an aggregate, in either plain or moving-aggregate mode.
-#[derive(Debug, Clone)]
-pub struct UserAggregateFunctions {
-    pub initial_state: Datum,
-    pub transition: AggregateSupportCall,
-    /// The first argument cast to the state type. It initializes the state if the transition function is strict and the initial
-    /// state is NULL.
-    pub first_arg_as_state: Option<Expr>,
-    pub inverse_transition: Option<AggregateSupportCall>,
-    pub final_function: Option<AggregateSupportCall>,
-}
-
-/// A user-defined aggregate, bound for the argument types of one call.
-#[derive(Debug, Clone)]
-pub struct UserAggregate {
-    pub oid: u32,
-    plain: UserAggregateFunctions,
-    with_moving_mode: Option<UserAggregateFunctions>,
-    /// Whether the start of the window frame moves, so that moving-aggregate mode is used if the aggregate has one.
-    moves: bool,
-    /// The number of direct arguments, if this is an ordered-set aggregate.
-    pub direct_arg_count: Option<usize>,
-}
-
-impl UserAggregate {
-    pub fn active_functions(&self) -> &UserAggregateFunctions {
-        self.with_moving_mode.as_ref().filter(|_| self.moves).unwrap_or(&self.plain)
-    }
-
-    /// Returns a copy that uses moving-aggregate mode, if the aggregate has one.
-    pub(super) fn with_moving_mode(&self) -> UserAggregate {
-        UserAggregate { moves: true, ..self.clone() }
-    }
-}
-
-impl PartialEq for UserAggregate {
-    fn eq(&self, other: &UserAggregate) -> bool {
-        (self.oid, self.moves) == (other.oid, other.moves)
-    }
-}
+use super::{Binder, Scope, TypedExpr};
 
 /// Whether the top-level call of an expression is strict. All operators are.
 fn is_strict(expr: &Expr) -> bool {

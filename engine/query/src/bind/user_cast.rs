@@ -3,13 +3,13 @@
 use std::sync::Arc;
 
 use sextant_catalog::{RoutineInfo, stored_expr};
+use sextant_expr::{Expr, InputCollation, RoutineCall};
 use sextant_parser::ast::ExprKind;
+use sextant_values::cast::Context;
 use sextant_values::{Datum, SqlResult, SqlType, TypeCategory, oids};
 
 use super::operands::NodeKey;
 use super::{Binder, TypedExpr};
-use crate::expr::cast::Context;
-use crate::expr::{Expr, InputCollation, RoutineCall};
 
 /// A conversion in a stored definition that a user-defined cast performs or would perform.
 #[derive(Debug, Clone, Copy)]

@@ -2,12 +2,13 @@
 
 use std::sync::Arc;
 
-use sextant_catalog::{CatalogSnapshot, DeclaredType, RoutineInfo, TypeInfo};
+use sextant_catalog::{DeclaredType, RoutineInfo};
+use sextant_expr::{Expr, RowsSource};
 use sextant_parser::ast::{self, ExprKind, FunctionCall, Literal};
+use sextant_session::{ValueDomain, is_polymorphic};
 use sextant_values::{RowShape, SqlType, oids};
 
-use super::{Binder, BoundQuery, TypedExpr, is_polymorphic, type_key};
-use crate::expr::{Expr, RowsSource};
+use super::{Binder, BoundQuery, TypedExpr, type_key};
 
 /// The domain of a bound operand. An operand whose type is no domain has no entry.
 #[derive(Debug)]
@@ -42,54 +43,12 @@ fn polymorphic_family(ty: SqlType) -> Option<u32> {
     }
 }
 
-/// What the binder knows about the domain of a value.
-#[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
-pub enum ValueDomain {
-    /// The value comes from a construct that does not track domains.
-    #[default]
-    Unknown,
-    /// The value's type is not a domain.
-    Base,
-    /// The OID of the domain of the value, or of its elements.
-    Of(u32),
-}
-
-impl ValueDomain {
-    /// Returns the domain of a value that is declared with this user-defined type, or with a built-in one.
-    pub fn declared(info: Option<&TypeInfo>) -> ValueDomain {
-        info.filter(|info| info.domain().is_some())
-            .map_or(ValueDomain::Base, |info| ValueDomain::Of(info.oid))
-    }
-
-    /// Returns the domain with which to declare a column for values of type `ty`.
-    pub fn for_column(self, ty: SqlType, view: &CatalogSnapshot) -> Option<Arc<TypeInfo>> {
-        let ValueDomain::Of(oid) = self else { return None };
-        view.type_info(oid).filter(|info| info.value_type().oid == ty.oid || info.is_element_of(ty)).cloned()
-    }
-
-    /// Returns the domain of a result that may be either of two values, as in CASE. It has a domain only if
-    /// both values have the same one.
-    pub(super) fn merge(self, other: ValueDomain) -> ValueDomain {
-        match (self, other) {
-            (ValueDomain::Base, _) | (_, ValueDomain::Base) => ValueDomain::Base,
-            (ValueDomain::Of(a), ValueDomain::Of(b)) => {
-                if a == b {
-                    self
-                } else {
-                    ValueDomain::Base
-                }
-            }
-            _ => ValueDomain::Unknown,
-        }
-    }
-
+impl TypedExpr {
     /// Returns the domain of a result that may be any of these values.
-    pub(super) fn common(values: &[TypedExpr]) -> ValueDomain {
+    pub(super) fn common_domain(values: &[TypedExpr]) -> ValueDomain {
         values.iter().map(|value| value.domain).reduce(ValueDomain::merge).unwrap_or_default()
     }
-}
 
-impl TypedExpr {
     pub(super) fn with_domain(self, domain: ValueDomain) -> TypedExpr {
         TypedExpr { domain, ..self }
     }

@@ -5,19 +5,14 @@
 
 use std::sync::Arc;
 
+use sextant_expr::Expr;
+use sextant_expr::rel::Rel;
 use sextant_parser::plpgsql::VariableConflict;
+use sextant_session::{ROUTINE_LABEL, ValueDomain, VariableType, VariableUse, Variables};
 use sextant_values::{Datum, RowShape, SqlError, SqlResult, SqlType, sqlstate};
 
 use super::notation::Notation;
-use super::rel::Rel;
-use super::{Binder, Scope, ScopeColumn, TypedExpr, ValueDomain};
-use crate::expr::Expr;
-pub(super) use crate::variables::find;
-pub use crate::variables::{TransitionTable, VariableScope, VariableType, VariableUse, Variables};
-
-/// The prefix of the `ViewReference` that records a routine's name at creation. The body may qualify
-/// parameters with that name.
-pub(super) const ROUTINE_LABEL: &str = "ROUTINE..";
+use super::{Binder, Scope, ScopeColumn, TypedExpr};
 
 impl Binder<'_> {
     /// Returns the variables in scope. There are none inside a view or another stored definition.

@@ -6,9 +6,10 @@ use sextant_catalog::{
     DomainInfo, FIRST_USER_OID, RoutineBody, RoutineInfo, TableInfo, TriggerInfo, TypeInfo, TypeKind,
     stored_expr,
 };
+use sextant_session::is_polymorphic;
 use sextant_values::{SqlResult, SqlType};
 
-use super::{Binder, BoundCheck, RowConstraints, Scope, is_polymorphic};
+use super::{Binder, BoundCheck, RowConstraints, Scope};
 
 impl Binder<'_> {
     /// Returns the constraints that every stored row of a table must satisfy. Skips NOT VALID constraints, and those that cannot

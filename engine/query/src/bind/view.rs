@@ -9,6 +9,7 @@ use sextant_catalog::{
     ColumnInfo, Extension, FIRST_USER_OID, Partitions, PrivilegeSet, Relation, RoutineInfo, TableInfo,
     TypeInfo, ViewInfo, ViewReference, quote_if_needed,
 };
+use sextant_expr::Expr;
 use sextant_parser::ast;
 use sextant_parser::ast::{Alias, FromItem, QueryBody};
 use sextant_tables::txn::TableLock;
@@ -20,7 +21,6 @@ use super::privileges::{PrivilegeRole, WritePath};
 use super::system_columns::may_mention_system_columns;
 use super::view_stack::ViewStack;
 use super::{Binder, BoundCheck, BoundQuery, Scope, ScopeColumn};
-use crate::expr::Expr;
 
 /// The objects and columns that a query references, recorded while a view is created from it.
 #[derive(Debug, Default)]

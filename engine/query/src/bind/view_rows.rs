@@ -3,22 +3,22 @@
 use std::sync::Arc;
 
 use sextant_catalog::{ColumnInfo, Relation, ViewInfo};
+use sextant_expr::Expr;
+use sextant_expr::rel::Rel;
 use sextant_parser::ast;
 use sextant_parser::ast::Alias;
+use sextant_session::Column;
 use sextant_tables::txn::TableLock;
+use sextant_values::cast::Context;
 use sextant_values::types::ROW_TYPE_OID_OFFSET;
 use sextant_values::{Collation, Datum, SqlError, SqlResult, SqlType, sqlstate};
 
 use super::from::scope_from_columns;
 use super::locking::{Locks, is_hidden};
 use super::privileges::read_privileges;
-use super::rel::Rel;
 use super::select::returning_columns;
 use super::view::single_relation_query;
 use super::{Binder, BoundQuery, Scope, ScopeColumn, undefined_table};
-use crate::Column;
-use crate::expr::Expr;
-use crate::expr::cast::Context;
 
 impl Binder<'_> {
     /// Binds a view in FROM.
@@ -164,7 +164,7 @@ impl Binder<'_> {
         let found = self.find_relation(name)?;
         let common = name.schema().is_none() && self.is_cte(name.name());
         let is_system = self.recorded_relation(name.schema(), name.name()).is_none()
-            && crate::system::find(name.schema(), name.name()).is_some();
+            && sextant_system_views::find(name.schema(), name.name()).is_some();
         if common || is_system || matches!(found, Some(Relation::Sequence(_))) {
             return Ok(None);
         }
@@ -227,7 +227,7 @@ pub fn view_columns(bound: &[Column], named: &[String]) -> SqlResult<Vec<ColumnI
 /// Replaces the row type of a system catalog, which the catalog cannot store, by `record`.
 fn storable_type(ty: SqlType) -> SqlType {
     let row = ty.element().unwrap_or(ty);
-    match crate::system::all().any(|relation| relation.oid + ROW_TYPE_OID_OFFSET == row.oid) {
+    match sextant_system_views::all().any(|relation| relation.oid + ROW_TYPE_OID_OFFSET == row.oid) {
         true if ty.is_array() => SqlType::RECORD.array().unwrap_or(ty),
         true => SqlType::RECORD,
         false => ty,

@@ -4,17 +4,17 @@
 use std::sync::Arc;
 
 use sextant_catalog::{ColumnInfo, FIRST_USER_OID, PrivilegeSet, Relation, ViewInfo};
+use sextant_expr::Expr;
+use sextant_expr::rel::Rel;
+use sextant_functions::shown_default;
 use sextant_parser::ast;
 use sextant_tables::txn::TableLock;
 use sextant_values::{SqlError, SqlResult, sqlstate};
 
 use super::locking::{id_column, table_column};
 use super::privileges::{PrivilegeRole, WritePath};
-use super::rel::Rel;
 use super::view::{DmlKind, single_relation_query};
 use super::{Binder, BoundCheck, Scope, undefined_table};
-use crate::deparse::shown_default;
-use crate::expr::Expr;
 
 /// The combined definition of a stack of updatable views over one relation.
 #[derive(Debug)]

@@ -2,67 +2,20 @@
 //! each call then adds one column to the query's relation.
 
 use std::cmp::Ordering;
-use std::sync::Arc;
 
+use sextant_expr::aggregates::WindowFunction;
+use sextant_expr::rel::{Frame, FrameEdge, Rel, WindowCall, WindowGroup};
+use sextant_expr::{Expr, SortKey, aggregates};
 use sextant_parser::ast;
 use sextant_parser::ast::{FunctionCall, OverClause};
 use sextant_values::functions::resolve::ResolvedBuiltin;
 use sextant_values::{SqlError, SqlResult, SqlType, sqlstate};
 
-use super::frame::{Frame, FrameEdge};
-use super::rel::{Rel, SortKey};
 use super::select::{key_order, ordered_by};
-use super::{AggregateCall, Binder, Scope, TypedExpr};
-use crate::aggregates::WindowFunction;
-use crate::expr::Expr;
-use crate::{aggregates, functions};
+use super::{Binder, Scope, TypedExpr};
 
 /// `42P20`: a window function or window definition is invalid or misplaced.
 pub(super) const WINDOWING_ERROR: &str = "42P20";
-
-/// A call with OVER: an aggregate or a dedicated window function.
-#[derive(Debug, Clone, PartialEq)]
-pub enum WindowCall {
-    Aggregate(AggregateCall),
-    Function(WindowFunction, Vec<Expr>),
-}
-
-impl WindowCall {
-    /// Whether the call reads the window frame, as opposed to the whole partition.
-    pub fn uses_frame(&self) -> bool {
-        match self {
-            WindowCall::Aggregate(_) => true,
-            WindowCall::Function(function, _) => function.uses_frame(),
-        }
-    }
-
-    /// Switches a user-defined aggregate to moving-aggregate mode, for frames whose start moves. Calls with volatile arguments are
-    /// unchanged.
-    fn moving(self) -> WindowCall {
-        match self {
-            WindowCall::Aggregate(call) if !call.exprs().any(Expr::is_volatile) => {
-                let made = call.user_defined.as_ref().map(|made| Arc::new(made.with_moving_mode()));
-                WindowCall::Aggregate(AggregateCall { user_defined: made, ..call })
-            }
-            other => other,
-        }
-    }
-
-    /// Returns the expressions that are evaluated for each input row.
-    pub fn exprs(&self) -> Vec<&Expr> {
-        match self {
-            WindowCall::Aggregate(call) => call.exprs().collect(),
-            WindowCall::Function(_, args) => args.iter().collect(),
-        }
-    }
-
-    pub(crate) fn exprs_mut(&mut self) -> Vec<&mut Expr> {
-        match self {
-            WindowCall::Aggregate(call) => call.exprs_mut().collect(),
-            WindowCall::Function(_, args) => args.iter_mut().collect(),
-        }
-    }
-}
 
 /// A bound window definition, over the input columns.
 #[derive(Debug, Clone, PartialEq)]
@@ -81,18 +34,6 @@ pub(super) struct Windows {
     /// Each call, with the index of its window in `used`.
     calls: Vec<(WindowCall, usize)>,
     used: Vec<Window>,
-}
-
-/// A group of window calls that share PARTITION BY and ORDER BY, and so are computed by one plan node.
-#[derive(Debug, Clone)]
-pub struct WindowGroup {
-    /// The PARTITION BY columns.
-    pub partition_by: Vec<(usize, SqlType)>,
-    /// The ORDER BY columns.
-    pub order_by: Vec<(usize, SortKey)>,
-    pub frames: Vec<Frame>,
-    /// Each call, with the index of its frame in `frames`.
-    pub calls: Vec<(WindowCall, usize)>,
 }
 
 impl Binder<'_> {
@@ -211,7 +152,7 @@ impl Binder<'_> {
 
     fn not_for_windows(&mut self, call: &FunctionCall, scope: &Scope) -> SqlError {
         let name = call.name.name();
-        if functions::exists(name) {
+        if sextant_functions::exists(name) {
             let message =
                 format!("OVER specified, but {name} is not a window function nor an aggregate function");
             return SqlError::new(sqlstate::WRONG_OBJECT_TYPE, message);
@@ -413,31 +354,4 @@ fn evaluation_order(steps: &[WindowGroup]) -> Vec<usize> {
         pairs.fold(Ordering::Equal, Ordering::then).then(b.len().cmp(&a.len()))
     });
     turn
-}
-
-impl WindowGroup {
-    /// Whether `other` has the same partition keys and the same ordering.
-    fn has_rows_of(&self, other: &WindowGroup) -> bool {
-        let all_in = |a: &WindowGroup, b: &WindowGroup| {
-            a.partition_by.iter().all(|column| b.partition_by.contains(column))
-        };
-        self.order_by == other.order_by && all_in(self, other) && all_in(other, self)
-    }
-
-    /// Returns the sort keys that group the input by partition and order it within each one.
-    fn sort_keys(&self) -> Vec<SortKey> {
-        let partition = self.partition_by.iter().map(|(n, ty)| SortKey {
-            expr: Expr::Column(*n),
-            ty: *ty,
-            order: Default::default(),
-        });
-        let mut keys: Vec<SortKey> = Vec::new();
-        for key in partition.chain(self.order_by.iter().map(|(_, by)| by.clone())) {
-            // A repeated sort key has no effect.
-            if !keys.iter().any(|known| known.expr == key.expr) {
-                keys.push(key);
-            }
-        }
-        keys
-    }
 }

@@ -5,17 +5,17 @@ use std::collections::HashMap;
 use std::ops::Range;
 use std::sync::Arc;
 
+use sextant_expr::Expr;
+use sextant_expr::rel::{Cte, Rel, WorkingTable};
 use sextant_parser::ast::{CommonTableExpr, Statement, With};
 use sextant_parser::{Node, walk_query};
+use sextant_session::Column;
+use sextant_session::statement::RuleExpansion;
 use sextant_values::{SqlError, SqlResult, sqlstate};
 
-use super::cte::Cte;
 use super::from::{renamed, scope_from_columns};
-use super::rel::{Rel, WorkingTable};
 use super::{Binder, BoundDelete, BoundInsert, BoundQuery, BoundUpdate, Scope};
-use crate::Column;
-use crate::expr::Expr;
-use crate::rewrite::{RuleExpansion, rewrite};
+use crate::rewrite::rewrite;
 
 /// The bound statement of a data-modifying CTE.
 #[derive(Debug)]

@@ -1,11 +1,11 @@
 //! Binds the SQL/XML functions as calls of internal functions.
 
 use sextant_parser::ast::{self, XmlAttribute, XmlFunction, XmlStandalone};
+use sextant_values::cast::{self, Context};
 use sextant_values::xml::name_from_identifier;
 use sextant_values::{Datum, SqlError, SqlResult, SqlType, sqlstate};
 
 use super::{Binder, Scope, TypedExpr};
-use crate::expr::cast::{self, Context};
 
 impl Binder<'_> {
     #[inline(never)]

@@ -1,6 +1,9 @@
 //! Deparses function calls: resolves the function and adds the implicit casts of its arguments.
 
 use sextant_catalog::{Extension, FIRST_USER_OID, Parameter, RoutineInfo, quote_if_needed};
+use sextant_expr::aggregates::{InputOrder, WindowFunction};
+use sextant_expr::{Function, aggregates};
+use sextant_functions::common_type;
 use sextant_parser::ast::{FunctionCall, ObjectName};
 use sextant_values::types::ROW_TYPE_OID_OFFSET;
 use sextant_values::{SqlType, TypeCategory, oids};
@@ -8,10 +11,7 @@ use sextant_values::{SqlType, TypeCategory, oids};
 use super::Deparser;
 use super::relations::{ResolvedName, Source};
 use super::term::{Call, Kind, Term, has_function, types};
-use crate::aggregates::{InputOrder, WindowFunction};
 use crate::bind::ResolvedType;
-use crate::functions::{Function, common_type};
-use crate::{aggregates, functions};
 
 impl Deparser<'_> {
     pub(super) fn call<'q>(&self, call: &'q FunctionCall, ty: SqlType) -> Term<'q> {
@@ -77,7 +77,7 @@ impl Deparser<'_> {
     fn call_as_cast<'q>(&self, call: &'q FunctionCall, args: &[Term<'q>]) -> Option<Term<'q>> {
         let ([arg], [given]) = (&call.args[..], &types(args)[..]) else { return None };
         let ty = SqlType::from_name(call.name.name()).filter(|ty| ty.category() != TypeCategory::Pseudo)?;
-        let is_function = functions::find(call.name.name(), &[*given]).is_ok()
+        let is_function = sextant_functions::find(call.name.name(), &[*given]).is_ok()
             || given.oid != ty.oid && has_function(*given, ty);
         (given.oid == oids::UNKNOWN || !is_function)
             .then(|| self.cast_to(&arg.value, &ResolvedType { ty, user_type: None }))
@@ -116,7 +116,8 @@ impl Deparser<'_> {
         args: Vec<Term<'q>>,
         wanted: &[SqlType],
     ) -> (Vec<Term<'q>>, bool) {
-        let function = functions::find(call.name.name(), &types(&args)).ok().map(|found| found.function);
+        let function =
+            sextant_functions::find(call.name.name(), &types(&args)).ok().map(|found| found.function);
         let declared = |n: usize| function.and_then(|function| function.args.get(n).or(function.args.last()));
         let is_spread =
             |n: usize| function.is_some_and(|function| function.variadic && n + 1 >= function.args.len());
@@ -156,7 +157,7 @@ impl Deparser<'_> {
     fn routine_name(&self, routine: &RoutineInfo) -> String {
         let name = quote_if_needed(&routine.name);
         match self.view.namespace_name(routine.namespace) {
-            Some(schema) if !functions::is_routine_visible(self.cx, self.view, routine) => {
+            Some(schema) if !sextant_functions::is_routine_visible(self.cx, self.view, routine) => {
                 format!("{}.{name}", quote_if_needed(schema))
             }
             _ => name,
@@ -165,7 +166,7 @@ impl Deparser<'_> {
 
     /// Returns the name of a built-in function with these parameter types, qualified if it is not in the search path.
     fn builtin_name(&self, name: &str, parameters: &[SqlType]) -> String {
-        match functions::is_information_schema_function(name) {
+        match sextant_functions::is_information_schema_function(name) {
             true => format!("information_schema.{name}"),
             false => self
                 .cx
@@ -194,9 +195,9 @@ impl Deparser<'_> {
         let all = [given, &sorted].concat();
         let found = aggregates::find(name, &all).map(|found| found.types);
         let found = found.or_else(|_| WindowFunction::find(name, given).map(|found| found.types));
-        let found = found.or_else(|_| functions::find(name, given).map(|found| found.types));
+        let found = found.or_else(|_| sextant_functions::find(name, given).map(|found| found.types));
         found
-            .or_else(|_| functions::find_set_returning(name, given).map(|found| found.types))
+            .or_else(|_| sextant_functions::find_set_returning(name, given).map(|found| found.types))
             .unwrap_or_default()
     }
 

@@ -1,6 +1,6 @@
 //! Deparses literals and type names.
 
-use sextant_catalog::{Extension, NameResolver};
+use sextant_functions::system::builtin_type_name;
 use sextant_values::{Datum, SqlType, TypeCatalog, decode_text, oids, to_text};
 
 use super::Deparser;
@@ -15,17 +15,6 @@ pub(super) enum LiteralCast {
     /// Only if the literal would otherwise be parsed as another type.
     Needed,
     Always,
-}
-
-/// Returns the name of a built-in type with its modifier, in a form that is parsed as the same type.
-pub(crate) fn builtin_type_name(names: &NameResolver<'_>, ty: SqlType) -> String {
-    let brackets = if ty.is_array() { "[]" } else { "" };
-    // Avoid the keywords CHARACTER and BIT for a type without a length, because they imply a length of 1.
-    match ty.element().unwrap_or(ty).oid {
-        oids::BPCHAR if ty.typmod < 0 => format!("bpchar{brackets}"),
-        oids::BIT if ty.typmod < 0 => format!("\"bit\"{brackets}"),
-        _ => names.qualify_builtin(Extension::providing_type(ty.oid), &ty.name_with_modifier()),
-    }
 }
 
 impl Deparser<'_> {

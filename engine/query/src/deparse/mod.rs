@@ -10,7 +10,6 @@
 //! | `term`, `condition`, `call` | converting expressions to PostgreSQL's analyzed form |
 //! | `expression` | writing expressions |
 //! | `constant` | literals |
-//! | `default` | the literals in defaults |
 //! | `standalone` | standalone expressions |
 //! | `query`, `from`, `change` | writing queries, FROM clauses and data-modifying statements |
 //! | `routine` | function bodies |
@@ -22,7 +21,6 @@ mod call;
 mod change;
 mod condition;
 mod constant;
-mod default;
 mod expression;
 mod from;
 mod layout;
@@ -35,28 +33,16 @@ mod term;
 
 use std::sync::Arc;
 
-pub(crate) use constant::builtin_type_name;
-pub(crate) use default::{shown_default, with_literal_type};
 use relations::{QueryLevel, RangeEntry};
 use routine::Arguments;
 pub(crate) use routine::body;
 use sextant_catalog::{CatalogSnapshot, Relation, RuleInfo, ViewInfo, quote_if_needed, stored_expr};
+use sextant_expr::EvalCx;
+use sextant_functions::Style;
 use sextant_values::{SqlResult, SqlType, TypeCatalog};
-pub(crate) use standalone::{
-    DeparseScope, constant, expression, index_key, policy, trigger_condition, value,
-};
+pub(crate) use standalone::{constant, expression, index_key, policy, trigger_condition, value};
 
 use crate::bind::{Binder, DeparseNotes, rule_variables};
-use crate::expr::EvalCx;
-
-/// Formatting options for a deparsed definition.
-#[derive(Debug, Clone, Copy)]
-pub(crate) struct Style {
-    /// Whether to omit unnecessary parentheses.
-    pub(crate) pretty: bool,
-    /// The line length beyond which a list continues on a new line.
-    pub(crate) wrap: usize,
-}
 
 /// The state for deparsing one definition.
 pub(crate) struct Deparser<'a> {

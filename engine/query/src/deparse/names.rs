@@ -7,7 +7,6 @@ use std::collections::HashMap;
 
 use super::Deparser;
 use super::relations::{QueryLevel, RangeEntry, Source, columns_now};
-use crate::system;
 
 /// The maximum length of an identifier.
 const NAME_BYTES_MAX: usize = 63;
@@ -87,7 +86,7 @@ impl Deparser<'_> {
     fn current_column_names(&self, source: &Source) -> Option<Vec<Option<String>>> {
         let Source::Relation(oid) = source else { return None };
         let system = || {
-            let found = system::all().find(|system| system.oid == *oid)?;
+            let found = sextant_system_views::all().find(|system| system.oid == *oid)?;
             Some(found.columns.iter().map(|(name, _)| Some((*name).to_owned())).collect())
         };
         // Prefer the system relation's columns. The stored system table has the same OID but different

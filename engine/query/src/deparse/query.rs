@@ -5,13 +5,13 @@ use sextant_parser::ast::{
     CommonTableExpr, Distinct, Expr, ExprKind, GroupBy, GroupingItem, Literal, LockStrength, LockWait, Query,
     QueryBody, Select, SetOperation, SetOperator, Statement, Target, With,
 };
+use sextant_session::parse::bound_column_name;
 use sextant_values::SqlType;
 
 use super::Deparser;
 use super::layout::CLAUSE_INDENT;
 use super::relations::{RangeEntry, ResolvedName};
 use super::term::{Kind, SubLinkKind, Term};
-use crate::bind::bound_column_name;
 
 const UNNAMED: &str = "?column?";
 /// PostgreSQL's alias for the rows of a VALUES list.

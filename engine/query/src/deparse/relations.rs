@@ -2,14 +2,14 @@
 //! even if the objects were renamed later.
 
 use sextant_catalog::{ColumnInfo, Relation};
+use sextant_functions::common_type;
 use sextant_parser::ast::{Alias, FromItem, JoinCondition, JoinKind};
+use sextant_session::parse::bound_column_name;
 use sextant_values::SqlType;
 
 use super::Deparser;
 use super::names::PrintedColumns;
-use crate::bind::{bound_column_name, from_item_position, is_system_column};
-use crate::functions::common_type;
-use crate::system;
+use crate::bind::{from_item_position, is_system_column};
 
 /// The name scope of one query level.
 #[derive(Debug, Default)]
@@ -307,7 +307,9 @@ impl Deparser<'_> {
 
     /// Returns the unqualified name of a relation.
     pub(super) fn bare_name(&self, oid: u32) -> String {
-        let system = || system::all().find(|system| system.oid == oid).map(|system| system.name.to_owned());
+        let system = || {
+            sextant_system_views::all().find(|system| system.oid == oid).map(|system| system.name.to_owned())
+        };
         let known = self.view.relation(oid).map(|relation| relation.name().1.to_owned());
         known.or_else(system).unwrap_or_default()
     }

@@ -5,13 +5,14 @@ use std::sync::Arc;
 use sextant_catalog::{
     CatalogSnapshot, NameResolver, RoutineBody, RoutineInfo, quote_if_needed, stored_expr,
 };
+use sextant_expr::EvalCx;
+use sextant_functions::Style;
 use sextant_parser::ast::{QueryBody, Statement};
-
+use sextant_session::Variables;
 use sextant_values::{SqlResult, SqlType};
 
-use super::{Deparser, Style};
-use crate::bind::{Binder, Variables};
-use crate::expr::EvalCx;
+use super::Deparser;
+use crate::bind::Binder;
 
 /// The names of a function and its arguments, for deparsing its body.
 pub(super) struct Arguments {

@@ -2,39 +2,22 @@
 
 use std::sync::Arc;
 
-use sextant_catalog::{CatalogSnapshot, ColumnInfo, PolicyCondition, Relation, TableInfo, stored_expr};
+use sextant_catalog::{CatalogSnapshot, PolicyCondition, Relation, TableInfo, stored_expr};
+use sextant_expr::EvalCx;
+use sextant_functions::{DeparseScope, Style};
 use sextant_parser::ast;
 use sextant_values::{Datum, SqlResult, SqlType};
 
+use super::Deparser;
 use super::constant::LiteralCast;
 use super::relations::RangeEntry;
 use super::term::{Kind, Term};
-use super::{Deparser, Style};
 use crate::bind::{Binder, DeparseNotes, Scope};
-use crate::expr::EvalCx;
 
-/// The names that a standalone expression can refer to.
-#[derive(Debug, Clone, Copy)]
-pub(crate) enum DeparseScope<'a> {
-    /// The columns of the relation with this OID and name.
-    Columns(u32, &'a str, &'a [ColumnInfo]),
-    /// `VALUE` in a constraint of a domain over this type.
-    Value(SqlType),
-}
-
-impl<'a> DeparseScope<'a> {
-    /// The scope of an expression that refers to no column.
-    pub(crate) const NONE: DeparseScope<'a> = DeparseScope::Columns(0, "", &[]);
-
-    pub(crate) fn table(table: &'a TableInfo) -> DeparseScope<'a> {
-        DeparseScope::Columns(table.oid, &table.name, &table.columns)
-    }
-
-    fn scope(self) -> Scope {
-        match self {
-            DeparseScope::Columns(oid, name, columns) => Scope::of_columns(columns, name, oid),
-            DeparseScope::Value(ty) => Scope::for_domain_check(ty),
-        }
+fn scope_of(over: DeparseScope<'_>) -> Scope {
+    match over {
+        DeparseScope::Columns(oid, name, columns) => Scope::of_columns(columns, name, oid),
+        DeparseScope::Value(ty) => Scope::for_domain_check(ty),
     }
 }
 
@@ -76,7 +59,7 @@ pub(crate) fn value(
     text: &str,
     ty: SqlType,
 ) -> SqlResult<String> {
-    expression(cx, state, DeparseScope::NONE, &super::with_literal_type(state, text, ty), false)
+    expression(cx, state, DeparseScope::NONE, &sextant_functions::with_literal_type(state, text, ty), false)
 }
 
 /// Deparses the WHEN condition of a trigger on `relation`.
@@ -128,7 +111,7 @@ fn deparse_standalone(
     pretty: bool,
 ) -> SqlResult<(String, bool)> {
     let expr = stored_expr::parse_stored_expression(text)?;
-    let notes = binder(cx, state)?.notes_of_expression(&expr, &over.scope())?;
+    let notes = binder(cx, state)?.notes_of_expression(&expr, &scope_of(over))?;
     if let DeparseScope::Columns(oid, name, columns) = over {
         let row = RangeEntry::table_row(name, oid, columns);
         return Ok(over_row(cx, state, notes, (row, &expr), pretty));

@@ -1,9 +1,9 @@
 //! Converts expressions to PostgreSQL's analyzed form: BETWEEN becomes two comparisons, IN becomes `= ANY`, and implicit casts
 //! become visible. The printed form then parses back to the same expression.
 
-use sextant_catalog::operators;
 use sextant_catalog::stored_expr::is_derived_collation;
-use sextant_catalog::{DeclaredType, RoutineInfo};
+use sextant_catalog::{DeclaredType, RoutineInfo, operators};
+use sextant_functions::common_type;
 use sextant_parser::Pieces;
 use sextant_parser::ast::{
     Expr, ExprKind, FunctionCall, InfixOperation, Literal, Operator, Query, SourcePosition,
@@ -14,9 +14,7 @@ use sextant_values::{Bits, Datum, SqlType, TypeCatalog, oids};
 
 use super::Deparser;
 use super::relations::ResolvedName;
-use crate::bind::ResolvedType;
-use crate::bind::mixes_bpchar_and_citext;
-use crate::functions::common_type;
+use crate::bind::{ResolvedType, mixes_bpchar_and_citext};
 
 /// An analyzed expression and its type.
 #[derive(Debug, Clone)]

@@ -5,13 +5,14 @@ use std::collections::BTreeSet;
 use sextant_catalog::{CatalogSnapshot, RuleInfo, stored_expr};
 use sextant_parser::ast::{Expr, ExprKind, FromItem, Insert, Literal, Query, QueryBody, Statement, Target};
 use sextant_parser::{Clause, Node, Walk, walk_expression, walk_query};
+use sextant_session::parse::implied_column_name;
 use sextant_values::{SqlError, SqlResult};
 
 use super::rows::{
     OldNewColumn, RuleTargetStatement, named_by, named_in, old_new_column_name, old_new_value, side,
 };
 use super::tree::{assignment_cast, column, expr, item, lateral_item, select, target};
-use crate::bind::{RULE_RETURNING_ALIAS, RULE_ROWS_ALIAS, implied_column_name};
+use crate::bind::{RULE_RETURNING_ALIAS, RULE_ROWS_ALIAS};
 
 /// Replaces a reference to `old` or `new` with the corresponding columns of [`RULE_ROWS_ALIAS`].
 fn substitute(rule: &RuleInfo, view: &CatalogSnapshot, node: Node<'_>) {

@@ -28,10 +28,10 @@ use rows::RuleTargetStatement;
 use sextant_catalog::{PrivilegeSet, Relation, RuleInfo, TriggerEventSet, limits};
 use sextant_parser::ast::{Expr, ExprKind, ObjectName, Query, Statement, Target};
 use sextant_parser::{Node, walk_statement};
+pub use sextant_session::statement::RuleExpansion;
 use sextant_values::{SqlError, SqlResult, sqlstate};
 
 use crate::bind::{Binder, RULE_BASE_ALIAS};
-pub use crate::statement::RuleExpansion;
 
 /// The statements that rule rewriting produces from one statement.
 #[derive(Debug, Default)]

@@ -9,7 +9,7 @@ use sextant_catalog::{
 };
 use sextant_executor::ExecCx;
 use sextant_query::bind::{Binder, rule_variables};
-use sextant_query::{OpenDatabase, SessionContext};
+use sextant_session::{OpenDatabase, SessionContext};
 use sextant_tables::yielding;
 use sextant_values::{Datum, SqlResult};
 

@@ -8,8 +8,8 @@ use sextant_catalog::{
 use sextant_executor::{
     EnforceConstraints, ExecCx, check_key_visible, check_not_null, enforce_check_constraints, referenced_key,
 };
+use sextant_expr::{Callee, DomainConstraints, Expr};
 use sextant_query::bind::{Binder, ForeignKeyLink, RowConstraints};
-use sextant_query::expr::{Callee, DomainConstraints, Expr};
 use sextant_tables::table::{RowBatch, RowId, TableScan};
 use sextant_tables::txn::{Snapshot, TableLock};
 use sextant_tables::yielding;

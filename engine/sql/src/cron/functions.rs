@@ -3,8 +3,8 @@
 use std::sync::Arc;
 
 use sextant_catalog::{Extension, ObjectAddress, PrivilegeSet};
-use sextant_query::database::sessions::undefined_database;
-use sextant_query::{Notice, OpenDatabase, SessionContext};
+use sextant_session::database::sessions::undefined_database;
+use sextant_session::{Notice, OpenDatabase, SessionContext};
 use sextant_tables::txn::{LockWait, Transaction};
 use sextant_values::{Datum, SqlError, SqlResult, now_micros, sqlstate};
 

@@ -20,7 +20,7 @@ pub(crate) use functions::call;
 pub use runs::{ClaimedRun, ListedJob, RunChange, claim_run, list_jobs, record_run, recover};
 pub use schedule::{Calendar, Schedule};
 use sextant_catalog::{CatalogSnapshot, Extension, ObjectAddress, ObjectId, Property};
-use sextant_query::{OpenDatabase, SessionContext};
+use sextant_session::{OpenDatabase, SessionContext};
 use sextant_tables::txn::{LockWait, TableLock, Transaction};
 use sextant_values::{Datum, SqlError, SqlResult, SqlType, sqlstate};
 

@@ -4,7 +4,7 @@ use std::collections::HashMap;
 use std::sync::Arc;
 
 use sextant_catalog::stored;
-use sextant_query::{OpenDatabase, SessionContext};
+use sextant_session::{OpenDatabase, SessionContext};
 use sextant_tables::table::{RowBatch, TableScan};
 use sextant_tables::txn::{Isolation, LockWait, Transaction};
 use sextant_tables::yielding;

@@ -4,10 +4,10 @@
 use std::collections::HashSet;
 
 use sextant_catalog::{CatalogSnapshot, DeletionPlan, NameResolver, ObjectId, Relation};
-use sextant_query::Notice;
+use sextant_session::Notice;
 use sextant_tables::txn::TableLock;
 use sextant_values::{SqlError, SqlResult, sqlstate};
-use sextant_volume::BoxFuture;
+use sextant_volume_interface::BoxFuture;
 
 use super::Ddl;
 

@@ -6,9 +6,9 @@ use sextant_catalog::{
     undefined_collation,
 };
 use sextant_parser::ast::{CreateCollation, DefinitionOption, ObjectName, SourcePosition};
-use sextant_query::Notice;
-use sextant_query::bind::{char_position, find_collation};
-use sextant_query::parse::boolean_option;
+use sextant_query::bind::find_collation;
+use sextant_session::Notice;
+use sextant_session::parse::{boolean_option, char_position};
 use sextant_tables::txn::TableLock;
 use sextant_values::collation::{DEFAULT_COLLATION, ICU_VERSION, known};
 use sextant_values::{Collation, SqlError, SqlResult, SqlType, TextOrder, sqlstate};

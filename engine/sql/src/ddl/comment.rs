@@ -2,8 +2,8 @@
 
 use sextant_catalog::{ObjectAddress, Relation};
 use sextant_parser::ast::{Comment, ObjectKind, ObjectName, ObjectReference};
-use sextant_query::Notice;
 use sextant_query::bind::{find_collation, find_type, undefined_table, undefined_type};
+use sextant_session::Notice;
 use sextant_values::{SqlError, SqlResult, sqlstate};
 
 use super::Ddl;

@@ -4,16 +4,15 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use sextant_catalog::{DatabaseInfo, DatabaseLocale, FIRST_USER_OID, ObjectAddress};
+use sextant_functions::check_may_signal_session;
 use sextant_parser::ast::{
     AlterDatabase, CreateDatabase, DatabaseChange, DefinitionOption, DropDatabase, RoleName, SourcePosition,
     Statement,
 };
-use sextant_query::bind::char_position;
-use sextant_query::database::sessions::{BlockConnectionsGuard, DropDatabaseGuard, undefined_database};
-use sextant_query::functions::check_may_signal_session;
-use sextant_query::parse::boolean_option;
-use sextant_query::{CopyEncoding, Notice, OpenDatabase, SessionContext};
 use sextant_redo::PageId;
+use sextant_session::database::sessions::{BlockConnectionsGuard, DropDatabaseGuard, undefined_database};
+use sextant_session::parse::{boolean_option, char_position};
+use sextant_session::{CopyEncoding, Notice, OpenDatabase, SessionContext};
 use sextant_tables::txn::Isolation;
 use sextant_values::collation::ICU_VERSION;
 use sextant_values::{SqlError, SqlResult, sqlstate};

@@ -7,7 +7,7 @@ use sextant_catalog::{CatalogEvent, CatalogSnapshot, EventTrigger, ObjectAddress
 use sextant_parser::ast::{
     AlterEventTrigger, CreateEventTrigger, FiringState, ObjectKind, RoleName, Statement,
 };
-use sextant_query::{OpenDatabase, SessionContext};
+use sextant_session::{OpenDatabase, SessionContext};
 use sextant_tables::txn::Transaction;
 use sextant_values::{SqlError, SqlResult, sqlstate};
 
@@ -277,7 +277,7 @@ impl EventTriggerState {
 fn watched_tag(statement: &Statement) -> Option<String> {
     let is_watched =
         |tag: &String| is_known(tag) && !UNSUPPORTED_TAG_SUFFIXES.iter().any(|kind| tag.ends_with(kind));
-    sextant_query::parse::tag::ddl_command_tag(statement).filter(is_watched)
+    sextant_session::parse::tag::ddl_command_tag(statement).filter(is_watched)
 }
 
 /// Whether `tag` is a command tag that WHEN TAG IN recognizes.

@@ -2,9 +2,9 @@
 
 use sextant_catalog::operators::{Operator, extension_operators};
 use sextant_catalog::{BOOTSTRAP_SUPERUSER_OID, Extension, FIRST_USER_OID, ObjectAddress, ObjectId, PLPGSQL};
+use sextant_functions::procedures;
 use sextant_parser::ast::{AlterExtension, CreateExtension, ExtensionChange, FunctionSignature, ObjectName};
-use sextant_query::Notice;
-use sextant_query::system::procedures;
+use sextant_session::Notice;
 use sextant_tables::txn::TableLock;
 use sextant_values::{SqlError, SqlResult, sqlstate};
 

@@ -15,7 +15,7 @@ use sextant_catalog::{
     CatalogSnapshot, DependencyTarget, PartitionBound, TableInfo, concurrent_ddl_error, dropped_role,
     is_concurrent_ddl,
 };
-use sextant_query::{Notice, OpenDatabase, SessionContext};
+use sextant_session::{Notice, OpenDatabase, SessionContext};
 use sextant_tables::txn::{LockWait, RowLock, TableLock, Transaction, TxnError};
 use sextant_values::SqlResult;
 

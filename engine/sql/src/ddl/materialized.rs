@@ -2,11 +2,12 @@
 
 use std::sync::Arc;
 
-use sextant_catalog::{IndexInfo, MaterializedViewState, Relation, TableInfo, ViewDefinition, system_tables};
+use sextant_catalog::{
+    IndexInfo, MaterializedViewState, Relation, TableInfo, ViewDefinition, is_temporary, system_tables,
+};
 use sextant_executor::{ExecCx, SubplanCache, refresh_concurrently};
 use sextant_parser::ast::{CreateTableAs, Persistence, Query, RefreshMaterializedView};
 use sextant_query::bind::undefined_table;
-use sextant_query::plan;
 use sextant_tables::txn::TableLock;
 use sextant_values::{SqlError, SqlResult, sqlstate};
 
@@ -14,7 +15,6 @@ use super::Ddl;
 use super::table::create_as::{BoundSource, SourceQuery};
 use super::view::refuse_locking;
 use crate::routines::plain_cx;
-use sextant_catalog::is_temporary;
 
 fn unsupported(message: &str) -> SqlError {
     SqlError::new(sqlstate::FEATURE_NOT_SUPPORTED, message)
@@ -105,7 +105,7 @@ impl Ddl<'_> {
         key: &IndexInfo,
         source: BoundSource,
     ) -> SqlResult<()> {
-        let plan = plan::plan(source.rel, self.ctx.execution_paths().rewrites);
+        let plan = sextant_planner::plan(source.rel, self.ctx.execution_paths().rewrites);
         let snapshot = self.txn.snapshot();
         let remembered = SubplanCache::default();
         let plain = plain_cx(self.db, self.ctx, self.txn, &snapshot);

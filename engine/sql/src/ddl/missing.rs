@@ -3,8 +3,8 @@
 
 use sextant_catalog::identifiers;
 use sextant_parser::ast::{FunctionSignature, ObjectKind, ObjectName, ObjectReference, TypeName};
-use sextant_query::Notice;
 use sextant_query::bind::undefined_table;
+use sextant_session::Notice;
 use sextant_values::{SqlError, SqlResult, sqlstate};
 
 use super::Ddl;

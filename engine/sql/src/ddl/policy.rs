@@ -7,7 +7,7 @@ use sextant_catalog::{
     policy_condition,
 };
 use sextant_parser::ast::{AlterPolicy, CreatePolicy, Expr, ObjectName, RoleName};
-use sextant_query::Notice;
+use sextant_session::Notice;
 use sextant_tables::txn::TableLock;
 use sextant_values::{SqlError, SqlResult, sqlstate};
 

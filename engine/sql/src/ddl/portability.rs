@@ -5,10 +5,8 @@ use sextant_catalog::{
     CatalogSnapshot, Language, ParameterMode, PartitionBound, Property, RangeLimit, Relation, RoutineBody,
     RoutineInfo, TableInfo, is_temporary,
 };
-use sextant_query::Notice;
-use sextant_query::bind::is_polymorphic;
-use sextant_query::expr::cast;
-use sextant_values::{SqlResult, oids, sqlstate};
+use sextant_session::{Notice, is_polymorphic};
+use sextant_values::{SqlResult, cast, oids, sqlstate};
 
 use super::Ddl;
 use super::table::create::is_pseudo_type;

@@ -10,8 +10,8 @@ use sextant_catalog::{
     RangeLimit, Relation, RoutineBody, RoutineInfo, TableInfo, TriggerInfo, TypeInfo, TypeKind, ViewInfo,
     system_tables,
 };
-use sextant_query::bind::{DefinitionEdit, DefinitionEditor, Scope, Variables, rule_variables};
-use sextant_query::{OpenDatabase, SessionContext};
+use sextant_query::bind::{DefinitionEdit, DefinitionEditor, Scope, rule_variables};
+use sextant_session::{OpenDatabase, SessionContext, Variables};
 use sextant_tables::txn::{Isolation, TableLock};
 use sextant_values::cast::Context;
 use sextant_values::types::{ARRAY_TYPE_OID_OFFSET, ROW_TYPE_OID_OFFSET};

@@ -3,8 +3,8 @@
 use sextant_catalog::{
     CatalogSnapshot, DeletionPlan, ObjectAddress, ObjectId, Relation, TableInfo, TypeInfo, TypeKind, ViewInfo,
 };
+use sextant_functions::procedures;
 use sextant_parser::ast::AttributeChange;
-use sextant_query::system::procedures;
 use sextant_values::{Datum, SqlError, SqlResult, sqlstate};
 
 use super::Ddl;

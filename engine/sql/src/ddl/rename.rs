@@ -10,9 +10,9 @@ use sextant_catalog::{
     IndexExpr, IndexInfo, KeySource, ObjectAddress, PG_CATALOG, Relation, SequenceInfo, TEMP_SCHEMA_PREFIX,
     TableInfo, ViewInfo, is_temporary, stored_expr,
 };
+use sextant_expr::immutable::index_expr_tree;
 use sextant_parser::ast::ObjectName;
 use sextant_query::bind::{Scope, undefined_table};
-use sextant_query::expr::immutable::index_expr_tree;
 use sextant_tables::txn::TableLock;
 use sextant_values::{SqlError, SqlResult, sqlstate};
 
@@ -357,7 +357,7 @@ impl Ddl<'_> {
 }
 
 fn same_expressions(a: &IndexInfo, b: &IndexInfo) -> bool {
-    let exprs = |index: &IndexInfo| -> Vec<sextant_query::expr::Expr> {
+    let exprs = |index: &IndexInfo| -> Vec<sextant_expr::Expr> {
         let of_columns = index.columns.iter().filter_map(|part| part.expression());
         of_columns.chain(index.predicate.as_ref()).map(|formula| index_expr_tree(formula).clone()).collect()
     };

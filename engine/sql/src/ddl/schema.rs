@@ -2,7 +2,7 @@
 
 use sextant_catalog::{DependencyTarget, ObjectAddress, PG_CATALOG, PrivilegeSet, Relation};
 use sextant_parser::ast::{CreateSchema, ObjectName, Statement};
-use sextant_query::Notice;
+use sextant_session::Notice;
 use sextant_values::{SqlError, SqlResult, sqlstate};
 
 use super::{Ddl, undefined_schema};

@@ -5,8 +5,8 @@ use std::sync::Arc;
 use sextant_catalog::stored_expr::{Renaming, rename};
 use sextant_catalog::{ExtendedStatistics, ObjectAddress, Property, TableInfo, identifiers};
 use sextant_parser::ast::{AlterStatistics, CreateStatistics, ExprKind, FromItem, ObjectName};
-use sextant_query::Notice;
 use sextant_query::bind::{Scope, undefined_column};
+use sextant_session::Notice;
 use sextant_tables::txn::TableLock;
 use sextant_values::{SqlError, SqlResult, sqlstate};
 

@@ -6,8 +6,9 @@ use sextant_catalog::{
     CatalogSnapshot, ColumnInfo, ObjectAddress, ObjectId, PrivilegeSet, Relation, TRIGGER_FIRES_ON_ORIGIN,
     TableInfo, TriggerEventSet, TriggerFiringTime, TriggerInfo,
 };
+use sextant_functions::SystemTrigger;
 use sextant_parser::ast::{CreateTrigger, FiringState, ObjectName, TriggerEvent, TriggerTime};
-use sextant_query::bind::{SystemTrigger, undefined_table};
+use sextant_query::bind::undefined_table;
 use sextant_tables::txn::TableLock;
 use sextant_values::{SqlError, SqlResult, sqlstate};
 

@@ -27,7 +27,7 @@ pub(super) fn view_options(
         let known = match name.as_str() {
             CHECK => matches!(value, "local" | "cascaded"),
             "security_barrier" | "security_invoker" => {
-                sextant_query::parse::boolean_option(option.value.as_ref()).is_some()
+                sextant_session::parse::boolean_option(option.value.as_ref()).is_some()
             }
             _ => {
                 let message = format!("unrecognized parameter \"{name}\"");

@@ -4,10 +4,10 @@ use std::time::Duration;
 
 use sextant_executor::explain;
 use sextant_executor::subquery::InitPlans;
-use sextant_query::plan::{ExplainOutput, Instrumentation, format_millis};
-use sextant_query::session::auto_explain::AutoExplain;
-use sextant_query::{Notice, OpenDatabase, SessionContext};
+use sextant_planner::{ExplainOutput, Instrumentation, format_millis};
 use sextant_resources::interruptible;
+use sextant_session::session::auto_explain::AutoExplain;
+use sextant_session::{Notice, OpenDatabase, SessionContext};
 
 /// The most characters of a statement's text, and of its plan, that are logged.
 const QUERY_CHARS_MAX: usize = 2048;
@@ -54,7 +54,7 @@ impl PlanLog {
             let message = format!("duration: {duration_ms} ms  plan:\nQuery Text: {query}\n{plan}");
             ctx.queue_notice(Notice::new(message));
         } else {
-            let statement = sextant_volume::statement::current_id().map(tracing::field::display);
+            let statement = sextant_volume_interface::statement::current_id().map(tracing::field::display);
             tracing::info!(statement, %duration_ms, query, plan, "plan of a slow statement");
         }
     }

@@ -3,8 +3,8 @@
 use sextant_catalog::Relation;
 use sextant_parser::ast;
 use sextant_query::bind::Binder;
-use sextant_query::parse::select_from_table;
-use sextant_query::{ParsedStatement, StatementKind};
+use sextant_session::parse::select_from_table;
+use sextant_session::{ParsedStatement, StatementKind};
 use sextant_values::{SqlError, SqlResult, sqlstate};
 
 /// Returns the query for COPY of a table. It omits generated columns, which COPY FROM recomputes, and reads partitions but not

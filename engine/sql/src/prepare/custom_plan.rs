@@ -9,10 +9,10 @@ use std::sync::{Arc, OnceLock};
 
 use parking_lot::Mutex;
 use sextant_parser::{TokenClass, has_token};
-use sextant_query::plan::PlanShape;
-use sextant_query::session::debug_switches::PlanCacheMode;
-use sextant_query::{OpenDatabase, SessionContext};
+use sextant_planner::PlanShape;
 use sextant_resources::interruptible;
+use sextant_session::session::debug_switches::PlanCacheMode;
+use sextant_session::{OpenDatabase, SessionContext};
 use sextant_tables::txn::Transaction;
 use sextant_values::{Datum, SqlResult};
 

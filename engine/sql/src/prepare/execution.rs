@@ -6,11 +6,11 @@ use std::time::{Duration, Instant};
 
 use sextant_catalog::{RowBatch, recovery_conflict};
 use sextant_executor::{ExecCx, Node, PendingCteEvents, ReturnedRows, ReturnedRowsBuilder, SubplanCache};
-use sextant_query::expr::SubqueryResult;
-use sextant_query::{Notice, OpenDatabase, SessionContext, StatementKind};
+use sextant_expr::SubqueryResult;
+use sextant_session::{Notice, OpenDatabase, SessionContext, StatementKind};
 use sextant_tables::txn::{LockWait, Snapshot, SuspendedStatement, TableLock, Transaction, TxnError};
 use sextant_values::{Datum, FormatContext, SqlError, SqlResult, sqlstate};
-use sextant_volume::BoxFuture;
+use sextant_volume_interface::BoxFuture;
 
 use super::auto_explain::PlanLog;
 use super::lock::lock_tables;

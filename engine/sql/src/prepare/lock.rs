@@ -4,7 +4,7 @@ use sextant_catalog::{CatalogSnapshot, ObjectAddress, PlanValidity, PrivilegeSet
 use sextant_parser::ast;
 use sextant_parser::ast::TableLockMode as Mode;
 use sextant_query::bind::{Binder, undefined_table};
-use sextant_query::{OpenDatabase, StatementKind};
+use sextant_session::{OpenDatabase, StatementKind};
 use sextant_tables::txn::{LockWait, TableLock, Transaction};
 use sextant_values::{SqlError, SqlResult, sqlstate};
 

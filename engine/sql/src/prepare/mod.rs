@@ -34,13 +34,14 @@ use sextant_catalog::{
 };
 use sextant_executor::subquery::InitPlans;
 use sextant_parser::ast;
-use sextant_query::bind::{Binder, VariableUse};
-use sextant_query::database::statement_stats::StatementStatsEntry;
-use sextant_query::session::debug_switches::RewriteMode;
-use sextant_query::{
-    Column, OpenDatabase, ParsedStatement, RowLocation, SessionContext, SessionInfo, StatementKind, plan,
-};
+use sextant_query::bind::Binder;
 use sextant_resources::interruptible;
+use sextant_session::database::statement_stats::StatementStatsEntry;
+use sextant_session::session::debug_switches::RewriteMode;
+use sextant_session::{
+    Column, OpenDatabase, ParsedStatement, RowLocation, SessionContext, SessionInfo, StatementKind,
+    VariableUse,
+};
 use sextant_tables::txn::{LockWait, TableLock, Transaction};
 use sextant_values::types::ARRAY_TYPE_OID_OFFSET;
 use sextant_values::{Datum, SqlError, SqlResult, SqlType, sqlstate};
@@ -177,7 +178,7 @@ impl PreparedPlan {
     pub fn write_command_name(&self) -> Option<String> {
         let tag = match self.kind {
             StatementKind::Ddl => {
-                self.statement.tree.as_deref().and_then(sextant_query::parse::tag::ddl_command_tag)
+                self.statement.tree.as_deref().and_then(sextant_session::parse::tag::ddl_command_tag)
             }
             _ => None,
         };
@@ -483,9 +484,11 @@ async fn bind(
     let given = copy_to::table_query(&binder, statement)?;
     let tree = given.as_ref().unwrap_or(tree);
     let bound = interruptible(|| match tree {
-        ast::Statement::Query(query) if statement.returns_row_ids => binder
-            .bind_cursor_query(query)
-            .map(|bound| (Task::Query(plan::plan(bound.rel, ctx.execution_paths().rewrites)), bound.columns)),
+        ast::Statement::Query(query) if statement.returns_row_ids => {
+            binder.bind_cursor_query(query).map(|bound| {
+                (Task::Query(sextant_planner::plan(bound.rel, ctx.execution_paths().rewrites)), bound.columns)
+            })
+        }
         tree => task::task(&mut binder, tree),
     })?;
     let locks = binder.table_locks.iter().chain(&binder.function_table_locks);

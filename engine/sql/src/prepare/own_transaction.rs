@@ -4,9 +4,9 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use sextant_parser::ast;
-use sextant_query::{Notice, OpenDatabase, ParsedStatement, SessionContext};
+use sextant_session::{Notice, OpenDatabase, ParsedStatement, SessionContext};
 use sextant_values::{SqlError, SqlResult};
-use sextant_volume::BoxFuture;
+use sextant_volume_interface::BoxFuture;
 
 use crate::ddl;
 use crate::ddl::{create_concurrently, drop_concurrently};

@@ -6,14 +6,14 @@ use std::time::Instant;
 use sextant_catalog::{CatalogSnapshot, Language, ObjectAddress, PrivilegeSet};
 use sextant_executor::explain::{Explain, ExplainTarget};
 use sextant_executor::{InsteadOfPlan, ModifyTable};
+use sextant_expr::RoutineCall;
 use sextant_parser::ast;
+use sextant_planner::Plan;
 use sextant_query::bind::{Binder, BoundInsteadOfDml};
-use sextant_query::expr::RoutineCall;
-use sextant_query::parse::explain::ExplainOptions;
-use sextant_query::plan::Plan;
-use sextant_query::routine_body::ParsedBody;
-use sextant_query::session::debug_switches::RewriteMode;
-use sextant_query::{Column, SessionContext, plan};
+use sextant_session::parse::explain::ExplainOptions;
+use sextant_session::routine_body::ParsedBody;
+use sextant_session::session::debug_switches::RewriteMode;
+use sextant_session::{Column, SessionContext};
 use sextant_values::{SqlError, SqlResult, sqlstate};
 
 use super::rule_steps::RuleSteps;
@@ -47,7 +47,7 @@ pub(super) fn task(binder: &mut Binder<'_>, tree: &ast::Statement) -> SqlResult<
     Ok(match tree {
         ast::Statement::Query(query) => {
             let bound = binder.bind_client_query(query)?;
-            (Task::Query(plan::plan(bound.rel, rewrites)), bound.columns)
+            (Task::Query(sextant_planner::plan(bound.rel, rewrites)), bound.columns)
         }
         ast::Statement::Insert(insert) => {
             if let Some(bound) = binder.bind_instead_of_insert(insert)? {

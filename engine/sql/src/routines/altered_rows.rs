@@ -3,8 +3,7 @@
 use std::sync::Arc;
 
 use sextant_catalog::{CatalogSnapshot, NameResolver};
-use sextant_query::ParsedStatement;
-use sextant_query::bind::Variables;
+use sextant_session::{ParsedStatement, Variables};
 use sextant_values::{Datum, RowShape, SqlResult, SqlType, TypeCatalog};
 
 use super::frame::{Slot, SlotType};

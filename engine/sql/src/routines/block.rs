@@ -5,10 +5,10 @@
 use std::sync::Arc;
 
 use sextant_parser::plpgsql::{Block, Declaration, DeclarationKind, Handler, Statement};
-use sextant_query::NotifyChannels;
-use sextant_query::session::changed_settings::SettingsSavepoint;
+use sextant_session::NotifyChannels;
+use sextant_session::session::changed_settings::SettingsSavepoint;
 use sextant_values::{Datum, SqlError, SqlResult, SqlType, sqlstate};
-use sextant_volume::BoxFuture;
+use sextant_volume_interface::BoxFuture;
 
 use super::conditions::catches;
 use super::frame::{BoundCursor, Slot, SlotType};

@@ -7,7 +7,7 @@ use sextant_catalog::RoutineInfo;
 use sextant_parser::ast::{ColumnTarget, IndirectionStep};
 use sextant_parser::plpgsql::{Block, DeclarationKind, Function, Statement, StatementKind as K};
 use sextant_query::bind::unknown_variable_error;
-use sextant_query::routine_body::{BodyKind, ParsedBody, parse_body, parse_plpgsql_block};
+use sextant_session::routine_body::{BodyKind, ParsedBody, parse_body, parse_plpgsql_block};
 use sextant_values::{SqlError, SqlResult, oids, sqlstate};
 
 /// The variable names in one scope, each with a flag that is true for constants.

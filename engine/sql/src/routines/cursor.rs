@@ -4,7 +4,7 @@ use std::sync::Arc;
 
 use sextant_parser::ast::{self, ColumnTarget, FetchDirection, SourcePosition};
 use sextant_parser::plpgsql::{CursorSource, Direction, SqlFragment, Statement};
-use sextant_query::CursorOptions;
+use sextant_session::CursorOptions;
 use sextant_values::{Datum, SqlError, SqlResult, SqlType, sqlstate};
 
 use super::frame::{BoundCursor, Slot, SlotType};

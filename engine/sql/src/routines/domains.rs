@@ -3,8 +3,8 @@
 use std::sync::Arc;
 
 use sextant_catalog::{DeclaredType, FIRST_USER_OID, LookupRecorder};
-use sextant_query::Column;
-use sextant_query::expr::DomainConstraints;
+use sextant_expr::DomainConstraints;
+use sextant_session::Column;
 use sextant_values::{Datum, SqlResult, SqlType};
 
 use super::frame::SlotType;

@@ -7,14 +7,11 @@ use std::sync::Arc;
 
 use sextant_catalog::{CatalogSnapshot, DeclaredType, LookupRecorder, PlanValidity, RowBatch};
 use sextant_executor::ExecCx;
+use sextant_expr::Expr;
 use sextant_parser::ast::{ColumnTarget, IndirectionStep, Statement};
 use sextant_parser::plpgsql::{DataType, SqlFragment};
-use sextant_query::bind::{
-    Binder, TypedExpr, VariableUse, Variables, resolve_assignment_target, unassigned_record_error,
-};
-use sextant_query::expr::Expr;
-use sextant_query::parse::parse;
-use sextant_query::{SessionContext, SessionInfo};
+use sextant_query::bind::{Binder, TypedExpr, resolve_assignment_target, unassigned_record_error};
+use sextant_session::{SessionContext, SessionInfo, VariableUse, Variables, parse};
 use sextant_values::cast::Context;
 use sextant_values::functions::Volatility;
 use sextant_values::{

@@ -2,11 +2,11 @@
 
 use std::sync::Arc;
 
+use sextant_expr::DomainConstraints;
 use sextant_parser::plpgsql::{DataType, SqlFragment, VariableConflict};
-use sextant_query::bind::{
-    TransitionTable, ValueDomain, VariableNames, VariableType, VariableUse, Variables,
+use sextant_session::{
+    TransitionTable, ValueDomain, VariableScope as VariableNames, VariableType, VariableUse, Variables,
 };
-use sextant_query::expr::DomainConstraints;
 use sextant_values::{Datum, RowShape, SqlError, SqlResult, SqlType, sqlstate};
 
 /// The declared type of a PL/pgSQL variable.

@@ -2,7 +2,7 @@
 
 use sextant_catalog::{Language, RoutineBody, RoutineInfo, TriggerEventSet, TriggerFiringTime};
 use sextant_executor::routines::TriggerCall;
-use sextant_query::SessionContext;
+use sextant_session::SessionContext;
 use sextant_values::{Datum, SqlError, SqlResult, SqlType, oids, sqlstate};
 
 use super::evaluate::coerce_value;

@@ -4,7 +4,7 @@ use std::sync::Arc;
 
 use sextant_parser::ast::{ColumnTarget, FetchDirection};
 use sextant_parser::plpgsql::{SqlFragment, Statement, StatementKind as K};
-use sextant_query::CursorOptions;
+use sextant_session::CursorOptions;
 use sextant_tables::yielding;
 use sextant_values::{Array, Datum, RowShape, SqlError, SqlResult, SqlType, sqlstate};
 

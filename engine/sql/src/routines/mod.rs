@@ -57,13 +57,13 @@ use std::sync::Arc;
 pub(crate) use check::{check_body, checked_block};
 use sextant_executor::routines::{Routines, TriggerCall};
 use sextant_executor::{ExecCx, ReturnedRows};
-use sextant_query::expr::Callee;
-use sextant_query::routine_body::ParsedBody;
-pub(crate) use sextant_query::session::changed_settings::apply_routine_search_path;
-use sextant_query::{CursorInfo, OpenDatabase, SessionContext};
+use sextant_expr::Callee;
+use sextant_session::routine_body::ParsedBody;
+pub(crate) use sextant_session::session::changed_settings::apply_routine_search_path;
+use sextant_session::{CursorInfo, OpenDatabase, SessionContext};
 use sextant_tables::txn::{Snapshot, Transaction};
 use sextant_values::{Datum, RowShape, SqlError, SqlResult, sqlstate};
-use sextant_volume::BoxFuture;
+use sextant_volume_interface::BoxFuture;
 pub(crate) use sql::check_result;
 pub(crate) use trigger::fire_event;
 

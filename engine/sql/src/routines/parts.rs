@@ -2,11 +2,11 @@
 
 use std::sync::Arc;
 
+use sextant_expr::Expr;
 use sextant_parser::ast;
 use sextant_parser::ast::{ExprKind, IndirectionStep, Literal, Subscript};
-use sextant_query::bind::{TypedExpr, VariableUse};
-use sextant_query::expr::Expr;
-use sextant_query::parse::parse;
+use sextant_query::bind::TypedExpr;
+use sextant_session::{VariableUse, parse};
 use sextant_values::{Datum, SqlError, SqlResult, SqlType};
 
 use super::runner::Runner;

@@ -6,9 +6,8 @@ use std::sync::Arc;
 
 use parking_lot::Mutex;
 use sextant_catalog::{CatalogSnapshot, PlanValidity};
-use sextant_query::bind::{VariableType, VariableUse};
-use sextant_query::expr::Expr;
-use sextant_query::{SessionContext, SessionInfo};
+use sextant_expr::Expr;
+use sextant_session::{SessionContext, SessionInfo, VariableType, VariableUse};
 use sextant_values::SqlType;
 
 use super::frame::SlotType;

@@ -2,11 +2,10 @@
 
 use std::sync::Arc;
 
-use crate::set_constraints;
 use sextant_parser::plpgsql::{Into, SqlFragment};
-use sextant_query::bind::VariableUse;
-use sextant_query::parse::parse;
-use sextant_query::{Column, ParsedStatement, ReindexObjectKind, StatementKind, checkpoint};
+use sextant_session::{
+    Column, ParsedStatement, ReindexObjectKind, StatementKind, VariableUse, checkpoint, parse,
+};
 use sextant_values::{Datum, RowField, RowShape, SqlError, SqlResult, sqlstate};
 
 use super::cursor::current_of;
@@ -15,7 +14,7 @@ use super::runner::Runner;
 use super::session_objects::Runnable;
 use super::{procedure, refused};
 use crate::prepare::{Execution, execute, prepare};
-use crate::{PreparedPlan, cursors, reindex, vacuum};
+use crate::{PreparedPlan, cursors, reindex, set_constraints, vacuum};
 
 /// Returns the record type of a result with these columns.
 pub(super) fn shape_of(columns: &[Column]) -> Arc<RowShape> {

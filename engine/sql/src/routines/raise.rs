@@ -2,7 +2,7 @@
 
 use sextant_parser::ast::ColumnTarget;
 use sextant_parser::plpgsql::{Condition, Level, Raise, RaiseOption};
-use sextant_query::Notice;
+use sextant_session::Notice;
 use sextant_values::{Datum, SqlError, SqlResult, SqlType, sqlstate};
 
 use super::conditions::code_of;

@@ -2,17 +2,16 @@
 
 use std::sync::Arc;
 
-use crate::replication_functions;
 use sextant_catalog::{
     DeclaredType, NameResolver, ObjectAddress, ReplicationFunction, RoutineInfo, RowBatch, signature,
 };
 use sextant_executor::modify::bulk_insert;
 use sextant_executor::{ExecCx, ReturnedRows, ReturnedRowsBuilder};
+use sextant_expr::{Callee, InputCollation};
 use sextant_parser::plpgsql::VariableConflict;
-use sextant_query::expr::{Callee, InputCollation};
-use sextant_query::routine_body::{BodyKind, ParsedBody, parsed_body};
-use sextant_query::session::changed_settings::{SavedSettings, apply_routine_settings};
-use sextant_query::{OpenDatabase, SessionContext};
+use sextant_session::routine_body::{BodyKind, ParsedBody, parsed_body};
+use sextant_session::session::changed_settings::{SavedSettings, apply_routine_settings};
+use sextant_session::{OpenDatabase, SessionContext};
 use sextant_tables::txn::{Snapshot, Transaction};
 use sextant_values::functions::Volatility;
 use sextant_values::{Datum, RowShape, SqlError, SqlResult, SqlType, TypeCatalog, oids, sqlstate};
@@ -21,8 +20,8 @@ use super::altered_rows::RowCatalogs;
 use super::evaluate::coerce_value;
 use super::frame::{Frame, Slot, SlotType};
 use super::statement::Flow;
-use crate::check;
 use crate::routines::plain_cx;
+use crate::{check, replication_functions};
 
 /// The result of a routine call.
 #[derive(Default)]
@@ -244,7 +243,7 @@ impl<'a> Runner<'a> {
                 self.result_spec.outputs.push(place);
             }
         }
-        if sextant_query::bind::is_polymorphic(routine.result.ty) && routine.outputs().count() == 0 {
+        if sextant_session::is_polymorphic(routine.result.ty) && routine.outputs().count() == 0 {
             let holds = self.with_input_collation(self.slot_type_for(callee.result_type));
             self.frame.declare(Slot::new("$0", holds, Datum::Null));
         }

@@ -4,8 +4,7 @@
 use std::sync::Arc;
 
 use sextant_parser::ast::TypeName;
-use sextant_query::parse::parse;
-use sextant_query::{CursorOptions, NestedExecute, ParsedStatement, PreparedInfo, StatementKind};
+use sextant_session::{CursorOptions, NestedExecute, ParsedStatement, PreparedInfo, StatementKind, parse};
 use sextant_values::{Datum, SqlError, SqlResult, SqlType, now_micros, sqlstate};
 
 use super::runner::Runner;

@@ -1,7 +1,7 @@
 //! Tracks changes of settings while a routine runs.
 
-use sextant_query::SessionSettings;
-use sextant_query::session::changed_settings::{apply_setting_changes, tracked_settings};
+use sextant_session::SessionSettings;
+use sextant_session::session::changed_settings::{apply_setting_changes, tracked_settings};
 use sextant_values::SqlResult;
 
 use super::runner::Runner;

@@ -3,9 +3,8 @@
 use std::sync::Arc;
 
 use sextant_catalog::{NameResolver, RoutineInfo, RowBatch};
-use sextant_query::bind::Variables;
-use sextant_query::expr::Callee;
-use sextant_query::{Column, ParsedStatement, StatementKind};
+use sextant_expr::Callee;
+use sextant_session::{Column, ParsedStatement, StatementKind, Variables};
 use sextant_values::{Datum, RowShape, SqlError, SqlResult, SqlType, TypeCatalog, oids, sqlstate};
 
 use super::domains::FieldRules;

@@ -5,7 +5,7 @@ use std::sync::Arc;
 use sextant_parser::plpgsql::{SqlFragment, Statement, StatementKind as K};
 use sextant_tables::yielding;
 use sextant_values::{Datum, Record, RowShape, SqlError, SqlResult, SqlType, oids, sqlstate};
-use sextant_volume::BoxFuture;
+use sextant_volume_interface::BoxFuture;
 
 use super::queries::{shape_of, within_statement};
 use super::runner::Runner;

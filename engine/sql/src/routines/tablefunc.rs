@@ -5,8 +5,7 @@
 use std::collections::{HashMap, HashSet, VecDeque};
 use std::sync::Arc;
 
-use sextant_query::StatementKind;
-use sextant_query::parse::parse;
+use sextant_session::{StatementKind, parse};
 use sextant_tables::yielding;
 use sextant_values::{Datum, RowShape, SqlError, SqlResult, SqlType, decode_text, oids, sqlstate, to_text};
 

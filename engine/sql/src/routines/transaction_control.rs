@@ -3,7 +3,7 @@
 //! The session's transaction ends, and the statement continues in a new one. This is allowed only in a standalone statement, not
 //! inside a transaction block, a function, or a block with an EXCEPTION clause.
 
-use sextant_query::TransactionModes;
+use sextant_session::TransactionModes;
 use sextant_values::{SqlError, SqlResult, sqlstate};
 
 use super::runner::Runner;

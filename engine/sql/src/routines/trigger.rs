@@ -6,9 +6,9 @@ use sextant_catalog::{CatalogEvent, RoutineInfo, TriggerFiringTime, signature};
 use sextant_executor::ExecCx;
 use sextant_executor::modify::bulk_insert;
 use sextant_executor::routines::TriggerCall;
-use sextant_query::routine_body::{BodyKind, parsed_body};
+use sextant_session::routine_body::{BodyKind, parsed_body};
 use sextant_values::{Array, Datum, SqlError, SqlResult, SqlType, sqlstate};
-use sextant_volume::BoxFuture;
+use sextant_volume_interface::BoxFuture;
 
 use super::frame::{Slot, SlotType};
 use super::runner::{ResultSpec, Runner, apply_role_and_settings};

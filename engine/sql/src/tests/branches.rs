@@ -3,7 +3,7 @@
 use sextant_pages::space::copy_origin_pages;
 use sextant_redo::PageId;
 use sextant_tables::txn::Isolation;
-use sextant_volume::memory::MemoryStore;
+use sextant_volume_interface::memory::MemoryStore;
 
 use super::{Client, open};
 

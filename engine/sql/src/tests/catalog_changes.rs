@@ -6,7 +6,7 @@ use std::sync::Arc;
 
 use sextant_tables::txn::Isolation;
 use sextant_values::Datum;
-use sextant_volume::memory::MemoryStore;
+use sextant_volume_interface::memory::MemoryStore;
 
 use super::{Client, fresh, open};
 use crate::{PreparedPlan, drop_temporary_tables};

@@ -56,7 +56,7 @@ use std::sync::Arc;
 use bytes::BytesMut;
 use sextant_tables::txn::{Isolation, Transaction};
 use sextant_values::{Datum, SqlError, SqlResult, encode_text};
-use sextant_volume::memory::MemoryStore;
+use sextant_volume_interface::memory::MemoryStore;
 
 use super::*;
 

@@ -1,7 +1,7 @@
 //! Tests of privileges that the SQL test files cannot cover: durability, and the effect on cached plans.
 
 use sextant_tables::txn::Isolation;
-use sextant_volume::memory::MemoryStore;
+use sextant_volume_interface::memory::MemoryStore;
 
 use super::{Client, fresh, open};
 

@@ -3,7 +3,7 @@
 use std::any::Any;
 
 use sextant_redo::Lsn;
-use sextant_volume::BoxFuture;
+use sextant_volume_interface::BoxFuture;
 
 use super::{TxId, TxnError};
 

@@ -2,7 +2,7 @@
 
 use sextant_pages::buffer::StorageError;
 use sextant_values::SqlError;
-use sextant_volume::VolumeError;
+use sextant_volume_interface::VolumeError;
 
 use crate::txn::TxId;
 

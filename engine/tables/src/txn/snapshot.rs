@@ -8,7 +8,7 @@ use std::sync::Arc;
 
 use parking_lot::Mutex;
 use sextant_redo::Lsn;
-use sextant_volume::LogStore;
+use sextant_volume_interface::LogStore;
 
 use super::{OwnTxIds, SsiHandle};
 
@@ -95,7 +95,7 @@ impl Snapshots {
 #[cfg(test)]
 mod tests {
     use sextant_redo::PageId;
-    use sextant_volume::memory::MemoryStore;
+    use sextant_volume_interface::memory::MemoryStore;
 
     use super::*;
 

@@ -7,7 +7,7 @@ use std::time::Duration;
 
 use sextant_pages::btree::Tree;
 use sextant_redo::Lsn;
-use sextant_volume::OpenTransaction;
+use sextant_volume_interface::OpenTransaction;
 
 use super::active::{ActiveTxn, CommitLogStatus};
 use super::in_flight;

@@ -5,10 +5,11 @@ use std::collections::{BTreeMap, BTreeSet, VecDeque};
 
 use bytes::{BufMut, Bytes};
 use sextant_node::router_protocol::{BLOCK, BlockReport, RECEIPT, ReceiptReport};
+use sextant_pgwire::packet::{self, HEADER, message, put_text};
 
 use super::script::{Op, bare};
 use crate::conversation::{FAILED, IDLE, IN_BLOCK, Link};
-use crate::packet::{self, ENGINE_ENDS, HEADER, message, put_text};
+use crate::errors::ENGINE_ENDS;
 
 /// The durable state, and the clock that starts a fault.
 #[derive(Default)]

@@ -2,12 +2,13 @@
 
 use bytes::Bytes;
 use sextant_node::router_protocol::{BLOCK, BlockReport, ReceiptReport};
+use sextant_pgwire::packet::{HEADER, query};
 
 use super::engine::error;
 use super::script::{bare, extended};
 use super::{movable_session, pool_is_full, shown, split};
 use crate::conversation::{Answer, Conversation, FAILED, IDLE, IN_BLOCK, Link, Relay, Step};
-use crate::packet::{ENGINE_ENDS, HEADER, query};
+use crate::errors::ENGINE_ENDS;
 
 const KILLED: Link = Link { volume: Some(1), receipt: ReceiptReport::Id(1) };
 const STOPPED: Link = Link { volume: Some(1), receipt: ReceiptReport::Unused };

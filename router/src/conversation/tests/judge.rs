@@ -3,9 +3,9 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use bytes::Bytes;
+use sextant_pgwire::packet::{self, HEADER};
 
 use super::script::{Op, Request, Script};
-use crate::packet::{self, HEADER};
 
 /// What a client concludes from its replies, by PostgreSQL's rules.
 #[derive(Default)]

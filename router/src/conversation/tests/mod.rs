@@ -10,12 +10,13 @@ use std::collections::{BTreeSet, VecDeque};
 
 use bytes::Bytes;
 use fastrand::Rng;
+use sextant_pgwire::packet::{self, HEADER};
 
 use self::engine::{Engine, Volume};
 use self::judge::{check, judge};
 use self::script::{Op, Script, bare};
 use super::{Answer, Conversation, Question, Relay, Step};
-use crate::packet::{self, HEADER, RouterError};
+use crate::errors::RouterError;
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 enum Fault {

@@ -2,8 +2,7 @@
 
 use bytes::{BufMut, Bytes};
 use fastrand::Rng;
-
-use crate::packet::{self, message, put_text};
+use sextant_pgwire::packet::{self, message, put_text};
 
 /// A statement. Each number is a row that only this statement inserts.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]

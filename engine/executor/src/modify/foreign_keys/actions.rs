@@ -4,9 +4,9 @@ use std::sync::Arc;
 
 use sextant_catalog::{ForeignAction, ForeignKeyInfo, TableInfo, TriggerEventSet, stored};
 use sextant_query::bind::{ForeignKeyGraph, ForeignKeyLink, TableForeignKeys, are_key_compatible};
-use sextant_query::expr::cast::cast;
 use sextant_tables::table::{LockOutcome, RowId};
 use sextant_tables::txn::{LockWait, RowLock, Snapshot};
+use sextant_values::cast::cast;
 use sextant_values::{Datum, FormatContext, SqlError, SqlResult, coerce_length, sqlstate};
 
 use super::AfterEventQueue;

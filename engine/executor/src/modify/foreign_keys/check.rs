@@ -1,7 +1,8 @@
 //! Foreign key checks: that a referenced key exists, and that a removed key is no longer referenced.
 
 use sextant_catalog::{ForeignAction, TableInfo, stored};
-use sextant_query::bind::{ForeignKeyLink, RowLocking};
+use sextant_expr::rel::RowLocking;
+use sextant_query::bind::ForeignKeyLink;
 use sextant_tables::table::RowId;
 use sextant_tables::txn::{LockWait, RowLock, Snapshot, TxnError};
 use sextant_values::{Datum, FormatContext, SqlError, SqlResult, sqlstate, to_text};

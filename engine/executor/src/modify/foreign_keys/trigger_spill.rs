@@ -3,7 +3,7 @@
 
 use sextant_catalog::TriggerEventSet;
 use sextant_query::bind::ForeignKeyGraph;
-use sextant_query::{OpenDatabase, SessionContext};
+use sextant_session::{OpenDatabase, SessionContext};
 use sextant_values::{Array, Datum, SqlError, SqlResult, SqlType};
 
 use super::{AfterEvent, AfterEventQueue};

@@ -2,7 +2,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use sextant_volume::memory::MemoryStore;
+use sextant_volume_interface::memory::MemoryStore;
 
 use super::{fresh, put, random};
 use crate::btree::{RunEntry, RunFilter, max_run_log_bytes};

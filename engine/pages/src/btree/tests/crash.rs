@@ -2,8 +2,8 @@
 
 use std::collections::BTreeMap;
 
-use sextant_volume::LogStore;
-use sextant_volume::memory::MemoryStore;
+use sextant_volume_interface::LogStore;
+use sextant_volume_interface::memory::MemoryStore;
 
 use super::{fresh, put, random, remove};
 use crate::buffer::BufferPool;

@@ -6,7 +6,7 @@ use std::ops::Bound;
 use std::sync::Arc;
 use std::sync::atomic::Ordering;
 
-use sextant_volume::VolumeError;
+use sextant_volume_interface::VolumeError;
 
 use super::{Direction, Edit, Tree, fresh, get, random, scan};
 use crate::buffer::{BufferPool, StorageError};

@@ -1,6 +1,6 @@
 //! Tests maximum-length keys and values, emptied leaves and freed trees.
 
-use sextant_volume::memory::MemoryStore;
+use sextant_volume_interface::memory::MemoryStore;
 
 use super::{Edit, free_all, fresh, get, put, remove};
 use crate::btree::{MAX_KEY, Tree, max_value};

@@ -1,6 +1,6 @@
 //! Measures the log bytes that a change produces. Run with `--nocapture` to see the figures.
 
-use sextant_volume::memory::MemoryStore;
+use sextant_volume_interface::memory::MemoryStore;
 
 use super::{fresh, put, random, remove};
 use crate::btree::{RunFilter, max_run_log_bytes};

@@ -13,7 +13,7 @@ use std::ops::{Bound, ControlFlow};
 use std::sync::Arc;
 
 use sextant_redo::Lsn;
-use sextant_volume::LogStore;
+use sextant_volume_interface::LogStore;
 
 use super::{Direction, Edit, Resume, Tree};
 use crate::buffer::BufferPool;
@@ -25,9 +25,9 @@ macro_rules! answered {
     ($ask:expr) => {
         loop {
             match $ask.await {
-                Err(crate::buffer::StorageError::Volume(sextant_volume::VolumeError::Unreadable {
-                    ..
-                })) => {}
+                Err(crate::buffer::StorageError::Volume(
+                    sextant_volume_interface::VolumeError::Unreadable { .. },
+                )) => {}
                 result => break result.unwrap(),
             }
         }

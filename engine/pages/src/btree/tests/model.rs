@@ -5,7 +5,7 @@ use std::ops::Bound;
 use std::sync::atomic::Ordering;
 
 use proptest::prelude::*;
-use sextant_volume::memory::MemoryStore;
+use sextant_volume_interface::memory::MemoryStore;
 
 use super::{Direction, Edit, Tree, answered, fresh, get, put, remove, scan};
 use crate::btree::{RunFilter, max_run_log_bytes, max_value};

@@ -6,9 +6,9 @@ use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
 
 use sextant_redo::{Lsn, PAGE_SIZE};
-use sextant_volume::LogStore;
-use sextant_volume::follow::{ReorderBuffer, ReplicaStore};
-use sextant_volume::memory::MemoryStore;
+use sextant_volume_interface::LogStore;
+use sextant_volume_interface::follow::{ReorderBuffer, ReplicaStore};
+use sextant_volume_interface::memory::MemoryStore;
 
 use super::super::{Direction, Tree};
 use super::{fresh, put, random, remove, scan};

@@ -8,7 +8,7 @@ use std::sync::atomic::Ordering;
 use std::time::Duration;
 
 use sextant_redo::{Lsn, Page, PageId, page};
-use sextant_volume::{LogStore, VolumeError};
+use sextant_volume_interface::{LogStore, VolumeError};
 
 use super::{BufferPool, Step, StorageError};
 use crate::mtr::MiniTxn;

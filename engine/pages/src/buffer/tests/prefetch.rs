@@ -5,7 +5,7 @@ use std::sync::atomic::Ordering::Relaxed;
 use std::time::Duration;
 
 use sextant_redo::PageId;
-use sextant_volume::VolumeError;
+use sextant_volume_interface::VolumeError;
 
 use super::{byte, small, step};
 use crate::buffer::BufferPool;

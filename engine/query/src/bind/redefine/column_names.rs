@@ -6,11 +6,12 @@ use sextant_parser::ast::{
     JoinCondition, Query, QueryBody, Statement,
 };
 use sextant_parser::{Clause, Node, Walk, walk_expression};
+use sextant_session::parse::implied_column_name;
 use sextant_values::types::ROW_TYPE_OID_OFFSET;
 
 use super::{DefinitionEdit, DefinitionEditor};
 use crate::bind::operands::UNNOTED;
-use crate::bind::{DeparseNotes, implied_column_name, type_key};
+use crate::bind::{DeparseNotes, type_key};
 
 /// A column that is being renamed or added.
 struct NamedColumn<'e> {

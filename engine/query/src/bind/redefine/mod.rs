@@ -11,14 +11,14 @@ use std::sync::atomic::{AtomicBool, Ordering};
 use sextant_catalog::stored_expr::{self, BinderResolutions, body_statement_text, split_body_statement};
 use sextant_catalog::{CatalogSnapshot, PolicyCondition, TableInfo, ViewDefinition, ViewInfo};
 use sextant_parser::ast::{ConflictTarget, Expr, ExprKind, Literal, Query, QueryBody, Statement};
-use sextant_parser::{Node, Walk};
+use sextant_parser::{Node, TokenClass, Walk, truncate_identifier};
+use sextant_session::{OpenDatabase, SessionContext, Variables};
+use sextant_values::cast::Context;
 use sextant_values::{
     Array, Datum, EnumLabel, FormatContext, RowShape, SqlError, SqlResult, SqlType, to_text,
 };
 
-use super::{Binder, DeparseNotes, Variables};
-use crate::expr::cast::Context;
-use crate::{OpenDatabase, SessionContext};
+use super::{Binder, DeparseNotes};
 
 /// A change to apply to every stored definition that it affects.
 #[derive(Clone)]
@@ -254,9 +254,13 @@ impl<'a> DefinitionEditor<'a> {
             DefinitionEdit::PinCasts(_) => true,
             DefinitionEdit::BindNames => {
                 let is_routine = |word: &str| !self.catalog_before_edit.routines_named(word).is_empty();
-                // An operator is a routine whose name is its symbol.
-                sextant_parser::identifiers(text).iter().any(|word| word == "select" || is_routine(word))
-                    || sextant_parser::has_token(text, |token| is_routine(&text[token.range.clone()]))
+                let is_wanted = |name: &str| name == "select" || is_routine(truncate_identifier(name));
+                sextant_parser::has_token(text, |token| match token.class {
+                    TokenClass::Word if is_wanted(&token.value.to_ascii_lowercase()) => true,
+                    TokenClass::QuotedName if is_wanted(&token.value) => true,
+                    // An operator is a routine whose name is its symbol.
+                    _ => is_routine(&text[token.range.clone()]),
+                })
             }
         }
     }

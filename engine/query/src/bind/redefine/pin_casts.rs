@@ -5,13 +5,13 @@ use std::collections::HashMap;
 
 use sextant_catalog::CastInfo;
 use sextant_parser::Walk;
+use sextant_values::cast::Context;
 use sextant_values::oids;
 
 use super::DefinitionEditor;
 use crate::bind::DeparseNotes;
 use crate::bind::operands::{stored_type, wrap_operands};
 use crate::bind::user_cast::OpenCast;
-use crate::expr::cast::Context;
 
 /// How to rewrite a type conversion so that it does not depend on a user-defined cast.
 enum Pin {

@@ -8,7 +8,7 @@ use std::time::Duration;
 
 use sextant_catalog::{IndexInfo, TableInfo};
 use sextant_parser::ast::{CreateIndex, Drop, ObjectReference, Statement};
-use sextant_query::{Notice, OpenDatabase, SessionContext};
+use sextant_session::{Notice, OpenDatabase, SessionContext};
 use sextant_tables::txn::{Isolation, TableLock, Transaction};
 use sextant_values::{SqlError, SqlResult, sqlstate};
 

@@ -16,7 +16,7 @@ use sextant_catalog::{
 };
 use sextant_parser::ast;
 use sextant_parser::ast::ExprKind;
-use sextant_query::bind::{bound_column_name, implied_column_name};
+use sextant_session::parse::{bound_column_name, implied_column_name};
 use sextant_tables::txn::TableLock;
 use sextant_values::collation::DEFAULT_COLLATION;
 use sextant_values::key::KeyOrder;

@@ -5,11 +5,11 @@ use std::time::Duration;
 
 use sextant_catalog::{CatalogSnapshot, ObjectAddress, Relation, TableInfo};
 use sextant_query::bind::find_relation;
-use sextant_query::{Notice, OpenDatabase, ReindexObjectKind, ReindexSpec, SessionContext};
+use sextant_session::{Notice, OpenDatabase, ReindexObjectKind, ReindexSpec, SessionContext};
 use sextant_tables::stats::progress::as_reindex;
 use sextant_tables::txn::{TableLock, Transaction};
 use sextant_values::{SqlError, SqlResult, sqlstate};
-use sextant_volume::BoxFuture;
+use sextant_volume_interface::BoxFuture;
 
 use super::concurrent::begin;
 use crate::ddl::{Ddl, refuse_system, reindex_concurrently, undefined_schema};

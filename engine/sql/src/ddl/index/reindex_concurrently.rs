@@ -5,11 +5,11 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use sextant_catalog::{IndexInfo, NewIndex};
-use sextant_query::{Notice, OpenDatabase, ReindexSpec, SessionContext};
+use sextant_session::{Notice, OpenDatabase, ReindexSpec, SessionContext};
 use sextant_tables::stats::progress::as_reindex;
 use sextant_tables::txn::{Isolation, TableLock};
 use sextant_values::SqlResult;
-use sextant_volume::BoxFuture;
+use sextant_volume_interface::BoxFuture;
 
 use super::concurrent::{begin, complete_concurrent_build, current_table_and_index, drop_index_concurrently};
 use crate::ddl::Ddl;

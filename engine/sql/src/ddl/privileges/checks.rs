@@ -166,7 +166,7 @@ impl Ddl<'_> {
     }
 
     /// Fails with 42501 without the USAGE privilege on the types of a query's columns.
-    pub(crate) fn check_column_type_usage(&mut self, columns: &[sextant_query::Column]) -> SqlResult<()> {
+    pub(crate) fn check_column_type_usage(&mut self, columns: &[sextant_session::Column]) -> SqlResult<()> {
         let view = self.view();
         columns.iter().try_for_each(|column| {
             self.check_type_usage(view.user_type_info(column.ty.element().unwrap_or(column.ty)))

@@ -4,10 +4,10 @@ use sextant_catalog::{
     Acl, AclChange, AclObjectKind, INVALID_GRANT_OPERATION, Language, ObjectAddress, PUBLIC_GRANTEE,
     PrivilegeSet, Relation, operators,
 };
+use sextant_functions::procedures;
 use sextant_parser::ast::{Grant, GrantTarget, ObjectKind, ObjectName, ObjectReference, Privilege, RoleName};
 use sextant_query::bind::{find_type, undefined_table, undefined_type};
-use sextant_query::system::procedures;
-use sextant_query::{Notice, functions};
+use sextant_session::Notice;
 use sextant_tables::txn::TableLock;
 use sextant_values::{SqlError, SqlResult, sqlstate};
 
@@ -220,7 +220,7 @@ impl Ddl<'_> {
                 {
                     ObjectAddress::Routine(oid)
                 }
-                None if functions::exists(signature.name.name()) => {
+                None if sextant_functions::exists(signature.name.name()) => {
                     return Err(SqlError::unsupported("GRANT or REVOKE on built-in functions"));
                 }
                 None => return Err(self.missing_function(kind, signature)?),
@@ -257,7 +257,7 @@ impl Ddl<'_> {
     }
 
     fn relation_target(&mut self, kind: ObjectKind, name: &ObjectName) -> SqlResult<ObjectAddress> {
-        if sextant_query::system::find(name.schema(), name.name()).is_some() {
+        if sextant_system_views::find(name.schema(), name.name()).is_some() {
             return Err(SqlError::unsupported("GRANT or REVOKE on system catalogs and views"));
         }
         let found = self.find(name)?.ok_or_else(|| undefined_table(name))?;

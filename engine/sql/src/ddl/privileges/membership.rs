@@ -2,7 +2,7 @@
 
 use sextant_catalog::{INVALID_GRANT_OPERATION, Membership, ROLE_PG_DATABASE_OWNER, RoleInfo};
 use sextant_parser::ast::{GrantRole, RoleName};
-use sextant_query::Notice;
+use sextant_session::Notice;
 use sextant_values::{SqlError, SqlResult};
 
 use super::role::denied;

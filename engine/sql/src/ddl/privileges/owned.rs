@@ -8,9 +8,9 @@ use sextant_catalog::{
 };
 use sextant_executor::large_objects;
 use sextant_executor::large_objects::LargeObjectMetadata;
+use sextant_expr::LargeObjectOp;
 use sextant_parser::ast::{DropOwned, ReassignOwned, RoleName};
-use sextant_query::expr::LargeObjectOp;
-use sextant_query::{OpenDatabase, SessionContext};
+use sextant_session::{OpenDatabase, SessionContext};
 use sextant_tables::txn::{Isolation, Snapshot};
 use sextant_values::{SqlError, SqlResult, SqlType, TypeCatalog, sqlstate};
 

@@ -2,8 +2,8 @@
 
 use sextant_catalog::{ObjectAddress, PrivilegeSet, Relation, undefined_collation};
 use sextant_parser::ast::{ObjectKind, ObjectName, ObjectReference, RoleName, SetOwner};
-use sextant_query::Notice;
 use sextant_query::bind::{find_type, undefined_table, undefined_type};
+use sextant_session::Notice;
 use sextant_tables::txn::TableLock;
 use sextant_values::{SqlError, SqlResult, sqlstate};
 

@@ -4,7 +4,7 @@ use std::mem::discriminant;
 
 use sextant_catalog::{DependencyTarget, ObjectAddress, RoleInfo};
 use sextant_parser::ast::{AlterRole, CreateRole, DropRole, RoleName, RoleOption};
-use sextant_query::Notice;
+use sextant_session::Notice;
 use sextant_values::password::{SALT_BYTES, Verifier};
 use sextant_values::{Datum, SqlError, SqlResult, SqlType, decode_text, sqlstate};
 

@@ -2,9 +2,9 @@
 
 use sextant_catalog::{ObjectAddress, RoleSettingsKey};
 use sextant_parser::ast::{AlterRoleSet, SetValue, SetVariable};
-use sextant_query::SessionSettings;
-use sextant_query::database::sessions::undefined_database;
-use sextant_query::parse::setting_value;
+use sextant_session::SessionSettings;
+use sextant_session::database::sessions::undefined_database;
+use sextant_session::parse::setting_value;
 use sextant_values::SqlResult;
 
 use super::role::{denied, refuse_system_role};

@@ -5,8 +5,7 @@ use sextant_catalog::{
     RoutineBody, RoutineInfo, identifiers,
 };
 use sextant_parser::ast::{AggregateParameters, CreateAggregate, ObjectName, OptionValue, TypeName};
-use sextant_query::Notice;
-use sextant_query::bind::is_polymorphic;
+use sextant_session::{Notice, is_polymorphic};
 use sextant_values::functions::Volatility;
 use sextant_values::{SqlError, SqlResult, SqlType, TypeCategory, sqlstate};
 

@@ -4,9 +4,8 @@ use std::sync::Arc;
 
 use sextant_catalog::{CacheSlot, NameResolver, RoutineBody, RoutineInfo};
 use sextant_parser::ast::{Expr, FunctionBody, Query, QueryBody, Select, Statement, Target};
-use sextant_query::bind::Variables;
-use sextant_query::routine_body::{BodyKind, parsed_body};
-use sextant_query::{Notice, OpenDatabase, SessionContext, parse};
+use sextant_session::routine_body::{BodyKind, parsed_body};
+use sextant_session::{Notice, OpenDatabase, SessionContext, Variables, parse};
 use sextant_tables::txn::Transaction;
 use sextant_values::{SqlResult, SqlType, TypeCategory};
 

@@ -8,7 +8,7 @@ use sextant_catalog::{
     ParameterMode, RoutineBody, RoutineInfo, quote_if_needed,
 };
 use sextant_parser::ast::{CreateCast, TypeName};
-use sextant_query::Notice;
+use sextant_session::Notice;
 use sextant_values::functions::Volatility;
 use sextant_values::{SqlError, SqlResult, TypeCategory, oids, sqlstate};
 

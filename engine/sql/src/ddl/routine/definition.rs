@@ -4,11 +4,11 @@
 //! representative concrete types for the lookup.
 
 use sextant_catalog::{DeclaredType, stored_expr};
+use sextant_expr::Expr;
 use sextant_parser::ast::{
     Argument, Expr as Tree, ExprKind, FunctionCall, ObjectName, OptionValue, SourcePosition, TypeName,
 };
-use sextant_query::bind::is_polymorphic;
-use sextant_query::expr::Expr;
+use sextant_session::is_polymorphic;
 use sextant_values::functions::Volatility;
 use sextant_values::{SqlError, SqlResult, SqlType, oids, sqlstate};
 

@@ -19,8 +19,8 @@ use sextant_parser::ast::{
     AlterFunction, CreateFunction, FunctionBody, FunctionOption, FunctionParameter, FunctionResult,
     FunctionSignature, ObjectKind, SetValue, TypeName,
 };
-use sextant_query::parse::setting_value;
-use sextant_query::{Notice, SessionContext};
+use sextant_session::parse::setting_value;
+use sextant_session::{Notice, SessionContext};
 use sextant_values::functions::Volatility;
 use sextant_values::functions::resolve::can_infer_type;
 use sextant_values::{SqlError, SqlResult, SqlType, oids, sqlstate};

@@ -6,14 +6,14 @@ use sextant_catalog::{
     CacheSlot, Language, ObjectAddress, ObjectId, OperatorInfo, Parameter, ParameterMode, RoutineBody,
     RoutineInfo,
 };
+use sextant_functions::procedures::selectivity_estimators;
 use sextant_parser::ast;
 use sextant_parser::ast::{
     AlterOperator, CreateOperator, DefinitionOption, ObjectName, OperatorSignature, OptionValue,
     SourcePosition,
 };
-use sextant_query::Notice;
-use sextant_query::parse::boolean_option;
-use sextant_query::system::procedures::selectivity_estimators;
+use sextant_session::Notice;
+use sextant_session::parse::boolean_option;
 use sextant_values::{SqlError, SqlResult, SqlType, oids, sqlstate};
 
 use super::definition::{name_of, representative_type, type_of};

@@ -11,8 +11,8 @@ use sextant_client::{Connection, ConnectionMode, ConnectionOptions, SlotKind};
 use sextant_parser::ast::{
     AlterSubscription, CreateSubscription, Drop, ListChange, ObjectKind, Statement, SubscriptionChange,
 };
-use sextant_query::{Notice, OpenDatabase};
 use sextant_redo::Lsn;
+use sextant_session::{Notice, OpenDatabase};
 use sextant_tables::txn::{RowLock, TableLock};
 use sextant_values::lsn::format_lsn;
 use sextant_values::{SqlError, SqlResult, sqlstate};

@@ -3,18 +3,17 @@
 use std::sync::Arc;
 
 use sextant_catalog::{Relation, TableInfo};
+use sextant_expr::Expr;
 use sextant_parser::ast::{
     AlterTable, AlterTableAction as Action, ObjectKind, ObjectName, TableConstraint, TableConstraintKind,
 };
-use sextant_query::Notice;
-use sextant_query::expr::Expr;
+use sextant_session::Notice;
 use sextant_tables::table::{RowBatch, TableScan};
 use sextant_tables::txn::TableLock;
 use sextant_values::{SqlError, SqlResult, sqlstate};
 
 use super::create::{no_key_column, refuse_storage, several_primary_keys, table_key};
 use super::foreign_key::ForeignKeySpec;
-
 use super::partition::name_of;
 use crate::ddl::Ddl;
 use crate::ddl::object::{kind_accepts, wrong_kind_error};

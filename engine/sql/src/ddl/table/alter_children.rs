@@ -8,10 +8,10 @@ use sextant_parser::ast::{
     AlterTableAction as Action, ColumnConstraint, ColumnConstraintKind, ColumnDefinition, ConstraintTiming,
     ObjectName, TableConstraint, TableConstraintKind,
 };
-use sextant_query::Notice;
+use sextant_session::Notice;
 use sextant_tables::txn::TableLock;
 use sextant_values::{SqlError, SqlResult, sqlstate};
-use sextant_volume::BoxFuture;
+use sextant_volume_interface::BoxFuture;
 
 use super::create::serial;
 use super::partition::name_of;
@@ -189,7 +189,7 @@ impl Ddl<'_> {
                             "ONLY is ignored: a foreign key on \"{}\" applies to all its partitions",
                             table.name
                         );
-                        self.notices.push(sextant_query::Notice::warning(message));
+                        self.notices.push(sextant_session::Notice::warning(message));
                     }
                     self.apply_alter_action(name, action).await?;
                     return self.add_newest_foreign_key_to_partitions(table.oid).await;

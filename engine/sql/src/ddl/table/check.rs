@@ -3,11 +3,11 @@
 
 use std::sync::Arc;
 
-use sextant_catalog::{TableInfo, identifiers, stored};
+use sextant_catalog::{ObjectId, TableInfo, identifiers, stored};
 use sextant_executor::enforce_check_constraints;
 use sextant_parser::ast;
-use sextant_query::Notice;
 use sextant_query::bind::BoundCheck;
+use sextant_session::Notice;
 use sextant_tables::table::{RowBatch, TableScan};
 use sextant_tables::txn::TableLock;
 use sextant_values::{SqlError, SqlResult, sqlstate};
@@ -15,7 +15,6 @@ use sextant_values::{SqlError, SqlResult, sqlstate};
 use crate::ddl::Ddl;
 use crate::ddl::cascade::DropBehavior;
 use crate::routines::plain_cx;
-use sextant_catalog::ObjectId;
 
 impl Ddl<'_> {
     /// Adds a CHECK constraint to a locked or new table. If `valid` is set, fails with 23514 when an existing row violates it.

@@ -5,11 +5,10 @@ use std::sync::Arc;
 
 use sextant_catalog::{AccessMethod, IndexInfo, KeySource, ObjectAddress, Relation, TableInfo};
 use sextant_executor::{ExecCx, Node, SubplanCache};
+use sextant_expr::immutable::index_expr_tree;
+use sextant_expr::rel::Rel;
+use sextant_expr::{Expr, SortKey};
 use sextant_parser::ast::{Cluster, ObjectName, SourcePosition};
-use sextant_query::bind::{Rel, SortKey};
-use sextant_query::expr::Expr;
-use sextant_query::expr::immutable::index_expr_tree;
-use sextant_query::plan;
 use sextant_tables::table::RowId;
 use sextant_tables::txn::TableLock;
 use sextant_values::{SqlError, SqlResult, sqlstate};
@@ -74,7 +73,7 @@ impl Ddl<'_> {
             SortKey { expr, ty: part.ty, order: part.order }
         });
         let sorted = Rel::Sort(Box::new(rows), keys.collect());
-        let plan = plan::plan(
+        let plan = sextant_planner::plan(
             Rel::Project(Box::new(sorted), vec![Expr::Column(table.columns.len())]),
             self.ctx.execution_paths().rewrites,
         );

@@ -10,7 +10,7 @@ use sextant_catalog::stored_expr::BinderResolutions;
 use sextant_catalog::{ColumnInfo, NewColumn, TableInfo, stored_expr};
 use sextant_parser::ast;
 use sextant_parser::ast::ObjectName;
-use sextant_query::Notice;
+use sextant_session::Notice;
 use sextant_tables::table::{RowBatch, TableScan};
 use sextant_tables::txn::TableLock;
 use sextant_values::{Datum, SqlError, SqlResult, sqlstate};

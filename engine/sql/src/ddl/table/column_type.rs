@@ -5,10 +5,10 @@ use std::sync::Arc;
 use sextant_catalog::{
     CatalogSnapshot, ColumnInfo, IndexColumn, IndexInfo, OperatorClass, TableInfo, stored_expr,
 };
+use sextant_expr::Expr;
 use sextant_parser::ast;
 use sextant_parser::ast::{AlterTableAction as Action, ObjectName};
 use sextant_query::bind::ResolvedType;
-use sextant_query::expr::Expr;
 use sextant_tables::txn::TableLock;
 use sextant_values::collation::DEFAULT_COLLATION;
 use sextant_values::{SqlError, SqlResult, sqlstate};

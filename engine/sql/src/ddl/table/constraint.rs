@@ -4,7 +4,7 @@ use std::sync::Arc;
 
 use sextant_catalog::{IndexColumn, IndexInfo, TableInfo};
 use sextant_parser::ast::{ConstraintTiming, ObjectName, TableConstraint};
-use sextant_query::Notice;
+use sextant_session::Notice;
 use sextant_tables::txn::TableLock;
 use sextant_values::key::KeyOrder;
 use sextant_values::{SqlError, SqlResult, sqlstate};

@@ -13,8 +13,8 @@ use sextant_parser::ast::{
     ColumnConstraintKind as Kind, CreateTable, Expr, SequenceOption, TableConstraint, TableConstraintKind,
     TableElement, TypeName,
 };
-use sextant_query::Notice;
 use sextant_query::bind::{ResolvedType, is_system_column};
+use sextant_session::Notice;
 use sextant_tables::txn::TableLock;
 use sextant_values::{SqlError, SqlResult, SqlType, TypeCategory, oids, sqlstate};
 

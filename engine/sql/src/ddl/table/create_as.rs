@@ -7,10 +7,10 @@ use std::time::Instant;
 use sextant_catalog::{FIRST_USER_OID, NewColumn, NewTable, TableInfo, ViewInfo, ViewReference, relation};
 use sextant_executor::subquery::InitPlans;
 use sextant_executor::{ExecCx, Node, SubplanCache};
+use sextant_expr::rel::Rel;
 use sextant_parser::ast::{CreateTableAs, CreateTableSource, Persistence, Query};
-use sextant_query::bind::{Rel, ValueDomain};
-use sextant_query::{Column, plan};
 use sextant_resources::interruptible;
+use sextant_session::{Column, ValueDomain};
 use sextant_tables::txn::TableLock;
 use sextant_values::{SqlError, SqlResult, oids, sqlstate};
 
@@ -182,7 +182,7 @@ impl Ddl<'_> {
 
     /// Inserts the rows of a query into a table without maintaining its indexes. Returns the row count.
     pub(crate) async fn fill(&mut self, table: &TableInfo, source: BoundSource) -> SqlResult<u64> {
-        let plan = interruptible(|| plan::plan(source.rel, self.ctx.execution_paths().rewrites))?;
+        let plan = interruptible(|| sextant_planner::plan(source.rel, self.ctx.execution_paths().rewrites))?;
         let snapshot = self.txn.snapshot();
         let (log, began) = (PlanLog::begin(self.db, self.ctx), Instant::now());
         let watch = log.as_ref().and_then(|log| log.watch.as_ref());

@@ -8,9 +8,9 @@ use sextant_pages::buffer::PrefetchWindow;
 use sextant_parser::ast;
 use sextant_parser::ast::{ForeignKeyAction, ForeignKeyMatch, References};
 use sextant_query::bind::are_key_compatible;
-use sextant_query::expr::cast::{Context, context};
 use sextant_tables::table::{RowBatch, TableScan};
 use sextant_tables::txn::TableLock;
+use sextant_values::cast::{Context, context};
 use sextant_values::{Datum, SqlError, SqlResult, sqlstate};
 
 use super::check::name_of_constraint;

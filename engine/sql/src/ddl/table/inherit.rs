@@ -6,8 +6,8 @@ use std::sync::Arc;
 use sextant_catalog::stored_expr::{Renaming, rename};
 use sextant_catalog::{NewColumn, TableInfo};
 use sextant_parser::ast::ObjectName;
-use sextant_query::Notice;
 use sextant_query::bind::undefined_table;
+use sextant_session::Notice;
 use sextant_tables::txn::TableLock;
 use sextant_values::{SqlError, SqlResult, sqlstate};
 

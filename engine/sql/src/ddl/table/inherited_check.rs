@@ -6,7 +6,7 @@ use std::borrow::Cow;
 use sextant_catalog::stored_expr::{Renaming, parse_stored_expression, rename};
 use sextant_catalog::{CheckInfo, TableInfo};
 use sextant_parser::ast;
-use sextant_query::Notice;
+use sextant_session::Notice;
 use sextant_values::{SqlError, SqlResult, sqlstate};
 
 use super::create::NewTableParts;

@@ -9,9 +9,9 @@ use sextant_catalog::{
     AccessMethod, ForeignKeyInfo, IndexClauses, IndexColumn, KeyClauses, KeySource, NewForeignKey,
     PartitionBound, PartitionOf, Partitioning, RangeLimit, Strategy, TableInfo, compare_range_bounds, stored,
 };
+use sextant_expr::immutable::index_expr_tree;
 use sextant_parser::ast;
 use sextant_parser::ast::{ExprKind, ObjectName, SourcePosition};
-use sextant_query::expr::immutable::index_expr_tree;
 use sextant_tables::table::{RowBatch, TableScan};
 use sextant_tables::txn::TableLock;
 use sextant_values::{Datum, SqlError, SqlResult, SqlType, sqlstate};

@@ -12,7 +12,7 @@ use sextant_parser::ast::ObjectName;
 use sextant_query::bind::undefined_table;
 use sextant_tables::txn::TableLock;
 use sextant_values::{SqlError, SqlResult, sqlstate};
-use sextant_volume::BoxFuture;
+use sextant_volume_interface::BoxFuture;
 
 use crate::ddl::Ddl;
 use crate::ddl::index::KeySpec;

@@ -7,7 +7,7 @@ use std::sync::Arc;
 
 use sextant_catalog::{PartitionBound, PartitionOf, Partitioning, TableInfo};
 use sextant_parser::ast;
-use sextant_query::Notice;
+use sextant_session::Notice;
 use sextant_values::{Datum, SqlResult};
 
 use crate::ddl::Ddl;

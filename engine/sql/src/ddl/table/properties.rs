@@ -5,7 +5,7 @@ use sextant_catalog::{IndexInfo, Property, Relation, TableInfo, rows};
 use sextant_parser::ast::{
     CreateTable, DefinitionOption, ObjectName, Persistence, ReplicaIdentity, TableElement,
 };
-use sextant_query::Notice;
+use sextant_session::Notice;
 use sextant_tables::txn::TableLock;
 use sextant_values::{SqlError, SqlResult, sqlstate};
 

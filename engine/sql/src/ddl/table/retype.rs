@@ -7,8 +7,8 @@ use std::sync::Arc;
 
 use sextant_catalog::TableInfo;
 use sextant_catalog::stored_expr::parse_stored_expression;
+use sextant_expr::Expr;
 use sextant_query::bind::Scope;
-use sextant_query::expr::Expr;
 use sextant_values::{Datum, SqlResult, SqlType, oids};
 
 use crate::ddl::Ddl;

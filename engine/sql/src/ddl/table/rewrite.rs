@@ -8,8 +8,8 @@ use std::sync::Arc;
 
 use sextant_catalog::{TableInfo, relation, stored, validate_exclusion};
 use sextant_executor::enforce_check_constraints;
+use sextant_expr::Expr;
 use sextant_query::bind::RowConstraints;
-use sextant_query::expr::Expr;
 use sextant_tables::table::{RowBatch, RowId, RowVersionScan, TableScan};
 use sextant_values::{Datum, SqlResult};
 

@@ -10,11 +10,11 @@ use sextant_catalog::{
     BOOTSTRAP_SUPERUSER_OID, ObjectId, PrivilegeSet, TEMP_SCHEMA_PREFIX, TableInfo, is_temporary,
 };
 use sextant_parser::ast::{CreateView, ObjectName, OnCommit, Persistence, Query};
-use sextant_query::{Notice, OpenDatabase, SessionContext};
+use sextant_session::{Notice, OpenDatabase, SessionContext};
 use sextant_tables::table::{RowBatch, TableScan};
 use sextant_tables::txn::{Isolation, Transaction};
 use sextant_values::{SqlError, SqlResult, sqlstate};
-use sextant_volume::BoxFuture;
+use sextant_volume_interface::BoxFuture;
 
 use crate::ddl::Ddl;
 use crate::ddl::cascade::DropBehavior;

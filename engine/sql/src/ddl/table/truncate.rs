@@ -5,8 +5,8 @@ use std::sync::Arc;
 use sextant_catalog::{ObjectAddress, TableInfo, TriggerEventSet, TriggerFiringTime};
 use sextant_executor::FireTriggers;
 use sextant_parser::ast::Truncate;
-use sextant_query::Notice;
 use sextant_query::bind::undefined_table;
+use sextant_session::Notice;
 use sextant_tables::txn::TableLock;
 use sextant_values::{SqlError, SqlResult, sqlstate};
 

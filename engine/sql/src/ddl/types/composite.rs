@@ -2,11 +2,11 @@
 
 use std::sync::Arc;
 
-use sextant_catalog::{ColumnInfo, TableInfo, TypeInfo, TypeKind};
+use sextant_catalog::{ColumnInfo, ObjectId, TableInfo, TypeInfo, TypeKind};
+use sextant_expr::Expr;
 use sextant_parser::ast::{AlterCompositeType, AttributeChange, ColumnDeclaration, ObjectName};
-use sextant_query::Notice;
 use sextant_query::bind::{DefinitionEdit, undefined_type};
-use sextant_query::expr::Expr;
+use sextant_session::Notice;
 use sextant_tables::txn::TableLock;
 use sextant_values::{Datum, SqlError, SqlResult, sqlstate};
 
@@ -14,7 +14,6 @@ use crate::ddl::Ddl;
 use crate::ddl::cascade::DropBehavior;
 use crate::ddl::table::create::duplicate_column_error;
 use crate::ddl::table::partition::{name_of, refuse_partition_key_column};
-use sextant_catalog::ObjectId;
 
 impl Ddl<'_> {
     pub(crate) async fn create_composite(

@@ -5,12 +5,12 @@ use std::sync::Arc;
 use sextant_catalog::{
     ColumnInfo, DomainCheck, DomainInfo, TableInfo, TypeInfo, TypeKind, identifiers, stored, stored_expr,
 };
+use sextant_expr::Expr;
 use sextant_parser::ast::{
     AlterDomain, ColumnConstraintKind as Kind, CreateDomain, DomainChange, Expr as Tree, ObjectName,
     TableConstraintKind,
 };
 use sextant_query::bind::undefined_type;
-use sextant_query::expr::Expr;
 use sextant_tables::table::{RowBatch, TableScan};
 use sextant_tables::txn::TableLock;
 use sextant_values::types::ROW_TYPE_OID_OFFSET;

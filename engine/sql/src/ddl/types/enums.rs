@@ -4,8 +4,8 @@ use std::sync::Arc;
 
 use sextant_catalog::{ObjectAddress, PG_CATALOG, TypeInfo, TypeKind};
 use sextant_parser::ast::{AlterEnum, CreateType, EnumChange, ObjectName, TypeDefinition};
-use sextant_query::Notice;
 use sextant_query::bind::{find_type, undefined_type};
+use sextant_session::Notice;
 use sextant_tables::txn::TableLock;
 use sextant_values::types::ROW_TYPE_OID_OFFSET;
 use sextant_values::{EnumLabel, EnumType, SqlError, SqlResult, order_key, sqlstate};

@@ -2,7 +2,7 @@
 
 use std::sync::Arc;
 
-use sextant_volume::memory::MemoryStore;
+use sextant_volume_interface::memory::MemoryStore;
 
 use super::schema::Schema;
 use crate::tests::{Client, open};

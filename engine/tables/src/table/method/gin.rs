@@ -5,7 +5,7 @@
 
 use sextant_values::inverted::{GinOperatorClass, GinStrategy, KeyCondition};
 use sextant_values::{Datum, SqlResult};
-use sextant_volume::BoxFuture;
+use sextant_volume_interface::BoxFuture;
 
 use super::super::index::entry_key;
 use super::super::{BuildError, PostingCursor, RowId, SeekResult};

@@ -12,7 +12,7 @@ use std::sync::Arc;
 
 use sextant_values::extensions::vector::{Metric, Point};
 use sextant_values::{Datum, SqlResult};
-use sextant_volume::BoxFuture;
+use sextant_volume_interface::BoxFuture;
 
 use super::points::{self, PointSet, append_sorted, split_key};
 use super::storage::Entry;

@@ -21,7 +21,7 @@ mod points;
 mod storage;
 
 use sextant_values::{Datum, SqlResult};
-use sextant_volume::BoxFuture;
+use sextant_volume_interface::BoxFuture;
 
 pub use self::gin::{Gin, OVERSIZED_VALUE_KEY, gin_key};
 pub use self::gist::Gist;

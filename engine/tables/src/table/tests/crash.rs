@@ -4,7 +4,7 @@ use std::time::Duration;
 
 use proptest::prelude::*;
 use sextant_redo::Lsn;
-use sextant_volume::LogStore;
+use sextant_volume_interface::LogStore;
 
 use super::*;
 

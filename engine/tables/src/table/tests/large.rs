@@ -123,7 +123,7 @@ async fn clean(bed: &Bed) {
 
 #[tokio::test]
 async fn values_of_all_lengths_come_back() {
-    let bed = Bed::with_cache(sextant_volume::memory::MemoryStore::new(), 512 << 10).await;
+    let bed = Bed::with_cache(sextant_volume_interface::memory::MemoryStore::new(), 512 << 10).await;
     let mut wanted = Vec::new();
     let mut txn = bed.begin();
     for len in [101, 3599, 3600, 3601, 7200, 7201, 100_000, 3_000_000, 4018] {

@@ -2,7 +2,7 @@
 
 use sextant_pages::buffer::StorageError;
 use sextant_pages::testing::{ReadFailureMode, TestStore};
-use sextant_volume::VolumeError;
+use sextant_volume_interface::VolumeError;
 
 use super::large::{decoded, encode, nothing_is_left_over, row, value_of};
 use super::*;

@@ -21,8 +21,8 @@ use std::sync::Arc;
 use sextant_pages::btree::Tree;
 use sextant_pages::buffer::BufferPool;
 use sextant_pages::space::{RootSlots, format_if_new};
-use sextant_volume::LogStore;
-use sextant_volume::memory::MemoryStore;
+use sextant_volume_interface::LogStore;
+use sextant_volume_interface::memory::MemoryStore;
 
 use super::{Index, IndexKey, KeyExtractor, LockOutcome, RowBatch, RowBytes, RowId, Table, TableScan};
 use crate::txn::{Isolation, LockWait, RowLock, Snapshot, Transaction, TransactionSystem, TxnError};

@@ -326,7 +326,7 @@ impl Run {
 }
 
 async fn run(steps: Vec<Step>) {
-    let bed = Bed::with_cache(sextant_volume::memory::MemoryStore::new(), 512 << 10).await;
+    let bed = Bed::with_cache(sextant_volume_interface::memory::MemoryStore::new(), 512 << 10).await;
     let mut run = Run { bed, model: Model::default(), slots: (0..SLOTS).map(|_| None).collect() };
     for step in steps {
         run.apply(step).await;

@@ -20,7 +20,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use parking_lot::Mutex;
 use sextant_redo::Lsn;
 use sextant_values::{SqlError, SqlResult, sqlstate};
-use sextant_volume::OpenTransaction;
+use sextant_volume_interface::OpenTransaction;
 
 use self::list::List;
 use self::record::Record;

@@ -18,7 +18,7 @@ mod summaries;
 
 use sextant_values::gist::{Bounds, GistClass};
 use sextant_values::{Datum, SqlResult, SqlType};
-use sextant_volume::BoxFuture;
+use sextant_volume_interface::BoxFuture;
 
 use self::scan::GistScan;
 use super::super::index::entry_key;

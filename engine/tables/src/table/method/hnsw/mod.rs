@@ -14,7 +14,7 @@ mod pages;
 
 use sextant_values::extensions::vector::{Metric, Point};
 use sextant_values::{Datum, SqlResult};
-use sextant_volume::BoxFuture;
+use sextant_volume_interface::BoxFuture;
 
 use self::graph::Search;
 use self::pages::StoredGraph;

@@ -1,0 +1,102 @@
+//! The text form of each step's report.
+
+use std::fmt::{self, Formatter};
+
+use sextant_migrate::{
+    Cancelled, CheckReport, Comparison, Contents, CutoverReport, Finding, StartReport, VerifyReport,
+};
+
+use crate::table::{counted, printable};
+use crate::target::Render;
+
+fn write_findings(report: &CheckReport, f: &mut Formatter<'_>) -> fmt::Result {
+    let mut line = |one: &Finding| {
+        writeln!(
+            f,
+            "{}: {}: {}",
+            if one.is_obstacle { "obstacle" } else { "note" },
+            printable(&one.object),
+            printable(&one.problem)
+        )
+    };
+    report.findings.iter().try_for_each(&mut line)
+}
+
+impl Render for CheckReport {
+    fn render(&self, f: &mut Formatter<'_>) -> fmt::Result {
+        write_findings(self, f)?;
+        match self.findings.iter().filter(|one| one.is_obstacle).count() {
+            0 => writeln!(f, "The database can be migrated. Nothing was changed."),
+            count => writeln!(f, "Found {}. Nothing was changed.", counted(count, "obstacle")),
+        }
+    }
+}
+
+impl Render for StartReport {
+    fn render(&self, f: &mut Formatter<'_>) -> fmt::Result {
+        let Some(tables) = self.tables else { return self.check.render(f) };
+        write_findings(&self.check, f)?;
+        writeln!(
+            f,
+            "The target has {} and follows the source. It is read-only until `sextant migrate cutover`.",
+            counted(tables, "table")
+        )
+    }
+}
+
+fn describe(contents: &Contents) -> String {
+    match contents {
+        Contents::Read { rows, checksum } => format!("{} with checksum {checksum}", counted(rows, "row")),
+        Contents::Unreadable { error } => format!("an error ({})", printable(error)),
+    }
+}
+
+impl Render for VerifyReport {
+    fn render(&self, f: &mut Formatter<'_>) -> fmt::Result {
+        let different: Vec<&Comparison> = self.tables.iter().filter(|one| !one.is_equal).collect();
+        for Comparison { table, source, target, .. } in &different {
+            let (source, target) = (describe(source), describe(target));
+            writeln!(f, "{}: the source has {source}, the target {target}", printable(table))?;
+        }
+        let rows: u64 = self
+            .tables
+            .iter()
+            .map(|one| if let Contents::Read { rows, .. } = one.source { rows } else { 0 })
+            .sum();
+        let verdict = if self.is_equal {
+            "all are equal".to_owned()
+        } else {
+            format!("{} not equal", counted(different.len(), "table"))
+        };
+        writeln!(
+            f,
+            "Compared {} with {}: {verdict}.",
+            counted(self.tables.len(), "table"),
+            counted(rows, "row")
+        )
+    }
+}
+
+impl Render for CutoverReport {
+    fn render(&self, f: &mut Formatter<'_>) -> fmt::Result {
+        let pause = self.pause_s.map(|seconds| {
+            format!(" Writes paused for {seconds:.2} s, and {} moved.", counted(self.sequences, "sequence"))
+        });
+        writeln!(f, "The target accepts writes, and the source is read-only.{}", pause.unwrap_or_default())?;
+        if self.has_way_back { writeln!(f, "The source now follows the target.") } else { Ok(()) }
+    }
+}
+
+impl Render for Cancelled {
+    fn render(&self, f: &mut Formatter<'_>) -> fmt::Result {
+        let target = if self.had_subscription {
+            "no longer follows it, and stays read-only"
+        } else {
+            "did not follow it"
+        };
+        writeln!(
+            f,
+            "The source accepts writes, and has no slot or publication for the migration. The target {target}."
+        )
+    }
+}

@@ -1,0 +1,24 @@
+//! Creates a volume from an earlier state of another volume.
+//!
+//! | module | purpose |
+//! | --- | --- |
+//! | `names` | exchanges the names of two volumes |
+//! | [`pins`] | releases restore points that dropped volumes no longer need |
+//! | `source` | finds the source volume and LSN in the archive |
+//! | `point` | pins that point, and creates a volume from it |
+//! | `location` | opens the archive |
+//!
+//! Invariant: the starting point is pinned in the archive before anything refers to it.
+
+mod error;
+mod location;
+mod names;
+pub mod pins;
+mod point;
+pub(crate) mod source;
+
+pub use error::BranchError;
+pub use location::ArchiveLocation;
+pub(crate) use names::{exchange, replace};
+pub use point::BranchPoint;
+pub use source::archive_of_branches;

@@ -1,0 +1,336 @@
+//! The HTTP API, which `openapi.json` describes, and the console's page of branches. The cluster's page is served at `/cluster/`.
+//!
+//! Invariant: an operation that has begun is finished even if its client disconnects.
+
+use std::sync::Arc;
+use std::time::Duration;
+
+use axum::body::Bytes;
+use axum::extract::{ConnectInfo, FromRequestParts, Path, State};
+use axum::http::request::Parts;
+use axum::http::{StatusCode, header};
+use axum::response::{IntoResponse, Response};
+use axum::routing::{get, post};
+use axum::{Router, http};
+use serde::de::DeserializeOwned;
+use serde::{Deserialize, Deserializer, Serialize};
+use serde_json::{Map, Value, json};
+use sextant_history::archive::LocalFuture;
+use sextant_meta::MetaError;
+use sextant_meta::managed::{EndpointSettings, VolumeChange};
+use sextant_node::http::Caller;
+use sextant_node::http_get;
+use sextant_volume::past::PointError;
+use tokio::sync::{Semaphore, mpsc, oneshot};
+
+use super::access::{self, Access};
+use crate::branch::BranchError;
+use crate::managed::{DEFAULT_ENDPOINT, ManageError, Manager, NewBranch, Source};
+use crate::moment::{self, parse_duration_or_never};
+
+/// The number of operations that run at the same time. Further requests are refused.
+const OPERATIONS_MAX: usize = 256;
+const ENGINE_TIMEOUT: Duration = Duration::from_secs(2);
+const POLICY: &str = "default-src 'none'; script-src 'self'; style-src 'self'; connect-src 'self'; img-src data:; \
+                      base-uri 'none'; form-action 'none'; frame-ancestors 'none'";
+
+/// An operation for the controller's thread.
+type Job = Box<dyn FnOnce() -> LocalFuture<'static, ()> + Send>;
+
+struct Api {
+    manager: Manager,
+    access: Access,
+    jobs: mpsc::UnboundedSender<Job>,
+    operations: Arc<Semaphore>,
+}
+
+/// Returns the routes, and a future that runs their operations. It must be polled in a `LocalSet`.
+pub(super) fn routes(manager: Manager, token: Option<String>) -> (Router, impl Future<Output = ()>) {
+    let file = |kind: &'static str, text: &'static str| {
+        let headers = [
+            (header::CONTENT_TYPE, kind),
+            (header::CONTENT_SECURITY_POLICY, POLICY),
+            (header::X_CONTENT_TYPE_OPTIONS, "nosniff"),
+            (header::REFERRER_POLICY, "same-origin"),
+            (header::CACHE_CONTROL, "no-cache"),
+        ];
+        get(move || async move { (headers, text) })
+    };
+    let (jobs, mut queue) = mpsc::unbounded_channel::<Job>();
+    let cluster_page = sextant_meta::console_routes(manager.client.clone(), token.clone());
+    let api = Api {
+        manager,
+        access: Access::new(token),
+        jobs,
+        operations: Arc::new(Semaphore::new(OPERATIONS_MAX)),
+    };
+    let routes = Router::new()
+        .route("/", file("text/html; charset=utf-8", include_str!("branches.html")))
+        .route("/branches.js", file("text/javascript; charset=utf-8", include_str!("branches.js")))
+        .route("/branches.css", file("text/css; charset=utf-8", include_str!("branches.css")))
+        .route("/api/v1/openapi.json", file("application/json", include_str!("openapi.json")))
+        .route("/api/v1/branches", get(list).post(create))
+        .route("/api/v1/branches/{name}", get(describe).patch(update).delete(delete))
+        .route("/api/v1/branches/{name}/reset", post(reset))
+        .route("/api/v1/branches/{name}/stop", post(stop))
+        .route("/api/v1/branches/{name}/statements", get(statements))
+        .method_not_allowed_fallback(async || {
+            failure(StatusCode::METHOD_NOT_ALLOWED, "this path has no such method")
+        })
+        .with_state(Arc::new(api))
+        .nest("/cluster/", cluster_page);
+    (routes, async move {
+        while let Some(job) = queue.recv().await {
+            tokio::task::spawn_local(job());
+        }
+    })
+}
+
+fn respond(status: StatusCode, body: &impl Serialize) -> Response {
+    let headers = [(header::CONTENT_TYPE, "application/json"), (header::CACHE_CONTROL, "no-store")];
+    (status, headers, serde_json::to_string(body).unwrap_or_default()).into_response()
+}
+
+fn failure(status: StatusCode, error: impl ToString) -> Response {
+    respond(status, &json!({ "error": error.to_string() }))
+}
+
+fn status_of(error: &ManageError) -> StatusCode {
+    match error {
+        ManageError::Meta(error) | ManageError::Branch(BranchError::Meta(error)) => match error {
+            MetaError::UnknownVolume { .. } | MetaError::VolumeDropped { .. } => StatusCode::NOT_FOUND,
+            MetaError::Refused { .. } => StatusCode::CONFLICT,
+            _ => StatusCode::SERVICE_UNAVAILABLE,
+        },
+        ManageError::Invalid(_)
+        | ManageError::Branch(
+            BranchError::NoSuchTime { .. } | BranchError::Point(PointError::Future { .. }),
+        ) => StatusCode::BAD_REQUEST,
+        ManageError::Conflict(_)
+        | ManageError::Branch(
+            BranchError::ReusedName { .. } | BranchError::Point(PointError::Unwritten { .. }),
+        ) => StatusCode::CONFLICT,
+        _ => StatusCode::SERVICE_UNAVAILABLE,
+    }
+}
+
+/// A client that has been admitted.
+struct Admitted {
+    api: Arc<Api>,
+    caller: Caller,
+    /// The method and the path of a request that asks for a change.
+    change: Option<String>,
+}
+
+impl FromRequestParts<Arc<Api>> for Admitted {
+    type Rejection = Response;
+
+    async fn from_request_parts(parts: &mut Parts, api: &Arc<Api>) -> Result<Admitted, Response> {
+        let ConnectInfo(caller) = ConnectInfo::<Caller>::from_request_parts(parts, api)
+            .await
+            .map_err(IntoResponse::into_response)?;
+        let request = format!("{} {}", parts.method, parts.uri.path());
+        let Err((status, why)) = api.access.check(caller, &parts.method, &parts.headers) else {
+            let change = access::is_change(&parts.method).then_some(request);
+            return Ok(Admitted { api: Arc::clone(api), caller, change });
+        };
+        // The console asks once without a token to find out whether it needs one.
+        if parts.method != http::Method::GET || parts.headers.contains_key(header::AUTHORIZATION) {
+            api.access.record_refusal(&api.manager.client, caller, request, why).await;
+        }
+        Err(failure(status, why))
+    }
+}
+
+impl Admitted {
+    /// Runs an operation on the controller's thread. The audit trail names the client as its operator.
+    async fn run<T: Serialize>(
+        self,
+        success: StatusCode,
+        operation: impl AsyncFnOnce(&Manager) -> Result<T, ManageError> + Send + 'static,
+    ) -> Response {
+        let Ok(turn) = Arc::clone(&self.api.operations).try_acquire_owned() else {
+            return failure(
+                StatusCode::SERVICE_UNAVAILABLE,
+                "too many requests are running; nothing was changed. Try again",
+            );
+        };
+        let mut manager = self.api.manager.clone();
+        manager.client = manager.client.with_operator(&access::operator(self.caller));
+        let (sender, answer) = oneshot::channel();
+        let job: Job = Box::new(move || {
+            Box::pin(async move {
+                let outcome = operation(&manager).await;
+                let failed = self.change.zip(outcome.as_ref().err().map(ToString::to_string));
+                // The client may be gone.
+                let _ =
+                    sender.send(outcome.map_or_else(
+                        |error| failure(status_of(&error), error),
+                        |body| respond(success, &body),
+                    ));
+                if let Some((request, why)) = failed {
+                    access::record_failure(&manager.client, self.caller, request, &why).await;
+                }
+                drop(turn);
+            })
+        });
+        // If the controller is stopping, the job is dropped, and so is its sender.
+        let _ = self.api.jobs.send(job);
+        answer
+            .await
+            .unwrap_or_else(|_| failure(StatusCode::SERVICE_UNAVAILABLE, "the controller is stopping"))
+    }
+}
+
+fn parse<T: DeserializeOwned>(body: &[u8]) -> Result<T, ManageError> {
+    let body = if body.is_empty() { b"{}" } else { body };
+    serde_json::from_slice(body)
+        .map_err(|error| ManageError::Invalid(format!("the request's body is not valid: {error}")))
+}
+
+/// Tells a field that is null from one that is absent.
+fn present<'de, D: Deserializer<'de>, T: Deserialize<'de>>(field: D) -> Result<Option<T>, D::Error> {
+    T::deserialize(field).map(Some)
+}
+
+fn seconds(duration: Option<&str>) -> Result<Option<u64>, ManageError> {
+    duration.map_or(Ok(None), parse_duration_or_never).map_err(ManageError::Invalid)
+}
+
+fn time(text: Option<&str>) -> Result<Option<moment::Moment>, ManageError> {
+    text.map(moment::parse).transpose().map_err(ManageError::Invalid)
+}
+
+/// Returns `settings` with the given fields replaced.
+fn patched(settings: EndpointSettings, fields: Map<String, Value>) -> Result<EndpointSettings, ManageError> {
+    let mut merged = json!(settings);
+    fields.into_iter().for_each(|(name, value)| merged[name] = value);
+    let settings: EndpointSettings = parse(merged.to_string().as_bytes())?;
+    settings.check().map(|()| settings).map_err(|why| ManageError::Invalid(why.to_owned()))
+}
+
+#[derive(Deserialize)]
+#[serde(deny_unknown_fields)]
+struct Creation {
+    name: String,
+    /// Null asks for an empty volume.
+    #[serde(default, deserialize_with = "present")]
+    from: Option<Option<String>>,
+    at: Option<String>,
+    expires: Option<String>,
+    #[serde(default)]
+    schema_only: bool,
+    #[serde(default)]
+    endpoint: Map<String, Value>,
+}
+
+#[derive(Deserialize)]
+#[serde(deny_unknown_fields)]
+struct Update {
+    protected: Option<bool>,
+    #[serde(default, deserialize_with = "present")]
+    expires: Option<Option<String>>,
+    /// Null removes the endpoint.
+    #[serde(default, deserialize_with = "present")]
+    endpoint: Option<Option<Map<String, Value>>>,
+}
+
+#[derive(Deserialize)]
+#[serde(deny_unknown_fields)]
+struct Reset {
+    at: Option<String>,
+}
+
+async fn list(client: Admitted) -> Response {
+    client.run(StatusCode::OK, async |manager: &Manager| manager.list().await).await
+}
+
+async fn describe(client: Admitted, Path(name): Path<String>) -> Response {
+    client.run(StatusCode::OK, async move |manager: &Manager| manager.describe(&name).await).await
+}
+
+async fn create(client: Admitted, body: Bytes) -> Response {
+    let operation = async move |manager: &Manager| {
+        let asked: Creation = parse(&body)?;
+        let at = time(asked.at.as_deref())?;
+        let source = match asked.from.unwrap_or_else(|| Some("main".to_owned())) {
+            Some(parent) if asked.schema_only => Source::Schema { parent, at },
+            Some(parent) => Source::Data { parent, at },
+            None if at.is_none() && !asked.schema_only => Source::Empty,
+            None => return Err(ManageError::Invalid("at and schema_only need a parent in from".to_owned())),
+        };
+        let (expires_s, endpoint) =
+            (seconds(asked.expires.as_deref())?, patched(DEFAULT_ENDPOINT, asked.endpoint)?);
+        manager.create(&NewBranch { name: asked.name.clone(), source, expires_s, endpoint }).await?;
+        manager.describe(&asked.name).await
+    };
+    client.run(StatusCode::CREATED, operation).await
+}
+
+async fn update(client: Admitted, Path(name): Path<String>, body: Bytes) -> Response {
+    let operation = async move |manager: &Manager| {
+        let asked: Update = parse(&body)?;
+        let settings = manager.endpoint_settings(&name).await?;
+        let endpoint = asked
+            .endpoint
+            .map(|fields| fields.map(|fields| patched(settings, fields)).transpose())
+            .transpose()?;
+        // The expiry time is changed first, because only it can be refused.
+        if let Some(expires) = asked.expires {
+            manager.expire_after(&name, seconds(expires.as_deref())?).await?;
+        }
+        for change in endpoint
+            .map(VolumeChange::SetEndpoint)
+            .into_iter()
+            .chain(asked.protected.map(VolumeChange::Protect))
+        {
+            manager.change(&name, change).await?;
+        }
+        manager.describe(&name).await
+    };
+    client.run(StatusCode::OK, operation).await
+}
+
+async fn delete(client: Admitted, Path(name): Path<String>) -> Response {
+    let operation = async move |manager: &Manager| {
+        manager.delete(&name).await.map(|()| json!({ "name": name, "state": "deleted" }))
+    };
+    client.run(StatusCode::OK, operation).await
+}
+
+async fn reset(client: Admitted, Path(name): Path<String>, body: Bytes) -> Response {
+    let operation = async move |manager: &Manager| {
+        manager.reset(&name, time(parse::<Reset>(&body)?.at.as_deref())?).await?;
+        manager.describe(&name).await
+    };
+    client.run(StatusCode::OK, operation).await
+}
+
+async fn stop(client: Admitted, Path(name): Path<String>) -> Response {
+    let operation = async move |manager: &Manager| {
+        manager.stop(&name).await?;
+        manager.describe(&name).await
+    };
+    client.run(StatusCode::OK, operation).await
+}
+
+/// Returns what the volume's writer has spent its time on. An idle endpoint is not started for this.
+async fn statements(client: Admitted, State(api): State<Arc<Api>>, Path(name): Path<String>) -> Response {
+    let operation = async move |manager: &Manager| {
+        let Some(writer) = manager.client.volume(&name).await?.writer else {
+            return Ok(json!({ "statements": [], "waits_s": {} }));
+        };
+        let (answer, commits) = tokio::join!(
+            http_get::get_json_authenticated(&writer.http, "/statements", api.access.token(), ENGINE_TIMEOUT),
+            http_get::metric(&writer.http, "sextant_volume_commit_wait_seconds_sum", ENGINE_TIMEOUT),
+        );
+        let checked = |answer: Value| {
+            if answer["waits_s"].is_object() { Ok(answer) } else { Err(answer["error"].to_string()) }
+        };
+        let mut answer =
+            answer.and_then(checked).map_err(|why| ManageError::Engine { instance: writer.instance, why })?;
+        answer["waits_s"]["commits"] = commits.ok().flatten().unwrap_or_default().into();
+        Ok(answer)
+    };
+    client.run(StatusCode::OK, operation).await
+}

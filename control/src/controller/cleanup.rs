@@ -1,0 +1,142 @@
+//! Deletes expired and abandoned branches, and gives back the archive of deleted ones.
+//!
+//! Invariant: a volume's archive is removed only when no storage node writes to it, and no branch or restore point refers to it.
+
+use std::collections::BTreeMap;
+use std::path::Path;
+use std::time::Duration;
+
+use sextant_history::archive::{Archive, ArchiveError};
+use sextant_history::name::volume_folder;
+use sextant_history::retention::{delete_expired_marks, marked_lsns};
+use sextant_meta::managed::{DeletedVolume, ManagedVolume, ManagedVolumes, Phase, VolumeChange};
+use sextant_meta::{ClusterView, MetaError};
+use sextant_redo::VolumeId;
+use tokio::time::{Instant, sleep};
+
+use super::{Desired, FailureLog};
+use crate::branch::{ArchiveLocation, BranchError, pins};
+use crate::managed::Manager;
+use crate::moment::{now, now_ms};
+use crate::segment_states::fetch_segment_states;
+
+const INTERVAL: Duration = Duration::from_secs(1);
+/// The age at which an unfinished creation counts as interrupted.
+const CREATION_MS_MAX: u64 = 6 * 3_600_000;
+/// The time for a storage node's last write to the archive to arrive, after the node has freed the volume.
+const SETTLING: Duration = Duration::from_secs(2);
+/// The interval at which an archive that is still needed is checked again, unless a volume changes before.
+const RECHECK: Duration = Duration::from_secs(60);
+
+/// For each deleted volume that no storage node has, the time of the next attempt to remove its archive.
+type Schedule = BTreeMap<VolumeId, Instant>;
+
+/// Never returns.
+pub(super) async fn run(manager: &Manager, desired: Desired) {
+    let (mut schedule, mut failures) = (Schedule::new(), [FailureLog::default(), FailureLog::default()]);
+    loop {
+        sleep(INTERVAL).await;
+        let (volumes, mut outcome) = (desired.borrow().clone(), Ok(()));
+        for (name, record) in &volumes.by_name {
+            outcome = outcome.and(delete_if_due(manager, name, record).await);
+        }
+        failures[0].record(outcome.map_err(|error| error.to_string()), "delete a branch");
+        let removed = remove_archives(manager, &volumes, &mut schedule).await;
+        failures[1]
+            .record(removed.map_err(|error| error.to_string()), "remove the archive of a deleted branch");
+    }
+}
+
+async fn delete_if_due(manager: &Manager, name: &str, record: &ManagedVolume) -> Result<(), MetaError> {
+    let (id, now) = (record.id, now_ms());
+    let expired_by_ms = match record.phase {
+        Phase::Deleting => return manager.drop_deleted(name, id).await.map(drop),
+        Phase::Creating if now > record.created_ms + CREATION_MS_MAX && !record.is_protected => None,
+        Phase::Ready if record.is_expired(now) => Some(now),
+        _ => return Ok(()),
+    };
+    manager.client.manage_volume(name, VolumeChange::Delete { id, expired_by_ms }).await
+}
+
+async fn remove_archives(
+    manager: &Manager,
+    volumes: &ManagedVolumes,
+    schedule: &mut Schedule,
+) -> Result<(), BranchError> {
+    schedule.retain(|id, _| volumes.deleted.contains_key(id));
+    if volumes.deleted.keys().all(|id| schedule.get(id).is_some_and(|due| *due > Instant::now())) {
+        return Ok(());
+    }
+    let view = manager.client.cluster().await?;
+    if schedule.len() < volumes.deleted.len() {
+        let states = fetch_segment_states(&view).await;
+        let is_freed = |id: &&VolumeId| {
+            view.nodes.iter().filter(|node| node.alive).all(|node| {
+                matches!(states.get(&node.id), Some(Ok(all)) if all.iter().all(|state| state.segment.volume != **id))
+            })
+        };
+        volumes
+            .deleted
+            .keys()
+            .filter(is_freed)
+            .for_each(|id| _ = schedule.entry(*id).or_insert(Instant::now() + SETTLING));
+    }
+    let mut outcome = Ok(());
+    // A branch is younger than its origin, and so releases it first.
+    for (id, deleted) in volumes.deleted.iter().rev() {
+        let Some(due) = schedule.get_mut(id).filter(|due| **due <= Instant::now()) else { continue };
+        *due = Instant::now() + RECHECK;
+        let removed = remove_archive(manager, &view, volumes, (*id, deleted)).await;
+        if let (Ok(true), Some(origin)) = (&removed, &deleted.origin) {
+            schedule.entry(origin.volume).and_modify(|due| *due = (*due).min(Instant::now() + SETTLING));
+        }
+        outcome = outcome.and(removed.map(drop));
+    }
+    outcome
+}
+
+/// Returns false if the archive is still needed.
+async fn remove_archive(
+    manager: &Manager,
+    view: &ClusterView,
+    volumes: &ManagedVolumes,
+    (id, deleted): (VolumeId, &DeletedVolume),
+) -> Result<bool, BranchError> {
+    let place = match manager.open_archive(None).await {
+        Err(BranchError::NoArchive) => None,
+        place => Some(place?),
+    };
+    let folder = volume_folder(view.cluster, id);
+    if let Some(ArchiveLocation { archive, .. }) = &place {
+        delete_expired_marks(
+            archive,
+            (view.cluster, id),
+            &archive.list(&folder).await?.objects,
+            now().into(),
+        )
+        .await?;
+        if !marked_lsns(&archive.list(&folder).await?.objects).is_empty() {
+            return Ok(false);
+        }
+    }
+    let is_deleted = |id| volumes.deleted.contains_key(&id);
+    pins::release(view, (id, &deleted.name, deleted.origin.as_ref()), &manager.keys, &is_deleted).await?;
+    if let Some(place) = &place {
+        remove_folder(place, &folder).await?;
+    }
+    manager.client.manage_volume(&deleted.name, VolumeChange::Forget(id)).await?;
+    Ok(true)
+}
+
+async fn remove_folder(place: &ArchiveLocation, folder: &str) -> Result<(), ArchiveError> {
+    let listing = place.archive.list(folder).await?;
+    for inner in listing.folders {
+        Box::pin(remove_folder(place, &format!("{folder}/{inner}"))).await?;
+    }
+    for object in listing.objects {
+        place.archive.delete(&format!("{folder}/{}", object.name)).await?;
+    }
+    // Only an archive in a file system has a directory, which would otherwise be listed as a volume.
+    let _ = std::fs::remove_dir(Path::new(place.address.trim_start_matches("file://")).join(folder));
+    Ok(())
+}

@@ -1,0 +1,74 @@
+//! Evaluation of immutable expressions outside any session.
+
+use std::any::Any;
+
+use sextant_catalog::query_layer::RowExpr;
+use sextant_catalog::{CatalogSnapshot, FIRST_USER_OID, IndexExpr};
+use sextant_resources::Lazy;
+use sextant_session::SessionContext;
+use sextant_values::{Datum, SqlResult, SqlType, oids};
+
+use crate::{EvalCx, Expr};
+
+/// A placeholder session for evaluating expressions that do not depend on session state.
+pub static DETACHED_SESSION: Lazy<SessionContext> = Lazy::new(|| SessionContext::new("", ""));
+
+/// Folds an expression to a constant. Returns `None` if it is not immutable or its evaluation fails.
+pub fn constant(expr: &Expr) -> Option<Datum> {
+    match expr {
+        Expr::Const(value) => Some(value.clone()),
+        _ if !expr.is_immutable() || !expr.is_runtime_constant() => None,
+        _ => eval_immutable(expr, &[]),
+    }
+}
+
+/// Evaluates an immutable expression over a row. Returns `None` if evaluation fails.
+pub fn eval_immutable(expr: &Expr, row: &[Datum]) -> Option<Datum> {
+    expr.eval(row, &EvalCx::detached(&DETACHED_SESSION)).ok().map(std::borrow::Cow::into_owned)
+}
+
+/// Whether a row satisfies an immutable condition. Returns `None` if evaluation fails.
+pub fn holds(condition: &Expr, row: &[Datum]) -> Option<bool> {
+    condition.is_true(row, &EvalCx::detached(&DETACHED_SESSION)).ok()
+}
+
+impl RowExpr for Expr {
+    fn value(&self, row: &[Datum]) -> SqlResult<Datum> {
+        Ok(self.eval(row, &EvalCx::detached(&DETACHED_SESSION))?.into_owned())
+    }
+}
+
+/// An index expression with the text search objects that it may use, so that vacuum can evaluate it without a catalog.
+#[derive(Debug)]
+pub struct WithTextSearch {
+    pub expr: Expr,
+    /// The result of [`CatalogSnapshot::only_text_search`].
+    pub objects: CatalogSnapshot,
+}
+
+impl RowExpr for WithTextSearch {
+    fn value(&self, row: &[Datum]) -> SqlResult<Datum> {
+        Ok(self.expr.eval(row, &EvalCx::detached(&DETACHED_SESSION).with_view(&self.objects))?.into_owned())
+    }
+}
+
+/// Whether a call in `expr` may get a user-defined text search configuration or dictionary.
+pub fn may_use_user_text_search(expr: &Expr) -> bool {
+    let may_be_users = |(arg, ty): (&Expr, &SqlType)| {
+        matches!(ty.oid, oids::REGCONFIG | oids::REGDICTIONARY)
+            && !matches!(arg, Expr::Const(Datum::Oid(oid)) if *oid < FIRST_USER_OID)
+    };
+    expr.any_subexpr(&mut |part| match part {
+        Expr::Call(call) => call.args.iter().zip(&call.arg_types).any(may_be_users),
+        Expr::Routine(call) => call.callee.inlined_body.as_ref().is_some_and(may_use_user_text_search),
+        _ => false,
+    })
+}
+
+/// Returns the tree of an index expression. An expression that could not be bound counts as NULL.
+pub fn index_expr_tree(index_expr: &IndexExpr) -> &Expr {
+    static NULL: Expr = Expr::Const(Datum::Null);
+    let Some(bound) = index_expr.bound_expr().map(|expr| expr as &dyn Any) else { return &NULL };
+    let inner = || bound.downcast_ref::<WithTextSearch>().map(|outer| &outer.expr);
+    bound.downcast_ref().or_else(inner).unwrap_or(&NULL)
+}

@@ -1,0 +1,52 @@
+//! Server and connection information functions: addresses, start time and the current query.
+
+use std::net::SocketAddr;
+
+use sextant_expr::EvalCx;
+use sextant_session::SessionState;
+use sextant_values::functions::Function;
+use sextant_values::{Datum, FormatContext, SqlResult, SqlType, decode_text, function};
+
+use super::SessionFunction;
+
+/// Returns this session's entry in the list of all sessions.
+fn own(cx: &EvalCx<'_>) -> Option<SessionState> {
+    let pid = cx.ctx.session().backend_pid;
+    cx.ctx.sessions()?.all().into_iter().find(|session| session.pid == pid)
+}
+
+fn address(of: Option<SocketAddr>) -> SqlResult<Datum> {
+    let Some(of) = of else { return Ok(Datum::Null) };
+    decode_text(&of.ip().to_canonical().to_string(), SqlType::INET, &FormatContext::default())
+}
+
+fn port(of: Option<SocketAddr>) -> SqlResult<Datum> {
+    Ok(of.map_or(Datum::Null, |of| Datum::Int4(i32::from(of.port()))))
+}
+
+pub(super) static ALL: &[SessionFunction] = &[
+    function!(stable "inet_client_addr", [] -> INET, |cx, _| address(own(cx).and_then(|own| own.client))),
+    function!(stable "inet_client_port", [] -> INT4, |cx, _| port(own(cx).and_then(|own| own.client))),
+    function!(stable "inet_server_addr", [] -> INET, |cx, _| address(cx.ctx.session().server)),
+    function!(stable "inet_server_port", [] -> INT4, |cx, _| port(cx.ctx.session().server)),
+    function!(stable "pg_postmaster_start_time", [] -> TIMESTAMPTZ, |cx, _| Ok(Datum::TimestampTz(cx.db()?.started))),
+    function!(stable "pg_conf_load_time", [] -> TIMESTAMPTZ, |cx, _| Ok(Datum::TimestampTz(cx.db()?.started))),
+    function!(volatile "pg_reload_conf", [] -> BOOL, |cx, _| {
+        super::privileges::require_execute(cx, "pg_reload_conf")?;
+        Ok(Datum::Bool(cx.ctx.sessions().inspect(|sessions| sessions.request_reload()).is_some()))
+    }),
+    function!(volatile "current_query", [] -> TEXT, |cx, _| {
+        Ok(own(cx).and_then(|own| own.query).map_or(Datum::Null, Datum::text))
+    }),
+    function!(stable "pg_trigger_depth", [] -> INT4, |cx, _| Ok(Datum::Int4(cx.ctx.trigger_depth() as i32))),
+    function!(volatile "pg_jit_available", [] -> BOOL, |_, _| Ok(Datum::Bool(false))),
+    // Marks a value that the binder has read from the catalog, so that it does not count as immutable.
+    function!(stable "_from_catalog", [ANYELEMENT] -> ANYELEMENT, |_, a| Ok(a[0].clone())),
+    // The server logs to standard error, so there is no log file.
+    function!(volatile "pg_current_logfile", [] -> TEXT, |_, _| Ok(Datum::Null)),
+    // The binder normally replaces this call with the argument's collation. This fallback reports the default collation.
+    Function {
+        strict: false,
+        ..function!(stable "pg_collation_for", [ANY] -> TEXT, |_, _| Ok(Datum::text("\"default\"")))
+    },
+];

@@ -1,0 +1,282 @@
+//! Miscellaneous session functions: notifications, sleeping, blocking sessions, relation sizes and system columns.
+
+use std::time::Duration;
+
+use sextant_catalog::{
+    FIRST_USER_OID, ObjectAddress, PrivilegeSet, Relation, fold_int8_for_hash, hash_bytes_extended,
+};
+use sextant_expr::{EvalCx, volatile_memo};
+use sextant_pages::btree::Tree;
+use sextant_session::database::sessions::undefined_database;
+use sextant_tables::txn::LockOwner;
+use sextant_values::functions::Function;
+use sextant_values::{Array, Datum, SqlError, SqlResult, SqlType, function, now_micros, sqlstate};
+
+use super::SessionFunction;
+
+/// The maximum sleep time in seconds, which is about three centuries.
+const SLEEP_MAX_S: f64 = 1e10;
+const USECS_PER_S: f64 = 1e6;
+
+/// Returns the result of a function of type `void`.
+pub(super) fn nothing() -> SqlResult<Datum> {
+    Ok(Datum::text(""))
+}
+
+fn text(datum: &Datum) -> &str {
+    datum.as_str().unwrap_or_default()
+}
+
+fn oid(datum: &Datum) -> u32 {
+    datum.as_i64().and_then(|n| u32::try_from(n).ok()).unwrap_or_default()
+}
+
+/// Hashes an integer so that equal values of different widths have the same hash.
+fn hash_of_integer(integer: &Datum) -> Datum {
+    let folded = fold_int8_for_hash(integer.as_i64().unwrap_or_default());
+    Datum::Int4(hash_bytes_extended(&folded.to_le_bytes(), 0) as u32 as i32)
+}
+
+fn notify(cx: &EvalCx<'_>, channel: &Datum, payload: &Datum) -> SqlResult<Datum> {
+    let channels = cx
+        .ctx
+        .channels()
+        .ok_or_else(|| SqlError::internal("cannot send a notification outside a session"))?;
+    channels.notify(text(channel), text(payload))?;
+    nothing()
+}
+
+fn sleep(cx: &EvalCx<'_>, seconds: f64) -> SqlResult<Datum> {
+    let seconds = if seconds.is_nan() { 0.0 } else { seconds.clamp(0.0, SLEEP_MAX_S) };
+    volatile_memo::sleep(cx, Duration::from_secs_f64(seconds))?;
+    nothing()
+}
+
+fn set_seed(cx: &EvalCx<'_>, seed: &Datum) -> SqlResult<Datum> {
+    let Datum::Float8(seed) = seed else { return nothing() };
+    if !(-1.0..=1.0).contains(seed) {
+        let message = format!("setseed parameter {seed} is out of allowed range [-1,1]");
+        return Err(SqlError::new(sqlstate::INVALID_PARAMETER_VALUE, message));
+    }
+    cx.ctx.set_seed(*seed);
+    nothing()
+}
+
+/// The parts of a relation that a size function counts.
+#[derive(Clone, Copy, PartialEq, Eq)]
+enum Part {
+    /// The relation without its indexes.
+    Own,
+    /// Only the relation's indexes.
+    Indexes,
+    /// The relation and its indexes.
+    All,
+}
+
+fn size(cx: &EvalCx<'_>, relation: u32, part: Part) -> SqlResult<Datum> {
+    let view = cx.catalog_snapshot()?;
+    let trees: Vec<Tree> = match view.relation(relation) {
+        None if relation >= FIRST_USER_OID => return Ok(Datum::Null),
+        Some(Relation::Table(table)) => {
+            let own = (part != Part::Indexes && table.partitioning.is_none()).then_some(table.store.tree);
+            let indexes = table.indexes.iter().filter(|_| part != Part::Own).map(|index| index.store.tree);
+            own.into_iter().chain(indexes).collect()
+        }
+        Some(Relation::Index(index)) if part != Part::Indexes => vec![index.store.tree],
+        _ => Vec::new(),
+    };
+    if trees.is_empty() {
+        return Ok(Datum::Int8(0));
+    }
+    // One row may request several sizes of the same table, so the memo key includes `part`.
+    volatile_memo::size(cx, relation.wrapping_mul(4).wrapping_add(part as u32 + 1), trees).map(Datum::Int8)
+}
+
+fn writer(cx: &EvalCx<'_>, a: &[Datum]) -> SqlResult<(u32, u32)> {
+    match cx.catalog_snapshot()?.table(oid(&a[0])) {
+        Some(table) => volatile_memo::row_writer(cx, table, a[1].as_i64().unwrap_or_default()),
+        None => Ok((0, 0)),
+    }
+}
+
+/// Returns the OID of the leaf partition that a row belongs to.
+fn table_of_row(cx: &EvalCx<'_>, a: &[Datum]) -> SqlResult<Datum> {
+    let view = cx.catalog_snapshot()?;
+    let partitions = view.table(oid(&a[0])).and_then(|table| view.partitions(table));
+    partitions.map_or(Ok(Datum::Null), |partitions| Ok(Datum::Oid(partitions.leaf_for_row(&a[1..])?.oid)))
+}
+
+/// Implements `pg_database_size`. Fails with 42501 unless the role has CONNECT on the database or is in `pg_read_all_stats`.
+fn database_size(cx: &EvalCx<'_>, database: u32) -> SqlResult<Datum> {
+    const READ_ALL_STATS: u32 = 3375;
+    let (view, role) = (cx.catalog_snapshot()?, cx.ctx.role());
+    let may_look =
+        view.privileges_on(role, ObjectAddress::Database(database)).contains(PrivilegeSet::CONNECT);
+    if !may_look && !view.inherits_privileges(role, READ_ALL_STATS) {
+        return Err(cx.ctx.database_permission_error(&view, database));
+    }
+    volatile_memo::database_size(cx, database).map(Datum::Int8)
+}
+
+/// Returns the size of a tablespace. All databases are in the default one.
+fn tablespace_size(cx: &EvalCx<'_>, tablespace: &Datum) -> SqlResult<Datum> {
+    match super::privileges::tablespace_oid(tablespace)? {
+        Some(crate::DEFAULT_TABLESPACE) => {
+            let view = cx.catalog_snapshot()?;
+            let sizes = view.database_oids().map(|database| volatile_memo::database_size(cx, database));
+            sizes.sum::<SqlResult<i64>>().map(Datum::Int8)
+        }
+        Some(_) => Ok(Datum::Int8(0)),
+        None => Ok(Datum::Null),
+    }
+}
+
+/// Returns the process IDs of the sessions that block the session `pid`.
+fn blocking_pids(cx: &EvalCx<'_>, pid: i64) -> SqlResult<Vec<i32>> {
+    let sessions = cx.ctx.sessions().map(|sessions| sessions.all()).unwrap_or_default();
+    let owner = sessions.iter().find(|session| i64::from(session.pid) == pid).and_then(|of| of.owner);
+    let blocking: Vec<LockOwner> = match owner {
+        Some(owner) => cx.db()?.txns.blocking_owners(owner),
+        None => Vec::new(),
+    };
+    let in_the_way =
+        sessions.iter().filter(|session| session.owner.is_some_and(|own| blocking.contains(&own)));
+    Ok(in_the_way.map(|session| session.pid).collect())
+}
+
+/// Implements `pg_blocking_pids`.
+fn blocking(cx: &EvalCx<'_>, pid: i64) -> SqlResult<Datum> {
+    let pids = blocking_pids(cx, pid)?.into_iter().map(Datum::Int4).collect();
+    Ok(Datum::array(Array::from_items(SqlType::INT4, pids)))
+}
+
+/// Implements `pg_isolation_test_session_is_blocked`: tests whether one of the sessions in the array `others` blocks the session
+/// `pid`. PostgreSQL also reports a wait for a safe snapshot, but the engine does not record which session waits for one.
+fn is_blocked_by(cx: &EvalCx<'_>, pid: i64, others: &Datum) -> SqlResult<Datum> {
+    let others = others.as_array().map_or(&[][..], |array| &array.items[..]);
+    let others: Option<Vec<i64>> = others.iter().map(Datum::as_i64).collect();
+    let others = others.ok_or_else(|| SqlError::new("XX000", "array must not contain nulls"))?;
+    Ok(Datum::Bool(blocking_pids(cx, pid)?.into_iter().any(|blocker| others.contains(&i64::from(blocker)))))
+}
+
+fn listening(cx: &EvalCx<'_>) -> SqlResult<Datum> {
+    let channels = cx.ctx.channels().map(|channels| channels.listening()).unwrap_or_default();
+    let channels = channels.into_iter().map(Datum::text).collect();
+    Ok(Datum::array(Array::from_items(SqlType::TEXT, channels)))
+}
+
+const INT4_ARRAY: SqlType = SqlType::from_oid_unchecked(1007);
+const TEXT_ARRAY: SqlType = SqlType::from_oid_unchecked(1009);
+
+pub(super) static ALL: &[SessionFunction] = &[
+    Function {
+        strict: false,
+        ..function!(volatile "pg_notify", [TEXT, TEXT] -> VOID, |cx, a| notify(cx, &a[0], &a[1]))
+    },
+    function!(volatile "pg_notification_queue_usage", [] -> FLOAT8, |cx, _| {
+        Ok(Datum::Float8(cx.ctx.channels().map_or(0.0, |channels| channels.usage())))
+    }),
+    // `pg_listening_channels` returns an array here, which the binder expands into rows.
+    Function {
+        result: TEXT_ARRAY,
+        ..function!(stable "pg_listening_channels", [] -> TEXT, |cx, _| listening(cx))
+    },
+    function!(volatile "pg_sleep", [FLOAT8] -> VOID, |cx, a| {
+        sleep(cx, if let Datum::Float8(seconds) = a[0] { seconds } else { 0.0 })
+    }),
+    function!(volatile "pg_sleep_for", [INTERVAL] -> VOID, |cx, a| {
+        let Datum::Interval(time) = &a[0] else { return nothing() };
+        let days = f64::from(time.months) * 30.0 + f64::from(time.days);
+        sleep(cx, days * 86_400.0 + time.micros as f64 / USECS_PER_S)
+    }),
+    function!(volatile "pg_sleep_until", [TIMESTAMPTZ] -> VOID, |cx, a| {
+        let Datum::TimestampTz(end) = a[0] else { return nothing() };
+        sleep(cx, (end as f64 - now_micros() as f64) / USECS_PER_S)
+    }),
+    function!(volatile "setseed", [FLOAT8] -> VOID, |cx, a| set_seed(cx, &a[0])),
+    function!(volatile "random", [] -> FLOAT8, |cx, _| {
+        volatile_memo::memoize_volatile(cx, "random", || Ok(Datum::Float8(cx.ctx.random())))
+    }),
+    // TABLESAMPLE ... REPEATABLE calls this with a row ID and the seed.
+    function!("_chance_of_row", [INT8, FLOAT8] -> FLOAT8, |_, a| {
+        let Datum::Float8(seed) = a[1] else { return Ok(Datum::Null) };
+        let place = a[0].as_i64().unwrap_or_default();
+        let hash = hash_bytes_extended(&place.to_le_bytes(), seed.to_bits());
+        Ok(Datum::Float8((hash >> 12) as f64 / (1_u64 << 52) as f64))
+    }),
+    function!("hashtext", [TEXT] -> INT4, |cx, a| {
+        sextant_expr::pure_part("hashtext", cx, a, |a| {
+            Ok(Datum::Int4(hash_bytes_extended(text(&a[0]).as_bytes(), 0) as u32 as i32))
+        })
+    }),
+    function!("hashint2", [INT2] -> INT4, |_, a| Ok(hash_of_integer(&a[0]))),
+    function!("hashint4", [INT4] -> INT4, |_, a| Ok(hash_of_integer(&a[0]))),
+    function!("hashint8", [INT8] -> INT4, |_, a| Ok(hash_of_integer(&a[0]))),
+    function!("hashtextextended", [TEXT, INT8] -> INT8, |cx, a| {
+        let seed = a[1].as_i64().unwrap_or_default() as u64;
+        sextant_expr::pure_part("hashtextextended", cx, a, move |a| {
+            Ok(Datum::Int8(hash_bytes_extended(text(&a[0]).as_bytes(), seed) as i64))
+        })
+    }),
+    function!("to_ascii", [TEXT] -> TEXT, |_, _| {
+        let message = "encoding conversion from UTF8 to ASCII not supported";
+        Err(SqlError::new(sqlstate::FEATURE_NOT_SUPPORTED, message))
+    }),
+    // The binder rewrites system columns such as `xmin` to these calls. The arguments are the table and the row ID.
+    function!(stable "_xmin_of_row", [OID, INT8] -> XID, |cx, a| writer(cx, a).map(|of| Datum::Oid(of.0))),
+    function!(stable "_cmin_of_row", [OID, INT8] -> CID, |cx, a| writer(cx, a).map(|of| Datum::Oid(of.1))),
+    // The `xmin` of a row that the current statement writes.
+    function!(volatile "_xmin_of_new_row", [] -> XID, |cx, _| volatile_memo::write_id(cx).map(Datum::Oid)),
+    // The `tableoid` of a new row. The arguments are the partitioned table and the row's values.
+    function!(stable "_table_of_new_row", variadic [OID, ANY] -> OID, |cx, a| table_of_row(cx, a)),
+    // The `ctid` of a new row is not available, because an INSERT assigns row IDs only after it has collected its rows.
+    function!(volatile "_ctid_of_new_row", [] -> TID, |_, _| {
+        Err(SqlError::unsupported("reading the ctid of a row that is being inserted"))
+    }),
+    // The `xmax` of a new row is 0 if INSERT ... ON CONFLICT inserts it. For a row that is updated instead, the executor replaces
+    // the call.
+    function!(volatile "_xmax_of_new_row", [] -> XID, |_, _| Ok(Datum::Oid(0))),
+    function!(volatile "pg_export_snapshot", [] -> TEXT, |cx, _| volatile_memo::export_snapshot(cx)),
+    function!(stable "pg_relation_filenode", [REGCLASS] -> OID, |cx, a| {
+        let there = cx.catalog_snapshot()?.relation(oid(&a[0])).is_some();
+        Ok(if there { Datum::Oid(oid(&a[0])) } else { Datum::Null })
+    }),
+    function!(volatile "pg_relation_size", [REGCLASS] -> INT8, |cx, a| size(cx, oid(&a[0]), Part::Own)),
+    function!(volatile "pg_relation_size", [REGCLASS, TEXT] -> INT8, |cx, a| match text(&a[1]) {
+        "main" => size(cx, oid(&a[0]), Part::Own),
+        "fsm" | "vm" | "init" => Ok(Datum::Int8(0)),
+        _ => Err(SqlError::new(sqlstate::INVALID_PARAMETER_VALUE, "invalid fork name")
+            .hint("Valid fork names are \"main\", \"fsm\", \"vm\", and \"init\".")),
+    }),
+    function!(volatile "pg_table_size", [REGCLASS] -> INT8, |cx, a| size(cx, oid(&a[0]), Part::Own)),
+    function!(volatile "pg_indexes_size", [REGCLASS] -> INT8, |cx, a| size(cx, oid(&a[0]), Part::Indexes)),
+    function!(volatile "pg_total_relation_size", [REGCLASS] -> INT8, |cx, a| size(cx, oid(&a[0]), Part::All)),
+    function!(volatile "pg_database_size", [OID] -> INT8, |cx, a| {
+        let (view, database) = (cx.catalog_snapshot()?, oid(&a[0]));
+        match database == view.current_database_oid() || view.database(database).is_some() {
+            true => database_size(cx, database),
+            false => Ok(Datum::Null),
+        }
+    }),
+    function!(volatile "pg_database_size", [NAME] -> INT8, |cx, a| {
+        let found = cx.ctx.database_oid_by_name(&*cx.catalog_snapshot()?, text(&a[0]));
+        database_size(cx, found.ok_or_else(|| undefined_database(text(&a[0])))?)
+    }),
+    function!(volatile "pg_tablespace_size", [OID] -> INT8, |cx, a| tablespace_size(cx, &a[0])),
+    function!(volatile "pg_tablespace_size", [NAME] -> INT8, |cx, a| tablespace_size(cx, &a[0])),
+    Function {
+        result: INT4_ARRAY,
+        ..function!(volatile "pg_blocking_pids", [INT4] -> INT4, |cx, a| blocking(cx, a[0].as_i64().unwrap_or_default()))
+    },
+    Function {
+        args: &[SqlType::INT4, INT4_ARRAY],
+        ..function!(volatile "pg_isolation_test_session_is_blocked", [] -> BOOL, |cx, a| {
+            is_blocked_by(cx, a[0].as_i64().unwrap_or_default(), &a[1])
+        })
+    },
+    function!(volatile "pg_stat_statements_reset", [] -> VOID, |cx, _| {
+        super::privileges::require_execute(cx, "pg_stat_statements_reset")?;
+        cx.db()?.statements.reset();
+        nothing()
+    }),
+];

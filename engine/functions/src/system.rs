@@ -1,0 +1,291 @@
+//! System information functions about the server, the catalog and the session.
+
+use std::sync::Arc;
+
+use sextant_catalog::{
+    CatalogSnapshot, EXTENSIONS, Extension, NameResolver, ObjectAddress, OperatorClass, Strategy, operators,
+};
+use sextant_expr::{EvalCx, SESSION_ARGUMENT_BYTES};
+use sextant_values::functions::Function;
+use sextant_values::{Array, Datum, SqlError, SqlResult, SqlType, function, oids, sqlstate};
+
+use super::SessionFunction;
+use super::definitions::{definition_function, key_with_clauses};
+use super::privileges::may_signal;
+
+/// The result of `version()`. It starts like PostgreSQL 15's, because clients parse it, and then names Sextant.
+pub(crate) const VERSION: &str = concat!("PostgreSQL 15.0 (Sextant ", env!("CARGO_PKG_VERSION"), ")");
+
+fn text(d: &Datum) -> &str {
+    d.as_str().unwrap_or_default()
+}
+
+fn oid(d: &Datum) -> u32 {
+    d.as_i64().and_then(|n| u32::try_from(n).ok()).unwrap_or_default()
+}
+
+fn view(cx: &EvalCx<'_>) -> SqlResult<Arc<CatalogSnapshot>> {
+    cx.catalog_snapshot()
+}
+
+fn setting(cx: &EvalCx<'_>, name: &str, missing_ok: bool) -> SqlResult<Datum> {
+    if let Some(path) = sextant_session::session::changed_settings::routine_search_path(cx.ctx, name) {
+        return Ok(Datum::text(path));
+    }
+    if !name.contains('.') {
+        cx.ctx.check_show_privilege(&*view(cx)?, name)?;
+    }
+    let settings = cx
+        .ctx
+        .settings()
+        .ok_or_else(|| SqlError::unsupported("reading a setting in an index or partition key"))?;
+    match settings.show(name) {
+        Ok(value) => Ok(Datum::text(value)),
+        Err(_) if missing_ok => Ok(Datum::Null),
+        Err(error) => Err(error),
+    }
+}
+
+/// Implements `set_config` and returns the new value. A NULL value resets the setting to its default.
+fn set_config(cx: &EvalCx<'_>, a: &[Datum]) -> SqlResult<Datum> {
+    let Datum::Text(name) = &a[0] else {
+        return Err(SqlError::new(sqlstate::INVALID_PARAMETER_VALUE, "SET requires parameter name"));
+    };
+    if name.len() > SESSION_ARGUMENT_BYTES {
+        let message = format!("the name of a setting is longer than {SESSION_ARGUMENT_BYTES} bytes");
+        return Err(SqlError::new(sqlstate::PROGRAM_LIMIT, message));
+    }
+    cx.ctx.set_for_next_statement(&*view(cx)?, name, a[1].as_str(), a[2].is_true()).map(Datum::text)
+}
+
+/// Implements `pg_get_partkeydef`, which formats the partition key of a table.
+fn partition_key(cx: &EvalCx<'_>, table: u32) -> SqlResult<Datum> {
+    let view = view(cx)?;
+    let Some((table, by)) = view.table(table).and_then(|table| Some((table, table.partitioning.as_ref()?)))
+    else {
+        return Ok(Datum::Null);
+    };
+    let way = match by.strategy {
+        Strategy::Range => "RANGE",
+        Strategy::List => "LIST",
+        Strategy::Hash => "HASH",
+    };
+    let clauses = view.partition_key_clauses(table);
+    let keys = by
+        .keys
+        .iter()
+        .enumerate()
+        .map(|(n, part)| key_with_clauses(cx, &view, table, (part, clauses.for_key_column(n)), false));
+    let keys: Vec<String> = keys.collect::<SqlResult<_>>()?;
+    Ok(Datum::text(format!("{way} ({})", keys.join(", "))))
+}
+
+/// Returns the first schema in the search path that exists and that the current role may use.
+fn current_schema(cx: &EvalCx<'_>) -> SqlResult<Datum> {
+    let view = view(cx)?;
+    let mut path = cx.ctx.effective_search_path(&view).filter_map(|oid| view.namespace_name(oid));
+    Ok(path.find(|name| *name != cx.ctx.temporary_schema()).map_or(Datum::Null, Datum::text))
+}
+
+fn found(found: Option<bool>) -> Datum {
+    found.map_or(Datum::Null, Datum::Bool)
+}
+
+fn comment(text: Option<&Arc<str>>) -> Datum {
+    text.map_or(Datum::Null, |text| Datum::text(&**text))
+}
+
+/// Implements `obj_description`: returns the comment on an object, given its OID and the name of its system catalog.
+fn described(cx: &EvalCx<'_>, a: &[Datum]) -> SqlResult<Datum> {
+    let oid = oid(&a[0]);
+    let on = match text(&a[1]) {
+        "pg_class" => ObjectAddress::Relation(oid, 0),
+        "pg_namespace" => ObjectAddress::Schema(oid),
+        "pg_type" => ObjectAddress::Type(oid),
+        "pg_collation" => ObjectAddress::Collation(oid),
+        "pg_constraint" => ObjectAddress::Constraint(oid),
+        "pg_database" => ObjectAddress::Database(oid),
+        "pg_authid" => ObjectAddress::Role(oid),
+        "pg_policy" => ObjectAddress::Policy(oid),
+        "pg_proc" | "pg_operator" | "pg_cast" => ObjectAddress::Routine(oid),
+        "pg_trigger" => ObjectAddress::Trigger(oid),
+        "pg_statistic_ext" => ObjectAddress::Statistics(oid),
+        "pg_publication" => ObjectAddress::Publication(oid),
+        "pg_subscription" => ObjectAddress::Subscription(oid),
+        "pg_largeobject" => ObjectAddress::LargeObject(oid),
+        "pg_ts_config" | "pg_ts_dict" | "pg_ts_parser" | "pg_ts_template" => {
+            let Some(object) = cx.visible_catalog()?.text_search_object(oid) else { return Ok(Datum::Null) };
+            match object.builtin_comment() {
+                Some(text) => return Ok(Datum::text(text)),
+                None => object.address(),
+            }
+        }
+        "pg_extension" => {
+            let view = cx.visible_catalog()?;
+            let text = EXTENSIONS.iter().find(|of| of.oid == oid).and_then(|of| view.extension_comment(of));
+            return Ok(text.map_or(Datum::Null, Datum::text));
+        }
+        _ => return Ok(Datum::Null),
+    };
+    Ok(comment(cx.visible_catalog()?.comment(on.object_key())))
+}
+
+/// Returns a role's name as the session sees it.
+fn role_name(cx: &EvalCx<'_>, role: u32) -> SqlResult<Datum> {
+    Ok(Datum::text(cx.ctx.role_display_name(&*view(cx)?, role)))
+}
+
+fn format_type(cx: &EvalCx<'_>, ty: &Datum, typmod: &Datum) -> SqlResult<Datum> {
+    if ty.is_null() {
+        return Ok(Datum::Null);
+    }
+    let Some(known) = SqlType::from_oid(oid(ty)) else {
+        let name = cx.format_context().catalog.object_name(SqlType::REGTYPE, oid(ty));
+        return Ok(Datum::text(name.unwrap_or_else(|| "???".to_owned())));
+    };
+    Ok(Datum::text(match typmod.as_i64() {
+        Some(typmod) => builtin_type_name(&cx.name_resolver, SqlType { typmod: typmod as i32, ..known }),
+        None => cx.name_resolver.qualify_builtin(Extension::providing_type(known.oid), known.name()),
+    }))
+}
+
+/// Whether the search path finds a built-in object that belongs to `extension`.
+fn is_builtin_visible(cx: &EvalCx<'_>, extension: Option<&Extension>) -> bool {
+    cx.name_resolver.extension_qualifier(extension).is_none()
+}
+
+fn is_operator_visible(cx: &EvalCx<'_>, oid: u32) -> SqlResult<Datum> {
+    let view = view(cx)?;
+    Ok(found(match view.routine(oid) {
+        Some(operator) => Some(super::is_routine_visible(cx, &view, operator)),
+        None => operators::by_oid(oid).map(|operator| is_builtin_visible(cx, operator.extension)),
+    }))
+}
+
+/// Looks up an object's OID by name. Returns NULL if the object does not exist.
+fn to_oid(cx: &EvalCx<'_>, ty: SqlType, name: &Datum) -> SqlResult<Datum> {
+    match cx.format_context().catalog.object_named(ty, text(name)) {
+        Ok(oid) => Ok(Datum::Oid(oid)),
+        Err(error)
+            if matches!(
+                error.sqlstate,
+                sqlstate::SYNTAX_ERROR | sqlstate::INVALID_NAME | sqlstate::INSUFFICIENT_PRIVILEGE
+            ) =>
+        {
+            Err(error)
+        }
+        Err(_) => Ok(Datum::Null),
+    }
+}
+
+/// Returns the schemas in the search path that exist and that the current role may use.
+fn current_schemas(cx: &EvalCx<'_>, implicit: bool) -> SqlResult<Datum> {
+    let view = view(cx)?;
+    let path: Vec<&str> =
+        cx.ctx.listed_search_path(&view).filter_map(|oid| view.namespace_name(oid)).collect();
+    let system = (implicit && !path.contains(&"pg_catalog")).then_some("pg_catalog");
+    Ok(Datum::array(Array::from_items(
+        SqlType::NAME,
+        system.into_iter().chain(path).map(Datum::text).collect(),
+    )))
+}
+
+fn pid(datum: &Datum) -> i32 {
+    datum.as_i64().and_then(|n| i32::try_from(n).ok()).unwrap_or_default()
+}
+
+pub(super) static ALL: &[SessionFunction] = &[
+    function!(stable "to_regclass", [TEXT] -> REGCLASS, |cx, a| to_oid(cx, SqlType::REGCLASS, &a[0])),
+    function!(stable "to_regtype", [TEXT] -> REGTYPE, |cx, a| to_oid(cx, SqlType::REGTYPE, &a[0])),
+    function!(stable "to_regrole", [TEXT] -> REGROLE, |cx, a| to_oid(cx, SqlType::REGROLE, &a[0])),
+    function!(stable "to_regproc", [TEXT] -> REGPROC, |cx, a| to_oid(cx, SqlType::REGPROC, &a[0])),
+    function!(stable "to_regprocedure", [TEXT] -> REGPROCEDURE, |cx, a| to_oid(cx, SqlType::REGPROCEDURE, &a[0])),
+    function!(stable "to_regnamespace", [TEXT] -> REGNAMESPACE, |cx, a| to_oid(cx, SqlType::REGNAMESPACE, &a[0])),
+    Function {
+        result: SqlType::from_oid_unchecked(1003),
+        ..function!(stable "current_schemas", [BOOL] -> ANYARRAY, |cx, a| current_schemas(cx, a[0].is_true()))
+    },
+    function!(stable "pg_my_temp_schema", [] -> OID, |cx, _| {
+        Ok(Datum::Oid(view(cx)?.namespace(cx.ctx.temporary_schema()).unwrap_or_default()))
+    }),
+    function!(stable "pg_is_other_temp_schema", [OID] -> BOOL, |cx, a| {
+        Ok(Datum::Bool(cx.ctx.is_others_temporary_schema(&*view(cx)?, oid(&a[0]))))
+    }),
+    function!(stable "getdatabaseencoding", [] -> NAME, |_, _| Ok(Datum::text("UTF8"))),
+    function!(stable "pg_client_encoding", [] -> NAME, |cx, _| setting(cx, "client_encoding", false)),
+    function!(stable "pg_relation_is_publishable", [REGCLASS] -> BOOL, |cx, a| {
+        let view = view(cx)?;
+        Ok(Datum::Bool(view.table(oid(&a[0])).is_some_and(|table| view.is_publishable(table))))
+    }),
+    function!(stable "pg_get_replica_identity_index", [REGCLASS] -> REGCLASS, |cx, a| {
+        let view = view(cx)?;
+        Ok(view.table(oid(&a[0])).and_then(|table| view.replica_identity_key(table)).map_or(Datum::Null, |index| Datum::Oid(index.oid)))
+    }),
+    definition_function!("pg_get_partkeydef", [OID], |cx, a| partition_key(cx, oid(&a[0]))),
+    function!(stable "version", [] -> TEXT, |cx, _| {
+        Ok(Datum::text(VERSION.replacen("15", if cx.ctx.reports_version_17() { "17" } else { "15" }, 1)))
+    }),
+    function!(stable "current_schema", [] -> NAME, |cx, _| current_schema(cx)),
+    function!(stable "current_database", [] -> NAME, |cx, _| Ok(Datum::text(cx.ctx.session().database.as_str()))),
+    function!(stable "current_catalog", [] -> NAME, |cx, _| Ok(Datum::text(cx.ctx.session().database.as_str()))),
+    function!(stable "current_user", [] -> NAME, |cx, _| role_name(cx, cx.ctx.session().role)),
+    function!(stable "session_user", [] -> NAME, |cx, _| role_name(cx, cx.ctx.session().session_role)),
+    function!(stable "user", [] -> NAME, |cx, _| role_name(cx, cx.ctx.session().role)),
+    function!(stable "pg_backend_pid", [] -> INT4, |cx, _| Ok(Datum::Int4(cx.ctx.session().backend_pid))),
+    function!(stable "pg_is_in_recovery", [] -> BOOL, |cx, _| Ok(Datum::Bool(cx.ctx.session().in_recovery))),
+    function!(stable "current_setting", [TEXT] -> TEXT, |cx, a| setting(cx, text(&a[0]), false)),
+    function!(stable "current_setting", [TEXT, BOOL] -> TEXT, |cx, a| setting(cx, text(&a[0]), a[1].is_true())),
+    Function {
+        strict: false,
+        ..function!(volatile "set_config", [TEXT, TEXT, BOOL] -> TEXT, |cx, a| set_config(cx, a))
+    },
+    function!(stable "pg_table_is_visible", [OID] -> BOOL, |cx, a| Ok(found(cx.name_resolver.relation_is_visible(oid(&a[0]))))),
+    // These objects are always reported as visible, as if they were all in `pg_catalog`.
+    function!(stable "pg_collation_is_visible", [OID] -> BOOL, |_, _| Ok(Datum::Bool(true))),
+    function!(stable "pg_conversion_is_visible", [OID] -> BOOL, |_, _| Ok(Datum::Bool(true))),
+    function!(stable "pg_opfamily_is_visible", [OID] -> BOOL, |_, _| Ok(Datum::Bool(true))),
+    function!(stable "pg_operator_is_visible", [OID] -> BOOL, |cx, a| is_operator_visible(cx, oid(&a[0]))),
+    function!(stable "pg_opclass_is_visible", [OID] -> BOOL, |cx, a| {
+        Ok(found(OperatorClass::by_oid(oid(&a[0])).map(|class| is_builtin_visible(cx, class.extension))))
+    }),
+    function!(stable "pg_type_is_visible", [OID] -> BOOL, |cx, a| {
+        let ty = oid(&a[0]);
+        let builtin = SqlType::from_oid(ty).map(|_| is_builtin_visible(cx, Extension::providing_type(ty)));
+        Ok(found(builtin.or_else(|| cx.name_resolver.type_is_visible(ty))))
+    }),
+    function!(stable "pg_tablespace_location", [OID] -> TEXT, |_, _| Ok(Datum::text(""))),
+    function!(stable "obj_description", [OID] -> TEXT, |cx, a| Ok(comment(cx.visible_catalog()?.comment_on(oid(&a[0]))))),
+    function!(stable "obj_description", [OID, NAME] -> TEXT, |cx, a| described(cx, a)),
+    function!(stable "shobj_description", [OID, NAME] -> TEXT, |cx, a| described(cx, a)),
+    function!(stable "col_description", [OID, INT4] -> TEXT, |cx, a| {
+        let column = a[1].as_i64().map_or(0, |n| n as i32);
+        Ok(comment(cx.visible_catalog()?.comment(ObjectAddress::Relation(oid(&a[0]), column).object_key())))
+    }),
+    function!(volatile "pg_cancel_backend", [INT4] -> BOOL, |cx, a| {
+        may_signal(cx, pid(&a[0]), "cancel")?;
+        Ok(Datum::Bool(cx.ctx.sessions().is_some_and(|all| all.cancel(pid(&a[0])))))
+    }),
+    function!(volatile "pg_terminate_backend", [INT4] -> BOOL, |cx, a| {
+        may_signal(cx, pid(&a[0]), "terminate")?;
+        Ok(Datum::Bool(cx.ctx.sessions().is_some_and(|all| all.terminate(pid(&a[0])))))
+    }),
+    function!(stable "pg_get_userbyid", [OID] -> NAME, |cx, a| role_name(cx, oid(&a[0]))),
+    function!(stable "pg_encoding_to_char", [INT4] -> NAME, |_, a| {
+        Ok(Datum::text(if a[0].as_i64() == Some(6) { "UTF8" } else { "" }))
+    }),
+    Function {
+        strict: false,
+        ..function!(stable "format_type", [OID, INT4] -> TEXT, |cx, a| format_type(cx, &a[0], &a[1]))
+    },
+];
+
+/// Returns the name of a built-in type with its modifier, in a form that is parsed as the same type.
+pub fn builtin_type_name(names: &NameResolver<'_>, ty: SqlType) -> String {
+    let brackets = if ty.is_array() { "[]" } else { "" };
+    // Avoid the keywords CHARACTER and BIT for a type without a length, because they imply a length of 1.
+    match ty.element().unwrap_or(ty).oid {
+        oids::BPCHAR if ty.typmod < 0 => format!("bpchar{brackets}"),
+        oids::BIT if ty.typmod < 0 => format!("\"bit\"{brackets}"),
+        _ => names.qualify_builtin(Extension::providing_type(ty.oid), &ty.name_with_modifier()),
+    }
+}

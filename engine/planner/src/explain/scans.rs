@@ -1,0 +1,194 @@
+//! Describes table scans and their access paths for EXPLAIN.
+
+use sextant_catalog::KeySource;
+use sextant_expr::Expr;
+use sextant_expr::immutable::index_expr_tree;
+
+use super::{ExplainOutput, Name, Value};
+use crate::{AccessPath, Bounds, IndexAccess, KeyValues, MethodAccess, Scan};
+
+/// Adds the nodes of a scan through an index method.
+fn explain_method(
+    scan: &Scan,
+    access: &MethodAccess,
+    place: usize,
+    depth: usize,
+    shown: &mut ExplainOutput<'_>,
+) {
+    let names = |n: usize| scan.table.columns[n].name.clone();
+    let asked =
+        Expr::from_conjuncts(access.conditions.iter().map(|(condition, _)| condition.clone()).collect());
+    let asked = asked.map_or_else(String::new, |asked| asked.to_text(&names));
+    if let Some((key, _)) = &access.order {
+        let name = Name::new("Index Scan").with("Index Name", &access.index.name);
+        shown.operator(
+            depth,
+            scan_name(scan, name.spelled(format!("Index Scan using {}", access.index.name))),
+            place,
+        );
+        if !asked.is_empty() {
+            shown.detail("Index Cond", Value::Text(asked.clone()));
+        }
+        shown.detail("Order By", Value::Text(key.expr.to_text(&names)));
+    } else {
+        shown.operator(depth, scan_name(scan, Name::new("Bitmap Heap Scan")), place);
+        shown.detail("Recheck Cond", Value::Text(asked.clone()));
+    }
+    let mut others = Vec::new();
+    scan.filter.iter().for_each(|filter| filter.clone().collect_conjuncts(&mut others));
+    others.retain(|filter| access.conditions.iter().all(|(condition, _)| condition != filter));
+    if let Some(others) = Expr::from_conjuncts(others) {
+        shown.detail("Filter", Value::Text(others.to_text(&names)));
+    }
+    if access.order.is_none() {
+        explain_bitmap_index_scan(&access.index.name, asked, depth + 1, shown);
+    }
+}
+
+fn explain_bitmap_index_scan(index: &str, condition: String, depth: usize, shown: &mut ExplainOutput<'_>) {
+    let name = Name::new("Bitmap Index Scan").with("Index Name", index);
+    shown.part(depth, name.spelled(format!("Bitmap Index Scan on {index}")));
+    if !condition.is_empty() {
+        shown.detail("Index Cond", Value::Text(condition));
+    }
+}
+
+/// Adds the table and its alias to the name of a scan.
+fn scan_name(scan: &Scan, name: Name) -> Name {
+    let table = &scan.table.name;
+    let alias = if scan.alias == *table { String::new() } else { format!(" {}", scan.alias) };
+    let text = format!("{} on {table}{alias}", name.text);
+    name.with("Relation Name", table).with("Alias", &scan.alias).spelled(text)
+}
+
+/// Adds the node of a table scan.
+pub(super) fn explain_scan(scan: &Scan, place: usize, depth: usize, shown: &mut ExplainOutput<'_>) {
+    if let AccessPath::Method(access) = &scan.access {
+        return explain_method(scan, access, place, depth, shown);
+    }
+    let table = &scan.table;
+    let names = |n: usize| table.columns[n].name.clone();
+    let name = match scan.access.index() {
+        None => Name::new(&way(&scan.access)),
+        Some(access) => {
+            let direction = if access.is_backward { "Backward" } else { "Forward" };
+            Name::new(index_scan_kind(access))
+                .with("Scan Direction", direction)
+                .with("Index Name", &access.index.name)
+        }
+    };
+    shown.operator(depth, scan_name(scan, name.spelled(way(&scan.access))), place);
+    let parenthesized = |access: &IndexAccess| match condition(access, &names) {
+        none if none.is_empty() => none,
+        condition => format!("({condition})"),
+    };
+    if let Some(access) = scan.access.index() {
+        if access.is_skip_scan() {
+            shown.detail("Skip Key", Value::Text(column_text(access, 0, &names)));
+        }
+        if access.constrained_columns() > 0 {
+            shown.detail("Index Cond", Value::Text(parenthesized(access)));
+        }
+    }
+    if let AccessPath::RowIds(ids) = &scan.access {
+        let condition = key_values_text("ctid", ids, &names).unwrap_or_default();
+        shown.detail("TID Cond", Value::Text(format!("({condition})")));
+    }
+    if let AccessPath::Adaptive(_, otherwise) = &scan.access {
+        shown.detail("Fallback", Value::Text(way(otherwise)));
+    }
+    // A filter that the index enforces is not shown, because it is rechecked only for concurrently updated rows.
+    if let Some(filter) = if scan.access.index().is_some() { &scan.remaining_filter } else { &scan.filter } {
+        shown.detail("Filter", Value::Text(filter.to_text(&names)));
+    }
+    if let Some(watch) = shown.watch.filter(|_| scan.entry_decoder.is_some()) {
+        shown
+            .detail("Heap Fetches", Value::Unquoted(watch.node_statistics(place).fetched_rows().to_string()));
+    }
+    if let AccessPath::Union { scans, .. } = &scan.access {
+        let is_or = scans.len() > 1;
+        if is_or {
+            shown.part(depth + 1, Name::new("BitmapOr"));
+        }
+        for access in scans {
+            explain_bitmap_index_scan(
+                &access.index.name,
+                parenthesized(access),
+                depth + 1 + usize::from(is_or),
+                shown,
+            );
+        }
+    }
+}
+
+fn way(access: &AccessPath) -> String {
+    match access {
+        AccessPath::Table => "Seq Scan".to_owned(),
+        AccessPath::Method(_) | AccessPath::Union { .. } => "Bitmap Heap Scan".to_owned(),
+        AccessPath::RowIds(_) => "Tid Scan".to_owned(),
+        AccessPath::Index(access) | AccessPath::Adaptive(access, _) => {
+            let direction = if access.is_backward { " Backward" } else { "" };
+            format!("{}{direction} using {}", index_scan_kind(access), access.index.name)
+        }
+    }
+}
+
+fn index_scan_kind(access: &IndexAccess) -> &'static str {
+    if access.is_index_only { "Index Only Scan" } else { "Index Scan" }
+}
+
+fn column_text(access: &IndexAccess, n: usize, names: &dyn Fn(usize) -> String) -> String {
+    match &access.index.columns[n].source {
+        KeySource::Column(column) => names(*column),
+        KeySource::Expr(formula) => index_expr_tree(formula).to_text(names),
+    }
+}
+
+fn key_values_text(column: &str, values: &KeyValues, names: &dyn Fn(usize) -> String) -> Option<String> {
+    Some(match values {
+        KeyValues::Values(values) => {
+            let values: Vec<String> = values.iter().map(|v| v.to_text(names)).collect();
+            match &values[..] {
+                [one] => format!("{column} = {one}"),
+                many => format!("{column} IN ({})", many.join(", ")),
+            }
+        }
+        KeyValues::Elements(array) => format!("{column} = ANY ({})", array.to_text(names)),
+        KeyValues::Subquery(subquery) => format!("{column} IN (SubPlan {subquery})"),
+        KeyValues::Null => format!("{column} IS NULL"),
+        KeyValues::Each => return None,
+    })
+}
+
+fn condition(access: &IndexAccess, names: &dyn Fn(usize) -> String) -> String {
+    if !access.alternatives.is_empty() {
+        let ways = access.alternatives.iter().map(|way| format!("({})", condition(way, names)));
+        return ways.collect::<Vec<_>>().join(" OR ");
+    }
+    let column = |n: usize| column_text(access, n, names);
+    let fixed = access.equality_prefix.iter().enumerate();
+    let mut parts: Vec<String> =
+        fixed.filter_map(|(n, values)| key_values_text(&column(n), values, names)).collect();
+    let behind = |bounds: &Bounds| {
+        if bounds.ends() == 0 {
+            return format!("{} IS NOT NULL", column(access.equality_prefix.len()));
+        }
+        let ends = [(&bounds.lower, ">"), (&bounds.upper, "<")].into_iter();
+        let shown = ends.filter_map(|(end, symbol)| {
+            let (value, included) = end.as_ref()?;
+            let equal = if *included { "=" } else { "" };
+            Some(format!("{} {symbol}{equal} {}", column(access.equality_prefix.len()), value.to_text(names)))
+        });
+        shown.collect::<Vec<_>>().join(" AND ")
+    };
+    match &access.next_column_ranges[..] {
+        [] => {}
+        [one] => parts.push(behind(one)),
+        several => {
+            let ways: Vec<String> = several.iter().map(|way| format!("({})", behind(way))).collect();
+            let any = ways.join(" OR ");
+            parts.push(if parts.is_empty() { any } else { format!("({any})") });
+        }
+    }
+    parts.join(" AND ")
+}

@@ -1,0 +1,220 @@
+//! Plans joins: pushes conditions down to the inputs and extracts the hash keys. Inner joins are reordered first (`order`).
+
+use std::sync::Arc;
+
+use sextant_expr::Expr;
+use sextant_expr::rel::{JoinKind, Rel};
+use sextant_values::{Comparison, SqlType};
+
+use super::apply::Lateral;
+use super::pushdown::{implied, implied_by_coalesce, implied_by_constant};
+use super::remapped::RemappedPlan;
+use super::system_scan::tested_column;
+use super::{Join, Plan, Request, apply, filtered, lookup, nullable_side, order, system_join};
+
+/// The join inputs that an expression refers to.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub(super) enum Side {
+    Neither,
+    Left,
+    Right,
+    Both,
+}
+
+pub(super) fn side(expr: &Expr, left_width: usize) -> Side {
+    let mut columns = Vec::new();
+    expr.collect_columns(&mut columns);
+    let (left, right) = (columns.iter().any(|n| *n < left_width), columns.iter().any(|n| *n >= left_width));
+    match (left, right) {
+        (false, false) => Side::Neither,
+        (true, false) => Side::Left,
+        (false, true) => Side::Right,
+        (true, true) => Side::Both,
+    }
+}
+
+/// Extends `needed`, which has one flag for each of the join's `given` output columns, to cover the `width` columns of both
+/// inputs.
+fn resized(needed: Option<Vec<bool>>, given: usize, width: usize) -> Vec<bool> {
+    let mut needed = needed.unwrap_or_else(|| vec![true; given]);
+    needed.resize(width, false);
+    needed
+}
+
+pub(super) fn build(
+    kind: JoinKind,
+    left: Rel,
+    right: Rel,
+    on: Option<Expr>,
+    request: Request,
+) -> RemappedPlan {
+    if let Some(plan) = super::method_join::build(kind, (&left, &right), on.as_ref(), &request) {
+        return plan;
+    }
+    if kind == JoinKind::Inner {
+        return order::build(left, right, on, request);
+    }
+    let is_movable = kind == JoinKind::Left
+        && !system_join::is_catalog(&right)
+        && nullable_side::has_movable_column(&right);
+    let right = match right {
+        Rel::Project(input, exprs) if is_movable => {
+            return super::build_remapped(
+                nullable_side::join_below_projection(left, *input, exprs, on),
+                request,
+            );
+        }
+        right => right,
+    };
+    let (left_width, right_width) = (left.width(), right.width());
+    let width = left_width + right_width;
+    // A WHERE condition that tests a column of the right side rejects the NULLs of unmatched rows. A left join with system
+    // relations can then be planned as an inner join, which may start with a key lookup on that column.
+    let tests_right = |filter: &Expr| tested_column(filter).is_some_and(|column| column >= left_width);
+    if kind == JoinKind::Left && system_join::is_catalog(&right) && request.filters.iter().any(tests_right) {
+        return order::build(left, right, on, request);
+    }
+    if on.as_ref().is_some_and(Expr::may_suspend) {
+        // A join condition with a subquery or routine may suspend evaluation, so it must be evaluated in the right side of a
+        // nested loop.
+        let args = right.outer_arguments();
+        let plan = apply::build(Lateral { kind, left, right, args, on }, request);
+        return RemappedPlan::whole(plan, if kind.outputs_left_only() { left_width } else { width });
+    }
+    let order = match kind {
+        JoinKind::Full => Default::default(),
+        _ => request.order.if_required().of_first_columns(left_width),
+    };
+    let keeps_order = order.is_required;
+    let given = if kind.outputs_left_only() { left_width } else { width };
+    let needed = Some(resized(request.needed, given, width));
+    let mut needed = Request { needed, ..Request::default() };
+    let mut conditions = Vec::new();
+    if let Some(on) = on {
+        on.collect_conjuncts(&mut conditions);
+    }
+    let mut above = Vec::new();
+    let (mut to_left, mut to_right, mut here) = (Vec::new(), Vec::new(), Vec::new());
+    match kind {
+        JoinKind::Inner | JoinKind::Full => above.extend(request.filters),
+        JoinKind::Semi | JoinKind::Anti => to_left.extend(request.filters),
+        JoinKind::Left => {
+            for filter in request.filters {
+                // A filter on the nullable side must be applied above the join.
+                match side(&filter, left_width) {
+                    Side::Left => to_left.push(filter),
+                    _ => above.push(filter),
+                }
+            }
+        }
+    }
+    for condition in conditions {
+        match side(&condition, left_width) {
+            Side::Left if kind == JoinKind::Semi => to_left.push(condition),
+            Side::Right if kind != JoinKind::Full => to_right.push(condition),
+            _ => here.push(condition),
+        }
+    }
+    for (key, ty) in here.iter().filter_map(|equality| equated_columns(equality, left_width)) {
+        if kind == JoinKind::Full {
+            for [on_left, on_right] in above.iter().filter_map(|filter| implied_by_coalesce(filter, key, ty))
+            {
+                to_left.push(on_left);
+                to_right.push(on_right);
+            }
+        } else if order::table_of(&right).is_none() {
+            to_right.extend(to_left.iter().filter_map(|condition| implied(condition, key, ty)));
+            to_right.extend(implied_by_constant(&left, key, ty));
+        }
+    }
+    for condition in above.iter().chain(&here) {
+        needed.mark(width, condition);
+    }
+    let needed = needed.needed.unwrap_or_default();
+    let of_left = Request { order, ..Request::new(to_left, &needed[..left_width]) };
+    let left = super::build_remapped(left, of_left).narrowed(&needed[..left_width]);
+    let left = if kind == JoinKind::Full { left.materialized() } else { left };
+    // A lookup's conditions refer to the planned left row followed by the full right row.
+    let mut columns = left.columns(0);
+    columns.extend((left.width..left.width + right_width).map(Expr::Column));
+    let mut conditions: Vec<Expr> = here.iter().chain(&to_right).cloned().collect();
+    conditions.iter_mut().for_each(|condition| condition.substitute_columns(&columns));
+    for condition in &mut to_right {
+        condition.shift_columns(&|n| n - left_width);
+    }
+    let needed = &needed[left_width..];
+    let of_right = Request::new(to_right, needed);
+    let (right, lookup) = match kind {
+        JoinKind::Full => (super::build_remapped(right, of_right).narrowed(needed), None),
+        _ if lookup::is_query(&right) => {
+            let whole = super::build_remapped(right.clone(), of_right).only(needed);
+            let lookup = lookup::of_query(kind, (&right, &whole.plan), conditions, (left.width, needed));
+            (whole, lookup)
+        }
+        _ => {
+            let table = order::table_of(&right).map(|_| right.clone());
+            let whole = super::build_remapped(right, of_right).narrowed(needed);
+            let lookup = table.and_then(|table| {
+                lookup::of_table(kind, (&table, &whole.plan), &conditions, (left.width, needed))
+            });
+            (whole, lookup)
+        }
+    };
+    let lookup = lookup.and_then(|lookup| lookup.adapted(keeps_order));
+    let right = if kind.outputs_left_only() { right } else { right.materialized() };
+    let mut columns = left.columns(0);
+    columns.extend(right.columns(left.width));
+    here.iter_mut().chain(&mut above).for_each(|condition| condition.substitute_columns(&columns));
+    let (keys, rest) = keys(here, left.width);
+    let (left_width, right_width) = (left.width, right.width);
+    let join = Join {
+        kind,
+        hash_keys: keys,
+        filter: Expr::from_conjuncts(rest),
+        left_width,
+        right_width,
+        index_lookup: lookup,
+    };
+    let is_whole = left.columns.is_none() && (kind.outputs_left_only() || right.columns.is_none());
+    columns.truncate(given);
+    RemappedPlan {
+        plan: filtered(Plan::Join(Box::new(left.plan), Box::new(right.plan), Arc::new(join)), above),
+        width: left_width + if kind.outputs_left_only() { 0 } else { right_width },
+        columns: (!is_whole).then_some(columns),
+    }
+}
+
+/// Returns the left and the right column that a join condition equates, and the type that it compares them as.
+fn equated_columns(equality: &Expr, left_width: usize) -> Option<((usize, usize), SqlType)> {
+    let Expr::Compare(Comparison::Eq, ty, pair) = equality else { return None };
+    let (Expr::Column(a), Expr::Column(b)) = **pair else { return None };
+    let (left, right) = (a.min(b), a.max(b));
+    (left < left_width && right >= left_width).then_some(((left, right), *ty))
+}
+
+/// Splits join conditions into hash keys of the form `left = right` and the remaining conditions.
+#[allow(clippy::type_complexity, reason = "the caller destructures the tuple immediately")]
+pub(super) fn keys(conditions: Vec<Expr>, left_width: usize) -> (Vec<(Expr, Expr, SqlType)>, Vec<Expr>) {
+    let mut keys = Vec::new();
+    let mut rest = Vec::new();
+    for condition in conditions {
+        let Some((left, right, ty)) = hash_key(&condition, left_width) else {
+            rest.push(condition);
+            continue;
+        };
+        let mut right = right.clone();
+        right.shift_columns(&|n| n - left_width);
+        keys.push((left.clone(), right, ty));
+    }
+    (keys, rest)
+}
+
+/// Returns the operands of an equality between the two sides of a join, left side first, and the comparison type.
+pub(super) fn hash_key(condition: &Expr, left_width: usize) -> Option<(&Expr, &Expr, SqlType)> {
+    let Expr::Compare(Comparison::Eq, ty, pair) = condition else { return None };
+    match (side(&pair.0, left_width), side(&pair.1, left_width)) {
+        (Side::Left, Side::Right) => Some((&pair.0, &pair.1, *ty)),
+        (Side::Right, Side::Left) => Some((&pair.1, &pair.0, *ty)),
+        _ => None,
+    }
+}

@@ -1,0 +1,72 @@
+//! Lets a selective subquery drive a semi join: the distinct keys of the subquery are joined to the outer rows, which an index can
+//! then find.
+
+use sextant_expr::Expr;
+use sextant_expr::rel::{JoinKind, Rel};
+use sextant_values::Comparison;
+
+use super::Rewritten;
+use crate::estimate::estimate;
+use crate::join::{Side, keys, side};
+use crate::replanning::can_plan_join_input_again;
+use crate::{Request, build, lookup, whole};
+
+/// The subquery drives the join only if that costs less than this fraction of reading the outer rows.
+const GAIN: f64 = 0.5;
+
+pub(super) fn rewrite(join: Rel, request: &Request) -> Rewritten {
+    let driven = match &join {
+        Rel::Join { left, right, on: Some(on), .. } if !request.order.is_required => {
+            as_inner_join(left, right, on, &request.filters)
+        }
+        _ => None,
+    };
+    match driven {
+        Some(inner) => Rewritten::Replaced(inner, (0..join.width()).map(Expr::Column).collect()),
+        None => Rewritten::Join(join),
+    }
+}
+
+fn as_inner_join(left: &Rel, right: &Rel, on: &Expr, filters: &[Expr]) -> Option<Rel> {
+    if on.is_volatile()
+        || on.may_suspend()
+        || !can_plan_join_input_again(left)
+        || !can_plan_join_input_again(right)
+    {
+        return None;
+    }
+    let (width, mut conditions) = (left.width(), Vec::new());
+    on.clone().collect_conjuncts(&mut conditions);
+    let (keys, others) = keys(conditions, width);
+    if keys.is_empty() || others.iter().any(|condition| side(condition, width) == Side::Both) {
+        return None;
+    }
+    let (mut of_right, mut of_left): (Vec<Expr>, Vec<Expr>) =
+        others.into_iter().partition(|condition| side(condition, width) == Side::Right);
+    let equalities = |value: &dyn Fn(usize) -> Expr| -> Vec<Expr> {
+        let pairs = keys.iter().enumerate();
+        pairs
+            .map(|(n, (key, _, ty))| Expr::Compare(Comparison::Eq, *ty, Box::new((key.clone(), value(n)))))
+            .collect()
+    };
+    let own = [filters, &of_left].concat();
+    let keyed = [own.clone(), equalities(&Expr::Outer)].concat();
+    lookup::indexed_share(left, &keyed)?;
+
+    of_right.iter_mut().for_each(|condition| condition.shift_columns(&|n| n - width));
+    let rows = match Expr::from_conjuncts(of_right) {
+        Some(condition) => Rel::Filter(Box::new(right.clone()), condition),
+        None => right.clone(),
+    };
+    let (values, types) =
+        keys.iter().map(|(_, value, ty)| (value.clone(), ty.for_equality_comparison())).unzip();
+    let distinct = Rel::Distinct(Box::new(Rel::Project(Box::new(rows), values)), types);
+    let cost = |filters| estimate(&build(left.clone(), Request::new(filters, &[]))).total;
+    let (driver, budget) = (estimate(&whole(distinct.clone())), GAIN * cost(own));
+    if driver.total >= budget || driver.total + driver.rows * cost(keyed) >= budget {
+        return None;
+    }
+    of_left.extend(equalities(&|n| Expr::Column(width + n)));
+    let (left, right) = (Box::new(left.clone()), Box::new(distinct));
+    Some(Rel::Join { kind: JoinKind::Inner, left, right, on: Expr::from_conjuncts(of_left) })
+}

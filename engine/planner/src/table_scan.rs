@@ -1,0 +1,58 @@
+//! Plans the scan of a table in a query.
+
+use std::sync::Arc;
+
+use sextant_catalog::TableInfo;
+use sextant_expr::Expr;
+use sextant_expr::rel::RowLocking;
+
+use super::access::{self, Output};
+use super::{Plan, Request, Scan, filtered};
+
+pub(super) fn build(
+    table: Arc<TableInfo>,
+    alias: String,
+    (locking, with_id): (Option<RowLocking>, bool),
+    mut request: Request,
+) -> Plan {
+    let width = table.columns.len();
+    // The scan's filter runs before the row ID is appended, so conditions on the ID stay above.
+    let names_id = |filter: &Expr| with_id && filter.any_subexpr(&mut |part| *part == Expr::Column(width));
+    let is_above = |filter: &Expr| {
+        filter.may_suspend() || names_id(filter) || locking.is_none() && filter.has_side_effects()
+    };
+    let (above, filters): (Vec<Expr>, Vec<Expr>) =
+        std::mem::take(&mut request.filters).into_iter().partition(is_above);
+    above.iter().for_each(|filter| request.mark(width + usize::from(with_id), filter));
+    let mut needed = request.needed_flags(width);
+    let of_id: Vec<Expr> = above.iter().filter(|filter| names_id(filter)).cloned().collect();
+    let order = Some(&request.order);
+    let access = match of_id.is_empty() {
+        true => {
+            access::choose(&table, &filters, Output { order, columns: locking.is_none().then_some(&needed) })
+        }
+        false => access::choose(&table, &[of_id, filters.clone()].concat(), Output { order, columns: None }),
+    };
+    let covering = access.index().filter(|access| access.is_index_only);
+    let remaining_filter = access.remaining_filter(&filters);
+    let entry_decoder = covering.map(|access| access.decoder(&table, remaining_filter.as_ref(), &needed));
+    // A fetched row also needs the columns of the filter, and the key columns to check the index entry against it.
+    let mut read: Vec<usize> = access.indexes().iter().flat_map(|of| &of.index.inputs).copied().collect();
+    filters.iter().for_each(|filter| filter.collect_columns(&mut read));
+    read.into_iter().for_each(|n| needed[n] = true);
+    let scan = Scan {
+        table,
+        alias,
+        remaining_filter,
+        entry_decoder,
+        may_fetch_in_table_order: !request.order.is_served_by(access.sorted_prefix(&request.order.keys)),
+        access,
+        filter: Expr::from_conjuncts(filters),
+        detoasted_columns: needed.clone(),
+        needed_columns: needed,
+        locking,
+        outputs_row_id: with_id,
+        is_dml_target: false,
+    };
+    filtered(Plan::Scan(Arc::new(scan)), above)
+}

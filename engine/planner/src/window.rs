@@ -1,0 +1,52 @@
+//! Plans window functions and decides which conditions can be pushed below them.
+
+use std::sync::Arc;
+
+use sextant_expr::Expr;
+use sextant_expr::rel::{Rel, WindowGroup};
+use sextant_values::Datum;
+
+use super::pushdown::keeps_groups_whole;
+use super::{Plan, Request, filtered};
+
+pub(super) fn build(input: Rel, mut windowing: WindowGroup, request: Request) -> Plan {
+    let width = input.width();
+    if is_unused(&windowing, width, &request) {
+        let nulls = std::iter::repeat_n(Expr::Const(Datum::Null), windowing.calls.len());
+        return super::project(input, (0..width).map(Expr::Column).chain(nulls).collect(), request);
+    }
+    let exprs = windowing.calls.iter_mut().flat_map(|(call, _)| call.exprs_mut());
+    let input = super::precompute_in_projection(input, exprs);
+    if input.width() > width {
+        // The precomputed columns follow the input's, so project them away to put the window results in their expected positions.
+        let columns = (0..width).chain((0..windowing.calls.len()).map(|n| input.width() + n));
+        let columns = columns.map(Expr::Column).collect();
+        return super::project(Rel::Window { input: Box::new(input), windowing }, columns, request);
+    }
+    // A condition on the partition keys removes whole partitions and can be pushed down. Any other would change the windows.
+    let key_type =
+        |n: usize| windowing.partition_by.iter().find(|(column, _)| *column == n).map(|(_, ty)| *ty);
+    let is_of_partitions = |filter: &Expr| keeps_groups_whole(filter, &key_type);
+    let needed = request.needed_flags(width);
+    let (below, above): (Vec<Expr>, Vec<Expr>) = request.filters.into_iter().partition(is_of_partitions);
+    let mut inner = Request { order: request.order.of_first_columns(width), ..Request::new(below, &needed) };
+    let keys =
+        windowing.partition_by.iter().map(|(n, _)| *n).chain(windowing.order_by.iter().map(|(n, _)| *n));
+    keys.for_each(|n| inner.mark(width, &Expr::Column(n)));
+    windowing.calls.iter().flat_map(|(call, _)| call.exprs()).for_each(|expr| inner.mark(width, expr));
+    for filter in &above {
+        let mut columns = Vec::new();
+        filter.collect_columns(&mut columns);
+        columns.into_iter().filter(|n| *n < width).for_each(|n| inner.mark(width, &Expr::Column(n)));
+    }
+    filtered(Plan::Window(Box::new(super::build(input, inner)), Arc::new(windowing)), above)
+}
+
+/// Whether nothing reads the results of the window functions, whose columns follow the first `width`. They are then not computed, so that
+/// they cannot fail the query.
+fn is_unused(windowing: &WindowGroup, width: usize, request: &Request) -> bool {
+    let mut filtered_by = Vec::new();
+    request.filters.iter().for_each(|filter| filter.collect_columns(&mut filtered_by));
+    (width..width + windowing.calls.len()).all(|n| !request.needs(n) && !filtered_by.contains(&n))
+        && !windowing.calls.iter().flat_map(|(call, _)| call.exprs()).any(Expr::is_volatile)
+}

@@ -1,0 +1,169 @@
+//! `pg_stat_statements`: call counts and execution times, grouped by statement text with constants removed.
+
+use std::collections::HashMap;
+use std::hash::{DefaultHasher, Hash, Hasher};
+use std::sync::Arc;
+use std::time::Duration;
+
+use parking_lot::Mutex;
+use sextant_parser::{TokenClass, tokens};
+
+/// The maximum number of entries, which is PostgreSQL's default. Beyond it, the least frequently called entries are evicted.
+const TEXTS_MAX: usize = 5000;
+/// Longer statement texts are truncated to this many bytes.
+const TEXT_BYTES_MAX: usize = 4096;
+
+/// The statistics entry of one normalized statement.
+#[derive(Debug)]
+pub struct StatementStatsEntry {
+    pub id: i64,
+    pub text: String,
+    counters: Mutex<StatementCounters>,
+}
+
+/// The counters of one statement. Times are in milliseconds.
+#[derive(Debug, Clone, Copy, Default)]
+pub struct StatementCounters {
+    pub calls: u64,
+    pub rows: u64,
+    pub total: f64,
+    pub min_time: f64,
+    pub max_time: f64,
+    /// The sum of squared deviations from the mean time.
+    squares: f64,
+}
+
+impl StatementCounters {
+    fn add(&mut self, time: f64, rows: u64) {
+        let before = self.mean();
+        self.min_time = if self.calls == 0 { time } else { self.min_time.min(time) };
+        self.max_time = self.max_time.max(time);
+        self.calls += 1;
+        self.rows += rows;
+        self.total += time;
+        self.squares += (time - before) * (time - self.mean());
+    }
+
+    pub fn mean(&self) -> f64 {
+        if self.calls == 0 { 0.0 } else { self.total / self.calls as f64 }
+    }
+
+    pub fn deviation(&self) -> f64 {
+        if self.calls == 0 { 0.0 } else { (self.squares / self.calls as f64).sqrt() }
+    }
+}
+
+impl StatementStatsEntry {
+    /// Records one execution.
+    pub fn record_execution(&self, time: Duration, rows: u64) {
+        self.counters.lock().add(time.as_secs_f64() * 1e3, rows);
+    }
+
+    pub fn counters(&self) -> StatementCounters {
+        *self.counters.lock()
+    }
+}
+
+/// The statement statistics of one database, by query ID.
+#[derive(Debug, Default)]
+pub struct StatementStatsTable(Mutex<HashMap<i64, Arc<StatementStatsEntry>>>);
+
+impl StatementStatsTable {
+    /// Returns the entry for a statement's text, creating it if necessary.
+    pub fn get_or_create(&self, text: &str) -> Arc<StatementStatsEntry> {
+        let mut text = without_constants(text);
+        let mut hasher = DefaultHasher::new();
+        text.hash(&mut hasher);
+        let id = hasher.finish() as i64;
+        let mut all = self.0.lock();
+        if let Some(known) = all.get(&id) {
+            return known.clone();
+        }
+        if all.len() >= TEXTS_MAX {
+            let mut calls: Vec<u64> = all.values().map(|tally| tally.counters().calls).collect();
+            let (_, least, _) = calls.select_nth_unstable(TEXTS_MAX / 20);
+            let least = *least;
+            all.retain(|_, tally| tally.counters().calls > least);
+        }
+        let end = (0..=TEXT_BYTES_MAX.min(text.len())).rev().find(|at| text.is_char_boundary(*at));
+        text.truncate(end.unwrap_or_default());
+        let tally = Arc::new(StatementStatsEntry { id, text, counters: Mutex::default() });
+        all.insert(id, tally.clone());
+        tally
+    }
+
+    /// Returns the entries of all statements that have run at least once.
+    pub fn all(&self) -> Vec<Arc<StatementStatsEntry>> {
+        self.0.lock().values().filter(|tally| tally.counters().calls > 0).cloned().collect()
+    }
+
+    /// Resets all counters. The entries stay, because existing plans hold references to them.
+    pub fn reset(&self) {
+        let all = std::mem::take(&mut *self.0.lock());
+        let mut again = self.0.lock();
+        for (id, tally) in all {
+            *tally.counters.lock() = StatementCounters::default();
+            again.insert(id, tally);
+        }
+    }
+}
+
+/// Replaces string and number literals with `$n`, numbered after the statement's own parameters.
+fn without_constants(text: &str) -> String {
+    let (mut constants, mut parameters) = (Vec::new(), 0_u32);
+    for token in tokens(text, false) {
+        match token.class {
+            TokenClass::String | TokenClass::Number | TokenClass::Invalid => constants.push(token.range),
+            TokenClass::Parameter => parameters = parameters.max(token.value[1..].parse().unwrap_or(0)),
+            _ => {}
+        }
+    }
+    let (mut out, mut copied) = (String::with_capacity(text.len()), 0);
+    for (constant, number) in constants.into_iter().zip(u64::from(parameters) + 1..) {
+        out.push_str(&text[copied..constant.start]);
+        out.push_str(&format!("${number}"));
+        copied = constant.end;
+    }
+    out + &text[copied..]
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn constants_are_counted_on_behind_parameters() {
+        for (text, wanted) in [
+            ("select 1", "select $1"),
+            ("select t1.a2 + 1.5e-3, 'it''s' from t1", "select t1.a2 + $1, $2 from t1"),
+            (
+                "select $2, E'\\'' || $$x$y$$, $a$'$a$ -- it's 5\n, 7",
+                "select $2, $3 || $4, $5 -- it's 5\n, $6",
+            ),
+            ("select \"a 1\" /* '5 */ where é = .5", "select \"a 1\" /* '5 */ where é = $1"),
+            ("select 'costs $50' /* /* $7 */ it's */, 'x'", "select $1 /* /* $7 */ it's */, $2"),
+            ("select 'open", "select $1"),
+        ] {
+            assert_eq!(without_constants(text), wanted);
+        }
+    }
+
+    #[test]
+    fn texts_are_bounded_and_the_frequent_stay() {
+        let all = StatementStatsTable::default();
+        let often = all.get_or_create("select often");
+        (1..=3).for_each(|time| often.record_execution(Duration::from_millis(time), 2));
+        for n in 0..2 * TEXTS_MAX {
+            all.get_or_create(&format!("select a{n}")).record_execution(Duration::ZERO, 0);
+        }
+        assert!(all.all().len() <= TEXTS_MAX);
+        let counts = all.get_or_create("select often").counters();
+        assert_eq!(
+            (counts.calls, counts.rows, counts.min_time, counts.max_time, counts.mean()),
+            (3, 6, 1.0, 3.0, 2.0)
+        );
+        assert!((counts.deviation() - (2.0_f64 / 3.0).sqrt()).abs() < 1e-9);
+        all.reset();
+        assert!(all.all().is_empty());
+    }
+}

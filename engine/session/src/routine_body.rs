@@ -1,0 +1,130 @@
+//! Parses routine bodies, once per definition, and caches the result with the definition.
+
+use std::sync::Arc;
+use std::sync::atomic::{AtomicU64, Ordering};
+
+use sextant_catalog::stored_expr::{mark_as_stored, split_body_statement};
+use sextant_catalog::{Language, NameResolver, RoutineBody, RoutineInfo, ViewReference};
+use sextant_parser::{plpgsql, walk_statement};
+use sextant_values::{SqlError, SqlResult, SqlType};
+
+use crate::ParsedStatement;
+use crate::parse::{parse, refuse_reserved_names};
+use crate::variables::{ROUTINE_LABEL, ValueDomain, VariableScope, VariableType, Variables, is_polymorphic};
+
+/// The parsed body of a routine.
+pub struct ParsedBody {
+    /// A unique ID, under which the plans of the body's statements are cached.
+    pub plan_cache_id: u64,
+    pub kind: BodyKind,
+    /// Whether the body's language can end a transaction.
+    #[deprecated(since = "0.4.0", note = "only running a body shows whether it ends a transaction")]
+    pub may_end_transaction: bool,
+    /// The objects that the names in a SQL-standard body resolved to when the routine was created.
+    references: Option<Arc<[ViewReference]>>,
+}
+
+pub enum BodyKind {
+    Sql(Vec<ParsedStatement>),
+    Block(plpgsql::Function),
+}
+
+static NEXT_BODY_NUMBER: AtomicU64 = AtomicU64::new(0);
+
+impl ParsedBody {
+    fn new(kind: BodyKind) -> ParsedBody {
+        let number = NEXT_BODY_NUMBER.fetch_add(1, Ordering::Relaxed);
+        let may_end_transaction = matches!(kind, BodyKind::Block(_));
+        #[expect(deprecated, reason = "release 0.3.0 exported the field")]
+        ParsedBody { plan_cache_id: number, kind, may_end_transaction, references: None }
+    }
+
+    /// Parses statements that were bound when their routine, operator or cast was created.
+    fn from_stored(texts: &[String]) -> SqlResult<Arc<ParsedBody>> {
+        let (mut statements, mut references) = (Vec::new(), Vec::new());
+        for text in texts {
+            let (sql, recorded) = split_body_statement(text);
+            statements.extend(crate::parse::parse_generated(sql)?);
+            references.extend(recorded);
+        }
+        for tree in statements.iter_mut().filter_map(|statement| statement.tree.as_mut()) {
+            walk_statement(Arc::make_mut(tree), &mut mark_as_stored);
+        }
+        let references = (!references.is_empty()).then(|| references.into());
+        Ok(Arc::new(ParsedBody { references, ..ParsedBody::new(BodyKind::Sql(statements)) }))
+    }
+}
+
+/// Returns what the names in a routine's SQL-standard body resolved to when it was created.
+pub(crate) fn recorded_references(routine: &RoutineInfo) -> Option<Arc<[ViewReference]>> {
+    match routine.body {
+        RoutineBody::Statements(..) => parsed_body(routine).ok()?.references.clone(),
+        _ => None,
+    }
+}
+
+/// Returns the parsed body of a routine, parsing it on first use.
+pub fn parsed_body(routine: &RoutineInfo) -> SqlResult<Arc<ParsedBody>> {
+    routine.parsed_body.get_or_init(|| parse_body(routine)).clone()
+}
+
+pub fn parse_body(routine: &RoutineInfo) -> SqlResult<Arc<ParsedBody>> {
+    match (&routine.body, routine.language) {
+        (RoutineBody::Aggregate(_) | RoutineBody::Rule(_), _) => {
+            let what = routine.kind_name();
+            Err(SqlError::internal(format!("{what} \"{}\" was called as a function", routine.name)))
+        }
+        (RoutineBody::Operator(of), _) => ParsedBody::from_stored(&[format!("SELECT {}", of.call)]),
+        (RoutineBody::Cast(of), _) => {
+            ParsedBody::from_stored(&[format!("SELECT {}", of.call.as_deref().unwrap_or("$1"))])
+        }
+        (RoutineBody::Text(_), Language::Internal) => ParsedBody::from_stored(&[]),
+        (RoutineBody::Text(text), Language::PlPgSql) => parse_plpgsql_block(text),
+        (RoutineBody::Text(text), Language::Sql) => {
+            parse(text).map(|all| Arc::new(ParsedBody::new(BodyKind::Sql(all))))
+        }
+        (RoutineBody::Statements(texts, _), _) => ParsedBody::from_stored(texts),
+    }
+}
+
+pub fn parse_plpgsql_block(text: &str) -> SqlResult<Arc<ParsedBody>> {
+    refuse_reserved_names(text, false)?;
+    // Omit the error position, because it refers to the body and not to the client's statement.
+    let refused = |error: sextant_parser::SyntaxError| SqlError::new(error.code.sqlstate(), error.message);
+    plpgsql::parse(text).map(|function| Arc::new(ParsedBody::new(BodyKind::Block(function)))).map_err(refused)
+}
+
+impl Variables {
+    /// Returns a routine's arguments as variables, accessible by name and by number.
+    pub fn from_arguments(routine: &RoutineInfo, types: &[SqlType], names: &NameResolver<'_>) -> Variables {
+        use sextant_values::TypeCatalog;
+        let of = |ty: &SqlType| match names.row_shape(ty.oid).filter(|_| ty.is_composite()) {
+            Some(shape) => VariableType::Row(shape),
+            None => VariableType::Value(*ty),
+        };
+        let named = routine.inputs().enumerate().filter_map(|(n, input)| Some((input.name.clone()?, n)));
+        let references = recorded_references(routine);
+        let recorded = references
+            .iter()
+            .flat_map(|all| all.iter())
+            .find_map(|one| one.written.strip_prefix(ROUTINE_LABEL));
+        let label = Some(recorded.unwrap_or(&routine.name).to_owned());
+        let scope = VariableScope { label, variables: named.collect() };
+        Variables {
+            scopes: vec![scope],
+            types: types.iter().map(of).collect(),
+            domains: routine
+                .inputs()
+                .map(|input| match &input.of {
+                    of if is_polymorphic(of.ty) => ValueDomain::Unknown,
+                    of if of.oid == of.ty.oid => ValueDomain::Base,
+                    of => ValueDomain::Of(of.defining_oid()),
+                })
+                .collect(),
+            argument_indexes: (0..types.len()).collect(),
+            conflict_resolution: sextant_parser::plpgsql::VariableConflict::Column,
+            transition_tables: Vec::new(),
+            resolved_references: references,
+        }
+    }
+}

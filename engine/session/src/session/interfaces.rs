@@ -1,0 +1,290 @@
+//! The interfaces through which statements reach the engine's sessions, and the rows that system views get from them.
+
+use std::any::Any;
+use std::collections::{BTreeMap, BTreeSet};
+use std::net::SocketAddr;
+use std::sync::Arc;
+
+use parking_lot::Mutex;
+use sextant_redo::Lsn;
+use sextant_tables::txn::LockOwner;
+use sextant_values::SqlResult;
+use sextant_volume_interface::BoxFuture;
+
+use crate::Identity;
+use crate::session::host_rules::HostRule;
+use crate::session::roles;
+use crate::statement::CursorOptions;
+
+/// The settings of a session, for functions and relations that read or change them.
+pub trait SessionSettings: std::fmt::Debug + Send + Sync {
+    /// Returns a setting's value as SHOW displays it, for `current_setting`.
+    ///
+    /// # Errors
+    /// 42704 for an unknown setting.
+    fn show(&self, name: &str) -> SqlResult<String>;
+
+    /// Changes a setting and returns its new value, for `set_config`. With `local`, the change lasts until the transaction ends. A
+    /// `value` of `None` means the default.
+    ///
+    /// # Errors
+    /// The same as for SET.
+    fn set(&self, name: &str, value: Option<&str>, local: bool) -> SqlResult<String>;
+
+    /// Validates a value without applying it, and returns the setting's canonical name.
+    ///
+    /// # Errors
+    /// The same as for SET.
+    fn check(&self, name: &str, value: Option<&str>) -> SqlResult<String>;
+
+    /// Registers the identity that the session takes when `role` or `session_authorization` is later set to `name`.
+    fn know_role(&self, name: &str, identity: Identity);
+
+    /// Handles COMMIT or ROLLBACK in a procedure. Changes made by SET persist if the transaction committed, and all others are
+    /// undone.
+    fn end_transaction(&self, committed: bool);
+
+    /// Executes RESET ALL.
+    ///
+    /// # Errors
+    /// 0A000 if that would change a setting that cannot change while a statement runs.
+    fn reset_all(&self) -> SqlResult<()>;
+
+    /// Returns the settings that SHOW ALL and `pg_settings` list, sorted by name.
+    fn all(&self) -> Vec<SettingInfo>;
+
+    /// Whether only superusers may change a setting.
+    fn is_superuser_only(&self, name: &str) -> bool {
+        name.eq_ignore_ascii_case(roles::REPLICATION_ROLE)
+    }
+
+    /// Returns the current position in the transaction's log of changes.
+    fn mark(&self) -> usize {
+        0
+    }
+
+    /// Undoes the changes since [`SessionSettings::mark`] returned `mark`.
+    fn rollback_to(&self, _mark: usize) {}
+
+    /// Whether a setting was changed without LOCAL since [`SessionSettings::mark`] returned `mark`.
+    fn has_session_change(&self, _name: &str, _mark: usize) -> bool {
+        false
+    }
+}
+
+/// A setting, with the columns of `pg_settings`.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub struct SettingInfo {
+    pub name: &'static str,
+    /// The value as SHOW displays it, such as `4MB`.
+    pub shown: String,
+    /// The `setting` column: the value in its base unit, such as `4096`.
+    pub value: String,
+    /// The value that RESET restores (`reset_val`).
+    pub reset_value: String,
+    /// The built-in default (`boot_val`).
+    pub default: String,
+    /// The `vartype` column: bool, integer, real, enum or string.
+    pub kind: &'static str,
+    pub unit: Option<&'static str>,
+    /// The smallest allowed value (`min_val`).
+    pub min: Option<String>,
+    /// The largest allowed value (`max_val`).
+    pub max: Option<String>,
+    /// The allowed values of an enum setting (`enumvals`).
+    pub words: Vec<&'static str>,
+    /// The `context` column, which says when the setting can be changed.
+    pub context: &'static str,
+    pub category: &'static str,
+    /// A short description (`short_desc`).
+    pub about: &'static str,
+}
+
+/// Access to all sessions of the engine, for `pg_stat_activity`, `pg_hba_file_rules` and the functions that cancel or terminate a
+/// session.
+pub trait Sessions: std::fmt::Debug + Send + Sync {
+    /// Returns the current state of every session.
+    fn all(&self) -> Vec<SessionState>;
+
+    /// Cancels a session's running statement. Returns false if no session has this process ID.
+    fn cancel(&self, pid: i32) -> bool;
+
+    /// Terminates a session. Returns false if no session has this process ID.
+    fn terminate(&self, pid: i32) -> bool;
+
+    /// Returns the host-based authentication rules.
+    fn host_rules(&self) -> Vec<HostRule>;
+
+    /// Asks the engine to reload its authentication rules and certificates, as SIGHUP does.
+    fn request_reload(&self);
+}
+
+/// A session's row in `pg_stat_activity`. Times are in seconds before now.
+#[derive(Debug, Clone)]
+pub struct SessionState {
+    pub pid: i32,
+    /// The `usename` column.
+    pub user: String,
+    /// The `datname` column.
+    pub database: String,
+    /// The `application_name` column.
+    pub application: String,
+    /// The `client_addr` and `client_port` columns.
+    pub client: Option<SocketAddr>,
+    /// The TLS parameters, if the connection is encrypted.
+    pub encryption: Option<Arc<TlsInfo>>,
+    /// Seconds since the session connected (`backend_start`).
+    pub connected_s: f64,
+    /// Seconds since the current transaction started (`xact_start`).
+    pub transaction_s: Option<f64>,
+    pub state: &'static str,
+    /// Seconds since the state last changed (`state_change`).
+    pub state_s: f64,
+    pub query: Option<String>,
+    /// The session's identity in the lock table.
+    pub owner: Option<LockOwner>,
+    /// The progress of a running COPY, CREATE INDEX or VACUUM.
+    pub progress: Option<sextant_tables::stats::progress::Progress>,
+}
+
+/// The TLS parameters of a connection, as shown in `pg_stat_ssl`.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub struct TlsInfo {
+    /// The protocol version, such as `TLSv1.3`.
+    pub version: String,
+    /// The IANA name of the cipher suite.
+    pub cipher: String,
+    /// The cipher's key length in bits.
+    pub bits: i32,
+    /// The subject (`client_dn`) and issuer (`issuer_dn`) of the client's certificate.
+    pub names: Option<[String; 2]>,
+}
+
+/// A session's interface to LISTEN and NOTIFY.
+pub trait NotifyChannels: std::fmt::Debug + Send + Sync {
+    /// Returns the channels that the session listens on.
+    fn listening(&self) -> Vec<String>;
+
+    /// Returns the fraction of the notification queue that is in use, from 0 to 1.
+    fn usage(&self) -> f64;
+
+    /// Queues a notification, which is sent when the transaction commits.
+    ///
+    /// # Errors
+    /// 22023 for a channel or payload that is too long.
+    fn notify(&self, channel: &str, payload: &str) -> SqlResult<()>;
+
+    /// Starts listening on a channel when the transaction commits.
+    fn listen(&self, channel: &str);
+
+    /// Stops listening on a channel, or on all channels for `None`.
+    fn unlisten(&self, channel: Option<&str>);
+
+    /// Returns a savepoint mark for the transaction's pending LISTEN, UNLISTEN and NOTIFY actions.
+    fn mark(&self) -> usize;
+
+    /// Discards the actions queued since `mark`. A mark of 0 discards all of them.
+    fn rollback_to(&self, mark: usize);
+
+    /// Awaits a procedure's commit, and applies the pending actions if it succeeds.
+    fn with_commit<'a>(&'a self, commit: BoxFuture<'a, SqlResult<Lsn>>) -> BoxFuture<'a, SqlResult<Lsn>>;
+}
+
+/// A cursor's row in `pg_cursors`, and its current position.
+#[derive(Debug, Clone, PartialEq)]
+pub struct CursorInfo {
+    pub name: String,
+    pub statement: Arc<str>,
+    /// The `is_holdable`, `is_binary` and `is_scrollable` columns.
+    pub options: CursorOptions,
+    /// The tables in which the cursor can locate its current row, for WHERE CURRENT OF.
+    pub tables: Vec<u32>,
+    /// The `creation_time` column, in microseconds since 2000-01-01 UTC.
+    pub created: i64,
+    /// The location of the current row in each source table, or `None` if the cursor is not on a row.
+    pub at: Option<Vec<RowLocation>>,
+    /// Whether a routine opened the cursor, and so may have moved it during the current statement.
+    pub of_routine: bool,
+}
+
+/// A prepared statement's row in `pg_prepared_statements`.
+#[derive(Debug, Clone, PartialEq)]
+pub struct PreparedInfo {
+    pub statement: Arc<str>,
+    /// The `prepare_time` column, in microseconds since 2000-01-01 UTC.
+    pub created: i64,
+    /// The OIDs of the parameter types.
+    pub types: Vec<u32>,
+    /// True if created by PREPARE, false if by the wire protocol.
+    pub from_sql: bool,
+}
+
+/// The plan of a prepared statement, whose type belongs to the SQL layer.
+type SharedPlan = Arc<dyn Any + Send + Sync>;
+
+/// The named prepared statements of a session, for `pg_prepared_statements` and for routines.
+#[derive(Debug, Default)]
+pub struct PreparedStatements {
+    listed: Mutex<BTreeMap<Box<str>, PreparedInfo>>,
+    plans: Mutex<BTreeMap<Box<str>, SharedPlan>>,
+    /// The names that routines have prepared or deallocated since the session last asked.
+    changed_by_routines: Mutex<BTreeSet<Box<str>>>,
+}
+
+impl PreparedStatements {
+    /// Adds or replaces a statement.
+    pub fn put(&self, name: &str, info: PreparedInfo) {
+        self.listed.lock().insert(name.into(), info);
+    }
+
+    pub fn get(&self, name: &str) -> Option<PreparedInfo> {
+        self.listed.lock().get(name).cloned()
+    }
+
+    pub fn set_plan(&self, name: &str, plan: SharedPlan) {
+        self.plans.lock().insert(name.into(), plan);
+    }
+
+    /// Returns a statement's plan. There is none for a utility statement, or for one that was prepared on another connection.
+    pub fn plan<T: Any + Send + Sync>(&self, name: &str) -> Option<Arc<T>> {
+        self.plans.lock().get(name)?.clone().downcast().ok()
+    }
+
+    pub fn remove(&self, name: &str) {
+        self.listed.lock().remove(name);
+        self.plans.lock().remove(name);
+    }
+
+    pub fn clear(&self) {
+        self.listed.lock().clear();
+        self.plans.lock().clear();
+    }
+
+    /// Records that a routine has prepared or deallocated a statement.
+    pub fn record_routine_change(&self, name: &str) {
+        self.changed_by_routines.lock().insert(name.into());
+    }
+
+    pub fn take_routine_changes(&self) -> BTreeSet<Box<str>> {
+        std::mem::take(&mut self.changed_by_routines.lock())
+    }
+
+    /// Returns the number of statements and the total length of their names and texts.
+    pub fn count_and_bytes(&self) -> (usize, usize) {
+        let all = self.listed.lock();
+        (all.len(), all.iter().map(|(name, info)| name.len() + info.statement.len()).sum())
+    }
+
+    pub fn all(&self) -> Vec<(Box<str>, PreparedInfo)> {
+        self.listed.lock().iter().map(|(name, info)| (name.clone(), info.clone())).collect()
+    }
+}
+
+/// The table row that a cursor's current row is built from.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub struct RowLocation {
+    /// The table's OID.
+    pub table: u32,
+    /// The row ID, or `None` if an outer join found no row.
+    pub row: Option<i64>,
+}

@@ -1,0 +1,124 @@
+//! The `pg_locks`, `pg_prepared_xacts` and `pg_stat_statements` views.
+
+use std::collections::HashMap;
+
+use sextant_catalog::rows::BOOTSTRAP_OWNER;
+use sextant_tables::txn::{LockEntry, LockTarget, PreparedInfo};
+use sextant_values::{Datum, SqlResult};
+
+use super::cluster::INSUFFICIENT_PRIVILEGE_TEXT;
+use super::{Definition, SystemRelation, SystemScanContext};
+
+pub(super) const ALL: &[Definition] = &[
+    (
+        12_073,
+        "pg_locks",
+        "locktype text, database oid, relation oid, page int4, tuple int2, virtualxid text, transactionid oid, classid oid, \
+         objid oid, objsubid int2, virtualtransaction text, pid int4, mode text, granted bool, fastpath bool, \
+         waitstart timestamptz",
+        locks,
+    ),
+    (
+        12_090,
+        "pg_prepared_xacts",
+        "transaction xid, gid text, prepared timestamptz, owner name, database name",
+        prepared,
+    ),
+    (
+        12_300,
+        "pg_stat_statements",
+        "userid oid, dbid oid, toplevel bool, queryid int8, query text, plans int8, total_plan_time float8, \
+         min_plan_time float8, max_plan_time float8, mean_plan_time float8, stddev_plan_time float8, calls int8, \
+         total_exec_time float8, min_exec_time float8, max_exec_time float8, mean_exec_time float8, \
+         stddev_exec_time float8, rows int8",
+        statements,
+    ),
+];
+
+/// The nominal number of rows per page, used to show a row ID as a page and tuple number.
+const ROWS: u64 = 1 << 15;
+
+fn locks(relation: &SystemRelation, seen: &SystemScanContext<'_>) -> SqlResult<Vec<Vec<Datum>>> {
+    let sessions = seen.cx.ctx.sessions().map(|sessions| sessions.all()).unwrap_or_default();
+    let pids: HashMap<_, i32> = sessions.iter().filter_map(|of| Some((of.owner?, of.pid))).collect();
+    let row = |lock: LockEntry| {
+        let number = |n: u64| Datum::Oid(n as u32);
+        let (kind, on) = match lock.on {
+            LockTarget::Table(oid) => ("relation", vec![("relation", Datum::Oid(oid))]),
+            LockTarget::Row(oid, row) => {
+                let place =
+                    [("page", Datum::Int4((row / ROWS) as i32)), ("tuple", Datum::Int2((row % ROWS) as i16))];
+                ("tuple", [("relation", Datum::Oid(oid))].into_iter().chain(place).collect())
+            }
+            LockTarget::Advisory(is_pair, n) => {
+                let parts = [("classid", number(n >> 32)), ("objid", number(n & 0xffff_ffff))];
+                let sub = Datum::Int2(if is_pair { 2 } else { 1 });
+                ("advisory", parts.into_iter().chain([("objsubid", sub)]).collect())
+            }
+        };
+        let nothing = ["relation", "page", "tuple", "transactionid", "classid", "objid", "objsubid"];
+        let mut set = on;
+        for name in nothing {
+            if !set.iter().any(|(other, _)| *other == name) {
+                set.push((name, Datum::Null));
+            }
+        }
+        set.extend([
+            ("locktype", Datum::text(kind)),
+            ("database", Datum::Oid(lock.database)),
+            ("virtualtransaction", Datum::text(format!("{}/0", lock.owner.0))),
+            ("pid", pids.get(&lock.owner).map_or(Datum::Null, |pid| Datum::Int4(*pid))),
+            ("mode", Datum::text(lock.mode)),
+            ("granted", Datum::Bool(lock.granted)),
+        ]);
+        relation.row(&set)
+    };
+    Ok(seen.cx.db()?.txns.lock_entries().into_iter().map(row).collect())
+}
+
+fn prepared(_: &SystemRelation, seen: &SystemScanContext<'_>) -> SqlResult<Vec<Vec<Datum>>> {
+    let row = |info: PreparedInfo| {
+        let database =
+            seen.view.database(info.database).map_or(&seen.cx.ctx.session().database, |listed| &listed.name);
+        let owner = seen
+            .view
+            .role(info.owner)
+            .map(|_| Datum::text(seen.cx.ctx.role_display_name(&seen.view, info.owner)));
+        vec![
+            Datum::Oid(info.id.0 as u32),
+            Datum::text(info.gid),
+            Datum::TimestampTz(info.time),
+            owner.unwrap_or_default(),
+            Datum::text(database.as_str()),
+        ]
+    };
+    Ok(seen.cx.db()?.txns.prepared_transactions().into_iter().map(row).collect())
+}
+
+fn statements(relation: &SystemRelation, seen: &SystemScanContext<'_>) -> SqlResult<Vec<Vec<Datum>>> {
+    let all = seen.cx.db()?.statements.all();
+    let may_watch = seen.may_see_activity_of(BOOTSTRAP_OWNER);
+    let row = |tally: &std::sync::Arc<sextant_session::database::statement_stats::StatementStatsEntry>| {
+        let counts = tally.counters();
+        relation.row(&[
+            ("userid", Datum::Oid(BOOTSTRAP_OWNER)),
+            ("dbid", Datum::Oid(seen.view.current_database_oid())),
+            ("toplevel", Datum::Bool(true)),
+            ("queryid", if may_watch { Datum::Int8(tally.id) } else { Datum::Null }),
+            ("query", Datum::text(if may_watch { tally.text.as_str() } else { INSUFFICIENT_PRIVILEGE_TEXT })),
+            ("total_plan_time", Datum::Float8(0.0)),
+            ("min_plan_time", Datum::Float8(0.0)),
+            ("max_plan_time", Datum::Float8(0.0)),
+            ("mean_plan_time", Datum::Float8(0.0)),
+            ("stddev_plan_time", Datum::Float8(0.0)),
+            ("calls", Datum::Int8(counts.calls as i64)),
+            ("total_exec_time", Datum::Float8(counts.total)),
+            ("min_exec_time", Datum::Float8(counts.min_time)),
+            ("max_exec_time", Datum::Float8(counts.max_time)),
+            ("mean_exec_time", Datum::Float8(counts.mean())),
+            ("stddev_exec_time", Datum::Float8(counts.deviation())),
+            ("rows", Datum::Int8(counts.rows as i64)),
+        ])
+    };
+    Ok(all.iter().map(row).collect())
+}

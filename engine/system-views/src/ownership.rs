@@ -1,0 +1,108 @@
+//! The catalogs of ownership and privileges: `pg_shdepend`, `pg_default_acl` and `pg_init_privs`.
+
+use sextant_catalog::{AclObjectKind, BOOTSTRAP_SUPERUSER_OID, ObjectAddress};
+use sextant_functions::shown_acl;
+use sextant_values::{Datum, SqlResult};
+
+use super::{Definition, SystemRelation, SystemScanContext, char};
+
+/// The OID of `pg_authid`.
+const ROLES: u32 = 1260;
+/// The OID of `pg_database`.
+const DATABASES: u32 = 1262;
+
+pub(super) const ALL: &[Definition] = &[
+    (
+        1214,
+        "pg_shdepend",
+        "dbid oid, classid oid, objid oid, objsubid int4, refclassid oid, refobjid oid, deptype char",
+        dependencies,
+    ),
+    (
+        826,
+        "pg_default_acl",
+        "oid oid, defaclrole oid, defaclnamespace oid, defaclobjtype char, defaclacl _aclitem",
+        default_acls,
+    ),
+    (
+        3394,
+        "pg_init_privs",
+        "objoid oid, classoid oid, objsubid int4, privtype char, initprivs _aclitem",
+        initial,
+    ),
+];
+
+impl SystemScanContext<'_> {
+    /// Whether the current role may see the activity of sessions that belong to `role`.
+    pub(super) fn may_see_activity_of(&self, role: u32) -> bool {
+        const READ_ALL_STATS: u32 = 3375;
+        let own = self.cx.ctx.role();
+        self.view.inherits_privileges(own, role) || self.view.inherits_privileges(own, READ_ALL_STATS)
+    }
+
+    /// Returns an object's ACL, or NULL if it has only the default privileges.
+    pub(super) fn acl(&self, on: ObjectAddress) -> Datum {
+        let acl = self.view.explicit_acl(on.object_key());
+        acl.map_or(Datum::Null, |acl| shown_acl(self.cx, &self.view, &acl))
+    }
+}
+
+/// Computes `pg_shdepend`: each object depends on its owner and on every role in its ACL.
+fn dependencies(relation: &SystemRelation, seen: &SystemScanContext<'_>) -> SqlResult<Vec<Vec<Datum>>> {
+    let row = |(class, oid, part): (u32, u32, i32), role: u32, kind: &str| {
+        // Shared objects belong to no database.
+        let database = if class == DATABASES { 0 } else { seen.view.current_database_oid() };
+        relation.row(&[
+            ("dbid", Datum::Oid(database)),
+            ("classid", Datum::Oid(class)),
+            ("objid", Datum::Oid(oid)),
+            ("objsubid", Datum::Int4(part)),
+            ("refclassid", Datum::Oid(ROLES)),
+            ("refobjid", Datum::Oid(role)),
+            ("deptype", char(kind)),
+        ])
+    };
+    let owners = seen.view.owners().filter(|(_, owner)| *owner != BOOTSTRAP_SUPERUSER_OID);
+    let mut rows: Vec<Vec<Datum>> =
+        owners.map(|((class, oid), owner)| row((class, oid, 0), owner, "o")).collect();
+    for (place, acl) in seen.view.acls() {
+        let owner = ObjectAddress::from_object_key(*place).map(|on| seen.view.owner_of(on));
+        let mut roles: Vec<u32> = acl.0.iter().flat_map(|given| [given.grantee, given.grantor]).collect();
+        roles.retain(|role| *role != 0 && *role != BOOTSTRAP_SUPERUSER_OID && Some(*role) != owner);
+        roles.sort_unstable();
+        roles.dedup();
+        rows.extend(roles.into_iter().map(|role| row(*place, role, "a")));
+    }
+    Ok(rows)
+}
+
+fn default_acls(relation: &SystemRelation, seen: &SystemScanContext<'_>) -> SqlResult<Vec<Vec<Datum>>> {
+    let row =
+        |(n, ((role, schema, kind), acl)): (usize, (&(u32, u32, AclObjectKind), &std::sync::Arc<_>))| {
+            relation.row(&[
+                // This OID is arbitrary, because nothing refers to it.
+                ("oid", Datum::Oid(n as u32 + 1)),
+                ("defaclrole", Datum::Oid(*role)),
+                ("defaclnamespace", Datum::Oid(*schema)),
+                ("defaclobjtype", char(kind.letter())),
+                ("defaclacl", shown_acl(seen.cx, &seen.view, acl)),
+            ])
+        };
+    Ok(seen.view.default_acls().enumerate().map(row).collect())
+}
+
+/// Computes `pg_init_privs`: the privileges of a new database, which dumps omit.
+fn initial(relation: &SystemRelation, seen: &SystemScanContext<'_>) -> SqlResult<Vec<Vec<Datum>>> {
+    let initial = seen.view.initial_acls();
+    let row = |(on, acl): (ObjectAddress, _)| {
+        let (class, oid, part) = on.object_key();
+        relation.row(&[
+            ("objoid", Datum::Oid(oid)),
+            ("classoid", Datum::Oid(class)),
+            ("objsubid", Datum::Int4(part)),
+            ("privtype", char("i")),
+            ("initprivs", shown_acl(seen.cx, &seen.view, &acl)),
+        ])
+    };
+    Ok(initial.into_iter().map(row).collect())
+}

@@ -1,0 +1,97 @@
+//! The `pg_stat_progress_*` views of COPY, CREATE INDEX and VACUUM.
+
+use sextant_catalog::rows::BOOTSTRAP_OWNER;
+use sextant_tables::stats::progress::{Command, Progress};
+use sextant_values::{Datum, SqlResult};
+
+use super::activity_counters::count;
+use super::statistics::null_padded_row;
+use super::{Definition, SystemRelation, SystemScanContext};
+
+type Columns = Vec<(&'static str, Datum)>;
+
+pub(super) const ALL: &[Definition] = &[
+    (
+        12_302,
+        "pg_stat_progress_vacuum",
+        "pid int4, datid oid, datname name, relid oid, phase text, heap_blks_total int8, heap_blks_scanned int8, \
+         heap_blks_vacuumed int8, index_vacuum_count int8, max_dead_tuples int8, num_dead_tuples int8",
+        |relation, seen| rows(relation, seen, vacuum),
+    ),
+    (
+        12_312,
+        "pg_stat_progress_create_index",
+        "pid int4, datid oid, datname name, relid oid, index_relid oid, command text, phase text, lockers_total int8, \
+         lockers_done int8, current_locker_pid int8, blocks_total int8, blocks_done int8, tuples_total int8, \
+         tuples_done int8, partitions_total int8, partitions_done int8",
+        |relation, seen| rows(relation, seen, create_index),
+    ),
+    (
+        12_322,
+        "pg_stat_progress_copy",
+        "pid int4, datid oid, datname name, relid oid, command text, type text, bytes_processed int8, bytes_total int8, \
+         tuples_processed int8, tuples_excluded int8",
+        |relation, seen| rows(relation, seen, copy),
+    ),
+];
+
+fn vacuum(progress: &Progress) -> Option<Columns> {
+    let (total, done) = (count(progress.blocks_total), count(progress.blocks_done));
+    (progress.command == Command::Vacuum).then(|| {
+        vec![("heap_blks_total", total), ("heap_blks_scanned", done.clone()), ("heap_blks_vacuumed", done)]
+    })
+}
+
+fn create_index(progress: &Progress) -> Option<Columns> {
+    let Command::CreateIndex { index, is_concurrent } = progress.command else { return None };
+    let command = if progress.is_reindex { "REINDEX" } else { "CREATE INDEX" };
+    Some(vec![
+        ("index_relid", Datum::Oid(index)),
+        ("command", Datum::text(format!("{command}{}", if is_concurrent { " CONCURRENTLY" } else { "" }))),
+        ("blocks_total", count(progress.blocks_total)),
+        ("blocks_done", count(progress.blocks_done)),
+        ("tuples_done", count(progress.rows_done)),
+    ])
+}
+
+fn copy(progress: &Progress) -> Option<Columns> {
+    let command = match progress.command {
+        Command::CopyFrom => "COPY FROM",
+        Command::CopyTo => "COPY TO",
+        _ => return None,
+    };
+    Some(vec![
+        ("command", Datum::text(command)),
+        ("type", Datum::text("PIPE")),
+        ("bytes_processed", count(progress.bytes)),
+        ("tuples_processed", count(progress.rows_done)),
+        ("tuples_excluded", count(progress.rows_excluded)),
+    ])
+}
+
+/// Returns a row for each session for whose command `columns` has values. Other roles see only the session and its database.
+fn rows(
+    relation: &SystemRelation,
+    seen: &SystemScanContext<'_>,
+    columns: fn(&Progress) -> Option<Columns>,
+) -> SqlResult<Vec<Vec<Datum>>> {
+    let sessions = seen.cx.ctx.sessions().map(|sessions| sessions.all()).unwrap_or_default();
+    let row = |session: &sextant_session::SessionState| {
+        let progress = session.progress?;
+        let mut set = columns(&progress)?;
+        let public = [
+            ("pid", Datum::Int4(session.pid)),
+            ("datid", Datum::Oid(progress.database)),
+            ("datname", Datum::text(session.database.as_str())),
+        ];
+        if !seen.may_see_activity_of(
+            seen.cx.ctx.role_oid_by_name(&seen.view, &session.user).unwrap_or(BOOTSTRAP_OWNER),
+        ) {
+            return Some(null_padded_row(relation, public.map(|(_, value)| value).into()));
+        }
+        set.extend(public);
+        set.extend([("relid", Datum::Oid(progress.table)), ("phase", Datum::text(progress.phase))]);
+        Some(relation.row(&set))
+    };
+    Ok(sessions.iter().filter_map(row).collect())
+}

@@ -1,0 +1,19 @@
+//! The error of all steps.
+
+use sextant_client::ClientError;
+use sextant_node::printable::printable;
+
+/// Why a step did not finish. It can be run again.
+#[derive(Debug, thiserror::Error)]
+pub enum MigrateError {
+    #[error("{side}: {}", printable(&.error.to_string()))]
+    Server { side: &'static str, error: ClientError },
+    #[error("{}", printable(.0))]
+    Refused(String),
+}
+
+pub(crate) type Result<T> = std::result::Result<T, MigrateError>;
+
+pub(crate) fn refused<T>(why: impl Into<String>) -> Result<T> {
+    Err(MigrateError::Refused(why.into()))
+}

@@ -1,0 +1,72 @@
+//! Moves a database from PostgreSQL to Sextant, or back, with logical replication. Each step returns a report
+//! and prints nothing.
+//!
+//! | module | purpose |
+//! | --- | --- |
+//! | `error`, `options` | the error and the arguments of the steps |
+//! | `server` | a connection to one of the two databases |
+//! | `migration` | connects to both databases for one step |
+//! | `schema` | the statements that create the roles and the schema |
+//! | `check` | finds what would stop a migration |
+//! | `start` | creates the schema and the subscription, and follows the copy |
+//! | `verify` | compares checksums at one position of the source's log |
+//! | `cutover` | moves the writes, or cancels the migration |
+//!
+//! Invariants: all state is in the two databases, so every command can be interrupted and run again. At most one of the two databases
+//! accepts writes by default.
+
+mod check;
+mod cutover;
+mod error;
+mod migration;
+mod options;
+mod schema;
+mod server;
+mod start;
+mod verify;
+
+pub use check::{CheckReport, Finding};
+pub use cutover::{Cancelled, CutoverReport};
+pub use error::MigrateError;
+use migration::Migration;
+pub use migration::Step;
+pub use options::{CutoverOptions, Progress, StartOptions, Urls};
+pub use start::StartReport;
+pub use verify::{Comparison, Contents, VerifyReport};
+
+/// Lists what would stop the migration, without changing anything.
+pub fn check<'a>(
+    urls: Urls<'a>,
+    options: &'a StartOptions,
+    progress: &'a mut dyn Progress,
+) -> Step<'a, CheckReport> {
+    Migration::run(urls, progress, async move |migration| Ok(migration.check(options).await?.0))
+}
+
+/// Copies the roles, the schema and the data, and waits until the target follows the source.
+pub fn start<'a>(
+    urls: Urls<'a>,
+    options: &'a StartOptions,
+    progress: &'a mut dyn Progress,
+) -> Step<'a, StartReport> {
+    Migration::run(urls, progress, async move |migration| migration.start(options).await)
+}
+
+/// Compares all tables by checksums while writes go on.
+pub fn verify<'a>(urls: Urls<'a>, progress: &'a mut dyn Progress) -> Step<'a, VerifyReport> {
+    Migration::run(urls, progress, async move |migration| migration.verify().await)
+}
+
+/// Stops the writes at the source, waits for the target, and lets the target accept writes.
+pub fn cut_over<'a>(
+    urls: Urls<'a>,
+    options: &'a CutoverOptions,
+    progress: &'a mut dyn Progress,
+) -> Step<'a, CutoverReport> {
+    Migration::run(urls, progress, async move |migration| migration.cut_over(options).await)
+}
+
+/// Stops replicating, and lets the source accept writes. The target keeps its data.
+pub fn cancel<'a>(urls: Urls<'a>, progress: &'a mut dyn Progress) -> Step<'a, Cancelled> {
+    Migration::run(urls, progress, async move |migration| migration.cancel().await)
+}
