@@ -14,7 +14,6 @@ use crate::bank::{BankWorkload, CommitProgress, Verdict, WorkloadResult};
 use crate::cluster::Cluster;
 use crate::disk::SmallDisk;
 use crate::plan::{FaultGenerator, ImpairedProcesses, InjectedFault, PlannedFault};
-use crate::ports::Ports;
 use crate::process::RoleProcess;
 use crate::proxy::{Fault, Proxy};
 use crate::storm::FaultInjector;
@@ -85,12 +84,6 @@ impl ImpairedProcesses {
 impl InjectedFault {
     #[deprecated(since = "0.3.0", note = "renamed to `set_targets_impaired`")]
     pub fn impair(&self, now: &mut ImpairedProcesses, impaired: bool) { self.set_targets_impaired(now, impaired) }
-}
-
-#[rustfmt::skip]
-impl Ports {
-    #[deprecated(since = "0.3.0", note = "renamed to `reserve_at`")]
-    pub fn at(base: u16) -> Ports { Self::reserve_at(base) }
 }
 
 #[rustfmt::skip]

@@ -109,10 +109,7 @@ mod tests {
         let dir = tempfile::tempdir().expect("tempdir");
         let disk = match SmallDisk::mount(&dir.path().join("small"), 16 << 20) {
             Ok(disk) => disk,
-            Err(why) => {
-                eprintln!("SKIPPED: {why}");
-                return;
-            }
+            Err(why) => return sextant_testkit::skip_unsupported(&why.to_string()),
         };
         let file = disk.mount.join("file");
         disk.fill().expect("full");

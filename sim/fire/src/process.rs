@@ -7,29 +7,7 @@ use std::path::{Path, PathBuf};
 use std::process::{Child, Command, ExitStatus, Stdio};
 use std::time::{Duration, Instant};
 
-/// Sends a signal to a process that this program started.
-///
-/// # Panics
-/// If `pid` cannot be a child: 0, 1 and negative numbers address other processes or process groups.
-pub fn signal(pid: u32, signal: i32) {
-    let pid = libc::pid_t::try_from(pid).expect("a process id");
-    assert!(pid > 1, "the process ID cannot belong to a child process");
-    // SAFETY: kill touches no memory.
-    unsafe { libc::kill(pid, signal) };
-}
-
-/// Whether a process is running. A zombie does not count as running. A process with a thread that is still
-/// exiting does, because it still holds its files and their locks.
-#[must_use]
-pub fn is_running(pid: u32) -> bool {
-    let threads = std::fs::read_dir(Path::new("/proc").join(pid.to_string()).join("task"));
-    threads.into_iter().flatten().flatten().any(|thread| {
-        let stat = std::fs::read_to_string(thread.path().join("stat"));
-        stat.is_ok_and(|stat| {
-            !stat.rsplit(')').next().unwrap_or_default().trim_start().starts_with(['Z', 'X'])
-        })
-    })
-}
+pub use sextant_testkit::{is_running, signal};
 
 /// One role of a cluster: a command line, and its process if it is running. The kernel kills the process when the thread that
 /// started it exits, so start it from a thread that lives as long as the cluster.
@@ -64,6 +42,8 @@ impl RoleProcess {
         let log = File::options().create(true).append(true).open(&self.log)?;
         let mut command = Command::new(&self.program);
         command.arg("--supervisor").arg(std::process::id().to_string()).args(&self.arguments);
+        // An engine writes its list of cached pages to TMPDIR.
+        command.env("TMPDIR", self.log.with_file_name(""));
         command.stdin(Stdio::null()).stdout(log.try_clone()?).stderr(log).process_group(0);
         self.child = Some(command.spawn()?);
         self.paused = false;

@@ -89,7 +89,7 @@ impl BankWorkload {
     }
 
     /// Like `start`, but each client pauses for `think_time` after each transaction.
-    pub(crate) fn start_paced(ports: &[u16], crew: LoadConfig, think_time: Duration) -> BankWorkload {
+    pub fn start_paced(ports: &[u16], crew: LoadConfig, think_time: Duration) -> BankWorkload {
         let (stop, pace) = (Arc::new(AtomicBool::new(false)), Arc::new(CommitProgress::default()));
         let endpoints = Endpoints { ports: ports.into(), next: 0 };
         let teller = |number: i32| {

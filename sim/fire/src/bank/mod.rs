@@ -15,9 +15,7 @@
 //! - the history contains only transfers that a client sent,
 //! - a snapshot includes every commit acknowledged before it was taken, and is not older than the reader's previous snapshot.
 
-use std::time::{Duration, Instant};
-
-use tokio_postgres::{Client, Error, NoTls};
+use tokio_postgres::{Client, Error};
 
 mod load;
 mod pace;
@@ -27,6 +25,7 @@ mod verdict;
 pub use load::{BankWorkload, LoadConfig, WorkloadResult};
 pub use pace::CommitProgress;
 pub use reader::SnapshotCheckResults;
+pub use sextant_testkit::{connect_to_engine, connect_to_writer, try_connect_to_writer};
 pub use verdict::Verdict;
 
 const BRANCHES: i32 = 4;
@@ -34,45 +33,6 @@ const TELLERS: i32 = 40;
 const ACCOUNTS: i32 = 4000;
 /// The exclusive upper bound of client numbers.
 const CLIENTS_MAX: i32 = 64;
-/// The connection timeout. It is needed because a paused engine's port still accepts TCP connections.
-const CONNECT_LIMIT: Duration = Duration::from_secs(3);
-
-/// Connects to the writer on a local port. Returns `None` if there is no response or the engine is a replica.
-pub async fn try_connect_to_writer(port: u16) -> Option<Client> {
-    attempt(port, "read-write").await
-}
-
-async fn attempt(port: u16, wanted: &str) -> Option<Client> {
-    let url =
-        format!("host=127.0.0.1 port={port} user=postgres dbname=postgres target_session_attrs={wanted}");
-    let connecting = tokio_postgres::connect(&url, NoTls);
-    let (client, connection) = tokio::time::timeout(CONNECT_LIMIT, connecting).await.ok()?.ok()?;
-    tokio::spawn(connection);
-    Some(client)
-}
-
-/// Connects to the first writer that responds on one of `ports`, waiting at most `patience`.
-pub async fn connect_to_writer(ports: &[u16], patience: Duration) -> Option<Client> {
-    first_within(ports, "read-write", patience).await
-}
-
-/// Connects to the engine on `port`, whether writer or replica, waiting at most `patience`.
-pub async fn connect_to_engine(port: u16, patience: Duration) -> Option<Client> {
-    first_within(&[port], "any", patience).await
-}
-
-async fn first_within(ports: &[u16], wanted: &str, patience: Duration) -> Option<Client> {
-    let deadline = Instant::now() + patience;
-    while Instant::now() < deadline {
-        for port in ports {
-            if let Some(client) = attempt(*port, wanted).await {
-                return Some(client);
-            }
-        }
-        tokio::time::sleep(Duration::from_millis(50)).await;
-    }
-    None
-}
 
 /// Creates and fills the tables.
 pub async fn create_tables(client: &Client) -> Result<(), Error> {

@@ -1,0 +1,40 @@
+//! Reads the environment variables that control a whole test run.
+
+use std::env::{self, VarError};
+
+/// How much a run tests. Each tier includes the ones before it.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
+pub enum Tier {
+    /// `cargo test --workspace`.
+    Quick,
+    /// `.ci/run`.
+    Ci,
+    /// `.ci/long`.
+    Long,
+}
+
+impl Tier {
+    /// Returns the tier that `SEXTANT_TEST_TIER` names, or the quick tier if the variable is not set.
+    pub fn current() -> Tier {
+        match env::var("SEXTANT_TEST_TIER").as_deref() {
+            Ok("quick") | Err(VarError::NotPresent) => Tier::Quick,
+            Ok("ci") => Tier::Ci,
+            Ok("long") => Tier::Long,
+            other => panic!("SEXTANT_TEST_TIER must be quick, ci or long, but it is {other:?}"),
+        }
+    }
+}
+
+/// Chooses a size, a number of seeds or a sample for the current tier.
+pub fn by_tier<T>(quick: T, ci: T, long: T) -> T {
+    match Tier::current() {
+        Tier::Quick => quick,
+        Tier::Ci => ci,
+        Tier::Long => long,
+    }
+}
+
+/// Whether `UPDATE_EXPECTED=1` asks tests to rewrite their files of expected results.
+pub fn updating() -> bool {
+    env::var_os("UPDATE_EXPECTED").is_some_and(|value| value == "1")
+}

@@ -1,0 +1,93 @@
+//! Finds the external programs that tests need, and reports the checks that cannot run.
+
+use std::env;
+use std::ffi::OsStr;
+use std::io::Write;
+use std::os::unix::fs::PermissionsExt;
+use std::path::{Path, PathBuf};
+use std::process::Command;
+
+/// Where Debian's and Red Hat's packages install PostgreSQL 15, whose answers the tests have recorded.
+const POSTGRES_15: [&str; 2] = ["/usr/lib/postgresql/15/bin", "/usr/pgsql-15/bin"];
+
+/// Returns the folder in which Cargo puts the workspace's programs. Tests are in its subfolder `deps`.
+pub(crate) fn build_folder() -> PathBuf {
+    match env::var_os("CARGO_BIN_EXE_sextant") {
+        Some(program) => Path::new(&program).with_file_name(""),
+        None => env::current_exe().expect("the test's path").ancestors().nth(2).expect("a folder").to_owned(),
+    }
+}
+
+/// Returns the folders to search for programs, in order of preference.
+fn folders() -> Vec<PathBuf> {
+    let mut folders = vec![build_folder()];
+    folders.extend(env::var_os("POSTGRES_BIN").map(PathBuf::from));
+    folders.extend(POSTGRES_15.map(PathBuf::from));
+    folders.extend(env::split_paths(&env::var_os("PATH").unwrap_or_default()));
+    let other_versions = std::fs::read_dir("/usr/lib/postgresql").into_iter().flatten().flatten();
+    folders.extend(other_versions.map(|version| version.path().join("bin")));
+    folders
+}
+
+/// Returns the path of a program, without reporting a missing one.
+pub fn find_tool(name: impl AsRef<OsStr>) -> Option<PathBuf> {
+    folders().into_iter().map(|folder| folder.join(name.as_ref())).find(|path| {
+        // Debian's wrapper exists even without the real program, and is slow to start.
+        path.metadata().is_ok_and(|file| file.is_file() && file.permissions().mode() & 0o111 != 0)
+            && path.canonicalize().is_ok_and(|target| !target.ends_with("pg_wrapper"))
+    })
+}
+
+/// Returns the path of a program. If it is missing, this calls [`skip`] and returns `None`.
+pub fn require_tool(name: &str) -> Option<PathBuf> {
+    let found = find_tool(name);
+    if found.is_none() {
+        skip(&format!("{name} is not installed"));
+    }
+    found
+}
+
+/// Like [`require_tool`], for a test that runs the program through [`tool_command`].
+pub fn installed(name: &str) -> bool {
+    require_tool(name).is_some()
+}
+
+/// Builds a command for a program. Its PATH leads to the same tools and the same `sextant` as the test uses.
+pub fn tool_command(name: impl AsRef<OsStr>) -> Command {
+    let mut command = Command::new(find_tool(&name).unwrap_or_else(|| name.as_ref().into()));
+    command.env("PATH", env::join_paths(folders()).expect("no folder has a colon in its name"));
+    command
+}
+
+/// Reports a check that cannot run because something is not installed. The test fails if `CI` is set.
+#[track_caller]
+pub fn skip(reason: &str) {
+    assert!(env::var_os("CI").is_none(), "{reason}, and tests may not skip this when CI is set");
+    skip_unsupported(reason);
+}
+
+/// Reports a check that needs what CI cannot install, such as root or a kernel feature.
+pub fn skip_unsupported(reason: &str) {
+    let line = format!("SKIPPED in {}: {reason}\n", std::thread::current().name().unwrap_or("a test"));
+    // The test harness captures only the printing macros.
+    let _ = std::io::stderr().write_all(line.as_bytes());
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::output;
+
+    #[test]
+    fn a_missing_tool_is_visible_and_fails_under_ci() {
+        if env::var_os("IS_INNER_TEST").is_some() {
+            return assert!(installed("sh") && !installed("no-such-tool"));
+        }
+        let mut inner = Command::new(env::current_exe().expect("the test's path"));
+        inner.arg("a_missing_tool").env("IS_INNER_TEST", "1");
+        let (status, printed) = output(inner.env_remove("CI"));
+        assert!(status.success() && printed.contains("no-such-tool is not installed"), "{printed}");
+        let (status, printed) = output(inner.env("CI", "1"));
+        assert!(!status.success() && printed.contains("no-such-tool is not installed"), "{printed}");
+    }
+}
