@@ -9,10 +9,10 @@ use sextant_bench::workload::Workload;
 use sextant_bench::workload::pgbench::{Pgbench, Script};
 
 #[test]
-#[ignore = "in .ci/long benchmarks"]
+#[ignore = "long tier"]
 fn a_commit_of_the_quorum_peer_waits_for_three_standbys() {
     let postgres = match Postgres::start(Replication::Quorum) {
-        Err(error @ BenchError::Missing { .. }) => return println!("skipped: {error}"),
+        Err(error @ BenchError::Missing { .. }) => return sextant_testkit::skip(&error.to_string()),
         other => other.expect("PostgreSQL starts"),
     };
     let standbys = postgres

@@ -8,9 +8,6 @@ use std::process::Command;
 use crate::Outcome;
 use crate::servers::{Servers, client, output};
 
-/// Timeout for one application on a busy machine.
-const SECONDS: u32 = 60;
-
 /// The language runtime of an application.
 #[derive(Debug, Clone, Copy)]
 enum Language {
@@ -89,9 +86,9 @@ impl Application {
         let folder = packages();
         let program = Path::new(env!("CARGO_MANIFEST_DIR")).join("tests/clients").join(self.program);
         let mut command = match self.language {
-            Language::Python => client(folder.join("python/bin/python"), port, SECONDS),
-            Language::Node => client("node", port, SECONDS),
-            Language::Java => client("java", port, SECONDS),
+            Language::Python => client(folder.join("python/bin/python"), port),
+            Language::Node => client("node", port),
+            Language::Java => client("java", port),
         };
         match self.language {
             Language::Python => command.env("PYTHONDONTWRITEBYTECODE", "1"),

@@ -5,12 +5,9 @@ use std::process::Command;
 use crate::Outcome;
 use crate::servers::{Servers, client, output};
 
-/// How long one program may take.
-const SECONDS: u32 = 60;
-
 /// Runs a script in psql and returns its output.
 fn psql(port: u16, script: &str) -> Result<String, String> {
-    let mut psql = client("psql", port, SECONDS);
+    let mut psql = client("psql", port);
     psql.args(["-X", "-q", "-A", "-t", "-v", "ON_ERROR_STOP=1"]);
     // Use one script file, so that `\connect` applies to later statements.
     let folder = tempfile::tempdir().map_err(|error| error.to_string())?;
@@ -34,16 +31,15 @@ fn refused(program: &mut Command, words: &str) -> Outcome {
 /// Creates, fills, dumps and drops several databases with PostgreSQL's client programs.
 pub(crate) fn several_are_served(servers: &Servers) -> Outcome {
     let port = servers.sextant()?;
-    let done = several(port);
-    // Clean up, because other tests share the cluster.
+    several(port)?;
     for name in ["shop", "stock", "moved"] {
-        output(client("dropdb", port, SECONDS).args(["--if-exists", "--force", name]))?;
+        output(client("dropdb", port).args(["--if-exists", "--force", name]))?;
     }
-    done
+    Ok(())
 }
 
 fn several(port: u16) -> Outcome {
-    let program = |name: &str| client(name, port, SECONDS);
+    let program = |name: &str| client(name, port);
     output(program("createdb").arg("shop"))?;
     output(program("createdb").args(["--encoding=UTF8", "--template=template0", "stock"]))?;
     refused(program("createdb").arg("shop"), "database \"shop\" already exists")?;

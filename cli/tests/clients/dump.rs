@@ -6,9 +6,6 @@ use std::process::Command;
 use crate::Outcome;
 use crate::servers::{Servers, client, output, set_up_business};
 
-/// How long one program may take.
-const SECONDS: u32 = 60;
-
 /// Statements that show the next values of the sequences.
 const NEXT: &str = "
     INSERT INTO ships (name, length_m, width_m) VALUES ('New', 9, 3) RETURNING id;
@@ -33,14 +30,14 @@ const IN_COMMON: [&str; 4] = [
 ];
 
 fn psql(port: u16) -> Command {
-    let mut psql = client("psql", port, SECONDS);
+    let mut psql = client("psql", port);
     psql.args(["-X", "-q", "-A", "-t", "-v", "ON_ERROR_STOP=1"]);
     psql
 }
 
 /// Runs pg_dump, omitting the lines that vary between dumps: the `\restrict` key and versions.
 fn dump(port: u16, arguments: &[&str]) -> Result<String, String> {
-    let text = output(client("pg_dump", port, SECONDS).args(arguments))?;
+    let text = output(client("pg_dump", port).args(arguments))?;
     let lasts = |line: &&str| !line.contains("restrict ") && !line.starts_with("-- Dumped ");
     Ok(text.lines().filter(lasts).collect::<Vec<_>>().join("\n") + "\n")
 }
@@ -65,20 +62,19 @@ pub(crate) fn a_business_moves(servers: &Servers) -> Outcome {
     let first = dump(port, &[])?;
     let in_common = dump(port, &IN_COMMON)?;
     std::fs::write(&script, &first).map_err(|error| error.to_string())?;
-    output(client("pg_dump", port, SECONDS).args(["-Fc", "-f"]).arg(&archive))?;
+    output(client("pg_dump", port).args(["-Fc", "-f"]).arg(&archive))?;
     // A parallel dump uses several sessions that share a snapshot.
     let several = folder.path().join("business.several");
-    output(client("pg_dump", port, SECONDS).args(["-Fd", "--jobs=3", "-f"]).arg(&several))?;
+    output(client("pg_dump", port).args(["-Fd", "--jobs=3", "-f"]).arg(&several))?;
 
     servers.sextant()?;
     output(psql(port).arg("-f").arg(&script))?;
     same("restored by psql", &first, &dump(port, &[])?)?;
     servers.sextant()?;
     let restore = ["--jobs=2", "--clean", "--if-exists", "--dbname=postgres"];
-    output(client("pg_restore", port, SECONDS).args(restore).arg(&archive))?;
+    output(client("pg_restore", port).args(restore).arg(&archive))?;
     same("restored by pg_restore", &first, &dump(port, &[])?)?;
-    let said =
-        output(client("pg_restore", port, SECONDS).args(restore).arg(&several)).err().unwrap_or_default();
+    let said = output(client("pg_restore", port).args(restore).arg(&several)).err().unwrap_or_default();
     let errors: Vec<&str> = said.lines().filter_map(|line| Some(line.split_once("ERROR:  ")?.1)).collect();
     same("errors of a restore over what is there", CLEANED, &errors.join("\n"))?;
     same("restored from several files", &first, &dump(port, &[])?)?;

@@ -1,17 +1,14 @@
-//! The Sextant cluster shared by all client tests, and a PostgreSQL server if installed. Both start on first use and stop on drop.
+//! The Sextant volume and the PostgreSQL server of one client test. Both start on first use and stop on drop.
 
 use std::process::Command;
 use std::sync::OnceLock;
-use std::time::Duration;
 
-use sextant_bench::peer::{Postgres, Replication, SextantCluster, SystemUnderTest};
-use sextant_fire::bank::connect_to_writer;
-use sextant_redo::SegmentLayout;
+use sextant_testkit::cluster::Volume;
+use sextant_testkit::postgres::PostgresServer;
+use sextant_testkit::{DEADLINE, connect_to, tool_command};
 
 use crate::Outcome;
 
-/// How long a server may take until it answers SQL.
-const READY: Duration = Duration::from_secs(60);
 /// Generates SQL that drops all schemas except the system's.
 const EMPTY: &str = "
     SELECT string_agg(format('DROP SCHEMA %I CASCADE;', nspname), '') || 'CREATE SCHEMA public'
@@ -20,36 +17,31 @@ const EMPTY: &str = "
 /// The lazily started Sextant and PostgreSQL servers.
 #[derive(Default)]
 pub(crate) struct Servers {
-    sextant: OnceLock<Result<SextantCluster, String>>,
-    postgres: OnceLock<Result<Postgres, String>>,
+    sextant: OnceLock<Volume>,
+    postgres: OnceLock<Option<PostgresServer>>,
 }
 
 impl Servers {
     /// Empties the Sextant database and returns its port.
     pub(crate) fn sextant(&self) -> Result<u16, String> {
-        let start = || SextantCluster::start(env!("CARGO_BIN_EXE_sextant").as_ref(), SegmentLayout::Full);
-        let server = self.sextant.get_or_init(|| start().map_err(|error| error.to_string()));
-        emptied(server.as_ref()?.target().port)
+        emptied(self.volume().port())
+    }
+
+    pub(crate) fn volume(&self) -> &Volume {
+        self.sextant.get_or_init(Volume::started)
     }
 
     /// Empties the PostgreSQL database and returns its port. Prints a notice and returns `None` if PostgreSQL is not installed.
     pub(crate) fn postgres(&self) -> Result<Option<u16>, String> {
-        let start = || Postgres::start(Replication::Alone).map_err(|error| error.to_string());
-        match self.postgres.get_or_init(start) {
-            Ok(server) => emptied(server.target().port).map(Some),
-            Err(missing) if missing.contains("is not installed") && std::env::var_os("CI").is_none() => {
-                eprintln!("skipped: the comparison with a PostgreSQL of this machine, for none is installed");
-                Ok(None)
-            }
-            Err(error) => Err(error.clone()),
-        }
+        let server = self.postgres.get_or_init(|| PostgresServer::start_if_installed("postgres", &[]));
+        server.as_ref().map(|server| emptied(server.port())).transpose()
     }
 }
 
 fn emptied(port: u16) -> Result<u16, String> {
     let runtime = tokio::runtime::Runtime::new().map_err(|error| error.to_string())?;
     runtime.block_on(async {
-        let client = connect_to_writer(&[port], READY).await.ok_or(format!("no SQL at port {port}"))?;
+        let client = connect_to(port).await;
         let failed = |error: tokio_postgres::Error| format!("cannot empty the database: {error:?}");
         let drops: String = client.query_one(EMPTY, &[]).await.map_err(failed)?.get(0);
         client.batch_execute(&drops).await.map_err(failed)?;
@@ -58,10 +50,10 @@ fn emptied(port: u16) -> Result<u16, String> {
 }
 
 /// Builds a command that connects to `port` through PostgreSQL's client environment variables and ignores the developer's own
-/// settings. It times out after `seconds`.
-pub(crate) fn client(program: impl AsRef<std::ffi::OsStr>, port: u16, seconds: u32) -> Command {
-    let mut command = Command::new("timeout");
-    command.args(["--kill-after=5", &seconds.to_string()]).arg(program);
+/// settings. It times out at the deadline.
+pub(crate) fn client(program: impl AsRef<std::ffi::OsStr>, port: u16) -> Command {
+    let mut command = tool_command("timeout");
+    command.args(["--kill-after=5", &DEADLINE.as_secs().to_string()]).arg(program);
     for (name, _) in std::env::vars_os().filter(|(name, _)| name.to_string_lossy().starts_with("PG")) {
         command.env_remove(name);
     }
@@ -87,6 +79,6 @@ pub(crate) fn output(command: &mut Command) -> Result<String, String> {
 /// Runs `business.sql`.
 pub(crate) fn set_up_business(port: u16) -> Outcome {
     let file = concat!(env!("CARGO_MANIFEST_DIR"), "/tests/clients/business.sql");
-    let mut psql = client("psql", port, 60);
+    let mut psql = client("psql", port);
     output(psql.args(["-X", "-q", "-v", "ON_ERROR_STOP=1", "-f", file])).map(|_| ())
 }

@@ -9,7 +9,7 @@
 //! --< and what it prints
 //! ```
 //!
-//! `UPDATE_ANSWERS=1` regenerates the recorded output, including PostgreSQL's if it is installed. A reason must then be added for
+//! `UPDATE_EXPECTED=1` regenerates the recorded output, including PostgreSQL's if it is installed. A reason must then be added for
 //! each difference.
 
 use std::fmt::Write as _;
@@ -20,8 +20,6 @@ use crate::Outcome;
 use crate::servers::{Servers, client, set_up_business};
 
 const FILE: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/tests/clients/psql.session");
-/// How long one psql may take.
-const SECONDS: u32 = 20;
 const NO_REASON: &str = "(no reason yet)";
 
 /// A paragraph of the file.
@@ -76,7 +74,7 @@ impl Case {
 
 /// Runs the commands in psql and returns its output.
 fn play(port: u16, commands: &str) -> Result<String, String> {
-    let mut psql = client("psql", port, SECONDS);
+    let mut psql = client("psql", port);
     psql.args(["-X", "-A"]).env("PSQL_EDITOR", "cat").stdin(Stdio::piped());
     psql.stdout(Stdio::piped()).stderr(Stdio::piped());
     let failed = |error: std::io::Error| format!("psql: {error}");
@@ -111,7 +109,7 @@ pub(crate) fn psql_prints_what_postgresql_does(servers: &Servers) -> Outcome {
     let text = std::fs::read_to_string(FILE).map_err(|error| format!("{FILE}: {error}"))?;
     let mut cases: Vec<Case> =
         text.split("\n\n").filter(|paragraph| !paragraph.trim().is_empty()).map(Case::parse).collect();
-    let is_update = std::env::var_os("UPDATE_ANSWERS").is_some();
+    let is_update = sextant_testkit::updating();
     let mut wrong = String::new();
 
     if let Some(port) = servers.postgres()? {
@@ -141,7 +139,7 @@ pub(crate) fn psql_prints_what_postgresql_does(servers: &Servers) -> Outcome {
                 }
             }
         } else if is_right && !case.reason.is_empty() {
-            eprintln!("closed gap: {}take out its --? and --< (UPDATE_ANSWERS=1)", case.commands);
+            eprintln!("closed gap: {}take out its --? and --< (UPDATE_EXPECTED=1)", case.commands);
         } else if !is_right && printed != case.wanted() {
             let _ = writeln!(wrong, "{}wanted:\n{}got:\n{printed}", case.commands, case.wanted());
         }

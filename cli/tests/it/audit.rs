@@ -2,16 +2,16 @@
 
 use std::net::Ipv4Addr;
 use std::process::Command;
-use std::time::{Duration, Instant};
+use std::time::Duration;
 
 use serde_json::Value;
+use sextant_testkit::cluster::Cluster;
+use sextant_testkit::{eventually_ok, output, signal};
 use tokio::net::TcpSocket;
 use tokio_postgres::{Client, Config, Error, NoTls};
 
-use crate::cluster::{Cluster, SEXTANT, output, signal};
+use crate::cluster::SEXTANT;
 use crate::replicas::{run, text};
-
-const TIMEOUT: Duration = Duration::from_secs(30);
 
 /// Logs in from the source address `from`. Every address in 127.0.0.0/8 belongs to this host.
 async fn log_in(port: u16, from: [u8; 4], user: &str, password: &str) -> Result<Client, Error> {
@@ -28,24 +28,18 @@ async fn log_in(port: u16, from: [u8; 4], user: &str, password: &str) -> Result<
 fn sextant(cluster: &Cluster, arguments: &[&str]) -> String {
     let mut command = Command::new(SEXTANT);
     command.args(arguments).arg("--data").arg(cluster.data()).env("SUDO_USER", "olga");
-    let (status, printed) = output(&mut command, Duration::from_secs(40));
+    let (status, printed) = output(&mut command);
     assert!(status.success(), "{arguments:?}: {printed}");
     printed
 }
 
 /// Waits until the audit log has a matching record, and returns the log.
 pub(crate) async fn trail_with(cluster: &Cluster, what: &str, fits: impl Fn(&Value) -> bool) -> Vec<Value> {
-    let began = Instant::now();
-    loop {
-        let trail: Vec<Value> =
-            serde_json::from_str(&sextant(cluster, &["audit", "--last", "1000", "--output", "json"]))
-                .expect("JSON");
-        if trail.iter().any(&fits) {
-            return trail;
-        }
-        assert!(began.elapsed() < TIMEOUT, "no {what} in {trail:#?}");
-        tokio::time::sleep(Duration::from_millis(100)).await;
-    }
+    eventually_ok(what, async || {
+        let trail = cluster.json(&["audit", "--last", "1000"]).as_array().expect("a list").clone();
+        if trail.iter().any(&fits) { Ok(trail) } else { Err(format!("{trail:#?}")) }
+    })
+    .await
 }
 
 #[tokio::test(flavor = "multi_thread")]

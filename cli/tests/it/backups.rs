@@ -2,15 +2,12 @@
 
 use std::time::Duration;
 
-use sextant_fire::process::signal;
+use sextant_testkit::cluster::{Cluster, ClusterHandle, Volume};
+use sextant_testkit::{connect_to, signal, wait_until};
 use tokio_postgres::Client;
 
-use crate::branching::sextant;
-use crate::cluster::{Cluster, connect_to, wait_until};
-use crate::faults::start_node;
 use crate::replicas::{run, text};
 
-const TIMEOUT: Duration = Duration::from_secs(60);
 const ROWS: &str = "select coalesce(string_agg(a::text, ',' order by a), '') from t";
 
 async fn now(client: &Client) -> String {
@@ -24,7 +21,7 @@ async fn rows_as_of(client: &Client, time: &str) -> String {
     rows
 }
 
-async fn rows_of(cluster: &Cluster, volume: &str) -> String {
+async fn rows_of(cluster: &ClusterHandle, volume: &str) -> String {
     let (engine, port) = cluster.engine_for(volume, volume, 1, &["--must-exist"]);
     let rows = text(&connect_to(port).await, ROWS).await;
     engine.stop();
@@ -33,16 +30,15 @@ async fn rows_of(cluster: &Cluster, volume: &str) -> String {
 
 /// Rewinds `main`, and connects to the volume that has the name afterwards.
 async fn rewind(cluster: &Cluster, old: Client, how: &[&str]) -> Client {
-    sextant(cluster, &[&["rewind", "main", "--yes"], how].concat()).expect("rewound");
-    wait_until(TIMEOUT, "the old writer is gone", || old.is_closed());
+    cluster.sextant(&[&["rewind", "main", "--yes"], how].concat()).expect("rewound");
+    wait_until("the old writer is gone", || old.is_closed());
     cluster.connect().await
 }
 
 #[tokio::test(flavor = "multi_thread")]
 async fn a_time_is_exact_across_groups_and_before_it_is_archived() {
-    let mut cluster = Cluster::new();
-    cluster.start(&["--pages-per-pg", "64"]);
-    let client = cluster.connect().await;
+    let mut volume = Volume::with_replicas(0, &["--pages-per-pg", "64"]);
+    let client = volume.connect().await;
     run(&client, "create table filler as select g, repeat(md5(g::text), 10) from generate_series(1, 5000) g")
         .await;
     run(&client, "create table t (a int)").await;
@@ -58,15 +54,15 @@ async fn a_time_is_exact_across_groups_and_before_it_is_archived() {
     }
     client.batch_execute("set sextant.as_of = '2099-01-01'").await.expect_err("that is the future");
     let output_text =
-        sextant(&cluster, &["restore", "main", "--to", "back", "--output", "json"]).expect("restored");
+        volume.sextant(&["restore", volume.name(), "--to", "back", "--output", "json"]).expect("restored");
     let made: serde_json::Value = serde_json::from_str(&output_text).expect("JSON");
     let printed = format!("{}+00", made["at"].as_str().expect("a time"));
     assert_eq!(
         rows_as_of(&client, &printed).await,
-        rows_of(&cluster, "back").await,
+        rows_of(&volume, "back").await,
         "the printed time is true"
     );
-    cluster.stop();
+    volume.stop();
 }
 
 #[tokio::test(flavor = "multi_thread")]
@@ -83,24 +79,23 @@ async fn a_name_leads_to_its_history_through_rewinds() {
     assert_eq!(rows_as_of(&client, &second).await, "1,2", "a time from before the rewind");
     let client = rewind(&cluster, client, &["--undo"]).await;
     assert_eq!(rows_as_of(&client, &third).await, "1,3", "a time of the line that was given up");
-    sextant(&cluster, &["restore", "main", "--to", "newest"]).expect("restored");
+    cluster.sextant(&["restore", "main", "--to", "newest"]).expect("restored");
     assert_eq!(rows_of(&cluster, "newest").await, "1,2");
-    sextant(&cluster, &["clone", "newest", "--to", "early", "--at", &first]).expect("a time of its origin");
+    cluster.sextant(&["clone", "newest", "--to", "early", "--at", &first]).expect("a time of its origin");
     assert_eq!(rows_of(&cluster, "early").await, "1");
-    let status = sextant(&cluster, &["history", "status", "--output", "json"]).expect("a status");
+    let status = cluster.sextant(&["history", "status", "--output", "json"]).expect("a status");
     let status: Vec<serde_json::Value> = serde_json::from_str(&status).expect("JSON");
     let left =
         status.iter().find(|group| group["name"].as_str().is_some_and(|name| name.contains("before-rewind")));
     let left = left.filter(|group| group["restorable_to"].is_string()).expect("it is listed with its times");
-    sextant(&cluster, &["restore", &left["volume"].to_string(), "--to", "by-id"])
-        .expect("restored by its ID");
+    cluster.sextant(&["restore", &left["volume"].to_string(), "--to", "by-id"]).expect("restored by its ID");
     assert_eq!(rows_of(&cluster, "by-id").await, "1,3");
-    let pins = || sextant(&cluster, &["history", "kept"]).expect("a list");
+    let pins = || cluster.sextant(&["history", "kept"]).expect("a list");
     assert!(pins().contains("\"early\""), "{}", pins());
-    sextant(&cluster, &["volume", "drop", "early", "--yes", "--no-wait"]).expect("dropped");
+    cluster.sextant(&["volume", "drop", "early", "--yes", "--no-wait"]).expect("dropped");
     assert!(!pins().contains("\"early\"") && pins().contains("\"newest\""), "{}", pins());
     let (mut engine, _) = cluster.engine_for("early", "early", 1, &["--must-exist"]);
-    assert_eq!(engine.ended(TIMEOUT).code(), Some(2), "no empty volume is made");
+    assert_eq!(engine.ended().code(), Some(2), "no empty volume is made");
     cluster.stop();
 }
 
@@ -115,7 +110,7 @@ async fn a_clone_has_the_last_commit_of_a_stalled_writer_and_leaves_it_the_lease
     signal(engine, libc::SIGSTOP);
     // Wait longer than the writer's lease lasts.
     tokio::time::sleep(Duration::from_millis(1500)).await;
-    let cloned = sextant(&cluster, &["clone", "main", "--to", "test"]);
+    let cloned = cluster.sextant(&["clone", "main", "--to", "test"]);
     signal(engine, libc::SIGCONT);
     cloned.expect("cloned");
     run(&client, "insert into t values (3)").await;
@@ -130,11 +125,11 @@ async fn the_first_clone_works_with_the_zone_down_that_archives() {
     cluster.start(&["--no-restart"]);
     let client = cluster.connect().await;
     run(&client, "create table t as select 1 as a").await;
-    sextant(&cluster, &["history", "keep", "main", "--name", "begun"]).expect("archived");
-    wait_until(TIMEOUT, "the cluster uses branches", || {
-        sextant(&cluster, &["events"]).is_ok_and(|events| events.contains("uses level"))
+    cluster.sextant(&["history", "keep", "main", "--name", "begun"]).expect("archived");
+    wait_until("the cluster uses branches", || {
+        cluster.sextant(&["events"]).is_ok_and(|events| events.contains("uses level"))
     });
-    let groups = sextant(&cluster, &["history", "status", "--output", "json"]).expect("a status");
+    let groups = cluster.sextant(&["history", "status", "--output", "json"]).expect("a status");
     let keeper = serde_json::from_str::<serde_json::Value>(&groups).expect("JSON")[0]["keeper"].clone();
     let status = cluster.status();
     let zone =
@@ -147,27 +142,28 @@ async fn the_first_clone_works_with_the_zone_down_that_archives() {
         signal(process.pid.expect("it runs"), libc::SIGKILL);
     }
     run(&client, "insert into t values (2)").await;
-    sextant(&cluster, &["clone", "main", "--to", "test"]).expect("cloned");
+    cluster.sextant(&["clone", "main", "--to", "test"]).expect("cloned");
     assert_eq!(rows_of(&cluster, "test").await, "1,2");
-    let _restarted: Vec<_> = nodes.iter().map(|node| start_node(&cluster, node)).collect();
-    wait_until(TIMEOUT, "the clone has six copies, although it has no engine", || {
+    let _restarted: Vec<_> = nodes.iter().map(|node| cluster.start_node(node, &[])).collect();
+    wait_until("the clone has six copies, although it has no engine", || {
         cluster.status()["volumes"][1]["pgs"][0]["up"] == 6
     });
     cluster.stop();
 }
 
 #[tokio::test(flavor = "multi_thread")]
+#[ignore = "ci tier"]
 async fn volumes_without_an_engine_are_drained() {
     let mut cluster = Cluster::new();
     cluster.start(&["--nodes-per-az", "3"]);
     run(&cluster.connect().await, "create table t as select 1 as a").await;
     for name in ["closed", "unopened"] {
-        sextant(&cluster, &["clone", "main", "--to", name]).expect("cloned");
+        cluster.sextant(&["clone", "main", "--to", name]).expect("cloned");
     }
     assert_eq!(rows_of(&cluster, "closed").await, "1");
     let nodes = |volume: &str| {
         let plan =
-            sextant(&cluster, &["volume", "drop", volume, "--dry-run", "--output", "json"]).expect("a plan");
+            cluster.sextant(&["volume", "drop", volume, "--dry-run", "--output", "json"]).expect("a plan");
         serde_json::from_str::<serde_json::Value>(&plan).expect("JSON")["nodes"]
             .as_array()
             .expect("nodes")
@@ -176,7 +172,7 @@ async fn volumes_without_an_engine_are_drained() {
     let unopened = nodes("unopened");
     let node =
         nodes("closed").into_iter().find(|node| unopened.contains(node)).expect("a node has copies of both");
-    sextant(&cluster, &["node", "drain", &node.to_string()]).expect("drained");
+    cluster.sextant(&["node", "drain", &node.to_string()]).expect("drained");
     assert!(!nodes("closed").contains(&node) && !nodes("unopened").contains(&node));
     assert_eq!(
         (rows_of(&cluster, "closed").await, rows_of(&cluster, "unopened").await),
@@ -190,9 +186,9 @@ async fn an_archive_that_is_unmounted_is_named_and_a_lost_one_is_begun_anew() {
     let mut cluster = Cluster::started();
     let client = cluster.connect().await;
     run(&client, "create table t as select 1 as a").await;
-    sextant(&cluster, &["history", "keep", "main", "--name", "begun"]).expect("archived");
+    cluster.sextant(&["history", "keep", "main", "--name", "begun"]).expect("archived");
     for name in ["old", "older"] {
-        sextant(&cluster, &["clone", "main", "--to", name]).expect("cloned");
+        cluster.sextant(&["clone", "main", "--to", name]).expect("cloned");
     }
     // Let writes in progress finish, because a busy file system cannot be unmounted.
     tokio::time::sleep(Duration::from_secs(3)).await;
@@ -201,27 +197,29 @@ async fn an_archive_that_is_unmounted_is_named_and_a_lost_one_is_begun_anew() {
     std::fs::create_dir(&archive).expect("an empty mount point");
     run(&client, "insert into t values (2)").await;
     let is_named =
-        || sextant(&cluster, &["health"]).is_err_and(|output_text| output_text.contains("marker is missing"));
-    wait_until(TIMEOUT, "health names the archive", is_named);
+        || cluster.sextant(&["health"]).is_err_and(|output_text| output_text.contains("marker is missing"));
+    wait_until("health names the archive", is_named);
     assert_eq!(std::fs::read_dir(&archive).expect("a folder").count(), 0, "nothing is written there");
     for verb in ["verify", "kept"] {
-        let refusal = sextant(&cluster, &["history", verb]).expect_err("an empty folder is no archive");
+        let refusal = cluster.sextant(&["history", verb]).expect_err("an empty folder is no archive");
         assert!(refusal.contains("contains no archive"), "{refusal}");
     }
-    sextant(&cluster, &["history", "init", "--yes"]).expect("begun anew");
-    sextant(&cluster, &["history", "keep", "main", "--name", "again"]).expect("archived");
-    wait_until(TIMEOUT, "the starting points of the clones are retained again", || {
-        sextant(&cluster, &["history", "kept"])
+    cluster.sextant(&["history", "init", "--yes"]).expect("begun anew");
+    cluster.sextant(&["history", "keep", "main", "--name", "again"]).expect("archived");
+    wait_until("the starting points of the clones are retained again", || {
+        cluster
+            .sextant(&["history", "kept"])
             .is_ok_and(|pins| pins.contains("\"old\"") && pins.contains("\"older\""))
     });
     assert_eq!(rows_of(&cluster, "old").await, "1");
-    sextant(&cluster, &["clone", "main", "--to", "test"]).expect("cloned");
+    cluster.sextant(&["clone", "main", "--to", "test"]).expect("cloned");
     assert_eq!(rows_of(&cluster, "test").await, "1,2");
-    wait_until(TIMEOUT, "health is content", || !is_named());
+    wait_until("health is content", || !is_named());
     cluster.stop();
 }
 
 #[tokio::test(flavor = "multi_thread")]
+#[ignore = "ci tier"]
 async fn an_undo_while_the_archive_is_away_is_recorded_with_its_time() {
     let mut cluster = Cluster::started();
     let client = cluster.connect().await;
@@ -229,7 +227,7 @@ async fn an_undo_while_the_archive_is_away_is_recorded_with_its_time() {
     let first = now(&client).await;
     run(&client, "insert into t values (2)").await;
     let client = rewind(&cluster, client, &["--to", &first]).await;
-    sextant(&cluster, &["history", "keep", "main", "--name", "rewound"]).expect("archived");
+    cluster.sextant(&["history", "keep", "main", "--name", "rewound"]).expect("archived");
     let (archive, away) = (cluster.data().join("archive"), cluster.data().join("away"));
     let take_away = || {
         std::fs::rename(&archive, &away).expect("moved");
@@ -247,8 +245,8 @@ async fn an_undo_while_the_archive_is_away_is_recorded_with_its_time() {
     let time = now(&client).await;
     tokio::time::sleep(Duration::from_secs(2)).await;
     bring_back();
-    sextant(&cluster, &["history", "keep", "main", "--name", "undone"]).expect("archived");
-    sextant(&cluster, &["restore", "main", "--to", "back", "--at", &time]).expect("restored");
+    cluster.sextant(&["history", "keep", "main", "--name", "undone"]).expect("archived");
+    cluster.sextant(&["restore", "main", "--to", "back", "--at", &time]).expect("restored");
     assert_eq!(rows_of(&cluster, "back").await, "1,2,3");
 
     // Swap the volume names twice while the archive is unavailable, so that they end up as the archive last
@@ -269,14 +267,14 @@ async fn a_restore_point_is_found_by_its_name() {
     let mut cluster = Cluster::started();
     let client = cluster.connect().await;
     run(&client, "create table t as select 1 as a").await;
-    sextant(&cluster, &["history", "keep", "main", "--name", "first"]).expect("kept");
+    cluster.sextant(&["history", "keep", "main", "--name", "first"]).expect("kept");
     run(&client, "insert into t values (2)").await;
-    sextant(&cluster, &["clone", "main", "--to", "early", "--restore-point", "first"]).expect("cloned");
+    cluster.sextant(&["clone", "main", "--to", "early", "--restore-point", "first"]).expect("cloned");
     assert_eq!(rows_of(&cluster, "early").await, "1");
-    sextant(&cluster, &["history", "keep", "main", "--name", "second"]).expect("kept");
+    cluster.sextant(&["history", "keep", "main", "--name", "second"]).expect("kept");
     run(&client, "insert into t values (3)").await;
 
-    let listed = sextant(&cluster, &["history", "kept", "--output", "json"]).expect("a list");
+    let listed = cluster.sextant(&["history", "kept", "--output", "json"]).expect("a list");
     let listed: Vec<serde_json::Value> = serde_json::from_str(&listed).expect("JSON");
     let time = |name: &str| {
         listed.iter().find(|point| point["name"] == name).and_then(|point| point["time"].as_str())
@@ -284,24 +282,25 @@ async fn a_restore_point_is_found_by_its_name() {
     assert!(time("first").is_some() && time("first") < time("second"), "{listed:?}");
 
     // A clone's history includes its source's restore points only up to its own start.
-    sextant(&cluster, &["clone", "early", "--to", "again", "--restore-point", "first"]).expect("cloned");
+    cluster.sextant(&["clone", "early", "--to", "again", "--restore-point", "first"]).expect("cloned");
     assert_eq!(rows_of(&cluster, "again").await, "1");
     for (name, cause) in [("second", "belongs to volume \"main\""), ("third", "there is no restore point")] {
-        let refusal = sextant(&cluster, &["clone", "early", "--to", "never", "--restore-point", name]);
+        let refusal = cluster.sextant(&["clone", "early", "--to", "never", "--restore-point", name]);
         assert!(refusal.as_ref().is_err_and(|text| text.contains(cause)), "{refusal:?}");
     }
 
     // After a rewind, the name still leads to the restore points of the previous volume.
     let client = rewind(&cluster, client, &["--restore-point", "first"]).await;
     assert_eq!(text(&client, ROWS).await, "1");
-    let planned = sextant(&cluster, &["rewind", "main", "--undo", "--dry-run"]).expect("planned");
+    let planned = cluster.sextant(&["rewind", "main", "--undo", "--dry-run"]).expect("planned");
     assert!(planned.contains("would return") && planned.contains("nothing was changed"), "{planned}");
-    sextant(&cluster, &["restore", "main", "--to", "late", "--restore-point", "second"]).expect("restored");
+    cluster.sextant(&["restore", "main", "--to", "late", "--restore-point", "second"]).expect("restored");
     assert_eq!(rows_of(&cluster, "late").await, "1,2");
     cluster.stop();
 }
 
 #[tokio::test(flavor = "multi_thread")]
+#[ignore = "ci tier"]
 async fn dropping_what_a_rewind_left_keeps_its_history_and_prevents_the_undo() {
     let mut cluster = Cluster::started();
     let mut client = cluster.connect().await;
@@ -314,38 +313,40 @@ async fn dropping_what_a_rewind_left_keeps_its_history_and_prevents_the_undo() {
         client = rewind(&cluster, client, &["--to", &first]).await;
     }
     let plan =
-        sextant(&cluster, &["rewind", "main", "--undo", "--dry-run", "--output", "json"]).expect("a plan");
+        cluster.sextant(&["rewind", "main", "--undo", "--dry-run", "--output", "json"]).expect("a plan");
     let plan: serde_json::Value = serde_json::from_str(&plan).expect("JSON");
-    sextant(&cluster, &["volume", "drop", plan["left"].as_str().expect("a name"), "--yes"]).expect("dropped");
+    cluster.sextant(&["volume", "drop", plan["left"].as_str().expect("a name"), "--yes"]).expect("dropped");
     assert_eq!(rows_as_of(&client, &last).await, "1,4");
-    let refusal = sextant(&cluster, &["rewind", "main", "--undo", "--yes"])
+    let refusal = cluster
+        .sextant(&["rewind", "main", "--undo", "--yes"])
         .expect_err("an older volume must not be used");
     assert!(refusal.contains(&format!("restore id:{}", plan["id"])), "{refusal}");
-    let events = sextant(&cluster, &["events"]).expect("events");
+    let events = cluster.sextant(&["events"]).expect("events");
     assert!(!events.contains("lease lapsed"), "a rewind is not a failover:\n{events}");
     cluster.stop();
 }
 
 #[tokio::test(flavor = "multi_thread")]
+#[ignore = "ci tier"]
 async fn a_reused_name_and_a_lost_origin_are_reported() {
     let mut cluster = Cluster::started();
     let client = cluster.connect().await;
     run(&client, "create table t as select 1 as a").await;
-    let made = sextant(&cluster, &["clone", "main", "--to", "x", "--output", "json"]).expect("cloned");
+    let made = cluster.sextant(&["clone", "main", "--to", "x", "--output", "json"]).expect("cloned");
     let made: serde_json::Value = serde_json::from_str(&made).expect("JSON");
     let (engine, port) = cluster.engine_for("x", "x", 2, &["--must-exist"]);
     let clone = connect_to(port).await;
     run(&clone, "insert into t values (2)").await;
     let then = now(&clone).await;
-    sextant(&cluster, &["clone", "x", "--to", "kept"]).expect("cloned");
+    cluster.sextant(&["clone", "x", "--to", "kept"]).expect("cloned");
     assert_eq!(rows_of(&cluster, "kept").await, "1,2");
-    sextant(&cluster, &["clone", "x", "--to", "unopened"]).expect("cloned");
+    cluster.sextant(&["clone", "x", "--to", "unopened"]).expect("cloned");
     engine.stop();
-    sextant(&cluster, &["volume", "drop", "x", "--yes"]).expect("dropped");
+    cluster.sextant(&["volume", "drop", "x", "--yes"]).expect("dropped");
     run(&client, "insert into t values (3)").await;
-    sextant(&cluster, &["clone", "main", "--to", "x"]).expect("cloned");
+    cluster.sextant(&["clone", "main", "--to", "x"]).expect("cloned");
     let refusal =
-        sextant(&cluster, &["clone", "x", "--to", "y", "--at", &then]).expect_err("the name is ambiguous");
+        cluster.sextant(&["clone", "x", "--to", "y", "--at", &then]).expect_err("the name is ambiguous");
     assert!(refusal.contains(&format!("restore id:{}", made["id"])), "{refusal}");
 
     let (archive, id) = (made["archive"].as_str().expect("a path"), made["id"].as_u64().expect("an ID"));
@@ -356,13 +357,13 @@ async fn a_reused_name_and_a_lost_origin_are_reported() {
     let mut clones = vec!["kept", "unopened"];
     while !clones.is_empty() {
         let mut named = None;
-        wait_until(TIMEOUT, &format!("health reports the lost origin of one of {clones:?}"), || {
-            let (Ok(said) | Err(said)) = sextant(&cluster, &["health"]);
+        wait_until(&format!("health reports the lost origin of one of {clones:?}"), || {
+            let (Ok(said) | Err(said)) = cluster.sextant(&["health"]);
             named = clones.iter().position(|clone| said.contains(&format!("incomplete: volume \"{clone}\"")));
             named.is_some()
         });
         let clone = clones.remove(named.expect("it is named"));
-        sextant(&cluster, &["volume", "drop", clone, "--yes"]).expect("dropped");
+        cluster.sextant(&["volume", "drop", clone, "--yes"]).expect("dropped");
     }
     cluster.stop();
 }

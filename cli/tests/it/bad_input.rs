@@ -4,11 +4,12 @@ use std::io::{Read, Write};
 use std::net::{SocketAddr, TcpListener, TcpStream};
 use std::path::Path;
 use std::process::Command;
-use std::time::Duration;
 
 use sextant_redo::frame;
+use sextant_testkit::cluster::Cluster;
+use sextant_testkit::{DEADLINE, Ports, Tier, is_running, output, scratch_folder, wait_until};
 
-use crate::cluster::{Cluster, Ports, SEXTANT, is_running, output, wait_until};
+use crate::cluster::SEXTANT;
 
 /// Returns byte strings that are invalid on every port.
 pub(crate) fn garbage() -> Vec<Vec<u8>> {
@@ -42,7 +43,7 @@ pub(crate) fn garbage() -> Vec<Vec<u8>> {
 /// Sends bytes, ends the stream, and reads what comes back: the peer must close by itself.
 pub(crate) fn send(addr: SocketAddr, bytes: &[u8]) {
     let mut stream = TcpStream::connect(addr).expect("the port is open");
-    stream.set_read_timeout(Some(Duration::from_secs(20))).expect("option");
+    stream.set_read_timeout(Some(DEADLINE)).expect("option");
     // The server may close the connection before everything is sent, which is a valid response.
     if stream.write_all(bytes).is_err() || stream.shutdown(std::net::Shutdown::Write).is_err() {
         return;
@@ -62,7 +63,10 @@ async fn garbage_on_every_port_harms_nobody() {
         .await
         .expect("rows");
     let before = cluster.file();
-    for child in &before.children {
+    // Only the long tier tries more than one process of each role.
+    for child in
+        before.children.iter().filter(|child| Tier::current() == Tier::Long || child.name.ends_with("-1"))
+    {
         for addr in [child.address, child.http] {
             for bytes in garbage() {
                 send(addr, &bytes);
@@ -87,7 +91,7 @@ fn an_unknown_key_is_refused_by_every_role() {
         let path = dir.path().join(format!("{role}.toml"));
         std::fs::write(&path, "listen = \"127.0.0.1:1\"\nlisen = \"127.0.0.1:2\"\n").expect("write");
         let mut command = Command::new(SEXTANT);
-        let (status, printed) = output(command.arg(role).arg("--config").arg(&path), Duration::from_secs(5));
+        let (status, printed) = output(command.arg(role).arg("--config").arg(&path));
         assert!(!status.success(), "{role}");
         for part in ["lisen", "line 2", &format!("{role}.toml")] {
             assert!(printed.contains(part), "{role}: {part} in {printed}");
@@ -98,7 +102,7 @@ fn an_unknown_key_is_refused_by_every_role() {
 #[test]
 fn a_missing_key_is_named() {
     for role in ["meta", "segment", "engine", "router"] {
-        let (status, printed) = output(Command::new(SEXTANT).arg(role), Duration::from_secs(5));
+        let (status, printed) = output(Command::new(SEXTANT).arg(role));
         assert!(
             !status.success() && printed.contains("is not set") && printed.contains("--config"),
             "{role}: {printed}"
@@ -111,12 +115,12 @@ fn a_taken_port_is_named_with_who_wanted_it() {
     let cluster = Cluster::new();
     let port = cluster.port() + 33;
     let _taken = TcpListener::bind(("127.0.0.1", port)).expect("free");
-    let (status, printed) = output(&mut cluster.command(&[]), Duration::from_secs(20));
+    let (status, printed) = output(&mut cluster.command(&[]));
     assert!(!status.success());
     for part in [&port.to_string(), "segment-3", "in use"] {
         assert!(printed.contains(part), "{part} in {printed}");
     }
-    let (status, printed) = output(&mut cluster.command(&["--detach"]), Duration::from_secs(20));
+    let (status, printed) = output(&mut cluster.command(&["--detach"]));
     assert!(
         !status.success() && printed.contains(&port.to_string()) && printed.contains("segment-3"),
         "{printed}"
@@ -131,7 +135,7 @@ fn a_role_alone_names_a_taken_port() {
     let mut command = Command::new(SEXTANT);
     command.args(["meta", "--id", "1", "--peer", &format!("1={addr}"), "--listen", &addr]);
     command.args(["--http", &format!("127.0.0.1:{}", ports.base + 1), "--data"]).arg(dir.path().join("meta"));
-    let (status, printed) = output(&mut command, Duration::from_secs(10));
+    let (status, printed) = output(&mut command);
     assert!(!status.success() && printed.contains(&addr) && printed.contains("in use"), "{printed}");
 }
 
@@ -143,15 +147,14 @@ fn a_folder_of_another_role_or_of_nobody_is_refused() {
     let before = identity(&segment);
     let mut command = Command::new(SEXTANT);
     command.args(["meta", "--id", "1", "--peer", "1=127.0.0.1:1", "--listen", "127.0.0.1:1"]);
-    let (status, printed) =
-        output(command.args(["--http", "127.0.0.1:2", "--data"]).arg(&segment), Duration::from_secs(10));
+    let (status, printed) = output(command.args(["--http", "127.0.0.1:2", "--data"]).arg(&segment));
     assert!(!status.success() && printed.contains("belongs to role"), "{printed}");
     assert_eq!(before, identity(&segment));
 
     let dir = tempfile::tempdir().expect("tempdir");
     std::fs::write(dir.path().join("thesis.tex"), "years of work").expect("write");
     let mut command = Command::new(SEXTANT);
-    let (status, printed) = output(command.args(["dev", "--data"]).arg(dir.path()), Duration::from_secs(10));
+    let (status, printed) = output(command.args(["dev", "--data"]).arg(dir.path()));
     assert!(!status.success() && printed.contains("thesis.tex"), "{printed}");
     assert_eq!(
         std::fs::read_dir(dir.path())
@@ -163,8 +166,9 @@ fn a_folder_of_another_role_or_of_nobody_is_refused() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
+#[ignore = "ci tier"]
 async fn a_folder_of_another_cluster_is_refused_and_the_rest_goes_on() {
-    let kept = tempfile::tempdir().expect("tempdir");
+    let kept = scratch_folder();
     let foreign = kept.path().join("segment-1");
     {
         let mut other = Cluster::started();
@@ -178,9 +182,7 @@ async fn a_folder_of_another_cluster_is_refused_and_the_rest_goes_on() {
     std::fs::rename(&foreign, &node.data).expect("moved");
     let before = identity(&node.data);
     cluster.start(&["--no-restart"]);
-    wait_until(Duration::from_secs(20), "the node has refused", || {
-        cluster.role("segment").remove(0).pid.is_none()
-    });
+    wait_until("the node has refused", || cluster.role("segment").remove(0).pid.is_none());
     let log = std::fs::read_to_string(&node.log).expect("log");
     assert!(log.to_lowercase().contains("cluster"), "{log}");
     assert_eq!(before, identity(&node.data));

@@ -1,22 +1,24 @@
 //! Smoke tests that run every cluster benchmark with little data. They check that results are printed and the benchmark's own
 //! assertions pass, not the figures. Skipped if the compared systems are not installed. Together they take minutes, so only
-//! `.ci/long benchmarks` runs them, apart from one test of an interruption.
+//! the long tier runs them, apart from one test of an interruption.
 
 use std::fs;
 use std::os::unix::fs::PermissionsExt;
 use std::os::unix::process::{CommandExt, ExitStatusExt};
 use std::path::{Path, PathBuf};
 use std::process::{Command, Stdio};
-use std::time::Duration;
+use std::sync::Mutex;
 
+use sextant_testkit::{by_tier, skip, skip_unsupported, wait, wait_until};
 use tempfile::TempDir;
 
-use crate::cluster::{SEXTANT, wait, wait_until};
-use crate::permit::ClusterPermit;
+use crate::cluster::SEXTANT;
 
 /// Runs a benchmark and returns its output, or `None` if a system that it compares with is not installed.
 fn run(arguments: &[&str]) -> Option<String> {
-    let _turn = ClusterPermit::alone();
+    // Each benchmark uses all processors.
+    static TURN: Mutex<()> = Mutex::new(());
+    let _turn = TURN.lock();
     let output = Command::new(SEXTANT).arg("bench").args(arguments).stdin(Stdio::null()).output();
     let output = output.expect("the program starts");
     let (printed, output_text) =
@@ -30,10 +32,9 @@ fn run(arguments: &[&str]) -> Option<String> {
 
 /// Whether the benchmark said that this machine cannot run it.
 fn is_skipped(errors: &str) -> bool {
-    let reason = errors
-        .lines()
-        .find(|line| line.contains("is not installed") || line.contains("--zone-delay requires root"));
-    reason.inspect(|reason| println!("skipped: {reason}")).is_some()
+    let line_with = |text: &str| errors.lines().find(|line| line.contains(text));
+    line_with("is not installed").inspect(|reason| skip(reason)).is_some()
+        || line_with("--zone-delay requires root").inspect(|reason| skip_unsupported(reason)).is_some()
 }
 
 /// Parses VALUE from the output line `result NAME VALUE UNIT`.
@@ -45,7 +46,7 @@ fn figure(printed: &str, name: &str) -> f64 {
 }
 
 #[test]
-#[ignore = "in .ci/long benchmarks"]
+#[ignore = "long tier"]
 fn tpcc_runs_on_all_sides_and_leaves_them_consistent() {
     let folder = TempDir::new().expect("temporary folder");
     let file = |name: &str| folder.path().join(name).display().to_string();
@@ -61,7 +62,7 @@ fn tpcc_runs_on_all_sides_and_leaves_them_consistent() {
 }
 
 #[test]
-#[ignore = "in .ci/long benchmarks"]
+#[ignore = "long tier"]
 fn restart_loses_nothing_and_times_every_crash() {
     let arguments = ["restart", "--quick", "--mib", "1,3", "--clients", "3"];
     let Some(printed) = run(&arguments) else { return };
@@ -75,7 +76,7 @@ fn restart_loses_nothing_and_times_every_crash() {
 }
 
 #[test]
-#[ignore = "in .ci/long benchmarks"]
+#[ignore = "long tier"]
 fn scans_give_postgresqls_answers_whether_the_cache_holds_their_table_or_not() {
     let Some(printed) = run(&["scan", "--rows", "200000", "--rounds", "1"]) else { return };
     for name in ["scan_vs_pg_alone", "scan_uncached_vs_pg_alone", "scan_uncached_vs_pg_device"] {
@@ -84,25 +85,25 @@ fn scans_give_postgresqls_answers_whether_the_cache_holds_their_table_or_not() {
 }
 
 #[test]
-#[ignore = "in .ci/long benchmarks"]
+#[ignore = "long tier"]
 fn analytical_queries_give_postgresqls_answers() {
     let Some(printed) = run(&["analytics", "--rows", "150000", "--rounds", "1"]) else { return };
     assert!(figure(&printed, "analytics_worst_vs_pg_alone") > 0.0, "{printed}");
-    assert!(
-        printed.contains("DuckDB is skipped") || figure(&printed, "analytics_vs_duckdb") > 0.0,
-        "{printed}"
-    );
+    if printed.contains("DuckDB is skipped") {
+        return skip_unsupported("DuckDB is not installed, and Debian has no package for it");
+    }
+    assert!(figure(&printed, "analytics_vs_duckdb") > 0.0, "{printed}");
 }
 
 #[test]
-#[ignore = "in .ci/long benchmarks"]
+#[ignore = "long tier"]
 fn loads_leave_all_their_rows_on_every_side() {
     let Some(printed) = run(&["load", "--rows", "20000", "--rounds", "1"]) else { return };
     assert!(figure(&printed, "load_vs_pg_quorum") > 0.0 && figure(&printed, "load_random_vs_pg_alone") > 0.0);
 }
 
 #[test]
-#[ignore = "in .ci/long benchmarks"]
+#[ignore = "long tier"]
 fn inserts_go_through_new_groups() {
     let Some(printed) = run(&["groups", "--rounds", "2", "--round-seconds", "8"]) else { return };
     assert!(
@@ -112,7 +113,7 @@ fn inserts_go_through_new_groups() {
 }
 
 #[test]
-#[ignore = "in .ci/long benchmarks"]
+#[ignore = "long tier"]
 fn growth_measures_every_size() {
     let arguments = ["growth", "--mib", "2,8", "--clients", "3", "--rounds", "1", "--round-seconds", "2"];
     let Some(printed) = run(&arguments) else { return };
@@ -120,7 +121,7 @@ fn growth_measures_every_size() {
 }
 
 #[test]
-#[ignore = "in .ci/long benchmarks"]
+#[ignore = "long tier"]
 fn a_dropped_table_gives_its_pages_back_beside_commits() {
     let Some(printed) = run(&["drop", "--mib", "4", "--clients", "3", "--rounds", "1"]) else { return };
     assert!(figure(&printed, "drop_freed_pages") >= f64::from(4 << 20) / 8192.0 * 0.9, "{printed}");
@@ -128,7 +129,7 @@ fn a_dropped_table_gives_its_pages_back_beside_commits() {
 }
 
 #[test]
-#[ignore = "in .ci/long benchmarks"]
+#[ignore = "long tier"]
 fn the_catalog_is_measured_at_each_size() {
     let Some(printed) = run(&["catalog", "--quick", "--scale", "1"]) else { return };
     for step in
@@ -142,7 +143,7 @@ fn the_catalog_is_measured_at_each_size() {
 }
 
 #[test]
-#[ignore = "in .ci/long benchmarks"]
+#[ignore = "long tier"]
 fn replicas_show_commits_soon_and_cost_the_writer_little() {
     let arguments =
         ["lag", "--quick", "--scale", "1", "--clients", "3", "--rounds", "1", "--round-seconds", "1"];
@@ -156,7 +157,7 @@ fn replicas_show_commits_soon_and_cost_the_writer_little() {
 }
 
 #[test]
-#[ignore = "in .ci/long benchmarks"]
+#[ignore = "long tier"]
 fn logical_replication_is_measured_in_both_directions() {
     let arguments =
         ["replication", "--quick", "--scale", "1", "--clients", "3", "--rounds", "1", "--round-seconds", "1"];
@@ -169,18 +170,20 @@ fn logical_replication_is_measured_in_both_directions() {
 /// The benchmark itself fails if an acknowledged row is lost or two engines write. Network isolation of the writer is tested only
 /// on machines that support it.
 #[test]
-#[ignore = "in .ci/long benchmarks"]
+#[ignore = "long tier"]
 fn failovers_of_every_kind_are_timed_and_lose_nothing() {
     let Some(printed) = run(&["failover", "--rounds", "1", "--clients", "3"]) else { return };
     for change in ["killed", "paused", "cut", "switchover"] {
-        if change != "cut" || !printed.contains("network: not measured") {
+        if change == "cut" && printed.contains("network: not measured") {
+            skip_unsupported("this machine cannot cut a writer off from the network");
+        } else {
             assert!(figure(&printed, &format!("failover_{change}_p99_ms")) > 0.0, "{printed}");
         }
     }
 }
 
 #[test]
-#[ignore = "in .ci/long benchmarks"]
+#[ignore = "long tier"]
 fn a_backup_is_measured_beside_none() {
     let arguments = ["backup", "--scale", "1", "--clients", "3", "--rounds", "1", "--round-seconds", "2"];
     let Some(printed) = run(&arguments) else { return };
@@ -188,7 +191,7 @@ fn a_backup_is_measured_beside_none() {
 }
 
 #[test]
-#[ignore = "in .ci/long benchmarks"]
+#[ignore = "long tier"]
 fn clones_and_restores_are_timed() {
     let arguments = ["clone", "--scale", "1", "--clients", "3", "--rounds", "1", "--round-seconds", "1"];
     let Some(printed) = run(&arguments) else { return };
@@ -200,7 +203,7 @@ fn clones_and_restores_are_timed() {
 }
 
 #[test]
-#[ignore = "in .ci/long benchmarks"]
+#[ignore = "long tier"]
 fn two_builds_take_turns() {
     let load = ["--scale", "1", "--clients", "3", "--rounds", "1", "--round-seconds", "1"];
     let Some(printed) = run(&[&["select", "--before", SEXTANT], &load[..]].concat()) else { return };
@@ -209,7 +212,7 @@ fn two_builds_take_turns() {
 }
 
 #[test]
-#[ignore = "in .ci/long benchmarks"]
+#[ignore = "long tier"]
 fn engines_that_follow_their_load_and_rest_are_measured() {
     let load =
         ["--scale", "1", "--clients", "3", "--rounds", "1", "--round-seconds", "1", "--databases", "3"];
@@ -220,7 +223,7 @@ fn engines_that_follow_their_load_and_rest_are_measured() {
 }
 
 #[test]
-#[ignore = "in .ci/long benchmarks"]
+#[ignore = "long tier"]
 fn branches_answer_and_leave_no_process() {
     let Some(printed) = run(&["branches", "--quick", "--mib", "4", "--databases", "3"]) else { return };
     assert!(
@@ -230,7 +233,7 @@ fn branches_answer_and_leave_no_process() {
 }
 
 #[test]
-#[ignore = "in .ci/long benchmarks"]
+#[ignore = "long tier"]
 fn pooled_clients_get_their_own_rows() {
     let Some(printed) = run(&["pooling", "--quick", "--rounds", "1", "--round-seconds", "2"]) else { return };
     assert!(figure(&printed, "pooling_vs_pgbouncer") > 0.0, "{printed}");
@@ -239,7 +242,7 @@ fn pooled_clients_get_their_own_rows() {
 const IN_ZONES: &str = "tpcb --zone-delay 4ms --sizes cached --scale 1 --client-counts 1 --round-seconds 2";
 
 #[test]
-#[ignore = "in .ci/long benchmarks"]
+#[ignore = "long tier"]
 fn commits_of_both_systems_wait_for_another_zone() {
     let Some(printed) = run(&IN_ZONES.split(' ').chain(["--rounds", "1"]).collect::<Vec<_>>()) else {
         return;
@@ -255,7 +258,7 @@ fn commits_of_both_systems_wait_for_another_zone() {
 }
 
 #[test]
-#[ignore = "in .ci/long benchmarks"]
+#[ignore = "long tier"]
 fn a_soak_reports_each_period_and_loses_no_order() {
     let arguments =
         ["soak", "--period-seconds", "5", "--clients", "3", "--items", "500", "--customers", "30"];
@@ -268,14 +271,14 @@ fn a_soak_reports_each_period_and_loses_no_order() {
 
 #[test]
 fn an_interrupted_benchmark_leaves_nothing() {
-    for signal in [libc::SIGINT, libc::SIGTERM, libc::SIGHUP] {
+    for signal in [libc::SIGINT, libc::SIGTERM, libc::SIGHUP].into_iter().take(by_tier(1, 1, 3)) {
         interrupt("soak --quick", "loading", signal);
     }
 }
 
 /// PostgreSQL's servers detach from their parent, and this benchmark also has cgroups and namespaces.
 #[test]
-#[ignore = "in .ci/long benchmarks"]
+#[ignore = "long tier"]
 fn an_interrupted_benchmark_in_zones_leaves_nothing() {
     interrupt(&format!("{IN_ZONES} --rounds 20"), "round 1/", libc::SIGTERM);
 }
@@ -283,7 +286,6 @@ fn an_interrupted_benchmark_in_zones_leaves_nothing() {
 /// Sends `signal` to a benchmark once it has printed `progress`, and checks that its processes, files and cgroups are gone. Its
 /// namespaces have no names, so they cannot outlive the processes.
 fn interrupt(arguments: &str, progress: &str, signal: libc::c_int) {
-    let _turn = ClusterPermit::shared();
     let (folder, log) = (TempDir::new().expect("folder"), tempfile::NamedTempFile::new().expect("file"));
     fs::set_permissions(folder.path(), fs::Permissions::from_mode(0o755)).expect("chmod");
     let mut command = Command::new(SEXTANT);
@@ -296,8 +298,8 @@ fn interrupt(arguments: &str, progress: &str, signal: libc::c_int) {
         });
     }
     let mut bench = command.stdout(Stdio::null()).stderr(log.reopen().expect("log")).spawn().expect("starts");
-    let (printed, limit) = (|| fs::read_to_string(log.path()).expect("log"), Duration::from_secs(300));
-    wait_until(limit, "the benchmark runs", || {
+    let printed = || fs::read_to_string(log.path()).expect("log");
+    wait_until("the benchmark runs", || {
         printed().contains(progress) || bench.try_wait().expect("status").is_some()
     });
     if let Some(status) = bench.try_wait().expect("status") {
@@ -307,7 +309,7 @@ fn interrupt(arguments: &str, progress: &str, signal: libc::c_int) {
     let (traces, files_before) = (traces_below(bench.id()), files());
     // SAFETY: kill accesses no memory, and the child has not been reaped.
     unsafe { libc::kill(bench.id() as libc::pid_t, signal) };
-    assert_eq!(wait(&mut bench, limit).signal(), Some(signal), "{}", printed());
+    assert_eq!(wait(&mut bench).signal(), Some(signal), "{}", printed());
     assert!(traces.len() > 10 && files_before > 0, "the benchmark had no cluster: {traces:?}");
     let left: Vec<_> = traces.iter().filter(|path| path.exists()).collect();
     assert!(left.is_empty() && files() == 0, "{left:?} and {} files are left", files());

@@ -2,32 +2,28 @@
 
 use std::io::{Read, Write};
 use std::path::Path;
-use std::process::Command;
-use std::time::Duration;
 
 use serde_json::{Value, json};
+use sextant_testkit::cluster::Cluster;
+use sextant_testkit::{installed, output, signal, tool_command, wait_gone, wait_until};
 use tokio_postgres::{Client, NoTls};
 
 use crate::audit::trail_with;
-use crate::branching::sextant;
 use crate::browser;
-use crate::clients::installed;
-use crate::cluster::{Cluster, SEXTANT, output, signal, wait_until};
 use crate::replicas::{run, text};
-
-const PATIENCE: Duration = Duration::from_secs(120);
 
 /// Runs a command and returns the last line that it prints.
 #[track_caller]
 fn done(cluster: &Cluster, words: &str) -> String {
-    let printed = sextant(cluster, &words.split(' ').collect::<Vec<_>>())
+    let printed = cluster
+        .sextant(&words.split(' ').collect::<Vec<_>>())
         .unwrap_or_else(|error| panic!("{words}: {error}"));
     printed.lines().last().unwrap_or_default().to_owned()
 }
 
 #[track_caller]
 fn refused(cluster: &Cluster, words: &str, reason: &str) {
-    let printed = sextant(cluster, &words.split(' ').collect::<Vec<_>>()).expect_err(words);
+    let printed = cluster.sextant(&words.split(' ').collect::<Vec<_>>()).expect_err(words);
     assert!(printed.contains(reason), "{words}: {printed}");
 }
 
@@ -43,7 +39,7 @@ async fn rows(url: &str) -> String {
 }
 
 fn list(cluster: &Cluster) -> Vec<Value> {
-    serde_json::from_str(&sextant(cluster, &["branch", "list", "--output", "json"]).expect("a list"))
+    serde_json::from_str(&cluster.sextant(&["branch", "list", "--output", "json"]).expect("a list"))
         .expect("JSON")
 }
 
@@ -79,6 +75,7 @@ async fn with_table(options: &[&str]) -> (Cluster, Client) {
 }
 
 #[tokio::test(flavor = "multi_thread")]
+#[ignore = "ci tier"]
 async fn a_branch_has_engines_only_while_it_is_used_and_leaves_nothing_behind() {
     let (mut cluster, main) = with_table(&["--encrypt"]).await;
     assert_eq!(rows(&done(&cluster, "branch url main")).await, "1");
@@ -88,10 +85,10 @@ async fn a_branch_has_engines_only_while_it_is_used_and_leaves_nothing_behind() 
     run(&session, "insert into t values (2)").await;
     let [engine] = engines(&cluster)[..] else { panic!("one engine") };
     signal(engine, libc::SIGKILL);
-    crate::cluster::wait_gone(engine);
+    wait_gone(engine);
     assert_eq!(rows(&url).await, "1,2");
     drop(session);
-    wait_until(PATIENCE, "the engine stops", || engines(&cluster).is_empty());
+    wait_until("the engine stops", || engines(&cluster).is_empty());
     let child = done(&cluster, "branch create child --from one --idle 1s --replicas 1");
     run(&main, "insert into t values (3)").await;
     cluster.stop();
@@ -122,19 +119,21 @@ async fn a_branch_has_engines_only_while_it_is_used_and_leaves_nothing_behind() 
     let session = connect(&url).await;
     done(&cluster, "branch delete one");
     assert!(tokio_postgres::connect(&url, NoTls).await.is_err());
-    assert_eq!(rows(&done(&cluster, "branch create one --expires 15s")).await, "1,3");
+    assert_eq!(rows(&done(&cluster, "branch create one --expires 1h")).await, "1,3");
     assert!(
         session.batch_execute("select 1").await.is_err(),
         "a session does not continue on another volume"
     );
-    wait_until(PATIENCE, "the branch expires", || names(&cluster) == "main child");
-    wait_until(PATIENCE, "only the child's origin stays", || archived_volumes(&cluster) == 3);
+    assert!(list(&cluster).iter().any(|branch| branch["name"] == "one" && branch["expires"].is_string()));
+    done(&cluster, "branch expire one --after 1s");
+    wait_until("the branch expires", || names(&cluster) == "main child");
+    wait_until("only the child's origin stays", || archived_volumes(&cluster) == 3);
     assert_eq!(rows(&child).await, "1,2");
-    wait_until(PATIENCE, "the writer and the replica stop", || engines(&cluster).is_empty());
+    wait_until("the writer and the replica stop", || engines(&cluster).is_empty());
     refused(&cluster, "branch reset child", "has no parent");
     done(&cluster, "branch delete child");
-    wait_until(PATIENCE, "the archive is given back", || archived_volumes(&cluster) == 1);
-    assert!(!sextant(&cluster, &["history", "kept"]).expect("a list").contains("beginning of"));
+    wait_until("the archive is given back", || archived_volumes(&cluster) == 1);
+    assert!(!cluster.sextant(&["history", "kept"]).expect("a list").contains("beginning of"));
     done(&cluster, "history verify");
     cluster.stop();
 }
@@ -190,13 +189,9 @@ fn the_guide_for_pull_requests_works() {
         guide.split("```sh\n").skip(1).filter_map(|block| block.split("```").next()).collect();
     let folder = tempfile::tempdir().expect("a folder");
     std::os::unix::fs::symlink(cluster.data(), folder.path().join("sextant-data")).expect("a link");
-    let programs = Path::new(SEXTANT).parent().expect("a folder").display();
-    let mut shell = Command::new("sh");
+    let mut shell = tool_command("sh");
     shell.args(["-ec", &script]).current_dir(&folder).env("PSQLRC", "/dev/null");
-    let (status, printed) = output(
-        shell.env("PATH", format!("{programs}:{}", std::env::var("PATH").unwrap_or_default())),
-        PATIENCE,
-    );
+    let (status, printed) = output(&mut shell);
     assert!(status.success() && printed.matches("the test passed").count() == 2, "{printed}");
     assert_eq!(names(&cluster), "main");
     cluster.stop();

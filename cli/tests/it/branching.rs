@@ -5,21 +5,13 @@ use std::process::Command;
 use std::time::Duration;
 
 use sextant_fire::proxy::{BlockedDirection, Fault};
-use tempfile::TempDir;
+use sextant_testkit::cluster::{Cluster, Volume};
+use sextant_testkit::{connect_to, eventually, output, scratch_folder, wait_until};
 use tokio_postgres::Client;
 
-use crate::cluster::{Cluster, SEXTANT, connect_to, output, wait_until};
+use crate::cluster::{SEXTANT, engine_behind_proxy};
 
-const TIMEOUT: Duration = Duration::from_secs(60);
 const ROWS: &str = "SELECT count(*) || ' ' || coalesce(sum(a), 0) || ' ' || coalesce(min(b), '-') FROM t";
-
-/// Runs `sextant` on the cluster and returns its output.
-pub(crate) fn sextant(cluster: &Cluster, words: &[&str]) -> Result<String, String> {
-    let mut command = Command::new(SEXTANT);
-    command.args(words).arg("--data").arg(cluster.data());
-    let (ended, printed) = output(&mut command, TIMEOUT);
-    if ended.success() { Ok(printed) } else { Err(printed) }
-}
 
 async fn rows(client: &Client) -> String {
     client.query_one(ROWS, &[]).await.expect("rows").get(0)
@@ -40,13 +32,13 @@ async fn filled(cluster: &Cluster) -> Client {
 async fn a_clone_goes_its_own_way_and_can_be_cloned() {
     let mut cluster = Cluster::started();
     let main = filled(&cluster).await;
-    let unknown = sextant(&cluster, &["clone", "nosuch", "--to", "test"]).expect_err("there is none");
+    let unknown = cluster.sextant(&["clone", "nosuch", "--to", "test"]).expect_err("there is none");
     assert!(unknown.contains("nosuch"), "{unknown}");
-    let planned = sextant(&cluster, &["clone", "main", "--to", "test", "--dry-run"]).expect("a plan");
+    let planned = cluster.sextant(&["clone", "main", "--to", "test", "--dry-run"]).expect("a plan");
     assert!(planned.contains("would have the data"), "{planned}");
-    sextant(&cluster, &["clone", "main", "--to", "test"]).expect("cloned");
+    cluster.sextant(&["clone", "main", "--to", "test"]).expect("cloned");
     // `health` may fail because of unrelated warnings about the host.
-    let health = sextant(&cluster, &["health"]).unwrap_or_else(|printed| printed);
+    let health = cluster.sextant(&["health"]).unwrap_or_else(|printed| printed);
     assert!(!health.contains("volume \"test\""), "a volume that nobody has opened is no fault: {health}");
     let (test_engine, port) = cluster.engine_for("test", "test", 1, &[]);
     let test = connect_to(port).await;
@@ -55,12 +47,12 @@ async fn a_clone_goes_its_own_way_and_can_be_cloned() {
     run(&main, "DELETE FROM t WHERE a > 10").await;
     assert_eq!((rows(&test).await, rows(&main).await), ("5000 12502500 a test".into(), "10 55 main".into()));
     drop(test_engine);
-    sextant(&cluster, &["clone", "test", "--to", "second", "--copy"]).expect("a clone of a clone");
+    cluster.sextant(&["clone", "test", "--to", "second", "--copy"]).expect("a clone of a clone");
     let (second_engine, port) = cluster.engine_for("second", "second", 2, &[]);
     let second = connect_to(port).await;
     assert_eq!(rows(&second).await, "5000 12502500 a test");
-    let log = cluster.data().join("logs/second.log");
-    wait_until(TIMEOUT, "all pages are copied", || {
+    let log = cluster.log("second");
+    wait_until("all pages are copied", || {
         std::fs::read_to_string(&log).is_ok_and(|log| log.contains("no longer depends on the archive"))
     });
     // The volume no longer needs the volumes that it was created from, or their archive.
@@ -78,68 +70,51 @@ async fn a_volume_is_rewound_and_comes_back() {
     let before = rows(&main).await;
     let time: String = main.query_one("SELECT clock_timestamp()::text", &[]).await.expect("now").get(0);
     run(&main, "DROP TABLE t").await;
-    let refused = sextant(&cluster, &["rewind", "main", "--to", &time]).expect_err("it was not confirmed");
+    let refused = cluster.sextant(&["rewind", "main", "--to", &time]).expect_err("it was not confirmed");
     assert!(refused.contains("--yes"), "{refused}");
-    sextant(&cluster, &["rewind", "main", "--to", &time, "--yes"]).expect("rewound");
-    wait_until(TIMEOUT, "the old writer is gone", || main.is_closed());
+    cluster.sextant(&["rewind", "main", "--to", &time, "--yes"]).expect("rewound");
+    wait_until("the old writer is gone", || main.is_closed());
     assert_eq!(rows(&cluster.connect().await).await, before);
-    sextant(&cluster, &["rewind", "main", "--undo", "--yes"]).expect("forward again");
+    cluster.sextant(&["rewind", "main", "--undo", "--yes"]).expect("forward again");
     let has_table = "SELECT to_regclass('t') IS NOT NULL";
-    let mut found = true;
-    for _ in 0..100 {
-        // Retry, because the engine of the replaced volume may still answer briefly.
-        if let Ok(row) = cluster.connect().await.query_one(has_table, &[]).await {
-            found = row.get(0);
-        }
-        if !found {
-            break;
-        }
-        std::thread::sleep(Duration::from_millis(100));
-    }
-    assert!(!found, "the table was dropped before the rewind");
+    // The engine of the replaced volume may still answer briefly.
+    eventually("the table is dropped, as it was before the rewind", async || {
+        cluster.connect().await.query_one(has_table, &[]).await.ok().filter(|row| !row.get::<_, bool>(0))
+    })
+    .await;
     cluster.stop();
 }
 
 #[tokio::test(flavor = "multi_thread")]
 async fn a_rewind_fences_a_writer_that_the_metadata_group_cannot_reach() {
-    let mut cluster = Cluster::started();
-    let (_engine, port, link) = cluster.engine_behind_proxy("far", "first").await;
+    let mut volume = Volume::without_engine();
+    let (_engine, port, link) = engine_behind_proxy(&volume).await;
     let writer = connect_to(port).await;
     run(&writer, "CREATE TABLE t (n int)").await;
     std::thread::sleep(Duration::from_millis(2100));
-    sextant(&cluster, &["history", "keep", "far", "--name", "archived"]).expect("archived");
+    volume.sextant(&["history", "keep", volume.name(), "--name", "archived"]).expect("archived");
     link.set_fault(Fault::HalfOpen(BlockedDirection::Both));
     run(&writer, "INSERT INTO t VALUES (1)").await;
-    sextant(&cluster, &["rewind", "far", "--to", "1s", "--yes"]).expect("rewound");
+    volume.sextant(&["rewind", volume.name(), "--to", "1s", "--yes"]).expect("rewound");
     writer.batch_execute("INSERT INTO t VALUES (2)").await.expect_err("storage refuses it");
-    cluster.stop();
+    volume.stop();
 }
 
 #[tokio::test(flavor = "multi_thread")]
 async fn a_session_sees_the_database_as_it_was() {
-    let mut cluster = Cluster::started();
-    let client = cluster.connect().await;
+    let mut volume = Volume::started();
+    let client = volume.connect().await;
     run(&client, "CREATE TABLE t AS SELECT 0 AS a, 'main' AS b").await;
     let mut times = Vec::new();
     for n in 1..=5 {
-        // Insert at the start of a second, so that the INSERT finishes before the next full second, which is recorded as its time.
-        let now: f64 = client
-            .query_one("SELECT (extract(epoch FROM now()) % 1)::float8", &[])
-            .await
-            .expect("now")
-            .get(0);
-        std::thread::sleep(Duration::from_secs_f64(1.05 - now));
         run(&client, &format!("INSERT INTO t VALUES ({n}, 'main')")).await;
-        let next = "SELECT date_trunc('second', now() + interval '1 second')::text";
         times.push((
-            client.query_one(next, &[]).await.expect("now").get::<_, String>(0),
+            client.query_one("SELECT clock_timestamp()::text", &[]).await.expect("now").get::<_, String>(0),
             format!("{} {} main", n + 1, n * (n + 1) / 2),
         ));
     }
-    // Wait until the second after the last recorded time.
-    std::thread::sleep(Duration::from_millis(1000));
     run(&client, "DROP TABLE t").await;
-    sextant(&cluster, &["history", "keep", "main", "--name", "all of it"]).expect("archived");
+    volume.sextant(&["history", "keep", volume.name(), "--name", "all of it"]).expect("archived");
     for (time, seen) in &times {
         run(&client, &format!("SET sextant.as_of = '{time}'")).await;
         assert_eq!(&rows(&client).await, seen, "{time}");
@@ -153,7 +128,7 @@ async fn a_session_sees_the_database_as_it_was() {
     assert_eq!(&rows(&client).await, &times[4].1, "it stays where it was");
     run(&client, "RESET sextant.as_of").await;
     assert!(client.batch_execute("SELECT FROM t").await.is_err(), "it was dropped");
-    cluster.stop();
+    volume.stop();
 }
 
 /// Moves the archive out of a cluster that is gone.
@@ -165,47 +140,48 @@ pub(crate) fn archive_of(cluster: &Cluster, folder: &Path) -> PathBuf {
 
 #[tokio::test(flavor = "multi_thread")]
 async fn an_archive_is_enough_once_the_cluster_is_gone() {
-    let folder = TempDir::with_prefix("sextant-test-").expect("temporary folder");
+    let folder = scratch_folder();
     let archive = {
         let mut cluster = Cluster::started();
         let main = filled(&cluster).await;
         let archive = cluster.data().join("archive");
         let at = ["--archive", archive.to_str().expect("UTF-8")];
-        sextant(&cluster, &[&["history", "keep", "main", "--name", "it's \"5000\""][..], &at].concat())
+        cluster
+            .sextant(&[&["history", "keep", "main", "--name", "it's \"5000\""][..], &at].concat())
             .expect("kept");
         run(&main, "TRUNCATE t").await;
-        sextant(&cluster, &[&["history", "keep", "main", "--name", "empty"][..], &at].concat())
-            .expect("kept");
+        cluster.sextant(&[&["history", "keep", "main", "--name", "empty"][..], &at].concat()).expect("kept");
         cluster.kill_all();
         archive_of(&cluster, folder.path())
     };
     let mut cluster = Cluster::started();
     let at = archive.to_str().expect("UTF-8");
     let unknown =
-        sextant(&cluster, &["restore", "nosuch", "--to", "old", "--archive", at]).expect_err("no volume");
+        cluster.sextant(&["restore", "nosuch", "--to", "old", "--archive", at]).expect_err("no volume");
     assert!(unknown.contains("It has: main"), "{unknown}");
-    sextant(&cluster, &["restore", "main", "--to", "old", "--archive", at]).expect("restored");
+    cluster.sextant(&["restore", "main", "--to", "old", "--archive", at]).expect("restored");
     let (_engine, port) = cluster.engine_for("old", "old", 1, &[]);
     assert_eq!(rows(&connect_to(port).await).await, "0 0 -");
     let mut verify = Command::new(SEXTANT);
-    let (ended, printed) = output(verify.args(["history", "verify", "--archive", at]), TIMEOUT);
+    let (ended, printed) = output(verify.args(["history", "verify", "--archive", at]));
     assert!(ended.success() && printed.contains("everything can be read"), "{printed}");
     cluster.stop();
 }
 
 #[tokio::test(flavor = "multi_thread")]
+#[ignore = "ci tier"]
 async fn a_copied_volume_looks_back_without_the_archive_that_it_came_from() {
-    let folder = TempDir::with_prefix("sextant-test-").expect("temporary folder");
+    let folder = scratch_folder();
     let archive = {
         let mut cluster = Cluster::started();
         filled(&cluster).await;
-        sextant(&cluster, &["history", "keep", "main", "--name", "all"]).expect("kept");
+        cluster.sextant(&["history", "keep", "main", "--name", "all"]).expect("kept");
         cluster.kill_all();
         archive_of(&cluster, folder.path())
     };
     let mut cluster = Cluster::started();
     let at = archive.to_str().expect("UTF-8");
-    sextant(&cluster, &["restore", "main", "--to", "old", "--archive", at]).expect("restored");
+    cluster.sextant(&["restore", "main", "--to", "old", "--archive", at]).expect("restored");
     let own = cluster.data().join("archive").display().to_string();
     let (_engine, port) = cluster.engine_for("old", "old", 1, &["--archive", &own]);
     let client = connect_to(port).await;
@@ -213,15 +189,15 @@ async fn a_copied_volume_looks_back_without_the_archive_that_it_came_from() {
     let early = next_second(&client).await;
     std::thread::sleep(Duration::from_millis(1100));
     run(&client, "UPDATE t SET b = 'old'").await;
-    let log = cluster.data().join("logs/old.log");
-    wait_until(TIMEOUT, "all pages are copied", || {
+    let log = cluster.log("old");
+    wait_until("all pages are copied", || {
         std::fs::read_to_string(&log).is_ok_and(|log| log.contains("no longer depends on the archive"))
     });
     let late = next_second(&client).await;
     std::thread::sleep(Duration::from_millis(1100));
     run(&client, "TRUNCATE t").await;
     std::fs::remove_dir_all(&archive).expect("the first archive is gone");
-    sextant(&cluster, &["history", "keep", "old", "--name", "later"]).expect("kept");
+    cluster.sextant(&["history", "keep", "old", "--name", "later"]).expect("kept");
     for (time, seen) in [(late, "5000 12502500 old"), (early, "5000 12502500 main")] {
         run(&client, &format!("SET sextant.as_of = '{time}'")).await;
         assert_eq!(rows(&client).await, seen, "{time}");

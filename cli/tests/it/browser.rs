@@ -3,14 +3,12 @@
 use std::io::{BufRead, BufReader};
 use std::os::unix::process::CommandExt;
 use std::process::{Child, ChildStdout, Command, Stdio};
-use std::time::{Duration, Instant};
 
 use serde_json::{Value, json};
+use sextant_testkit::{DEADLINE, eventually_ok, require_tool, scratch_folder};
 use tokio::io::{AsyncReadExt, AsyncWriteExt};
 use tokio::net::TcpStream;
 
-/// Timeout for the page to update on a busy machine. The page polls every two seconds.
-const TIMEOUT: Duration = Duration::from_secs(20);
 /// The width and height of a desktop screen, in pixels.
 const DESK: (u32, u32) = (1100, 860);
 /// The width and height of a phone screen, in pixels.
@@ -23,23 +21,23 @@ struct Browser {
     _said: BufReader<ChildStdout>,
     address: String,
     session: String,
+    _profile: tempfile::TempDir,
 }
 
 impl Browser {
     /// Starts the browser. Prints a notice and returns `None` if it is not installed.
     async fn open() -> Option<Browser> {
-        let mut driver = Command::new("chromedriver");
+        let (mut driver, profile) = (Command::new(require_tool("chromedriver")?), scratch_folder());
+        driver.env("TMPDIR", profile.path());
         driver.arg("--port=0").stdin(Stdio::null()).stdout(Stdio::piped()).stderr(Stdio::null());
-        let Ok(mut driver) = driver.process_group(0).spawn() else {
-            println!("skipped: chromedriver is not installed (apt-get install chromium chromium-driver)");
-            return None;
-        };
+        let mut driver = driver.process_group(0).spawn().expect("chromedriver starts");
         let mut printed = BufReader::new(driver.stdout.take().expect("piped"));
         let port = (&mut printed).lines().map_while(Result::ok).find_map(|line| {
             line.split_once("successfully on port ")?.1.trim_end_matches('.').parse::<u16>().ok()
         });
         let address = format!("127.0.0.1:{}", port.expect("it says where it listens"));
-        let mut browser = Browser { driver, _said: printed, address, session: String::new() };
+        let mut browser =
+            Browser { driver, _said: printed, address, session: String::new(), _profile: profile };
         // Chromium's sandbox does not start inside a container or as root.
         let arguments = ["--headless=new", "--no-sandbox", "--disable-gpu", "--disable-dev-shm-usage"];
         let requested = json!({"capabilities": {"alwaysMatch": {"goog:chromeOptions": {"args": arguments}}}});
@@ -61,7 +59,7 @@ impl Browser {
         // chromedriver keeps the connection open, so read until the JSON is complete.
         let mut printed = Vec::new();
         let mut answer: Value = loop {
-            let more = tokio::time::timeout(TIMEOUT, stream.read_buf(&mut printed)).await;
+            let more = tokio::time::timeout(DEADLINE, stream.read_buf(&mut printed)).await;
             let is_over = more.expect("an answer in time").expect("an answer") == 0;
             let body = printed
                 .windows(4)
@@ -95,17 +93,13 @@ impl Browser {
 
     /// Waits until the page's text contains all of `parts`.
     async fn reads(&self, parts: &[&str]) {
-        let began = Instant::now();
-        loop {
+        eventually_ok("the page shows all parts", async || {
             let text = self.run("return document.body.innerText").await;
             let text = text.as_str().expect("text");
             let missing: Vec<_> = parts.iter().filter(|part| !text.contains(**part)).collect();
-            if missing.is_empty() {
-                return;
-            }
-            assert!(began.elapsed() < TIMEOUT, "{missing:?} is not in\n{text}");
-            tokio::time::sleep(Duration::from_millis(200)).await;
-        }
+            if missing.is_empty() { Ok(()) } else { Err(format!("{missing:?} is not in\n{text}")) }
+        })
+        .await;
     }
 
     /// Returns the number of columns in which the zones are laid out, and whether anything is wider than the screen.

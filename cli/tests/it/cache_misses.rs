@@ -4,9 +4,10 @@ use std::net::SocketAddr;
 use std::time::Duration;
 
 use sextant_node::http_get;
+use sextant_testkit::cluster::{Cluster, Volume};
+use sextant_testkit::{any_engine, connect_to, signal};
 
-use crate::cluster::{Cluster, connect_to, signal};
-use crate::replicas::{any_engine, run, text, until};
+use crate::replicas::{run, text, until};
 
 const SMALL_CACHE: [&str; 2] = ["--cache-bytes", "4194304"];
 /// Creates a table of four times the cache, in which `k` is a scattered permutation of `id`.
@@ -25,11 +26,8 @@ pub(crate) async fn metric_sum(http: SocketAddr, name: &str, label: &str) -> f64
 
 #[tokio::test(flavor = "multi_thread")]
 async fn the_local_cache_stays_current_on_a_replica_and_through_a_failover() {
-    let mut cluster = Cluster::alone();
-    cluster.start(
-        &[&SMALL_CACHE[..], &["--local-cache-bytes", "67108864", "--replicas", "1", "--no-restart"]].concat(),
-    );
-    let (writer, replica) = (cluster.connect().await, any_engine(cluster.port() + 1).await);
+    let mut volume = Volume::with_replicas(1, &[SMALL_CACHE, ["--local-cache-bytes", "67108864"]].concat());
+    let (writer, replica) = (volume.connect().await, any_engine(volume.port() + 1).await);
     run(&writer, ROWS).await;
     until(&replica, LOOKUPS, "0").await;
     for sum in [2000, 4000] {
@@ -39,14 +37,15 @@ async fn the_local_cache_stays_current_on_a_replica_and_through_a_failover() {
         until(&replica, LOOKUPS, &sum.to_string()).await;
         assert_eq!(text(&replica, LOOKUPS).await, sum.to_string());
     }
-    for engine in cluster.role("engine") {
+    for engine in volume.engines() {
         assert!(metric_sum(engine.http, "sextant_local_cache_hits_total", "").await > 0.0);
     }
     run(&writer, UPDATE).await;
-    signal(cluster.engine().pid.expect("runs"), libc::SIGKILL);
-    let promoted = connect_to(cluster.port() + 1).await;
+    signal(volume.engine().pid.expect("runs"), libc::SIGKILL);
+    let promoted = connect_to(volume.port() + 1).await;
     run(&promoted, UPDATE).await;
     assert_eq!(text(&promoted, LOOKUPS).await, "8000");
+    volume.stop();
 }
 
 #[tokio::test(flavor = "multi_thread")]

@@ -1,19 +1,14 @@
 //! Tests that a data folder in which release 0.2.0 left broken definitions and misplaced rows can be opened, and repaired by
 //! following the advice of `sextant check`.
 
-use std::process::Command;
-use std::time::Duration;
-
 use serde_json::Value;
+use sextant_testkit::cluster::Cluster;
 use tokio_postgres::Client;
 
-use crate::cluster::{Cluster, SEXTANT, output};
 use crate::kept_data::{check as expect_rows, database, unpacked};
 
 fn run(cluster: &Cluster, arguments: &[&str]) -> (Option<i32>, Value) {
-    let mut command = Command::new(SEXTANT);
-    command.args(arguments).args(["--output", "json", "--data"]).arg(cluster.data());
-    let (status, printed) = output(&mut command, Duration::from_secs(60));
+    let (status, printed) = cluster.run(&[arguments, &["--output", "json"]].concat());
     (status.code(), serde_json::from_str(&printed).unwrap_or_else(|error| panic!("{error}: {printed}")))
 }
 

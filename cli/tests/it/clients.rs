@@ -1,30 +1,21 @@
 //! Tests unmodified psql and pgbench, the latter in all its protocol modes. The tests are skipped with a notice if the programs
 //! are not installed.
 
-use std::process::Command;
-use std::time::Duration;
+use sextant_testkit::cluster::{Cluster, ClusterHandle, Volume};
+use sextant_testkit::{any_engine, installed, output, signal, tool_command};
 
-use crate::cluster::{Cluster, output, signal};
-use crate::replicas::{any_engine, until};
+use crate::replicas::until;
 
-pub(crate) fn installed(program: &str) -> bool {
-    let found = Command::new(program).arg("--version").output().is_ok_and(|output| output.status.success());
-    if !found {
-        println!("skipped: {program} not installed");
-    }
-    found
-}
-
-fn client(cluster: &Cluster, program: &str, arguments: &[&str]) -> String {
+fn client(cluster: &ClusterHandle, program: &str, arguments: &[&str]) -> String {
     client_at(cluster.port(), program, arguments)
 }
 
 fn client_at(port: u16, program: &str, arguments: &[&str]) -> String {
-    let mut command = Command::new(program);
+    let mut command = tool_command(program);
     command.args(["-h", "127.0.0.1", "-p", &port.to_string(), "-U", "postgres"]);
     // Ignore the developer's own psql configuration.
-    command.env("PGCONNECT_TIMEOUT", "10").env("PSQLRC", "/dev/null").args(arguments).arg("postgres");
-    let (status, printed) = output(&mut command, Duration::from_secs(300));
+    command.env("PSQLRC", "/dev/null").args(arguments).arg("postgres");
+    let (status, printed) = output(&mut command);
     assert!(status.success(), "{program} {arguments:?}: {printed}");
     printed
 }
@@ -34,8 +25,8 @@ fn psql_creates_fills_and_reads_a_table() {
     if !installed("psql") {
         return;
     }
-    let mut cluster = Cluster::started();
-    let psql = |sql: &str| client(&cluster, "psql", &["-X", "-A", "-t", "-v", "ON_ERROR_STOP=1", "-c", sql]);
+    let mut volume = Volume::started();
+    let psql = |sql: &str| client(&volume, "psql", &["-X", "-A", "-t", "-v", "ON_ERROR_STOP=1", "-c", sql]);
     psql("CREATE TABLE words (id int PRIMARY KEY, word varchar(20))");
     assert_eq!(psql("INSERT INTO words VALUES (1, 'one'), (2, 'two'), (3, NULL)").trim(), "INSERT 0 3");
     assert_eq!(psql("UPDATE words SET word = 'three' WHERE id = 3").trim(), "UPDATE 1");
@@ -45,7 +36,7 @@ fn psql_creates_fills_and_reads_a_table() {
         psql("BEGIN; DELETE FROM words; ROLLBACK; SELECT count(*) FROM words").lines().last(),
         Some("3")
     );
-    cluster.stop();
+    volume.stop();
 }
 
 #[test]
@@ -53,13 +44,13 @@ fn pg_dump_writes_what_psql_restores() {
     if !installed("psql") || !installed("pg_dump") {
         return;
     }
-    let mut cluster = Cluster::started();
+    let mut volume = Volume::started();
     let psql = |args: &[&str]| {
-        client(&cluster, "psql", &[&["-X", "-A", "-t", "-q", "-v", "ON_ERROR_STOP=1"], args].concat())
+        client(&volume, "psql", &[&["-X", "-A", "-t", "-q", "-v", "ON_ERROR_STOP=1"], args].concat())
     };
     // Each dump has its own `\restrict` key, so ignore those lines.
     let dump = || {
-        let text = client(&cluster, "pg_dump", &[]);
+        let text = client(&volume, "pg_dump", &[]);
         let lines = text.lines().filter(|line| !line.contains("restrict "));
         lines.collect::<Vec<_>>().join("\n") + "\n"
     };
@@ -83,13 +74,12 @@ fn pg_dump_writes_what_psql_restores() {
     let first = dump();
     assert!(first.contains("COPY public.b (id, a, p) FROM stdin;\n1\t2\t(1,z)\n"), "{first}");
     psql(&["-c", "DROP VIEW v; DROP TABLE a, b, days CASCADE; DROP TYPE mood, pair"]);
-    let file = std::env::temp_dir().join(format!("sextant-dump-{}.sql", std::process::id()));
+    let file = volume.folder().join("dump.sql");
     std::fs::write(&file, &first).unwrap();
     psql(&["-f", file.to_str().unwrap()]);
-    std::fs::remove_file(&file).unwrap();
     assert_eq!(dump(), first);
     assert_eq!(psql(&["-c", "INSERT INTO a (n) VALUES ('next') RETURNING id, m"]).trim(), "3|fine");
-    cluster.stop();
+    volume.stop();
 }
 
 /// psql's catalog queries use unusual SQL: regular expressions, OPERATOR() and empty catalog tables.
@@ -98,9 +88,8 @@ fn psql_lists_what_there_is() {
     if !installed("psql") {
         return;
     }
-    let mut cluster = Cluster::started();
-    let psql =
-        |what: &str| client(&cluster, "psql", &["-X", "-A", "-t", "-v", "ON_ERROR_STOP=1", "-c", what]);
+    let mut volume = Volume::started();
+    let psql = |what: &str| client(&volume, "psql", &["-X", "-A", "-t", "-v", "ON_ERROR_STOP=1", "-c", what]);
     psql("CREATE TABLE words (id int PRIMARY KEY, word text)");
     psql("CREATE VIEW few AS SELECT word FROM words WHERE id < 3");
     psql("CREATE SEQUENCE numbers");
@@ -119,7 +108,7 @@ fn psql_lists_what_there_is() {
     ] {
         assert_eq!(psql(what).trim(), wanted, "{what}");
     }
-    cluster.stop();
+    volume.stop();
 }
 
 #[tokio::test(flavor = "multi_thread")]
@@ -127,32 +116,33 @@ async fn pgbench_runs_in_every_mode() {
     if !installed("pgbench") {
         return;
     }
-    let mut cluster = Cluster::started();
-    client(&cluster, "pgbench", &["-i", "-s", "1", "-q"]);
+    let mut volume = Volume::started();
+    client(&volume, "pgbench", &["-i", "-s", "1", "-q"]);
     // Without -n pgbench vacuums and empties the history first; the later runs must not, so that the sums agree.
-    client(&cluster, "pgbench", &["-b", "select-only", "-t", "10"]);
+    client(&volume, "pgbench", &["-b", "select-only", "-t", "10"]);
     for mode in ["simple", "extended", "prepared"] {
         for (script, transactions) in [("tpcb-like", "50"), ("select-only", "250")] {
             let arguments = ["-n", "-M", mode, "-b", script, "-c", "4", "-j", "2", "-t", transactions];
-            let printed = client(&cluster, "pgbench", &arguments);
+            let printed = client(&volume, "pgbench", &arguments);
             assert!(
                 printed.contains("number of failed transactions: 0 (0.000%)"),
                 "{mode} {script}: {printed}"
             );
         }
     }
-    expect_balanced(cluster.port(), 3 * 4 * 50).await;
-    cluster.stop();
+    expect_balanced(volume.port(), 3 * 4 * 50).await;
+    volume.stop();
 }
 
 #[tokio::test(flavor = "multi_thread")]
+#[ignore = "long tier"]
 async fn pgbench_on_partitions_survives_a_restart_and_a_failover() {
     if !installed("pgbench") {
         return;
     }
     let options = ["--replicas", "1", "--no-restart"];
     let load = |port| client_at(port, "pgbench", &["-n", "-c", "4", "-j", "2", "-t", "50"]);
-    let mut cluster = Cluster::alone();
+    let mut cluster = Cluster::new();
     cluster.start(&options);
     client(&cluster, "pgbench", &["-i", "-s", "1", "-q", "--partitions", "8"]);
     load(cluster.port());

@@ -8,17 +8,16 @@ use std::time::Duration;
 
 use sextant_redo::ClusterId;
 use sextant_segment_store::admin::AdminClient;
+use sextant_testkit::cluster::{Cluster, Process, StandaloneProcess};
+use sextant_testkit::{DEADLINE, Ports, any_engine, installed, output, tool_command, wait_until};
 
 use crate::bad_input::{garbage, send};
-use crate::clients::installed;
-use crate::cluster::{Cluster, Ports, Process, SEXTANT, StandaloneProcess, output, wait_until};
-use crate::replicas::{any_engine, until};
-
-const TIMEOUT: Duration = Duration::from_secs(30);
+use crate::cluster::SEXTANT;
+use crate::replicas::until;
 
 /// Runs `sextant`. Returns whether it succeeded, and its output.
 fn sextant(arguments: &[&str]) -> (bool, String) {
-    let (status, printed) = output(Command::new(SEXTANT).args(arguments), TIMEOUT);
+    let (status, printed) = output(Command::new(SEXTANT).args(arguments));
     (status.success(), printed)
 }
 
@@ -51,7 +50,7 @@ async fn strangers_neither_join_nor_read() {
         let ca = cluster.data().join("certs/ca.crt");
         let at = format!("host=127.0.0.1 port={} user=postgres dbname=postgres", cluster.port());
         let at = format!("{at} sslmode=verify-ca sslrootcert={}", ca.display());
-        let shown = output(Command::new("psql").args(["-XAtc", "show ssl", &at]), TIMEOUT);
+        let shown = output(tool_command("psql").args(["-XAtc", "show ssl", &at]));
         assert_eq!((shown.0.success(), shown.1.trim()), (true, "on"));
     }
 
@@ -91,7 +90,7 @@ async fn strangers_neither_join_nor_read() {
         joining.push((StandaloneProcess::start(&line, &log), log, ports));
     }
     for (_, log, _) in &joining {
-        wait_until(TIMEOUT, "it was refused", || {
+        wait_until("it was refused", || {
             std::fs::read_to_string(log).unwrap_or_default().contains("cannot register")
         });
     }
@@ -119,6 +118,7 @@ fn held(process: &Process) -> (usize, u64) {
 /// Sends waves of invalid, slow and half-open connections to every port. Clients must be served throughout, and each wave's
 /// resources must be released.
 #[tokio::test(flavor = "multi_thread")]
+#[ignore = "long tier"]
 async fn garbage_slow_and_half_open_connections_disturb_nobody() {
     let mut cluster = Cluster::new();
     cluster.start(&["--tls"]);
@@ -144,7 +144,7 @@ async fn garbage_slow_and_half_open_connections_disturb_nobody() {
         for _ in 0..50 {
             id += 1;
             let insert = async { client.execute("INSERT INTO t VALUES ($1)", &[&id]).await };
-            tokio::time::timeout(TIMEOUT, insert).await.expect("in time").expect("clients are served");
+            tokio::time::timeout(DEADLINE, insert).await.expect("in time").expect("clients are served");
             let slow = half_open.iter_mut().skip(3).step_by(beginnings.len());
             // Writes fail on connections that the server has already closed.
             slow.for_each(|stream| _ = stream.write_all(&[0]));
@@ -157,7 +157,7 @@ async fn garbage_slow_and_half_open_connections_disturb_nobody() {
             let inner = |addr| children.iter().any(|child| child.role != "engine" && child.address == addr);
             for mut stream in half_open {
                 if inner(stream.peer_addr().unwrap_or(ports[0])) {
-                    stream.set_read_timeout(Some(TIMEOUT)).expect("option");
+                    stream.set_read_timeout(Some(DEADLINE)).expect("option");
                     let mut rest = Vec::new();
                     if let Err(error) = stream.read_to_end(&mut rest) {
                         assert_ne!(error.kind(), std::io::ErrorKind::WouldBlock, "it is held for ever");
@@ -169,7 +169,7 @@ async fn garbage_slow_and_half_open_connections_disturb_nobody() {
         }
         let first = after_first.get_or_insert_with(|| children.iter().map(held).collect());
         for ((child, busy), (files, memory)) in children.iter().zip(busy).zip(first) {
-            wait_until(TIMEOUT, &format!("{} has closed what was left open", child.name), || {
+            wait_until(&format!("{} has closed what was left open", child.name), || {
                 held(child).0 <= *files + HELD / 3
             });
             let most = *memory + SLACK_KIB;
@@ -208,9 +208,9 @@ async fn certificates_are_replaced_while_it_runs() {
     let warned = || sextant(&["health", "--data", &data]).1.matches("its certificate expires on").count();
     assert_eq!(warned(), 0);
     renew("10");
-    wait_until(TIMEOUT, "all ten processes show the new one", || warned() == 10);
+    wait_until("all ten processes show the new one", || warned() == 10);
     client.batch_execute("CREATE TABLE t (id int)").await.expect("open connections go on");
     renew("300");
-    wait_until(TIMEOUT, "and the next", || warned() == 0);
+    wait_until("and the next", || warned() == 0);
     cluster.stop();
 }

@@ -1,13 +1,15 @@
 //! Tests that invalid configuration exits with code 2 before anything is opened, and that host names work as addresses.
 
 use std::process::Command;
-use std::time::Duration;
 
-use crate::cluster::{Ports, SEXTANT, output};
+use sextant_testkit::cluster::StandaloneProcess;
+use sextant_testkit::{Ports, output};
+
+use crate::cluster::SEXTANT;
 
 /// Runs `sextant` and returns its exit code and output.
 fn start(arguments: &[&str]) -> (Option<i32>, String) {
-    let (status, printed) = output(Command::new(SEXTANT).args(arguments), Duration::from_secs(20));
+    let (status, printed) = output(Command::new(SEXTANT).args(arguments));
     (status.code(), printed)
 }
 
@@ -71,7 +73,7 @@ fn localhost_is_an_address() {
     let path = dir.path().join("meta.toml");
     std::fs::write(&path, text).expect("written");
     let line = ["meta".to_owned(), "--config".to_owned(), path.display().to_string()];
-    let member = crate::cluster::StandaloneProcess::start(&line, &dir.path().join("log"));
+    let member = StandaloneProcess::start(&line, &dir.path().join("log"));
     let (code, printed) = start(&["status", "--meta", &at(0)]);
     assert_eq!(code, Some(0), "{printed}");
     assert!(

@@ -2,11 +2,9 @@
 //! duplicate exits, and both log why.
 
 use std::path::Path;
-use std::time::Duration;
 
-use crate::cluster::{Cluster, Ports, Process, StandaloneProcess, signal, wait_gone, wait_until};
-
-const TIMEOUT: Duration = Duration::from_secs(60);
+use sextant_testkit::cluster::{Cluster, Process, StandaloneProcess};
+use sextant_testkit::{Ports, wait_until};
 
 /// Copies a data folder except its lock and `address.json`, which older builds do not write. Starts over if the live process
 /// renames a file during the copy.
@@ -65,25 +63,23 @@ async fn a_copy_of_a_storage_nodes_folder_does_not_take_its_place() {
 
     let (ports, twin) = (Ports::reserve(), cluster.data().join("copy"));
     copy(&node.data, &twin);
-    let twin_log = cluster.data().join("logs/copy.log");
+    let twin_log = cluster.log("copy");
     let mut started = segment(&cluster, &node, &twin, (ports.base, ports.base + 1), &twin_log);
-    let code = started.ended(TIMEOUT);
+    let code = started.ended();
     assert!(!code.success(), "{code}");
     let printed = log(&twin_log);
     assert!(
         printed.contains("has a copy of its data folder") && printed.contains(&node.address.to_string()),
         "{printed}"
     );
-    wait_until(TIMEOUT, "the one that serves says so, too", || {
+    wait_until("the one that serves says so, too", || {
         log(&node.log).contains("a copy of this storage node's")
     });
     assert_eq!(id(&cluster).expect("where it was")["id"], before);
     client.batch_execute("INSERT INTO t VALUES (1)").await.expect("writes continue");
 
     // Once the original has exited, the copy may take its place.
-    let pid = node.pid.expect("runs");
-    signal(pid, libc::SIGKILL);
-    wait_gone(pid);
+    node.kill();
     let moved = segment(&cluster, &node, &node.data, (ports.base, ports.base + 1), &node.log);
     let address = format!("127.0.0.1:{}", ports.base);
     let has_moved = || {
@@ -92,8 +88,8 @@ async fn a_copy_of_a_storage_nodes_folder_does_not_take_its_place() {
             .iter()
             .any(|known| known["id"] == before && known["address"] == *address && known["alive"] == true)
     };
-    wait_until(TIMEOUT, "the node is known at its new address", has_moved);
-    wait_until(TIMEOUT, "all six copies answer", || cluster.status()["volumes"][0]["pgs"][0]["up"] == 6);
+    wait_until("the node is known at its new address", has_moved);
+    wait_until("all six copies answer", || cluster.status()["volumes"][0]["pgs"][0]["up"] == 6);
     cluster.stop();
     moved.stop();
 }
@@ -105,7 +101,7 @@ async fn a_copy_of_a_metadata_members_folder_does_not_vote() {
     let members = cluster.role("meta");
     let (ports, twin) = (Ports::reserve(), cluster.data().join("copy"));
     copy(&members[0].data, &twin);
-    let twin_log = cluster.data().join("logs/copy.log");
+    let twin_log = cluster.log("copy");
     let line = |peers: &[String]| {
         let own = [
             "meta".to_owned(),
@@ -126,7 +122,7 @@ async fn a_copy_of_a_metadata_members_folder_does_not_vote() {
     let itself = [format!("127.0.0.1:{}", ports.base), known[1].clone(), known[2].clone()];
     // Try both the group's real member list and a list that has the duplicate's address.
     for peers in [&known[..], &itself] {
-        let code = StandaloneProcess::start(&line(peers), &twin_log).ended(TIMEOUT);
+        let code = StandaloneProcess::start(&line(peers), &twin_log).ended();
         let printed = log(&twin_log);
         assert!(
             !code.success()

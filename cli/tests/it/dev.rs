@@ -3,7 +3,10 @@
 use std::process::Command;
 use std::time::{Duration, Instant};
 
-use crate::cluster::{Cluster, SEXTANT, is_running, output, signal, wait_gone, wait_until};
+use sextant_testkit::cluster::Cluster;
+use sextant_testkit::{is_running, output, signal, wait_gone, wait_until};
+
+use crate::cluster::SEXTANT;
 
 #[tokio::test(flavor = "multi_thread")]
 async fn a_cluster_starts_stops_and_finds_its_data_again() {
@@ -47,7 +50,7 @@ async fn what_dies_is_started_again_unless_told_otherwise() {
     for role in ["meta", "segment", "engine"] {
         let victim = cluster.role(role).remove(0);
         signal(victim.pid.expect("runs"), libc::SIGKILL);
-        wait_until(Duration::from_secs(20), &format!("{} runs again", victim.name), || {
+        wait_until(&format!("{} runs again", victim.name), || {
             let now = cluster.file().children.into_iter().find(|child| child.name == victim.name);
             now.is_some_and(|now| now.restarts == 1 && now.pid.is_some_and(is_running))
         });
@@ -59,9 +62,7 @@ async fn what_dies_is_started_again_unless_told_otherwise() {
     cluster.start(&["--no-restart"]);
     let victim = cluster.role("segment").remove(5);
     signal(victim.pid.expect("runs"), libc::SIGKILL);
-    wait_until(Duration::from_secs(5), "the end is noted", || {
-        cluster.role("segment").remove(5).pid.is_none()
-    });
+    wait_until("the end is noted", || cluster.role("segment").remove(5).pid.is_none());
     std::thread::sleep(Duration::from_millis(500));
     let after = cluster.role("segment").remove(5);
     assert_eq!((after.pid, after.restarts), (None, 0));
@@ -81,7 +82,7 @@ fn a_killed_supervisor_leaves_no_orphans() {
 #[test]
 fn a_second_supervisor_is_refused() {
     let cluster = Cluster::started();
-    let (status, printed) = output(&mut cluster.command(&[]), Duration::from_secs(10));
+    let (status, printed) = output(&mut cluster.command(&[]));
     assert!(!status.success());
     let pid = cluster.file().supervisor_pid.expect("runs").to_string();
     assert!(printed.contains("in use") && printed.contains(&pid), "{printed}");
@@ -92,8 +93,7 @@ fn a_second_supervisor_is_refused() {
 fn a_detached_cluster_outlives_the_command_and_stops_on_request() {
     let cluster = Cluster::new();
     let (began, for_engines) = (Instant::now(), ["--pause-after-s", "3600", "--cache-bytes", "8388608"]);
-    let (status, printed) =
-        output(&mut cluster.command(&[&["--detach"], &for_engines[..]].concat()), Duration::from_secs(70));
+    let (status, printed) = output(&mut cluster.command(&[&["--detach"], &for_engines[..]].concat()));
     assert!(status.success(), "{printed}");
     let file = cluster.file();
     assert!(file.ready && printed.contains(&file.postgres_url), "{printed}");
@@ -103,15 +103,12 @@ fn a_detached_cluster_outlives_the_command_and_stops_on_request() {
     let arguments = std::fs::read_to_string(format!("/proc/{engine}/cmdline")).expect("it runs");
     assert!(for_engines.chunks(2).all(|option| arguments.contains(&option.join("\0"))), "{arguments}");
 
-    let stop = |max_wait| {
-        let mut command = Command::new(SEXTANT);
-        output(command.args(["dev", "stop", "--data"]).arg(cluster.data()), max_wait)
-    };
-    let (status, printed) = stop(Duration::from_secs(45));
+    let stop = || cluster.run(&["dev", "stop"]);
+    let (status, printed) = stop();
     assert!(status.success() && printed.contains("stopped"), "{printed}");
     assert!(!is_running(supervisor));
     assert!(file.children.iter().all(|child| !child.pid.is_some_and(is_running)));
-    let (status, printed) = stop(Duration::from_secs(5));
+    let (status, printed) = stop();
     assert!(status.success() && printed.contains("no cluster runs"), "{printed}");
 }
 
@@ -121,7 +118,7 @@ fn another_base_port_for_existing_data_is_refused() {
     cluster.stop();
     let mut command = Command::new(SEXTANT);
     command.args(["dev", "--base-port", "9000", "--data"]).arg(cluster.data());
-    let (status, printed) = output(&mut command, Duration::from_secs(10));
+    let (status, printed) = output(&mut command);
     assert!(!status.success());
     assert!(printed.contains("9000") && printed.contains(&cluster.port().to_string()), "{printed}");
 }

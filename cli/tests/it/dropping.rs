@@ -1,19 +1,12 @@
 //! Drops a volume while its engine is suspended and a storage node is down. No data remains, and both learn of the drop when they
 //! return.
 
-use std::process::Command;
-use std::time::Duration;
-
-use crate::cluster::{Cluster, SEXTANT, output, signal, wait_gone, wait_until};
-use crate::faults::start_node;
-
-const TIMEOUT: Duration = Duration::from_secs(60);
+use sextant_testkit::cluster::{Cluster, LOG_FILE_BYTES};
+use sextant_testkit::{signal, wait_gone, wait_until};
 
 /// Runs `sextant volume drop`. Returns whether it succeeded, and its output.
 fn drop_volume(cluster: &Cluster, name: &str, options: &[&str]) -> (bool, String) {
-    let mut command = Command::new(SEXTANT);
-    command.args(["volume", "drop", name]).args(options).arg("--data").arg(cluster.data());
-    let (ended, said) = output(&mut command, TIMEOUT);
+    let (ended, said) = cluster.run(&[&["volume", "drop", name], options].concat());
     (ended.success(), said)
 }
 
@@ -64,7 +57,7 @@ async fn a_dropped_volume_leaves_nothing_and_its_engine_ends() {
     assert_eq!(cluster.status()["volumes"][0]["name"], name.as_str(), "nothing was changed so far");
 
     let mut done = String::new();
-    wait_until(TIMEOUT, "the lease is over, and the volume dropped", || {
+    wait_until("the lease is over, and the volume dropped", || {
         let (dropped, said) = drop_volume(&cluster, &name, &["--yes", "--output", "json"]);
         assert!(dropped || said.contains("is open at"), "{said}");
         done = said;
@@ -79,11 +72,11 @@ async fn a_dropped_volume_leaves_nothing_and_its_engine_ends() {
     let status = cluster.status();
     assert_eq!(status["volumes"].as_array().map(Vec::len), Some(0), "{status:#}");
     assert_eq!(status["leftovers"].as_array().map(Vec::len), Some(0), "{status:#}");
-    wait_until(TIMEOUT, "pages and log are gone", || {
+    wait_until("pages and log are gone", || {
         let held = held(&cluster.status());
         // Each node may keep one page store slot, for its checkpoint's list of pending records, and its
         // active log file.
-        held.len() == 5 && held.iter().all(|(pages, log)| *pages <= 8192 && *log <= 64 << 20)
+        held.len() == 5 && held.iter().all(|(pages, log)| *pages <= 8192 && *log <= LOG_FILE_BYTES)
     });
 
     signal(engine_pid, libc::SIGCONT);
@@ -91,8 +84,8 @@ async fn a_dropped_volume_leaves_nothing_and_its_engine_ends() {
     let log = std::fs::read_to_string(&engine.log).expect("its log");
     assert!(log.contains("was dropped") && !log.contains("panicked"), "{log}");
 
-    let returned = start_node(&cluster, &away);
-    wait_until(TIMEOUT, "the node that was away drops its copy too", || {
+    let returned = cluster.start_node(&away, &[]);
+    wait_until("the node that was away drops its copy too", || {
         let status = cluster.status();
         let answers =
             status["nodes"].as_array().is_some_and(|nodes| nodes.iter().all(|n| n["error"].is_null()));

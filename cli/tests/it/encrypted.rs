@@ -5,11 +5,12 @@ use std::path::{Path, PathBuf};
 use std::process::Command;
 use std::time::Duration;
 
-use tempfile::TempDir;
+use sextant_testkit::cluster::Cluster;
+use sextant_testkit::{connect_to, output, scratch_folder};
 use tokio_postgres::Client;
 
-use crate::branching::{archive_of, sextant};
-use crate::cluster::{Cluster, SEXTANT, connect_to, output};
+use crate::branching::archive_of;
+use crate::cluster::SEXTANT;
 
 /// Marker text that is stored in every row.
 const SECRET: &str = "the marmot sleeps under the third stone";
@@ -49,16 +50,9 @@ fn files_with_text(cluster: &Cluster) -> (Vec<PathBuf>, usize) {
 }
 
 fn holds_text(path: &Path) -> bool {
-    let (bytes, text) = (std::fs::read(path).expect("readable"), SECRET.as_bytes());
-    let mut rest = &bytes[..];
-    // Most bytes are zeros, so compare only where the marker's first byte occurs.
-    while let Some(at) = rest.iter().position(|byte| *byte == text[0]) {
-        if rest[at..].starts_with(text) {
-            return true;
-        }
-        rest = &rest[at + 1..];
-    }
-    false
+    let (status, printed) = output(Command::new("grep").env("LC_ALL", "C").args(["-qF", SECRET]).arg(path));
+    assert!(matches!(status.code(), Some(0 | 1)), "{printed}");
+    status.success()
 }
 
 #[tokio::test(flavor = "multi_thread")]
@@ -84,7 +78,7 @@ async fn an_encrypted_cluster_keeps_rows_and_no_plain_text() {
         &node.http.to_string(),
     ]);
     line.args(["--data", &node.data.display().to_string()]).args(cluster.meta_flags());
-    let (status, printed) = output(&mut line, Duration::from_secs(20));
+    let (status, printed) = output(&mut line);
     assert!(
         !status.success() && printed.contains("encrypted") && printed.contains("encryption_key_file"),
         "{printed}"
@@ -97,9 +91,9 @@ async fn an_encrypted_cluster_keeps_rows_and_no_plain_text() {
         let mut line = Command::new(SEXTANT);
         line.args(["segment", "change-key", "--data"]).arg(&node.data);
         line.arg("--key-file").arg(&key).arg("--new-key-file").arg(&new);
-        let (status, printed) = output(&mut line, Duration::from_secs(20));
+        let (status, printed) = output(&mut line);
         assert!(status.success(), "{printed}");
-        let (status, printed) = output(&mut line, Duration::from_secs(20));
+        let (status, printed) = output(&mut line);
         assert!(!status.success() && printed.contains("not the one that protects"), "{printed}");
     }
     std::fs::rename(&new, &key).expect("exchanged");
@@ -118,7 +112,7 @@ async fn a_plain_cluster_has_the_text_on_every_disk_and_stays_plain() {
     for node in cluster.role("segment") {
         assert!(found.iter().any(|path| path.starts_with(&node.data)), "{}: {found:?}", node.name);
     }
-    let (status, printed) = output(&mut cluster.command(&["--encrypt"]), Duration::from_secs(20));
+    let (status, printed) = output(&mut cluster.command(&["--encrypt"]));
     assert_eq!(status.code(), Some(2), "{printed}");
     assert!(printed.contains("without encryption"), "{printed}");
 }
@@ -146,7 +140,7 @@ fn plain_objects(folder: &Path) -> (Vec<PathBuf>, usize) {
 
 #[tokio::test(flavor = "multi_thread")]
 async fn the_archive_of_an_encrypted_cluster_takes_its_key() {
-    let folder = TempDir::with_prefix("sextant-test-").expect("temporary folder");
+    let folder = scratch_folder();
     let (old, new) = (folder.path().join("old.key"), folder.path().join("new.key"));
     let archive = {
         let mut cluster = Cluster::new();
@@ -157,11 +151,11 @@ async fn the_archive_of_an_encrypted_cluster_takes_its_key() {
         let time: String = client.query_one(next, &[]).await.expect("now").get(0);
         std::thread::sleep(Duration::from_millis(1100));
         client.batch_execute("DELETE FROM burrows WHERE id > 10").await.expect("deleted");
-        sextant(&cluster, &["history", "keep", "main", "--name", SECRET]).expect("kept");
+        cluster.sextant(&["history", "keep", "main", "--name", SECRET]).expect("kept");
         client.batch_execute(&format!("SET sextant.as_of = '{time}'")).await.expect("it looks back");
         assert_eq!(count_at(&client).await, ROWS);
         // A clone of an encrypted volume is encrypted too.
-        sextant(&cluster, &["clone", "main", "--to", "test"]).expect("cloned");
+        cluster.sextant(&["clone", "main", "--to", "test"]).expect("cloned");
         let key = cluster.data().join("archive.key");
         let more = ["--encrypted", "--archive-key-file", key.to_str().expect("UTF-8")];
         let (_engine, port) = cluster.engine_for("test", "test", 1, &more);
@@ -176,10 +170,7 @@ async fn the_archive_of_an_encrypted_cluster_takes_its_key() {
     let at = archive.to_str().expect("UTF-8");
     std::fs::write(&new, "c0".repeat(32)).expect("written");
     let history = |verb: &str, more: &[&str]| {
-        output(
-            Command::new(SEXTANT).args(["history", verb, "--archive", at]).args(more),
-            Duration::from_secs(60),
-        )
+        output(Command::new(SEXTANT).args(["history", verb, "--archive", at]).args(more))
     };
     let [old_key, new_key] = [&old, &new].map(|key| ["--archive-key-file", key.to_str().expect("UTF-8")]);
     for (more, printed) in [(&[][..], "--archive-key-file"), (&new_key[..], "another key")] {
@@ -198,9 +189,9 @@ async fn the_archive_of_an_encrypted_cluster_takes_its_key() {
     let mut cluster = Cluster::new();
     cluster.start(&["--encrypt"]);
     let restore = ["restore", "main", "--to", "old", "--archive", at];
-    let refused = sextant(&cluster, &restore).expect_err("without the key");
+    let refused = cluster.sextant(&restore).expect_err("without the key");
     assert!(refused.contains("--archive-key-file"), "{refused}");
-    sextant(&cluster, &[&restore[..], &new_key].concat()).expect("restored");
+    cluster.sextant(&[&restore[..], &new_key].concat()).expect("restored");
     let (_engine, port) = cluster.engine_for("old", "old", 1, &[&["--encrypted"][..], &new_key].concat());
     assert_eq!(count_at(&connect_to(port).await).await, 10);
     cluster.stop();
@@ -208,13 +199,13 @@ async fn the_archive_of_an_encrypted_cluster_takes_its_key() {
 
 #[test]
 fn a_volume_that_no_node_has_a_key_for_is_named() {
-    let folder = TempDir::with_prefix("sextant-test-").expect("temporary folder");
+    let folder = scratch_folder();
     let volume = folder.path().join("000000000000000000000000000000ab/0000000000000007");
     std::fs::create_dir_all(&volume).expect("made");
     std::fs::write(volume.join("refused-0000000000000003"), "").expect("written");
     let mut status = Command::new(SEXTANT);
     status.args(["history", "status", "--archive"]).arg(folder.path());
-    let (status, printed) = output(&mut status, Duration::from_secs(20));
+    let (status, printed) = output(&mut status);
     assert!(
         status.success() && printed.contains("NOT ARCHIVED") && printed.contains("archive_key_file"),
         "{printed}"

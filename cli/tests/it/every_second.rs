@@ -1,19 +1,17 @@
 //! Records a workload, then queries each second of it by time travel and compares the result with a model: rows and sums, read by
 //! table scan and by index, and which tables existed.
 //!
-//! `SEXTANT_SECONDS=600 cargo test -p sextant --test it every_second` records for ten minutes.
+//! The long tier records for ten minutes. `SEXTANT_SECONDS` sets another length.
 
 use std::collections::BTreeMap;
 use std::time::{Duration, SystemTime, UNIX_EPOCH};
 
+use sextant_testkit::by_tier;
+use sextant_testkit::cluster::Volume;
 use tokio_postgres::Client;
 
-use crate::branching::sextant;
-use crate::cluster::Cluster;
 use crate::replicas::{run, text};
 
-/// Default duration of the recording, in seconds.
-const SECONDS: u64 = 35;
 /// The part of each second, in milliseconds, during which changes may start.
 const BUSY: (u64, u64) = (0, 700);
 /// A change that finishes more than this many milliseconds into a second may belong to the next second.
@@ -101,11 +99,12 @@ async fn until(at: u64) {
     tokio::time::sleep(Duration::from_millis(at.saturating_sub(now()))).await;
 }
 
-/// Changes the table for `seconds`. Returns the state at the end of each second, omitting seconds that a change overran.
-async fn record(client: &Client, seconds: u64) -> BTreeMap<u64, Seen> {
+/// Changes the table until it has the state at the end of `seconds` seconds that no change overran.
+async fn record(client: &Client, seconds: usize) -> BTreeMap<u64, Seen> {
     let (mut model, mut random, mut recorded) = (Model::default(), Random(11), BTreeMap::new());
-    let begin = now() / 1000 + 1;
-    for second in begin..begin + seconds {
+    let mut second = 0;
+    while recorded.len() < seconds {
+        second = (now() / 1000).max(second) + 1;
         until(second * 1000 + BUSY.0).await;
         // Some seconds have no changes.
         while random.below(6) > 0 && now() < second * 1000 + BUSY.1 {
@@ -120,15 +119,15 @@ async fn record(client: &Client, seconds: u64) -> BTreeMap<u64, Seen> {
 
 #[tokio::test(flavor = "multi_thread")]
 async fn every_second_is_what_it_was() {
-    let seconds = std::env::var("SEXTANT_SECONDS").ok().and_then(|text| text.parse().ok()).unwrap_or(SECONDS);
-    let mut cluster = Cluster::started();
-    let client = cluster.connect().await;
+    let seconds =
+        std::env::var("SEXTANT_SECONDS").map_or(by_tier(6, 10, 600), |text| text.parse().expect("a number"));
+    let mut volume = Volume::started();
+    let client = volume.connect().await;
     run(&client, "create table t (id int primary key, v int); create index on t (v)").await;
     let recorded = record(&client, seconds).await;
-    assert!(recorded.len() as u64 > seconds / 2, "the machine is too slow: {} seconds", recorded.len());
     until((now() / 1000 + 1) * 1000 + BUSY.0).await;
     run(&client, "drop table t").await;
-    sextant(&cluster, &["history", "keep", "main", "--name", "all of it"]).expect("archived");
+    volume.sextant(&["history", "keep", volume.name(), "--name", "all of it"]).expect("archived");
     for (second, seen) in &recorded {
         let time = text(&client, &format!("select to_timestamp({})::text", second + 1)).await;
         run(&client, &format!("set sextant.as_of = '{time}'")).await;
@@ -141,5 +140,5 @@ async fn every_second_is_what_it_was() {
         run(&client, "reset sextant.as_of").await;
     }
     println!("{} seconds are what they were", recorded.len());
-    cluster.stop();
+    volume.stop();
 }

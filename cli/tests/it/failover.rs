@@ -1,61 +1,46 @@
 //! Tests the choice of the next writer by tier, in failovers and switchovers under load. A writer that replicas still reach keeps
 //! its volume even if the metadata leader cannot reach it.
 
-use std::process::Command;
 use std::time::{Duration, Instant};
 
-use serde_json::Value;
 use sextant_fire::bank::{BankWorkload, LoadConfig};
 use sextant_fire::proxy::{BlockedDirection, Fault};
+use sextant_testkit::cluster::{Cluster, Volume};
+use sextant_testkit::{DEADLINE, any_engine, connect_to, signal, wait_until};
 
-use crate::cluster::{Cluster, SEXTANT, StandaloneProcess, connect_to, output, signal, wait_until};
-use crate::faults::{create_bank, some, verify};
-use crate::replicas::{any_engine, run, text, until};
-
-const TIMEOUT: Duration = Duration::from_secs(60);
-
-/// Starts an extra engine whose SQL port is `number` above that of the cluster's own engine.
-pub(crate) fn start_engine(cluster: &Cluster, name: &str, number: u16, tier: &str) -> StandaloneProcess {
-    let at = |port: u16| format!("127.0.0.1:{}", cluster.port() + port);
-    let own =
-        ["engine", "--instance", name, "--tier", tier, "--listen", &at(number), "--http", &at(50 + number)];
-    let arguments = [own.map(Into::into).to_vec(), cluster.meta_flags()].concat();
-    StandaloneProcess::start(&arguments, &cluster.data().join(format!("logs/{name}.log")))
-}
+use crate::cluster::engine_behind_proxy;
+use crate::faults::{create_bank, some, think_time, verify};
+use crate::replicas::{run, text, until};
 
 fn sextant(cluster: &Cluster, arguments: &[&str]) -> (bool, String) {
-    let mut command = Command::new(SEXTANT);
-    command.args(arguments).arg("--data").arg(cluster.data());
-    let (status, printed) = output(&mut command, Duration::from_secs(40));
+    let (status, printed) = cluster.run(arguments);
     (status.success(), printed)
-}
-
-fn json(cluster: &Cluster, arguments: &[&str]) -> Value {
-    let (_, printed) = sextant(cluster, &[arguments, &["--output", "json"]].concat());
-    serde_json::from_str(&printed).unwrap_or_else(|error| panic!("{arguments:?}: {error}: {printed}"))
 }
 
 /// Returns the names of the engines that have the given role.
 fn engines(cluster: &Cluster, role: &str) -> Vec<String> {
-    let all = json(cluster, &["instance", "list"]);
+    let all = cluster.json(&["instance", "list"]);
     let all = all.as_array().expect("a list").iter().filter(|engine| engine["role"] == role);
     all.map(|engine| engine["instance"].as_str().expect("a name").to_owned()).collect()
 }
 
 #[tokio::test(flavor = "multi_thread")]
 async fn the_lowest_tier_follows_a_dead_writer_and_hands_over_when_asked() {
-    let mut cluster = Cluster::alone();
+    let mut cluster = Cluster::new();
     cluster.start(&["--no-restart"]);
     create_bank(&cluster).await;
     // The preferred engine starts last and sorts last, so only its tier can favour it.
-    let reserve = start_engine(&cluster, "a-reserve", 1, "1");
-    wait_until(TIMEOUT, "one waits", || engines(&cluster, "replica") == ["a-reserve"]);
-    let successor = start_engine(&cluster, "successor", 2, "0");
-    wait_until(TIMEOUT, "two wait", || engines(&cluster, "replica") == ["a-reserve", "successor"]);
+    let (reserve, _) = cluster.engine_for("main", "a-reserve", 1, &["--tier", "1"]);
+    wait_until("one waits", || engines(&cluster, "replica") == ["a-reserve"]);
+    let (successor, _) = cluster.engine_for("main", "successor", 2, &["--tier", "0"]);
+    wait_until("two wait", || engines(&cluster, "replica") == ["a-reserve", "successor"]);
 
     let ports = [0, 1, 2].map(|above| cluster.port() + above);
-    let load =
-        BankWorkload::start(&ports, LoadConfig { first: 0, tellers: 4, readers: 1, patience: TIMEOUT });
+    let load = BankWorkload::start_paced(
+        &ports,
+        LoadConfig { first: 0, tellers: 4, readers: 1, patience: DEADLINE },
+        think_time(),
+    );
     some(&load).await;
     signal(cluster.engine().pid.expect("runs"), libc::SIGKILL);
     some(&load).await;
@@ -78,10 +63,13 @@ async fn the_lowest_tier_follows_a_dead_writer_and_hands_over_when_asked() {
     );
     assert_eq!(engines(&cluster, "writer"), ["successor"]);
 
-    let load =
-        BankWorkload::start(&ports, LoadConfig { first: 4, tellers: 4, readers: 1, patience: TIMEOUT });
+    let load = BankWorkload::start_paced(
+        &ports,
+        LoadConfig { first: 4, tellers: 4, readers: 1, patience: DEADLINE },
+        think_time(),
+    );
     some(&load).await;
-    let done = json(&cluster, &["instance", "switchover", "--to", "a-reserve"]);
+    let done = cluster.json(&["instance", "switchover", "--to", "a-reserve"]);
     assert_eq!((done["state"].as_str(), done["from"].as_str()), (Some("done"), Some("successor")), "{done}");
     some(&load).await;
     println!(
@@ -93,15 +81,15 @@ async fn the_lowest_tier_follows_a_dead_writer_and_hands_over_when_asked() {
     verify(&outcome, cluster.port() + 1).await;
 
     // The old writer is a standby again, and is promoted while the current writer does not respond.
-    wait_until(TIMEOUT, "the old writer waits", || engines(&cluster, "replica") == ["successor"]);
-    let history = || json(&cluster, &["events"]).to_string();
-    wait_until(TIMEOUT, "the history tells why", || {
+    wait_until("the old writer waits", || engines(&cluster, "replica") == ["successor"]);
+    let history = || cluster.json(&["events"]).to_string();
+    wait_until("the history tells why", || {
         let history = history();
         history.contains("successor replaced engine-1") && history.contains(": switchover")
     });
     assert!(history().contains(": lease lapsed"));
     let began = Instant::now();
-    let done = json(&cluster, &["instance", "promote", "successor"]);
+    let done = cluster.json(&["instance", "promote", "successor"]);
     assert_eq!(done["to"], "successor", "{done}");
     println!("result promote: {} ms", began.elapsed().as_millis());
     verify(&outcome, cluster.port() + 2).await;
@@ -112,18 +100,18 @@ async fn the_lowest_tier_follows_a_dead_writer_and_hands_over_when_asked() {
 
 #[tokio::test(flavor = "multi_thread")]
 async fn a_writer_that_a_replica_hears_outlives_its_lease() {
-    let mut cluster = Cluster::started();
-    let (first, port, link) = cluster.engine_behind_proxy("far", "first").await;
-    let log = cluster.data().join("logs/first.log");
+    let mut volume = Volume::without_engine();
+    let (first, port, link) = engine_behind_proxy(&volume).await;
+    let log = volume.log("first");
     let writer = connect_to(port).await;
     run(&writer, "create table t (n int); insert into t values (1)").await;
-    let (second, port) = cluster.engine_for("far", "second", 2, &[]);
+    let (second, port) = volume.engine_for(volume.name(), "second", 2, &[]);
     let replica = any_engine(port).await;
     until(&replica, "select sum(n) from t", "1").await;
 
     // Cut the writer off from the metadata leader for several lease periods. The leader then hears only from the replica.
     link.set_fault(Fault::HalfOpen(BlockedDirection::Both));
-    wait_until(TIMEOUT, "the lease is not renewed", || {
+    wait_until("the lease is not renewed", || {
         std::fs::read_to_string(&log).expect("a log").contains("the lease could not be renewed")
     });
     tokio::time::sleep(Duration::from_secs(2)).await;
@@ -134,5 +122,5 @@ async fn a_writer_that_a_replica_hears_outlives_its_lease() {
     drop(first);
     run(&connect_to(port).await, "insert into t values (4)").await;
     second.stop();
-    cluster.stop();
+    volume.stop();
 }

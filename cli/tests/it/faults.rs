@@ -3,15 +3,20 @@
 use std::time::Duration;
 
 use sextant_fire::bank::{self, BankWorkload, LoadConfig, WorkloadResult, try_connect_to_writer};
-
-use crate::cluster::{
-    Cluster, Process, StandaloneProcess, connect_to, is_running, signal, wait_gone, wait_until,
-};
+use sextant_testkit::cluster::{Cluster, Process, StandaloneProcess};
+use sextant_testkit::{DEADLINE, by_tier, connect_to, is_running, signal, wait_gone, wait_until};
 
 const CLIENTS: i32 = 8;
-/// Number of commits that each phase waits for. They take at most a few seconds on a slow machine.
-const SOME: u64 = 200;
-const TIMEOUT: Duration = Duration::from_secs(60);
+
+/// Returns the number of commits that each phase waits for.
+fn commits_per_phase() -> u64 {
+    by_tier(40, 40, 200)
+}
+
+/// Returns the pause of each bank client between transactions, which leaves processor time to other tests.
+pub(crate) fn think_time() -> Duration {
+    Duration::from_millis(by_tier(150, 150, 0))
+}
 
 async fn bank() -> Cluster {
     let cluster = Cluster::started();
@@ -25,12 +30,21 @@ pub(crate) async fn create_bank(cluster: &Cluster) {
 
 /// Starts the bank workload: writing clients numbered from `first`, and one reader.
 pub(crate) fn start_load(port: u16, first: i32) -> BankWorkload {
-    BankWorkload::start(&[port], LoadConfig { first, tellers: CLIENTS, readers: 1, patience: TIMEOUT })
+    BankWorkload::start_paced(
+        &[port],
+        LoadConfig { first, tellers: CLIENTS, readers: 1, patience: DEADLINE },
+        think_time(),
+    )
+}
+
+/// Like `start_load`, but without pauses, so that a kill interrupts commits.
+fn start_full_load(port: u16, first: i32) -> BankWorkload {
+    BankWorkload::start(&[port], LoadConfig { first, tellers: CLIENTS, readers: 1, patience: DEADLINE })
 }
 
 /// Asserts that commits continue.
 pub(crate) async fn some(load: &BankWorkload) {
-    assert!(load.wait_for_acks(SOME, TIMEOUT).await, "fewer than {SOME} commits within {TIMEOUT:?}");
+    assert!(load.wait_for_acks(commits_per_phase(), DEADLINE).await, "commits have stopped");
 }
 
 /// Asserts that the bank at `port` matches what its clients recorded, and that no reader saw an inconsistency.
@@ -48,18 +62,6 @@ pub(crate) fn kill_zone(cluster: &Cluster, az: u16) -> Vec<Process> {
     zone.iter().for_each(|node| signal(node.pid.expect("runs"), libc::SIGKILL));
     zone.iter().for_each(|node| wait_gone(node.pid.expect("ran")));
     zone
-}
-
-pub(crate) fn start_node(cluster: &Cluster, node: &Process) -> StandaloneProcess {
-    let mut arguments = cluster.meta_flags();
-    let data = node.data.to_str().expect("UTF-8");
-    let (listen, http) = (node.address.to_string(), node.http.to_string());
-    let az = node.az.expect("storage has a zone").to_string();
-    arguments.splice(
-        0..0,
-        ["segment", "--az", &az, "--listen", &listen, "--http", &http, "--data", data].map(Into::into),
-    );
-    StandaloneProcess::start(&arguments, &node.log)
 }
 
 /// Lowest SCL of the six copies of the first protection group; none while one does not answer.
@@ -80,11 +82,9 @@ async fn commits_go_on_without_a_zone_and_after_its_return() {
 
     // Restart the nodes manually, because the supervisor's restarts are disabled.
     let vdl = cluster.status()["volumes"][0]["writer"]["vdl"].as_u64().expect("VDL");
-    let returned: Vec<_> = lost.iter().map(|node| start_node(&cluster, node)).collect();
+    let returned: Vec<_> = lost.iter().map(|node| cluster.start_node(node, &[])).collect();
     some(&load).await;
-    wait_until(TIMEOUT, "the returned copies have what they missed", || {
-        lowest_scl(&cluster.status()) >= Some(vdl)
-    });
+    wait_until("the returned copies have what they missed", || lowest_scl(&cluster.status()) >= Some(vdl));
 
     // Kill another zone. The write quorum now depends on the restarted copies.
     kill_zone(&cluster, 2);
@@ -99,13 +99,13 @@ async fn commits_go_on_without_a_zone_and_after_its_return() {
 #[tokio::test(flavor = "multi_thread")]
 async fn a_killed_engine_comes_back_with_every_acknowledged_commit() {
     let mut cluster = bank().await;
-    let load = start_load(cluster.port(), 0);
+    let load = start_full_load(cluster.port(), 0);
     for round in 1..=3 {
         some(&load).await;
         let engine = cluster.engine().pid.expect("runs");
         signal(engine, libc::SIGKILL);
         wait_gone(engine);
-        wait_until(TIMEOUT, "the engine is back", || cluster.engine().restarts == round);
+        wait_until("the engine is back", || cluster.engine().restarts == round);
     }
     some(&load).await;
     let outcome = load.stop().await;
@@ -119,11 +119,11 @@ async fn everything_killed_at_once_comes_back_with_every_acknowledged_commit() {
     let mut cluster = bank().await;
     let mut outcome = None;
     for round in 0..2 {
-        let load = start_load(cluster.port(), round * CLIENTS);
+        let load = start_full_load(cluster.port(), round * CLIENTS);
         some(&load).await;
         cluster.kill_all();
         let now = load.stop().await;
-        assert!(now.ack_count() >= SOME as usize);
+        assert!(now.ack_count() >= commits_per_phase() as usize);
         let all = match outcome.take() {
             None => now,
             Some(before) => now.merge(before),
@@ -148,23 +148,16 @@ async fn a_paused_and_replaced_engine_is_fenced() {
     let old = cluster.engine().pid.expect("runs");
     signal(old, libc::SIGSTOP);
 
-    let port = cluster.port() + 1;
-    let mut arguments = cluster.meta_flags();
-    let (listen, http) = (format!("127.0.0.1:{port}"), format!("127.0.0.1:{}", port + 50));
-    let own = ["engine", "--instance", "engine-2", "--listen", &listen, "--http", &http];
-    arguments.splice(0..0, own.map(Into::into));
-    let replacement = StandaloneProcess::start(&arguments, &cluster.data().join("logs/engine-2.log"));
+    let (replacement, port) = cluster.engine_for("main", "engine-2", 1, &[]);
     drop(connect_to(port).await);
     let load = start_load(port, CLIENTS);
     some(&load).await;
 
     signal(old, libc::SIGCONT);
-    let commit = tokio::time::timeout(Duration::from_secs(20), old_client.batch_execute("COMMIT")).await;
+    let commit = tokio::time::timeout(DEADLINE, old_client.batch_execute("COMMIT")).await;
     assert!(commit.expect("an answer or a closed connection").is_err(), "the old engine committed");
-    wait_until(Duration::from_secs(20), "the old engine has ended", || !is_running(old));
-    wait_until(Duration::from_secs(5), "the supervisor says why", || {
-        cluster.supervisor_output().contains("engine-1 was fenced")
-    });
+    wait_until("the old engine has ended", || !is_running(old));
+    wait_until("the supervisor says why", || cluster.supervisor_output().contains("engine-1 was fenced"));
     assert!(try_connect_to_writer(cluster.port()).await.is_none(), "the old engine still serves");
 
     some(&load).await;

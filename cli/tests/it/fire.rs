@@ -1,18 +1,17 @@
-//! A short run of `sextant-fire`, which injects faults into real processes.
+//! A short run of `sextant-fire`, which injects faults into real processes. `.ci/run` runs the program itself.
 
 use std::time::Duration;
 
 use sextant_fire::{FireConfig, StopCondition};
 
 use crate::cluster::SEXTANT;
-use crate::permit::ClusterPermit;
 
 /// Long enough to inject all of the fixed initial faults, even on a busy machine.
 const UNDER_FIRE: Duration = Duration::from_secs(25);
 
 #[test]
+#[ignore = "long tier"]
 fn a_bank_under_fire_loses_nothing() {
-    let _turn = ClusterPermit::alone();
     let request = FireConfig { sextant: SEXTANT.into(), limit: StopCondition::Time(UNDER_FIRE), seed: 1 };
     let report = sextant_fire::run(&request).expect("a verdict");
     assert!(report.is_clean(), "{report}");

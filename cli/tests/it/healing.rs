@@ -5,30 +5,20 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::net::SocketAddr;
 use std::os::unix::fs::FileExt;
 use std::path::{Path, PathBuf};
-use std::time::{Duration, Instant};
 
 use sextant_node::http_get;
 use sextant_node::net::{self, FrameReader};
 use sextant_redo::wire::{Epochs, PeerKind, Reply, Request, SegmentState};
 use sextant_redo::{ClusterId, Lsn, NodeId, PAGE_SIZE, PageId, frame, page};
+use sextant_testkit::cluster::{Cluster, Process, StandaloneProcess};
+use sextant_testkit::{DEADLINE, by_tier, eventually, eventually_ok, signal, wait_until};
 use tokio::io::{AsyncReadExt, AsyncWriteExt};
 use tokio::net::tcp::{OwnedReadHalf, OwnedWriteHalf};
 
-use crate::cluster::{Cluster, Process, StandaloneProcess, signal, wait_gone, wait_until};
-
-const TIMEOUT: Duration = Duration::from_secs(90);
 const REPAIRED: &str = "sextant_segment_damage_repaired_total";
 /// Options that give a node the smallest allowed log.
-const SHORT_LOG: [&str; 8] = [
-    "--log-file-bytes",
-    "8388608",
-    "--log-budget-bytes",
-    "16777216",
-    "--scrub-period-hours",
-    "0",
-    "--scrub-bytes-per-s",
-    "33554432",
-];
+const SHORT_LOG: [&str; 6] =
+    ["--log-budget-bytes", "16777216", "--scrub-period-hours", "0", "--scrub-bytes-per-s", "33554432"];
 
 /// A connection to a storage node.
 struct Storage {
@@ -38,7 +28,7 @@ struct Storage {
 
 impl Storage {
     async fn connect(addr: SocketAddr, cluster: ClusterId, node: NodeId) -> Storage {
-        let stream = net::connect(addr, Duration::from_secs(5)).await.expect("connects");
+        let stream = net::connect(addr, DEADLINE).await.expect("connects");
         let (read, write) = stream.into_split();
         let mut storage = Storage { reader: FrameReader::new(read), write };
         let hello = Request::Hello { cluster, node, peer: PeerKind::Admin };
@@ -59,7 +49,7 @@ impl Storage {
         self.write.write_all(&bytes).await.expect("sent");
         let mut replies = BTreeMap::new();
         while replies.len() < requests.len() {
-            let answer = tokio::time::timeout(Duration::from_secs(20), self.reader.expect_next()).await;
+            let answer = tokio::time::timeout(DEADLINE, self.reader.expect_next()).await;
             let frame = answer.expect("in time").expect("an answer");
             replies.insert(frame.request, Reply::decode(frame.kind, &frame.payload).expect("a reply"));
         }
@@ -103,22 +93,6 @@ impl Storage {
     }
 }
 
-fn start(cluster: &Cluster, node: &Process) -> StandaloneProcess {
-    let (listen, http) = (node.address.to_string(), node.http.to_string());
-    let (az, data) = (node.az.expect("a zone").to_string(), node.data.to_str().expect("UTF-8"));
-    let mut line: Vec<String> =
-        ["segment", "--az", &az, "--listen", &listen, "--http", &http, "--data", data].map(Into::into).into();
-    line.extend(SHORT_LOG.map(Into::into));
-    line.extend(cluster.meta_flags());
-    StandaloneProcess::start(&line, &node.log)
-}
-
-fn stop(node: &Process) {
-    let pid = node.pid.expect("runs");
-    signal(pid, libc::SIGKILL);
-    wait_gone(pid);
-}
-
 /// SCLs of the copies that answer.
 fn scls(cluster: &Cluster) -> Vec<Option<u64>> {
     let status = cluster.status();
@@ -132,7 +106,7 @@ fn all_equal(scls: &[Option<u64>]) -> bool {
 
 /// The sum of a metric over its labels.
 async fn metric(http: SocketAddr, name: &str) -> f64 {
-    let mut stream = net::connect(http, Duration::from_secs(5)).await.expect("connects");
+    let mut stream = net::connect(http, DEADLINE).await.expect("connects");
     let ask = format!("GET /metrics HTTP/1.1\r\nHost: {http}\r\nConnection: close\r\n\r\n");
     stream.write_all(ask.as_bytes()).await.expect("sent");
     let mut text = String::new();
@@ -168,7 +142,7 @@ fn rot(path: &Path, first: u64, every: u64, times: u64) {
 /// Returns the full log files that the node reports as retained. A directory listing would be wrong, because it includes freed
 /// files and may miss a preallocated one.
 async fn full_log_files(node: &Process) -> Vec<PathBuf> {
-    let health = http_get::health(&node.http.to_string(), Duration::from_secs(5)).await.expect("an answer");
+    let health = http_get::health(&node.http.to_string(), DEADLINE).await.expect("an answer");
     let number = |name: &str| health["detail"][name].as_u64().expect("a log file's number");
     let full = number("log_first_file")..number("log_active_file");
     full.map(|number| node.data.join(format!("log-{number:06}.sxl"))).collect()
@@ -179,11 +153,12 @@ async fn nodes_heal_without_an_engine() {
     let mut cluster = Cluster::new();
     cluster.start(&["--no-restart"]);
     let nodes = cluster.role("segment");
-    nodes.iter().for_each(stop);
-    let mut running: Vec<StandaloneProcess> = nodes.iter().map(|node| start(&cluster, node)).collect();
+    nodes.iter().for_each(Process::kill);
+    let mut running: Vec<StandaloneProcess> =
+        nodes.iter().map(|node| cluster.start_node(node, &SHORT_LOG)).collect();
     let client = cluster.connect().await;
     client.batch_execute("create table t (id bigint primary key, body text)").await.expect("created");
-    wait_until(TIMEOUT, "all copies answer", || scls(&cluster).iter().all(Option::is_some));
+    wait_until("all copies answer", || scls(&cluster).iter().all(Option::is_some));
 
     let view = sextant_meta::MetaClient::new(cluster.role("meta").iter().map(|m| m.address).collect());
     let view = view.cluster().await.expect("answers");
@@ -195,22 +170,21 @@ async fn nodes_heal_without_an_engine() {
     // While one node is down, write more log than its peers retain.
     let before = scls(&cluster).into_iter().flatten().max().expect("all answer");
     drop(running.pop());
-    let body = "x".repeat(1500);
-    for chunk in 0..400 {
-        let rows: Vec<String> = (0..100).map(|n| format!("({}, '{body}')", chunk * 100 + n)).collect();
-        let insert = format!("insert into t values {}", rows.join(", "));
+    for chunk in 0..by_tier(240, 240, 400) {
+        let insert = format!(
+            "insert into t select {chunk} * 100 + n, repeat('x', 1500) from generate_series(0, 99) n"
+        );
         client.batch_execute(&insert).await.expect("inserted");
     }
     signal(cluster.engine().pid.expect("runs"), libc::SIGKILL);
     for node in &nodes[..5] {
-        let deadline = Instant::now() + TIMEOUT;
-        while storage(node).await.state().await.log_start.0 <= before {
-            assert!(Instant::now() < deadline, "a node keeps more log than it may");
-            tokio::time::sleep(Duration::from_millis(50)).await;
-        }
+        eventually("the node frees its oldest log", async || {
+            (storage(node).await.state().await.log_start.0 > before).then_some(())
+        })
+        .await;
     }
-    running.push(start(&cluster, &nodes[5]));
-    wait_until(TIMEOUT, "equal SCLs without an engine", || all_equal(&scls(&cluster)));
+    running.push(cluster.start_node(&nodes[5], &SHORT_LOG));
+    wait_until("equal SCLs without an engine", || all_equal(&scls(&cluster)));
     assert!(metric(nodes[5].http, "sextant_segment_copies_done_total").await >= 1.0, "pages were copied");
 
     let pages = storage(&nodes[0]).await.pages().await;
@@ -226,8 +200,7 @@ async fn nodes_heal_without_an_engine() {
     let repaired_before = metric(pages_of.http, REPAIRED).await;
     rot(&pages_of.data.join("pages.sxp"), 3000, PAGE_SIZE as u64, 64);
     let mut rotten = BTreeSet::new();
-    let deadline = tokio::time::Instant::now() + TIMEOUT;
-    loop {
+    eventually_ok("the damage is repaired", async || {
         // A damaged file may be freed before scrubbing reaches it, so keep damaging files until damage is found.
         let found = damage_in_log(log_of).await - found_before;
         let full = if found == 0.0 { full_log_files(log_of).await } else { Vec::new() };
@@ -239,15 +212,11 @@ async fn nodes_heal_without_an_engine() {
         let repaired = metric(pages_of.http, REPAIRED).await - repaired_before;
         let kept = metric(log_of.http, "sextant_segment_damaged_log_files").await;
         if repaired >= 2.0 && found >= 1.0 && kept == 0.0 {
-            break;
+            return Ok(());
         }
-        let late = tokio::time::Instant::now() >= deadline;
-        assert!(
-            !late,
-            "{repaired} pages are repaired; {found} of {rotten:?} were found damaged, {kept} are kept"
-        );
-        tokio::time::sleep(Duration::from_millis(100)).await;
-    }
+        Err(format!("{repaired} pages are repaired; {found} of {rotten:?} are damaged, {kept} are kept"))
+    })
+    .await;
     for node in [pages_of, log_of] {
         assert!(storage(node).await.pages().await == pages, "damage was served, or not repaired");
     }
@@ -255,7 +224,7 @@ async fn nodes_heal_without_an_engine() {
 
     // A restart must not encounter the damaged log.
     drop(running.remove(1));
-    running.push(start(&cluster, log_of));
-    wait_until(TIMEOUT, "equal SCLs after a restart", || all_equal(&scls(&cluster)));
+    running.push(cluster.start_node(log_of, &SHORT_LOG));
+    wait_until("equal SCLs after a restart", || all_equal(&scls(&cluster)));
     assert!(storage(log_of).await.pages().await == pages, "the node starts with other pages");
 }

@@ -5,14 +5,18 @@
 //! locks and preallocated log files. It is never regenerated: a build that cannot open it breaks the compatibility guarantee.
 
 use std::fs::File;
+use std::io::Read;
+use std::os::unix::fs::FileExt;
 use std::path::Path;
 use std::process::Command;
-use std::time::Duration;
 
+use flate2::read::GzDecoder;
+use sextant_testkit::cluster::{Cluster, LOG_FILE_BYTES};
+use sextant_testkit::{Ports, connect_to, output, wait_until};
 use tokio_postgres::{Client, NoTls, SimpleQueryMessage};
 
 use crate::audit::trail_with;
-use crate::cluster::{Cluster, SEXTANT, connect_to, output, wait_until};
+use crate::cluster::SEXTANT;
 
 /// Queries and their expected rows in `psql -At` form, recorded with the build that wrote format 1.
 const FORMAT_1: &[(&str, &str)] = &[
@@ -282,7 +286,7 @@ async fn a_data_folder_of_format_9_has_its_past() {
     let mut cluster = unpacked("format-9.tar.gz", 6500);
     let data = cluster.data();
     let sextant = |words: &[&str]| {
-        let (ended, printed) = output(Command::new(SEXTANT).args(words), Duration::from_secs(60));
+        let (ended, printed) = output(Command::new(SEXTANT).args(words));
         assert!(ended.success(), "{words:?}: {printed}");
         printed
     };
@@ -294,7 +298,7 @@ async fn a_data_folder_of_format_9_has_its_past() {
     check(&client, FORMAT_9).await;
     client.batch_execute("insert into ledger values (501, 'next')").await.expect("it is written to");
     sextant(&["rewind", "main", "--undo", "--yes", "--data", &data.display().to_string()]);
-    wait_until(Duration::from_secs(60), "the writer is fenced", || client.is_closed());
+    wait_until("the writer is fenced", || client.is_closed());
     check(&cluster.connect().await, &[("select count(*) from ledger", "0")]).await;
     cluster.stop();
 }
@@ -408,8 +412,7 @@ async fn a_data_folder_of_format_14_has_its_properties_and_archived_groups() {
     let mut cluster = unpacked("format-14.tar.gz", 23300);
     let archive = cluster.data().join("archive").display().to_string();
     let mut verify = Command::new(SEXTANT);
-    let (ended, printed) =
-        output(verify.args(["history", "verify", "--archive", &archive]), Duration::from_secs(60));
+    let (ended, printed) = output(verify.args(["history", "verify", "--archive", &archive]));
     assert!(ended.success(), "{printed}");
     cluster.start(&[]);
     check(&cluster.connect().await, FORMAT_14).await;
@@ -469,12 +472,12 @@ async fn a_data_folder_of_format_18_has_its_slots_with_their_changes() {
 async fn a_data_folder_of_format_19_has_its_endpoints_and_protection() {
     let mut cluster = unpacked("format-19.tar.gz", 22300);
     cluster.start(&["--no-archive"]);
-    let list = crate::branching::sextant(&cluster, &["branch", "list", "--output", "json"]).expect("a list");
+    let list = cluster.sextant(&["branch", "list", "--output", "json"]).expect("a list");
     let list: Vec<serde_json::Value> = serde_json::from_str(&list).expect("JSON");
     let [main, kept] = &list[..] else { panic!("{list:?}") };
     assert!(main["protected"] == true && kept["endpoint"]["cache_bytes_max"] == 16 << 20, "{list:?}");
     assert!(kept["expires"].as_str().is_some_and(|time| time.starts_with("2126")), "{kept}");
-    let url = crate::branching::sextant(&cluster, &["branch", "url", "kept"]).expect("a URL");
+    let url = cluster.sextant(&["branch", "url", "kept"]).expect("a URL");
     check(&crate::branches::connect(url.trim()).await, &[("table t", "19")]).await;
     cluster.stop();
 }
@@ -538,7 +541,33 @@ pub(crate) async fn database(cluster: &Cluster, name: &str) -> Client {
 
 pub(crate) fn unpacked(archive: &str, base_port: u16) -> Cluster {
     let archive = Path::new(env!("CARGO_MANIFEST_DIR")).join("tests/it/kept").join(archive);
-    Cluster::from_saved_folder(File::open(archive).expect("archive"), base_port)
+    let cluster = Cluster::on(Ports::reserve_at(base_port));
+    let mut archive = tar::Archive::new(GzDecoder::new(File::open(archive).expect("the archive")));
+    for entry in archive.entries().expect("the entries") {
+        let mut entry = entry.expect("an entry");
+        let (path, size) = (cluster.folder().join(entry.path().expect("a path")), entry.size());
+        if size >= LOG_FILE_BYTES {
+            write_sparse(&mut entry, size, &path).expect("the file is written");
+        } else {
+            entry.unpack_in(cluster.folder()).expect("the entry is unpacked");
+        }
+    }
+    cluster
+}
+
+/// Writes a file with holes in place of its zeros, which make up nearly all of a saved folder's 400 MB.
+fn write_sparse(contents: &mut impl Read, size: u64, path: &Path) -> std::io::Result<()> {
+    std::fs::create_dir_all(path.with_file_name(""))?;
+    let (file, zeros) = (File::create(path)?, vec![0; 256 << 10]);
+    let mut buffer = zeros.clone();
+    for offset in (0..size).step_by(zeros.len()) {
+        let chunk = &mut buffer[..zeros.len().min((size - offset) as usize)];
+        contents.read_exact(chunk)?;
+        if !zeros.starts_with(chunk) {
+            file.write_all_at(chunk, offset)?;
+        }
+    }
+    file.set_len(size)
 }
 
 async fn opens_whole(archive: &str, base_port: u16, answers: &[&[(&str, &str)]]) {

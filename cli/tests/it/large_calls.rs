@@ -1,20 +1,24 @@
 //! Calls every built-in function, operator and cast with large arguments, and checks that each obeys `statement_timeout`.
 //!
+//! The tiers before the long one run a sample of the calls.
 //! `SEXTANT_ARGUMENT_MIB=64` selects the size and the strict tolerance of `.ci/long`, which needs an idle machine.
 //! `SEXTANT_CALLS=A;B` runs only the calls that contain one of these texts, and `SEXTANT_PORT` uses a running engine.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::{Duration, Instant};
 
+use sextant_testkit::cluster::Volume;
+use sextant_testkit::{DEADLINE, by_tier, connect_to};
 use tokio_postgres::Client;
 use tokio_postgres::error::SqlState;
 
-use crate::cluster::{Cluster, connect_to};
-
 /// How long a call runs before its timeout, after its arguments have been read.
 const CALL_TIME: Duration = Duration::from_millis(40);
-/// How long an abandoned call may go on.
-const LINGER_MAX: Duration = Duration::from_secs(30);
+
+/// Returns how long an abandoned call may go on. Only the long tier has the machine to itself.
+fn linger_max() -> Duration {
+    by_tier(DEADLINE, DEADLINE, Duration::from_secs(30))
+}
 
 /// The column of the table `large` for each type that can be large.
 fn large_column(ty: &str) -> Option<&'static str> {
@@ -138,10 +142,14 @@ async fn every_function_obeys_the_statement_timeout() {
     let setting = |name| std::env::var(name).ok();
     let mebibytes: Option<usize> =
         setting("SEXTANT_ARGUMENT_MIB").map(|size| size.parse().expect("a number"));
-    let tolerance = Duration::from_millis(if mebibytes.is_some() { 200 } else { 10_000 });
+    let tolerance = if mebibytes.is_some() {
+        Duration::from_millis(200)
+    } else {
+        by_tier(DEADLINE, DEADLINE, Duration::from_secs(10))
+    };
     let port = setting("SEXTANT_PORT").map(|port| port.parse().expect("a port"));
-    let cluster = port.is_none().then(Cluster::started);
-    let port = port.or(cluster.as_ref().map(Cluster::port)).expect("an engine");
+    let volume = port.is_none().then(Volume::started);
+    let port = port.or(volume.as_ref().map(|volume| volume.port())).expect("an engine");
     let mut client = connect_to(port).await;
     if client.batch_execute("SELECT FROM large").await.is_err() {
         create_values(&client, mebibytes.map_or(300 << 10, |size| size << 20)).await;
@@ -150,15 +158,17 @@ async fn every_function_obeys_the_statement_timeout() {
     let (mut read_times, mut faults) = (BTreeMap::new(), Vec::new());
     let (mut count, mut timeouts, mut latest) = (0, 0, Duration::ZERO);
     let mut longest = (Duration::ZERO, String::new());
-    for (columns, call) in
-        calls(&client).await.into_iter().filter(|(_, call)| wanted.split(';').any(|text| call.contains(text)))
-    {
+    let (all, step) =
+        (calls(&client).await, if wanted.is_empty() && mebibytes.is_none() { by_tier(13, 7, 1) } else { 1 });
+    assert!(all.len() > 1000, "{} calls", all.len());
+    let chosen = all.into_iter().filter(|(_, call)| wanted.split(';').any(|text| call.contains(text)));
+    for (columns, call) in chosen.step_by(step) {
         let mut timeout = CALL_TIME;
         for column in columns {
             if !read_times.contains_key(column) {
                 let read = format!("SELECT num_nulls({column}) FROM large");
                 let (first, second) =
-                    (timed(&client, &read, LINGER_MAX).await, timed(&client, &read, LINGER_MAX).await);
+                    (timed(&client, &read, linger_max()).await, timed(&client, &read, linger_max()).await);
                 read_times.insert(column, first.0.min(second.0));
             }
             timeout += read_times[column];
@@ -179,7 +189,7 @@ async fn every_function_obeys_the_statement_timeout() {
         } else if error == Some(SqlState::QUERY_CANCELED) {
             timeouts += 1;
             // A session's next large call waits for its abandoned one.
-            let (lingered, error) = timed(&client, "SELECT length(repeat('a', 2100000))", LINGER_MAX).await;
+            let (lingered, error) = timed(&client, "SELECT length(repeat('a', 2100000))", linger_max()).await;
             longest = longest.max((lingered, call.clone()));
             if let Some(error) = error {
                 report(format!("the next large call failed with {} after {lingered:?}", error.code()));
@@ -190,6 +200,6 @@ async fn every_function_obeys_the_statement_timeout() {
     eprintln!("{count} calls, {timeouts} timed out; the latest ended {latest:?} after its timeout");
     eprintln!("the longest abandoned call was {}, which went on for {:?}", longest.1, longest.0);
     assert!(faults.is_empty(), "{}", faults.join("\n"));
-    assert!(!wanted.is_empty() || count > 1000 && timeouts > 10, "{count} calls, {timeouts} timeouts");
-    cluster.into_iter().for_each(|mut cluster| cluster.stop());
+    assert!(!wanted.is_empty() || timeouts > 10 / step, "{count} calls, {timeouts} timeouts");
+    volume.into_iter().for_each(|mut volume| volume.stop());
 }

@@ -2,7 +2,8 @@
 //!
 //! | module | purpose |
 //! | --- | --- |
-//! | [`cluster`], [`permit`] | a temporary cluster for each test; the limit on concurrent clusters |
+//! | [`cluster`] | additions to the clusters of `sextant-testkit` |
+//! | [`architecture`], [`configuration_page`], [`dashboards`] | the layers of the crates; the manual's configuration keys; dashboards and alerts |
 //! | [`dropping`] | dropping a volume frees its storage and stops its engine |
 //! | [`dev`] | starting, stopping and restarting with `sextant dev` |
 //! | [`status`] | the output of `sextant status` |
@@ -45,6 +46,7 @@
 //! | [`clients`] | unmodified psql and pgbench, where installed |
 //! | [`manual`], [`tutorial`] | the links and released addresses of the manual; the commands of its tutorial |
 
+mod architecture;
 mod audit;
 mod auto_pause;
 mod backups;
@@ -59,7 +61,9 @@ mod clients;
 mod cluster;
 mod cluster_tls;
 mod configuration;
+mod configuration_page;
 mod copied_folders;
+mod dashboards;
 mod dev;
 mod dropping;
 mod encrypted;
@@ -78,7 +82,6 @@ mod observing;
 mod old_definitions;
 mod operating;
 mod panels;
-mod permit;
 mod pooling;
 mod prewarm;
 mod prometheus;

@@ -1,9 +1,8 @@
 //! Tests a volume with hundreds of protection groups, whose segments are created and opened in batches.
 
-use sextant_fire::process::signal;
+use sextant_testkit::cluster::Cluster;
+use sextant_testkit::{connect_to, signal};
 
-use crate::branching::sextant;
-use crate::cluster::{Cluster, connect_to};
 use crate::replicas::{run, text};
 
 const SUM: &str = "select sum(a)::text from t";
@@ -23,11 +22,11 @@ async fn many_groups_are_reopened_and_cloned_while_a_node_is_down() {
     let (engine, port) = cluster.engine_for("wide", "second", 1, &[]);
     run(&connect_to(port).await, "insert into t values (5)").await;
     for (name, at, sum) in [("now", &[][..], "3005"), ("then", &["--at", &before], "3000")] {
-        sextant(&cluster, &[&["clone", "wide", "--to", name], at].concat()).expect("cloned");
+        cluster.sextant(&[&["clone", "wide", "--to", name], at].concat()).expect("cloned");
         let (clone, port) = cluster.engine_for(name, name, 2, &["--must-exist", "--log", "info"]);
         let client = connect_to(port).await;
         assert_eq!(text(&client, SUM).await, sum);
-        let log = std::fs::read_to_string(cluster.data().join(format!("logs/{name}.log"))).expect("a log");
+        let log = std::fs::read_to_string(cluster.log(name)).expect("a log");
         let steps =
             log.lines().filter(|line| line.contains("added") && line.contains("protection group")).count();
         assert!((1..=2).contains(&steps), "the clone added its groups in {steps} steps");

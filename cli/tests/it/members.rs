@@ -1,15 +1,12 @@
 //! Tests replacing a permanently lost metadata member with the documented commands while clients keep working. Also tests other
 //! changes to a running cluster: maintenance, placement, zones and settings.
 
-use std::time::Duration;
-
 use serde_json::Value;
+use sextant_testkit::cluster::{Cluster, StandaloneProcess};
+use sextant_testkit::{Ports, wait_until};
 
-use crate::cluster::{Cluster, Ports, StandaloneProcess, signal, wait_gone, wait_until};
 use crate::faults::{create_bank, some, start_load, verify};
 use crate::operating::sextant;
-
-const TIMEOUT: Duration = Duration::from_secs(60);
 
 fn numbers(list: &Value, key: &str) -> Vec<u64> {
     list.as_array().into_iter().flatten().filter_map(|one| one[key].as_u64()).collect()
@@ -30,9 +27,7 @@ async fn a_metadata_member_that_is_lost_for_good_is_replaced_under_load() {
     assert_eq!((numbers(&before["members"], "id"), before["may_fail"].as_u64()), (vec![1, 2, 3], Some(1)));
     let members = cluster.role("meta");
     let lost = &members[2];
-    let pid = lost.pid.expect("runs");
-    signal(pid, libc::SIGKILL);
-    wait_gone(pid);
+    lost.kill();
 
     let ports = Ports::reserve();
     let address = format!("localhost:{}", ports.base);
@@ -59,7 +54,7 @@ async fn a_metadata_member_that_is_lost_for_good_is_replaced_under_load() {
     .concat();
     let joins = StandaloneProcess::start(&line, &data.with_extension("log"));
     let new = format!("4={address}");
-    wait_until(TIMEOUT, "the new member answers", || {
+    wait_until("the new member answers", || {
         sextant(&cluster, &["meta", "replace", "3", &new, "--dry-run"]).0
     });
     let (ended, replaced) = told(&["meta", "replace", "3", &new]);
@@ -95,7 +90,7 @@ async fn what_can_change_while_a_cluster_runs() {
     let (_, places) = told(&["node", "placement"]);
     let places = places.as_array().expect("places").clone();
     assert!(places.len() == 6 && places.iter().all(|place| place["is_next"] == true), "{places:?}");
-    wait_until(TIMEOUT, "disks are known", || {
+    wait_until("disks are known", || {
         told(&["node", "placement"])
             .1
             .as_array()

@@ -2,29 +2,18 @@
 //! has the same ID in the logs of all processes.
 
 use std::collections::BTreeSet;
-use std::process::Command;
-use std::time::{Duration, Instant};
 
-use serde_json::Value;
 use sextant_node::http_get;
+use sextant_testkit::cluster::Cluster;
+use sextant_testkit::{DEADLINE, eventually, eventually_ok, wait_until};
 
-use crate::cluster::{Cluster, SEXTANT, output, wait_until};
 use crate::panels;
 use crate::prometheus::{self, Prometheus};
 
-const TIMEOUT: Duration = Duration::from_secs(5);
-
 fn sextant(cluster: &Cluster, arguments: &[&str]) -> (bool, String) {
-    let mut command = Command::new(SEXTANT);
-    command.args(arguments).arg("--data").arg(cluster.data());
-    let (status, printed) = output(&mut command, Duration::from_secs(20));
+    let (status, printed) = cluster.run(arguments);
     assert!(matches!(status.code(), Some(0 | 1)), "{arguments:?}: {status}: {printed}");
     (status.success(), printed)
-}
-
-fn json(cluster: &Cluster, arguments: &[&str]) -> Value {
-    let (_, printed) = sextant(cluster, &[arguments, &["--output", "json"]].concat());
-    serde_json::from_str(&printed).unwrap_or_else(|error| panic!("{arguments:?}: {error}: {printed}"))
 }
 
 fn words(text: &str) -> impl Iterator<Item = &str> {
@@ -38,35 +27,31 @@ async fn a_healthy_cluster_has_every_metric_panel_and_list() {
     let client = cluster.connect().await;
     client.batch_execute("CREATE TABLE t (id int PRIMARY KEY, a int); INSERT INTO t SELECT n, n FROM generate_series(1, 2000) n").await.expect("filled");
     let up = || cluster.status()["volumes"][0]["pgs"][0]["up"].as_u64();
-    wait_until(Duration::from_secs(30), "all six copies are there", || up() == Some(6));
+    wait_until("all six copies are there", || up() == Some(6));
 
     let (healthy, printed) = sextant(&cluster, &["health", "--disk-free", "0"]);
     assert!(
         healthy && printed.starts_with("healthy: 3 metadata members, 6 storage nodes, 1 volume"),
         "{printed}"
     );
-    assert_eq!(json(&cluster, &["node", "list"]).as_array().map(Vec::len), Some(6));
-    assert_eq!(json(&cluster, &["instance", "list"])[0]["role"], "writer");
-    assert_eq!(json(&cluster, &["volume", "list"])[0]["name"], "main");
+    assert_eq!(cluster.json(&["node", "list"]).as_array().map(Vec::len), Some(6));
+    assert_eq!(cluster.json(&["instance", "list"])[0]["role"], "writer");
+    assert_eq!(cluster.json(&["volume", "list"])[0]["name"], "main");
     assert!(sextant(&cluster, &["volume", "show", "main"]).1.contains("6/6 copies, healthy"));
     assert!(sextant(&cluster, &["top"]).1.contains("main by engine-1"));
-    let events = || json(&cluster, &["events"]).to_string();
-    wait_until(TIMEOUT, "the engine is in the history", || events().contains("engine-1 at 127.0.0.1"));
+    let events = || cluster.json(&["events"]).to_string();
+    wait_until("the engine is in the history", || events().contains("engine-1 at 127.0.0.1"));
 
     // A copy reports its archive position only after it has first checked the archive.
     let segment = cluster.role("segment").remove(0).http.to_string();
-    let deadline = std::time::Instant::now() + TIMEOUT * 6;
-    while !http_get::metrics(&segment, TIMEOUT)
-        .await
-        .is_ok_and(|metrics| metrics.contains("archive_lag_seconds{"))
-    {
-        assert!(std::time::Instant::now() < deadline, "the history has not begun");
-        tokio::time::sleep(Duration::from_millis(100)).await;
-    }
+    eventually("the history has begun", async || {
+        http_get::metrics(&segment, DEADLINE).await.ok().filter(|all| all.contains("archive_lag_seconds{"))
+    })
+    .await;
 
     let mut shown = BTreeSet::new();
     for process in cluster.file().children {
-        let metrics = http_get::metrics(&process.http.to_string(), TIMEOUT).await.expect("metrics");
+        let metrics = http_get::metrics(&process.http.to_string(), DEADLINE).await.expect("metrics");
         prometheus::check_metrics(&process.name, &metrics);
         shown.extend(
             metrics
@@ -86,7 +71,7 @@ async fn a_healthy_cluster_has_every_metric_panel_and_list() {
 
     // Check the console's page and its data.
     let member = cluster.role("meta").remove(0).http.to_string();
-    let state = http_get::get_json(&member, "/console/state", TIMEOUT).await.expect("state");
+    let state = http_get::get_json(&member, "/console/state", DEADLINE).await.expect("state");
     let writer = state["writers"].as_object().and_then(|writers| writers.values().next()).expect("a writer");
     assert!(writer["sessions"].to_string().contains("generate_series(1, 2000)"), "{state:#}");
     assert_eq!(state["nodes"].as_object().map(serde_json::Map::len), Some(6), "{state:#}");
@@ -104,19 +89,18 @@ async fn panels_show_something(prometheus: &Prometheus, client: &tokio_postgres:
         .flat_map(|panel| panel.queries.into_iter().map(move |query| (panel.title.clone(), query)))
         .collect();
     assert!(queries.len() > 50, "{} queries", queries.len());
-    let deadline = Instant::now() + Duration::from_secs(30);
-    while !queries.is_empty() {
+    eventually_ok("every panel shows something", async || {
         client.batch_execute("UPDATE t SET a = a + 1 WHERE id < 100").await.expect("changed");
         let mut empty = Vec::new();
-        for (panel, query) in queries {
+        for (panel, query) in std::mem::take(&mut queries) {
             if prometheus.query(&query).await.is_empty() {
                 empty.push((panel, query));
             }
         }
         queries = empty;
-        assert!(Instant::now() < deadline, "nothing is shown by {queries:#?}");
-        tokio::time::sleep(Duration::from_millis(500)).await;
-    }
+        if queries.is_empty() { Ok(()) } else { Err(format!("nothing is shown by {queries:#?}")) }
+    })
+    .await;
 }
 
 /// A statement's log lines have the same ID in the engine, its storage driver and the storage nodes. The lines of its commit all
@@ -158,7 +142,7 @@ async fn a_statement_has_one_id_in_all_logs() {
     };
     let batch = word("WHERE id = 7", "batches=");
     // On a busy machine, a warning about a slow operation replaces the debug line.
-    wait_until(TIMEOUT, "the batch is in the logs of a quorum and of the engine", || {
+    wait_until("the batch is in the logs of a quorum and of the engine", || {
         having("segment", &batch, "log write") >= 4
             && having("engine", &batch, "log is durable") + having("engine", &batch, "slow log write") == 1
     });
@@ -170,7 +154,7 @@ async fn a_statement_has_one_id_in_all_logs() {
     };
     // Storage nodes may serve more pages than the engine read, because some pages are requested from two
     // nodes.
-    wait_until(TIMEOUT, "the pages are in the logs of both sides", || {
+    wait_until("the pages are in the logs of both sides", || {
         let asked = pages("engine", "read from storage");
         asked > 20 && pages("segment", "read of multiple pages") >= asked
     });

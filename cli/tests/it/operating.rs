@@ -1,22 +1,16 @@
 //! Tests checking whether storage nodes can be stopped, taking one out of service, and showing the settings of processes, while
 //! clients keep working.
 
-use std::process::Command;
-use std::time::Duration;
-
 use serde_json::Value;
+use sextant_testkit::cluster::Cluster;
+use sextant_testkit::{wait_gone, wait_until};
 
-use crate::cluster::{Cluster, SEXTANT, output, wait_gone, wait_until};
 use crate::faults::{create_bank, some, start_load, verify};
 use crate::replacing::{group, kill};
 
-const TIMEOUT: Duration = Duration::from_secs(60);
-
 /// Runs `sextant`. Returns whether it succeeded, and its JSON output or else its text.
 pub(crate) fn sextant(cluster: &Cluster, arguments: &[&str]) -> (bool, Result<Value, String>) {
-    let mut command = Command::new(SEXTANT);
-    command.args(arguments).args(["--output", "json", "--data"]).arg(cluster.data());
-    let (ended, printed) = output(&mut command, TIMEOUT);
+    let (ended, printed) = cluster.run(&[arguments, &["--output", "json"]].concat());
     // Skip the progress lines before the JSON.
     let value = printed.find(['{', '[']).and_then(|at| {
         serde_json::Deserializer::from_str(&printed[at..]).into_iter().next().and_then(Result::ok)
@@ -61,8 +55,8 @@ async fn a_node_is_taken_out_of_service_under_load() {
     let (ended, removed) = sextant(&cluster, &["node", "remove", &id]);
     assert!(ended && removed.as_ref().is_ok_and(|removed| removed["state"] == "removed"), "{removed:?}");
     wait_gone(process.pid.expect("runs"));
-    let mut again = crate::faults::start_node(&cluster, &process);
-    assert!(!again.ended(TIMEOUT).success());
+    let mut again = cluster.start_node(&process, &[]);
+    assert!(!again.ended().success());
     let log = std::fs::read_to_string(&process.log).expect("a log");
     assert!(log.contains("was removed from this cluster"), "{log}");
     let outcome = load.stop().await;
@@ -126,7 +120,7 @@ async fn processes_tell_their_settings_and_who_may_not_know_them_learns_nothing(
     let connections = find(&told, "connections_max");
     assert!(connections["value"].as_u64().is_some() && connections["source"] == "default", "{connections}");
     // No setting can differ from a configuration file, because these processes have none.
-    wait_until(TIMEOUT, "nothing differs", || sextant(&cluster, &["config", "diff"]).0);
+    wait_until("nothing differs", || sextant(&cluster, &["config", "diff"]).0);
     let (_, unknown) = sextant(&cluster, &["config", "get", "nobody"]);
     assert!(unknown.expect_err("no such process").contains("instance list"));
 }

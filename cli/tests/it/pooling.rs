@@ -1,19 +1,16 @@
 //! Tests transaction pooling in the router. With a pool of one connection, all clients share the same engine session.
 
-use std::time::Duration;
-
 use bytes::BytesMut;
 use postgres_protocol::message::frontend;
+use sextant_testkit::cluster::{Cluster, Volume};
+use sextant_testkit::{DEADLINE, eventually, wait_until};
 use tokio::io::{AsyncReadExt, AsyncWriteExt};
 use tokio::net::{TcpSocket, TcpStream};
 use tokio_postgres::{Client, NoTls};
 
 use crate::branches::connect;
-use crate::cluster::{Cluster, StandaloneProcess, wait_until};
 use crate::replicas::{run, text};
 use crate::routing::switch_over;
-
-const PATIENCE: Duration = Duration::from_secs(60);
 
 async fn state_of(client: &Client, statements: &str) -> String {
     let error = client.batch_execute(statements).await.expect_err(statements);
@@ -126,9 +123,9 @@ async fn clients_keep_their_own_state_and_see_none_of_another() {
 
 #[tokio::test(flavor = "multi_thread")]
 async fn a_pooled_client_lives_by_its_own_login() {
-    let mut cluster = Cluster::new();
-    cluster.start(&["--replicas", "1", "--pool-size", "2"]);
-    let port = cluster.port() + 10;
+    let mut volume = Volume::with_replicas(1, &[]);
+    volume.start_router(&["--proxy-protocol", "--pool-size", "2"]);
+    let port = volume.port() + 10;
     let login = async |who: &str| connect(&format!("host=127.0.0.1 port={port} dbname=postgres {who}")).await;
     let admin = login("user=postgres").await;
     let alter = |n| {
@@ -156,14 +153,14 @@ async fn a_pooled_client_lives_by_its_own_login() {
     };
     check().await;
     run(&admin, "alter role app connection limit 1").await;
-    switch_over(&cluster).await;
+    switch_over(&volume).await;
     check().await;
 
     // One client's idle timeout ends that client, and not the connection that it has used.
     let process = text(&peer, "set idle_session_timeout = 100; select pg_backend_pid()").await;
-    tokio::task::block_in_place(|| wait_until(PATIENCE, "the idle timeout", || peer.is_closed()));
+    tokio::task::block_in_place(|| wait_until("the idle timeout", || peer.is_closed()));
     assert_eq!(text(&early, "select pg_backend_pid()").await, process);
-    cluster.stop();
+    volume.stop();
 }
 
 /// Sends messages, and returns the response up to its ReadyForQuery.
@@ -179,27 +176,19 @@ async fn exchange(stream: &mut TcpStream, write: impl FnOnce(&mut BytesMut)) -> 
 
 #[tokio::test(flavor = "multi_thread")]
 async fn the_queue_is_bounded_and_the_unnamed_statement_is_kept() {
-    let mut cluster = Cluster::started();
-    let (port, address) =
-        (cluster.port() + 10, |offset: u16| format!("127.0.0.1:{}", cluster.port() + offset));
-    let options = format!(
-        "router --listen {} --listen-reader {} --http {} --pool-size 1 --pool-queue-max 1 --pool-wait-ms 3000",
-        address(10),
-        address(20),
-        address(30)
-    );
-    let words: Vec<String> = options.split(' ').map(str::to_owned).chain(cluster.meta_flags()).collect();
-    let router = StandaloneProcess::start(&words, &cluster.data().join("logs/pool.log"));
-    wait_until(PATIENCE, "the router listens", || std::net::TcpStream::connect(address(30)).is_ok());
+    let mut volume = Volume::started();
+    volume.start_router(&["--pool-size", "1", "--pool-queue-max", "1", "--pool-wait-ms", "3000"]);
+    let (port, address) = (volume.port() + 10, |offset: u16| format!("127.0.0.1:{}", volume.port() + offset));
     let url = format!("host=127.0.0.1 port={port} user=postgres");
     let (holder, first, second) = (connect(&url).await, connect(&url).await, connect(&url).await);
     let metric = async |series: &str| {
-        sextant_node::http_get::metric(&address(30), series, PATIENCE).await.expect("metrics")
+        sextant_node::http_get::metric(&address(30), series, DEADLINE).await.expect("metrics")
     };
     let queued = async || {
-        while metric("sextant_router_pool_waiting").await != Some(1.0) {
-            tokio::time::sleep(Duration::from_millis(10)).await;
-        }
+        eventually("a client is queued", async || {
+            metric("sextant_router_pool_waiting").await.filter(|waiting| *waiting == 1.0)
+        })
+        .await;
     };
     run(&holder, "begin").await;
     let overflow = async {
@@ -257,7 +246,7 @@ async fn the_queue_is_bounded_and_the_unnamed_statement_is_kept() {
         assert!(response.starts_with('2') && response.contains(*name), "{name}: {response:?}");
     }
     // A described statement delays no other request, and does not change its columns unnoticed.
-    let direct = cluster.connect().await;
+    let direct = volume.connect().await;
     run(&direct, "create table t (a int)").await;
     let described = exchange(&mut streams[0].1, |out| {
         frontend::parse("", "table t", [], out).expect("a message");
@@ -271,7 +260,7 @@ async fn the_queue_is_bounded_and_the_unnamed_statement_is_kept() {
         frontend::parse("other", "select 1", [], out).expect("a message");
         frontend::sync(out);
     });
-    assert!(tokio::time::timeout(PATIENCE, unrelated).await.expect("no wait for the lock").starts_with('1'));
+    assert!(tokio::time::timeout(DEADLINE, unrelated).await.expect("no wait for the lock").starts_with('1'));
     run(&direct, "commit").await;
     let bound =
         exchange(&mut streams[0].1, |out| out.extend_from_slice(b"B\0\0\0\x0c\0\0\0\0\0\0\0\0S\0\0\0\x04"));
@@ -292,6 +281,5 @@ async fn the_queue_is_bounded_and_the_unnamed_statement_is_kept() {
     assert_eq!(text(&one, "show session_replication_role").await, "replica");
     let forged = exchange(&mut streams[0].1, |out| out.extend_from_slice(b"r\0\0\0\x04")).await;
     assert!(forged.contains("08P01"), "{forged:?}");
-    router.stop();
-    cluster.stop();
+    volume.stop();
 }

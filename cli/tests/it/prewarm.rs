@@ -2,16 +2,16 @@
 
 use std::net::SocketAddr;
 use std::path::PathBuf;
-use std::process::Command;
-use std::time::{Duration, Instant, SystemTime};
+use std::time::{Duration, SystemTime};
 
 use sextant_node::http_get;
+use sextant_testkit::cluster::{Cluster, Process, Volume};
+use sextant_testkit::{DEADLINE, any_engine, connect_to, eventually, signal, wait_until};
 use tokio_postgres::Client;
 
-use crate::cluster::{Cluster, Process, SEXTANT, output, signal, wait_until};
-use crate::replicas::{any_engine, run, text, until};
+use crate::replicas::{run, text, until};
+use crate::routing::switch_over;
 
-const TIMEOUT: Duration = Duration::from_secs(60);
 /// Creates a table of about 20 MB, a tenth of the cache.
 const ROWS: &str = "create table t (id int primary key, a int, v text); \
                     insert into t select n, n % 7, repeat('x', 700) from generate_series(1, 25000) n";
@@ -20,7 +20,7 @@ const READ: &str = "select sum(a), sum(length(v)) from t";
 const SUM: &str = "74997";
 
 async fn metric(http: SocketAddr, name: &str) -> f64 {
-    let value = http_get::metric(&http.to_string(), name, TIMEOUT).await.expect("metrics");
+    let value = http_get::metric(&http.to_string(), name, DEADLINE).await.expect("metrics");
     value.unwrap_or_else(|| panic!("no {name}"))
 }
 
@@ -43,22 +43,17 @@ fn list(cluster: &Cluster) -> PathBuf {
 
 /// Waits until prewarming is complete, and returns how long it took.
 async fn warm(http: SocketAddr) -> f64 {
-    let began = Instant::now();
-    loop {
-        let seconds = metric(http, "sextant_cache_warm_seconds").await;
-        if seconds > 0.0 {
-            return seconds;
-        }
-        assert!(began.elapsed() < TIMEOUT, "it does not get warm");
-        tokio::time::sleep(Duration::from_millis(10)).await;
-    }
+    eventually("the cache is warm", async || {
+        Some(metric(http, "sextant_cache_warm_seconds").await).filter(|seconds| *seconds > 0.0)
+    })
+    .await
 }
 
 /// Kills the engine and waits for its successor to prewarm. Returns a client, the new process and the prewarm time.
 async fn again(cluster: &Cluster) -> (Client, Process, f64) {
     let pid = cluster.engine().pid.expect("it runs");
     signal(pid, libc::SIGKILL);
-    wait_until(TIMEOUT, "another one runs", || cluster.engine().pid.is_some_and(|new| new != pid));
+    wait_until("another one runs", || cluster.engine().pid.is_some_and(|new| new != pid));
     let (client, engine) = (cluster.connect().await, cluster.engine());
     let seconds = warm(engine.http).await;
     (client, engine, seconds)
@@ -73,7 +68,7 @@ async fn a_killed_engine_has_its_pages_again_and_starts_cold_without_a_good_list
     ratio(&client, engine.http).await;
     let before = ratio(&client, engine.http).await;
     let noted = || std::fs::metadata(list(&cluster)).and_then(|list| list.modified());
-    wait_until(TIMEOUT, "its pages are noted", || noted().is_ok_and(|at| at > loaded));
+    wait_until("its pages are noted", || noted().is_ok_and(|at| at > loaded));
 
     let (client, engine, seconds) = again(&cluster).await;
     let pages = metric(engine.http, "sextant_cache_warmed_pages_total").await;
@@ -98,6 +93,8 @@ async fn a_killed_engine_has_its_pages_again_and_starts_cold_without_a_good_list
     for (bytes, why) in bad {
         let noted = || std::fs::read(&engine.log).expect("a log").len();
         let printed = noted();
+        // A running engine could replace the list before it is killed.
+        signal(cluster.engine().pid.expect("it runs"), libc::SIGSTOP);
         std::fs::write(list(&cluster), bytes).expect("written");
         let (client, engine, _) = again(&cluster).await;
         let warmed = metric(engine.http, "sextant_cache_warmed_pages_total").await;
@@ -114,20 +111,16 @@ async fn a_killed_engine_has_its_pages_again_and_starts_cold_without_a_good_list
 
 #[tokio::test(flavor = "multi_thread")]
 async fn a_promoted_replica_keeps_its_pages() {
-    let mut cluster = Cluster::new();
-    cluster.start(&["--replicas", "1", "--no-restart"]);
-    let writer = cluster.connect().await;
+    let mut volume = Volume::with_replicas(1, &[]);
+    let writer = volume.connect().await;
     run(&writer, ROWS).await;
-    let engines = cluster.role("engine");
-    let replica = any_engine(cluster.port() + 1).await;
+    let engines = volume.engines();
+    let replica = any_engine(volume.port() + 1).await;
     until(&replica, READ, SUM).await;
     let before = ratio(&replica, engines[1].http).await;
 
-    let mut switch = Command::new(SEXTANT);
-    let (status, printed) =
-        output(switch.args(["instance", "switchover", "--data"]).arg(cluster.data()), TIMEOUT);
-    assert!(status.success(), "{printed}");
-    let client = crate::cluster::connect_to(cluster.port() + 1).await;
+    switch_over(&volume).await;
+    let client = connect_to(volume.port() + 1).await;
     let after = ratio(&client, engines[1].http).await;
     println!("result switchover: hits {before:.4} before, {after:.4} after");
     let kept = |engine: &Process| {
@@ -137,7 +130,7 @@ async fn a_promoted_replica_keeps_its_pages() {
     assert!(after >= 0.95 * before && kept(&engines[1]));
 
     // The old writer is now a replica with a warm cache. It takes over when the new writer is killed under load.
-    let follower = any_engine(cluster.port()).await;
+    let follower = any_engine(volume.port()).await;
     until(&follower, READ, SUM).await;
     let before = ratio(&follower, engines[0].http).await;
     let changes = tokio::spawn(async move {
@@ -146,12 +139,12 @@ async fn a_promoted_replica_keeps_its_pages() {
     tokio::time::sleep(Duration::from_secs(1)).await;
     signal(engines[1].pid.expect("it runs"), libc::SIGKILL);
     changes.await.expect("ends with its engine");
-    let client = cluster.connect().await;
+    let client = volume.connect().await;
     // The writer may die after sending its last log to storage but before sending it to the replica. The
     // replica then reloads its pages, so wait for prewarming.
     warm(engines[0].http).await;
     let after = ratio(&client, engines[0].http).await;
     println!("result killed writer: hits {before:.4} before, {after:.4} after; kept: {}", kept(&engines[0]));
     assert!(after >= 0.95 * before);
-    cluster.stop();
+    volume.stop();
 }

@@ -7,6 +7,7 @@ use std::time::Duration;
 
 use serde_json::Value;
 use sextant_node::http_get;
+use sextant_testkit::{require_tool, scratch_folder};
 use tempfile::TempDir;
 
 /// A Prometheus process, killed on drop.
@@ -19,7 +20,7 @@ pub(crate) struct Prometheus {
 impl Prometheus {
     /// Starts Prometheus for the cluster in `dir`. Prints a notice and returns `None` if it is not installed.
     pub(crate) fn start(dir: &Path) -> Option<Prometheus> {
-        let data = TempDir::with_prefix("sextant-prometheus-").expect("temporary folder");
+        let (program, data) = (require_tool("prometheus")?, scratch_folder());
         // Make alerts fire after their condition has held for one second.
         for name in ["prometheus.yml", "recording.yml", "alerts.yml"] {
             let text =
@@ -34,18 +35,12 @@ impl Prometheus {
             std::fs::write(data.path().join(name), text).expect("written");
         }
         let address = sextant_node::testing::reserve_address().to_string();
-        let mut command = Command::new("prometheus");
+        let mut command = Command::new(program);
         command.arg(format!("--web.listen-address={address}"));
         command.arg(format!("--config.file={}", data.path().join("prometheus.yml").display()));
         command.arg(format!("--storage.tsdb.path={}", data.path().join("series").display()));
         command.stdin(Stdio::null()).stdout(Stdio::null()).stderr(Stdio::null());
-        match command.spawn() {
-            Ok(process) => Some(Prometheus { process, address, _data: data }),
-            Err(_) => {
-                println!("skipped: prometheus is not installed (apt-get install prometheus)");
-                None
-            }
-        }
+        Some(Prometheus { process: command.spawn().expect("prometheus starts"), address, _data: data })
     }
 
     /// Returns the series that a query currently yields; none while Prometheus is starting.
@@ -74,11 +69,9 @@ impl Prometheus {
 
 /// Lints the metrics with promtool: names, units and missing help.
 pub(crate) fn check_metrics(process: &str, metrics: &str) {
-    let mut promtool = Command::new("promtool");
+    let Some(mut promtool) = require_tool("promtool").map(Command::new) else { return };
     promtool.args(["check", "metrics"]).stdin(Stdio::piped()).stdout(Stdio::piped()).stderr(Stdio::piped());
-    let Ok(mut promtool) = promtool.spawn() else {
-        return println!("skipped: promtool is not installed (apt-get install prometheus)");
-    };
+    let mut promtool = promtool.spawn().expect("promtool starts");
     promtool.stdin.take().expect("piped").write_all(metrics.as_bytes()).expect("read");
     let output = promtool.wait_with_output().expect("ends");
     let printed = String::from_utf8_lossy(&output.stderr);

@@ -2,9 +2,11 @@
 
 use std::net::SocketAddr;
 
+use sextant_testkit::any_engine;
+use sextant_testkit::cluster::Volume;
+
 use crate::cache_misses::metric_sum;
-use crate::cluster::Cluster;
-use crate::replicas::{any_engine, run, text, until};
+use crate::replicas::{run, text, until};
 
 /// Creates a table of about 2,000 leaf pages, four times the size of the cache.
 const ROWS: &str = "create table t (id int primary key, k int, n int, pad text); \
@@ -19,11 +21,10 @@ async fn excerpts(http: SocketAddr) -> f64 {
 
 #[tokio::test(flavor = "multi_thread")]
 async fn storage_filters_rows_while_they_change() {
-    let mut cluster = Cluster::new();
-    cluster.start(&["--replicas", "1", "--cache-bytes", "4194304"]);
-    let (writer, changer) = (cluster.connect().await, cluster.connect().await);
+    let mut volume = Volume::with_replicas(1, &["--cache-bytes", "4194304"]);
+    let (writer, changer) = (volume.connect().await, volume.connect().await);
     run(&writer, ROWS).await;
-    let replica = any_engine(cluster.port() + 1).await;
+    let replica = any_engine(volume.port() + 1).await;
     until(&replica, REPORT, ANSWER).await;
     // Each round swaps one row out of the query's result for another and transfers an amount between rows, so the result stays the
     // same.
@@ -42,12 +43,13 @@ async fn storage_filters_rows_while_they_change() {
         }
     };
     tokio::join!(changes, reports);
-    for engine in cluster.role("engine") {
+    for engine in volume.engines() {
         assert!(excerpts(engine.http).await > 2000.0);
     }
 
     run(&writer, "set sextant.storage_filters = off").await;
-    let before = excerpts(cluster.engine().http).await;
+    let before = excerpts(volume.engine().http).await;
     assert_eq!(text(&writer, REPORT).await, ANSWER);
-    assert_eq!(excerpts(cluster.engine().http).await, before);
+    assert_eq!(excerpts(volume.engine().http).await, before);
+    volume.stop();
 }

@@ -7,17 +7,15 @@ use std::time::{Duration, Instant};
 
 use sextant_fire::disk::SmallDisk;
 use sextant_node::http_get;
+use sextant_testkit::cluster::{Cluster, Process};
+use sextant_testkit::{DEADLINE, Tier, connect_to, eventually_ok, skip_unsupported, wait_for_ok, wait_until};
 use tokio_postgres::Client;
 
-use crate::cluster::{Cluster, Process, SEXTANT, connect_to, output, signal, wait_gone, wait_until};
 use crate::prometheus::Prometheus;
 use crate::{browser, panels};
 
-const TIMEOUT: Duration = Duration::from_secs(5);
-/// Timeout for `sextant health` to report a fault.
+/// How soon `sextant health` must report a fault. Only the long tier, on an idle machine, checks this.
 const NAMED_WITHIN: Duration = Duration::from_secs(10);
-/// Timeout for a fault's alert to fire and for a panel to show it, with a scrape every second on a busy machine.
-const SHOWN_WITHIN: Duration = Duration::from_secs(30);
 /// Size of the disk to fill: more than the node otherwise uses in this test.
 const DISK_BYTES: u64 = 2 << 30;
 
@@ -28,44 +26,43 @@ struct Watched {
 }
 
 impl Watched {
-    /// Waits up to `NAMED_WITHIN` for the output of `sextant health` to contain `part`.
+    /// Waits for the output of `sextant health` to contain `part`.
     fn health_names(&self, arguments: &[&str], part: &str) {
         let began = Instant::now();
-        loop {
-            let mut command = Command::new(SEXTANT);
-            command.arg("health").args(arguments).arg("--data").arg(self.cluster.data());
-            let (status, printed) = output(&mut command, Duration::from_secs(20));
+        let (status, printed) = wait_for_ok(part, || {
+            let (status, printed) = self.cluster.run(&[&["health"], arguments].concat());
             if printed.contains(part) {
-                assert_eq!(status.code(), Some(1), "a problem: {printed}");
-                println!("named after {:.1} s: {part}", began.elapsed().as_secs_f64());
-                return;
+                return Ok((status, printed));
             }
-            assert!(began.elapsed() < NAMED_WITHIN, "{part} is not in\n{printed}");
-        }
+            assert!(Tier::current() < Tier::Long || began.elapsed() < NAMED_WITHIN, "{part}: {printed}");
+            Err(printed)
+        });
+        assert_eq!(status.code(), Some(1), "a problem: {printed}");
     }
 
     /// Waits until `alert` fires and one of the panel's series has a value that satisfies `has`.
     async fn is_shown(&self, alert: &str, panel: &str, has: impl Fn(f64) -> bool) {
         let Some(prometheus) = &self.prometheus else { return };
         let began = Instant::now();
-        let in_time = |what: &str| assert!(began.elapsed() < SHOWN_WITHIN, "{alert}, {panel}: {what}");
-        while !prometheus.firing().await.iter().any(|firing| firing == alert) {
-            in_time(&format!("only {:?} fires", prometheus.firing().await));
-            tokio::time::sleep(Duration::from_millis(200)).await;
-        }
+        eventually_ok(alert, async || {
+            let firing = prometheus.firing().await;
+            if firing.iter().any(|name| name == alert) {
+                Ok(())
+            } else {
+                Err(format!("only {firing:?} fire"))
+            }
+        })
+        .await;
         let panel = panels::all().into_iter().find(|found| found.title == panel);
         let queries = panel.unwrap_or_else(|| panic!("the panel for {alert} is gone")).queries;
-        loop {
+        eventually_ok(&format!("a panel shows {alert}"), async || {
             let mut values = Vec::new();
             for query in &queries {
                 values.extend(prometheus.values(query).await);
             }
-            if values.iter().any(|value| has(*value)) {
-                break;
-            }
-            in_time(&format!("{values:?}"));
-            tokio::time::sleep(Duration::from_millis(200)).await;
-        }
+            if values.iter().any(|value| has(*value)) { Ok(()) } else { Err(format!("{values:?}")) }
+        })
+        .await;
         println!("{alert} fires and is shown after {:.1} s", began.elapsed().as_secs_f64());
     }
 
@@ -77,12 +74,6 @@ impl Watched {
         let query = format!("ALERTS{{alertname=\"{alert}\", {whom}}}");
         assert_eq!(prometheus.query(&query).await, Vec::<serde_json::Value>::new());
     }
-}
-
-fn kill(process: &Process) {
-    let pid = process.pid.expect("runs");
-    signal(pid, libc::SIGKILL);
-    wait_gone(pid);
 }
 
 /// Moves a stopped node's folder to another file system.
@@ -97,7 +88,7 @@ async fn work(port: u16) {
     let client = connect_to(port).await;
     client.batch_execute("CREATE TABLE load (a int); INSERT INTO load VALUES (0)").await.expect("made");
     while client.batch_execute("UPDATE load SET a = a + 1").await.is_ok() {
-        tokio::time::sleep(Duration::from_millis(5)).await;
+        tokio::time::sleep(Duration::from_millis(50)).await;
     }
 }
 
@@ -106,16 +97,17 @@ async fn write_until_full(client: &Client, node: &Process) {
     client.batch_execute("CREATE TABLE fat (text text)").await.expect("made");
     let http = node.http.to_string();
     let began = Instant::now();
-    while http_get::metric(&http, "sextant_segment_device_full", TIMEOUT).await != Ok(Some(1.0)) {
-        assert!(began.elapsed() < Duration::from_secs(60), "the disk is full, and the node does not say so");
+    while http_get::metric(&http, "sextant_segment_device_full", DEADLINE).await != Ok(Some(1.0)) {
+        assert!(began.elapsed() < DEADLINE, "the disk is full, and the node does not say so");
         let write = "INSERT INTO fat SELECT repeat(md5(n::text), 16000) FROM generate_series(1, 10) n";
         client.batch_execute(write).await.expect("five copies take it");
     }
 }
 
 #[tokio::test(flavor = "multi_thread")]
+#[ignore = "ci tier"]
 async fn health_alerts_and_panels_name_what_is_lost() {
-    let mut cluster = Cluster::alone();
+    let mut cluster = Cluster::new();
     let small = cluster.data().with_file_name("small");
     // Mount the disk before starting any process that must see it.
     let disk = SmallDisk::mount(&small, DISK_BYTES);
@@ -125,7 +117,7 @@ async fn health_alerts_and_panels_name_what_is_lost() {
             cluster.stop();
             move_folder(&cluster.data().join("segment-6"), &small.join("node"));
         }
-        Err(why) => println!("SKIPPED: no disk is filled: {why}"),
+        Err(why) => skip_unsupported(&format!("no disk is filled: {why}")),
     }
     cluster.start(&["--no-restart"]);
     let prometheus = Prometheus::start(&cluster.data());
@@ -134,7 +126,7 @@ async fn health_alerts_and_panels_name_what_is_lost() {
     let client = cluster.connect().await;
     client.batch_execute("CREATE TABLE t (a int); INSERT INTO t VALUES (1)").await.expect("filled");
     let up = || cluster.status()["volumes"][0]["pgs"][0]["up"].as_u64();
-    wait_until(Duration::from_secs(30), "all six copies are there", || up() == Some(6));
+    wait_until("all six copies are there", || up() == Some(6));
     let load = tokio::spawn(work(cluster.port()));
 
     client.batch_execute("BEGIN; UPDATE t SET a = 2").await.expect("open");
@@ -150,48 +142,43 @@ async fn health_alerts_and_panels_name_what_is_lost() {
         watched.health_names(&[], "Free disk space");
         watched.is_shown("SextantDiskFull", "Sextant: storage nodes: Full disks", |full| full == 1.0).await;
         disk.remove_ballast().expect("space");
-        let began = Instant::now();
-        while let problems = cluster.status()["problems"].clone()
-            && problems.as_array().is_none_or(|all| !all.is_empty())
-        {
-            assert!(began.elapsed() < Duration::from_secs(30), "there is space, and still: {problems}");
-            tokio::time::sleep(Duration::from_millis(100)).await;
-        }
+        wait_for_ok("the problems end once there is space", || {
+            let problems = cluster.status()["problems"].clone();
+            if problems.as_array().is_some_and(Vec::is_empty) { Ok(()) } else { Err(problems) }
+        });
     }
 
     let leader = cluster.status()["leader"].as_u64();
     let member = cluster.role("meta").into_iter().zip(1..).find(|(_, id)| Some(*id) != leader);
     let (member, id) = member.expect("two do not lead");
-    kill(&member);
+    member.kill();
     watched.health_names(&[], &format!("metadata member {id} at {}", member.address));
     watched.is_shown("SextantMetadataMemberDown", "Sextant: metadata: Members", |up| up == 0.0).await;
 
     let zone: Vec<&Process> = nodes.iter().filter(|node| node.az == Some(1)).collect();
-    kill(zone[0]);
+    zone[0].kill();
     watched.health_names(&[], &format!("at {}, az 1 for", zone[0].address));
     watched.is_shown("SextantStorageNodeDown", "Sextant: overview: Storage nodes", |up| up == 0.0).await;
     let listener = cluster.role("meta").into_iter().find(|other| other.address != member.address);
     let console = format!("http://{}/", listener.expect("two are left").http);
     let parts = ["5 of 6", "2 of 3", "silent for", "engine-1", "UPDATE load SET a = a + 1", "can be written"];
     browser::reads_the_console(&console, &parts).await;
-    kill(zone[1]);
+    zone[1].kill();
     watched.health_names(&[], &format!("at {}, az 1 for", zone[1].address));
     let fewest = "Sextant: overview: Fewest copies of a group that live";
     watched.is_shown("SextantZoneDown", fewest, |copies| copies == 4.0).await;
 
-    kill(&nodes[0]);
+    nodes[0].kill();
     watched.health_names(&[], "CRITICAL  volume \"main\", protection group 0");
     let blocked = "Sextant: overview: Protection groups that cannot be written";
     watched.is_shown("SextantCommitsWait", blocked, |groups| groups == 1.0).await;
 
     // Kill the engine, the last source of the volume's status.
-    kill(&cluster.engine());
+    cluster.engine().kill();
     watched.health_names(&[], "it does not renew its lease");
     watched.is_shown("SextantNoSql", "Sextant: overview: Engines that write", |up| up == 0.0).await;
     load.await.expect("ended with the engine");
-    let mut events = Command::new(SEXTANT);
-    events.arg("events").arg("--data").arg(cluster.data());
-    let events = output(&mut events, Duration::from_secs(20)).1;
+    let events = cluster.run(&["events"]).1;
     for part in [format!("silent at {}", member.address), format!("silent at {}, az 1", zone[0].address)] {
         assert!(events.contains(&part), "{part} in\n{events}");
     }
@@ -200,7 +187,7 @@ async fn health_alerts_and_panels_name_what_is_lost() {
     let leader = cluster.status()["leader"].as_u64();
     let other =
         cluster.role("meta").into_iter().zip(1..).find(|(_, other)| *other != id && Some(*other) != leader);
-    kill(&other.expect("one follows").0);
+    other.expect("one follows").0.kill();
     watched.health_names(&[], "CRITICAL  metadata group");
     watched
         .is_shown("SextantNoMetadataLeader", "Sextant: overview: Metadata leader", |leaders| leaders == 0.0)

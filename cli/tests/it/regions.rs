@@ -1,23 +1,18 @@
 //! Tests cross-region replication between two clusters: following, switchover and forced promotion.
 
 use std::path::Path;
-use std::process::Command;
-use std::time::{Duration, Instant};
+use std::time::Duration;
 
 use serde_json::Value;
+use sextant_testkit::cluster::Cluster;
+use sextant_testkit::{any_engine, connect_to, eventually_ok, signal, wait_until};
 use tokio_postgres::Client;
 
-use crate::cluster::{Cluster, SEXTANT, connect_to, output, signal, wait_until};
-use crate::replicas::{any_engine, run, text, until};
-
-const TIMEOUT: Duration = Duration::from_secs(90);
+use crate::replicas::{run, text, until};
 
 /// Runs `sextant region` on the cluster and returns its output.
 fn region(cluster: &Cluster, words: &[&str]) -> Result<String, String> {
-    let mut command = Command::new(SEXTANT);
-    command.arg("region").args(words).arg("--data").arg(cluster.data());
-    let (ended, printed) = output(&mut command, TIMEOUT);
-    if ended.success() { Ok(printed) } else { Err(printed) }
+    cluster.sextant(&[&["region"], words].concat())
 }
 
 /// Returns the `region status` entry of volume "main".
@@ -28,14 +23,14 @@ fn standing(cluster: &Cluster) -> Value {
 
 /// A cluster whose volume follows that of `first`.
 fn following(first: &Cluster) -> Cluster {
-    let mut second = first.beside();
+    let mut second = Cluster::new();
     second.start(&["--follow", first.data().to_str().expect("UTF-8")]);
     second
 }
 
 /// Waits until the cluster's `region status` entry contains `what`.
 fn until_says(cluster: &Cluster, what: &str) {
-    wait_until(TIMEOUT, what, || standing(cluster).to_string().contains(what));
+    wait_until(what, || standing(cluster).to_string().contains(what));
 }
 
 async fn count(client: &Client) -> String {
@@ -67,7 +62,7 @@ async fn regions_change_places_and_lose_nothing() {
 
     // Kill the primary's writer, so that its successor's LSNs jump. Do it twice, so that the jumps accumulate.
     for n in [2, 3] {
-        signal(first.engine().pid.expect("it runs"), libc::SIGKILL);
+        first.engine().kill();
         let writer = first.connect().await;
         run(&writer, &format!("insert into later values ({n}); update t set v = 'b' where id <= {n}")).await;
     }
@@ -75,7 +70,7 @@ async fn regions_change_places_and_lose_nothing() {
     until(&reader, "select count(*) from t where v = 'b'", "3").await;
 
     // Kill the follower's engine too.
-    signal(second.engine().pid.expect("it runs"), libc::SIGKILL);
+    second.engine().kill();
     run(&first.connect().await, "insert into later values (4)").await;
     let reader = any_engine(second.port()).await;
     until(&reader, "select sum(i) from later", "10").await;
@@ -102,6 +97,7 @@ async fn regions_change_places_and_lose_nothing() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
+#[ignore = "ci tier"]
 async fn a_region_is_lost_and_comes_back_as_a_follower() {
     let mut first = Cluster::started();
     let writer = first.connect().await;
@@ -147,14 +143,12 @@ async fn a_region_is_lost_and_comes_back_as_a_follower() {
     region(&first, &follow).expect("it may try");
     until_says(&first, "has gone another way");
     region(&first, &[&follow[..], &["--anew"]].concat()).expect("a new copy");
-    let mut seen = String::new();
-    let began = Instant::now();
-    while seen != "1003 504503" {
-        // The engine of the replaced volume may still answer briefly.
-        seen = count(&any_engine(first.port()).await).await;
-        assert!(began.elapsed() < TIMEOUT, "{seen}");
-        tokio::time::sleep(Duration::from_millis(100)).await;
-    }
+    // The engine of the replaced volume may still answer briefly.
+    eventually_ok("the new copy has the other region's rows", async || {
+        let seen = count(&any_engine(first.port()).await).await;
+        if seen == "1003 504503" { Ok(()) } else { Err(seen) }
+    })
+    .await;
     let volumes = first.status()["volumes"].to_string();
     assert!(volumes.contains("main.before-follow-"), "what was written there is kept: {volumes}");
     second.stop();
@@ -162,6 +156,7 @@ async fn a_region_is_lost_and_comes_back_as_a_follower() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
+#[ignore = "long tier"]
 async fn a_follower_that_was_away_catches_up_from_the_archive() {
     let mut first = Cluster::started();
     let writer = first.connect().await;
@@ -199,10 +194,11 @@ fn share_certificates(from: &Path, to: &Path) {
 /// The engines of both regions use certificates from the same CA and the same token. The test uses a separate volume, because
 /// `sextant dev` gives its own engines no token.
 #[tokio::test(flavor = "multi_thread")]
+#[ignore = "ci tier"]
 async fn regions_with_certificates_and_a_token_change_places() {
     let mut first = Cluster::new();
     first.start(&["--tls"]);
-    let mut second = first.beside();
+    let mut second = Cluster::new();
     // Initialize the folder as a cluster before copying in the other cluster's certificates.
     second.start(&["--tls"]);
     second.stop();
@@ -234,7 +230,7 @@ async fn regions_with_certificates_and_a_token_change_places() {
     run(&writer, "insert into t values (1001)").await;
     until(&reader, "select max(id) from t", "1001").await;
 
-    wait_until(TIMEOUT, "it is close behind", || {
+    wait_until("it is close behind", || {
         region(&second, &["status"]).is_ok_and(|printed| printed.contains("follows"))
     });
     println!("{}", region(&second, &["switchover", "shop"]).expect("changed places"));

@@ -2,17 +2,16 @@
 
 use std::net::SocketAddr;
 use std::process::Command;
-use std::time::Duration;
 
 use sextant_node::net::{self, FrameReader};
 use sextant_redo::wire::{Epochs, PeerKind, Reply, Request, SegmentError};
 use sextant_redo::{ClusterId, Lsn, MembershipEpoch, NodeId, PgId, SegmentId, VolumeEpoch, VolumeId, frame};
+use sextant_testkit::cluster::{Cluster, Process, StandaloneProcess};
+use sextant_testkit::{DEADLINE, output, signal, wait_gone, wait_until};
 use tokio::io::AsyncWriteExt;
 
-use crate::cluster::{Cluster, Process, SEXTANT, StandaloneProcess, output, signal, wait_gone, wait_until};
-use crate::faults::{create_bank, some, start_load, start_node, verify};
-
-const TIMEOUT: Duration = Duration::from_secs(60);
+use crate::cluster::SEXTANT;
+use crate::faults::{create_bank, some, start_load, verify};
 
 /// The first protection group as `sextant status` shows it.
 pub(crate) fn group(cluster: &Cluster) -> serde_json::Value {
@@ -37,9 +36,7 @@ pub(crate) fn process(cluster: &Cluster, node: u64) -> Process {
 
 pub(crate) fn kill(cluster: &Cluster, node: u64) -> Process {
     let process = process(cluster, node);
-    let pid = process.pid.expect("runs");
-    signal(pid, libc::SIGKILL);
-    wait_gone(pid);
+    process.kill();
     process
 }
 
@@ -50,9 +47,7 @@ fn replace_after(cluster: &Cluster, seconds: u64) -> Vec<StandaloneProcess> {
     let peers = members.iter().flat_map(|m| ["--peer".into(), format!("{}={}", id(m), m.address)]);
     let peers: Vec<String> = peers.collect();
     let anew = |member: &Process| {
-        let pid = member.pid.expect("runs");
-        signal(pid, libc::SIGKILL);
-        wait_gone(pid);
+        member.kill();
         let (listen, http) = (member.address.to_string(), member.http.to_string());
         let own = ["meta", "--id", &id(member), "--listen", &listen, "--http", &http, "--data"];
         let after = seconds.to_string();
@@ -79,7 +74,7 @@ fn try_segment(
     let mut command = Command::new(SEXTANT);
     command.args(["segment", verb, "--volume", &volume, "--pg", "0", "--node", &node.to_string()]);
     command.args(["--output", "json"]).args(options).arg("--data").arg(cluster.data());
-    let (ended, printed) = output(&mut command, TIMEOUT);
+    let (ended, printed) = output(&mut command);
     if !ended.success() {
         return Err(printed);
     }
@@ -94,7 +89,7 @@ async fn ask_log(cluster: &Cluster, node: u64, membership: u64) -> Reply {
     let id = u128::from_str_radix(&text(&status["cluster"]), 16).expect("an id");
     let volume = &status["volumes"][0];
     let process = process(cluster, node);
-    let (read, mut write) = net::connect(process.address, TIMEOUT).await.expect("listens").into_split();
+    let (read, mut write) = net::connect(process.address, DEADLINE).await.expect("listens").into_split();
     let mut read = FrameReader::new(read);
     let hello = Request::Hello { cluster: ClusterId(id), node: NodeId(node), peer: PeerKind::Storage };
     let epochs = Epochs {
@@ -144,7 +139,7 @@ async fn a_node_lost_for_good_is_replaced_under_load_and_then_others_may_go() {
     let now = members(&cluster);
     assert_eq!(now[..5], before[..5]);
     assert_eq!(Some(now[5]), done["new"].as_u64());
-    wait_until(TIMEOUT, "all six copies answer", || group(&cluster)["up"] == 6);
+    wait_until("all six copies answer", || group(&cluster)["up"] == 6);
 
     // Kill two other copies, so that the write quorum of four needs the new copy.
     kill(&cluster, now[0]);
@@ -152,7 +147,7 @@ async fn a_node_lost_for_good_is_replaced_under_load_and_then_others_may_go() {
     some(&load).await;
 
     // The old node returns as a non-member: it receives nothing, and requests under its old membership epoch are refused.
-    let returned: StandaloneProcess = start_node(&cluster, &lost_process);
+    let returned: StandaloneProcess = cluster.start_node(&lost_process, &[]);
     some(&load).await;
     assert!(!members(&cluster).contains(&lost));
     let refused = ask_log(&cluster, now[5], 1).await;
@@ -168,6 +163,7 @@ async fn a_node_lost_for_good_is_replaced_under_load_and_then_others_may_go() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
+#[ignore = "ci tier"]
 async fn a_node_lost_for_good_is_replaced_with_nobodys_help() {
     let mut cluster = Cluster::new();
     cluster.start(&["--no-restart", "--nodes-per-az", "3"]);
@@ -179,11 +175,11 @@ async fn a_node_lost_for_good_is_replaced_with_nobodys_help() {
     let lost = before[5];
     kill(&cluster, lost);
     let ended = || group(&cluster)["membership"].as_u64() == Some(3);
-    wait_until(TIMEOUT, "the silent node has a successor", ended);
+    wait_until("the silent node has a successor", ended);
     let now = members(&cluster);
     assert_eq!(now[..5], before[..5]);
     assert!(now.len() == 6 && !before.contains(&now[5]), "{now:?}");
-    wait_until(TIMEOUT, "all six copies answer", || group(&cluster)["up"] == 6);
+    wait_until("all six copies answer", || group(&cluster)["up"] == 6);
 
     // Kill two other copies, so that the write quorum of four needs the new copy.
     kill(&cluster, now[0]);
@@ -208,10 +204,10 @@ async fn a_replaced_node_returns_while_the_same_engine_writes() {
     // The spare node can be chosen as a replacement again once it has deleted its old copy and the writer has
     // confirmed the membership.
     let plan = || try_segment(&cluster, "replace", new, &["--dry-run"]);
-    wait_until(TIMEOUT, "the old node may return", || plan().is_ok_and(|plan| plan["new"] == old));
+    wait_until("the old node may return", || plan().is_ok_and(|plan| plan["new"] == old));
     let done = segment(&cluster, "replace", new, &[]);
     assert_eq!((done["state"].as_str(), members(&cluster)[5]), (Some("finished"), old));
-    wait_until(TIMEOUT, "all six copies answer", || group(&cluster)["up"] == 6);
+    wait_until("all six copies answer", || group(&cluster)["up"] == 6);
     client.batch_execute("INSERT INTO t VALUES (1)").await.expect("a commit");
     assert_eq!(epoch(&cluster), opened, "by the same writer");
     cluster.stop();

@@ -2,36 +2,22 @@
 
 use std::io::{Read, Write};
 use std::net::TcpStream;
-use std::time::{Duration, Instant};
+use std::time::Instant;
 
 use bytes::BytesMut;
 use postgres_protocol::IsNull;
 use postgres_protocol::message::frontend;
-use sextant_fire::bank::connect_to_engine;
+use sextant_testkit::cluster::Volume;
+use sextant_testkit::{DEADLINE, any_engine, by_tier, eventually, eventually_ok, signal};
 use tokio_postgres::Client;
-
-use crate::cluster::{Cluster, signal};
-
-/// Timeout on a busy machine for a commit to reach a replica, or for a new writer to take over.
-const TIMEOUT: Duration = Duration::from_secs(30);
-
-/// A connection to the engine at `port`, writer or replica.
-pub(crate) async fn any_engine(port: u16) -> Client {
-    let client = connect_to_engine(port, TIMEOUT).await;
-    client.unwrap_or_else(|| panic!("no SQL at port {port} after {TIMEOUT:?}"))
-}
 
 /// Repeats `query` until it returns `expected`.
 pub(crate) async fn until(client: &Client, query: &str, expected: &str) {
-    let deadline = Instant::now() + TIMEOUT;
-    loop {
+    eventually_ok(&format!("{query} returns {expected}"), async || {
         let answer = text(client, query).await;
-        if answer == expected {
-            return;
-        }
-        assert!(Instant::now() < deadline, "{query}: {answer:?}, not {expected}");
-        tokio::time::sleep(Duration::from_millis(5)).await;
-    }
+        if answer == expected { Ok(()) } else { Err(answer) }
+    })
+    .await;
 }
 
 /// The first value of the first row, or the SQLSTATE.
@@ -53,11 +39,10 @@ pub(crate) async fn run(client: &Client, statements: &str) {
 
 #[tokio::test(flavor = "multi_thread")]
 async fn replicas_follow_the_writer_and_outlive_it() {
-    let mut cluster = Cluster::new();
-    cluster.start(&["--replicas", "2", "--no-restart"]);
-    let writer = cluster.connect().await;
+    let mut volume = Volume::with_replicas(2, &[]);
+    let writer = volume.connect().await;
     run(&writer, "create table t (id int primary key, v text); insert into t select n, 'a' from generate_series(1, 5000) n").await;
-    let (one, two) = (any_engine(cluster.port() + 1).await, any_engine(cluster.port() + 2).await);
+    let (one, two) = (any_engine(volume.port() + 1).await, any_engine(volume.port() + 2).await);
     for replica in [&one, &two] {
         until(replica, "select count(*) from t", "5000").await;
         for (query, answer) in [
@@ -95,51 +80,48 @@ async fn replicas_follow_the_writer_and_outlive_it() {
     until(&one, "select count(*) from t", "4501").await;
 
     // Kill the writer. One replica takes over, and the other follows the new writer without losing its session.
-    let engine = cluster.engine();
+    let engine = volume.engine();
     signal(engine.pid.expect("it runs"), libc::SIGKILL);
     let killed = Instant::now();
-    let (ports, mut taken) = ([cluster.port() + 1, cluster.port() + 2], None);
-    while taken.is_none() {
-        assert!(killed.elapsed() < TIMEOUT, "nobody took over");
+    let ports = [volume.port() + 1, volume.port() + 2];
+    let (port, next) = eventually("a replica takes over", async || {
         for port in ports {
             let client = any_engine(port).await;
             if client.batch_execute("insert into later values (8)").await.is_ok() {
-                taken = Some((port, client));
-                break;
+                return Some((port, client));
             }
         }
-    }
-    let (port, next) = taken.expect("one did");
+        None
+    })
+    .await;
     println!("a replica was the writer {} ms after the kill", killed.elapsed().as_millis());
     let other = if port == ports[0] { &two } else { &one };
     until(other, "select sum(i) from later", "15").await;
     run(&next, "update later set i = 20 where i = 8").await;
     until(other, "select sum(i) from later", "27").await;
-    cluster.stop();
+    volume.stop();
 }
 
 #[tokio::test(flavor = "multi_thread")]
 async fn a_parallel_scan_on_a_replica_sees_rows_added_after_the_first_one() {
-    let mut cluster = Cluster::new();
-    cluster.start(&["--replicas", "1"]);
-    let writer = cluster.connect().await;
+    let mut volume = Volume::with_replicas(1, &[]);
+    let writer = volume.connect().await;
     run(&writer, "create table t as select n from generate_series(1, 600) n").await;
-    let replica = any_engine(cluster.port() + 1).await;
+    let replica = any_engine(volume.port() + 1).await;
     run(&replica, "set sextant.debug_parallel = force; set sextant.read_consistency = global").await;
     assert_eq!(text(&replica, "select count(*) from t").await, "600");
     run(&writer, "insert into t select generate_series(1, 2000)").await;
     assert_eq!(text(&replica, "select count(*) from t").await, "2600");
-    cluster.stop();
+    volume.stop();
 }
 
 #[tokio::test(flavor = "multi_thread")]
 async fn a_table_that_is_rewritten_after_a_snapshot_never_looks_empty() {
-    let mut cluster = Cluster::new();
-    cluster.start(&["--replicas", "1"]);
-    let writer = cluster.connect().await;
+    let mut volume = Volume::with_replicas(1, &[]);
+    let writer = volume.connect().await;
     run(&writer, "create table t as select generate_series(1, 2) a").await;
     run(&writer, "create function counted() returns bigint language plpgsql stable as 'begin return (select count(*) from t); end'").await;
-    let port = cluster.port() + 1;
+    let port = volume.port() + 1;
     let (leader, worker, cursor, observer) =
         (any_engine(port).await, any_engine(port).await, any_engine(port).await, any_engine(port).await);
     until(&observer, "select counted()", "2").await;
@@ -155,15 +137,14 @@ async fn a_table_that_is_rewritten_after_a_snapshot_never_looks_empty() {
     assert_eq!(text(&cursor, "fetch c").await, "40001");
     assert_eq!(text(&leader, "select count(*) from t").await, "2");
     assert_eq!(text(&observer, "select counted()").await, "2");
-    cluster.stop();
+    volume.stop();
 }
 
 #[tokio::test(flavor = "multi_thread")]
 async fn a_function_with_an_older_snapshot_refuses_a_restructured_table() {
-    let mut cluster = Cluster::new();
-    cluster.start(&["--replicas", "1"]);
-    let writer = cluster.connect().await;
-    let (reader, observer) = (any_engine(cluster.port() + 1).await, any_engine(cluster.port() + 1).await);
+    let mut volume = Volume::with_replicas(1, &[]);
+    let writer = volume.connect().await;
+    let (reader, observer) = (any_engine(volume.port() + 1).await, any_engine(volume.port() + 1).await);
     let function = "create table step as select 0 n;
         create function total() returns bigint language plpgsql stable as 'begin return (select sum(v) from t where v > 10); end'";
     run(&writer, function).await;
@@ -193,19 +174,18 @@ async fn a_function_with_an_older_snapshot_refuses_a_restructured_table() {
         assert_eq!(text(&reader, "fetch c").await, expected, "{change}");
         run(&reader, "rollback").await;
     }
-    cluster.stop();
+    volume.stop();
 }
 
 #[tokio::test(flavor = "multi_thread")]
 async fn an_unprepared_query_on_a_replica_survives_a_migration() {
-    let mut cluster = Cluster::new();
-    cluster.start(&["--replicas", "1"]);
-    let writer = cluster.connect().await;
+    let mut volume = Volume::with_replicas(1, &[]);
+    let writer = volume.connect().await;
     run(&writer, "create table t as select 1 as id").await;
-    let replica = any_engine(cluster.port() + 1).await;
+    let replica = any_engine(volume.port() + 1).await;
     until(&replica, "select count(*) from t", "1").await;
     let migration = tokio::spawn(async move {
-        for statement in ["alter table t add z int", "alter table t drop z"].repeat(60) {
+        for statement in ["alter table t add z int", "alter table t drop z"].repeat(by_tier(30, 60, 60)) {
             run(&writer, statement).await;
         }
     });
@@ -215,7 +195,7 @@ async fn an_unprepared_query_on_a_replica_survives_a_migration() {
         }
     }
     migration.await.expect("migrated");
-    cluster.stop();
+    volume.stop();
 }
 
 /// Binds a statement without parameters to the unnamed portal and executes it.
@@ -228,12 +208,11 @@ fn bind_and_execute(statement: &str, out: &mut BytesMut) {
 
 #[tokio::test(flavor = "multi_thread")]
 async fn an_unnamed_statement_on_a_replica_uses_the_search_path_of_its_bind() {
-    let mut cluster = Cluster::new();
-    cluster.start(&["--replicas", "1"]);
+    let mut volume = Volume::with_replicas(1, &[]);
     let tables = "create schema a; create table a.t as select 'former path' as x; \
                   create schema b; create table b.t as select 'current path' as x";
-    run(&cluster.connect().await, tables).await;
-    until(&any_engine(cluster.port() + 1).await, "table b.t", "current path").await;
+    run(&volume.connect().await, tables).await;
+    until(&any_engine(volume.port() + 1).await, "table b.t", "current path").await;
 
     let mut messages = BytesMut::new();
     frontend::startup_message([("user", "postgres"), ("search_path", "a")], &mut messages).expect("encoded");
@@ -245,12 +224,12 @@ async fn an_unnamed_statement_on_a_replica_uses_the_search_path_of_its_bind() {
     bind_and_execute("", &mut messages);
     frontend::terminate(&mut messages);
 
-    let mut stream = TcpStream::connect(("127.0.0.1", cluster.port() + 1)).expect("the port is open");
-    stream.set_read_timeout(Some(TIMEOUT)).expect("option");
+    let mut stream = TcpStream::connect(("127.0.0.1", volume.port() + 1)).expect("the port is open");
+    stream.set_read_timeout(Some(DEADLINE)).expect("option");
     stream.write_all(&messages).expect("sent");
     let mut answer = Vec::new();
     stream.read_to_end(&mut answer).expect("the replica answers and closes");
     let answer = String::from_utf8_lossy(&answer);
     assert!(answer.contains("current path"), "{answer:?}");
-    cluster.stop();
+    volume.stop();
 }

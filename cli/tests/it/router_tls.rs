@@ -1,20 +1,16 @@
 //! Tests the router's termination of TLS, and its one port for all volumes.
 
 use std::path::{Path, PathBuf};
-use std::process::Command;
-use std::time::Duration;
 
 use sextant_client::{Connection, ConnectionMode, ConnectionOptions};
+use sextant_testkit::cluster::{Cluster, StandaloneProcess};
+use sextant_testkit::{by_tier, installed, output, signal, tool_command, wait_gone, wait_until};
 
-use crate::clients::installed;
-use crate::cluster::{Cluster, StandaloneProcess, output, signal, wait_until};
 use crate::routing::{sextant, switch_over};
 
-const PATIENCE: Duration = Duration::from_secs(60);
-
-/// The number of switchovers, of which every other one is followed by a kill. `.ci/long` sets SEXTANT_FAILOVERS to more.
+/// The number of switchovers, of which every other one is followed by a kill. SEXTANT_FAILOVERS overrides it.
 fn failovers() -> usize {
-    std::env::var("SEXTANT_FAILOVERS").map_or(2, |count| count.parse().expect("a number"))
+    std::env::var("SEXTANT_FAILOVERS").map_or(by_tier(2, 2, 100), |count| count.parse().expect("a number"))
 }
 
 async fn open(options: &str) -> Result<Connection, String> {
@@ -25,7 +21,7 @@ async fn open(options: &str) -> Result<Connection, String> {
 }
 
 fn psql(options: &str, statement: &str) -> String {
-    let mut psql = Command::new("psql");
+    let mut psql = tool_command("psql");
     psql.args([
         "-XAtqw",
         "-d",
@@ -33,7 +29,7 @@ fn psql(options: &str, statement: &str) -> String {
         "-c",
         statement,
     ]);
-    output(&mut psql, PATIENCE).1.trim().to_owned()
+    output(&mut psql).1.trim().to_owned()
 }
 
 /// Writes a self-signed certificate with its key, and returns the flags that name them.
@@ -83,7 +79,7 @@ async fn encrypted_sessions_outlive_failovers_with_their_identities() {
         switch_over(&cluster).await;
         if n % 2 == 1 {
             let mut writer = None;
-            wait_until(PATIENCE, "a writer and a standby", || {
+            wait_until("a writer and a standby", || {
                 let list: Vec<serde_json::Value> =
                     serde_json::from_str(&sextant(&cluster, &["instance", "list", "--output", "json"]))
                         .expect("JSON");
@@ -101,7 +97,7 @@ async fn encrypted_sessions_outlive_failovers_with_their_identities() {
                 cluster.role("engine").into_iter().find(|engine| writer == Some(engine.name.clone().into()));
             let pid = writer.and_then(|writer| writer.pid).expect("a process");
             signal(pid, libc::SIGKILL);
-            crate::cluster::wait_gone(pid);
+            wait_gone(pid);
         }
         for (session, user) in sessions.iter_mut().zip(&users) {
             assert_eq!(
@@ -147,7 +143,7 @@ async fn one_port_serves_all_volumes_and_refuses_with_reasons() {
             &identity[1],
         ]);
         let (engine, port) = cluster.engine_for(name, name, nth, &flags);
-        wait_until(PATIENCE, name, || {
+        wait_until(name, || {
             psql(&format!("port={port}"), &format!("update origin set volume = '{name}' returning volume"))
                 == name
         });
@@ -165,7 +161,7 @@ async fn one_port_serves_all_volumes_and_refuses_with_reasons() {
         flags.chain(["--ssl-engine-ca-file".to_owned(), trusted.display().to_string()]).collect();
     let _router = StandaloneProcess::start(&flags, &folder.join("logs/router.log"));
     let volume = |options: &str| psql(&format!("port={port} {options}"), "select volume from origin");
-    wait_until(PATIENCE, "the router", || volume("sslmode=disable dbname=postgres--main") == "main");
+    wait_until("the router", || volume("sslmode=disable dbname=postgres--main") == "main");
     let verified = format!("sslmode=verify-full sslrootcert={}", of_router[1]);
     let ann = "user=ann password=pencil sslmode=require";
     let expect = |cases: &[(&str, &str)]| {
@@ -192,7 +188,7 @@ async fn one_port_serves_all_volumes_and_refuses_with_reasons() {
         (&format!("port={} options='-c sextant.volume=same'", cluster.port()), "serves volume \"main\""),
     ]);
     std::fs::copy(&of_engine[1], &trusted).expect("a copy");
-    wait_until(PATIENCE, "the reload", || volume("host=other.db.test sslmode=require") == "other");
+    wait_until("the reload", || volume("host=other.db.test sslmode=require") == "other");
     expect(&[
         (&format!("host=other.db.test {ann}"), "other"),
         (&format!("host=other.db.test {ann} channel_binding=require"), "channel binding is required"),

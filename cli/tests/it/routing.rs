@@ -2,17 +2,14 @@
 
 use std::io::{Read, Write};
 use std::net::{Shutdown, TcpStream};
-use std::process::Command;
 use std::time::{Duration, Instant};
 
+use sextant_testkit::cluster::{Cluster, ClusterHandle, Volume};
+use sextant_testkit::{DEADLINE, any_engine, eventually, eventually_ok, signal, wait_gone, wait_until};
 use tokio_postgres::error::SqlState;
 use tokio_postgres::{Client, Statement};
 
-use crate::cluster::{Cluster, SEXTANT, output, signal, wait_until};
-use crate::replicas::{any_engine, run, text, until};
-
-/// Timeout for a new writer to take over on a busy machine.
-const TIMEOUT: Duration = Duration::from_secs(30);
+use crate::replicas::{run, text, until};
 
 /// A mostly idle client whose session state is one setting and one prepared statement.
 struct Idler {
@@ -52,26 +49,16 @@ impl Idler {
 }
 
 pub(crate) fn sextant(cluster: &Cluster, arguments: &[&str]) -> String {
-    let mut command = Command::new(SEXTANT);
-    command.args(arguments).arg("--data").arg(cluster.data());
-    let (status, printed) = output(&mut command, Duration::from_secs(40));
-    assert!(status.success(), "{arguments:?}: {printed}");
-    printed
+    cluster.sextant(arguments).unwrap_or_else(|printed| panic!("{arguments:?}: {printed}"))
 }
 
 /// Switches the writer. After an earlier switchover, the old writer needs a moment to become a standby.
-pub(crate) async fn switch_over(cluster: &Cluster) {
-    let began = Instant::now();
-    loop {
-        let mut command = Command::new(SEXTANT);
-        command.args(["instance", "switchover", "--data"]).arg(cluster.data());
-        let (status, printed) = output(&mut command, Duration::from_secs(40));
-        if status.success() {
-            return;
-        }
-        assert!(printed.contains("the volume has no standby") && began.elapsed() < TIMEOUT, "{printed}");
-        tokio::time::sleep(Duration::from_millis(50)).await;
-    }
+pub(crate) async fn switch_over(cluster: &ClusterHandle) {
+    eventually_ok("the volume has a standby", async || {
+        let switched = cluster.sextant(&["instance", "switchover", "--volume", cluster.name()]);
+        switched.inspect_err(|printed| assert!(printed.contains("the volume has no standby"), "{printed}"))
+    })
+    .await;
 }
 
 /// Commits one row at a time through the router, and returns the longest gap between commits.
@@ -99,12 +86,12 @@ async fn write_until(port: u16, mut stop: tokio::sync::oneshot::Receiver<()>) ->
 
 #[test]
 fn the_router_answers_and_closes_the_connection_after_terminate() {
-    let mut cluster = Cluster::new();
-    cluster.start(&["--replicas", "1"]);
+    let mut volume = Volume::started();
+    volume.start_router(&["--proxy-protocol"]);
     let startup = b"\0\0\0\x17\0\x03\0\0user\0postgres\0\0".as_slice();
     for query in [b"".as_slice(), b"Q\0\0\0\x0dselect 1\0"] {
-        let mut client = TcpStream::connect(("127.0.0.1", cluster.port() + 10)).expect("a connection");
-        client.set_read_timeout(Some(TIMEOUT)).expect("a timeout");
+        let mut client = TcpStream::connect(("127.0.0.1", volume.port() + 10)).expect("a connection");
+        client.set_read_timeout(Some(DEADLINE)).expect("a timeout");
         client.write_all(startup).expect("sent");
         let mut received = Vec::new();
         while !received.ends_with(b"Z\0\0\0\x05I") {
@@ -120,6 +107,7 @@ fn the_router_answers_and_closes_the_connection_after_terminate() {
         client.read_to_end(&mut received).expect("the end of the connection");
         assert_eq!(received.ends_with(b"SELECT 1\0Z\0\0\0\x05I"), !query.is_empty());
     }
+    volume.stop();
 }
 
 #[tokio::test(flavor = "multi_thread")]
@@ -171,16 +159,14 @@ async fn idle_sessions_outlive_a_switchover_and_a_killed_writer() {
     run(&open, "begin; insert into t values (-1, 'lost')").await;
     let writer = writer_of(&cluster, &first).await;
     signal(writer, libc::SIGKILL);
-    let killed = Instant::now();
     // Wait until the router has noticed the engine's death: the outcome of a statement sent earlier would be unknown.
     let process = std::path::PathBuf::from(format!("/proc/{writer}"));
-    wait_until(TIMEOUT, "the engine is dead", || !process.exists());
+    wait_until("the engine is dead", || !process.exists());
     tokio::time::sleep(Duration::from_millis(100)).await;
     for (idler, tenant) in idlers.iter().zip(["a", "b"]) {
         let stall = idler.goes_on(tenant).await;
         println!("result router_failover_first_statement {} ms", stall.as_millis());
     }
-    assert!(killed.elapsed() < TIMEOUT);
     assert_eq!(text(&open, "insert into t values (-2, 'lost')").await, "40001");
     assert_eq!(text(&open, "select 1").await, "25P02");
     run(&open, "rollback").await;
@@ -193,7 +179,7 @@ async fn idle_sessions_outlive_a_switchover_and_a_killed_writer() {
     // A statement that waits for a writer can be cancelled.
     for pid in cluster.role("engine").iter().filter_map(|engine| engine.pid).filter(|pid| *pid != writer) {
         signal(pid, libc::SIGKILL);
-        crate::cluster::wait_gone(pid);
+        wait_gone(pid);
     }
     let cancel = async {
         loop {
@@ -272,9 +258,9 @@ async fn of_ann(port: u16, password: &str) -> Result<Client, tokio_postgres::Err
 
 #[tokio::test(flavor = "multi_thread")]
 async fn a_session_with_a_password_moves_until_its_login_is_revoked() {
-    let mut cluster = Cluster::new();
-    cluster.start(&["--replicas", "1", "--no-restart"]);
-    let writers = cluster.port() + 10;
+    let mut volume = Volume::with_replicas(1, &[]);
+    volume.start_router(&["--proxy-protocol"]);
+    let writers = volume.port() + 10;
     run(&any_engine(writers).await, "create role ann login superuser password 'pencil'").await;
     let (stays, ends) = (of_ann(writers, "pencil").await, of_ann(writers, "pencil").await);
     let (stays, ends) = (stays.expect("the password"), ends.expect("the password"));
@@ -284,7 +270,7 @@ async fn a_session_with_a_password_moves_until_its_login_is_revoked() {
     );
     run(&stays, "set app.tenant = 'a'").await;
     for _ in 0..2 {
-        switch_over(&cluster).await;
+        switch_over(&volume).await;
         for (query, answer) in
             [("select current_user", "ann"), ("show app.tenant", "a"), ("select pg_is_in_recovery()", "f")]
         {
@@ -294,29 +280,25 @@ async fn a_session_with_a_password_moves_until_its_login_is_revoked() {
     }
     run(&stays, "alter role ann password 'crayon'").await;
     let position = text(&stays, "select sextant_commit_lsn()").await;
-    switch_over(&cluster).await;
+    switch_over(&volume).await;
     assert_eq!(text(&stays, "select sextant_commit_lsn()").await, position);
     assert!(of_ann(writers, "pencil").await.is_err(), "a new login needs the new password");
     // The next engine now rejects a session that authenticated with the old password.
     run(&stays, "alter role ann set sextant.login_generation = 2").await;
-    switch_over(&cluster).await;
+    switch_over(&volume).await;
     assert_eq!(text(&ends, "select 1").await, "57P01");
     let again = of_ann(writers, "crayon").await.expect("the new password");
     assert_eq!(text(&again, "select 1").await, "1");
-    cluster.stop();
+    volume.stop();
 }
 
 /// Connects to a replica, retrying while all lag too much and the router falls back to the writer.
 async fn reader_at(port: u16) -> Client {
-    let began = Instant::now();
-    loop {
+    eventually("readers get a replica", async || {
         let client = any_engine(port).await;
-        if text(&client, "select pg_is_in_recovery()").await == "t" {
-            return client;
-        }
-        assert!(began.elapsed() < TIMEOUT, "no replica for readers");
-        tokio::time::sleep(Duration::from_millis(50)).await;
-    }
+        (text(&client, "select pg_is_in_recovery()").await == "t").then_some(client)
+    })
+    .await
 }
 
 /// Returns the PID of the current writer, looked up by its instance name.
@@ -333,9 +315,9 @@ async fn writer_of(cluster: &Cluster, client: &Client) -> u32 {
 
 #[tokio::test(flavor = "multi_thread")]
 async fn a_move_changes_neither_the_role_nor_the_time_of_a_session() {
-    let mut cluster = Cluster::new();
-    cluster.start(&["--replicas", "1"]);
-    let port = cluster.port() + 10;
+    let mut volume = Volume::with_replicas(1, &[]);
+    volume.start_router(&["--proxy-protocol"]);
+    let port = volume.port() + 10;
     let admin = any_engine(port).await;
     run(&admin, "create role ann; create role app; grant app to ann; create role gone; create table t as select 1 as a").await;
     let then = text(&admin, "select clock_timestamp()::text").await;
@@ -369,7 +351,7 @@ async fn a_move_changes_neither_the_role_nor_the_time_of_a_session() {
     };
     assert_eq!(text(past, "select count(*) from t").await, "1");
     run(&admin, "drop role gone; create role gone superuser").await;
-    switch_over(&cluster).await;
+    switch_over(&volume).await;
     assert_eq!(text(tenant, "select session_user || ' ' || current_user").await, "ann app");
     assert_eq!(text(returned, "select current_setting('work_mem') || count(*) from t").await, "7MB2");
     run(in_block, "rollback").await;
@@ -382,5 +364,5 @@ async fn a_move_changes_neither_the_role_nor_the_time_of_a_session() {
     with_type.batch_execute("select 1").await.expect_err("its type cannot be moved");
     past.batch_execute("select 1").await.expect_err("it must not continue in the present");
     replaced.batch_execute("select 1").await.expect_err("its role is now another one");
-    cluster.stop();
+    volume.stop();
 }

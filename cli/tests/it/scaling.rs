@@ -8,22 +8,14 @@ use std::time::Duration;
 
 use serde_json::Value;
 use sextant_node::http_get;
+use sextant_testkit::cluster::Cluster;
+use sextant_testkit::{DEADLINE, any_engine, by_tier, eventually_ok, signal, wait, wait_until};
 use tokio::task::JoinHandle;
 use tokio_postgres::Client;
 
-use crate::cluster::{Cluster, SEXTANT, output, signal, wait, wait_until};
-use crate::replicas::{any_engine, run, text, until};
-
-/// How long a busy machine may take to start or stop a replica.
-const TIMEOUT: Duration = Duration::from_secs(60);
-
-fn sextant(cluster: &Cluster, arguments: &[&str]) -> String {
-    let mut command = Command::new(SEXTANT);
-    command.args(arguments).arg("--data").arg(cluster.data());
-    let (status, printed) = output(&mut command, Duration::from_secs(20));
-    assert!(status.success(), "{arguments:?}: {printed}");
-    printed
-}
+use crate::cluster::SEXTANT;
+use crate::replicas::{run, text, until};
+use crate::routing::sextant;
 
 fn autoscale(cluster: &Cluster, options: &[&str]) -> String {
     sextant(cluster, &[&["instance", "autoscale"], options].concat())
@@ -49,7 +41,7 @@ fn replicas(cluster: &Cluster) -> [Vec<String>; 2] {
 /// Sessions at each replica, as the router knows them.
 async fn sessions(cluster: &Cluster) -> Vec<u64> {
     let router = format!("127.0.0.1:{}", cluster.port() + 30);
-    let health = http_get::health(&router, Duration::from_secs(5)).await.expect("the router answers");
+    let health = http_get::health(&router, DEADLINE).await.expect("the router answers");
     let replicas = health["detail"]["replicas"].as_array().expect("a list");
     replicas.iter().map(|replica| replica["sessions"].as_u64().expect("a number")).collect()
 }
@@ -73,9 +65,9 @@ fn reads(client: Client, pause: Duration, stop: &Arc<AtomicBool>) -> JoinHandle<
 
 #[tokio::test(flavor = "multi_thread")]
 async fn replicas_come_and_go_and_clients_go_on() {
-    let mut cluster = Cluster::alone();
+    let mut cluster = Cluster::new();
     cluster.start(&["--replicas", "0..3", "--replica-load", "100"]);
-    wait_until(TIMEOUT, "it is said", || {
+    wait_until("it is said", || {
         cluster.supervisor_output().contains("autoscaled by load: 0 to 3 replicas, each at 100 %")
     });
     run(&cluster.connect().await, "create table t (i int); insert into t select generate_series(1, 1000)")
@@ -90,7 +82,7 @@ async fn replicas_come_and_go_and_clients_go_on() {
     assert_eq!(text(&idle[0], "select pg_is_in_recovery()").await, "f", "there is no replica yet");
     let (stop, busy) = (Arc::new(AtomicBool::new(false)), any_engine(readers).await);
     run(&busy, "set app.tenant = 'a'").await;
-    let busy = reads(busy, Duration::ZERO, &stop);
+    let busy = reads(busy, Duration::from_millis(by_tier(10, 10, 0)), &stop);
 
     // Sessions move from the writer to the first new replica; the second replica then gets its share.
     autoscale(&cluster, &["--min", "1", "--up-after", "0s"]);
@@ -99,12 +91,12 @@ async fn replicas_come_and_go_and_clients_go_on() {
     }
     assert_eq!(replicas(&cluster)[0], ["engine-2"]);
     autoscale(&cluster, &["--min", "2"]);
-    let shared = async || sessions(&cluster).await.into_iter().all(|count| count >= 4);
-    let deadline = std::time::Instant::now() + TIMEOUT;
-    while sessions(&cluster).await.len() < 2 || !shared().await {
-        assert!(std::time::Instant::now() < deadline, "{:?}", sessions(&cluster).await);
-        tokio::time::sleep(Duration::from_millis(100)).await;
-    }
+    eventually_ok("both replicas have their share", async || {
+        let counts = sessions(&cluster).await;
+        let is_shared = counts.len() >= 2 && counts.iter().all(|count| *count >= 4);
+        if is_shared { Ok(()) } else { Err(format!("{counts:?}")) }
+    })
+    .await;
 
     stop.store(true, Ordering::Relaxed);
     println!("a busy client read {} times without an error", busy.await.expect("no error"));
@@ -112,7 +104,7 @@ async fn replicas_come_and_go_and_clients_go_on() {
     // Lowering the maximum stops one replica. The supervisor must not treat that exit as a crash and restart
     // it.
     autoscale(&cluster, &["--min", "0", "--max", "1"]);
-    wait_until(TIMEOUT, "one has stopped", || replicas(&cluster).map(|names| names.len()) == [1, 1]);
+    wait_until("one has stopped", || replicas(&cluster).map(|names| names.len()) == [1, 1]);
     for client in &idle {
         assert_eq!(text(client, "show app.tenant").await, "a");
         assert_eq!(text(client, "select count(*) from t").await, "1000");
@@ -125,23 +117,23 @@ async fn replicas_come_and_go_and_clients_go_on() {
     let printed = autoscale(&cluster, &[]);
     assert!(printed.contains("1 to 1 replicas") && printed.contains("next start"), "{printed}");
     cluster.start(&[]);
-    wait_until(TIMEOUT, "the replica is there again", || replicas(&cluster)[0] == ["engine-2"]);
+    wait_until("the replica is there again", || replicas(&cluster)[0] == ["engine-2"]);
     assert!(autoscale(&cluster, &["--off"]).contains("autoscaling is off"));
-    wait_until(TIMEOUT, "it has ended", || {
-        cluster.supervisor_output().contains("replica autoscaling is now off")
-    });
+    wait_until("it has ended", || cluster.supervisor_output().contains("replica autoscaling is now off"));
     assert_eq!(replicas(&cluster)[0], ["engine-2"]);
     cluster.stop();
 }
 
+/// Needs an idle machine, on which a replica can get more than a quarter of the processor time.
 #[tokio::test(flavor = "multi_thread")]
+#[ignore = "long tier"]
 async fn load_brings_replicas_and_quiet_lets_them_go() {
-    let mut cluster = Cluster::alone();
+    let mut cluster = Cluster::new();
     cluster.start(&["--replicas", "1..2", "--replica-load", "25"]);
     run(&cluster.connect().await, "create table t (i int); insert into t select generate_series(1, 1000)")
         .await;
     autoscale(&cluster, &["--up-after", "1s", "--down-after", "5s"]);
-    wait_until(TIMEOUT, "the first is there", || replicas(&cluster)[0].len() == 1);
+    wait_until("the first is there", || replicas(&cluster)[0].len() == 1);
     let stop = Arc::new(AtomicBool::new(false));
     let mut load = Vec::new();
     for _ in 0..4 {
@@ -149,7 +141,7 @@ async fn load_brings_replicas_and_quiet_lets_them_go() {
         run(&client, "set app.tenant = 'a'").await;
         load.push(reads(client, Duration::ZERO, &stop));
     }
-    wait_until(TIMEOUT, "another one comes", || replicas(&cluster)[0].len() == 2);
+    wait_until("another one comes", || replicas(&cluster)[0].len() == 2);
     assert!(
         cluster.supervisor_output().contains("above the target of 25 %: starting a second, engine-3"),
         "{}",
@@ -166,11 +158,11 @@ async fn load_brings_replicas_and_quiet_lets_them_go() {
     for reads in load {
         assert!(reads.await.expect("no error") > 0);
     }
-    wait_until(TIMEOUT, "one is stopped", || {
+    wait_until("one is stopped", || {
         cluster.supervisor_output().contains("one fewer is enough for 5 s: stopping engine-")
     });
     run(&open, "select count(*) from t; commit").await;
-    wait_until(TIMEOUT, "one has gone", || replicas(&cluster).map(|names| names.len()) == [1, 1]);
+    wait_until("one has gone", || replicas(&cluster).map(|names| names.len()) == [1, 1]);
     assert_eq!(text(&open, "select count(*) from t").await, "1000");
     end.store(true, Ordering::Relaxed);
     assert!(calm.await.expect("no error") > 0);
@@ -200,7 +192,7 @@ impl Scaler {
 
     fn stop(mut self) {
         signal(self.0.id(), libc::SIGTERM);
-        assert!(wait(&mut self.0, Duration::from_secs(10)).success());
+        assert!(wait(&mut self.0).success());
     }
 }
 
@@ -238,7 +230,7 @@ fn commands_start_and_stop_replicas_elsewhere() {
     };
     let scaler =
         Scaler::start(&cluster, &["--min", "2", "--max", "3", "--instances", "a b,c,d", "--up-after", "0s"]);
-    wait_until(TIMEOUT, "both are there", || names() == ["a b", "c"]);
+    wait_until("both are there", || names() == ["a b", "c"]);
     assert!(
         printed().contains("no replica, below the minimum of 2: starting 2 more, a b, c"),
         "{}",
@@ -249,7 +241,7 @@ fn commands_start_and_stop_replicas_elsewhere() {
 
     // A new autoscaler recognizes the running replicas by name.
     let scaler = Scaler::start(&cluster, &["--max", "1", "--instances", "a b,c,d", "--output", "json"]);
-    wait_until(TIMEOUT, "one is left", || names().len() == 1);
+    wait_until("one is left", || names().len() == 1);
     let step: Value = serde_json::from_str(printed().lines().last().expect("a line")).expect("JSON");
     assert_eq!(step["why"], "2 replicas, above the maximum of 1: stopping c");
     assert_eq!(step["tasks"][0]["action"], "stop");

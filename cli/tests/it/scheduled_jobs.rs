@@ -2,12 +2,11 @@
 
 use std::time::Duration;
 
+use sextant_testkit::cluster::Volume;
+use sextant_testkit::{any_engine, connect_to, signal};
 use tokio_postgres::Client;
 
-use crate::branching::sextant;
-use crate::cluster::{Cluster, connect_to, signal};
-use crate::failover::start_engine;
-use crate::replicas::{any_engine, run, text, until};
+use crate::replicas::{run, text, until};
 
 /// Schedules a job that notes the scheduled time for which it runs.
 const TICKING: &str = "create extension pg_cron; create table ticks (due timestamptz);
@@ -29,18 +28,16 @@ fn outcome(job: &str) -> String {
 
 #[tokio::test(flavor = "multi_thread")]
 async fn jobs_go_on_after_a_failover_and_no_time_runs_twice() {
-    let mut cluster = Cluster::alone();
-    cluster.start(&["--no-restart"]);
-    let successor = start_engine(&cluster, "successor", 1, "0");
-    let (replica, writer) = (any_engine(cluster.port() + 1).await, cluster.connect().await);
+    let mut volume = Volume::with_replicas(1, &[]);
+    let (replica, writer) = (any_engine(volume.port() + 1).await, volume.connect().await);
     run(&writer, TICKING).await;
     run(&writer, "select cron.schedule('slow', '1 second', 'select pg_sleep(600)')").await;
     until(&replica, "select count(*) >= 3 from ticks", "t").await;
     expect(&replica, &[("select cron.jobs_enabled()", "t")]).await;
     let slow = "select string_agg(concat_ws(' ', status, return_message), ', ' order by runid) from cron.job_run_details where jobid = 2";
     until(&replica, slow, "running").await;
-    signal(cluster.engine().pid.expect("runs"), libc::SIGKILL);
-    let writer = connect_to(cluster.port() + 1).await;
+    signal(volume.engine().pid.expect("runs"), libc::SIGKILL);
+    let writer = connect_to(volume.port() + 1).await;
     until(&writer, slow, "failed server restarted, running").await;
     let before = text(&writer, "select count(*) from ticks").await;
     until(&writer, &format!("select count(*) >= {before} + 2 from ticks"), "t").await;
@@ -48,18 +45,17 @@ async fn jobs_go_on_after_a_failover_and_no_time_runs_twice() {
     run(&writer, "select pg_terminate_backend(job_pid) from cron.job_run_details where jobid = 2 and status = 'running'").await;
     until(&writer, &outcome("slow"), "failed: FATAL:  terminating connection due to administrator command")
         .await;
-    successor.stop();
-    cluster.stop();
+    volume.stop();
 }
 
 #[tokio::test(flavor = "multi_thread")]
 async fn a_clone_runs_no_jobs_until_they_are_enabled() {
-    let mut cluster = Cluster::started();
-    let original = cluster.connect().await;
+    let mut volume = Volume::started();
+    let original = volume.connect().await;
     run(&original, TICKING).await;
     until(&original, "select count(*) > 0 from ticks", "t").await;
-    sextant(&cluster, &["clone", "main", "--to", "copy"]).expect("cloned");
-    let (engine, port) = cluster.engine_for("copy", "copy", 1, &["--must-exist"]);
+    volume.sextant(&["clone", volume.name(), "--to", "without-jobs"]).expect("cloned");
+    let (engine, port) = volume.engine_for("without-jobs", "without-jobs", 1, &["--must-exist"]);
     let copy = connect_to(port).await;
     let before = text(&copy, "select count(*) from ticks").await;
     tokio::time::sleep(Duration::from_secs(3)).await;
@@ -68,13 +64,13 @@ async fn a_clone_runs_no_jobs_until_they_are_enabled() {
     run(&copy, "select cron.enable_jobs()").await;
     until(&copy, &format!("select count(*) > {before} from ticks"), "t").await;
     engine.stop();
-    cluster.stop();
+    volume.stop();
 }
 
 #[tokio::test(flavor = "multi_thread")]
 async fn a_job_runs_like_a_query_of_its_role_and_with_no_more_privileges() {
-    let mut cluster = Cluster::started();
-    let client = cluster.connect().await;
+    let mut volume = Volume::started();
+    let client = volume.connect().await;
     run(
         &client,
         "create role tenant login; create role app login role tenant; create role stranger login;
@@ -126,13 +122,13 @@ async fn a_job_runs_like_a_query_of_its_role_and_with_no_more_privileges() {
     until(&client, &outcome("app"), "failed: FATAL:  role \"app\" is not permitted to log in").await;
     run(&client, "set role tenant; drop extension pg_cron").await;
     expect(&client, &[("select count(*) from pg_namespace where nspname = 'cron'", "0")]).await;
-    cluster.stop();
+    volume.stop();
 }
 
 #[tokio::test(flavor = "multi_thread")]
 async fn a_restored_job_runs_in_another_database_only_once_it_is_confirmed() {
-    let mut cluster = Cluster::started();
-    let client = cluster.connect().await;
+    let mut volume = Volume::started();
+    let client = volume.connect().await;
     run(&client, "create database other").await;
     let restore = "create extension pg_cron; insert into cron.job (jobname, schedule, command, database)
         values ('here', '1 second', 'select 1', 'postgres'), ('there', '1 second', 'select 1', 'other')";
@@ -142,5 +138,5 @@ async fn a_restored_job_runs_in_another_database_only_once_it_is_confirmed() {
         .await;
     run(&client, "select cron.enable_jobs()").await;
     until(&client, &outcome("there"), "succeeded: 1 row").await;
-    cluster.stop();
+    volume.stop();
 }

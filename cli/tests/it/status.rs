@@ -1,11 +1,12 @@
 //! `sextant status` against a healthy cluster and one that lost a zone.
 
 use std::process::Command;
-use std::time::Duration;
 
 use sextant_node::http_get;
+use sextant_testkit::cluster::Cluster;
+use sextant_testkit::{DEADLINE, output, wait_until};
 
-use crate::cluster::{Cluster, Process, SEXTANT, output, signal, wait_gone, wait_until};
+use crate::cluster::SEXTANT;
 
 fn status(cluster: &Cluster, options: &[&str]) -> String {
     let (code, printed) = status_and_code(cluster, options);
@@ -19,14 +20,8 @@ fn status_and_code(cluster: &Cluster, options: &[&str]) -> (Option<i32>, String)
     if !options.contains(&"--meta") {
         command.arg("--data").arg(cluster.data());
     }
-    let (status, printed) = output(&mut command, Duration::from_secs(20));
+    let (status, printed) = output(&mut command);
     (status.code(), printed)
-}
-
-fn kill(process: &Process) {
-    let pid = process.pid.expect("runs");
-    signal(pid, libc::SIGKILL);
-    wait_gone(pid);
 }
 
 #[tokio::test(flavor = "multi_thread")]
@@ -36,7 +31,7 @@ async fn one_screen_shows_members_zones_epochs_vdl_and_quorums() {
     cluster.connect().await.batch_execute("CREATE TABLE t (id int)").await.expect("a commit");
     // Wait for all six copies: a commit needs only four, so the other two may not exist yet.
     let up = || cluster.status()["volumes"][0]["pgs"][0]["up"].as_u64();
-    wait_until(Duration::from_secs(30), "all six copies are there", || up() == Some(6));
+    wait_until("all six copies are there", || up() == Some(6));
     let healthy = cluster.status();
     assert_eq!(healthy["members"].as_array().map(Vec::len), Some(3));
     assert_eq!(healthy["nodes"].as_array().map(Vec::len), Some(6));
@@ -54,7 +49,7 @@ async fn one_screen_shows_members_zones_epochs_vdl_and_quorums() {
     assert!(status(&cluster, &["--meta", &member]).contains("6/6 copies"), "by the address of one member");
 
     for node in cluster.role("segment").into_iter().filter(|node| node.az == Some(1)) {
-        kill(&node);
+        node.kill();
     }
     let pg = &cluster.status()["volumes"][0]["pgs"][0];
     assert_eq!((pg["up"].as_u64(), pg["writable"].as_bool()), (Some(4), Some(true)), "{pg:#}");
@@ -64,14 +59,14 @@ async fn one_screen_shows_members_zones_epochs_vdl_and_quorums() {
     let leader = cluster.status()["leader"].as_u64();
     let member = cluster.role("meta").into_iter().zip(1..).find(|(_, id)| Some(*id) != leader);
     let (member, id) = member.expect("two do not lead");
-    kill(&member);
+    member.kill();
     let silent = format!("  {id:<4} {}  SILENT for", member.address);
-    wait_until(Duration::from_secs(30), "the member is silent", || status(&cluster, &[]).contains(&silent));
+    wait_until("the member is silent", || status(&cluster, &[]).contains(&silent));
     let screen = status(&cluster, &[]);
     assert!(screen.contains(&format!("metadata member {id} at {} (for", member.address)), "{screen}");
     assert!(screen.contains("Writes continue; if one more of the 3 members fails"), "{screen}");
     let node = cluster.role("segment").remove(0);
-    kill(&node);
+    node.kill();
     let (code, screen) = status_and_code(&cluster, &[]);
     assert_eq!(code, Some(1), "{screen}");
     for part in ["3/6 copies, NOT WRITABLE", "problems", "3 of 6 copies accept log writes, too few to write"]
@@ -82,11 +77,9 @@ async fn one_screen_shows_members_zones_epochs_vdl_and_quorums() {
     // The engine reports the same problem and names the missing nodes.
     let engine = cluster.engine();
     let log = || std::fs::read_to_string(&engine.log).expect("its log");
-    wait_until(Duration::from_secs(20), "the engine logs it", || {
-        log().contains("group 0 has not been writable")
-    });
+    wait_until("the engine logs it", || log().contains("group 0 has not been writable"));
     let missing = format!("at {} in az 0", node.address);
-    let health = http_get::health(&engine.http.to_string(), Duration::from_secs(5)).await.expect("an answer");
+    let health = http_get::health(&engine.http.to_string(), DEADLINE).await.expect("an answer");
     let problem = health["detail"]["problem"].as_str().expect("a problem");
     assert!(problem.contains("3 of 6 copies accept log writes") && problem.contains(&missing), "{problem}");
     cluster.stop();
@@ -96,11 +89,9 @@ async fn one_screen_shows_members_zones_epochs_vdl_and_quorums() {
 fn a_cluster_that_does_not_answer_is_told_so() {
     let dir = tempfile::tempdir().expect("tempdir");
     let mut command = Command::new(SEXTANT);
-    let (status, printed) =
-        output(command.arg("status").arg("--data").arg(dir.path()), Duration::from_secs(5));
+    let (status, printed) = output(command.arg("status").arg("--data").arg(dir.path()));
     assert!(!status.success() && printed.contains("cluster.json"), "{printed}");
     let mut command = Command::new(SEXTANT);
-    let (status, printed) =
-        output(command.args(["status", "--meta", "127.0.0.1:1"]), Duration::from_secs(20));
+    let (status, printed) = output(command.args(["status", "--meta", "127.0.0.1:1"]));
     assert!(!status.success() && printed.contains("unavailable"), "{printed}");
 }

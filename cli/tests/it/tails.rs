@@ -2,16 +2,15 @@
 //! rebuilt, and `sextant verify` finds no violation.
 
 use std::process::Command;
-use std::time::Duration;
 
 use serde_json::Value;
+use sextant_testkit::cluster::{Cluster, StandaloneProcess};
+use sextant_testkit::{output, wait_until};
 
-use crate::cluster::{Cluster, SEXTANT, StandaloneProcess, output, wait_until};
-use crate::faults::{self, create_bank, kill_zone, lowest_scl, some, start_load, start_node};
+use crate::cluster::SEXTANT;
+use crate::faults::{self, create_bank, kill_zone, lowest_scl, some, start_load};
 use crate::replacing::{group, kill, segment};
 use crate::verify::{check, verify};
-
-const TIMEOUT: Duration = Duration::from_secs(60);
 
 /// Zones and nodes of the copies of one kind.
 fn copies(cluster: &Cluster, kind: &str) -> Vec<(u64, u64)> {
@@ -43,10 +42,8 @@ async fn tails_lose_a_zone_and_a_full_segment_and_nothing_else() {
     let lost = kill_zone(&cluster, 1);
     some(&load).await;
     let vdl = cluster.status()["volumes"][0]["writer"]["vdl"].as_u64().expect("VDL");
-    let returned: Vec<StandaloneProcess> = lost.iter().map(|node| start_node(&cluster, node)).collect();
-    wait_until(TIMEOUT, "the returned copies have what they missed", || {
-        lowest_scl(&cluster.status()) >= Some(vdl)
-    });
+    let returned: Vec<StandaloneProcess> = lost.iter().map(|node| cluster.start_node(node, &[])).collect();
+    wait_until("the returned copies have what they missed", || lowest_scl(&cluster.status()) >= Some(vdl));
 
     // Lose a full segment permanently. A new one is built from the two remaining full segments.
     let (_, full) = copies(&cluster, "full")[2];
@@ -75,7 +72,7 @@ async fn what_a_volume_is_made_of_is_chosen_once() {
     let mut cluster = Cluster::new();
     cluster.start(&["--no-restart", "--segments", "full-tail"]);
     cluster.connect().await.batch_execute("CREATE TABLE t (id int)").await.expect("a commit");
-    wait_until(TIMEOUT, "all six copies answer", || group(&cluster)["up"] == 6);
+    wait_until("all six copies answer", || group(&cluster)["up"] == 6);
     let (code, report) = verify(&cluster, &["--pages", "50"]);
     assert_eq!(code, Some(0), "{report:#}");
     let convergence = check(&report, "I5");
@@ -86,11 +83,11 @@ async fn what_a_volume_is_made_of_is_chosen_once() {
     let mut engine = Command::new(SEXTANT);
     engine.args(["engine", "--instance", "other", "--listen", "127.0.0.1:0", "--http", "127.0.0.1:0"]);
     engine.args(["--volume", &volume, "--segments", "full"]).args(cluster.meta_flags());
-    let (ended, printed) = output(&mut engine, TIMEOUT);
+    let (ended, printed) = output(&mut engine);
     assert!(!ended.success() && printed.contains("was created with segments \"full-tail\""), "{printed}");
 
     cluster.stop();
-    let (ended, printed) = output(&mut cluster.command(&["--segments", "full"]), TIMEOUT);
+    let (ended, printed) = output(&mut cluster.command(&["--segments", "full"]));
     assert!(!ended.success() && printed.contains("\"full-tail\""), "{printed}");
     cluster.start(&["--no-restart"]);
     cluster.connect().await.batch_execute("INSERT INTO t VALUES (1)").await.expect("a commit");

@@ -3,13 +3,13 @@
 use std::os::unix::fs::PermissionsExt;
 use std::time::{Duration, Instant};
 
+use sextant_testkit::cluster::{Cluster, Volume};
+use sextant_testkit::{DEADLINE, any_engine, connect_to};
 use tokio::sync::mpsc::{UnboundedReceiver, unbounded_channel};
 use tokio::task::JoinSet;
 use tokio_postgres::{AsyncMessage, Client, NoTls, SimpleQueryMessage};
 
-use crate::branching::sextant;
-use crate::cluster::{Cluster, connect_to};
-use crate::replicas::{any_engine, until};
+use crate::replicas::until;
 
 /// Logs in as `user`. Returns the session and its notices.
 async fn log_in(port: u16, user: &str) -> (Client, UnboundedReceiver<String>) {
@@ -46,8 +46,8 @@ async fn expect(client: &Client, cases: &[(&str, &str)]) {
 
 #[tokio::test(flavor = "multi_thread")]
 async fn the_privileges_of_today_decide_in_the_past() {
-    let mut cluster = Cluster::started();
-    let admin = cluster.connect().await;
+    let mut volume = Volume::started();
+    let admin = volume.connect().await;
     let before = "
         CREATE ROLE tenant LOGIN; CREATE ROLE demoted LOGIN SUPERUSER; CREATE ROLE boss SUPERUSER; CREATE ROLE team ROLE tenant;
         CREATE TABLE revoked AS SELECT 1 AS a; CREATE TABLE granted AS SELECT 2 AS a; CREATE TABLE dropped AS SELECT 3 AS a;
@@ -85,8 +85,8 @@ async fn the_privileges_of_today_decide_in_the_past() {
         ALTER TABLE joined ENABLE ROW LEVEL SECURITY; CREATE POLICY p ON joined USING (a IN (TABLE members)); DELETE FROM members;
         CREATE OR REPLACE VIEW narrowed AS SELECT a FROM revoked WHERE false; REVOKE ALL ON LARGE OBJECT 7 FROM tenant";
     admin.batch_execute(since).await.expect("changed");
-    sextant(&cluster, &["history", "keep", "main", "--name", "all"]).expect("archived");
-    let (port, past) = (cluster.port(), times[0].as_str());
+    volume.sextant(&["history", "keep", volume.name(), "--name", "all"]).expect("archived");
+    let (port, past) = (volume.port(), times[0].as_str());
 
     let tenant = log_in(port, "tenant").await.0;
     expect(&tenant, &[(past, ""), ("TABLE granted", "2"), ("TABLE secured", "6"), ("TABLE unchanged", "1")])
@@ -141,13 +141,13 @@ async fn the_privileges_of_today_decide_in_the_past() {
         expect(sessions.last().expect("pushed"), &[(time, expected)]).await;
     }
     expect(&admin, &[(&times[4], ""), ("TABLE dropped", "3"), ("SELECT definer()", "1")]).await;
-    cluster.stop();
+    volume.stop();
 }
 
 #[tokio::test(flavor = "multi_thread")]
 async fn the_limit_on_open_times_holds_in_every_database() {
-    let mut cluster = Cluster::started();
-    let admin = cluster.connect().await;
+    let mut volume = Volume::started();
+    let admin = volume.connect().await;
     expect(
         &admin,
         &[("CREATE ROLE tenant LOGIN; CREATE TABLE t ()", ""), ("CREATE DATABASE shop OWNER tenant", "")],
@@ -159,13 +159,13 @@ async fn the_limit_on_open_times_holds_in_every_database() {
         tokio::time::sleep(Duration::from_millis(300)).await;
         let now = answer(&admin, "SELECT now()").await;
         tokio::time::sleep(Duration::from_millis(300)).await;
-        let settings = format!("host=127.0.0.1 port={} user=tenant dbname=shop", cluster.port());
+        let settings = format!("host=127.0.0.1 port={} user=tenant dbname=shop", volume.port());
         let (tenant, connection) = tokio_postgres::connect(&settings, NoTls).await.expect("logged in");
         tokio::spawn(connection);
         expect(&tenant, &[(&format!("SET sextant.as_of = '{now}'"), expected)]).await;
         sessions.push(tenant);
     }
-    cluster.stop();
+    volume.stop();
 }
 
 /// Statements that would each take gigabytes.
@@ -193,10 +193,11 @@ fn greedy_statements() -> Vec<String> {
 }
 
 #[tokio::test(flavor = "multi_thread")]
+#[ignore = "long tier"]
 async fn twenty_greedy_sessions_fail_while_six_others_go_on() {
-    let mut cluster = Cluster::started();
+    let mut volume = Volume::without_engine();
     // This is the default limit of an engine with the default page cache in a cgroup of 1 GiB.
-    let (engine, port) = cluster.engine_for("small", "small", 1, &["--memory-bytes-max", "483183820"]);
+    let (engine, port) = volume.engine_for(volume.name(), "greedy", 1, &["--memory-bytes-max", "483183820"]);
     let admin = connect_to(port).await;
     admin
         .batch_execute("CREATE TABLE t (a int PRIMARY KEY); INSERT INTO t VALUES (1)")
@@ -229,14 +230,13 @@ async fn twenty_greedy_sessions_fail_while_six_others_go_on() {
     assert!(peak.is_some_and(|kilobytes| kilobytes < 1 << 20), "{peak:?} kB");
     expect(&admin, &[("SELECT length(repeat('x', 50000000))", "50000000")]).await;
     engine.stop();
-    cluster.stop();
+    volume.stop();
 }
 
 #[tokio::test(flavor = "multi_thread")]
 async fn a_snapshot_allows_only_what_was_allowed_then_and_still_is() {
-    let mut cluster = Cluster::new();
-    cluster.start(&["--replicas", "1"]);
-    let admin = cluster.connect().await;
+    let mut volume = Volume::with_replicas(1, &[]);
+    let admin = volume.connect().await;
     let before = "
         CREATE ROLE tenant LOGIN IN ROLE pg_read_all_settings; CREATE ROLE team ROLE tenant;
         CREATE TABLE revoked AS SELECT 1 AS a; CREATE TABLE dropped AS SELECT 2 AS a; CREATE TABLE secured AS SELECT generate_series(3, 4) AS a;
@@ -246,10 +246,10 @@ async fn a_snapshot_allows_only_what_was_allowed_then_and_still_is() {
         CREATE FUNCTION taken() RETURNS name LANGUAGE sql SECURITY DEFINER AS 'SELECT current_user'; ALTER FUNCTION taken OWNER TO tenant;
         GRANT SELECT ON revoked, dropped, secured, kept, given TO tenant; GRANT SELECT ON kept TO team";
     admin.batch_execute(before).await.expect("created");
-    let observer = any_engine(cluster.port() + 1).await;
+    let observer = any_engine(volume.port() + 1).await;
     until(&observer, "SELECT count(*) FROM secured", "2").await;
     let (writer, replica) =
-        (log_in(cluster.port(), "tenant").await.0, log_in(cluster.port() + 1, "tenant").await.0);
+        (log_in(volume.port(), "tenant").await.0, log_in(volume.port() + 1, "tenant").await.0);
     let hidden = "SELECT count(*) FROM pg_settings WHERE name = 'data_directory'";
     for session in [&writer, &replica] {
         expect(session, &[("BEGIN ISOLATION LEVEL REPEATABLE READ", ""), (hidden, "1"), ("SAVEPOINT s", "")])
@@ -275,29 +275,30 @@ async fn a_snapshot_allows_only_what_was_allowed_then_and_still_is() {
     for refused in ["TABLE dropped", "TABLE narrowed", "TABLE secured"] {
         expect(&replica, &[(refused, "42501"), ("ROLLBACK TO s", "")]).await;
     }
-    cluster.stop();
+    volume.stop();
 }
 
 #[tokio::test(flavor = "multi_thread")]
 async fn a_reset_of_the_session_returns_to_the_default_role() {
-    let mut cluster = Cluster::started();
+    let mut volume = Volume::started();
     let roles = "CREATE ROLE low; CREATE ROLE pooled LOGIN SUPERUSER; ALTER ROLE pooled SET role = low";
-    cluster.connect().await.batch_execute(roles).await.expect("created");
-    let session = log_in(cluster.port(), "pooled").await.0;
+    volume.connect().await.batch_execute(roles).await.expect("created");
+    let session = log_in(volume.port(), "pooled").await.0;
     for reset in ["DISCARD ALL", "RESET SESSION AUTHORIZATION"] {
         expect(&session, &[("SET ROLE NONE", ""), (reset, ""), ("SELECT current_user", "low")]).await;
     }
-    cluster.stop();
+    volume.stop();
 }
 
 #[tokio::test(flavor = "multi_thread")]
+#[ignore = "ci tier"]
 async fn a_role_has_the_limits_that_an_administrator_gave_it() {
-    let mut cluster = Cluster::started();
+    let mut volume = Volume::started();
     let roles = "
         CREATE ROLE tenant LOGIN; GRANT ALL ON SCHEMA public TO tenant; ALTER ROLE tenant SET temp_file_limit = '20MB';
         ALTER ROLE tenant SET sextant.statement_memory_limit = '16MB'; ALTER ROLE tenant SET sextant.session_memory_limit = '24MB'";
-    cluster.connect().await.batch_execute(roles).await.expect("created");
-    let tenant = log_in(cluster.port(), "tenant").await.0;
+    volume.connect().await.batch_execute(roles).await.expect("created");
+    let tenant = log_in(volume.port(), "tenant").await.0;
     let sorted = |rows: u32| {
         format!("SELECT count(*) FROM (SELECT n FROM generate_series(1, {rows}) n ORDER BY -n OFFSET 0) q")
     };
@@ -353,43 +354,44 @@ async fn a_role_has_the_limits_that_an_administrator_gave_it() {
     }
     assert!(prepared > 2, "{prepared}");
     expect(&tenant, &[("DEALLOCATE ALL", ""), ("PREPARE p AS SELECT 1; EXECUTE p", "1")]).await;
-    cluster.stop();
+    volume.stop();
 }
 
 #[tokio::test(flavor = "multi_thread")]
 async fn a_long_call_does_not_stall_the_sessions_of_its_thread() {
-    let mut cluster = Cluster::started();
-    let (admin, mut others) = (cluster.connect().await, Vec::new());
+    let mut volume = Volume::started();
+    let (admin, mut others) = (volume.connect().await, Vec::new());
     // Sessions are spread evenly, so some of these share a thread with the busy one.
     for _ in 0..2 * std::thread::available_parallelism().map_or(1, usize::from) {
-        others.push(cluster.connect().await);
+        others.push(volume.connect().await);
     }
     let endless = [
         "SELECT repeat('a', 3000000) LIKE '%' || repeat('a', 1000000) || 'b'",
         "SELECT array_agg(n) @> array_agg(n) FROM generate_series(1, 1000000) n",
     ];
     for statement in endless {
-        let busy = cluster.connect().await;
+        let busy = volume.connect().await;
         let pid = answer(&busy, "SELECT pg_backend_pid()").await;
         let running = tokio::spawn(async move { answer(&busy, statement).await });
         let started = Instant::now();
         while started.elapsed() < Duration::from_secs(2) {
             for other in &others {
-                tokio::time::timeout(Duration::from_secs(20), expect(other, &[("SELECT 1", "1")]))
+                tokio::time::timeout(DEADLINE, expect(other, &[("SELECT 1", "1")]))
                     .await
                     .expect("not stalled");
             }
+            tokio::time::sleep(Duration::from_millis(20)).await;
         }
         expect(&admin, &[(&format!("SELECT pg_cancel_backend({pid})"), "t")]).await;
         assert_eq!(running.await.expect("ended"), "57014");
     }
-    cluster.stop();
+    volume.stop();
 }
 
 #[tokio::test(flavor = "multi_thread")]
 async fn distinct_counts_of_long_texts_keep_a_tight_memory_limit() {
-    let mut cluster = Cluster::started();
-    let client = cluster.connect().await;
+    let mut volume = Volume::started();
+    let client = volume.connect().await;
     let query = "SELECT count(DISTINCT t) + count(DISTINCT t || 'a') + count(DISTINCT t || 'b') + count(DISTINCT t || 'c') FROM wide";
     let steps = [
         ("CREATE TABLE wide AS SELECT repeat('a', 1700) || g AS t FROM generate_series(1, 1500) g", ""),
@@ -398,14 +400,14 @@ async fn distinct_counts_of_long_texts_keep_a_tight_memory_limit() {
         (query, "6000"),
     ];
     expect(&client, &steps).await;
-    cluster.stop();
+    volume.stop();
 }
 
 #[tokio::test(flavor = "multi_thread")]
 async fn notices_arrive_while_their_statement_runs() {
-    let mut cluster = Cluster::started();
-    let admin = cluster.connect().await;
-    let (client, mut notices) = log_in(cluster.port(), "nobody").await;
+    let mut volume = Volume::started();
+    let admin = volume.connect().await;
+    let (client, mut notices) = log_in(volume.port(), "nobody").await;
     assert_eq!(
         notices.recv().await.expect("a warning"),
         "role \"nobody\" does not exist, so this session is a superuser"
@@ -415,13 +417,12 @@ async fn notices_arrive_while_their_statement_runs() {
     let statement = "DO $$BEGIN FOR n IN 1..400 LOOP RAISE NOTICE '%', repeat('x', 100000); END LOOP; PERFORM pg_advisory_lock(1); END$$";
     let running = tokio::spawn(async move { answer(&client, statement).await });
     for _ in 0..400 {
-        let notice =
-            tokio::time::timeout(Duration::from_secs(60), notices.recv()).await.expect("sent before the end");
+        let notice = tokio::time::timeout(DEADLINE, notices.recv()).await.expect("sent before the end");
         assert_eq!(notice.map(|text| text.len()), Some(100_000));
     }
     expect(&admin, &[("SELECT pg_advisory_unlock(1)", "t")]).await;
     assert_eq!(running.await.expect("ended"), "");
-    cluster.stop();
+    volume.stop();
 }
 
 #[tokio::test(flavor = "multi_thread")]

@@ -1,11 +1,9 @@
 //! Runs the commands of the tutorial in one shell, and compares their output with what the page shows.
 
 use std::path::Path;
-use std::process::Command;
-use std::time::Duration;
 
-use crate::clients::installed;
-use crate::cluster::{Cluster, SEXTANT, output};
+use sextant_testkit::cluster::Cluster;
+use sextant_testkit::{installed, output, tool_command};
 
 /// The line that the shell prints after each command that succeeds.
 const DONE: &str = "-- command done --";
@@ -30,15 +28,6 @@ fn is_as_shown(shown: &str, printed: &str) -> bool {
     matches(&trimmed(shown), &trimmed(printed))
 }
 
-/// Stops the detached cluster if the tutorial fails before its last command.
-struct StopOnDrop<'a>(&'a Cluster);
-
-impl Drop for StopOnDrop<'_> {
-    fn drop(&mut self) {
-        let _ = Command::new(SEXTANT).args(["dev", "stop", "--data"]).arg(self.0.data()).output();
-    }
-}
-
 #[test]
 fn the_commands_print_what_the_page_shows() {
     if !installed("psql") || !installed("jq") {
@@ -53,19 +42,16 @@ fn the_commands_print_what_the_page_shows() {
     let folder = tempfile::tempdir().expect("a folder");
     std::fs::create_dir_all(cluster.data()).expect("the data folder");
     std::os::unix::fs::symlink(cluster.data(), folder.path().join("sextant-data")).expect("a link");
-    let _stop = StopOnDrop(&cluster);
 
     // The ports are the only change to the page's commands.
     let start = "sextant dev --detach";
     let script: String = commands.iter().map(|(command, _)| format!("{command}\necho '{DONE}'\n")).collect();
     assert!(script.starts_with(start), "{script}");
     let script = script.replace(start, &format!("{start} --base-port {}", cluster.port()));
-    let programs = Path::new(SEXTANT).parent().expect("a folder").display();
-    let mut shell = Command::new("bash");
+    let mut shell = tool_command("bash");
     shell.args(["-euo", "pipefail", "-c", &script]).current_dir(&folder);
-    shell.env("PATH", format!("{programs}:{}", std::env::var("PATH").unwrap_or_default()));
     shell.env("PSQLRC", "/dev/null").env("LC_ALL", "C");
-    let (status, printed) = output(&mut shell, Duration::from_secs(300));
+    let (status, printed) = output(&mut shell);
 
     let outputs: Vec<&str> = printed.split(DONE).collect();
     assert!(status.success(), "{:?} failed:\n{printed}", commands.get(outputs.len() - 1));

@@ -1,11 +1,11 @@
 //! Tests that prepared transactions keep their changes and locks across a crash and a failover.
 
+use sextant_testkit::cluster::{Cluster, Volume};
+use sextant_testkit::{any_engine, connect_to, signal};
 use tokio_postgres::Client;
 
-use crate::cluster::{Cluster, signal};
-use crate::failover::start_engine;
 use crate::kept_data::check;
-use crate::replicas::{any_engine, run, until};
+use crate::replicas::{run, until};
 
 async fn error_code(client: &Client, statement: &str) -> String {
     let error = client.batch_execute(statement).await.expect_err(statement);
@@ -88,15 +88,12 @@ async fn prepared_transactions_survive_crashes_of_the_whole_cluster() {
 
 #[tokio::test(flavor = "multi_thread")]
 async fn a_promoted_replica_finishes_the_transactions_of_the_dead_writer() {
-    let mut cluster = Cluster::alone();
-    cluster.start(&["--no-restart"]);
-    let successor = start_engine(&cluster, "successor", 1, "0");
-    let replica = any_engine(cluster.port() + 1).await;
-    prepare_some(&cluster.connect().await).await;
+    let mut volume = Volume::with_replicas(1, &[]);
+    let replica = any_engine(volume.port() + 1).await;
+    prepare_some(&volume.connect().await).await;
     until(&replica, "select count(*) from pg_class where relname = 'u'", "1").await;
     check(&replica, &[("select sum(n) from t", "0")]).await;
-    signal(cluster.engine().pid.expect("runs"), libc::SIGKILL);
-    finish_them(&crate::cluster::connect_to(cluster.port() + 1).await).await;
-    successor.stop();
-    cluster.stop();
+    signal(volume.engine().pid.expect("runs"), libc::SIGKILL);
+    finish_them(&connect_to(volume.port() + 1).await).await;
+    volume.stop();
 }

@@ -1,13 +1,11 @@
 //! Tests the migration of the catalog to format 16, and that every kind of object which it moves is intact before and after.
 
-use std::process::Command;
-use std::time::Duration;
-
+use sextant_testkit::any_engine;
+use sextant_testkit::cluster::Cluster;
 use tokio_postgres::Client;
 
-use crate::cluster::{Cluster, SEXTANT, output};
 use crate::kept_data::{check, database, unpacked};
-use crate::replicas::{any_engine, run, text, until};
+use crate::replicas::{run, text, until};
 
 const IS_MIGRATED: &str = "select to_regclass('pg_rule') is not null";
 
@@ -76,10 +74,8 @@ const OWNER: &str = "select extowner::regrole from pg_extension where extname = 
 
 /// Runs an administration command, and returns whether it succeeded and what it printed.
 fn sextant(cluster: &Cluster, words: &[&str]) -> (bool, String) {
-    let mut command = Command::new(SEXTANT);
-    let (ended, printed) =
-        output(command.args(words).arg("--data").arg(cluster.data()), Duration::from_secs(60));
-    (ended.success(), printed)
+    let (status, printed) = cluster.run(words);
+    (status.success(), printed)
 }
 
 async fn check_writer(cluster: &Cluster, is_migrated: &str) -> Client {

@@ -1,17 +1,11 @@
 //! `sextant verify` on a healthy cluster and on one that lost a zone.
 
-use std::process::Command;
-use std::time::Duration;
-
 use serde_json::Value;
-
-use crate::cluster::{Cluster, SEXTANT, output, signal, wait_gone};
+use sextant_testkit::cluster::Cluster;
 
 /// Runs `sextant verify`, and returns its exit code and JSON output.
 pub(crate) fn verify(cluster: &Cluster, options: &[&str]) -> (Option<i32>, Value) {
-    let mut command = Command::new(SEXTANT);
-    command.args(["verify", "--output", "json"]).args(options).arg("--data").arg(cluster.data());
-    let (status, printed) = output(&mut command, Duration::from_secs(90));
+    let (status, printed) = cluster.run(&[&["verify", "--output", "json"], options].concat());
     let report = serde_json::from_str(&printed).unwrap_or_else(|error| panic!("{error}: {printed}"));
     (status.code(), report)
 }
@@ -41,9 +35,7 @@ async fn a_healthy_cluster_holds_and_a_lost_zone_is_said_not_accused() {
     }
 
     for node in cluster.role("segment").into_iter().filter(|node| node.az == Some(1)) {
-        let pid = node.pid.expect("runs");
-        signal(pid, libc::SIGKILL);
-        wait_gone(pid);
+        node.kill();
     }
     client.batch_execute("INSERT INTO t VALUES (1000, 'goes on')").await.expect("four of six");
     let (code, report) = verify(&cluster, &["--pages", "50"]);

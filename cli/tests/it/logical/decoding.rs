@@ -1,10 +1,9 @@
 //! Tests the messages of slots against PostgreSQL's, the life of slots, and their clients.
 
-use std::process::Command;
+use sextant_testkit::cluster::{Cluster, Volume};
+use sextant_testkit::{connect_to, installed, skip};
 
-use super::{CHANGES, Database, PATIENCE, SCHEMA, postgres};
-use crate::clients::installed;
-use crate::cluster::{Cluster, SEXTANT, connect_to, output};
+use super::{CHANGES, Database, SCHEMA, postgres};
 
 const PUBLICATIONS: &str = "create publication everything for all tables;
     create publication chosen for table filtered (id, shown) where (id > 10), parts with (publish_via_partition_root);
@@ -56,8 +55,8 @@ fn assert_same_messages([theirs, ours]: [Vec<String>; 2], what: &str) {
 #[test]
 fn the_messages_equal_those_of_postgresql() {
     let Some((_postgres, judge)) = postgres() else { return };
-    let mut cluster = Cluster::started();
-    let both = [judge, Database::of(&cluster)];
+    let mut volume = Volume::started();
+    let both = [judge, Database::of(&volume)];
     let create = |plugin: &str| format!("select pg_create_logical_replication_slot('{plugin}', '{plugin}')");
     let mut has_wal2json = true;
     for database in &both {
@@ -76,7 +75,7 @@ fn the_messages_equal_those_of_postgresql() {
         |database| text_changes(database, "test_decoding", "'include-xids', '0', 'skip-empty-xacts', '1'");
     assert_same_messages(both.each_ref().map(readable), "test_decoding");
     if !has_wal2json {
-        println!("skipped: wal2json not installed");
+        skip("wal2json is not installed");
     }
     // In format 1, wal2json 2.5 writes invalid JSON for a message that is not transactional.
     let first =
@@ -94,7 +93,7 @@ fn the_messages_equal_those_of_postgresql() {
             );
         }
     }
-    cluster.stop();
+    volume.stop();
 }
 
 const CHANGED: &str =
@@ -134,10 +133,8 @@ fn an_abandoned_slot_is_lost_at_its_limit_and_its_space_is_reused() {
     if !installed("psql") {
         return;
     }
-    let mut cluster = Cluster::started();
-    let (engine, port) = cluster.engine_for("limited", "limited", 1, &["--slot-bytes-max", "4000000"]);
-    let database = Database::at(port, "postgres");
-    database.wait_for("true");
+    let mut volume = Volume::with_replicas(0, &["--slot-bytes-max", "4000000"]);
+    let database = Database::of(&volume);
     database.sql("select pg_create_logical_replication_slot(name, 'test_decoding') from unnest('{s,abandoned}'::name[]) name");
     let megabyte =
         "select count(pg_logical_emit_message(true, 'p', repeat('x', 1000))) from generate_series(1, 1000);
@@ -152,8 +149,7 @@ fn an_abandoned_slot_is_lost_at_its_limit_and_its_space_is_reused() {
     database
         .refuses("select pg_logical_slot_get_changes('abandoned', null, null)", "can no longer get changes");
     database.wait_for("pg_database_size('postgres') < 10000000");
-    engine.stop();
-    cluster.stop();
+    volume.stop();
 }
 
 #[tokio::test(flavor = "multi_thread")]
@@ -161,25 +157,21 @@ async fn a_clone_has_no_slots_and_its_subscriptions_are_disabled() {
     if !installed("psql") {
         return;
     }
-    let mut cluster = Cluster::started();
-    let publisher = Database::of(&cluster);
+    let mut volume = Volume::started();
+    let publisher = Database::of(&volume);
     let subscriber = publisher.create("mirror");
     publisher.sql("create table t (n int primary key); create publication everything for all tables; insert into t values (1)");
     subscriber.sql("create table t (n int primary key)");
     subscriber.subscribe("mirror", &publisher, "");
     subscriber.wait_until_equal_to(&publisher);
-    let (status, printed) = output(
-        Command::new(SEXTANT).args(["clone", "main", "--to", "copy"]).arg("--data").arg(cluster.data()),
-        PATIENCE,
-    );
-    assert!(status.success(), "{printed}");
-    let (engine, port) = cluster.engine_for("copy", "copy", 1, &["--must-exist"]);
+    volume.sextant(&["clone", volume.name(), "--to", "without-slots"]).expect("cloned");
+    let (engine, port) = volume.engine_for("without-slots", "without-slots", 1, &["--must-exist"]);
     connect_to(port).await;
     let state =
         "select count(*) from pg_replication_slots; select subenabled, subslotname from pg_subscription";
     assert_eq!([Database::at(port, "mirror").sql(state), subscriber.sql(state)], ["0\nf|", "1\nt|mirror"]);
     engine.stop();
-    cluster.stop();
+    volume.stop();
 }
 
 #[test]
@@ -187,8 +179,8 @@ fn the_statements_of_debezium_are_answered() {
     if !installed("psql") {
         return;
     }
-    let mut cluster = Cluster::started();
-    let database = Database::of(&cluster);
+    let mut volume = Volume::started();
+    let database = Database::of(&volume);
     database.sql("create table t (n int primary key); create role plain login; create role cdc login replication; grant create on database postgres to cdc");
     database
         .with("user=plain replication=database")
@@ -201,5 +193,5 @@ fn the_statements_of_debezium_are_answered() {
     for expected in ["logical", "debezium|pgoutput|logical|f", "public|t", "\nd\n"] {
         assert!(answers.contains(expected), "{expected}: {answers}");
     }
-    cluster.stop();
+    volume.stop();
 }

@@ -1,14 +1,12 @@
 //! Runs the shell commands of two pages of the manual.
 
 use std::path::Path;
-use std::process::Command;
 use std::sync::atomic::{AtomicBool, Ordering};
 
-use sextant_bench::peer::SystemUnderTest;
+use sextant_testkit::cluster::Volume;
+use sextant_testkit::{installed, output, tool_command};
 
-use super::{CHANGES, Database, PATIENCE, SCHEMA, postgres};
-use crate::clients::installed;
-use crate::cluster::{Cluster, SEXTANT, output};
+use super::{CHANGES, Database, SCHEMA, postgres};
 
 /// Returns the shell blocks of a page up to the heading `end`.
 fn blocks(page: &str, end: &str) -> Vec<String> {
@@ -20,13 +18,9 @@ fn blocks(page: &str, end: &str) -> Vec<String> {
 
 /// Runs commands with `$OLD` and `$NEW` set. Returns whether they succeeded, and what they printed.
 fn shell(commands: &str, old: &Database, new: &Database) -> (bool, String) {
-    let programs = Path::new(SEXTANT).parent().expect("a folder").display();
-    let mut shell = Command::new("sh");
-    shell
-        .args(["-ec", commands])
-        .env("PATH", format!("{programs}:{}", std::env::var("PATH").unwrap_or_default()));
-    let (status, printed) =
-        output(shell.env("OLD", &old.0).env("NEW", &new.0).env("PSQLRC", "/dev/null"), PATIENCE);
+    let mut shell = tool_command("sh");
+    shell.args(["-ec", commands]);
+    let (status, printed) = output(shell.env("OLD", &old.0).env("NEW", &new.0).env("PSQLRC", "/dev/null"));
     (status.success(), printed)
 }
 
@@ -35,21 +29,22 @@ fn the_commands_for_change_data_capture_work() {
     if !installed("psql") || !installed("pg_recvlogical") {
         return;
     }
-    let mut cluster = Cluster::new();
-    cluster.start(&["--replicas", "1"]);
-    let database = Database::of(&cluster);
+    let mut volume = Volume::with_replicas(1, &[]);
+    volume.start_router(&[]);
+    let database = Database::behind_router(&volume);
     let (is_done, printed) =
         shell(&blocks("guides/change-data-capture.md", "## Subscriptions").concat(), &database, &database);
     let streamed = r#"{"action":"U","schema":"public","table":"orders","columns":[{"name":"id","type":"integer","value":1}"#;
     assert!(is_done && printed.contains(r#"{"action":"I""#) && printed.contains(streamed), "{printed}");
-    cluster.stop();
+    volume.stop();
 }
 
 #[test]
+#[ignore = "ci tier"]
 fn a_database_under_load_moves_in_and_back_as_the_manual_says() {
     let Some((postgres, server)) = postgres().filter(|_| installed("pg_dump")) else { return };
-    let mut cluster = Cluster::started();
-    let (old, new) = (server.create("shop"), Database::of(&cluster).create("shop"));
+    let mut volume = Volume::started();
+    let (old, new) = (server.create("shop"), Database::of(&volume).create("shop"));
     old.sql(&format!("{SCHEMA}{CHANGES} create role app login; alter role app set search_path = \"$user\", public; alter table typed owner to app"));
     assert!(old.pgbench(&["-i"]));
     old.sql(
@@ -84,8 +79,8 @@ fn a_database_under_load_moves_in_and_back_as_the_manual_says() {
     // The client writes wherever it may, and counts what was acknowledged.
     let both = Database(format!(
         "host=127.0.0.1,127.0.0.1 port={},{} user=postgres dbname=shop target_session_attrs=read-write",
-        postgres.target().port,
-        cluster.port()
+        postgres.port(),
+        volume.port()
     ));
     let is_over = AtomicBool::new(false);
     let acknowledged = std::thread::scope(|scope| {
@@ -139,15 +134,15 @@ fn a_database_under_load_moves_in_and_back_as_the_manual_says() {
         new.sql("select rolconfig from pg_roles where rolname = 'app'"),
         old.sql("select rolconfig from pg_roles where rolname = 'app'")
     );
-    cluster.stop();
+    volume.stop();
 }
 
 #[test]
 fn migrate_refuses_what_would_break_silently() {
     let Some((_postgres, server)) = postgres().filter(|_| installed("pg_dump")) else { return };
     let Some((_other, elsewhere)) = postgres() else { return };
-    let mut cluster = Cluster::started();
-    let (old, new) = (server.create("shop"), Database::of(&cluster).create("shop"));
+    let mut volume = Volume::started();
+    let (old, new) = (server.create("shop"), Database::of(&volume).create("shop"));
     let run = |step: &str, from: &Database, succeeds: bool, expected: &str| {
         let (is_done, printed) =
             shell(&format!("sextant migrate {step} --from \"$OLD\" --to \"$NEW\""), from, &new);
@@ -164,5 +159,5 @@ fn migrate_refuses_what_would_break_silently() {
     run("cancel", &old, true, "no longer follows it");
     new.sql("begin read write; create table extra (n int); commit");
     run("verify", &old, false, "public.extra");
-    cluster.stop();
+    volume.stop();
 }

@@ -1,5 +1,5 @@
 //! Tests logical replication, with PostgreSQL as the peer and the judge. The tests are skipped with a notice if it is not installed.
-//! They use the first PostgreSQL in PATH, so they run with other versions too.
+//! `POSTGRES_BIN` selects a version other than 15.
 //!
 //! | module | tests |
 //! | --- | --- |
@@ -11,32 +11,28 @@ mod decoding;
 mod manual;
 mod subscribing;
 
-use std::process::Command;
 use std::time::{Duration, Instant};
 
-use sextant_bench::peer::{Postgres, Replication, SystemUnderTest};
-
-use crate::clients::installed;
-use crate::cluster::{Cluster, output, wait_until};
+use sextant_testkit::cluster::ClusterHandle;
+use sextant_testkit::postgres::PostgresServer;
+use sextant_testkit::{DEADLINE, installed, output, require_tool, tool_command, wait_until};
 
 const SCHEMA: &str = include_str!("schema.sql");
 const CHANGES: &str = include_str!("changes.sql");
-const PATIENCE: Duration = Duration::from_secs(180);
 
 /// A database that is reached with psql.
 #[derive(Clone)]
 struct Database(String);
 
 /// Starts a PostgreSQL that can publish.
-fn postgres() -> Option<(Postgres, Database)> {
-    let started = Postgres::start(Replication::Alone).inspect_err(|error| println!("skipped: {error}"));
-    let postgres = started.ok().filter(|_| installed("psql") && installed("pgbench"))?;
+fn postgres() -> Option<(PostgresServer, Database)> {
+    let initdb = require_tool("initdb").filter(|_| installed("psql") && installed("pgbench"))?;
+    let binaries = initdb.canonicalize().expect("the path of initdb").with_file_name("");
     // An automatic ANALYZE makes `pgoutput` describe the table again.
-    for setting in ["autovacuum = off", "wal_retrieve_retry_interval = 200", "timezone = 'UTC'"] {
-        postgres.run_sql(&format!("alter system set {setting}")).expect("a setting");
-    }
-    postgres.restart_with("wal_level = logical").expect("a restart");
-    let database = Database::at(postgres.target().port, "postgres");
+    let settings =
+        ["wal_level = logical", "autovacuum = off", "wal_retrieve_retry_interval = 200", "timezone = 'UTC'"];
+    let postgres = PostgresServer::start(binaries, "postgres", &settings);
+    let database = Database::at(postgres.port(), "postgres");
     Some((postgres, database))
 }
 
@@ -45,12 +41,14 @@ impl Database {
         Database(format!("host=127.0.0.1 port={port} user=postgres dbname={name}"))
     }
 
-    /// Returns the first database of a cluster, through its router if it has one.
-    fn of(cluster: &Cluster) -> Database {
-        Database::at(
-            cluster.role("router").first().map_or(cluster.port(), |router| router.address.port()),
-            "postgres",
-        )
+    /// Returns the first database of the first engine.
+    fn of(cluster: &ClusterHandle) -> Database {
+        Database::at(cluster.port(), "postgres")
+    }
+
+    /// Returns the first database, reached through the router.
+    fn behind_router(cluster: &ClusterHandle) -> Database {
+        Database::at(cluster.port() + 10, "postgres")
     }
 
     /// Creates another database on the same server.
@@ -68,9 +66,9 @@ impl Database {
     fn try_sql(&self, statements: &str) -> (bool, String) {
         let script = tempfile::NamedTempFile::new().expect("a file");
         std::fs::write(&script, statements).expect("a script");
-        let mut psql = Command::new("psql");
+        let mut psql = tool_command("psql");
         psql.args(["-XAtqw", "-v", "ON_ERROR_STOP=1", "-d", &self.0, "-f"]).arg(script.path());
-        let (status, printed) = output(psql.env("PGOPTIONS", "-c client_min_messages=error"), PATIENCE);
+        let (status, printed) = output(psql.env("PGOPTIONS", "-c client_min_messages=error"));
         (status.success(), printed.trim().to_owned())
     }
 
@@ -88,7 +86,7 @@ impl Database {
     }
 
     fn wait_for(&self, condition: &str) {
-        wait_until(PATIENCE, condition, || self.try_sql(&format!("select ({condition})")).1 == "t");
+        wait_until(condition, || self.try_sql(&format!("select ({condition})")).1 == "t");
     }
 
     fn subscribe(&self, name: &str, publisher: &Database, options: &str) {
@@ -118,7 +116,7 @@ impl Database {
             if now != last_counts {
                 (last_counts, progressed) = (now, Instant::now());
             }
-            let is_late = progressed.elapsed() >= PATIENCE || started.elapsed() >= 5 * PATIENCE;
+            let is_late = progressed.elapsed() >= DEADLINE || started.elapsed() >= 5 * DEADLINE;
             if is_late || last_counts == counts(publisher) {
                 let (ours, theirs) = (self.checksums(), publisher.checksums());
                 if ours == theirs && !ours.contains("rror") {
@@ -151,6 +149,6 @@ impl Database {
 
     /// Runs pgbench, and returns whether it succeeded.
     fn pgbench(&self, arguments: &[&str]) -> bool {
-        output(Command::new("pgbench").args(arguments).arg(&self.0), PATIENCE).0.success()
+        output(tool_command("pgbench").args(arguments).arg(&self.0)).0.success()
     }
 }

@@ -3,15 +3,14 @@
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::Duration;
 
-use sextant_bench::peer::Crashable;
+use sextant_testkit::cluster::{Cluster, Volume};
+use sextant_testkit::{by_tier, installed, signal};
 
 use super::{CHANGES, Database, SCHEMA, postgres};
-use crate::clients::installed;
-use crate::cluster::{Cluster, signal};
 
-/// The number of kills, which alternate between PostgreSQL and Sextant's writer. `.ci/long` sets SEXTANT_KILLS to more.
+/// The number of kills, which alternate between PostgreSQL and Sextant's writer. SEXTANT_KILLS overrides it.
 fn kills() -> usize {
-    std::env::var("SEXTANT_KILLS").map_or(4, |count| count.parse().expect("a number"))
+    std::env::var("SEXTANT_KILLS").map_or(by_tier(2, 2, 40), |count| count.parse().expect("a number"))
 }
 
 fn kill_writer(cluster: &Cluster) {
@@ -21,11 +20,12 @@ fn kill_writer(cluster: &Cluster) {
 }
 
 #[test]
+#[ignore = "long tier"]
 fn both_directions_lose_and_repeat_nothing_under_kills() {
     let Some((postgres, theirs)) = postgres() else { return };
     let mut cluster = Cluster::new();
     cluster.start(&["--replicas", "1"]);
-    let ours = Database::of(&cluster);
+    let ours = Database::behind_router(&cluster);
     // The changes go from PostgreSQL to Sextant, on to a second database there, and back to a second one of PostgreSQL.
     let chain = [theirs.create("source"), ours.create("first"), ours.create("second"), theirs.create("last")];
     for (database, steps) in chain.iter().zip(["dtgp", "dtp", "dtp", "dtp"]) {
@@ -57,7 +57,7 @@ fn both_directions_lose_and_repeat_nothing_under_kills() {
                 std::thread::sleep(Duration::from_millis(1500 + 370 * (n as u64 % 5)));
                 match n % 2 {
                     0 => kill_writer(&cluster),
-                    _ => _ = postgres.crash().expect("a restart"),
+                    _ => postgres.crash(),
                 }
                 [&ours, &theirs].iter().for_each(|server| server.wait_for("not pg_is_in_recovery()"));
             }
@@ -76,8 +76,8 @@ fn a_conflict_names_its_key_and_can_be_skipped() {
     if !installed("psql") {
         return;
     }
-    let mut cluster = Cluster::started();
-    let publisher = Database::of(&cluster);
+    let mut volume = Volume::started();
+    let publisher = Database::of(&volume);
     let subscriber = publisher.create("mirror");
     publisher.sql("create table t (n int primary key, hidden text); insert into t values (1), (-1); create publication everything for table t (n) where (n > 0)");
     subscriber.sql("create table t (origin text default 'remote', n int8 primary key); insert into t values ('local', 3)");
@@ -136,14 +136,14 @@ fn a_conflict_names_its_key_and_can_be_skipped() {
     subscriber.wait_for("select origin = 'tenant' from t where n = 5");
     subscriber.sql("drop subscription mirror");
     assert_eq!(publisher.sql("select count(*) from pg_replication_slots"), "0");
-    cluster.stop();
+    volume.stop();
 }
 
 #[test]
 fn a_backlog_gives_the_same_rows_although_its_changes_are_combined() {
     let Some((_postgres, publisher)) = postgres() else { return };
-    let mut cluster = Cluster::started();
-    let subscriber = Database::of(&cluster);
+    let mut volume = Volume::started();
+    let subscriber = Database::of(&volume);
     for database in [&publisher, &subscriber] {
         database.sql(
             "create table hot (id int primary key, n int, large text); alter table hot alter large set storage external;
@@ -195,7 +195,7 @@ fn a_backlog_gives_the_same_rows_although_its_changes_are_combined() {
     subscriber.wait_for(
         "select state = 'disabled' and last_error ~ 'with key .id.=.2017.' from sextant_subscriptions",
     );
-    cluster.stop();
+    volume.stop();
 }
 
 #[test]
@@ -203,8 +203,8 @@ fn a_database_is_not_dropped_under_a_consumer() {
     if !installed("psql") {
         return;
     }
-    let mut cluster = Cluster::started();
-    let subscriber = Database::of(&cluster);
+    let mut volume = Volume::started();
+    let subscriber = Database::of(&volume);
     let publisher = subscriber.create("source");
     publisher.sql("create publication everything for all tables");
     subscriber.subscribe("s", &publisher, "");
@@ -213,7 +213,7 @@ fn a_database_is_not_dropped_under_a_consumer() {
     subscriber.sql("alter subscription s disable");
     subscriber.wait_for("select not active from pg_replication_slots");
     assert_eq!(subscriber.sql("drop database source; select count(*) from pg_replication_slots"), "0");
-    cluster.stop();
+    volume.stop();
 }
 
 #[test]
@@ -237,10 +237,10 @@ fn a_subscription_uses_tls_and_scram_and_shows_its_password_to_no_one() {
         assert!(status.expect("cp").success());
         std::fs::write(folder.join(name), text).expect(name);
     }
-    postgres.restart_with("ssl = on").expect("a restart");
+    postgres.restart_with("ssl = on");
     publisher.sql("create role copier superuser login password 'hunter2'; create type mood as enum ('fine'); create table t (n int primary key, moods mood[] default '{fine}'); insert into t values (1); create publication everything for all tables");
-    let mut cluster = Cluster::started();
-    let subscriber = Database::of(&cluster);
+    let mut volume = Volume::started();
+    let subscriber = Database::of(&volume);
     // The binary form of an array names its element type by an OID that differs here.
     subscriber.sql("create type other as (); create type mood as enum ('fine'); create table t (n int primary key, moods mood[]); create role watcher login in role pg_monitor, pg_read_all_data; alter database postgres set log_min_duration_statement = 0");
     let verified = format!(
@@ -261,9 +261,13 @@ fn a_subscription_uses_tls_and_scram_and_shows_its_password_to_no_one() {
     subscriber.wait_until_equal_to(&publisher);
     let shown = subscriber.with("user=watcher").sql("select * from pg_subscription; select query from pg_stat_statements; select * from sextant_subscriptions");
     assert!(!format!("{shown}{activity}").contains("hunter2"), "{shown}{activity}");
-    cluster.stop();
+    volume.stop();
     let mut grep = std::process::Command::new("grep");
-    let found =
-        grep.args(["-rl", "--include=*.log", "-e", "hunter2"]).arg(cluster.data()).output().expect("grep");
+    let found = grep
+        .args(["-rl", "--include=*.log", "-e", "hunter2"])
+        .arg(volume.data().join("logs"))
+        .arg(volume.folder())
+        .output()
+        .expect("grep");
     assert_eq!(String::from_utf8_lossy(&found.stdout), "");
 }

@@ -1,8 +1,10 @@
 //! Checks `dashboards/` without a cluster: the JSON is valid and conforms to Grafana's published schema, promtool accepts and
-//! tests the rules, and each alert has a runbook. `it/observing.rs` checks on a live cluster that every metric exists.
+//! tests the rules, and each alert has a runbook. `observing.rs` checks on a live cluster that every metric exists.
 
 use std::path::{Path, PathBuf};
 use std::process::Command;
+
+use sextant_testkit::{installed, skip};
 
 fn root() -> PathBuf {
     Path::new(env!("CARGO_MANIFEST_DIR")).join("..")
@@ -47,10 +49,9 @@ fn dashboards_keep_to_the_schema_of_grafana() {
     let tools = Path::new(env!("CARGO_TARGET_TMPDIR")).with_file_name("grafana");
     let compiler = tools.join("node_modules/.bin/tsc");
     if !compiler.exists() {
-        println!("skipped: Grafana's schema is not installed (.ci/dashboard-tools)");
-        return;
+        return skip("Grafana's schema is not installed (.ci/dashboard-tools)");
     }
-    let mut text = include_str!("grafana/schema.ts").to_owned();
+    let mut text = include_str!("../grafana/schema.ts").to_owned();
     for (n, (_, board)) in boards().into_iter().enumerate() {
         text += &format!("export const board{n}: Board = {board};\n");
     }
@@ -90,8 +91,7 @@ fn every_alert_has_a_runbook() {
 
 #[test]
 fn promtool_accepts_and_tests_the_rules() {
-    if Command::new("promtool").arg("--version").output().is_err() {
-        println!("skipped: promtool is not installed (apt-get install prometheus)");
+    if !installed("promtool") {
         return;
     }
     for arguments in [["check", "config", "prometheus.yml"], ["test", "rules", "rules.test.yml"]] {

@@ -1,9 +1,13 @@
 //! Checks that `docs/reference/configuration.md` lists the keys of every process exactly as `sextant ROLE --help` does.
 //!
-//! After changing an option, regenerate the tables with `UPDATE_DOCS=1 cargo test -p sextant --test configuration`.
+//! After changing an option, regenerate the tables with `UPDATE_EXPECTED=1 cargo test --test it configuration_page`.
 
 use std::path::Path;
 use std::process::Command;
+
+use sextant_testkit::updating;
+
+use crate::cluster::SEXTANT;
 
 const ROLES: [&str; 5] = ["meta", "segment", "engine", "router", "controller"];
 /// Options that a configuration file cannot have.
@@ -14,14 +18,14 @@ fn the_configuration_page_has_every_key() {
     let path = Path::new(env!("CARGO_MANIFEST_DIR")).join("../docs/reference/configuration.md");
     let page = std::fs::read_to_string(&path).expect("docs/reference/configuration.md");
     let fresh = ROLES.iter().fold(page.clone(), |page, role| with_table(&page, role));
-    if fresh != page && std::env::var_os("UPDATE_DOCS").is_some() {
+    if fresh != page && updating() {
         std::fs::write(&path, &fresh).expect("docs/reference/configuration.md can be written");
         return;
     }
     assert!(
         fresh == page,
         "docs/reference/configuration.md is not what `sextant ROLE --help` says; \
-         `UPDATE_DOCS=1 cargo test -p sextant --test configuration` writes it anew"
+         `UPDATE_EXPECTED=1 cargo test --test it configuration_page` writes it anew"
     );
 }
 
@@ -39,7 +43,7 @@ fn with_table(page: &str, role: &str) -> String {
 
 /// Returns the documentation table, with one row for each option of the role.
 fn keys(role: &str) -> Vec<String> {
-    let output = Command::new(env!("CARGO_BIN_EXE_sextant")).args([role, "--help"]).output().expect("help");
+    let output = Command::new(SEXTANT).args([role, "--help"]).output().expect("help");
     let help = String::from_utf8(output.stdout).expect("UTF-8");
     let (_, options) = help.split_once("\nOptions:\n").expect("a list of options");
     let mut found: Vec<(String, String, String)> = Vec::new();
