@@ -1,10 +1,10 @@
 //! Tests the metadata of the largest volume: 256 TiB, or 26,215 protection groups of 10 GiB with 157,290 segments. The test checks
-//! limits on memory and time, and prints the measurements (`cargo test -p sextant-meta --test size -- --nocapture`).
+//! limits on memory and processor time, and prints the measurements (`cargo test -p sextant-meta --test size -- --nocapture`).
 
 use std::alloc::{GlobalAlloc, Layout, System};
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::atomic::{AtomicUsize, Ordering};
-use std::time::{Duration, Instant};
+use std::time::Duration;
 
 use sextant_meta::replacement::{AUTOMATIC_REPLACEMENTS_MAX, NodeLiveness, plan_replacements};
 use sextant_meta::state::{Command, MetaState, NodeRecord, PgMember, PgRecord};
@@ -12,6 +12,7 @@ use sextant_redo::{
     AzId, BranchCopyMode, ClusterId, Geometry, Lsn, MembershipEpoch, NodeId, Origin, PgId, SegmentKind,
     SegmentLayout, VolumeEpoch, VolumeId,
 };
+use sextant_testkit::cpu_time;
 
 /// The number of protection groups in a 256 TiB volume.
 const GROUPS: u32 = 26_215;
@@ -76,9 +77,9 @@ fn largest() -> (MetaState, BTreeSet<NodeId>) {
 }
 
 fn timed<T>(work: impl FnOnce() -> T) -> (T, Duration) {
-    let began = Instant::now();
+    let began = cpu_time();
     let done = work();
-    (done, began.elapsed())
+    (done, cpu_time() - began)
 }
 
 #[test]

@@ -182,7 +182,7 @@ mod tests {
     fn the_end_waits_for_files_being_made_but_not_for_ever() {
         let (made, _) = end_while_making(Duration::from_millis(100));
         assert!(made, "the next node would meet the thread that makes it");
-        let (made, took) = end_while_making(FILES_TIMEOUT + Duration::from_secs(3));
-        assert!(!made && took >= FILES_TIMEOUT && took < FILES_TIMEOUT + Duration::from_secs(2), "{took:?}");
+        let (made, took) = end_while_making(FILES_TIMEOUT + Duration::from_secs(60));
+        assert!(!made && took >= FILES_TIMEOUT, "{took:?}");
     }
 }

@@ -5,7 +5,7 @@ use std::collections::BTreeMap;
 use std::net::SocketAddr;
 use std::path::Path;
 use std::thread::JoinHandle;
-use std::time::{Duration, Instant};
+use std::time::Duration;
 
 use sextant_meta::{MetaClient, MetaConfig};
 use sextant_node::net::{self, FrameReader};
@@ -16,6 +16,7 @@ use sextant_redo::{
     AzId, ClusterId, MembershipEpoch, NodeId, PgId, SegmentId, SegmentKind, VolumeEpoch, VolumeId,
 };
 use sextant_segment_store::{NodeError, SegmentConfig, run};
+use sextant_testkit::{eventually, wait_until};
 use tokio::io::AsyncWriteExt;
 use tokio::sync::oneshot;
 
@@ -73,11 +74,7 @@ fn segment(config: SegmentConfig) -> Running<Result<(), NodeError>> {
 
 /// Waits until the node has ended by itself.
 fn ended(node: Running<Result<(), NodeError>>) -> NodeError {
-    let deadline = Instant::now() + Duration::from_secs(30);
-    while !node.thread.is_finished() {
-        assert!(Instant::now() < deadline, "the node goes on");
-        std::thread::sleep(Duration::from_millis(20));
-    }
+    wait_until("the node ends", || node.thread.is_finished());
     node.stop().expect_err("it failed")
 }
 
@@ -87,14 +84,8 @@ fn block_on<T>(future: impl Future<Output = T>) -> T {
 
 /// Sends one request on a new connection, waiting for the node to start.
 async fn ask(addr: SocketAddr, cluster: ClusterId, node: NodeId, request: Request) -> Vec<Reply> {
-    let deadline = Instant::now() + Duration::from_secs(20);
-    let stream = loop {
-        match net::connect(addr, Duration::from_secs(1)).await {
-            Ok(stream) => break stream,
-            Err(error) => assert!(Instant::now() < deadline, "{error}"),
-        }
-        tokio::time::sleep(Duration::from_millis(50)).await;
-    };
+    let stream =
+        eventually("the node listens", async || net::connect(addr, Duration::from_secs(1)).await.ok()).await;
     let (read, mut write) = stream.into_split();
     let hello = Request::Hello { cluster, node, peer: PeerKind::Admin };
     let mut replies = Vec::new();
@@ -112,17 +103,13 @@ async fn ask(addr: SocketAddr, cluster: ClusterId, node: NodeId, request: Reques
 
 /// The node that registered with this address.
 async fn registered(client: &MetaClient, addr: SocketAddr) -> (ClusterId, NodeId) {
-    let deadline = Instant::now() + Duration::from_secs(20);
-    loop {
-        if let Ok(view) = client.cluster().await
-            && let Some(node) = view.nodes.iter().find(|node| node.addr == addr && node.alive)
-        {
-            assert_eq!(node.az, AzId(1));
-            return (view.cluster, node.id);
-        }
-        assert!(Instant::now() < deadline, "the node did not register");
-        tokio::time::sleep(Duration::from_millis(50)).await;
-    }
+    eventually("the node registers", async || {
+        let view = client.cluster().await.ok()?;
+        let node = view.nodes.iter().find(|node| node.addr == addr && node.alive)?;
+        assert_eq!(node.az, AzId(1));
+        Some((view.cluster, node.id))
+    })
+    .await
 }
 
 #[test]
@@ -172,8 +159,9 @@ fn a_node_registers_serves_and_keeps_its_identity() {
     service.stop();
 }
 
+/// Writes and reads back two gigabytes.
 #[test]
-#[ignore = "writes and reads back two gigabytes"]
+#[ignore = "long tier"]
 fn a_log_file_larger_than_linux_moves_at_once_is_read_back() {
     let root = tempfile::tempdir().expect("folder");
     let (service, meta_addr) = meta(&root.path().join("meta"));

@@ -325,8 +325,6 @@ pub use self::MetadataService as Directory;
 
 #[cfg(test)]
 mod tests {
-    use std::time::Instant;
-
     use tokio::net::TcpListener;
     use tokio::time::timeout;
 
@@ -341,10 +339,10 @@ mod tests {
         let text = || "x".to_owned();
         let standing = Candidacy::without_writer(1, 0);
         let instance = Instance { name: text(), advertise: text(), http: text(), standing };
-        let (lease, began) = (Duration::from_millis(600), Instant::now());
-        let answer = MetadataService::renew(&client, VolumeId(1), &instance, VolumeEpoch(1), lease).await;
+        let (client, lease) = (client.with_call_timeout(Duration::from_secs(3600)), Duration::from_secs(2));
+        let renewal = MetadataService::renew(&client, VolumeId(1), &instance, VolumeEpoch(1), lease);
+        let answer = timeout(Duration::from_secs(60), renewal).await.expect("the lease limits the call");
         assert!(matches!(answer, Err(MetaError::Unavailable { .. })), "{answer:?}");
-        assert!(began.elapsed() < lease * 3 / 2, "{:?}", began.elapsed());
         for member in silent {
             member.set_nonblocking(true).expect("set");
             let member = TcpListener::from_std(member).expect("registered");

@@ -12,6 +12,7 @@ use sextant_node::testing::reserve_address;
 use sextant_redo::patch::Patch;
 use sextant_redo::{AzId, Geometry, Lsn, Mtr, PAGE_SIZE, PageId};
 use sextant_segment_store::SegmentConfig;
+use sextant_testkit::eventually;
 use sextant_volume::{LogStore, OpenOptions, Volume, VolumeError};
 use tokio::sync::oneshot;
 
@@ -189,11 +190,10 @@ async fn commits_survive_an_az_a_restart_of_everything_and_many_openings() {
         away.iter().for_each(|n| cluster.start_node(*n));
         if round % 2 == 0 {
             let last = volume.vdl();
-            let deadline = std::time::Instant::now() + Duration::from_secs(20);
-            while !volume.status().groups.iter().all(|g| g.members.iter().all(|m| m.live)) {
-                assert!(std::time::Instant::now() < deadline, "they come back: {:?}", volume.status());
-                tokio::time::sleep(Duration::from_millis(50)).await;
-            }
+            eventually("the nodes come back", async || {
+                volume.status().groups.iter().all(|g| g.members.iter().all(|m| m.live)).then_some(())
+            })
+            .await;
             assert!(volume.vdl() >= last);
         }
         for _ in 0..10 {

@@ -1,7 +1,12 @@
-//! Runs each model with enough schedules for the suite to take a few seconds. `SEXTANT_MODEL_SCHEDULES=100000` tries more.
+//! Runs each model with as many schedules as the tier allows. `SEXTANT_MODEL_SCHEDULES` overrides the number.
 
-use sextant_models::explore::explore;
 use sextant_models::{cache, latches, trees};
+use sextant_testkit::by_tier;
+
+/// Runs a model. The lower tiers try a part of `schedules`, which is smaller for the slower models.
+fn explore(schedules: usize, model: fn()) {
+    sextant_models::explore::explore(by_tier(schedules / 10, schedules / 5, 100_000), model);
+}
 
 #[test]
 fn pins_and_evictions() {

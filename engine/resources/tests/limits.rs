@@ -5,12 +5,13 @@ use std::hint::black_box;
 use std::sync::Arc;
 use std::sync::atomic::Ordering::Relaxed;
 use std::sync::atomic::{AtomicBool, AtomicU32};
-use std::time::{Duration, Instant};
+use std::time::Duration;
 
 use sextant_resources::{
     Account, CountingAllocator, Host, Lazy, LimitScope, Limits, Stop, TempFileUsage, call, check_memory,
     checkpoint, checkpoint_after, count_call, interruptible, reserve, unattributed,
 };
+use sextant_testkit::wait_until;
 
 #[global_allocator]
 static ALLOCATOR: CountingAllocator<System> = CountingAllocator(System);
@@ -103,11 +104,7 @@ fn a_call_without_checkpoints_is_abandoned() {
     assert_eq!((result, server.hand_overs.load(Relaxed)), (Err(Stop::Interrupted), 1));
     assert!(account.has_running_call());
     drop(release);
-    let deadline = Instant::now() + Duration::from_secs(30);
-    while account.has_running_call() {
-        assert!(Instant::now() < deadline);
-        std::thread::yield_now();
-    }
+    wait_until("the call ends", || !account.has_running_call());
 }
 
 #[test]

@@ -33,8 +33,6 @@ mod replication_functions;
 mod routines;
 mod row_details;
 mod row_layouts;
-#[cfg(test)]
-mod tests;
 mod vacuum;
 
 /// The catalog: definitions of tables, indexes and the other objects of a database.

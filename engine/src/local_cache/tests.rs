@@ -2,6 +2,8 @@
 
 use std::os::unix::fs::FileExt;
 
+use sextant_testkit::wait_until;
+
 use super::*;
 
 const SLOTS: u64 = *BYTES.start() / PAGE_SIZE as u64;
@@ -23,9 +25,7 @@ fn image(id: u64, lsn: u64) -> Page {
 fn store(cache: &LocalCache, ids: std::ops::Range<u64>, lsn: u64) {
     for id in ids {
         cache.insert(PageId(id), &image(id, lsn).0);
-        while cache.0.state.lock().buffered_pages() >= WRITE_PAGES {
-            std::thread::sleep(Duration::from_millis(1));
-        }
+        wait_until("the pages are written", || cache.0.state.lock().buffered_pages() < WRITE_PAGES);
     }
 }
 

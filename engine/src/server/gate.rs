@@ -124,26 +124,29 @@ mod tests {
         let gate = Arc::<Gate>::default();
         gate.allow(Some(2));
         let (working, most) = (AtomicUsize::new(0), AtomicUsize::new(0));
-        let end = Instant::now() + Duration::from_millis(300);
-        let work = || {
+        let turns = [(); 5].map(|()| AtomicUsize::new(0));
+        let is_over = AtomicBool::new(false);
+        let deadline = Instant::now() + Duration::from_secs(60);
+        let work = |own: &AtomicUsize| {
             let pass = Pass::new(&gate);
-            let mut turns = 0;
-            while Instant::now() < end {
+            // No thread stops before all have had their turns, so an unfair gate runs into the deadline.
+            while !is_over.load(Relaxed) && Instant::now() < deadline {
                 pass.take();
                 most.fetch_max(working.fetch_add(1, Relaxed) + 1, Relaxed);
                 std::thread::sleep(Duration::from_micros(200));
                 working.fetch_sub(1, Relaxed);
-                turns += 1;
+                own.fetch_add(1, Relaxed);
+                is_over.fetch_or(turns.iter().all(|turns| turns.load(Relaxed) >= 100), Relaxed);
             }
             pass.give_back();
-            turns
         };
-        let turns: Vec<u32> = std::thread::scope(|scope| {
-            let threads: Vec<_> = (0..5).map(|_| scope.spawn(work)).collect();
-            threads.into_iter().map(|thread| thread.join().expect("ends")).collect()
+        std::thread::scope(|scope| {
+            for own in &turns {
+                scope.spawn(move || work(own));
+            }
         });
         assert_eq!(most.load(Relaxed), 2);
-        assert!(turns.iter().all(|turns| *turns >= 20), "{turns:?}");
+        assert!(is_over.load(Relaxed), "{turns:?}");
         assert_eq!(gate.queue.lock().working, 0);
     }
 
@@ -155,6 +158,7 @@ mod tests {
         one.take();
         std::thread::scope(|scope| {
             let waits = scope.spawn(|| other.take());
+            sextant_testkit::wait_until("the thread queues", || gate.is_wanted.load(Relaxed));
             std::thread::sleep(Duration::from_millis(20));
             assert!(!waits.is_finished());
             gate.allow(None);

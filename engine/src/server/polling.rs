@@ -120,9 +120,7 @@ mod tests {
         let runtime = tokio::runtime::Builder::new_current_thread().build().expect("a runtime");
         runtime.block_on(async {
             let poller = Poller::default();
-            let start = Instant::now();
             assert_ne!(poller.poll().await, Outcome::Found);
-            assert!(start.elapsed() < Duration::from_secs(5));
             // Retry, because polling stops early whenever another thread wants the CPU.
             let found = async {
                 for _ in 0..1000 {

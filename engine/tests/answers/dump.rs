@@ -5,8 +5,10 @@ use std::fmt::Write as _;
 use std::net::{SocketAddr, TcpStream};
 use std::path::{Path, PathBuf};
 use std::process::{Command, Stdio};
+use std::sync::LazyLock;
 
 use libtest_mimic::Failed;
+use sextant_testkit::require_tool;
 
 use crate::file::{Answer, Case};
 use crate::session::Session;
@@ -28,30 +30,24 @@ const REFRESHES: &str = "select 'refresh materialized view ' || oid::regclass fr
 const OF_ONE_COPY: [&str; 8] =
     ["pg_", "information_schema", "oid", "ctid", "xmin", "xmax", "current_database", "current_catalog"];
 
-/// Whether a test file creates so few objects that its dump test runs only in the long CI job (`.ci/long`).
-pub(crate) fn is_left_to_long_runs(cases: &[Case]) -> bool {
-    cases.iter().filter(|case| case.sql.to_lowercase().starts_with("create ")).count() < 12
-}
-
-/// Whether `pg_dump` and `psql` are installed.
-pub(crate) fn has_tools() -> bool {
-    ["pg_dump", "psql"]
-        .iter()
-        .all(|tool| Command::new(tool).arg("--version").output().is_ok_and(|output| output.status.success()))
-}
+/// The paths of `pg_dump` and `psql`, if both are installed.
+static TOOLS: LazyLock<Option<(PathBuf, PathBuf)>> =
+    LazyLock::new(|| require_tool("pg_dump").zip(require_tool("psql")));
 
 /// Returns the differences between the database at `address` and its restored dump, which are empty if there are none.
 pub(crate) fn differences(address: SocketAddr, name: &str, cases: &[Case]) -> Result<String, Failed> {
+    let Some((pg_dump, psql)) = &*TOOLS else { return Ok(String::new()) };
+    let name = name.replace('/', "-");
     let temporary = tempfile::tempdir()?;
     let folder = std::env::var_os("SEXTANT_DUMPS").map_or_else(|| temporary.path().to_owned(), PathBuf::from);
     let (first_file, second_file) =
         (folder.join(format!("{name}.sql")), folder.join(format!("{name}.restored.sql")));
     let mut session = connect(address, ORIGINAL, &[])?;
     session.run(REFRESHES).rows.iter().for_each(|refresh| session.run_or_panic(refresh));
-    let first = dump(address, ORIGINAL, &first_file)?;
+    let first = dump(pg_dump, address, ORIGINAL, &first_file)?;
     session.run_or_panic(&format!("create database {RESTORED} template template0"));
-    run("psql", address, RESTORED, &["-X", "-q", "-v", "ON_ERROR_STOP=1"], &first_file)?;
-    let second = dump(address, RESTORED, &second_file)?;
+    run(psql, address, RESTORED, &["-X", "-q", "-v", "ON_ERROR_STOP=1"], &first_file)?;
+    let second = dump(pg_dump, address, RESTORED, &second_file)?;
 
     let mut found = String::new();
     if first != second {
@@ -111,8 +107,8 @@ fn connect(
 }
 
 /// Dumps a database into `file`, and returns the lines that do not change from one run to the next.
-fn dump(address: SocketAddr, database: &str, file: &Path) -> Result<Vec<String>, Failed> {
-    run("pg_dump", address, database, &[], file)?;
+fn dump(pg_dump: &Path, address: SocketAddr, database: &str, file: &Path) -> Result<Vec<String>, Failed> {
+    run(pg_dump, address, database, &[], file)?;
     let has_random_key = |line: &&str| line.starts_with("\\restrict") || line.starts_with("\\unrestrict");
     Ok(std::fs::read_to_string(file)?
         .lines()
@@ -123,7 +119,7 @@ fn dump(address: SocketAddr, database: &str, file: &Path) -> Result<Vec<String>,
 
 /// Runs `pg_dump` or `psql` with `--file`. Returns an error if the tool fails or `pg_dump` prints a warning.
 fn run(
-    tool: &str,
+    tool: &Path,
     address: SocketAddr,
     database: &str,
     arguments: &[&str],
@@ -140,6 +136,6 @@ fn run(
     let errors = String::from_utf8_lossy(&output.stderr);
     match output.status.success() && !errors.contains("pg_dump:") {
         true => Ok(()),
-        false => Err(format!("{tool} failed on database {database}:\n{errors}").into()),
+        false => Err(format!("{tool:?} failed on database {database}:\n{errors}").into()),
     }
 }

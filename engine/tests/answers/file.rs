@@ -18,7 +18,7 @@ use std::path::Path;
 /// The statement that runs before each test file.
 pub(crate) const SETUP: &str = "create schema answers";
 
-/// The comment that the recorder (`RECORD=1`) adds to a table that can be partitioned without changing any expected result.
+/// The comment that the recorder adds to a table that can be partitioned without changing any expected result.
 const PARTITIONED: &str = "-- Also run with partitions.\n";
 
 #[derive(Debug, Clone, Default)]

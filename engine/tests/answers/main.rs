@@ -1,11 +1,12 @@
 //! Runs the SQL files in `engine/sql/tests/answers/` against an engine in this process, and compares the
 //! results with those recorded from PostgreSQL 15.
 //!
-//! Every file runs in every [`Mode`], each time as a test of its own (`joins::reloaded`) on a new volume in memory.
+//! Every file runs in every [`Mode`] of the current tier, each time as a test of its own
+//! (`queries/lateral::reloaded`) on a new volume in memory. An argument selects tests by name, and
+//! `UPDATE_EXPECTED=1` first records their files on a temporary PostgreSQL 15.
 //!
 //! ```sh
-//! cargo test -p sextant-engine --test answers joins             # the files and modes with this in their name
-//! RECORD=1 cargo test -p sextant-engine --test answers joins    # first records them anew on a temporary PostgreSQL 15
+//! cargo test -p sextant-engine --test answers joins
 //! ```
 //!
 //! Files whose names end in `_pg18` test later features. They are recorded with the programs in the folder `$POSTGRES_18`.
@@ -23,8 +24,8 @@ mod dump;
 mod file;
 mod mode;
 mod partitioned;
-#[path = "../common/postgres_server.rs"]
-mod postgres_server;
+#[path = "../../sql/tests/sql/prepared.rs"]
+mod prepared;
 mod record;
 mod session;
 
@@ -38,6 +39,7 @@ use sextant_engine::server::{Limits, Server};
 use sextant_pages::buffer::BufferPool;
 use sextant_redo::{Feature, FeatureLevel};
 use sextant_sql::Database;
+use sextant_testkit::{Tier, updating};
 use sextant_volume::memory::MemoryStore;
 use tokio::net::TcpListener;
 
@@ -48,31 +50,28 @@ use session::Session;
 fn main() {
     let arguments = Arguments::from_args();
     let folder = Path::new(env!("CARGO_MANIFEST_DIR")).join("sql/tests/answers");
-    let files =
-        std::fs::read_dir(folder).expect("the folder of answers").map(|entry| entry.expect("a file").path());
-    let mut files: Vec<PathBuf> =
-        files.filter(|path| path.extension().is_some_and(|end| end == "sql")).collect();
+    let list = |folder: &Path| {
+        let entries = std::fs::read_dir(folder).expect("every answer file is in the folder of a subject");
+        entries.map(|entry| entry.expect("an entry").path()).collect::<Vec<PathBuf>>()
+    };
+    let mut files: Vec<PathBuf> = list(&folder).iter().flat_map(|subject| list(subject)).collect();
+    files.retain(|path| path.extension().is_some_and(|end| end == "sql"));
     files.sort();
-    let name = |path: &Path| path.file_stem().expect("a name").to_string_lossy().into_owned();
-    if std::env::var_os("RECORD").is_some() {
+    let name =
+        |path: &Path| path.strip_prefix(&folder).expect("a name").with_extension("").display().to_string();
+    if updating() {
         let wanted = arguments.filter.as_deref().unwrap_or_default();
         record::all(files.iter().filter(|path| format!("{}::", name(path)).contains(wanted)));
-    }
-    let has_tools = dump::has_tools();
-    if !has_tools {
-        eprintln!("skipped: the mode `dumped` needs pg_dump and psql, which are not installed");
     }
     let mut trials = Vec::new();
     for path in &files {
         let cases = file::read(path);
         for mode in Mode::ALL
             .into_iter()
-            .filter(|mode| mode.applies_to(&cases) && (has_tools || *mode != Mode::Dumped))
+            .filter(|mode| mode.applies_to(&cases) && mode.tier(&cases) <= Tier::current())
         {
             let (cases, name) = (cases.clone(), name(path));
-            let is_ignored = mode == Mode::Dumped && dump::is_left_to_long_runs(&cases);
-            let trial = Trial::test(format!("{name}::{}", mode.name()), move || play(&name, &cases, mode));
-            trials.push(trial.with_ignored_flag(is_ignored));
+            trials.push(Trial::test(format!("{name}::{}", mode.name()), move || play(&name, &cases, mode)));
         }
     }
     libtest_mimic::run(&arguments, trials).exit();
@@ -99,8 +98,10 @@ fn play(name: &str, cases: &[Case], mode: Mode) -> Result<(), Failed> {
     let mut builder = tokio::runtime::Builder::new_multi_thread();
     let runtime =
         builder.worker_threads(1).thread_stack_size(sextant_sql::STACK_BYTES).enable_all().build()?;
-    let (store, level) =
-        (MemoryStore::new(), if mode == Mode::Migrated { OLD_LEVEL } else { FeatureLevel::CURRENT });
+    let (store, level) = match mode {
+        Mode::Migrated => (MemoryStore::new(), OLD_LEVEL),
+        _ => (prepared::prepared_store(), FeatureLevel::CURRENT),
+    };
     let database = runtime.block_on(open(store.clone(), level))?;
     let listener = runtime.block_on(TcpListener::bind("127.0.0.1:0"))?;
     let address = listener.local_addr()?;
@@ -112,8 +113,8 @@ fn play(name: &str, cases: &[Case], mode: Mode) -> Result<(), Failed> {
     let mut session = Session::start(stream, "postgres", mode.settings());
     session.run_or_panic(file::SETUP);
     let (mut differences, mut loaded) = (String::new(), 0);
-    for case in cases {
-        if matches!(mode, Mode::Reloaded | Mode::Migrated) && database.catalog.version(None) != loaded {
+    for (n, case) in cases.iter().enumerate() {
+        if mode.reloads_before(case, n + 1 == cases.len()) && database.catalog.version(None) != loaded {
             for difference in runtime.block_on(database.catalog.reload_and_compare())? {
                 writeln!(differences, "before {}{difference}\n", case.sql)?;
             }

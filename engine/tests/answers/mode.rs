@@ -2,6 +2,8 @@
 
 use std::io::{Read, Write};
 
+use sextant_testkit::Tier;
+
 use crate::file::{Answer, Case};
 use crate::partitioned;
 use crate::session::Session;
@@ -26,7 +28,7 @@ const MIGRATED: [&str; 11] = [
 pub(crate) enum Mode {
     /// The default settings, as a client would use them.
     Plain,
-    /// The catalog is read back from its rows after every committed change, as after a restart or on a replica.
+    /// The catalog is read back from its rows after committed changes, as after a restart or on a replica.
     Reloaded,
     /// Like `Reloaded`, but the catalog has the format of release 0.2.0, and is migrated after the test file
     /// has run.
@@ -74,6 +76,24 @@ impl Mode {
                     .any(|sql| MIGRATED.iter().any(|words| sql.contains(words))),
                 _ => true,
             }
+    }
+
+    /// Returns the first tier in which a test file with these cases runs in this mode.
+    pub(crate) fn tier(self, cases: &[Case]) -> Tier {
+        let creates = cases.iter().filter(|case| is_create(case));
+        match self {
+            Mode::Plain | Mode::Reloaded | Mode::Forced => Tier::Quick,
+            // A dump is slow, and shows little if the file creates few objects.
+            Mode::Dumped if creates.count() < 12 => Tier::Long,
+            _ => Tier::Ci,
+        }
+    }
+
+    /// Whether a changed catalog is reloaded before a statement. A reload takes much longer than most
+    /// statements, so in the quick tier a series of CREATE statements shares the one that follows it.
+    pub(crate) fn reloads_before(self, case: &Case, is_last: bool) -> bool {
+        matches!(self, Mode::Reloaded | Mode::Migrated)
+            && (Tier::current() > Tier::Quick || is_last || !is_create(case))
     }
 
     /// The session's settings. They are start-up parameters, so that RESET ALL keeps them.
@@ -144,6 +164,10 @@ impl Mode {
 
 /// The comment before a statement whose error has PostgreSQL's SQLSTATE but another message.
 const OTHER_WORDING: &str = "-- Sextant words this error differently.";
+
+fn is_create(case: &Case) -> bool {
+    case.sql.to_lowercase().starts_with("create ")
+}
 
 /// Whether a statement has an ORDER BY outside all parentheses.
 fn is_ordered(sql: &str) -> bool {

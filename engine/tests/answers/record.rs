@@ -3,10 +3,11 @@
 use std::os::unix::net::UnixStream;
 use std::path::PathBuf;
 
+use sextant_testkit::postgres::PostgresServer;
+
 use crate::file::{self, Answer, Case, Sender};
 use crate::mode::Mode;
 use crate::partitioned;
-use crate::postgres_server::PostgresServer;
 use crate::session::Session;
 
 pub(crate) fn all<'a>(files: impl Iterator<Item = &'a PathBuf>) {

@@ -15,7 +15,7 @@ use sextant_engine::server::{Limits, Server};
 use sextant_engine::txn::Isolation;
 use sextant_engine::types::password::Verifier;
 use sextant_sql::Database;
-use sextant_volume::memory::MemoryStore;
+use sextant_testkit::{eventually, require_tool};
 use tokio::io::{AsyncReadExt, AsyncWriteExt};
 use tokio::net::{TcpListener, TcpStream};
 use tokio::process::Command;
@@ -25,8 +25,9 @@ use tokio_rustls::rustls::pki_types::pem::PemObject;
 use tokio_rustls::rustls::pki_types::{CertificateDer, ServerName};
 use tokio_rustls::rustls::{ClientConfig, RootCertStore};
 
-use crate::harness::in_time;
-use crate::raw::Raw;
+use crate::front::harness::in_time;
+use crate::front::raw::Raw;
+use crate::prepared::prepared_store;
 
 const PASSWORD: &str = "pass wörd";
 
@@ -89,7 +90,7 @@ impl Guarded {
             authorities: Some(path("ca.crt")),
             revoked: None,
         };
-        let database = Database::open(MemoryStore::new(), 64 << 20).await.expect("the volume opens");
+        let database = Database::open(prepared_store(), 64 << 20).await.expect("the volume opens");
         let verifier = Verifier::new(PASSWORD, [7; 16]);
         assert!(sextant_sql::set_initial_superuser_password(&database, &verifier).await.expect("set"));
         assert!(
@@ -141,30 +142,17 @@ impl Guarded {
             path("ca.crt"),
             connection.replace("DIR", &self.dir.path().display().to_string()),
         );
-        let mut command = Command::new("psql");
+        let mut command = Command::new(require_tool("psql")?);
         command.args(["-XAtw", "-c", query, &connection]).stdin(Stdio::null()).kill_on_drop(true);
         command.env("HOME", self.dir.path()).env_remove("PGPASSWORD").env("LC_ALL", "C.UTF-8");
-        match in_time(command.output()).await {
-            Err(error) if error.kind() == std::io::ErrorKind::NotFound => {
-                eprintln!("skipped: psql is not installed");
-                None
-            }
-            output => {
-                let output = output.expect("it runs");
-                let text = |bytes: Vec<u8>| String::from_utf8_lossy(&bytes).trim_end().to_owned();
-                Some(if output.status.success() { Ok(text(output.stdout)) } else { Err(text(output.stderr)) })
-            }
-        }
+        let output = in_time(command.output()).await.expect("it runs");
+        let text = |bytes: Vec<u8>| String::from_utf8_lossy(&bytes).trim_end().to_owned();
+        Some(if output.status.success() { Ok(text(output.stdout)) } else { Err(text(output.stderr)) })
     }
 
     /// Waits until no client is connected.
     async fn emptied(&self) {
-        in_time(async {
-            while self.server.connection_count() > 0 {
-                tokio::time::sleep(Duration::from_millis(5)).await;
-            }
-        })
-        .await;
+        eventually("all sessions end", async || (self.server.connection_count() == 0).then_some(())).await;
     }
 }
 
@@ -209,7 +197,7 @@ async fn the_right_password_waits_for_no_wrong_one() {
 
 #[tokio::test(flavor = "multi_thread")]
 async fn a_port_that_lets_everybody_in_is_known_as_such() {
-    let database = Database::open(MemoryStore::new(), 64 << 20).await.expect("the volume opens");
+    let database = Database::open(prepared_store(), 64 << 20).await.expect("the volume opens");
     let dir = tempfile::tempdir().expect("a folder");
     let path = dir.path().join("pg_hba.conf");
     let at = |listen: &str, rules: Option<&str>| {
@@ -356,7 +344,7 @@ async fn what_comes_in_clear_behind_a_request_for_encryption_is_refused() {
 
 #[tokio::test(flavor = "multi_thread")]
 async fn slow_silent_and_senseless_clients_hold_up_nobody() {
-    let short = Duration::from_millis(400);
+    let short = Duration::from_secs(3);
     let limits = Limits { startup: short, login: short, ..Limits::default() };
     let guarded = Guarded::start(None, limits).await;
     let mut held = Vec::new();
@@ -377,9 +365,8 @@ async fn slow_silent_and_senseless_clients_hold_up_nobody() {
         stream.write_all(bytes).await.expect("sent");
         held.push(stream);
     }
-    let start = Instant::now();
+    // A server that waited for each of those clients in turn would need minutes.
     assert_eq!(guarded.log_in("ann", Some(PASSWORD)).await, Ok("ann".to_owned()));
-    assert!(start.elapsed() < Duration::from_secs(5));
     for mut stream in held {
         let mut said = Vec::new();
         // The connection may end with either a reset or a clean close.

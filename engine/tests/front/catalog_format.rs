@@ -10,7 +10,7 @@ use sextant_sql::Database;
 use sextant_volume::memory::MemoryStore;
 use tokio::runtime::Runtime;
 
-use crate::harness::Front;
+use crate::front::harness::Front;
 
 const RELEASE_0_2_0: FeatureLevel = Feature::Excerpts.level();
 

@@ -1,7 +1,7 @@
 //! LISTEN and NOTIFY between sessions.
 
-use crate::harness::{Front, in_time};
-use crate::raw::{Message, Raw, query};
+use crate::front::harness::{Front, in_time};
+use crate::front::raw::{Message, Raw, query};
 
 fn heard(said: &[Message]) -> Vec<String> {
     let of = |m: &Message| String::from_utf8_lossy(&m.body[4..]).trim_end_matches('\0').replace('\0', " ");

@@ -2,10 +2,11 @@
 
 use std::time::Duration;
 
+use sextant_volume::LogStore;
 use tokio_postgres::Client;
 
-use crate::harness::{Front, in_time};
-use crate::raw::{Message, Raw, bind, execute, parse, query, sync};
+use crate::front::harness::{Front, in_time};
+use crate::front::raw::{Message, Raw, bind, execute, parse, query, sync};
 
 /// A delay that is long enough for a session to process the messages sent to it.
 const MOMENT: Duration = Duration::from_millis(100);
@@ -43,16 +44,6 @@ fn told(said: &[Message]) -> String {
     said.iter().map(one).collect::<Vec<_>>().join(" ")
 }
 
-/// Waits until the committing transaction has released its table lock, which shows that its commit record is
-/// in the log.
-async fn logged(boss: &Client) {
-    tokio::time::sleep(MOMENT).await;
-    let held = "select count(*) from pg_locks where relation = 't'::regclass";
-    while in_time(boss.query_one(held, &[])).await.unwrap().get::<_, i64>(0) > 0 {
-        tokio::time::sleep(MOMENT / 10).await;
-    }
-}
-
 #[tokio::test(flavor = "multi_thread")]
 async fn a_terminated_session_commits_nothing_more() {
     let (front, boss, mut victim, _) = stage().await;
@@ -77,7 +68,7 @@ async fn a_logged_commit_that_becomes_durable_is_reported_as_done() {
             victim.ask(&query("begin; insert into t values (1)")).await;
             front.store.hold_vdl(true);
             victim.send(&commit).await;
-            logged(&boss).await;
+            front.until_logged(front.store.vdl()).await;
             signal(&boss, how, pid).await;
             tokio::time::sleep(MOMENT).await;
             front.store.hold_vdl(false);
@@ -96,7 +87,7 @@ async fn a_commit_that_stays_in_flight_is_answered_as_unknown_before_the_session
         boss.batch_execute("insert into t values (0)").await.unwrap();
         front.store.hold_vdl(true);
         victim.send(&query(sql)).await;
-        logged(&boss).await;
+        front.until_logged(front.store.vdl()).await;
         signal(&boss, "terminate", pid).await;
         assert_eq!(told(&victim.until_closed().await), "08007 Z 57P01", "{sql}");
         front.store.hold_vdl(false);
@@ -112,7 +103,7 @@ async fn after_an_unknown_outcome_the_session_sees_the_commit_and_listeners_hear
     listener.ask(&query("listen changes")).await;
     front.store.hold_vdl(true);
     victim.send(&query("insert into t values (1); notify changes")).await;
-    logged(&boss).await;
+    front.until_logged(front.store.vdl()).await;
     signal(&boss, "cancel", pid).await;
     assert!(told(&victim.until_ready().await).ends_with("08007 Z"));
     victim.send(&query("select from t")).await;

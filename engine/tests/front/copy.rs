@@ -1,7 +1,7 @@
 //! Tests COPY with files from other systems, and the locations in its error messages.
 
-use crate::harness::Front;
-use crate::raw::{Message, Raw, message, query};
+use crate::front::harness::Front;
+use crate::front::raw::{Message, Raw, message, query};
 
 /// Sends data in pieces, and reads the answer.
 async fn copy_in(raw: &mut Raw, sql: &str, data: &[u8]) -> Message {

@@ -1,7 +1,7 @@
 //! Tests SQL cursors: scrolling, WITH HOLD and WHERE CURRENT OF.
 
-use crate::harness::Front;
-use crate::raw::{Message, Raw, bind, describe, execute, message, parse, query, sync};
+use crate::front::harness::Front;
+use crate::front::raw::{Message, Raw, bind, describe, execute, message, parse, query, sync};
 
 async fn started() -> Raw {
     let front = Front::start().await;

@@ -1,7 +1,7 @@
 //! Tests client encodings other than UTF-8.
 
-use crate::harness::Front;
-use crate::raw::{Raw, bind, execute, message, parse, query, sync};
+use crate::front::harness::Front;
+use crate::front::raw::{Raw, bind, execute, message, parse, query, sync};
 
 fn latin(sql: &str) -> Vec<u8> {
     let bytes: Vec<u8> = sql.chars().map(|c| u8::try_from(c).expect("of Latin 1")).chain([0]).collect();

@@ -8,11 +8,17 @@ use std::time::Duration;
 
 use bytes::Bytes;
 use futures_util::Sink;
+use sextant_engine::server::activity::State;
 use sextant_engine::server::{Limits, Server};
+use sextant_redo::Lsn;
 use sextant_sql::Database;
+use sextant_testkit::eventually;
+use sextant_volume::LogStore;
 use sextant_volume::memory::MemoryStore;
 use tokio::net::TcpListener;
 use tokio_postgres::CopyInSink;
+
+use crate::prepared::prepared_store;
 
 /// A running server; it ends with the test's runtime.
 pub(crate) struct Front {
@@ -29,8 +35,7 @@ impl Front {
 
     /// Starts a server over a new volume, with the given limits.
     pub(crate) async fn with(limits: Limits) -> Front {
-        let store = MemoryStore::new();
-        Front::over(store, limits).await
+        Front::over(prepared_store(), limits).await
     }
 
     /// Starts a server over an existing volume.
@@ -56,11 +61,38 @@ impl Front {
         tokio::spawn(connection);
         client
     }
+
+    /// Waits until a session is running a statement.
+    pub(crate) async fn until_active(&self) {
+        let active = async || self.server.activity().into_iter().find(|one| one.state == State::Active);
+        eventually("a statement runs", active).await;
+    }
+
+    /// Waits until a transaction has written log above `after` and has released its lock on the table `t`,
+    /// which shows that its commit record is in the log.
+    pub(crate) async fn until_logged(&self, after: Lsn) {
+        self.until_active().await;
+        eventually("the log grows", async || (self.store.last() > after).then_some(())).await;
+        until_true(&self.connect().await, T_IS_UNLOCKED).await;
+    }
+}
+
+/// A query for whether the table `t` is free of locks.
+pub(crate) const T_IS_UNLOCKED: &str = "select count(*) = 0 from pg_locks where relation = 't'::regclass";
+/// A query for whether a session waits for a lock.
+pub(crate) const ONE_IS_BLOCKED: &str = "select count(*) > 0 from pg_locks where not granted";
+
+/// Repeats a query until it returns true.
+pub(crate) async fn until_true(client: &tokio_postgres::Client, query: &str) {
+    eventually(query, async || {
+        in_time(client.query_one(query, &[])).await.expect(query).get::<_, bool>(0).then_some(())
+    })
+    .await;
 }
 
 /// Awaits `work` with a timeout, so that the test fails instead of hanging.
 pub(crate) async fn in_time<T>(work: impl Future<Output = T>) -> T {
-    tokio::time::timeout(Duration::from_secs(20), work).await.expect("in time")
+    tokio::time::timeout(Duration::from_secs(60), work).await.expect("in time")
 }
 
 /// Sends COPY data in these pieces.

@@ -1,8 +1,8 @@
 //! Tests large objects through fast-path function calls and through psql.
 
-use crate::harness::Front;
-use crate::raw::{Raw, message, query};
-use crate::tools::run;
+use crate::front::harness::Front;
+use crate::front::raw::{Raw, message, query};
+use crate::front::tools::run;
 
 /// Builds a FunctionCall message with binary arguments and a binary result.
 fn call(function: u32, args: &[&[u8]]) -> Vec<u8> {

@@ -1,7 +1,7 @@
 //! Tests the session features of PostgreSQL 17: `transaction_timeout`, and reporting that version.
 
-use crate::copy::{rows, session};
-use crate::raw::{Raw, query};
+use crate::front::copy::{rows, session};
+use crate::front::raw::{Raw, query};
 
 #[tokio::test(flavor = "multi_thread")]
 async fn transaction_timeout_ends_a_busy_or_idle_transaction() {

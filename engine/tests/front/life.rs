@@ -1,19 +1,20 @@
 //! Tests the engine's lifecycle: health reports, graceful shutdown and loss of the volume.
 
 use std::sync::Arc;
-use std::time::Duration;
 
 use sextant_engine::front::{self, EngineStatus};
 use sextant_engine::{EngineConfig, EngineError};
 use sextant_redo::{Lsn, Mtr, Page, PageId, VolumeEpoch};
+use sextant_testkit::eventually;
 use sextant_volume::memory::MemoryStore;
 use sextant_volume::{BoxFuture, LogStore, Reservation, VolumeError};
 use tokio::net::TcpListener;
 use tokio::sync::{Notify, oneshot, watch};
 use tokio::task::JoinHandle;
 
-use crate::harness::in_time;
-use crate::raw::{Raw, query};
+use crate::front::copy::rows;
+use crate::front::harness::{T_IS_UNLOCKED, in_time};
+use crate::front::raw::{Raw, query};
 
 /// An in-memory volume that can simulate its loss or a switchover.
 struct Losable {
@@ -164,7 +165,11 @@ async fn a_lost_volume_ends_everything_and_acknowledges_nothing() {
     busy.ask(&query("create table t (id int)")).await;
     engine.store.inner.hold_vdl(true);
     busy.send(&query("insert into t values (1)")).await;
-    tokio::time::sleep(Duration::from_millis(100)).await;
+    eventually("the commit is logged", async || {
+        let has_written = engine.store.last() > engine.store.vdl();
+        (has_written && rows(&mut idle, T_IS_UNLOCKED).await == "t\n").then_some(())
+    })
+    .await;
     engine.store.lost.send_replace(true);
     let said = busy.until_closed().await;
     assert!(said.iter().all(|m| m.tag != 'C'), "acknowledged: {said:?}");

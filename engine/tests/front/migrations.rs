@@ -1,9 +1,7 @@
 //! Tests of extended-protocol statements that wait for DDL. The isolation scripts cover the simple protocol.
 
-use std::time::Duration;
-
-use crate::harness::{Front, in_time};
-use crate::raw::{Raw, bind, describe, execute, parse, sync};
+use crate::front::harness::{Front, ONE_IS_BLOCKED, in_time, until_true};
+use crate::front::raw::{Raw, bind, describe, execute, parse, sync};
 
 #[tokio::test(flavor = "multi_thread")]
 async fn a_statement_is_described_after_the_ddl_that_it_waited_for() {
@@ -17,10 +15,7 @@ async fn a_statement_is_described_after_the_ddl_that_it_waited_for() {
     for columns in [2, 3] {
         migration.batch_execute(&format!("begin; alter table t add c{columns} int")).await.unwrap();
         raw.send(&select).await;
-        let waiting = "select count(*) from pg_locks where not granted";
-        while in_time(migration.query_one(waiting, &[])).await.unwrap().get::<_, i64>(0) == 0 {
-            tokio::time::sleep(Duration::from_millis(5)).await;
-        }
+        until_true(&migration, ONE_IS_BLOCKED).await;
         migration.batch_execute("commit").await.unwrap();
         let reported = raw.until_ready().await;
         assert_eq!(reported.iter().map(|message| message.tag).collect::<String>(), "12TDCZ");

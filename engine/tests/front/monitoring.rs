@@ -1,8 +1,8 @@
 //! Tests the cumulative statistics and the progress views.
 
-use crate::copy::{rows, session};
-use crate::harness::in_time;
-use crate::raw::{Raw, message, query};
+use crate::front::copy::{rows, session};
+use crate::front::harness::in_time;
+use crate::front::raw::{Raw, message, query};
 
 #[tokio::test(flavor = "multi_thread")]
 async fn tables_and_indexes_count_their_scans_and_changes() {

@@ -3,7 +3,7 @@
 use tokio_postgres::Client;
 use tokio_postgres::error::SqlState;
 
-use crate::harness::Front;
+use crate::front::harness::Front;
 
 /// Returns `first` followed by a chain of operators.
 fn sum(first: &str, operators: usize) -> String {

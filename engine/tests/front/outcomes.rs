@@ -5,11 +5,13 @@ use std::time::Duration;
 use sextant_engine::server::Limits;
 use sextant_engine::session::TerminationReason;
 use sextant_node::router_protocol::{BLOCK, BlockReport, COMMIT_POSITION_TAG, OUTCOMES, RECEIPT};
+use sextant_testkit::eventually;
 use sextant_volume::LogStore;
+use sextant_volume::memory::MemoryStore;
 use tokio_postgres::Client;
 
-use crate::harness::{Front, in_time};
-use crate::raw::{Message, Raw, bind, execute, message, parse, query, sync};
+use crate::front::harness::Front;
+use crate::front::raw::{Message, Raw, bind, execute, message, parse, query, sync};
 
 const ROUTER: [(&str, &str); 2] = [("sextant.router", "on"), (OUTCOMES, "on")];
 
@@ -46,16 +48,12 @@ async fn value(client: &Client, expression: &str) -> String {
 }
 
 async fn until(client: &Client, expression: &str, expected: &str) {
-    let wait = async {
-        while value(client, expression).await != expected {
-            tokio::time::sleep(Duration::from_millis(5)).await;
-        }
-    };
-    in_time(wait).await;
+    eventually(expression, async || (value(client, expression).await == expected).then_some(())).await;
 }
 
+/// Starts a server with a table, on a volume that has its whole log.
 async fn with_table() -> Front {
-    let front = Front::start().await;
+    let front = Front::over(MemoryStore::new(), Limits::default()).await;
     front.connect().await.batch_execute("create table t (a int)").await.expect("a table");
     front
 }

@@ -2,10 +2,11 @@
 
 use std::time::Duration;
 
-use crate::harness::{Front, in_time};
-use crate::raw::{Message, Raw, bind, describe, execute, message, parse, query, sync};
+use crate::front::harness::Front;
+use crate::front::raw::{Message, Raw, bind, describe, execute, message, parse, query, sync};
 use sextant_engine::server::Limits;
 use sextant_engine::session::TerminationReason;
+use sextant_testkit::eventually;
 
 fn state(messages: &[Message]) -> String {
     messages.last().expect("messages").text()
@@ -82,12 +83,7 @@ async fn one_client_too_many_is_told_so() {
     let said = second.until_closed().await;
     assert_eq!(said[0].field('C').as_deref(), Some("53300"));
     drop(first);
-    in_time(async {
-        while front.server.connection_count() > 0 {
-            tokio::time::sleep(Duration::from_millis(5)).await;
-        }
-    })
-    .await;
+    eventually("the session ends", async || (front.server.connection_count() == 0).then_some(())).await;
     Raw::session(front.addr, &[]).await;
 }
 

@@ -5,7 +5,7 @@ use std::net::SocketAddr;
 use tokio::io::{AsyncReadExt, AsyncWriteExt};
 use tokio::net::TcpStream;
 
-use crate::harness::in_time;
+use crate::front::harness::in_time;
 
 /// A message from the server.
 #[derive(Debug, Clone, PartialEq, Eq)]

@@ -4,8 +4,8 @@ use std::time::Duration;
 
 use sextant_engine::session::TerminationReason;
 
-use crate::harness::Front;
-use crate::raw::{Message, Raw, parse, query, sync};
+use crate::front::harness::Front;
+use crate::front::raw::{Message, Raw, parse, query, sync};
 
 /// Extracts the router-only ParameterStatus messages as `NAME=VALUE`.
 fn told(messages: &[Message]) -> Vec<String> {

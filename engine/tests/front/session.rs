@@ -5,10 +5,11 @@ use std::sync::Arc;
 use sextant_engine::server::Limits;
 use sextant_pages::space::RootSlots;
 use sextant_sql::Database;
+use sextant_testkit::eventually;
 use sextant_volume::memory::MemoryStore;
 
-use crate::harness::Front;
-use crate::raw::{Message, Raw, bind, describe, execute, parse, query, sync};
+use crate::front::harness::Front;
+use crate::front::raw::{Message, Raw, bind, describe, execute, parse, query, sync};
 
 fn told(said: &[Message]) -> (String, String) {
     let error = said.iter().find(|m| m.tag == 'E').expect("refused");
@@ -148,13 +149,7 @@ async fn sessions_see_and_stop_each_other() {
     assert_eq!(values(&mut other, "select pg_cancel_backend(0)").await, ["f"]);
     assert_eq!(values(&mut other, &format!("select pg_terminate_backend({pid})")).await, ["t"]);
     let left = "select count(*) from pg_stat_activity where application_name = 'first'";
-    for _ in 0..500 {
-        if values(&mut other, left).await == ["0"] {
-            return;
-        }
-        tokio::time::sleep(std::time::Duration::from_millis(10)).await;
-    }
-    panic!("the session is still there");
+    eventually("the session ends", async || (values(&mut other, left).await == ["0"]).then_some(())).await;
 }
 
 #[tokio::test(flavor = "multi_thread")]

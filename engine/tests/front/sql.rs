@@ -1,13 +1,12 @@
 //! Statements through real clients: both protocols, transactions, portals, COPY, cancellation, durability.
 
-use std::time::Duration;
-
 use sextant_engine::server::Limits;
+use sextant_volume::LogStore;
 use tokio_postgres::SimpleQueryMessage;
 use tokio_postgres::error::SqlState;
 
-use crate::harness::{Front, feed, in_time};
-use crate::raw::{Raw, bind, describe, execute, message, parse, query, sync};
+use crate::front::harness::{Front, ONE_IS_BLOCKED, feed, in_time, until_true};
+use crate::front::raw::{Raw, bind, describe, execute, message, parse, query, sync};
 
 const TABLE: &str = "create table t (id int primary key, name text, at timestamp default current_timestamp)";
 
@@ -157,7 +156,7 @@ async fn a_portal_is_fetched_in_parts() {
     ];
     raw.send(&start.concat()).await;
     raw.until_ready().await;
-    let tags = |said: &[crate::raw::Message]| said.iter().map(|m| m.tag).collect::<String>();
+    let tags = |said: &[crate::front::raw::Message]| said.iter().map(|m| m.tag).collect::<String>();
     assert_eq!(tags(&raw.until_ready().await), "12DDsZ");
     assert_eq!(raw.ask(&[execute("p", 2), sync()].concat()).await.0, "DDsZ");
     let (last, said) = raw.ask(&[execute("p", 2), sync()].concat()).await;
@@ -303,7 +302,7 @@ async fn a_waiting_statement_can_be_cancelled() {
         waiter.simple_query("select 1").await.unwrap();
         code(&error).to_owned()
     });
-    tokio::time::sleep(Duration::from_millis(100)).await;
+    until_true(&client, ONE_IS_BLOCKED).await;
     assert!(!blocked.is_finished(), "the row is locked");
     cancel.cancel_query(tokio_postgres::NoTls).await.unwrap();
     assert_eq!(in_time(blocked).await.unwrap(), "57014");
@@ -356,7 +355,7 @@ async fn an_acknowledged_commit_survives_and_one_on_its_way_waits() {
     front.store.hold_vdl(true);
     let slow = front.connect().await;
     let waiting = tokio::spawn(async move { slow.execute("insert into t values (2, 'b')", &[]).await });
-    tokio::time::sleep(Duration::from_millis(100)).await;
+    front.until_logged(front.store.vdl()).await;
     assert!(!waiting.is_finished(), "answered before it was durable");
     assert_eq!(in_time(count(&client)).await, 1, "readers do not wait, and do not see it");
     let crashed = Front::over(front.store.crash(), Limits::default()).await;

@@ -1,12 +1,17 @@
 //! Tests that statements can be interrupted at any point, and that long statements do not starve other sessions.
+//!
+//! The statements would outlast the deadline of [`in_time`] or end without an error if they ignored an
+//! interrupt. Latencies depend on the machine's load, so only the long tier also checks those.
 
 use std::time::{Duration, Instant};
 
+use sextant_testkit::{Tier, by_tier};
+use sextant_volume::LogStore;
 use tokio_postgres::Client;
 use tokio_postgres::error::SqlState;
 
-use crate::harness::{Front, in_time};
-use crate::raw::{Raw, query};
+use crate::front::harness::{Front, in_time};
+use crate::front::raw::{Raw, query};
 
 /// The time within which an interrupted statement must end. It takes 100 ms on an otherwise idle machine.
 const SOON: Duration = Duration::from_secs(1);
@@ -46,7 +51,7 @@ async fn ends_soon(sql: &str, run: impl AsyncFn() -> (String, Instant)) {
         let (code, since) = run().await;
         took.push(since.elapsed());
         assert_eq!(code, "57014", "{sql}");
-        if since.elapsed() < SOON {
+        if Tier::current() < Tier::Long || since.elapsed() < SOON {
             return;
         }
     }
@@ -172,6 +177,8 @@ async fn a_cancellation_ends_a_statement_wherever_it_is() {
     for sql in LONG.into_iter().filter(|sql| !sql.starts_with("copy")) {
         ends_soon(sql, async || {
             let cancelled = async {
+                front.until_active().await;
+                // Let the statement reach its loop.
                 tokio::time::sleep(Duration::from_millis(50)).await;
                 let asked = Instant::now();
                 token.cancel_query(tokio_postgres::NoTls).await.unwrap();
@@ -188,7 +195,7 @@ async fn a_commit_that_waits_for_a_quorum_is_never_called_done_when_it_is_stoppe
     let front = filled().await;
     let (autocommit, block, client) = (front.connect().await, front.connect().await, front.connect().await);
     for timed in [&autocommit, &block] {
-        timed.batch_execute("set statement_timeout = '100ms'").await.unwrap();
+        timed.batch_execute("set statement_timeout = '1s'").await.unwrap();
     }
     front.store.hold_vdl(true);
     assert_eq!(code(&autocommit, "insert into t values (-1)").await, "08007");
@@ -196,8 +203,9 @@ async fn a_commit_that_waits_for_a_quorum_is_never_called_done_when_it_is_stoppe
     // A retry first waits for the pending commit, so it times out before it has done anything.
     assert_eq!(code(&autocommit, "insert into t values (-1)").await, "57014");
     let token = client.cancel_token();
+    let before = front.store.last();
     let cancel = async {
-        tokio::time::sleep(Duration::from_millis(50)).await;
+        front.until_logged(before).await;
         token.cancel_query(tokio_postgres::NoTls).await.unwrap();
     };
     assert_eq!(tokio::join!(code(&client, "insert into t values (-3)"), cancel).0, "08007");
@@ -215,12 +223,11 @@ async fn a_statement_ends_when_its_client_is_gone() {
     let (mut gone, _) = Raw::session(front.addr, &[("client_connection_check_interval", "100ms")]).await;
     gone.ask(&query("begin; lock table t")).await;
     gone.send(&query(LONG[0])).await;
-    tokio::time::sleep(Duration::from_millis(50)).await;
-    client.batch_execute("set lock_timeout = '10s'").await.unwrap();
+    front.until_active().await;
     drop(gone);
     let started = Instant::now();
     in_time(client.batch_execute("insert into t values (0)")).await.expect("its lock is gone");
-    assert!(started.elapsed() < SOON, "{:?}", started.elapsed());
+    assert!(Tier::current() < Tier::Long || started.elapsed() < SOON, "{:?}", started.elapsed());
 }
 
 /// Returns the 99th percentile latency of point selects from six sessions.
@@ -255,14 +262,15 @@ async fn point_selects_go_on_beside_long_statements() {
     client.batch_execute("insert into p select a from generate_series(1, 1000) a").await.unwrap();
     client.batch_execute("create table q (id int)").await.unwrap();
     client.batch_execute("insert into q select a from generate_series(1, 30000) a").await.unwrap();
-    let alone = p99(&front, 500).await;
+    let rounds = by_tier(50, 50, 500);
+    let alone = p99(&front, rounds).await;
     let mut long = Vec::new();
     let index = "create index on q (length(repeat(id::text, 100000)))";
     for sql in [LONG[0], LONG[1], index] {
         let client = front.connect().await;
         long.push((client.cancel_token(), tokio::spawn(async move { client.batch_execute(sql).await })));
     }
-    let beside = p99(&front, 500).await;
+    let beside = p99(&front, rounds).await;
     for (token, statement) in long {
         assert!(!statement.is_finished());
         token.cancel_query(tokio_postgres::NoTls).await.unwrap();
@@ -270,7 +278,8 @@ async fn point_selects_go_on_beside_long_statements() {
     }
     println!("p99 of point selects: {alone:?} alone, {beside:?} beside three long statements");
     // The limit is far above the latency on an idle machine, and far below the latency without time slicing.
-    assert!(beside < Duration::from_millis(50).max(10 * alone), "{alone:?} alone, {beside:?} beside");
+    let limit = Duration::from_millis(50).max(10 * alone);
+    assert!(Tier::current() < Tier::Long || beside < limit, "{alone:?} alone, {beside:?} beside");
 }
 
 #[tokio::test(flavor = "multi_thread")]

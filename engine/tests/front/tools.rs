@@ -1,11 +1,12 @@
-//! Tests with the installed psql and pgbench. If they are missing, the tests print a note and pass.
+//! Tests with the installed psql and pgbench.
 
 use std::process::Stdio;
 use std::time::Duration;
 
+use sextant_testkit::require_tool;
 use tokio::process::Command;
 
-use crate::harness::Front;
+use crate::front::harness::Front;
 
 /// A tool's output, and whether it succeeded.
 pub(crate) struct Printed {
@@ -15,7 +16,7 @@ pub(crate) struct Printed {
 }
 
 pub(crate) async fn run(front: &Front, tool: &str, arguments: &[&str]) -> Option<Printed> {
-    let mut command = Command::new(tool);
+    let mut command = Command::new(require_tool(tool)?);
     command
         .args(["-h", "127.0.0.1", "-p", &front.addr.port().to_string(), "-U", "tester"])
         .args(arguments)
@@ -26,10 +27,6 @@ pub(crate) async fn run(front: &Front, tool: &str, arguments: &[&str]) -> Option
         .kill_on_drop(true);
     let output = match tokio::time::timeout(Duration::from_secs(120), command.output()).await {
         Ok(Ok(output)) => output,
-        Ok(Err(error)) if error.kind() == std::io::ErrorKind::NotFound => {
-            eprintln!("skipped: {tool} is not installed");
-            return None;
-        }
         other => panic!("{tool} {arguments:?}: {other:?}"),
     };
     Some(Printed {
@@ -62,6 +59,7 @@ async fn psql_runs_statements() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
+#[ignore = "ci tier"]
 async fn pgbench_runs_in_every_mode_without_an_error() {
     let front = Front::start().await;
     let Some(made) = run(&front, "pgbench", &["-i", "-s", "1", "-q"]).await else { return };

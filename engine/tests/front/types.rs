@@ -6,8 +6,8 @@ use bytes::{BufMut, BytesMut};
 use tokio_postgres::error::SqlState;
 use tokio_postgres::types::{FromSql, IsNull, Kind, ToSql, Type, to_sql_checked};
 
-use crate::harness::Front;
-use crate::raw::{Raw, bind, describe, execute, parse, sync};
+use crate::front::harness::Front;
+use crate::front::raw::{Raw, bind, describe, execute, parse, sync};
 
 /// An enum label in binary format.
 #[derive(Debug, PartialEq)]
@@ -107,11 +107,11 @@ async fn copy_reads_and_writes_labels() {
     client.batch_execute("create table t (id int, m mood)").await.unwrap();
     let sink = client.copy_in::<_, bytes::Bytes>("copy t from stdin").await.unwrap();
     let mut sink = std::pin::pin!(sink);
-    crate::harness::feed(sink.as_mut(), &["1\thappy\n2\tsad\n3\t\\N\n"]).await;
+    crate::front::harness::feed(sink.as_mut(), &["1\thappy\n2\tsad\n3\t\\N\n"]).await;
     assert_eq!(sink.as_mut().finish().await.unwrap(), 3);
     let sink = client.copy_in::<_, bytes::Bytes>("copy t from stdin").await.unwrap();
     let mut sink = std::pin::pin!(sink);
-    crate::harness::feed(sink.as_mut(), &["4\tangry\n"]).await;
+    crate::front::harness::feed(sink.as_mut(), &["4\tangry\n"]).await;
     let error = sink.as_mut().finish().await.unwrap_err();
     assert_eq!(error.code(), Some(&SqlState::INVALID_TEXT_REPRESENTATION));
     let rows = client.simple_query("select id, m from t order by m").await.unwrap();

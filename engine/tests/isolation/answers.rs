@@ -3,8 +3,8 @@
 
 use tokio_postgres::{Client, SimpleQueryMessage};
 
-use crate::player::{ScriptTarget, TestServer};
-use crate::postgres::Postgres;
+use crate::isolation::player::{ScriptTarget, TestServer};
+use crate::isolation::postgres::Postgres;
 
 const SETUP: &[&str] = &[
     "create table l (id int, k int, b bigint, s text, v int)",
@@ -125,6 +125,7 @@ async fn answer(client: &Client, sql: &str) -> Vec<String> {
 }
 
 #[tokio::test(flavor = "multi_thread")]
+#[ignore = "long tier"]
 async fn what_does_not_fit_memory_comes_to_what_postgresql_says() {
     let Some(postgres) = Postgres::start_if_installed().await else { return };
     let (hall, stage) = (postgres.create_database("answers", &[]).await, TestServer::open().await);

@@ -3,10 +3,11 @@
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, AtomicI64, Ordering};
 
-use crate::player::TestServer;
+use sextant_testkit::by_tier;
+
+use crate::isolation::player::TestServer;
 
 const WRITERS: usize = 4;
-const KILLS: usize = 30;
 
 #[tokio::test(flavor = "multi_thread")]
 async fn whatever_was_answered_is_there_after_any_kill() {
@@ -30,7 +31,7 @@ async fn whatever_was_answered_is_there_after_any_kill() {
         }
     };
     let writers: Vec<_> = (0..WRITERS).map(|w| tokio::spawn(write(w))).collect();
-    for _ in 0..KILLS {
+    for _ in 0..by_tier(10, 10, 30) {
         let before: Vec<i64> = answered.iter().map(|n| n.load(Ordering::SeqCst)).collect();
         let next = stage.after_kill().await;
         let client = next.connect().await;

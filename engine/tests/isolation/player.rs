@@ -3,27 +3,35 @@
 use std::collections::BTreeMap;
 use std::collections::btree_map::Entry;
 use std::sync::Arc;
-use std::time::Duration;
 
 use sextant_engine::server::{Limits, Server};
 use sextant_sql::Database;
+use sextant_testkit::eventually;
 use sextant_volume::memory::MemoryStore;
 use tokio::net::TcpListener;
 use tokio::task::JoinHandle;
 use tokio_postgres::{Client, SimpleQueryMessage};
 
-use crate::script::Script;
+use crate::isolation::script::Script;
+use crate::prepared::prepared_store;
 
-/// A server on an in-memory volume. It stops when the test's runtime shuts down.
+/// A server on an in-memory volume. It stops once it has been dropped and its sessions have ended.
 pub(crate) struct TestServer {
     pub(crate) database: Arc<Database>,
     store: Arc<MemoryStore>,
     port: u16,
+    accepting: JoinHandle<()>,
+}
+
+impl Drop for TestServer {
+    fn drop(&mut self) {
+        self.accepting.abort();
+    }
 }
 
 impl TestServer {
     pub(crate) async fn open() -> TestServer {
-        TestServer::over(MemoryStore::new()).await
+        TestServer::over(prepared_store()).await
     }
 
     /// Simulates a kill, and starts a new engine on what is durable in this one's volume.
@@ -41,8 +49,8 @@ impl TestServer {
         let server = Server::new(database.clone(), Limits::default()).expect("threads");
         let listener = TcpListener::bind("127.0.0.1:0").await.expect("a port");
         let port = listener.local_addr().expect("an address").port();
-        tokio::spawn(server.accept(listener));
-        TestServer { database, store, port }
+        let accepting = tokio::spawn(server.accept(listener));
+        TestServer { database, store, port, accepting }
     }
 
     pub(crate) async fn connect(&self) -> Arc<Client> {
@@ -128,19 +136,14 @@ async fn finished(seat: &mut Seat) -> Option<String> {
 
 /// Waits until every running step has finished or is blocked by another session.
 async fn settle(place: &impl ScriptTarget, seats: &mut BTreeMap<char, Seat>) {
-    let settled = async {
-        loop {
-            let running = |seat: &&Seat| seat.pending.as_ref().is_some_and(|task| !task.is_finished());
-            // Count the running steps before the waiting sessions. Otherwise a step that finishes between the two counts could
-            // hide a step that is not blocked.
-            let under_way = seats.values().filter(running).count();
-            if place.waiting().await == under_way {
-                return;
-            }
-            tokio::time::sleep(Duration::from_millis(1)).await;
-        }
-    };
-    tokio::time::timeout(Duration::from_secs(30), settled).await.expect("every step ends or waits");
+    eventually("every step ends or waits", async || {
+        let running = |seat: &&Seat| seat.pending.as_ref().is_some_and(|task| !task.is_finished());
+        // Count the running steps before the waiting sessions. Otherwise a step that finishes between the two counts could
+        // hide a step that is not blocked.
+        let under_way = seats.values().filter(running).count();
+        (place.waiting().await == under_way).then_some(())
+    })
+    .await;
 }
 
 /// Runs a statement and formats its result: rows as `(1,2) (3,4)`, a command tag, or `! ` and the SQLSTATE.

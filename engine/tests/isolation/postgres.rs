@@ -4,11 +4,11 @@
 use std::sync::Arc;
 use std::time::Duration;
 
+use sextant_testkit::postgres::PostgresServer;
 use tokio_postgres::Client;
 
-use crate::player::{ScriptTarget, play};
-use crate::postgres_server::PostgresServer;
-use crate::script::Script;
+use crate::isolation::player::{ScriptTarget, play};
+use crate::isolation::script::Script;
 
 /// PostgreSQL's `deadlock_timeout`. Until it expires, a deadlock victim looks like a waiting session.
 const DEADLOCK_MS: u64 = 20;
@@ -36,7 +36,7 @@ impl Postgres {
 
     async fn try_connect(&self, database: &str) -> Option<Client> {
         let mut config = tokio_postgres::Config::new();
-        config.host_path(self.0.socket().parent()?).user("tester").dbname(database);
+        config.host_path(self.0.socket().parent()?).port(self.0.port()).user("tester").dbname(database);
         let (client, connection) = config.connect(tokio_postgres::NoTls).await.ok()?;
         tokio::spawn(connection);
         Some(client)
@@ -85,12 +85,12 @@ pub(crate) fn plain(outcome: &str) -> String {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-#[ignore = "in .ci/long isolation"]
+#[ignore = "long tier"]
 async fn postgresql_does_the_same() {
     let Some(postgres) = Postgres::start_if_installed().await else { return };
     let mut wrong = Vec::new();
     let mut n = 0;
-    for (path, text) in crate::scripts_in("scripts") {
+    for (path, text) in crate::isolation::scripts_in("scripts") {
         let script = Script::parse(&text);
         for level in script.levels() {
             n += 1;

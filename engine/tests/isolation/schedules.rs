@@ -12,20 +12,23 @@
 
 use std::ops::Range;
 
-use crate::player::{TestServer, play};
-use crate::postgres::{self, Postgres};
-use crate::script::Script;
+use sextant_testkit::by_tier;
 
-const ORDINARY: Range<u64> = 0..40;
+use crate::isolation::player::{TestServer, play};
+use crate::isolation::postgres::{self, Postgres};
+use crate::isolation::script::Script;
+
+/// The number of seeds, counted from 0, that reach all expected outcomes.
+const COVERING_SEEDS: u64 = 40;
 /// The maximum number of times that a schedule is run on PostgreSQL to find a matching result, because
 /// PostgreSQL wakes the waiters for a row in varying order. Only a few seeds need more than one run.
 const ROUNDS: usize = 20;
 const STEPS: usize = 22;
 
-/// The outcomes that the default run must produce at least once, to show that it has enough coverage.
+/// The outcomes that a long run must produce at least once, to show that it has enough coverage.
 const REACHED: [&str; 7] = ["-> waits", "goes on", "! 23505", "! 25P02", "! 40001", "! 40P01", "! 55P03"];
 
-/// The outcomes that the default run with foreign keys must produce at least once.
+/// The outcomes that a long run with foreign keys must produce at least once.
 const REFERRING_REACHED: [&str; 4] = ["-> waits", "goes on", "! 23503", "! 40001"];
 
 const SETUP: [&str; 2] = [
@@ -209,7 +212,7 @@ fn schedule(kind: &Kind, seed: u64) -> String {
 }
 
 fn seeds() -> Range<u64> {
-    let Ok(asked) = std::env::var("SEXTANT_SCHEDULES") else { return ORDINARY };
+    let Ok(asked) = std::env::var("SEXTANT_SCHEDULES") else { return 0..by_tier(2, 5, 240) };
     let (from, to) = asked.split_once("..").expect("SEXTANT_SCHEDULES is FROM..TO");
     from.parse().expect("the first seed")..to.parse().expect("the seed behind the last one")
 }
@@ -252,7 +255,7 @@ fn difference(seed: u64, script: &Script, ours: &str, theirs: &str) -> String {
 }
 
 fn reaches(all: &str, what: &[&str]) {
-    if seeds() == ORDINARY {
+    if seeds().start == 0 && seeds().end >= COVERING_SEEDS {
         for what in what {
             assert!(all.contains(what), "no schedule comes to: {what}");
         }

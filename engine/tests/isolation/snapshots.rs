@@ -1,18 +1,13 @@
 //! Tests that vacuum is held back only by sessions that are reading or may still read from their snapshot.
 
-use std::time::Duration;
+use sextant_testkit::eventually;
 
-use crate::player::TestServer;
+use crate::isolation::player::TestServer;
 
 /// Waits until no snapshot is in use. Background tasks take snapshots briefly from time to time.
-async fn let_go(stage: &TestServer) -> bool {
-    for _ in 0..400 {
-        if stage.database.txns.oldest_snapshot().is_none() {
-            return true;
-        }
-        tokio::time::sleep(Duration::from_millis(5)).await;
-    }
-    false
+async fn let_go(stage: &TestServer, after: &str) {
+    let what = format!("no snapshot is held after {after}");
+    eventually(&what, async || stage.database.txns.oldest_snapshot().is_none().then_some(())).await;
 }
 
 const TABLE: &str = "create table t (id int primary key, n int); insert into t values (1, 1), (2, 2), (3, 3)";
@@ -43,16 +38,16 @@ async fn an_idle_transaction_at_read_committed_holds_nothing_back() {
         client.batch_execute(step).await.unwrap_or_else(|e| panic!("{step}: {e}"));
         let open_cursor = step.starts_with("declare") || step.starts_with("fetch");
         if !open_cursor {
-            assert!(let_go(&stage).await, "a snapshot is held after: {step}");
+            let_go(&stage, step).await;
         }
     }
     client.batch_execute("savepoint b").await.unwrap();
     client.batch_execute("select 1 / 0 from t").await.unwrap_err();
-    assert!(let_go(&stage).await, "a failed block holds none");
+    let_go(&stage, "an error in a block").await;
     client.batch_execute("rollback to b").await.unwrap();
     let statement = client.prepare("select id from t where id > $1").await.unwrap();
     client.query(&statement, &[&0i32]).await.unwrap();
-    assert!(let_go(&stage).await, "nor the extended protocol");
+    let_go(&stage, "the extended protocol").await;
     client.batch_execute("commit").await.unwrap();
 }
 
@@ -61,7 +56,7 @@ async fn who_may_still_read_keeps_the_snapshot() {
     let stage = TestServer::open().await;
     let client = stage.connect().await;
     client.batch_execute(TABLE).await.unwrap();
-    assert!(let_go(&stage).await);
+    let_go(&stage, "a commit").await;
     client.batch_execute("begin isolation level repeatable read; select 1 from t").await.unwrap();
     let held = stage.database.txns.oldest_snapshot().expect("one is held");
     let other = stage.connect().await;
@@ -76,5 +71,5 @@ async fn who_may_still_read_keeps_the_snapshot() {
     });
     assert_eq!(shown.as_deref(), Some("100"), "a cursor shows what was there when it was declared");
     client.batch_execute("commit").await.unwrap();
-    assert!(let_go(&stage).await);
+    let_go(&stage, "a commit").await;
 }

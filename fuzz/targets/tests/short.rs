@@ -4,6 +4,7 @@ use proptest::prelude::*;
 use proptest::sample::Index;
 use proptest::test_runner::TestRunner;
 use sextant_fuzz_targets::{TARGETS, Target};
+use sextant_testkit::by_tier;
 
 /// A mutation of a seed input.
 #[derive(Debug, Clone)]
@@ -58,6 +59,7 @@ fn apply(input: &mut Vec<u8>, change: &Change, seeds: &[Vec<u8>]) {
 }
 
 fn short(target: &Target, cases: u32) {
+    let cases = cases / by_tier(4, 2, 1);
     let seeds = (target.seeds)();
     seeds.iter().for_each(|seed| (target.run)(seed));
     let mut runner =

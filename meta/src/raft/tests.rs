@@ -5,7 +5,7 @@ use std::io;
 use std::net::SocketAddr;
 use std::path::Path;
 use std::sync::Arc;
-use std::sync::atomic::{AtomicBool, Ordering};
+use std::sync::atomic::{AtomicBool, AtomicUsize, Ordering};
 use std::time::Duration;
 
 use openraft::entry::RaftEntry;
@@ -15,6 +15,7 @@ use openraft::vote::RaftLeaderId;
 use openraft::{EntryPayload, RaftLogReader, StorageError, StorageHelper};
 use redb::{ReadableTable, StorageBackend, TableDefinition};
 use sextant_redo::{ClusterId, FeatureLevel};
+use sextant_testkit::eventually;
 use tempfile::TempDir;
 
 use super::disk::{Disk, Write, encode_with_checksum};
@@ -306,6 +307,7 @@ struct Faulty {
     memory: redb::backends::InMemoryBackend,
     broken: Arc<AtomicBool>,
     flush: Duration,
+    flushes: Arc<AtomicUsize>,
 }
 
 impl StorageBackend for Faulty {
@@ -319,6 +321,7 @@ impl StorageBackend for Faulty {
         self.memory.set_len(len)
     }
     fn sync_data(&self) -> Result<(), io::Error> {
+        self.flushes.fetch_add(1, Ordering::SeqCst);
         std::thread::sleep(self.flush);
         if self.broken.load(Ordering::SeqCst) {
             return Err(io::Error::other("the disk is gone"));
@@ -330,9 +333,11 @@ impl StorageBackend for Faulty {
     }
 }
 
-/// Returns an empty store on a disk where each flush takes `flush`.
-pub(crate) async fn slow_store(id: u64, flush: Duration) -> Store {
-    Store::over(Disk::with_backend(Faulty { flush, ..Faulty::default() }).unwrap(), id).await.unwrap()
+/// Returns an empty store on a disk where each flush takes `flush` and is counted in `flushes`.
+pub(crate) async fn slow_store(id: u64, flush: Duration, flushes: Arc<AtomicUsize>) -> Store {
+    Store::over(Disk::with_backend(Faulty { flush, flushes, ..Faulty::default() }).unwrap(), id)
+        .await
+        .unwrap()
 }
 
 #[tokio::test]
@@ -360,11 +365,7 @@ async fn a_failed_flush_stops_the_member() {
     let group = Group::start(1, peers, store).await.unwrap();
     group.initialize().await.unwrap();
     let name = || group.propose(Command::InitCluster { cluster: ClusterId(5) });
-    let limit = tokio::time::Instant::now() + Duration::from_secs(20);
-    while name().await.is_err() {
-        assert!(tokio::time::Instant::now() < limit, "a group of one leads soon");
-        tokio::time::sleep(Duration::from_millis(20)).await;
-    }
+    eventually("a group of one leads", async || name().await.ok()).await;
     group.read_barrier().await.unwrap();
     broken.store(true, Ordering::SeqCst);
     assert!(name().await.is_err(), "nothing is confirmed that is not durable");

@@ -3,14 +3,17 @@
 use std::collections::BTreeMap;
 use std::net::SocketAddr;
 use std::path::Path;
+use std::sync::Arc;
+use std::sync::atomic::{AtomicUsize, Ordering};
 use std::time::Duration;
 
 use sextant_node::identity::DataDir;
 use sextant_node::testing::reserve_address;
 use sextant_redo::AzId;
+use sextant_testkit::eventually;
 use tokio::sync::oneshot;
 use tokio::task::JoinHandle;
-use tokio::time::{Instant, sleep, timeout};
+use tokio::time::{sleep, timeout};
 
 use super::serve;
 use crate::raft::tests::{lose_state, slow_store};
@@ -42,10 +45,12 @@ async fn slow_disks_slow_the_group_down_and_no_more() {
     let configs = configs(dir.path());
     let peers = configs[0].peers.clone();
     let mut members = tokio::task::JoinSet::new();
+    let flushes = Arc::new(AtomicUsize::new(0));
     for config in configs {
+        let flushes = flushes.clone();
         members.spawn(async move {
             let mut dir = DataDir::open(&config.data, "meta").unwrap();
-            let store = slow_store(config.id, Duration::from_millis(250)).await;
+            let store = slow_store(config.id, Duration::from_millis(250), flushes).await;
             serve(config, &mut dir, store, Box::pin(std::future::pending())).await
         });
     }
@@ -60,13 +65,12 @@ async fn slow_disks_slow_the_group_down_and_no_more() {
         let registered = client.register_node(&uuid, AzId(0), address, address, None);
         timeout(LIMIT, registered).await.unwrap().unwrap();
     }
-    let began = Instant::now();
-    while began.elapsed() < Duration::from_secs(3) {
-        let asked = Instant::now();
+    let (flushed, reads) = (flushes.load(Ordering::SeqCst), 60);
+    for _ in 0..reads {
         client.cluster().await.unwrap();
-        assert!(asked.elapsed() < Duration::from_secs(1), "reads do not wait for the disk");
         sleep(Duration::from_millis(50)).await;
     }
+    assert!(flushes.load(Ordering::SeqCst) - flushed < reads, "reads do not wait for the disk");
     let after = client.cluster().await.unwrap();
     assert_eq!((after.term, after.leader), (before.term, before.leader), "no election for a slow disk");
     assert_eq!(after.nodes.len(), 5);
@@ -104,16 +108,12 @@ async fn a_member_whose_state_ends_before_its_log_begins_takes_anothers() {
         client.register_node(&format!("n{node}"), AzId(0), address, address, None).await.unwrap();
     }
     let last = &configs[2];
-    let has_all = || async {
-        while client.state(last.listen).await.map_or(0, |copy| copy.state.nodes.len()) < 5 {
-            sleep(Duration::from_millis(50)).await;
-        }
-    };
-    timeout(LIMIT, has_all()).await.expect("it has the state");
+    let full_copy = async || client.state(last.listen).await.ok().filter(|copy| copy.state.nodes.len() >= 5);
+    eventually("it has the state", &full_copy).await;
     members.pop().unwrap().stop().await;
     lose_state(&last.data.join(super::FILE)).await;
     members.push(Running::start(last));
-    timeout(LIMIT, has_all()).await.expect("it has the state again");
+    eventually("it has the state again", &full_copy).await;
     // The repaired member can form a quorum with one other member.
     members.remove(0).stop().await;
     client.register_node("later", AzId(0), address, address, None).await.unwrap();

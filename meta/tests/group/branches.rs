@@ -4,9 +4,10 @@ use std::time::Duration;
 
 use sextant_meta::{MetaError, Origin};
 use sextant_redo::{BranchCopyMode, Feature, Geometry, Lsn, SegmentLayout, VolumeEpoch};
+use sextant_testkit::eventually;
 use tokio::time::{Instant, sleep};
 
-use crate::harness::{Cluster, eventually};
+use crate::harness::Cluster;
 
 const GEOMETRY: Geometry = Geometry { pages_per_pg: 64 };
 

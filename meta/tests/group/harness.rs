@@ -189,18 +189,3 @@ pub(crate) async fn start_released(config: MetaConfig) -> Running {
         }
     }
 }
-
-/// Polls until `probe` returns a value.
-pub(crate) async fn eventually<T, F: Future<Output = Option<T>>>(
-    what: &str,
-    mut probe: impl FnMut() -> F,
-) -> T {
-    let limit = Instant::now() + LIMIT;
-    loop {
-        if let Some(found) = probe().await {
-            return found;
-        }
-        assert!(Instant::now() < limit, "not in time: {what}");
-        sleep(Duration::from_millis(50)).await;
-    }
-}

@@ -4,6 +4,7 @@ use std::time::{Duration, Instant};
 
 use sextant_meta::{MetaClient, MetaError};
 use sextant_redo::{ClusterId, Geometry, MembershipEpoch, PgId, SegmentLayout, VolumeEpoch, VolumeId};
+use sextant_testkit::eventually;
 use tokio::time::sleep;
 
 use crate::harness::{Cluster, LIMIT};
@@ -185,8 +186,7 @@ async fn a_volume_is_dropped_once_nobodys_lease_runs() {
     assert!(held.is_retryable());
     assert_eq!(client.dropped_volumes(ours, &[volume]).await.unwrap(), []);
 
-    sleep(Duration::from_millis(1200)).await;
-    client.drop_volume(volume).await.unwrap();
+    eventually("the lease expires", async || client.drop_volume(volume).await.ok()).await;
     client.drop_volume(volume).await.unwrap();
     let gone = MetaError::VolumeDropped { id: volume };
     assert_eq!(client.renew_lease(volume, "a", epoch).await, Err(gone.clone()), "the writer must stop");

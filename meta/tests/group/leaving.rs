@@ -2,8 +2,9 @@
 
 use sextant_meta::{MetaClient, MetaError};
 use sextant_redo::{AzId, Geometry, SegmentLayout};
+use sextant_testkit::eventually;
 
-use crate::harness::{Cluster, HeartbeatTask, eventually};
+use crate::harness::{Cluster, HeartbeatTask};
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn a_removed_node_is_told_to_stop_and_its_folder_is_refused() {

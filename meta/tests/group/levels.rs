@@ -8,10 +8,11 @@ use serde_json::{Value, json};
 use sextant_meta::{MetaClient, MetaError};
 use sextant_node::net::{self, FrameReader};
 use sextant_redo::{AzId, Feature, FeatureLevel, Geometry, SegmentLayout, frame};
+use sextant_testkit::eventually;
 use tokio::io::AsyncWriteExt;
 use tokio::time::{sleep, timeout};
 
-use crate::harness::{Cluster, LIMIT, eventually};
+use crate::harness::{Cluster, LIMIT};
 
 const REQUESTS: &str = include_str!("../first-build/requests.jsonl");
 const REPLIES: &str = include_str!("../first-build/replies.jsonl");

@@ -6,9 +6,10 @@ use std::time::Duration;
 use sextant_meta::MetaError;
 use sextant_node::testing::reserve_address;
 use sextant_redo::{Geometry, GeometryEpoch, MembershipEpoch, PgId, SegmentLayout, VolumeEpoch};
+use sextant_testkit::eventually;
 use tokio::time::{sleep, timeout};
 
-use crate::harness::{Cluster, LIMIT, eventually};
+use crate::harness::{Cluster, LIMIT};
 
 const GEOMETRY: Geometry = Geometry { pages_per_pg: 64 };
 
@@ -65,10 +66,12 @@ async fn a_volume_waits_for_six_living_nodes() {
     let (_, _, beats) = cluster.with_nodes().await;
     client.create_volume("v", GEOMETRY, SegmentLayout::Full).await.unwrap();
     drop(beats);
-    sleep(Duration::from_millis(3300)).await;
+    eventually("the nodes count as dead", async || {
+        client.cluster().await.unwrap().nodes.iter().all(|node| !node.alive).then_some(())
+    })
+    .await;
     let refused = client.create_volume("w", GEOMETRY, SegmentLayout::Full).await.unwrap_err();
     assert!(matches!(refused, MetaError::NotEnoughNodes { .. }), "dead nodes get no segments: {refused}");
-    assert!(client.cluster().await.unwrap().nodes.iter().all(|node| !node.alive));
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
@@ -182,6 +185,7 @@ async fn a_start_that_was_cut_off_is_taken_up_again() {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+#[ignore = "ci tier"]
 async fn a_member_far_behind_catches_up_by_snapshot() {
     let mut cluster = Cluster::started(3).await;
     let client = cluster.client();

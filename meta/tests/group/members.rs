@@ -7,9 +7,10 @@ use std::time::Duration;
 use sextant_meta::{ClusterView, MemberChange, MetaClient, MetaConfig, MetaError};
 use sextant_node::testing::reserve_address;
 use sextant_redo::{Geometry, SegmentLayout};
+use sextant_testkit::eventually;
 use tokio::time::sleep;
 
-use crate::harness::{Cluster, Running, eventually, start_released};
+use crate::harness::{Cluster, Running, start_released};
 
 const GEOMETRY: Geometry = Geometry { pages_per_pg: 64 };
 

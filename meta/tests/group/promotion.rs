@@ -5,10 +5,11 @@ use std::time::{Duration, Instant};
 use sextant_meta::promotion::CandidateStatus;
 use sextant_meta::{Candidate, CandidateReply, LeaseGrant, MetaClient, MetaError};
 use sextant_redo::{Geometry, SegmentLayout, VolumeEpoch, VolumeId};
+use sextant_testkit::eventually;
 use tokio::task::JoinHandle;
 use tokio::time::{sleep, timeout};
 
-use crate::harness::{Cluster, LIMIT, eventually};
+use crate::harness::{Cluster, LIMIT};
 
 fn candidate(volume: VolumeId, instance: &str, tier: u8) -> Candidate {
     Candidate {

@@ -3,8 +3,9 @@
 use sextant_meta::{MetaConfig, MetaError};
 use sextant_node::http_get;
 use sextant_node::testing::reserve_address;
+use sextant_testkit::eventually;
 
-use crate::harness::{Cluster, LIMIT, Running, eventually, start_released};
+use crate::harness::{Cluster, LIMIT, Running, start_released};
 
 /// Waits until every member's data folder is on record.
 async fn joined(cluster: &Cluster) {

@@ -4,9 +4,10 @@ use std::time::Duration;
 
 use sextant_meta::{MetaClient, MetaError, PgInfo, Replacement};
 use sextant_redo::{AzId, Geometry, MembershipEpoch, NodeId, PgId, SegmentLayout};
+use sextant_testkit::eventually;
 use tokio::time::sleep;
 
-use crate::harness::{Cluster, HeartbeatTask, eventually};
+use crate::harness::{Cluster, HeartbeatTask};
 
 const GEOMETRY: Geometry = Geometry { pages_per_pg: 64 };
 

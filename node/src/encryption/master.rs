@@ -134,7 +134,7 @@ impl MasterKey {
 
 #[cfg(test)]
 mod tests {
-    use std::time::Instant;
+    use sextant_testkit::{eventually, wait_until};
 
     use super::*;
 
@@ -188,12 +188,17 @@ mod tests {
         let error = run("echo top-secret", TIMEOUT).await.expect_err("no key").to_string();
         assert!(!error.contains("top-secret"), "{error}");
         let root = tempfile::tempdir().expect("a folder");
-        let late = root.path().join("late");
-        let started = Instant::now();
-        let slow = format!("(sleep 2; touch {}) | cat", late.display());
-        let error = run(&slow, Duration::from_millis(200)).await.expect_err("too slow").to_string();
-        assert!(error.contains("has not ended") && started.elapsed() < Duration::from_secs(2), "{error}");
-        tokio::time::sleep(Duration::from_millis(2500)).await;
-        assert!(!late.exists(), "what the shell started has ended with it");
+        let file = root.path().join("pid");
+        let slow = format!("sh -c 'echo $$ > {}; exec sleep 600' | cat", file.display());
+        // On a busy machine the command can be killed before it has written the file.
+        let pid: u32 = eventually("the command starts", async || {
+            let error = run(&slow, Duration::from_millis(200)).await.expect_err("too slow").to_string();
+            assert!(error.contains("has not ended"), "{error}");
+            std::fs::read_to_string(&file).ok()?.trim().parse().ok()
+        })
+        .await;
+        wait_until("what the shell started has ended with it", || {
+            std::fs::read(format!("/proc/{pid}/cmdline")).unwrap_or_default().is_empty()
+        });
     }
 }

@@ -298,7 +298,7 @@ mod tests {
             play(Rc::new(ThreadDisk::open(dirs[0].path()).expect("a folder")), &key).await;
             match UringDisk::open(dirs[1].path()) {
                 Ok(disk) => play(disk, &key).await,
-                Err(error) => eprintln!("skipped: {error}"),
+                Err(error) => sextant_testkit::skip_unsupported(&error.to_string()),
             }
         });
     }

@@ -135,7 +135,7 @@ mod tests {
         let stream = match Stream::start() {
             Ok(stream) => stream,
             // io_uring is forbidden here. The thread backend's tests cover reads.
-            Err(error) => return eprintln!("skipped: {error}"),
+            Err(error) => return sextant_testkit::skip_unsupported(&error.to_string()),
         };
         crate::testing::block_on(async {
             let reads: Vec<_> = (0..63u64)

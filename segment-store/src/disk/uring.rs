@@ -292,7 +292,7 @@ mod tests {
         let disk = match UringDisk::open(dir) {
             Ok(disk) => disk,
             Err(error) => {
-                eprintln!("skipped: {error}");
+                sextant_testkit::skip_unsupported(&error.to_string());
                 return None;
             }
         };

@@ -1,10 +1,11 @@
 //! Crash tests. The workload's disk trace is recorded once. A crash is then simulated at points of the trace, in several modes,
-//! and the node recovers from what is left. By default the points are sampled, and `SEXTANT_CRASH_POINTS=all` tests every one.
+//! and the node recovers from what is left. By default the points are sampled, and the long tier tests every one.
 
 use std::collections::BTreeSet;
 use std::rc::Rc;
 
-use super::every_point;
+use sextant_testkit::Tier;
+
 use super::load::Load;
 use crate::disk::memory::trace::{CrashModel, DiskState, Operation};
 use crate::disk::memory::{Image, MemoryDisk};
@@ -83,7 +84,7 @@ const KINDS: [Kind; 8] = [
 /// Returns the crash points: either all of them, or a sample spread over the trace plus the first and last
 /// operation of each kind.
 fn points(trace: &[Operation]) -> BTreeSet<usize> {
-    let step = if every_point() { 1 } else { (trace.len() / POINTS).max(1) };
+    let step = if Tier::current() == Tier::Long { 1 } else { (trace.len() / POINTS).max(1) };
     let ends = KINDS.iter().flat_map(|(name, is)| {
         let first = trace.iter().position(is);
         assert!(first.is_some(), "the workload never performs the disk operation {name}");
@@ -93,6 +94,7 @@ fn points(trace: &[Operation]) -> BTreeSet<usize> {
 }
 
 #[test]
+#[ignore = "ci tier"]
 fn an_encrypted_disk_loses_as_little_by_a_crash() {
     encrypted(a_crash_at_any_point_loses_nothing_that_was_acknowledged);
 }

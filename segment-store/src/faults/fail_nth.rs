@@ -1,8 +1,11 @@
 //! Tests that fail the n-th disk operation, for every n. A failed write, flush or file change must stop the node with an error
 //! that names the file. A failed read must return an error to the requester, never wrong data. The node must then recover
-//! everything that it acknowledged, whether or not unflushed writes survive.
+//! everything that it acknowledged, whether or not unflushed writes survive. In the quick tier, the
+//! workload fails only at a sample of its operations.
 
 use std::rc::Rc;
+
+use sextant_testkit::by_tier;
 
 use super::load::{Load, open};
 use crate::NodeError;
@@ -37,6 +40,7 @@ async fn run_failing(n: u64) -> (Rc<MemoryDisk>, Load, Result<(), NodeError>) {
 }
 
 #[test]
+#[ignore = "long tier"]
 fn a_run_on_an_encrypted_disk_survives_as_much() {
     encrypted(a_run_survives_the_failure_of_any_operation);
 }
@@ -47,8 +51,8 @@ fn a_run_survives_the_failure_of_any_operation() {
         let (disk, _, ended) = run_failing(u64::MAX).await;
         ended.expect("nothing failed");
         let asked = disk.operation_names();
-        let mut refused = 0;
-        for (n, kind) in (1..).zip(asked.iter().copied()) {
+        let (mut refused, step) = (0, by_tier(5, 1, 1));
+        for (n, kind) in (1..).zip(asked.iter().copied()).step_by(step) {
             let what = format!("operation {n}, {kind}");
             let (disk, load, ended) = run_failing(n).await;
             assert!(disk.has_failed(), "{what}: the run ended before the injected failure");
@@ -63,8 +67,8 @@ fn a_run_survives_the_failure_of_any_operation() {
                 load.recovers(left, load.at(usize::MAX), &format!("{what}, {how}")).await;
             }
         }
-        println!("each of {} operations failed, {refused} reads refused", asked.len());
-        assert!(refused > 0, "no failed read was reported to a requester");
+        println!("{} operations, {refused} reads refused", asked.len());
+        assert!(step > 1 || refused > 0, "no failed read was reported to a requester");
     });
 }
 

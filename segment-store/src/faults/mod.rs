@@ -6,8 +6,3 @@ mod crash_points;
 mod fail_nth;
 mod load;
 mod recovered;
-
-/// Whether `SEXTANT_CRASH_POINTS=all` is set. Otherwise tests sample the crash points.
-fn every_point() -> bool {
-    std::env::var("SEXTANT_CRASH_POINTS").is_ok_and(|which| which == "all")
-}

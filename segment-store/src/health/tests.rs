@@ -9,6 +9,7 @@ use std::time::Duration;
 use bytes::Bytes;
 use sextant_redo::wire::{Append, Epochs, Reply, Request, SegmentError};
 use sextant_redo::{Lsn, MembershipEpoch, NodeId, PAGE_SIZE, PageId, SegmentId, SegmentKind, VolumeId};
+use sextant_testkit::eventually;
 use tokio::sync::oneshot;
 
 use super::{HealthOptions, start};
@@ -180,12 +181,7 @@ async fn group() -> (Rc<Group>, Vec<Rc<MemoryDisk>>) {
 }
 
 async fn until(what: &str, done: impl Fn() -> bool) {
-    let wait = async {
-        while !done() {
-            tokio::time::sleep(Duration::from_millis(5)).await;
-        }
-    };
-    tokio::time::timeout(TIMEOUT, wait).await.unwrap_or_else(|_| panic!("still not: {what}"));
+    eventually(what, async || done().then_some(())).await;
 }
 
 async fn same_pages(group: &Group, id: u64, writer: &Writer) {

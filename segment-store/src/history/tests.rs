@@ -2,7 +2,7 @@
 
 use std::cell::Cell;
 use std::rc::Rc;
-use std::time::{Duration, Instant};
+use std::time::Duration;
 
 use sextant_history::archive::{Archive, ArchiveKey, EncryptedArchive, Fault, MemoryArchive, StoredArchive};
 use sextant_history::list::{
@@ -14,6 +14,7 @@ use sextant_history::retention;
 use sextant_history::survey::{nodes_missing_key, verify};
 use sextant_history::volume::VolumeHistory;
 use sextant_redo::{Geometry, Lsn, NodeId, PageId, PgId, SegmentId, SegmentLayout};
+use sextant_testkit::eventually;
 
 use super::archive_worker::ArchiveWorker;
 use super::archive_writer::{ArchiveWriter, RunLog};
@@ -379,15 +380,11 @@ fn a_folder_is_written_by_a_thread_of_its_own() {
         let worker = ArchiveWorker::start(archive_writer).expect("a thread");
         Archiver::start(&copies.nodes[0], worker, Options::holding(1 << 30));
         let archive = StoredArchive::open_folder(folder.path()).expect("a folder");
-        let deadline = Instant::now() + Duration::from_secs(30);
-        let list = loop {
+        let list = eventually("the log is archived", async || {
             let found = read_newest::<RunList>(&archive, &GROUP).await.expect("readable");
-            match found.filter(|found| found.document.archived >= copies.writer.vdl) {
-                Some(found) => break found.document,
-                None => assert!(Instant::now() < deadline, "it is not archived"),
-            }
-            tokio::time::sleep(Duration::from_millis(10)).await;
-        };
+            found.map(|found| found.document).filter(|list| list.archived >= copies.writer.vdl)
+        })
+        .await;
         let verified = verify(&archive, GROUP).await.expect("readable").expect("it has a list");
         assert_eq!((verified.survey.archived, verified.pages), (list.archived, PAGES), "{verified:?}");
         assert!(verified.faults.is_empty(), "{verified:?}");

@@ -9,6 +9,7 @@ use sextant_node::net::{self, FrameReader};
 use sextant_redo::frame::{self, Frame};
 use sextant_redo::wire::{PageResult, PeerKind, Reply, Request, SegmentError, SegmentState};
 use sextant_redo::{Batch, ClusterId, Lsn, NodeId, PageId, VolumeEpoch, page};
+use sextant_testkit::eventually;
 use tokio::io::{AsyncReadExt, AsyncWriteExt};
 use tokio::net::TcpStream;
 use tokio::net::tcp::{OwnedReadHalf, OwnedWriteHalf};
@@ -442,19 +443,15 @@ fn a_full_device_refuses_log_serves_reads_and_recovers() {
         check_page(&mut peer, &writer, 3, writer.last).await;
         disk.set_full(false);
         let batch = writer.batch(&[(3, 3)]);
-        let mut taken = false;
-        for _ in 0..50 {
+        let scl = eventually("log is taken again when space is back", async || {
             match peer.ask(&append(1, batch.clone())).await {
-                Reply::Appended { scl, .. } => {
-                    assert_eq!(scl, writer.last);
-                    taken = true;
-                    break;
-                }
+                Reply::Appended { scl, .. } => return Some(scl),
                 reply => assert_eq!(refused(reply), SegmentError::DeviceFull),
             }
-            tokio::time::sleep(Duration::from_millis(100)).await;
-        }
-        assert!(taken, "log is taken again when space is back");
+            None
+        })
+        .await;
+        assert_eq!(scl, writer.last);
         served.kill().await;
     });
 }
@@ -500,10 +497,7 @@ fn one_connection_too_many_is_closed_at_once_and_room_is_used_again() {
         };
         assert!(is_closed().await, "one too many is not left waiting");
         peers.pop();
-        let deadline = std::time::Instant::now() + Duration::from_secs(10);
-        while is_closed().await {
-            assert!(std::time::Instant::now() < deadline, "the free place is not used");
-        }
+        eventually("the free place is used", async || (!is_closed().await).then_some(())).await;
         served.kill().await;
     });
 }

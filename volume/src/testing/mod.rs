@@ -123,13 +123,7 @@ pub(crate) async fn value(volume: &Volume, page: u64, len: usize) -> Vec<u8> {
     page.0[24..24 + len].to_vec()
 }
 
-/// Waits up to ten seconds for a condition to become true, and panics otherwise.
+/// Waits for a condition to become true.
 pub(crate) async fn eventually(what: &str, mut is: impl FnMut() -> bool) {
-    for _ in 0..1000 {
-        if is() {
-            return;
-        }
-        tokio::time::sleep(Duration::from_millis(10)).await;
-    }
-    panic!("{what}: not within ten seconds");
+    sextant_testkit::eventually(what, async || is().then_some(())).await;
 }

@@ -52,6 +52,8 @@ struct Inner {
     appends: u64,
     /// The number of single-page reads.
     reads: u64,
+    /// The number of requests for pages that the node has ignored.
+    ignored_reads: u64,
     /// The page lists of all multi-page reads.
     asked_together: Vec<Vec<PageId>>,
 }
@@ -145,6 +147,10 @@ impl FakeNode {
         self.inner.lock().reads
     }
 
+    pub(crate) fn ignored_reads(&self) -> u64 {
+        self.inner.lock().ignored_reads
+    }
+
     /// Returns the page list of each multi-page read so far.
     pub(crate) fn asked_together(&self) -> Vec<Vec<PageId>> {
         self.inner.lock().asked_together.clone()
@@ -184,8 +190,11 @@ async fn serve(stream: TcpStream, id: NodeId, inner: Arc<Mutex<Inner>>) {
         if hang_up {
             return;
         }
-        let asks_log = matches!(Request::decode(frame.kind, &frame.payload), Ok(Request::ReadLog { .. }));
+        let asked = Request::decode(frame.kind, &frame.payload);
+        let asks_log = matches!(asked, Ok(Request::ReadLog { .. }));
         if manner.mute || manner.keep_log && asks_log {
+            let asks_pages = matches!(asked, Ok(Request::ReadPage { .. } | Request::ReadPages { .. }));
+            inner.lock().ignored_reads += u64::from(asks_pages);
             continue;
         }
         let request = frame.request;

@@ -176,12 +176,14 @@ async fn a_slow_copy_is_hedged_and_then_avoided() {
         value(&volume, 1, 4).await;
     }
     let fastest = (0..6).max_by_key(|n| cluster.nodes[*n].reads()).expect("six");
-    cluster.nodes[fastest].behave(|m| m.read_delay = Duration::from_millis(300));
+    // The driver gives up on a request after a second. Until then, only hedging asks another copy.
+    cluster.nodes[fastest].behave(|m| m.read_delay = Duration::from_millis(900));
+    let other_reads = || (0..6).filter(|n| *n != fastest).map(|n| cluster.nodes[n].reads()).sum::<u64>();
     let before = cluster.nodes[fastest].reads();
     for _ in 0..40 {
-        let started = std::time::Instant::now();
+        let earlier = other_reads();
         assert_eq!(value(&volume, 1, 4).await, b"page");
-        assert!(started.elapsed() < Duration::from_millis(250), "hedged");
+        assert!(other_reads() > earlier, "hedged");
     }
     assert!(cluster.nodes[fastest].reads() - before < 20, "avoided");
 }
@@ -198,11 +200,11 @@ async fn a_copy_that_stops_answering_delays_few_reads() {
     }
     let fastest = (0..6).max_by_key(|n| cluster.nodes[*n].reads()).expect("six");
     cluster.nodes[fastest].behave(|m| m.mute = true);
-    let started = std::time::Instant::now();
     for _ in 0..100 {
         assert_eq!(value(&volume, 1, 4).await, b"page");
     }
-    assert!(started.elapsed() < Duration::from_secs(1), "{:?}", started.elapsed());
+    let delayed = cluster.nodes[fastest].ignored_reads();
+    assert!(delayed < 50, "{delayed} of 100 reads went to the silent copy");
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]

@@ -170,8 +170,7 @@ async fn a_closed_volume_answers_nothing_and_can_be_opened_at_once() {
     assert_eq!(volume.read_page(PageId(1)).await.map(|_| ()), Err(VolumeError::Closed));
     assert_eq!(writer.write(&[1], b"x").await.map(|_| ()), Err(VolumeError::Closed));
     assert_eq!(volume.lost().await, VolumeError::Closed);
-    let started = std::time::Instant::now();
+    assert!(cluster.directory.info().writer.is_none(), "the lease is released");
     let (volume, _) = cluster.open("b").await.expect("another instance opens at once");
-    assert!(started.elapsed() < Duration::from_secs(5));
     assert_eq!(value(&volume, 1, 4).await, b"kept");
 }

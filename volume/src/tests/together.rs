@@ -2,7 +2,7 @@
 
 use std::collections::BTreeSet;
 use std::sync::Arc;
-use std::time::{Duration, Instant};
+use std::time::Duration;
 
 use sextant_redo::excerpt::Selection;
 use sextant_redo::{Feature, FeatureLevel, Lsn, PageId, page};
@@ -91,13 +91,10 @@ async fn nodes_of_older_builds_are_asked_for_single_pages() {
     let mut writer = Writer::new(&volume);
     let last = writer.commit(&[90], b"more").await.expect("durable");
     eventually("it has answered", || cluster.nodes[2].scl(0) >= last).await;
-    for _ in 0..100 {
-        if read(&volume).await[..65].iter().all(|came| *came) {
-            return;
-        }
-        tokio::time::sleep(Duration::from_millis(20)).await;
-    }
-    panic!("the node that knows how is not asked");
+    sextant_testkit::eventually("the upgraded node is asked", async || {
+        read(&volume).await[..65].iter().all(|came| *came).then_some(())
+    })
+    .await;
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
@@ -127,9 +124,9 @@ async fn a_copy_that_stops_answering_delays_few_requests() {
     }
     let fastest = cluster.nodes.iter().max_by_key(|node| node.asked_together().len()).expect("eight");
     fastest.behave(|m| m.mute = true);
-    let started = Instant::now();
-    for _ in 0..20 {
+    for _ in 0..50 {
         assert!(read(&volume).await.into_iter().all(|came| came));
     }
-    assert!(started.elapsed() < Duration::from_secs(2), "{:?}", started.elapsed());
+    let delayed = fastest.ignored_reads();
+    assert!(delayed < 75, "{delayed} of 150 requests went to the silent copy");
 }

@@ -9,7 +9,7 @@ use crate::lexer::{Token, Tokens};
 pub(crate) type Parse<T> = Result<T, BoxedSyntaxError>;
 
 /// The maximum nesting depth of a statement. Each recursive construct counts as one level per KiB of stack that it uses: an
-/// operator's right operand or a function argument counts as two levels, and a query as more. `tests/depth.rs` checks the
+/// operator's right operand or a function argument counts as two levels, and a query as more. `tests/parser/depth.rs` checks the
 /// resulting stack bound.
 const MAX_DEPTH: u32 = 1000;
 

@@ -43,7 +43,8 @@ pub(super) struct CustomPlanHistory {
 
 impl PreparedPlan {
     /// Whether this execution should get a custom plan.
-    pub(crate) fn wants_custom_plan(&self, ctx: &SessionContext) -> SqlResult<bool> {
+    #[doc(hidden)] // Public for the tests.
+    pub fn wants_custom_plan(&self, ctx: &SessionContext) -> SqlResult<bool> {
         let mode = ctx.execution_paths().plan_cache;
         if self.parameters.is_empty() || mode == PlanCacheMode::Generic {
             return Ok(false);
@@ -64,7 +65,8 @@ impl PreparedPlan {
 
     /// Plans the statement for these parameter values. Returns `None` if that fails, because the generic plan raises any error
     /// that the statement really has.
-    pub(crate) async fn custom_plan(
+    #[doc(hidden)] // Public for the tests.
+    pub async fn custom_plan(
         &self,
         db: &Arc<OpenDatabase>,
         ctx: &SessionContext,

@@ -251,23 +251,3 @@ pub(super) fn catches(handler: &Handler, error: &SqlError) -> bool {
         }),
     })
 }
-
-#[cfg(test)]
-mod tests {
-    use super::*;
-
-    #[test]
-    fn a_class_catches_its_errors_and_others_all_but_two() {
-        let handler =
-            |name: &str| Handler { conditions: vec![Condition::Name(name.to_owned())], body: Vec::new() };
-        let unique = SqlError::new(sqlstate::UNIQUE_VIOLATION, "");
-        assert!(catches(&handler("unique_violation"), &unique));
-        assert!(catches(&handler("integrity_constraint_violation"), &unique));
-        assert!(!catches(&handler("division_by_zero"), &unique));
-        assert!(catches(&handler("others"), &unique));
-        assert!(!catches(&handler("others"), &SqlError::new(sqlstate::QUERY_CANCELED, "")));
-        let own = Condition::Code("ZZ123".to_owned());
-        assert_eq!(code_of(&own).unwrap(), "ZZ123");
-        assert!(std::ptr::eq(code_of(&own).unwrap(), code_of(&own).unwrap()), "it is made once");
-    }
-}

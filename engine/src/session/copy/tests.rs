@@ -1,5 +1,6 @@
 use proptest::prelude::*;
 use sextant_sql::CopyEncoding;
+use sextant_testkit::cpu_time;
 
 use super::*;
 
@@ -143,13 +144,14 @@ fn a_quote_that_is_never_closed_costs_no_more_than_its_length() {
     let mut lines = Lines::new(Some((b'"', b'"')), CopyEncoding::Utf8);
     lines.push(b"\"");
     let piece = "some field, some other\n".repeat(400);
-    let started = std::time::Instant::now();
+    let before = cpu_time();
     for _ in 0..4000 {
         lines.push(piece.as_bytes());
         assert!(!lines.advance(false).unwrap());
     }
     // The input is 37 MB. Rescanning all of it for each piece would take minutes.
-    assert!(started.elapsed().as_secs() < 10, "{:?}", started.elapsed());
+    let used = cpu_time() - before;
+    assert!(used.as_secs() < 10, "{used:?}");
 }
 
 fn field() -> impl Strategy<Value = Option<String>> {

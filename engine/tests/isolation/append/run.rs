@@ -6,12 +6,13 @@ use std::sync::atomic::{AtomicU64, Ordering};
 use std::time::{Duration, Instant};
 
 use parking_lot::RwLock;
+use sextant_testkit::by_tier;
 use tokio::task::JoinHandle;
 use tokio_postgres::{Client, SimpleQueryMessage};
 
 use super::check::check;
 use super::history::{End, Key, Level, Op, Txn, Value};
-use crate::player::TestServer;
+use crate::isolation::player::TestServer;
 
 const CLIENTS: u64 = 16;
 /// The workload switches to a new set of lists after this many transactions.
@@ -172,14 +173,9 @@ async fn all_ended(run: &Run, clients: &[JoinHandle<Vec<Txn>>]) {
     }
 }
 
-/// Returns the number of transactions per run: `SEXTANT_APPEND_TXNS`, or 2,000 by default.
-fn total() -> u64 {
-    std::env::var("SEXTANT_APPEND_TXNS").ok().map_or(2_000, |text| text.parse().expect("a number"))
-}
-
 async fn run(level: &'static str, kills: u64) -> Vec<Txn> {
     let stage = TestServer::open().await;
-    let total = total();
+    let total: u64 = by_tier(600, 600, 200_000);
     let lists = total / WINDOW + LISTS_AT_ONCE;
     let setup = stage.connect().await;
     let fill = format!(

@@ -217,18 +217,8 @@ impl World<'_> {
 
 #[test]
 fn what_a_client_is_told_agrees_with_the_data() {
-    play_seeds(0..100);
-}
-
-#[test]
-#[ignore = "takes minutes; .ci/long runs it"]
-fn many_more_seeds() {
-    play_seeds(100..3000);
-}
-
-fn play_seeds(seeds: std::ops::Range<u64>) {
     let (mut resolutions, mut runs) = (BTreeSet::new(), 0);
-    for seed in seeds {
+    for seed in 0..sextant_testkit::by_tier(30, 50, 3000) {
         let mut rng = Rng::with_seed(seed);
         let script = Script::generate(&mut rng);
         for fault in [Fault::Switchover, Fault::Kill, Fault::PowerLoss, Fault::FullPool] {

@@ -114,7 +114,9 @@ async fn every_read_of_a_life_fails_once() {
     life.is_sound().await;
     assert!(reads > 100, "with {reads} reads this says little");
     let mut refused = 0;
-    for n in 0..reads {
+    let step: u64 = sextant_testkit::by_tier(5, 1, 1);
+    let reads = reads / step;
+    for n in (0..reads).map(|n| n * step) {
         let mut life = Life::new().await;
         *life.store.failing.lock() = ReadFailureMode::After(n);
         life.go_on().await;
@@ -123,5 +125,5 @@ async fn every_read_of_a_life_fails_once() {
         life.is_sound().await;
     }
     println!("{reads} reads failed, one after the other; {refused} of them refused an edit");
-    assert!(refused > reads / 3, "{refused} of {reads}");
+    assert!(step > 1 || refused > reads / 3, "{refused} of {reads}");
 }

@@ -139,7 +139,11 @@ fn block_on(future: impl Future<Output = ()>) {
 }
 
 proptest! {
-    #![proptest_config(ProptestConfig { cases: 48, max_shrink_iters: 2000, ..ProptestConfig::default() })]
+    #![proptest_config(ProptestConfig {
+        cases: sextant_testkit::by_tier(24, 24, 48),
+        max_shrink_iters: 2000,
+        ..ProptestConfig::default()
+    })]
     #[test]
     fn a_tree_is_an_ordered_map(ops in proptest::collection::vec(op(), 1..1200)) {
         block_on(run(ops, ReadFailureMode::Never));

@@ -5,6 +5,7 @@ use std::sync::atomic::Ordering::Relaxed;
 use std::time::Duration;
 
 use sextant_redo::PageId;
+use sextant_testkit::eventually;
 use sextant_volume_interface::VolumeError;
 
 use super::{byte, small, step};
@@ -26,13 +27,8 @@ async fn cache() -> (Arc<TestStore>, Arc<BufferPool>) {
 
 /// Waits until no prefetch is in flight.
 async fn settled(pool: &BufferPool) {
-    for _ in 0..1000 {
-        if pool.prefetches_in_flight.load(Relaxed) == 0 {
-            return;
-        }
-        tokio::time::sleep(Duration::from_millis(5)).await;
-    }
-    panic!("pages are on their way for ever");
+    eventually("all prefetches end", async || (pool.prefetches_in_flight.load(Relaxed) == 0).then_some(()))
+        .await;
 }
 
 #[tokio::test]

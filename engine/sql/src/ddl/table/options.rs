@@ -170,36 +170,3 @@ impl Ddl<'_> {
         self.db.catalog.alter_table(self.txn, &table, changed).await.map(|_| ())
     }
 }
-
-#[cfg(test)]
-mod tests {
-    use sextant_parser::ast::{OptionValue, SourcePosition};
-
-    use super::*;
-
-    #[test]
-    fn the_last_value_of_an_option_counts() {
-        let option = |name: &str, value: &str| DefinitionOption {
-            name: name.to_owned(),
-            value: Some(OptionValue::Number(value.to_owned())),
-            at: SourcePosition(0),
-        };
-        let given = [option("autovacuum_enabled", "false"), option("fillfactor", "70")];
-        let options =
-            merge_storage_options(vec!["fillfactor=90".to_owned()], &given, ParameterOwner::Table).unwrap();
-        assert_eq!(options, ["autovacuum_enabled=false", "fillfactor=70"]);
-        let refusal = |given: DefinitionOption| {
-            merge_storage_options(Vec::new(), &[given], ParameterOwner::Index(AccessMethod::Btree))
-                .unwrap_err()
-                .message
-                .clone()
-        };
-        assert_eq!(refusal(option("nothing", "1")), "unrecognized parameter \"nothing\"");
-        assert_eq!(refusal(option("fillfactor", "5")), "value 5 out of bounds for option \"fillfactor\"");
-        assert!(
-            merge_storage_options(Vec::new(), &[option("oids", "false")], ParameterOwner::Table)
-                .unwrap()
-                .is_empty()
-        );
-    }
-}

@@ -231,21 +231,3 @@ fn with_label(of: &EnumType, at: usize, oid: u32, name: &str) -> Vec<EnumLabel> 
     }
     labels
 }
-
-#[cfg(test)]
-mod tests {
-    use super::*;
-
-    #[test]
-    fn numbers_are_given_anew_where_floats_have_no_room() {
-        let mut of = EnumType::new(20_000, "mood", Vec::new());
-        for n in 0..60 {
-            let at = of.labels().len().min(1);
-            of = of.with_name_and_labels("mood", with_label(&of, at, n, &format!("label {n}")));
-            assert_eq!(of.labels()[at].oid, n);
-            assert!(of.labels().is_sorted_by(|a, b| a.sort_order < b.sort_order && a.key < b.key));
-        }
-        let numbers: Vec<f32> = of.labels()[..2].iter().map(|label| label.sort_order).collect();
-        assert_eq!(numbers[0], 1.0);
-    }
-}

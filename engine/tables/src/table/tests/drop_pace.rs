@@ -6,6 +6,7 @@ use std::time::{Duration, Instant};
 
 use sextant_pages::testing::{check, page};
 use sextant_redo::{Batch, PageId};
+use sextant_testkit::Tier;
 
 use super::drops::{dropped, filled, sound};
 use super::*;
@@ -95,8 +96,8 @@ async fn commits_go_on_while_a_large_table_is_freed() {
         p99(&during),
         during.len()
     );
-    // The limit is generous, because the machine may be busy with other work.
-    assert!(p99(&during) < 20 * p99(&before) + Duration::from_millis(20));
+    // Latency depends on the machine's load, so only the long tier checks it.
+    assert!(Tier::current() < Tier::Long || p99(&during) < 20 * p99(&before) + Duration::from_millis(20));
 
     // This check is independent of the machine: freeing proceeds in small pieces, with other commits between them.
     let batches = bed.store.batches();

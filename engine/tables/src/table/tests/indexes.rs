@@ -1,10 +1,10 @@
 //! Tests of unique keys, index scans, index builds and vacuum.
 
 use std::ops::Bound;
-use std::time::Duration;
 
 use sextant_pages::btree::Direction;
 
+use super::waiting::until_blocked;
 use super::*;
 use crate::table::{BuildError, IndexScan, VacuumReport};
 
@@ -92,7 +92,7 @@ async fn an_undecided_key_is_waited_for() {
                 done.is_ok()
             })
         };
-        tokio::time::sleep(Duration::from_millis(30)).await;
+        until_blocked(&bed).await;
         assert!(!second.is_finished());
         if commit {
             first.commit().await.unwrap();
@@ -114,7 +114,7 @@ async fn crossed_unique_waits_are_a_deadlock() {
         let (bed, index) = (bed.clone(), index.clone());
         tokio::spawn(async move { bed.insert_indexed(&mut first, &index, &[2]).await.is_ok() })
     };
-    tokio::time::sleep(Duration::from_millis(30)).await;
+    until_blocked(&bed).await;
     let victim = bed.insert_indexed(&mut second, &index, &[1]).await;
     assert!(matches!(victim, Err(TxnError::Deadlock)));
     second.rollback();

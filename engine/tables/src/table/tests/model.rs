@@ -335,7 +335,7 @@ async fn run(steps: Vec<Step>) {
 }
 
 proptest! {
-    #![proptest_config(ProptestConfig::with_cases(150))]
+    #![proptest_config(ProptestConfig::with_cases(sextant_testkit::by_tier(50, 50, 150)))]
     #[test]
     fn every_schedule_agrees_with_the_model(steps in proptest::collection::vec(step(), 1..120)) {
         tokio::runtime::Builder::new_current_thread()

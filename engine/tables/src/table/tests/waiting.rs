@@ -2,11 +2,13 @@
 
 use std::time::Duration;
 
+use sextant_testkit::eventually;
+
 use super::*;
 
-/// Sleeps long enough for an unblocked task to finish.
-async fn a_while() {
-    tokio::time::sleep(Duration::from_millis(30)).await;
+/// Waits until a transaction is blocked by another one.
+pub(super) async fn until_blocked(bed: &Bed) {
+    eventually("a transaction waits", async || (bed.system.waiter_count() > 0).then_some(())).await;
 }
 
 #[tokio::test]
@@ -25,7 +27,7 @@ async fn read_committed_waits_and_goes_on_from_the_newest_version() {
             txn.commit().await.unwrap();
         })
     };
-    a_while().await;
+    until_blocked(&bed).await;
     assert!(!second.is_finished());
     first.commit().await.unwrap();
     second.await.unwrap();
@@ -70,7 +72,7 @@ async fn who_waited_for_a_rollback_finds_the_row_as_it_was() {
                 bed.lock(&mut txn, id).await.unwrap()
             })
         };
-        a_while().await;
+        until_blocked(&bed).await;
         first.rollback();
         assert_eq!(second.await.unwrap(), (LockOutcome::Locked, vec![10]));
     }
@@ -89,7 +91,7 @@ async fn a_row_deleted_meanwhile_is_gone() {
             bed.lock(&mut txn, id).await.unwrap().0
         })
     };
-    a_while().await;
+    until_blocked(&bed).await;
     first.commit().await.unwrap();
     assert_eq!(second.await.unwrap(), LockOutcome::Gone);
 }
@@ -110,7 +112,7 @@ async fn a_deadlock_costs_one_victim() {
             outcome
         })
     };
-    a_while().await;
+    until_blocked(&bed).await;
     let victim = bed.update(&mut second, a, &[6]).await.unwrap_err();
     assert_eq!(victim.sqlstate(), "40P01");
     second.rollback();
@@ -175,7 +177,7 @@ async fn a_cancelled_wait_leaves_nothing_behind() {
             let _ = bed.lock(&mut txn, id).await;
         })
     };
-    a_while().await;
+    until_blocked(&bed).await;
     second.abort();
     assert!(second.await.unwrap_err().is_cancelled());
     first.commit().await.unwrap();

@@ -1,0 +1,115 @@
+//! Tests of `hnsw` and `ivfflat` indexes: recall, filters, concurrent writers and crashes.
+
+use super::inverted::Prng;
+use super::*;
+
+const ROWS: usize = 1200;
+
+/// Returns the expression for a vector near one of 12 centers, which depends on the expression `seed`.
+fn vector(seed: &str, dimensions: usize) -> String {
+    format!(
+        "(select array_agg(sin(({seed}) % 12 * k) + sin(({seed}) * (k + 0.5) * k) / 3 order by k)
+          from generate_series(1, {dimensions}) k)::vector"
+    )
+}
+
+/// Asserts that searches with `condition` are in order, fill their LIMIT, and find most of the nearest rows.
+async fn check_recall(c: &mut Client, operator: &str, dimensions: usize, condition: &str) {
+    let (mut found, mut wanted) = (0, 0);
+    for seed in 100_000..100_010 {
+        let query = c.sql(&format!("select {}", vector(&seed.to_string(), dimensions))).await;
+        let distance = format!("v {operator} '{query}'");
+        let nearest =
+            |order: &str| format!("select {distance}, id from d where {condition} order by {order} limit 10");
+        assert!(c.sql(&format!("explain {}", nearest(&distance))).await.contains("Order By"));
+        let (searched, exact) =
+            (c.sql(&nearest(&distance)).await, c.sql(&nearest(&format!("({distance}) + 0"))).await);
+        let distances = searched.lines().map(|row| row.split('|').next().unwrap().parse::<f64>().unwrap());
+        assert!(distances.is_sorted(), "{searched}");
+        assert_eq!(searched.lines().count(), exact.lines().count());
+        found += exact.lines().filter(|row| searched.lines().any(|other| other == *row)).count();
+        wanted += exact.lines().count();
+    }
+    assert!(found * 10 >= wanted * 9, "{operator} where {condition}: {found} of {wanted}");
+}
+
+/// Replaces the vectors of the IDs that are `writer` modulo 2, and rolls some changes back.
+async fn write(mut c: Client, writer: usize, dimensions: usize) {
+    let mut rng = Prng(writer as u64);
+    for round in 1..=20 {
+        c.begin(Isolation::ReadCommitted);
+        let (replacement, group) =
+            (vector(&format!("id + {round} * 2001"), dimensions), 2 * rng.roll(20) + writer);
+        c.sql(&format!("update d set v = {replacement} where id % 40 = {group}")).await;
+        if rng.roll(4) > 0 { c.commit().await } else { c.rollback() }
+    }
+}
+
+async fn survives_writers_and_a_crash(index: &str, operator: &str, dimensions: usize) {
+    const SETTINGS: &[&str] = &["set enable_seqscan = off", "set ivfflat.probes = 3"];
+    let store = prepared_store();
+    let mut c = open(&store).await;
+    c.run(&[
+        "create extension vector",
+        &format!("create table d (id int, v vector({dimensions}))"),
+        &format!("insert into d select id, {} from generate_series(1, {ROWS}) id", vector("id", dimensions)),
+        &format!("create index on d using {index}"),
+    ])
+    .await;
+    c.run(SETTINGS).await;
+    check_recall(&mut c, operator, dimensions, "true").await;
+    let writers: Vec<_> = (0..2).map(|n| tokio::spawn(write(Client::new(&c.db), n, dimensions))).collect();
+    while writers.iter().any(|writer| !writer.is_finished()) {
+        c.begin(Isolation::RepeatableRead);
+        check_recall(&mut c, operator, dimensions, "true").await;
+        c.commit().await;
+        c.sql("vacuum d").await;
+    }
+    for writer in writers {
+        writer.await.unwrap();
+    }
+    let mut c = open(&store.crash()).await;
+    c.run(SETTINGS).await;
+    for change in ["vacuum d", "delete from d where id % 5 < 2", "vacuum d"] {
+        c.sql(change).await;
+        check_recall(&mut c, operator, dimensions, "true").await;
+        assert_eq!(c.sql("select findings from sextant_check_rows('d', 0, 100000)").await, "[]");
+    }
+    // Only a few rows pass this filter, and all of them must be found.
+    c.run(&["set hnsw.max_scan_tuples = 1", "set ivfflat.probes = 12"]).await;
+    check_recall(&mut c, operator, dimensions, "id % 299 = 0").await;
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn hnsw_keeps_its_recall() {
+    survives_writers_and_a_crash("hnsw (v vector_l2_ops) with (m = 8, ef_construction = 32)", "<->", 8).await;
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn ivfflat_keeps_its_recall_with_rounded_points() {
+    survives_writers_and_a_crash("ivfflat (v vector_cosine_ops) with (lists = 12)", "<=>", 70).await;
+}
+
+#[tokio::test]
+async fn long_vectors_are_indexed_in_parts() {
+    let mut c = fresh().await;
+    let rows = |range: &str| {
+        format!("insert into d select id, {} from generate_series({range}) id", vector("id", 2000))
+    };
+    c.run(&["create extension vector", "create table d (id int, v vector(2000))", &rows("1, 20")]).await;
+    c.run(&["create index on d using hnsw (v vector_ip_ops)", &rows("21, 40"), "set enable_seqscan = off"])
+        .await;
+    c.run(&["update d set v = v + v where id % 3 = 0", "delete from d where id % 5 = 0", "vacuum d"]).await;
+    check_recall(&mut c, "<#>", 2000, "true").await;
+    assert_eq!(c.sql("select findings from sextant_check_rows('d', 0, 100)").await, "[]");
+}
+
+#[tokio::test]
+async fn an_indexed_column_keeps_dimensions_that_its_index_supports() {
+    let mut c = fresh().await;
+    c.run(&["create extension vector", "create table d (v vector(3))"]).await;
+    c.sql("create index on d using hnsw (v vector_l2_ops)").await;
+    assert_eq!(c.err("alter table d alter v type vector").await.message, "column does not have dimensions");
+    assert_eq!(c.err("alter table d alter v type vector(2001)").await.sqlstate, "54000");
+    c.sql("alter table d alter v type vector(4)").await;
+}
