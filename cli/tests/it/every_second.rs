@@ -6,8 +6,8 @@
 use std::collections::BTreeMap;
 use std::time::{Duration, SystemTime, UNIX_EPOCH};
 
-use sextant_testkit::by_tier;
 use sextant_testkit::cluster::Volume;
+use sextant_testkit::{DEADLINE, by_tier};
 use tokio_postgres::Client;
 
 use crate::replicas::{run, text};
@@ -103,7 +103,9 @@ async fn until(at: u64) {
 async fn record(client: &Client, seconds: usize) -> BTreeMap<u64, Seen> {
     let (mut model, mut random, mut recorded) = (Model::default(), Random(11), BTreeMap::new());
     let mut second = 0;
+    let deadline = now() / 1000 + 2 * seconds as u64 + DEADLINE.as_secs();
     while recorded.len() < seconds {
+        assert!(second < deadline, "the machine is too slow: {} seconds", recorded.len());
         second = (now() / 1000).max(second) + 1;
         until(second * 1000 + BUSY.0).await;
         // Some seconds have no changes.

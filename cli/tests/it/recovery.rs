@@ -16,6 +16,8 @@ use crate::{browser, panels};
 
 /// How soon `sextant health` must report a fault. Only the long tier, on an idle machine, checks this.
 const NAMED_WITHIN: Duration = Duration::from_secs(10);
+/// Likewise, how soon a fault's alert must fire and a panel must show it.
+const SHOWN_WITHIN: Duration = Duration::from_secs(30);
 /// Size of the disk to fill: more than the node otherwise uses in this test.
 const DISK_BYTES: u64 = 2 << 30;
 
@@ -63,6 +65,7 @@ impl Watched {
             if values.iter().any(|value| has(*value)) { Ok(()) } else { Err(format!("{values:?}")) }
         })
         .await;
+        assert!(Tier::current() < Tier::Long || began.elapsed() < SHOWN_WITHIN, "{alert} is shown late");
         println!("{alert} fires and is shown after {:.1} s", began.elapsed().as_secs_f64());
     }
 

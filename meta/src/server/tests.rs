@@ -10,10 +10,10 @@ use std::time::Duration;
 use sextant_node::identity::DataDir;
 use sextant_node::testing::reserve_address;
 use sextant_redo::AzId;
-use sextant_testkit::eventually;
+use sextant_testkit::{Tier, eventually};
 use tokio::sync::oneshot;
 use tokio::task::JoinHandle;
-use tokio::time::{sleep, timeout};
+use tokio::time::{Instant, sleep, timeout};
 
 use super::serve;
 use crate::raft::tests::{lose_state, slow_store};
@@ -67,7 +67,9 @@ async fn slow_disks_slow_the_group_down_and_no_more() {
     }
     let (flushed, reads) = (flushes.load(Ordering::SeqCst), 60);
     for _ in 0..reads {
+        let asked = Instant::now();
         client.cluster().await.unwrap();
+        assert!(Tier::current() < Tier::Long || asked.elapsed() < Duration::from_secs(1));
         sleep(Duration::from_millis(50)).await;
     }
     assert!(flushes.load(Ordering::SeqCst) - flushed < reads, "reads do not wait for the disk");

@@ -181,9 +181,10 @@ async fn a_slow_copy_is_hedged_and_then_avoided() {
     let other_reads = || (0..6).filter(|n| *n != fastest).map(|n| cluster.nodes[n].reads()).sum::<u64>();
     let before = cluster.nodes[fastest].reads();
     for _ in 0..40 {
-        let earlier = other_reads();
+        let (earlier, started) = (other_reads(), std::time::Instant::now());
         assert_eq!(value(&volume, 1, 4).await, b"page");
         assert!(other_reads() > earlier, "hedged");
+        super::assert_within(started, Duration::from_millis(250));
     }
     assert!(cluster.nodes[fastest].reads() - before < 20, "avoided");
 }
@@ -200,9 +201,11 @@ async fn a_copy_that_stops_answering_delays_few_reads() {
     }
     let fastest = (0..6).max_by_key(|n| cluster.nodes[*n].reads()).expect("six");
     cluster.nodes[fastest].behave(|m| m.mute = true);
+    let started = std::time::Instant::now();
     for _ in 0..100 {
         assert_eq!(value(&volume, 1, 4).await, b"page");
     }
+    super::assert_within(started, Duration::from_secs(1));
     let delayed = cluster.nodes[fastest].ignored_reads();
     assert!(delayed < 50, "{delayed} of 100 reads went to the silent copy");
 }
@@ -222,4 +225,20 @@ async fn a_node_that_moves_is_followed() {
     writer.commit(&[1], b"there").await.expect("durable");
     eventually("it is connected", || volume.status().nodes[4].connected).await;
     assert!(!volume.status().groups[0].members[4].live, "an empty segment that should not be is not used");
+}
+
+#[tokio::test]
+#[ignore = "long tier"]
+async fn a_renewal_at_silent_members_takes_no_longer_than_its_lease() {
+    use sextant_redo::{VolumeEpoch, VolumeId};
+
+    use crate::directory::{Instance, MetadataService};
+
+    let silent = [(); 3].map(|()| std::net::TcpListener::bind("127.0.0.1:0").expect("a port"));
+    let members = silent.iter().map(|member| member.local_addr().expect("bound")).collect();
+    let (client, standing) = (sextant_meta::MetaClient::new(members), crate::Candidacy::without_writer(1, 0));
+    let instance = Instance { name: "x".into(), advertise: "x".into(), http: "x".into(), standing };
+    let (lease, started) = (Duration::from_millis(600), std::time::Instant::now());
+    assert!(MetadataService::renew(&client, VolumeId(1), &instance, VolumeEpoch(1), lease).await.is_err());
+    super::assert_within(started, lease * 3 / 2);
 }

@@ -20,7 +20,7 @@ fn kill_writer(cluster: &Cluster) {
 }
 
 #[test]
-#[ignore = "long tier"]
+#[ignore = "ci tier"]
 fn both_directions_lose_and_repeat_nothing_under_kills() {
     let Some((postgres, theirs)) = postgres() else { return };
     let mut cluster = Cluster::new();
