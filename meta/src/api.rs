@@ -418,6 +418,13 @@ pub enum Request {
     WakeEndpoint { name: String },
 }
 
+/// Raises a requirement to `floor`. It must not be inlined, because Rust 1.95 miscompiles a function that
+/// returns the maximum of its own recursive call and a constant; see `docs/internals/build.md`.
+#[inline(never)]
+fn at_least<T: Ord>(required: Option<T>, floor: T) -> Option<T> {
+    required.max(Some(floor))
+}
+
 impl Request {
     /// Returns the feature level that a member needs to parse this request, or `None` if every member can parse it.
     #[must_use]
@@ -427,7 +434,7 @@ impl Request {
             Request::ManageVolume { .. } | Request::ManagedVolumes { .. } | Request::WakeEndpoint { .. } => {
                 Some(FeatureLevel::ENDPOINTS)
             }
-            Request::By { request, .. } => request.required_level().max(Some(Feature::Audit.level())),
+            Request::By { request, .. } => at_least(request.required_level(), Feature::Audit.level()),
             _ => self.required_feature().map(Feature::level),
         }
     }
@@ -449,7 +456,7 @@ impl Request {
             }
             Request::Engines { .. } => Some(Feature::Engines),
             Request::Audited { .. } | Request::AuditTrail => Some(Feature::Audit),
-            Request::By { request, .. } => request.required_feature().max(Some(Feature::Audit)),
+            Request::By { request, .. } => at_least(request.required_feature(), Feature::Audit),
             Request::NodeEncrypts { .. }
             | Request::CreateEncrypted { .. }
             | Request::EncryptVolume { .. } => Some(Feature::EncryptedVolumes),
