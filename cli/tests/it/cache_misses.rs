@@ -55,6 +55,10 @@ async fn lookups_share_requests_and_storage_keeps_hot_pages() {
     let (client, engine) = (cluster.connect().await, cluster.engine().http);
     run(&client, ROWS).await;
     run(&client, "create table child (k int references t (k) deferrable); set enable_seqscan = off").await;
+    // Deferred checks are not prefetched if an automatic ANALYZE has changed one of their tables meanwhile.
+    for table in ["t", "child"] {
+        run(&client, &format!("alter table {table} set (autovacuum_enabled = false)")).await;
+    }
     let pages = || metric_sum(engine, "sextant_volume_page_reads_total", "\"ok\"");
     let requests = || metric_sum(engine, "sextant_volume_page_read_seconds_count", "");
     for (statement, answer) in [

@@ -94,7 +94,7 @@ async fn stored_definitions_count_toward_the_depth() {
 async fn a_recursive_function_with_a_deep_statement_is_refused() {
     let front = Front::start().await;
     let client = front.connect().await;
-    let query = cte_chain(200, "select f(n - 1) as x", "materialized (table @)");
+    let query = cte_chain(1000, "select f(n - 1) as x", "materialized (table @)");
     let body = format!("begin if n = 0 then return 0; end if; return ({query} table last); end");
     runs(&client, &format!("create function f(n int) returns int language plpgsql as '{body}'")).await;
     runs(&client, "select f(2)").await;

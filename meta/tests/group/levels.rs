@@ -5,6 +5,7 @@ use std::net::SocketAddr;
 use std::time::Duration;
 
 use serde_json::{Value, json};
+use sextant_meta::api::Request;
 use sextant_meta::{MetaClient, MetaError};
 use sextant_node::net::{self, FrameReader};
 use sextant_redo::{AzId, Feature, FeatureLevel, Geometry, SegmentLayout, frame};
@@ -136,4 +137,12 @@ async fn a_feature_is_adopted_once_every_process_knows_it_and_then_older_builds_
     }
     let client = cluster.client();
     assert!(client.cluster().await.unwrap().level.supports(feature) && client.is_feature_enabled(feature));
+}
+
+#[test]
+fn only_the_operators_name_raises_the_level_of_a_plain_request() {
+    let plain = Request::Hello { from: 0 };
+    assert_eq!(plain.required_level(), None);
+    let named = Request::By { who: "ann".into(), request: Box::new(plain) };
+    assert_eq!(named.required_level(), Some(Feature::Audit.level()));
 }
