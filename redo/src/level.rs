@@ -137,8 +137,12 @@ impl FeatureLevel {
     /// them, and older engines refuse the volume based on its control page.
     pub const EXTENSIONS: FeatureLevel = FeatureLevel(32);
 
+    /// A cluster can recover from permanent losses and from state that went backwards: the messages, commands
+    /// and records of format 22.
+    pub const DISASTER_RECOVERY: FeatureLevel = FeatureLevel(33);
+
     /// The feature level of this build: the highest level defined in this module.
-    pub const CURRENT: FeatureLevel = FeatureLevel::EXTENSIONS;
+    pub const CURRENT: FeatureLevel = FeatureLevel::DISASTER_RECOVERY;
 
     /// Whether a build of this level supports `feature`.
     #[must_use]
