@@ -55,10 +55,6 @@ async fn lookups_share_requests_and_storage_keeps_hot_pages() {
     let (client, engine) = (cluster.connect().await, cluster.engine().http);
     run(&client, ROWS).await;
     run(&client, "create table child (k int references t (k) deferrable); set enable_seqscan = off").await;
-    // Deferred checks are not prefetched if an automatic ANALYZE has changed one of their tables meanwhile.
-    for table in ["t", "child"] {
-        run(&client, &format!("alter table {table} set (autovacuum_enabled = false)")).await;
-    }
     let pages = || metric_sum(engine, "sextant_volume_page_reads_total", "\"ok\"");
     let requests = || metric_sum(engine, "sextant_volume_page_read_seconds_count", "");
     for (statement, answer) in [
@@ -67,7 +63,8 @@ async fn lookups_share_requests_and_storage_keeps_hot_pages() {
         ("select count(n) from generate_series(4001, 5000) i join t on k = i", "1000"),
         ("insert into child select generate_series(6001, 7000)", ""),
         (
-            "begin; set constraints all deferred; insert into child select generate_series(8001, 9000); commit",
+            "begin; set constraints all deferred; insert into child select generate_series(8001, 9000); \
+             analyze child; commit",
             "",
         ),
         ("alter table child add foreign key (k) references t (k)", ""),

@@ -70,7 +70,7 @@ pub async fn run_checks(checks: Vec<Arc<dyn PendingCheck>>, cx: &mut ExecCx<'_>)
     let (mut links, mut window) = (CurrentLinks::default(), PrefetchWindow::default());
     for (at, check) in checks.iter().enumerate() {
         if let Some(upcoming) = window.advance(at..checks.len()) {
-            lookups_of(&checks[upcoming], cx).start().await?;
+            prefetch(&checks[upcoming], &mut links, cx).await?;
         }
         yielding::yield_if_due().await;
         // Start a new command, so that the check sees all changes so far.
@@ -101,21 +101,33 @@ pub async fn run_checks(checks: Vec<Arc<dyn PendingCheck>>, cx: &mut ExecCx<'_>)
     Ok(())
 }
 
-/// Returns the lookups of the foreign key checks whose tables are unchanged since they were queued.
-fn lookups_of<'c>(checks: &'c [Arc<dyn PendingCheck>], cx: &mut ExecCx<'_>) -> ForeignKeyPrefetch<'c> {
-    let (mut lookups, view) = (ForeignKeyPrefetch::default(), cx.db.catalog.view(Some(cx.txn)));
+/// Prefetches the pages that the foreign key checks among `checks` will read.
+async fn prefetch(
+    checks: &[Arc<dyn PendingCheck>],
+    links: &mut CurrentLinks,
+    cx: &mut ExecCx<'_>,
+) -> SqlResult<()> {
+    let (mut referenced, mut referencing) = (Vec::new(), Vec::new());
     for check in checks {
         match (&**check as &dyn Any).downcast_ref() {
-            Some(DeferredCheck::KeyExists(link, key)) if link.validity.revalidate(&view) => {
-                lookups.add_referenced(link, key)
+            Some(DeferredCheck::KeyExists(link, key)) => {
+                // A key that cannot be converted fails later, in the order of the checks.
+                if let Some(current) = links.get(link, cx)?
+                    && let Ok(key) = current.retyped_key(link, key)
+                {
+                    referenced.push((current, key));
+                }
             }
-            Some(DeferredCheck::KeyUnreferenced(link, key)) if link.validity.revalidate(&view) => {
-                lookups.add_referencing(link, key)
+            Some(DeferredCheck::KeyUnreferenced(link, key)) => {
+                referencing.extend(links.get(link, cx)?.map(|current| (current, key)));
             }
             _ => {}
         }
     }
-    lookups
+    let mut lookups = ForeignKeyPrefetch::default();
+    referenced.iter().for_each(|(link, key)| lookups.add_referenced(link, key));
+    referencing.iter().for_each(|(link, key)| lookups.add_referencing(link, key));
+    lookups.start().await
 }
 
 /// The current definitions of the foreign keys of deferred checks. After queuing a check, the transaction may
