@@ -32,5 +32,5 @@ pub use polling::{DEADLINE, eventually, eventually_ok, wait_for, wait_for_ok, wa
 pub use ports::Ports;
 pub use process::{is_running, output, signal, wait, wait_gone};
 pub use scratch::scratch_folder;
-pub use tier::{Tier, by_tier, updating};
+pub use tier::{Tier, assert_within, by_tier, updating};
 pub use tools::{find_tool, installed, require_tool, skip, skip_unsupported, tool_command};

@@ -11,7 +11,7 @@ use std::sync::{Mutex, PoisonError};
 
 use tokio::net::TcpSocket;
 
-use crate::{require_tool, skip, wait_until};
+use crate::{require_tool, skip, wait_gone, wait_until};
 
 /// A running server, which is stopped when the value is dropped. It listens on loopback and on a Unix socket,
 /// and asks for no password.
@@ -95,9 +95,7 @@ impl PostgresServer {
             .collect();
         children.iter().for_each(|child| signal(*child, libc::SIGKILL));
         // A new server cannot start while an old process is attached to the shared memory.
-        wait_until("the processes of PostgreSQL exit", || {
-            children.iter().all(|child| state_and_parent(*child).is_none_or(|(state, _)| state == 'Z'))
-        });
+        children.into_iter().for_each(wait_gone);
         self.stop(libc::SIGKILL);
         self.launch();
     }

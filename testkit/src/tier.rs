@@ -1,6 +1,7 @@
 //! Reads the environment variables that control a whole test run.
 
 use std::env::{self, VarError};
+use std::time::{Duration, Instant};
 
 /// How much a run tests. Each tier includes the ones before it.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
@@ -32,6 +33,13 @@ pub fn by_tier<T>(quick: T, ci: T, long: T) -> T {
         Tier::Ci => ci,
         Tier::Long => long,
     }
+}
+
+/// Bounds the time since `started`. Only the long tier checks this, because it runs on an idle machine.
+#[track_caller]
+pub fn assert_within(started: Instant, limit: Duration) {
+    let elapsed = started.elapsed();
+    assert!(Tier::current() < Tier::Long || elapsed < limit, "took {elapsed:?}, but the limit is {limit:?}");
 }
 
 /// Whether `UPDATE_EXPECTED=1` asks tests to rewrite their files of expected results.

@@ -15,7 +15,7 @@ use sextant_engine::server::{Limits, Server};
 use sextant_engine::txn::Isolation;
 use sextant_engine::types::password::Verifier;
 use sextant_sql::Database;
-use sextant_testkit::{Tier, eventually, require_tool};
+use sextant_testkit::{assert_within, eventually, require_tool};
 use tokio::io::{AsyncReadExt, AsyncWriteExt};
 use tokio::net::{TcpListener, TcpStream};
 use tokio::process::Command;
@@ -368,7 +368,7 @@ async fn slow_silent_and_senseless_clients_hold_up_nobody() {
     // A server that waited for each of those clients in turn would need minutes.
     let start = std::time::Instant::now();
     assert_eq!(guarded.log_in("ann", Some(PASSWORD)).await, Ok("ann".to_owned()));
-    assert!(Tier::current() < Tier::Long || start.elapsed() < Duration::from_secs(5));
+    assert_within(start, Duration::from_secs(5));
     for mut stream in held {
         let mut said = Vec::new();
         // The connection may end with either a reset or a clean close.

@@ -5,7 +5,7 @@
 
 use std::time::{Duration, Instant};
 
-use sextant_testkit::{Tier, by_tier};
+use sextant_testkit::{Tier, assert_within, by_tier};
 use sextant_volume::LogStore;
 use tokio_postgres::Client;
 use tokio_postgres::error::SqlState;
@@ -227,7 +227,7 @@ async fn a_statement_ends_when_its_client_is_gone() {
     drop(gone);
     let started = Instant::now();
     in_time(client.batch_execute("insert into t values (0)")).await.expect("its lock is gone");
-    assert!(Tier::current() < Tier::Long || started.elapsed() < SOON, "{:?}", started.elapsed());
+    assert_within(started, SOON);
 }
 
 /// Returns the 99th percentile latency of point selects from six sessions.

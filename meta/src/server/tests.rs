@@ -10,7 +10,7 @@ use std::time::Duration;
 use sextant_node::identity::DataDir;
 use sextant_node::testing::reserve_address;
 use sextant_redo::AzId;
-use sextant_testkit::{Tier, eventually};
+use sextant_testkit::{assert_within, eventually};
 use tokio::sync::oneshot;
 use tokio::task::JoinHandle;
 use tokio::time::{Instant, sleep, timeout};
@@ -69,7 +69,7 @@ async fn slow_disks_slow_the_group_down_and_no_more() {
     for _ in 0..reads {
         let asked = Instant::now();
         client.cluster().await.unwrap();
-        assert!(Tier::current() < Tier::Long || asked.elapsed() < Duration::from_secs(1));
+        assert_within(asked.into_std(), Duration::from_secs(1));
         sleep(Duration::from_millis(50)).await;
     }
     assert!(flushes.load(Ordering::SeqCst) - flushed < reads, "reads do not wait for the disk");

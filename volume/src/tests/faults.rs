@@ -184,7 +184,7 @@ async fn a_slow_copy_is_hedged_and_then_avoided() {
         let (earlier, started) = (other_reads(), std::time::Instant::now());
         assert_eq!(value(&volume, 1, 4).await, b"page");
         assert!(other_reads() > earlier, "hedged");
-        super::assert_within(started, Duration::from_millis(250));
+        sextant_testkit::assert_within(started, Duration::from_millis(250));
     }
     assert!(cluster.nodes[fastest].reads() - before < 20, "avoided");
 }
@@ -205,7 +205,7 @@ async fn a_copy_that_stops_answering_delays_few_reads() {
     for _ in 0..100 {
         assert_eq!(value(&volume, 1, 4).await, b"page");
     }
-    super::assert_within(started, Duration::from_secs(1));
+    sextant_testkit::assert_within(started, Duration::from_secs(1));
     let delayed = cluster.nodes[fastest].ignored_reads();
     assert!(delayed < 50, "{delayed} of 100 reads went to the silent copy");
 }
@@ -240,5 +240,5 @@ async fn a_renewal_at_silent_members_takes_no_longer_than_its_lease() {
     let instance = Instance { name: "x".into(), advertise: "x".into(), http: "x".into(), standing };
     let (lease, started) = (Duration::from_millis(600), std::time::Instant::now());
     assert!(MetadataService::renew(&client, VolumeId(1), &instance, VolumeEpoch(1), lease).await.is_err());
-    super::assert_within(started, lease * 3 / 2);
+    sextant_testkit::assert_within(started, lease * 3 / 2);
 }

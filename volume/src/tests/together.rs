@@ -128,7 +128,7 @@ async fn a_copy_that_stops_answering_delays_few_requests() {
     for _ in 0..50 {
         assert!(read(&volume).await.into_iter().all(|came| came));
     }
-    super::assert_within(started, Duration::from_secs(5));
+    sextant_testkit::assert_within(started, Duration::from_secs(5));
     let delayed = fastest.ignored_reads();
     assert!(delayed < 75, "{delayed} of 150 requests went to the silent copy");
 }
