@@ -10,6 +10,8 @@
 //! | `ports`, `scratch` | reserves ports and folders |
 //! | `connect` | opens SQL connections |
 //! | [`cluster`] | runs Sextant clusters |
+//! | [`faults`] | gives single processes a wrong clock, or a full or hung disk |
+//! | [`manual`] | runs the commands of the manual's page on disasters |
 //! | [`postgres`] | runs PostgreSQL servers |
 //!
 //! A function panics when it fails, which fails the calling test.
@@ -18,6 +20,8 @@ pub mod cluster;
 mod connect;
 mod cpu;
 mod deprecated;
+pub mod faults;
+pub mod manual;
 mod polling;
 mod ports;
 pub mod postgres;

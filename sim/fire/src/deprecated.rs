@@ -12,7 +12,6 @@ use tokio_postgres::{Client, Error};
 
 use crate::bank::{BankWorkload, CommitProgress, Verdict, WorkloadResult};
 use crate::cluster::Cluster;
-use crate::disk::SmallDisk;
 use crate::plan::{FaultGenerator, ImpairedProcesses, InjectedFault, PlannedFault};
 use crate::process::RoleProcess;
 use crate::proxy::{Fault, Proxy};
@@ -106,12 +105,6 @@ impl RoleProcess {
     pub fn last_lines(&self, lines: usize) -> String { self.log_tail(lines) }
     #[deprecated(since = "0.3.0", note = "renamed to `send_sigkill`")]
     pub fn shoot(&self) { self.send_sigkill() }
-}
-
-#[rustfmt::skip]
-impl SmallDisk {
-    #[deprecated(since = "0.3.0", note = "renamed to `remove_ballast`")]
-    pub fn relieve(&self) -> io::Result<()> { self.remove_ballast() }
 }
 
 #[rustfmt::skip]

@@ -19,9 +19,23 @@ pub struct StandaloneProcess(Child);
 impl StandaloneProcess {
     /// Starts `sextant`. Its output is appended to `log`, and its temporary files go to the same folder.
     pub fn start(arguments: &[impl AsRef<OsStr>], log: &Path) -> StandaloneProcess {
-        let file = File::options().create(true).append(true).open(log).expect("the log opens");
+        StandaloneProcess::start_with_env(arguments, log, &[])
+    }
+
+    /// Like `start`, with additional environment variables.
+    pub fn start_with_env(
+        arguments: &[impl AsRef<OsStr>],
+        log: &Path,
+        env: &[(String, String)],
+    ) -> StandaloneProcess {
         let mut command = sextant_command();
         command.arg("--supervisor").arg(std::process::id().to_string()).args(arguments);
+        command.envs(env.iter().cloned());
+        StandaloneProcess::spawn(command, log)
+    }
+
+    pub(crate) fn spawn(mut command: Command, log: &Path) -> StandaloneProcess {
+        let file = File::options().create(true).append(true).open(log).expect("the log opens");
         command.env("TMPDIR", log.with_file_name(""));
         command.stdin(Stdio::null()).stdout(file.try_clone().expect("a second handle")).stderr(file);
         StandaloneProcess(command.spawn().expect("sextant starts"))

@@ -91,6 +91,16 @@ impl Cluster {
 
     /// Starts a storage node that is down, outside the supervisor and without an archive.
     pub fn start_node(&self, node: &Process, options: &[&str]) -> StandaloneProcess {
+        self.start_node_with_env(node, options, &[])
+    }
+
+    /// Like `start_node`, with additional environment variables.
+    pub fn start_node_with_env(
+        &self,
+        node: &Process,
+        options: &[&str],
+        env: &[(String, String)],
+    ) -> StandaloneProcess {
         let mut arguments = vec![
             "segment".to_owned(),
             format!("--az={}", node.az.expect("a storage node has a zone")),
@@ -100,7 +110,7 @@ impl Cluster {
             format!("--log-file-bytes={LOG_FILE_BYTES}"),
         ];
         arguments.extend(options.iter().map(|word| (*word).to_owned()).chain(self.meta_flags()));
-        StandaloneProcess::start(&arguments, &node.log)
+        StandaloneProcess::start_with_env(&arguments, &node.log, env)
     }
 
     /// Stops the cluster with SIGTERM and asserts a clean exit.
