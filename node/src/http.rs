@@ -79,7 +79,8 @@ async fn metrics() -> Response {
 async fn report(State(probe): State<Probe>) -> Response {
     let health = probe();
     let status = if health.ok { StatusCode::OK } else { StatusCode::SERVICE_UNAVAILABLE };
-    let body = serde_json::json!({ "ok": health.ok, "detail": health.detail }).to_string();
+    let process = crate::conditions::SelfReport::now();
+    let body = serde_json::json!({ "ok": health.ok, "detail": health.detail, "process": process }).to_string();
     (status, [(header::CONTENT_TYPE, "application/json")], body).into_response()
 }
 
@@ -121,7 +122,7 @@ mod tests {
 
         let healthy = get(addr, "/health").await;
         assert!(healthy.starts_with("HTTP/1.1 200"), "{healthy}");
-        assert!(healthy.ends_with(r#"{"detail":{"role":"test"},"ok":true}"#), "{healthy}");
+        assert!(healthy.contains(r#"{"detail":{"role":"test"},"ok":true,"process":{"#), "{healthy}");
         ok.store(false, Ordering::SeqCst);
         assert!(get(addr, "/health").await.starts_with("HTTP/1.1 503"));
         let metrics = get(addr, "/metrics").await;

@@ -16,6 +16,7 @@ pub mod access;
 pub mod build_info;
 pub mod client_switch;
 pub mod cluster_transport;
+pub mod conditions;
 pub mod config;
 mod deprecated;
 pub mod disk_space;

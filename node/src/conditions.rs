@@ -1,0 +1,167 @@
+//! Holds the conditions that a process has found in itself, such as a hung disk, for `sextant health`.
+//!
+//! A condition is a fact. The crate `sextant-health` decides its severity, and adds its effects and its runbook.
+//! Conditions live in memory, so a process raises them again after a restart. No function here does I/O or logs.
+
+use std::collections::BTreeMap;
+use std::sync::{Mutex, MutexGuard, PoisonError};
+use std::time::{Duration, Instant, SystemTime, UNIX_EPOCH};
+
+use serde::{Deserialize, Serialize};
+
+/// The most conditions of one kind that a process reports.
+const REPORTED_PER_KIND_MAX: usize = 16;
+
+/// What a condition is about.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
+#[serde(rename_all = "snake_case")]
+pub enum Kind {
+    /// The disk does not complete requests.
+    DiskHung,
+    /// The disk is full, or fails writes.
+    DiskFull,
+    /// A storage node has begun to use its reserve of disk space.
+    ReserveInUse,
+    /// The process has recently dropped lines of its log output.
+    LogLinesDropped,
+    /// Stored data is damaged and not repaired yet.
+    Damage,
+    /// The wall clock disagrees with the cluster's.
+    ClockSkew,
+    /// The data folder is older than what the process has acknowledged.
+    StaleFolder,
+    /// The metadata is older than the state of storage.
+    OldMetadata,
+    /// The backup of the metadata fails or is overdue.
+    MetadataBackup,
+    /// Removed copies are kept in quarantine.
+    Quarantine,
+    /// A volume's history has diverged from its archive, and continues on a new timeline.
+    NewTimeline,
+    /// A volume's history has diverged from its archive, and is not being archived.
+    Diverged,
+    /// The present state of a volume cannot be restored, because the archive lacks log.
+    ArchiveGap,
+    /// Backups work, but some past times in the retention period cannot be restored.
+    PastArchiveGap,
+    /// A protection group is being repaired from its read quorum.
+    QuorumRepair,
+    /// The controller cannot start or stop engines.
+    RunnerFailing,
+    /// A certificate or authority expires soon, or cannot be loaded.
+    Certificate,
+    /// A kind that only a newer build knows.
+    #[serde(other)]
+    Unknown,
+}
+
+/// A condition that holds now.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+pub struct Condition {
+    pub kind: Kind,
+    /// The symptom, as a clause without a full stop.
+    pub what: String,
+    /// How long the condition has held, in seconds.
+    pub for_s: u64,
+}
+
+/// What every process says about itself, whatever its role. `/health` shows it under `process`.
+#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(default)]
+pub struct SelfReport {
+    pub conditions: Vec<Condition>,
+    /// The process's wall clock, as Unix time in milliseconds.
+    pub clock_ms: Option<u64>,
+}
+
+impl SelfReport {
+    /// Returns the report of this process.
+    #[must_use]
+    pub fn now() -> SelfReport {
+        let clock = SystemTime::now().duration_since(UNIX_EPOCH).unwrap_or_default();
+        SelfReport { conditions: current(), clock_ms: Some(clock.as_millis() as u64) }
+    }
+}
+
+struct Entry {
+    what: String,
+    since: Instant,
+    until: Option<Instant>,
+}
+
+type Entries = BTreeMap<(Kind, String), Entry>;
+
+fn entries() -> MutexGuard<'static, Entries> {
+    static ENTRIES: Mutex<Entries> = Mutex::new(BTreeMap::new());
+    ENTRIES.lock().unwrap_or_else(PoisonError::into_inner)
+}
+
+fn insert(kind: Kind, key: &str, what: String, lasts: Option<Duration>) {
+    let (now, key) = (Instant::now(), (kind, key.to_owned()));
+    let mut entries = entries();
+    let held = entries.get(&key).filter(|entry| entry.until.is_none_or(|until| now < until));
+    let since = held.map_or(now, |entry| entry.since);
+    entries.insert(key, Entry { what, since, until: lasts.and_then(|lasts| now.checked_add(lasts)) });
+}
+
+/// Raises a condition, or updates its text. `key` tells conditions of one kind apart, and may be empty.
+pub fn raise(kind: Kind, key: &str, what: impl Into<String>) {
+    insert(kind, key, what.into(), None);
+}
+
+/// Like [`raise`], for a condition that ends unless it is raised again within `lasts`.
+pub fn raise_for(kind: Kind, key: &str, what: impl Into<String>, lasts: Duration) {
+    insert(kind, key, what.into(), Some(lasts));
+}
+
+/// Ends a condition, if it holds.
+pub fn clear(kind: Kind, key: &str) {
+    entries().remove(&(kind, key.to_owned()));
+}
+
+/// Raises a condition if there is a symptom, and ends it otherwise.
+pub fn set(kind: Kind, key: &str, what: Option<String>) {
+    match what {
+        Some(what) => raise(kind, key, what),
+        None => clear(kind, key),
+    }
+}
+
+/// Returns the conditions that hold now, ordered by kind.
+#[must_use]
+pub fn current() -> Vec<Condition> {
+    let now = Instant::now();
+    let mut entries = entries();
+    entries.retain(|_, entry| entry.until.is_none_or(|until| now < until));
+    let mut found: Vec<Condition> = Vec::new();
+    for ((kind, _), entry) in entries.iter() {
+        if found.iter().rev().take_while(|other| other.kind == *kind).count() < REPORTED_PER_KIND_MAX {
+            let for_s = now.duration_since(entry.since).as_secs();
+            found.push(Condition { kind: *kind, what: entry.what.clone(), for_s });
+        }
+    }
+    found
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_condition_holds_until_it_is_cleared_or_expires() {
+        let held = || -> Vec<String> {
+            current().into_iter().filter(|one| one.kind == Kind::Quarantine).map(|one| one.what).collect()
+        };
+        raise(Kind::Quarantine, "a", "first");
+        raise(Kind::Quarantine, "a", "second");
+        raise_for(Kind::Quarantine, "b", "expired", Duration::ZERO);
+        assert_eq!(held(), ["second"]);
+        set(Kind::Quarantine, "a", None);
+        assert!(held().is_empty());
+    }
+
+    #[test]
+    fn a_kind_of_a_newer_build_is_read() {
+        assert_eq!(serde_json::from_str::<Kind>("\"flood\"").ok(), Some(Kind::Unknown));
+    }
+}
