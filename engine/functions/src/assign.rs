@@ -41,51 +41,11 @@ fn array(cx: &CallContext<'_>, datum: &Datum) -> Array {
     datum.as_array().cloned().unwrap_or_else(|| Array::from_items(element, Vec::new()))
 }
 
-/// Extends a one-dimensional array with NULLs so that it covers `low..=high`.
-fn grown(array: Array, low: i32, high: i32) -> SqlResult<Array> {
-    let [dim] = array.dims[..] else { return Ok(array) };
-    let (first, last) = (dim.lower.min(low), dim.upper().max(high));
-    let count = |from: i32, to: i32| (i64::from(to) - i64::from(from)).max(0);
-    let len = count(first, last) + 1;
-    if len == i64::from(dim.len) {
-        return Ok(array);
-    }
-    let too_large = || {
-        let message = "array size exceeds the maximum allowed (134217727)";
-        SqlError::new(sqlstate::PROGRAM_LIMIT, message)
-    };
-    let len = i32::try_from(len).ok().filter(|len| *len < 1 << 27).ok_or_else(too_large)?;
-    sextant_resources::check_memory(count(first, last) as usize * size_of::<Datum>())?;
-    let mut items = vec![Datum::Null; count(first, dim.lower) as usize];
-    items.extend(array.items);
-    items.resize(len as usize, Datum::Null);
-    Array::with_dims(array.element, vec![Dimension { len, lower: first }], items)
-}
-
 fn set_element(cx: &CallContext<'_>, a: &[Datum]) -> SqlResult<Datum> {
     let mut array = array(cx, &a[0]);
     let at = a[2..].iter().map(number).collect::<SqlResult<Vec<i32>>>()?;
-    if array.dims.is_empty() {
-        let dims = at.iter().map(|lower| Dimension { len: 1, lower: *lower }).collect();
-        return Array::with_dims(array.element, dims, vec![a[1].clone()]).map(Datum::array);
-    }
-    if at.len() != array.dims.len() {
-        return Err(wrong("wrong number of array subscripts"));
-    }
-    if let [one] = at[..] {
-        array = grown(array, one, one)?;
-    }
-    let place = place(&array, &at).ok_or_else(|| wrong("array subscript out of range"))?;
-    array.items[place] = a[1].clone();
+    array.set(&at, a[1].clone())?;
     Ok(Datum::array(array))
-}
-
-/// Returns the flat index of the element with these subscripts.
-fn place(array: &Array, at: &[i32]) -> Option<usize> {
-    array.dims.iter().zip(at).try_fold(0, |place, (dim, at)| {
-        let offset = at.checked_sub(dim.lower).filter(|offset| (0..dim.len).contains(offset))?;
-        Some(place * dim.len as usize + offset as usize)
-    })
 }
 
 fn set_slice(cx: &CallContext<'_>, a: &[Datum]) -> SqlResult<Datum> {
@@ -130,7 +90,7 @@ fn set_slice(cx: &CallContext<'_>, a: &[Datum]) -> SqlResult<Datum> {
         ranges.push((low, high));
     }
     if let [(low, high)] = ranges[..] {
-        array = grown(array, low, high)?;
+        array.extend_to(low, high)?;
     }
     let outside = |(dim, range): (&Dimension, &(i32, i32))| range.0 < dim.lower || range.1 > dim.upper();
     if array.dims.iter().zip(&ranges).any(outside) {
@@ -139,9 +99,7 @@ fn set_slice(cx: &CallContext<'_>, a: &[Datum]) -> SqlResult<Datum> {
     let count = ranges.iter().map(|(low, high)| (high - low) as usize + 1).product();
     let mut at: Vec<i32> = ranges.iter().map(|(low, _)| *low).collect();
     for item in taken(source, count)? {
-        if let Some(place) = place(&array, &at) {
-            array.items[place] = item;
-        }
+        array.set(&at, item)?;
         // The innermost subscript varies fastest.
         for (at, (low, high)) in at.iter_mut().zip(&ranges).rev() {
             if *at < *high {

@@ -8,6 +8,7 @@ use super::{
     TimeTz, TypeCatalog, USECS_PER_DAY, array, coerce_length, decode_text, described_datum, hstore, lsn,
     oids, range, record, sqlstate, tid, to_text,
 };
+use crate::numeric::Groups;
 use crate::types::ARRAY_TYPE_OID_OFFSET;
 use crate::xid::PgSnapshot;
 
@@ -101,7 +102,7 @@ pub fn encode_binary_declared(
     }
 }
 
-fn encode_numeric(n: &Numeric, out: &mut BytesMut) {
+pub(crate) fn encode_numeric(n: &Numeric, out: &mut impl BufMut) {
     let digits = n.digits();
     let sign = match (n.is_nan(), n.is_infinite(), n.is_negative()) {
         (true, ..) => NUMERIC_NAN,
@@ -290,7 +291,7 @@ fn time_of_day(bytes: &[u8], ty: SqlType) -> SqlResult<i64> {
     if is_time { Ok(time) } else { Err(SqlError::new(sqlstate::DATETIME_OVERFLOW, "time out of range")) }
 }
 
-fn decode_numeric(bytes: &[u8], ty: SqlType) -> SqlResult<Numeric> {
+pub(crate) fn decode_numeric(bytes: &[u8], ty: SqlType) -> SqlResult<Numeric> {
     let word = |at: usize| -> SqlResult<u16> {
         let pair = bytes.get(at..at + 2).ok_or_else(|| invalid_binary(ty))?;
         Ok(u16::from_be_bytes([pair[0], pair[1]]))
@@ -299,7 +300,7 @@ fn decode_numeric(bytes: &[u8], ty: SqlType) -> SqlResult<Numeric> {
     if bytes.len() != 8 + 2 * count || scale > 0x3fff {
         return Err(invalid_binary(ty));
     }
-    let groups = (0..count).map(|n| word(8 + 2 * n)).collect::<SqlResult<Vec<u16>>>()?;
+    let groups: Groups = bytes[8..].as_chunks::<2>().0.iter().map(|pair| u16::from_be_bytes(*pair)).collect();
     if groups.iter().any(|g| *g > 9999) {
         return Err(invalid_binary(ty));
     }

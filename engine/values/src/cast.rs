@@ -3,9 +3,9 @@
 use crate::datetime::cast_datetime;
 use crate::json::Json;
 use crate::operators::checked_float4;
-use crate::text::{char_byte, char_of_byte};
+use crate::text::{char_byte, char_of_byte, output};
 use crate::{
-    Array, Bits, Datum, FormatContext, Multirange, Numeric, SqlError, SqlResult, SqlType, TypeCategory,
+    Array, Bits, Datum, FormatContext, Multirange, Numeric, SqlError, SqlResult, SqlType, Text, TypeCategory,
     coerce_length, decode_text, extensions, hstore, network, oids, sqlstate, to_text, trim_blanks, xid,
 };
 
@@ -182,7 +182,7 @@ pub fn cast(
         (Datum::Text(s), oids::BIT | oids::VARBIT) => decode_text(s, to.without_modifier(), f)?,
         (Datum::Text(s), _) => return decode_text(s, to, f),
         (Datum::Bool(b), _) if to.is_string() => Datum::text(if *b { "true" } else { "false" }),
-        (_, _) if to.is_string() => Datum::text(to_text(value, from, f)),
+        (_, _) if to.is_string() => Datum::text(output(value, from, f)),
         (_, _) if matches!(to.category(), TypeCategory::DateTime | TypeCategory::Timespan) => {
             cast_datetime(value, to, f.timezone())?
         }
@@ -221,7 +221,7 @@ fn elements(
     Ok(Datum::array(Array { element: to.without_modifier(), dims: array.dims.clone(), items }))
 }
 
-fn string_to_string(s: &std::sync::Arc<str>, from: SqlType, to: SqlType) -> Datum {
+fn string_to_string(s: &Text, from: SqlType, to: SqlType) -> Datum {
     // char(n) loses its padding when it becomes another string type, except "char".
     if from.oid == oids::BPCHAR && !matches!(to.oid, oids::BPCHAR | oids::CHAR) {
         let trimmed = trim_blanks(s);

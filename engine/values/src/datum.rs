@@ -5,7 +5,7 @@ use std::sync::Arc;
 use super::large::LargeRef;
 use super::{
     Array, Bits, DescribedValue, EnumLabel, Inet, Interval, JsonPath, Jsonb, Multirange, Numeric, Range,
-    Record, Shape, TimeTz, TsQuery, TsVector,
+    Record, Shape, Text, TimeTz, TsQuery, TsVector,
 };
 
 /// A SQL value. It does not carry its SQL type, which the plan supplies. All string types (text, varchar, char(n), name, "char")
@@ -33,7 +33,7 @@ pub enum Datum {
     /// An `oid` or a value of a `reg*` type.
     Oid(u32),
     /// A value of any string type, or a `json` value, which keeps its original text.
-    Text(Arc<str>),
+    Text(Text),
     /// A label of an enum type.
     Enum(Arc<EnumLabel>),
     Bytea(Arc<[u8]>),
@@ -52,7 +52,7 @@ pub enum Datum {
     Bits(Arc<Bits>),
     /// A `money` value, in cents.
     Money(i64),
-    Numeric(Arc<Numeric>),
+    Numeric(Numeric),
     Uuid([u8; 16]),
     Jsonb(Jsonb),
     JsonPath(Arc<JsonPath>),
@@ -116,14 +116,15 @@ impl PartialEq for Datum {
 }
 
 impl Datum {
-    pub fn text(s: impl Into<Arc<str>>) -> Datum {
+    pub fn text(s: impl Into<Text>) -> Datum {
         sextant_resources::checkpoint();
         Datum::Text(s.into())
     }
 
+    #[inline]
     #[must_use]
     pub fn numeric(n: Numeric) -> Datum {
-        Datum::Numeric(Arc::new(n))
+        Datum::Numeric(n)
     }
 
     #[inline]
@@ -140,6 +141,7 @@ impl Datum {
     }
 
     /// Estimates the heap memory of a variable-length value, in bytes, excluding the `Datum` itself.
+    /// An inline string or numeric counts too, because callers also take this for the width of the value.
     #[must_use]
     pub fn heap_bytes(&self) -> usize {
         match self {
@@ -198,6 +200,7 @@ impl Datum {
             Datum::Record(record) => {
                 record.values.iter().map(|value| size_of::<Datum>() + value.estimated_bytes()).sum()
             }
+            Datum::Numeric(n) => n.memory(),
             Datum::Multirange(of) => size_of_val(of.ranges()),
             Datum::Null | Datum::Bool(_) | Datum::Int4(_) | Datum::Int8(_) | Datum::Float8(_) => 0,
             other => other.heap_bytes(),
@@ -240,6 +243,15 @@ impl Datum {
 const CHECKED_BYTES_MIN: usize = 1 << 20;
 /// The maximum nesting depth of rows in a value, which is compared, printed and dropped recursively.
 const ROW_DEPTH_MAX: usize = 2000;
+
+/// Checks that the session has the memory for a buffer that doubles its capacity when it is full.
+#[inline]
+pub(crate) fn check_growth(capacity_bytes: usize, needed_bytes: usize) -> crate::SqlResult<()> {
+    if needed_bytes > capacity_bytes.max(CHECKED_BYTES_MIN) {
+        sextant_resources::check_memory(needed_bytes.max(2 * capacity_bytes))?;
+    }
+    Ok(())
+}
 
 /// Returns the heap bytes used by the bounds of a range.
 fn in_range(range: &Range) -> usize {

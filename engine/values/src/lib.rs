@@ -3,7 +3,7 @@
 //!
 //! | module | purpose |
 //! | --- | --- |
-//! | `datum`, [`types`] | values and their types |
+//! | `datum`, `string`, [`types`] | values and their types |
 //! | `descriptor` | the interface of a data type |
 //! | [`extensions`] | the types, functions and operator classes of extensions |
 //! | `numeric`, `datetime`, `enumeration`, `array`, `record`, `uuid`, `bits`, `money`, `tid`, [`xid`] | individual data types |
@@ -67,6 +67,7 @@ mod record;
 mod regular;
 pub mod row;
 pub mod sqlstate;
+mod string;
 mod text;
 pub mod textsearch;
 mod tid;
@@ -103,6 +104,7 @@ pub use range::{Bound, Multirange, Range};
 pub use record::{Record, RowField, RowShape, dissimilar_fields};
 pub use regular::{regex_matches, regex_matches_in};
 pub use sextant_pgwire::password;
+pub use string::Text;
 pub use text::{coerce_length, decode_text, encode_text, to_text};
 pub use textsearch::{TsQuery, TsVector};
 pub use types::{SqlType, TypeCategory, oids};

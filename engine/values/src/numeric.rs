@@ -1,18 +1,22 @@
 //! The numeric type: exact arbitrary-precision decimals, with PostgreSQL's rules for result scales.
 //!
 //! A number is an unscaled integer and a display scale (digits after the decimal point). For example, 1.50 is 150 at scale 2, and
-//! it prints as "1.50".
+//! it prints as "1.50". An integer that fits in 128 bits is held inline, and `small` computes with it.
 
 mod digits;
 mod math;
 mod series;
+mod small;
 
 use std::borrow::Cow;
 use std::cmp::Ordering;
 use std::fmt;
+use std::sync::Arc;
 
 use num_bigint::{BigInt, Sign};
 
+pub(crate) use self::digits::Groups;
+use self::small::{Packed, Small};
 use super::{SqlError, SqlResult, sqlstate};
 
 /// The maximum number of digits before the decimal point, as in PostgreSQL.
@@ -33,10 +37,30 @@ enum Repr {
     Nan,
     /// Negative infinity if the flag is true, otherwise positive infinity.
     Infinite(bool),
-    Finite {
-        unscaled: BigInt,
+    Small {
+        unscaled: Packed,
         scale: u32,
     },
+    /// Only for an integer that does not fit in 128 bits, so that identical numbers have the same form.
+    Big {
+        unscaled: Arc<BigInt>,
+        scale: u32,
+    },
+}
+
+#[derive(Clone, Copy, PartialEq, Eq)]
+enum Rounding {
+    HalfAwayFromZero,
+    TowardZero,
+}
+
+impl Rounding {
+    fn divide(self, n: &BigInt, d: &BigInt) -> BigInt {
+        match self {
+            Rounding::HalfAwayFromZero => divide_rounded(n, d),
+            Rounding::TowardZero => n / d,
+        }
+    }
 }
 
 fn pow10(n: u32) -> BigInt {
@@ -73,35 +97,74 @@ impl Numeric {
     pub const MINUS_INFINITY: Numeric = Numeric(Repr::Infinite(true));
 
     fn finite(unscaled: BigInt, scale: u32) -> Numeric {
-        Numeric(Repr::Finite { unscaled, scale })
+        match i128::try_from(&unscaled) {
+            Ok(unscaled) => Numeric::from_parts(unscaled, scale),
+            Err(_) => Numeric(Repr::Big { unscaled: Arc::new(unscaled), scale }),
+        }
     }
 
-    /// Creates a number from an unscaled integer and a display scale: (150, 2) is 1.50.
-    #[must_use]
-    pub fn from_parts(unscaled: i128, scale: u32) -> Numeric {
-        Numeric::finite(BigInt::from(unscaled), scale)
+    #[inline]
+    fn from_small(small: Small) -> Numeric {
+        Numeric::from_parts(small.unscaled, small.scale)
     }
 
-    /// Returns the unscaled integer and the scale, if the number is finite and the integer fits in an `i64`.
-    #[must_use]
-    pub fn to_unscaled_and_scale(&self) -> Option<(i64, u32)> {
-        match &self.0 {
-            Repr::Finite { unscaled, scale } => Some((unscaled.try_into().ok()?, *scale)),
+    #[inline]
+    fn small(&self) -> Option<Small> {
+        match self.0 {
+            Repr::Small { unscaled, scale } => Some(Small { unscaled: unscaled.0, scale }),
             _ => None,
         }
     }
 
-    /// Returns the heap bytes used by the digits.
+    /// Computes in 128 bits, if both operands and the result fit.
+    #[inline]
+    fn with_small(&self, other: &Numeric, f: impl FnOnce(Small, Small) -> Option<Small>) -> Option<Numeric> {
+        f(self.small()?, other.small()?).map(Numeric::from_small)
+    }
+
+    /// Returns the unscaled integer and the scale of a finite number of any size.
+    fn parts(&self) -> Option<(Cow<'_, BigInt>, u32)> {
+        match &self.0 {
+            Repr::Small { unscaled, scale } => Some((Cow::Owned(BigInt::from(unscaled.0)), *scale)),
+            Repr::Big { unscaled, scale } => Some((Cow::Borrowed(&**unscaled), *scale)),
+            _ => None,
+        }
+    }
+
+    /// Creates a number from an unscaled integer and a display scale: (150, 2) is 1.50.
+    #[inline]
+    #[must_use]
+    pub fn from_parts(unscaled: i128, scale: u32) -> Numeric {
+        Numeric(Repr::Small { unscaled: Packed(unscaled), scale })
+    }
+
+    /// Returns the unscaled integer and the scale, if the number is finite and the integer fits in an `i64`.
+    #[inline]
+    #[must_use]
+    pub fn to_unscaled_and_scale(&self) -> Option<(i64, u32)> {
+        let Small { unscaled, scale } = self.small()?;
+        Some((unscaled.try_into().ok()?, scale))
+    }
+
+    /// Returns the bytes that the digits need.
+    #[inline]
     pub(crate) fn memory(&self) -> usize {
         match &self.0 {
-            Repr::Finite { unscaled, .. } => unscaled.bits().div_ceil(8) as usize,
+            Repr::Small { unscaled, .. } => {
+                size_of::<i128>() - i128::unsigned_abs(unscaled.0).leading_zeros() as usize / 8
+            }
+            Repr::Big { unscaled, .. } => unscaled.bits().div_ceil(8) as usize,
             _ => 0,
         }
     }
 
     #[must_use]
     pub fn is_nan(&self) -> bool {
-        self.0 == Repr::Nan
+        matches!(self.0, Repr::Nan)
+    }
+
+    pub(crate) fn is_finite(&self) -> bool {
+        matches!(self.0, Repr::Small { .. } | Repr::Big { .. })
     }
 
     /// Whether the value is positive or negative infinity.
@@ -119,7 +182,7 @@ impl Numeric {
     #[must_use]
     pub fn scale(&self) -> u32 {
         match &self.0 {
-            Repr::Finite { scale, .. } => *scale,
+            Repr::Small { scale, .. } | Repr::Big { scale, .. } => *scale,
             _ => 0,
         }
     }
@@ -154,6 +217,9 @@ impl Numeric {
         if whole_digits > MAX_WHOLE_DIGITS as i64 || scale > MAX_SCALE as i64 {
             return Err(overflow());
         }
+        if let Some(small) = Small::parse(negative, whole.bytes().chain(fraction.bytes()), scale) {
+            return Ok(Numeric::from_small(small));
+        }
         let digits = format!("{whole}{fraction}");
         let magnitude = BigInt::parse_bytes(digits.as_bytes(), 10).ok_or_else(bad)?;
         let unscaled = if negative { -magnitude } else { magnitude };
@@ -179,9 +245,11 @@ impl Numeric {
     /// Removes trailing fractional zeros, like `trim_scale`.
     #[must_use]
     pub fn trim_scale(self) -> Numeric {
-        let Repr::Finite { mut unscaled, mut scale } = self.0 else {
-            return self;
-        };
+        if let Some(small) = self.small() {
+            return Numeric::from_small(small.trim_scale());
+        }
+        let Some((unscaled, mut scale)) = self.parts() else { return self.clone() };
+        let mut unscaled = unscaled.into_owned();
         let ten = BigInt::from(10u8);
         while scale > 0 && (&unscaled % &ten).sign() == Sign::NoSign {
             unscaled /= &ten;
@@ -206,35 +274,33 @@ impl Numeric {
     /// Rounds half away from zero to an `i64`. Returns `None` for NaN, infinity and out-of-range values.
     #[must_use]
     pub fn to_i64(&self) -> Option<i64> {
-        match self.round(0).0 {
-            Repr::Finite { unscaled, .. } => i64::try_from(unscaled).ok(),
-            _ => None,
-        }
+        self.round(0).to_unscaled_and_scale().map(|(whole, _)| whole)
     }
 
     /// Rounds half away from zero to `digits` decimal places. A negative count rounds to the left of the decimal point.
     #[must_use]
     pub fn round(&self, digits: i32) -> Numeric {
-        self.rescaled(digits, divide_rounded)
+        self.rescaled(digits, Rounding::HalfAwayFromZero)
     }
 
     /// Truncates toward zero to `digits` decimal places.
     #[must_use]
     pub fn trunc(&self, digits: i32) -> Numeric {
-        self.rescaled(digits, |n, d| n / d)
+        self.rescaled(digits, Rounding::TowardZero)
     }
 
-    fn rescaled(&self, digits: i32, divide: impl Fn(&BigInt, &BigInt) -> BigInt) -> Numeric {
-        let Repr::Finite { unscaled, scale } = &self.0 else {
-            return self.clone();
-        };
+    fn rescaled(&self, digits: i32, rounding: Rounding) -> Numeric {
         let digits = digits.clamp(-(MAX_WHOLE_DIGITS as i32), MAX_SCALE as i32);
-        let drop = i64::from(*scale) - i64::from(digits);
+        if let Some(small) = self.small().and_then(|small| small.rescaled(digits, rounding)) {
+            return Numeric::from_small(small);
+        }
+        let Some((unscaled, scale)) = self.parts() else { return self.clone() };
+        let drop = i64::from(scale) - i64::from(digits);
         let shown = digits.max(0) as u32;
         if drop <= 0 {
-            return Numeric::finite(shifted(unscaled, drop.unsigned_abs() as u32).into_owned(), shown);
+            return Numeric::finite(shifted(&unscaled, drop.unsigned_abs() as u32).into_owned(), shown);
         }
-        let kept = divide(unscaled, &pow10(drop as u32));
+        let kept = rounding.divide(&unscaled, &pow10(drop as u32));
         if digits < 0 {
             Numeric::finite(kept * pow10(digits.unsigned_abs()), 0)
         } else {
@@ -269,9 +335,7 @@ impl Numeric {
         let rounded = self.round(i32::from(scale));
         // With a negative scale, the zeros produced by rounding do not count toward the precision.
         let digits = u32::from(precision) + u32::from(scale.min(0).unsigned_abs());
-        if let Repr::Finite { unscaled, .. } = &rounded.0
-            && unscaled.magnitude() >= pow10(digits).magnitude()
-        {
+        if rounded.has_more_digits_than(digits) {
             let whole = i32::from(precision) - i32::from(scale);
             let bound = if whole == 0 { "1".to_owned() } else { format!("10^{whole}") };
             return Err(
@@ -283,11 +347,18 @@ impl Numeric {
         Ok(rounded)
     }
 
+    fn has_more_digits_than(&self, digits: u32) -> bool {
+        match self.small() {
+            Some(n) => small::power(digits).is_some_and(|limit| n.unscaled.unsigned_abs() >= limit),
+            None => self.parts().is_some_and(|(n, _)| n.magnitude() >= pow10(digits).magnitude()),
+        }
+    }
+
+    /// Computes with big integers. It is not inlined, so that the callers' paths for small numbers stay short.
+    #[inline(never)]
     fn with_both(&self, other: &Numeric, f: impl FnOnce(&BigInt, u32, &BigInt, u32) -> Numeric) -> Numeric {
-        match (&self.0, &other.0) {
-            (Repr::Finite { unscaled: a, scale: s }, Repr::Finite { unscaled: b, scale: t }) => {
-                f(a, *s, b, *t)
-            }
+        match (self.parts(), other.parts()) {
+            (Some((a, s)), Some((b, t))) => f(&a, s, &b, t),
             _ => Numeric::NAN,
         }
     }
@@ -302,6 +373,9 @@ impl Numeric {
     /// Returns the sum. Adding infinities of opposite signs yields NaN.
     #[must_use]
     pub fn add(&self, other: &Numeric) -> Numeric {
+        if let Some(sum) = self.with_small(other, |a, b| a.aligned(b, i128::checked_add)) {
+            return sum;
+        }
         match (&self.0, &other.0) {
             (Repr::Infinite(a), Repr::Infinite(b)) if a != b => Numeric::NAN,
             (Repr::Nan, _) | (_, Repr::Nan) => Numeric::NAN,
@@ -313,9 +387,10 @@ impl Numeric {
 
     #[must_use]
     pub fn sub(&self, other: &Numeric) -> Numeric {
-        match (&self.0, &other.0) {
-            (Repr::Finite { .. }, Repr::Finite { .. }) => self.aligned(other, |a, b| a - b),
-            _ => self.add(&other.neg()),
+        match self.with_small(other, |a, b| a.aligned(b, i128::checked_sub)) {
+            Some(difference) => difference,
+            None if self.is_finite() && other.is_finite() => self.aligned(other, |a, b| a - b),
+            None => self.add(&other.neg()),
         }
     }
 
@@ -324,7 +399,7 @@ impl Numeric {
         match &self.0 {
             Repr::Nan => Numeric::NAN,
             Repr::Infinite(negative) => Numeric::infinite(!negative),
-            Repr::Finite { unscaled, scale } => Numeric::finite(-unscaled, *scale),
+            _ => Numeric::from_parts(0, self.scale()).sub(self),
         }
     }
 
@@ -335,6 +410,9 @@ impl Numeric {
 
     /// Returns the product, or raises 22003 if it exceeds the type's digit limit.
     pub fn mul(&self, other: &Numeric) -> SqlResult<Numeric> {
+        if let Some(product) = self.with_small(other, Small::times) {
+            return product.checked();
+        }
         if self.is_infinite() || other.is_infinite() {
             let undefined = self.is_nan() || other.is_nan() || self.is_zero() || other.is_zero();
             let negative = self.is_negative() != other.is_negative();
@@ -343,15 +421,16 @@ impl Numeric {
         self.with_both(other, |a, s, b, t| Numeric::finite(a * b, s + t)).checked()
     }
 
+    #[inline]
     fn checked(self) -> SqlResult<Numeric> {
-        if let Repr::Finite { unscaled, scale } = &self.0 {
-            if u64::from(*scale) > MAX_SCALE {
-                return Ok(self.round(MAX_SCALE as i32));
-            }
-            // Approximate the digit limit at 3.33 bits per digit, which is cheap and slightly generous.
-            if unscaled.bits() > (MAX_WHOLE_DIGITS + MAX_SCALE) * 10 / 3 {
-                return Err(overflow());
-            }
+        if u64::from(self.scale()) > MAX_SCALE {
+            return Ok(self.round(MAX_SCALE as i32));
+        }
+        // Approximate the digit limit at 3.33 bits per digit, which is cheap and slightly generous.
+        if let Repr::Big { unscaled, .. } = &self.0
+            && unscaled.bits() > (MAX_WHOLE_DIGITS + MAX_SCALE) * 10 / 3
+        {
+            return Err(overflow());
         }
         Ok(self)
     }
@@ -369,16 +448,23 @@ impl Numeric {
         if self.is_infinite() {
             return Ok(Numeric::infinite(self.is_negative() != other.is_negative()));
         }
-        let scale = self.quotient_scale(other);
-        Ok(self.with_both(other, |a, s, b, t| {
+        Ok(self.quotient(other, self.quotient_scale(other), Rounding::HalfAwayFromZero))
+    }
+
+    /// Divides finite numbers. `other` must not be zero.
+    fn quotient(&self, other: &Numeric, scale: u32, rounding: Rounding) -> Numeric {
+        if let Some(quotient) = self.with_small(other, |a, b| a.divided(b, scale, rounding)) {
+            return quotient;
+        }
+        self.with_both(other, |a, s, b, t| {
             let shift = i64::from(scale) + i64::from(t) - i64::from(s);
             let (n, d) = if shift >= 0 {
                 (a * pow10(shift as u32), b.clone())
             } else {
                 (a.clone(), b * pow10(shift.unsigned_abs() as u32))
             };
-            Numeric::finite(divide_rounded(&n, &d), scale)
-        }))
+            Numeric::finite(rounding.divide(&n, &d), scale)
+        })
     }
 
     /// Returns the remainder, which has the sign of the dividend. A zero divisor raises 22012.
@@ -390,16 +476,12 @@ impl Numeric {
         if other.is_infinite() && !self.is_infinite() {
             return Ok(self.clone());
         }
-        Ok(self.aligned(other, |a, b| a % b))
+        let small = self.with_small(other, |a, b| a.aligned(b, i128::checked_rem));
+        Ok(small.unwrap_or_else(|| self.aligned(other, |a, b| a % b)))
     }
 
     fn refuse_zero(&self) -> SqlResult<()> {
-        match &self.0 {
-            Repr::Finite { unscaled, .. } if unscaled.sign() == Sign::NoSign => {
-                Err(SqlError::division_by_zero())
-            }
-            _ => Ok(()),
-        }
+        if self.is_zero() { Err(SqlError::division_by_zero()) } else { Ok(()) }
     }
 
     /// Chooses the scale of a quotient, like PostgreSQL's `select_div_scale`: at least 16 significant digits, and no less than
@@ -421,19 +503,23 @@ impl Numeric {
     /// Compares by value, ignoring the display scale. NaN sorts last.
     #[must_use]
     pub fn compare(&self, other: &Numeric) -> Ordering {
+        match (self.small(), other.small()) {
+            (Some(a), Some(b)) => a.compare(b),
+            _ => self.compare_big(other),
+        }
+    }
+
+    #[inline(never)]
+    fn compare_big(&self, other: &Numeric) -> Ordering {
         let rank = |of: &Numeric| match of.0 {
             Repr::Infinite(true) => 0,
-            Repr::Finite { .. } => 1,
+            Repr::Small { .. } | Repr::Big { .. } => 1,
             Repr::Infinite(false) => 2,
             Repr::Nan => 3,
         };
-        match (&self.0, &other.0) {
-            (Repr::Finite { unscaled: a, scale: s }, Repr::Finite { unscaled: b, scale: t }) => {
-                match s.cmp(t) {
-                    Ordering::Equal => a.cmp(b),
-                    Ordering::Less => (a * pow10(t - s)).cmp(b),
-                    Ordering::Greater => a.cmp(&(b * pow10(s - t))),
-                }
+        match (self.parts(), other.parts()) {
+            (Some((a, s)), Some((b, t))) => {
+                BigInt::cmp(&shifted(&a, t.saturating_sub(s)), &shifted(&b, s.saturating_sub(t)))
             }
             _ => rank(self).cmp(&rank(other)),
         }
@@ -442,49 +528,52 @@ impl Numeric {
     #[must_use]
     pub fn is_negative(&self) -> bool {
         match &self.0 {
-            Repr::Finite { unscaled, .. } => unscaled.sign() == Sign::Minus,
+            Repr::Small { unscaled, .. } => i128::is_negative(unscaled.0),
+            Repr::Big { unscaled, .. } => unscaled.sign() == Sign::Minus,
             Repr::Infinite(negative) => *negative,
             Repr::Nan => false,
         }
     }
 
+    #[inline]
     #[must_use]
     pub fn is_zero(&self) -> bool {
-        matches!(&self.0, Repr::Finite { unscaled, .. } if unscaled.sign() == Sign::NoSign)
+        self.small().is_some_and(|small| small.unscaled == 0)
     }
 }
 
 impl From<i64> for Numeric {
+    #[inline]
     fn from(n: i64) -> Numeric {
-        Numeric::finite(BigInt::from(n), 0)
+        Numeric::from_parts(n.into(), 0)
     }
 }
 
 impl From<i128> for Numeric {
     fn from(n: i128) -> Numeric {
-        Numeric::finite(BigInt::from(n), 0)
+        Numeric::from_parts(n, 0)
     }
 }
 
 impl fmt::Display for Numeric {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        let (unscaled, scale) = match &self.0 {
-            Repr::Finite { unscaled, scale } => (unscaled, scale),
+        let mut buffer = itoa::Buffer::new();
+        let digits: Cow<'_, str> = match &self.0 {
+            Repr::Small { unscaled, .. } => buffer.format(i128::unsigned_abs(unscaled.0)).into(),
+            Repr::Big { unscaled, .. } => unscaled.magnitude().to_string().into(),
             Repr::Infinite(negative) => return f.write_str(if *negative { "-Infinity" } else { "Infinity" }),
             Repr::Nan => return f.write_str("NaN"),
         };
-        let scale = *scale as usize;
-        let mut digits = unscaled.magnitude().to_string();
-        if digits.len() <= scale {
-            digits.insert_str(0, &"0".repeat(scale + 1 - digits.len()));
-        }
-        if unscaled.sign() == Sign::Minus {
+        let scale = self.scale() as usize;
+        if self.is_negative() {
             f.write_str("-")?;
         }
-        let (whole, fraction) = digits.split_at(digits.len() - scale);
-        f.write_str(whole)?;
+        let (whole, fraction) = digits.split_at(digits.len().saturating_sub(scale));
+        f.write_str(if whole.is_empty() { "0" } else { whole })?;
         if scale > 0 {
-            write!(f, ".{fraction}")?;
+            f.write_str(".")?;
+            (fraction.len()..scale).try_for_each(|_| f.write_str("0"))?;
+            f.write_str(fraction)?;
         }
         Ok(())
     }

@@ -1,7 +1,7 @@
 //! Arithmetic, bitwise and concatenation operators. Overflow never wraps; it raises 22003.
 
 use crate::cast::numeric_promotion_rank;
-use crate::{Datum, Numeric, SqlError, SqlResult, SqlType, TypeCategory, oids, sqlstate};
+use crate::{Datum, Numeric, SqlError, SqlResult, SqlType, Text, TypeCategory, oids, sqlstate};
 
 /// A strict operator or function of one argument. It is never called with NULL.
 #[derive(Debug)]
@@ -187,7 +187,7 @@ pub static NEG: Unary = Unary {
 pub static CONCAT: Binary = Binary {
     name: "||",
     run: |a, b| match (a, b) {
-        (Datum::Text(a), Datum::Text(b)) => Ok(Datum::text([&**a, &**b].concat())),
+        (Datum::Text(a), Datum::Text(b)) => Ok(Datum::text(Text::concat(&[a.as_str(), b.as_str()]))),
         (Datum::Bytea(a), Datum::Bytea(b)) => Ok(Datum::Bytea([&**a, &**b].concat().into())),
         _ => Err(mismatch()),
     },

@@ -110,6 +110,15 @@ impl Datum {
         Datum::Record(Arc::new(Record { shape, values }))
     }
 
+    /// Returns the record for a change in place, after copying it if it is shared.
+    #[inline]
+    pub fn record_mut(&mut self) -> Option<&mut Record> {
+        match self {
+            Datum::Record(record) => Some(Arc::make_mut(record)),
+            _ => None,
+        }
+    }
+
     /// Returns the record, or `None` if the datum is not a composite value.
     #[inline]
     #[must_use]

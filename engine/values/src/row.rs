@@ -17,6 +17,7 @@ use super::{
     UserTypes, decode_binary, encode_binary, nested, oids, text::pad_stored, trim_blanks,
 };
 use crate::TypeCatalog;
+use crate::binary::{decode_numeric, encode_numeric};
 use crate::described_datum;
 
 /// The largest column count that the row header can hold. Table creation enforces PostgreSQL's lower limit of 1600.
@@ -386,7 +387,8 @@ pub(crate) fn put_var(datum: &Datum, ty: SqlType, out: &mut Vec<u8>) {
         Datum::Int8(n) => out.extend_from_slice(&n.to_le_bytes()),
         Datum::Jsonb(json) => out.extend_from_slice(json.bytes()),
         described_datum!() => datum.described().into_iter().for_each(|value| value.write_stored(out)),
-        Datum::Numeric(_) | Datum::Bits(_) => {
+        Datum::Numeric(n) => encode_numeric(n, out),
+        Datum::Bits(_) => {
             let mut bytes = BytesMut::new();
             encode_binary(datum, ty, &mut bytes);
             out.extend_from_slice(&bytes);
@@ -407,10 +409,9 @@ pub(crate) fn get_var(bytes: &[u8], ty: SqlType, user_types: &UserTypes) -> SqlR
         oids::BYTEA => Ok(Datum::Bytea(bytes.into())),
         oids::TID => Ok(Datum::Int8(i64::from_le_bytes(head(bytes)?))),
         oids::JSONB => Jsonb::from_stored(bytes).map(Datum::Jsonb).ok_or_else(corrupt_row_error),
-        oids::NUMERIC | oids::BIT | oids::VARBIT => {
-            decode_binary(bytes, ty.without_modifier(), &FormatContext::default())
-                .map_err(|_| corrupt_row_error())
-        }
+        oids::NUMERIC => decode_numeric(bytes, ty).map(Datum::Numeric).map_err(|_| corrupt_row_error()),
+        oids::BIT | oids::VARBIT => decode_binary(bytes, ty.without_modifier(), &FormatContext::default())
+            .map_err(|_| corrupt_row_error()),
         oids::INET | oids::CIDR => {
             let (bits, address) = bytes.split_first().ok_or_else(corrupt_row_error)?;
             Inet::from_bytes(address, *bits).map(Datum::Inet).ok_or_else(corrupt_row_error)

@@ -5,9 +5,9 @@ use std::fmt::Write;
 use bytes::{BufMut, BytesMut};
 
 use super::{
-    Bits, Datum, FormatContext, IntervalFields, Multirange, Numeric, SqlError, SqlResult, SqlType, TimeTz,
-    array, datetime, described_datum, hstore, json, lsn, money, network, oids, range, record, sqlstate, tid,
-    uuid, xid, xml,
+    Bits, Datum, FormatContext, IntervalFields, Multirange, Numeric, SqlError, SqlResult, SqlType, Text,
+    TimeTz, array, datetime, described_datum, hstore, json, lsn, money, network, oids, range, record,
+    sqlstate, tid, uuid, xid, xml,
 };
 
 /// Appends the text form of a value. Appends nothing for NULL, which the protocol encodes in the length field.
@@ -18,26 +18,28 @@ pub fn encode_text(datum: &Datum, ty: SqlType, f: &FormatContext<'_>, out: &mut 
         Datum::Text(s) if ty.oid != oids::XML => out.put_slice(s.as_bytes()),
         Datum::Int4(n) => put_integer(i64::from(*n), out),
         Datum::Int8(n) if !matches!(ty.oid, oids::TID | oids::PG_LSN | oids::XID8) => put_integer(*n, out),
+        Datum::Numeric(n) => {
+            // Writing to a growing buffer cannot fail.
+            let _ = write!(out, "{n}");
+        }
         _ => out.put_slice(to_text(datum, ty, f).as_bytes()),
     }
 }
 
 fn put_integer(n: i64, out: &mut BytesMut) {
-    let mut digits = [0u8; 20];
-    let mut at = digits.len();
-    let mut rest = n.unsigned_abs();
-    loop {
-        at -= 1;
-        digits[at] = b'0' + (rest % 10) as u8;
-        rest /= 10;
-        if rest == 0 {
-            break;
-        }
+    out.put_slice(itoa::Buffer::new().format(n).as_bytes());
+}
+
+/// Like [`to_text`], but shares a string and does not allocate for a short number.
+pub(crate) fn output(datum: &Datum, ty: SqlType, f: &FormatContext<'_>) -> Text {
+    match datum {
+        Datum::Text(text) if ty.oid != oids::XML => text.clone(),
+        Datum::Int2(n) => itoa::Buffer::new().format(*n).into(),
+        Datum::Int4(n) => itoa::Buffer::new().format(*n).into(),
+        Datum::Int8(n) if ty.oid == oids::INT8 => itoa::Buffer::new().format(*n).into(),
+        Datum::Numeric(n) => Text::from_display(n),
+        _ => to_text(datum, ty, f).into(),
     }
-    if n < 0 {
-        out.put_u8(b'-');
-    }
-    out.put_slice(&digits[at..]);
 }
 
 /// Returns the text form of a value, or an empty string for NULL.
@@ -325,7 +327,7 @@ pub fn coerce_length(datum: Datum, ty: SqlType, explicit: bool) -> SqlResult<Dat
     if let (Datum::Numeric(n), oids::NUMERIC, Some((precision, scale))) =
         (&datum, ty.oid, ty.precision_and_scale())
     {
-        return Numeric::clone(n).apply_typmod(precision, scale).map(Datum::numeric);
+        return n.apply_typmod(precision, scale).map(Datum::numeric);
     }
     match &datum {
         Datum::Interval(interval) if ty.oid == oids::INTERVAL => {
@@ -366,9 +368,9 @@ fn characters(s: &str) -> usize {
 }
 
 /// Appends `blanks` spaces to a string.
-fn padded(s: &str, blanks: usize) -> String {
+fn padded(s: &str, blanks: usize) -> Text {
     const BLANKS: &str = "                                ";
-    let mut padded = String::with_capacity(s.len() + blanks);
+    let mut padded = Text::with_capacity(s.len() + blanks);
     padded.push_str(s);
     for at in (0..blanks).step_by(BLANKS.len()) {
         padded.push_str(&BLANKS[..BLANKS.len().min(blanks - at)]);

@@ -168,7 +168,7 @@ pub(super) fn enum_label_row(of: &EnumType, label: &EnumLabel) -> rows::CatalogR
         ("oid", Datum::Oid(label.oid)),
         ("enumtypid", Datum::Oid(of.oid())),
         ("enumsortorder", Datum::Float4(label.sort_order)),
-        ("enumlabel", Datum::Text(label.name.clone())),
+        ("enumlabel", Datum::text(&*label.name)),
         ("enumkey", Datum::Bytea(label.key.to_vec().into())),
     ]);
     (&system_tables::PG_ENUM, row)

@@ -228,7 +228,7 @@ impl CatalogSnapshot {
     /// Returns the statistics in a table's row of `pg_table_statistic`.
     pub(crate) fn stored_statistics(&self, table: u32) -> Option<Arc<StoredStatistics>> {
         match self.object_row(&TABLE_STATISTICS, &[table])?.get("stadata") {
-            Datum::Text(text) => Some(StoredStatistics::new(text.clone())),
+            Datum::Text(text) => Some(StoredStatistics::new(text.as_str().into())),
             _ => None,
         }
     }

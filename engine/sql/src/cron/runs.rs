@@ -125,7 +125,7 @@ pub async fn claim_run(
         return Ok(None);
     };
     let command = installation.check_authority(tables.db, &tables.view, user, database).and_then(|()| {
-        if is_confirmed || tables.db.name().is_none_or(|own| own == *database) {
+        if is_confirmed || tables.db.name().is_none_or(|own| *own == **database) {
             return Ok(command.to_string());
         }
         // Otherwise, a dump that is restored beside its original would run each job twice there.

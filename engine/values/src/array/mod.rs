@@ -1,6 +1,7 @@
 //! Arrays: values of one type in up to six dimensions, each with a lower bound of its own.
 
 mod binary;
+mod edit;
 mod text;
 
 use std::cmp::Ordering;
@@ -62,8 +63,7 @@ impl Array {
             dims.iter().try_fold(1usize, |count, dim| count.checked_mul(usize::try_from(dim.len).ok()?));
         let fits = dims.iter().all(|dim| dim.lower.checked_add(dim.len).is_some());
         if !fits || count.is_none_or(|count| count > ELEMENTS_MAX) {
-            let message = format!("array size exceeds the maximum allowed ({ELEMENTS_MAX})");
-            return Err(SqlError::new(sqlstate::PROGRAM_LIMIT, message));
+            return Err(too_large());
         }
         if items.is_empty() {
             return Ok(Array::from_items(element, items));
@@ -95,8 +95,15 @@ impl Array {
     }
 
     /// Returns the element at the given subscripts, or `None` if they are out of bounds.
+    #[inline]
     #[must_use]
     pub fn get(&self, subscripts: &[i32]) -> Option<&Datum> {
+        self.items.get(self.position(subscripts)?)
+    }
+
+    /// Returns the index in `items` of the element at the given subscripts.
+    #[inline]
+    fn position(&self, subscripts: &[i32]) -> Option<usize> {
         if subscripts.len() != self.dims.len() || self.dims.is_empty() {
             return None;
         }
@@ -105,7 +112,7 @@ impl Array {
             let offset = subscript.checked_sub(dim.lower).filter(|offset| (0..dim.len).contains(offset))?;
             at = at * dim.len as usize + offset as usize;
         }
-        self.items.get(at)
+        Some(at)
     }
 
     /// Returns the slice within `bounds`, where `None` is an omitted bound. Dimensions without an entry in `bounds` are taken
@@ -165,6 +172,10 @@ pub fn compare_nulls_last(a: &Datum, b: &Datum, ty: SqlType) -> Ordering {
     compare(a, b, ty).unwrap_or_else(|| a.is_null().cmp(&b.is_null()))
 }
 
+fn too_large() -> SqlError {
+    SqlError::new(sqlstate::PROGRAM_LIMIT, format!("array size exceeds the maximum allowed ({ELEMENTS_MAX})"))
+}
+
 pub(crate) fn check_dimensions(count: usize) -> SqlResult<()> {
     if count > DIMENSIONS_MAX {
         let message =
@@ -178,6 +189,15 @@ impl Datum {
     #[must_use]
     pub fn array(array: Array) -> Datum {
         Datum::Array(Arc::new(array))
+    }
+
+    /// Returns the array for a change in place, after copying it if it is shared.
+    #[inline]
+    pub fn array_mut(&mut self) -> Option<&mut Array> {
+        match self {
+            Datum::Array(array) => Some(Arc::make_mut(array)),
+            _ => None,
+        }
     }
 
     /// Returns the array, or `None` if the datum is not an array.
@@ -218,6 +238,30 @@ mod tests {
         let shifted = numbers("[-1:1]={7,8,9}");
         assert_eq!(shifted.get(&[-1]), Some(&Datum::Int4(7)));
         assert_eq!(shown(shifted.slice(&[(Some(0), Some(1))])), "{8,9}");
+    }
+
+    #[test]
+    fn arrays_change_in_place_as_in_postgresql() {
+        let mut list = numbers("{}");
+        for at in [3, 5, 1, 3] {
+            list.set(&[at], Datum::Int4(at)).unwrap();
+        }
+        list.push(Datum::Int4(6)).unwrap();
+        for at in [&[i32::MAX][..], &[i32::MIN], &[1, 1]] {
+            assert!(list.set(at, Datum::Null).is_err());
+        }
+        assert!(list.append(&numbers("{{1}}")).is_err());
+        assert_eq!(shown(list), "{1,NULL,3,NULL,5,6}");
+        for (a, b, both) in [
+            ("[0:0]={1}", "{2,3}", "[0:2]={1,2,3}"),
+            ("{}", "[0:0]={1}", "[0:0]={1}"),
+            ("{{1,2}}", "{3,4}", "{{1,2},{3,4}}"),
+            ("{1,2}", "{{3,4},{5,6}}", "{{1,2},{3,4},{5,6}}"),
+        ] {
+            let mut array = numbers(a);
+            array.append(&numbers(b)).unwrap();
+            assert_eq!(shown(array), both);
+        }
     }
 
     #[test]

@@ -1,5 +1,7 @@
 //! Arrays: constructors, subscripts, functions and operators.
 
+use smallvec::SmallVec;
+
 use super::{CallContext, Function, Rows, ScalarBody, SetReturningFunction, one_column};
 use crate::array::Dimension;
 use crate::{
@@ -18,7 +20,7 @@ pub static ARRAY: Function<ScalarBody> = function!("array", variadic [ANY] -> AN
 
 /// The subscript operation `a[1][2]`. The arguments are the array and then the subscripts. An out-of-bounds subscript yields NULL.
 pub static SUBSCRIPT: Function<ScalarBody> = function!("subscript", variadic [ANYARRAY, INT4] -> ANYELEMENT, |_, a| {
-    let subscripts: Option<Vec<i32>> = a[1..].iter().map(number).collect();
+    let subscripts: Option<SmallVec<[i32; 6]>> = a[1..].iter().map(number).collect();
     let found = a[0].as_array().zip(subscripts).and_then(|(array, at)| array.get(&at));
     Ok(found.cloned().unwrap_or_default())
 });
@@ -70,18 +72,10 @@ fn put(cx: &CallContext<'_>, to: &Datum, item: &Datum, in_front: bool) -> SqlRes
     let Some(array) = to.as_array().filter(|array| !array.items.is_empty()) else {
         return Ok(Datum::array(Array::from_items(element_of(cx), vec![item.clone()])));
     };
-    let [dim] = array.dims[..] else {
-        return Err(SqlError::new(
-            sqlstate::DATA_EXCEPTION,
-            "argument must be empty or one-dimensional array",
-        ));
-    };
-    let mut items = Vec::with_capacity(array.items.len() + 1);
-    items.extend(in_front.then(|| item.clone()));
-    items.extend_from_slice(&array.items);
-    items.extend((!in_front).then(|| item.clone()));
-    let dims = vec![Dimension { len: dim.len + 1, lower: dim.lower }];
-    Array::with_dims(array.element, dims, items).map(Datum::array)
+    let mut array = array.copy_with_room(1);
+    array.push(item.clone())?;
+    array.items.rotate_right(usize::from(in_front));
+    Ok(Datum::array(array))
 }
 
 /// Implements `array_cat`: concatenates two arrays with matching inner dimensions. One may have one dimension fewer than the
@@ -93,20 +87,9 @@ fn join(a: &Datum, b: &Datum) -> SqlResult<Datum> {
     if left.items.is_empty() || right.items.is_empty() {
         return Ok(if left.items.is_empty() { b.clone() } else { a.clone() });
     }
-    let mut dims = if left.dims.len() >= right.dims.len() { left.dims.clone() } else { right.dims.clone() };
-    let inner = |array: &Array, depth: usize| array.dims[array.dims.len() - depth..].to_vec();
-    let deepest = dims.len() - 1;
-    let fits =
-        left.dims.len().min(right.dims.len()) >= deepest && inner(left, deepest) == inner(right, deepest);
-    if !fits {
-        let message = "cannot concatenate incompatible arrays";
-        let detail = "Arrays with differing dimensions are not compatible for concatenation.";
-        return Err(SqlError::new(sqlstate::ARRAY_SUBSCRIPT_ERROR, message).detail(detail));
-    }
-    let rows = |array: &Array| if array.dims.len() == dims.len() { array.dims[0].len } else { 1 };
-    dims[0].len = rows(left).saturating_add(rows(right));
-    let items = left.items.iter().chain(&right.items).cloned().collect();
-    Array::with_dims(left.element, dims, items).map(Datum::array)
+    let mut both = left.copy_with_room(right.items.len());
+    both.append(right)?;
+    Ok(Datum::array(both))
 }
 
 /// Returns the type for comparing the array's elements, with the collation of the first argument.

@@ -1,11 +1,32 @@
 //! String functions. Lengths and positions count characters.
 
+use smallvec::SmallVec;
+
 use super::args::{int, int4_from_usize, text};
 use super::{CallContext, Function, ScalarBody};
-use crate::{Datum, SqlError, SqlResult, function, sqlstate, to_text, trim_blanks};
+use crate::text::output;
+use crate::{Datum, SqlError, SqlResult, Text, function, sqlstate, trim_blanks};
 
 /// The maximum size of a string result in bytes, which is PostgreSQL's limit for a value.
-pub(super) const BYTES_MAX: usize = 1 << 30;
+pub(super) const BYTES_MAX: usize = Text::BYTES_MAX;
+
+/// Splits a string after `count` characters, or at its end.
+fn split_after(s: &str, count: usize) -> (&str, &str) {
+    match s.split_at_checked(count.min(s.len())) {
+        Some((head, tail)) if head.is_ascii() => (head, tail),
+        _ => s.split_at(s.char_indices().nth(count).map_or(s.len(), |(at, _)| at)),
+    }
+}
+
+/// Changes the case of a string, without an intermediate copy if it is ASCII.
+fn with_case(s: &str, ascii: fn(&mut str), unicode: fn(&str) -> String) -> Datum {
+    if !s.is_ascii() {
+        return Datum::text(unicode(s));
+    }
+    let mut changed = Text::from(s);
+    ascii(changed.make_mut());
+    Datum::text(changed)
+}
 
 fn trimmed(s: &str, set: &str, start: bool, end: bool) -> Datum {
     let in_set = |c: char| {
@@ -29,7 +50,7 @@ fn substring(s: &str, start: i64, len: Option<i64>) -> SqlResult<Datum> {
     };
     let skip = (start.max(1) - 1) as usize;
     let take = end.saturating_sub(start.max(1)).max(0) as usize;
-    Ok(Datum::text(s.chars().skip(skip).take(take).collect::<String>()))
+    Ok(Datum::text(split_after(split_after(s, skip).1, take).0))
 }
 
 /// Returns the 1-based position of `what` in `s`, or 0 if it does not occur.
@@ -38,15 +59,14 @@ pub(super) fn position(s: &str, what: &str) -> usize {
 }
 
 fn left(s: &str, n: i64) -> Datum {
-    let count = s.chars().count() as i64;
-    let keep = if n < 0 { (count + n).max(0) } else { n };
-    Datum::text(s.chars().take(keep as usize).collect::<String>())
+    let keep = if n < 0 { (s.chars().count() as i64 + n).max(0) } else { n };
+    Datum::text(split_after(s, keep as usize).0)
 }
 
 fn right(s: &str, n: i64) -> Datum {
     let count = s.chars().count() as i64;
     let skip = if n < 0 { -n } else { (count - n).max(0) };
-    Datum::text(s.chars().skip(skip as usize).collect::<String>())
+    Datum::text(split_after(s, skip as usize).1)
 }
 
 /// Checks the size of a result before it is built.
@@ -60,9 +80,15 @@ pub(super) fn bounded(bytes: usize) -> SqlResult<()> {
 }
 
 /// Joins strings with a separator, unless the result would be too large.
-pub(super) fn joined(parts: &[String], separator: &str) -> SqlResult<Datum> {
-    bounded(parts.iter().map(|part| part.len() + separator.len()).sum())?;
-    Ok(Datum::text(parts.join(separator)))
+pub(super) fn joined<S: AsRef<str>>(parts: &[S], separator: &str) -> SqlResult<Datum> {
+    let bytes: usize = parts.iter().map(|part| part.as_ref().len() + separator.len()).sum();
+    bounded(bytes)?;
+    let mut all = Text::with_capacity(bytes.saturating_sub(separator.len()));
+    for (n, part) in parts.iter().enumerate() {
+        all.push_str(if n > 0 { separator } else { "" });
+        all.push_str(part.as_ref());
+    }
+    Ok(Datum::text(all))
 }
 
 fn pad(s: &str, len: i64, fill: &str, at_left: bool) -> SqlResult<Datum> {
@@ -70,18 +96,18 @@ fn pad(s: &str, len: i64, fill: &str, at_left: bool) -> SqlResult<Datum> {
     bounded(len.saturating_mul(4))?;
     let count = s.chars().count();
     if count >= len || fill.is_empty() {
-        return Ok(Datum::text(s.chars().take(len).collect::<String>()));
+        return Ok(Datum::text(split_after(s, len).0));
     }
     let (missing, fill_count) = (len - count, fill.chars().count());
-    let mut padding = fill.repeat(missing / fill_count);
-    padding.extend(fill.chars().take(missing % fill_count));
-    Ok(Datum::text(if at_left { padding + s } else { s.to_owned() + &padding }))
+    let (whole, part) = (fill.repeat(missing / fill_count), split_after(fill, missing % fill_count).0);
+    let parts = if at_left { [whole.as_str(), part, s] } else { [s, whole.as_str(), part] };
+    Ok(Datum::text(Text::concat(&parts)))
 }
 
 /// Formats the arguments from index `n` with their types' output functions, so a boolean becomes "t" or "f". NULLs are skipped.
-fn shown(cx: &CallContext<'_>, a: &[Datum], n: usize) -> Vec<String> {
+fn shown(cx: &CallContext<'_>, a: &[Datum], n: usize) -> SmallVec<[Text; 8]> {
     let there = a.iter().zip(cx.types).skip(n).filter(|(value, _)| !value.is_null());
-    there.map(|(value, ty)| to_text(value, *ty, cx)).collect()
+    there.map(|(value, ty)| output(value, *ty, cx)).collect()
 }
 
 fn initcap(s: &str) -> String {
@@ -117,7 +143,7 @@ fn overlay(a: &[Datum]) -> SqlResult<Datum> {
     }
     let head = substring(s, 1, Some(start - 1))?;
     let tail = substring(s, start.saturating_add(len), None)?;
-    Ok(Datum::text([text(&head), new, text(&tail)].concat()))
+    Ok(Datum::text(Text::concat(&[text(&head), new, text(&tail)])))
 }
 
 /// Normalizes a string to the named Unicode normalization form.
@@ -180,10 +206,16 @@ fn split_part(s: &str, by: &str, n: i64) -> SqlResult<Datum> {
         let message = "field position must not be zero";
         return Err(SqlError::new(sqlstate::INVALID_PARAMETER_VALUE, message));
     }
-    let parts: Vec<&str> = if by.is_empty() { vec![s] } else { s.split(by).collect() };
-    let at = if n > 0 { n - 1 } else { parts.len() as i64 + n };
-    let part = usize::try_from(at).ok().and_then(|at| parts.get(at));
-    Ok(Datum::text(part.copied().unwrap_or_default()))
+    if by.is_empty() {
+        return Ok(Datum::text(if n.abs() == 1 { s } else { "" }));
+    }
+    let at = if n > 0 { n - 1 } else { s.split(by).count() as i64 + n };
+    let part = usize::try_from(at).ok().and_then(|at| match by.as_bytes() {
+        // A search for one character needs no preparation.
+        [byte] => s.split(char::from(*byte)).nth(at),
+        _ => s.split(by).nth(at),
+    });
+    Ok(Datum::text(part.unwrap_or_default()))
 }
 
 /// Implements `like_escape`: rewrites a LIKE pattern so that a backslash takes the place of its escape character.
@@ -224,8 +256,12 @@ pub(super) static ALL: &[Function<ScalarBody>] = &[
         _ => int4_from_usize(0),
     }),
     function!("bit_length", [TEXT] -> INT4, |_, a| int4_from_usize(8 * text(&a[0]).len())),
-    function!("lower", [TEXT] -> TEXT, |_, a| Ok(Datum::text(text(&a[0]).to_lowercase()))),
-    function!("upper", [TEXT] -> TEXT, |_, a| Ok(Datum::text(text(&a[0]).to_uppercase()))),
+    function!("lower", [TEXT] -> TEXT, |_, a| {
+        Ok(with_case(text(&a[0]), str::make_ascii_lowercase, str::to_lowercase))
+    }),
+    function!("upper", [TEXT] -> TEXT, |_, a| {
+        Ok(with_case(text(&a[0]), str::make_ascii_uppercase, str::to_uppercase))
+    }),
     function!("initcap", [TEXT] -> TEXT, |_, a| Ok(Datum::text(initcap(text(&a[0]))))),
     function!("btrim", [TEXT] -> TEXT, |_, a| Ok(trimmed(text(&a[0]), " ", true, true))),
     function!("btrim", [TEXT, TEXT] -> TEXT, |_, a| Ok(trimmed(text(&a[0]), text(&a[1]), true, true))),
@@ -264,7 +300,7 @@ pub(super) static ALL: &[Function<ScalarBody>] = &[
             return Err(SqlError::new(sqlstate::PROGRAM_LIMIT, "null character not permitted"));
         }
         let c = u32::try_from(int(&a[0])).ok().filter(|n| *n != 0).and_then(char::from_u32);
-        c.map(|c| Datum::text(c.to_string())).ok_or_else(|| {
+        c.map(|c| Datum::text(c.encode_utf8(&mut [0; 4]))).ok_or_else(|| {
             SqlError::new(sqlstate::PROGRAM_LIMIT, format!("requested character not valid for encoding: {}", int(&a[0])))
         })
     }),
@@ -297,13 +333,11 @@ pub(super) static ALL: &[Function<ScalarBody>] = &[
     function!("num_nulls", variadic [ANY] -> INT4, |_, a| int4_from_usize(a.iter().filter(|one| one.is_null()).count())),
     function!("num_nonnulls", variadic [ANY] -> INT4, |_, a| int4_from_usize(a.iter().filter(|one| !one.is_null()).count())),
     // These functions are stable because the output of some argument types depends on session settings.
-    function!(stable "concat", variadic [ANY] -> TEXT, |cx, a| {
-        Ok(Datum::text(shown(cx, a, 0).concat()))
-    }),
+    function!(stable "concat", variadic [ANY] -> TEXT, |cx, a| joined(shown(cx, a, 0).as_slice(), "")),
     function!(stable "concat_ws", variadic [TEXT, ANY] -> TEXT, |cx, a| {
         if a[0].is_null() {
             return Ok(Datum::Null);
         }
-        joined(&shown(cx, a, 1), text(&a[0]))
+        joined(shown(cx, a, 1).as_slice(), text(&a[0]))
     }),
 ];

@@ -17,7 +17,8 @@ use std::fmt;
 use std::sync::Arc;
 
 use super::{DEPTH_MAX, compare, write};
-use crate::{Datum, FormatContext, Numeric, SqlType, decode_binary};
+use crate::binary::decode_numeric;
+use crate::{Numeric, SqlType};
 
 pub(super) const NULL: u8 = 0;
 pub(super) const FALSE: u8 = 1;
@@ -95,11 +96,7 @@ impl Number<'_> {
     pub(crate) fn numeric(self) -> Numeric {
         match self {
             Number::Integer(n) => n.into(),
-            Number::Numeric(bytes) => match decode_binary(bytes, SqlType::NUMERIC, &FormatContext::default())
-            {
-                Ok(Datum::Numeric(n)) => (*n).clone(),
-                _ => Numeric::NAN,
-            },
+            Number::Numeric(bytes) => decode_numeric(bytes, SqlType::NUMERIC).unwrap_or(Numeric::NAN),
         }
     }
 }

@@ -105,6 +105,7 @@ pub(crate) fn datum_to_node<'a>(datum: &'a Datum, ty: SqlType, f: &FormatContext
         Datum::Int2(n) => Node::Integer((*n).into()),
         Datum::Int4(n) => Node::Integer((*n).into()),
         Datum::Int8(n) if !matches!(ty.oid, oids::TID | oids::PG_LSN | oids::XID8) => Node::Integer(*n),
+        Datum::Numeric(n) if n.is_finite() => Node::Number(n.clone()),
         Datum::Jsonb(json) => json.root().into(),
         Datum::Text(text) if ty.oid == oids::JSON => Node::read(text)?,
         Datum::Text(text) if ty.oid == oids::HSTORE => {

@@ -92,9 +92,9 @@ impl<'a> Node<'a> {
             Node::Null => out.push(NULL),
             Node::Bool(b) => out.push(if *b { TRUE } else { FALSE }),
             Node::Integer(n) => put_integer(*n, out),
-            Node::Number(n) => match n.to_i64().filter(|_| n.scale() == 0) {
-                Some(n) => put_integer(n, out),
-                None => {
+            Node::Number(n) => match n.to_unscaled_and_scale() {
+                Some((n, 0)) => put_integer(n, out),
+                _ => {
                     let mut bytes = BytesMut::new();
                     encode_binary(&Datum::numeric(n.clone()), SqlType::NUMERIC, &mut bytes);
                     put_bytes(NUMERIC, &bytes, out);

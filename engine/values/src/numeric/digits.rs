@@ -1,38 +1,45 @@
-//! Conversion to and from the base-10000 digits in which PostgreSQL stores and sends numerics. Values that fit in 64 bits take a
-//! fast path.
+//! Conversion to and from the base-10000 digits in which PostgreSQL stores and sends numerics.
+//! Values that fit in 128 bits do not allocate.
 
 use num_bigint::{BigInt, BigUint};
+use smallvec::SmallVec;
 
+use super::small::{div_rem, power, signed};
 use super::{Numeric, Repr, pow10};
 
 const BASE: u16 = 10_000;
 /// The number of decimal digits in one base-10000 digit.
 const WIDTH: u32 = 4;
 
+/// Base-10000 digits. Those of a 128-bit integer fit inline at any scale.
+pub(crate) type Groups = SmallVec<[u16; 12]>;
+
 /// The base-10000 digits of a number, most significant first, without leading or trailing zeros. The first digit has the value
 /// `groups[0] * 10000^weight`.
 #[derive(Debug, Default, PartialEq, Eq)]
 pub(crate) struct Digits {
     pub(crate) weight: i32,
-    pub(crate) groups: Vec<u16>,
+    pub(crate) groups: Groups,
 }
 
 impl Numeric {
     /// Returns the base-10000 digits. Zero, infinity and NaN have none.
     #[must_use]
     pub(crate) fn digits(&self) -> Digits {
-        let Repr::Finite { unscaled, scale } = &self.0 else {
-            return Digits::default();
-        };
-        if self.is_zero() {
-            return Digits::default();
-        }
         // Pad with zeros so that the decimal point falls on a group boundary.
-        let (magnitude, after) = (unscaled.magnitude(), scale.div_ceil(WIDTH));
-        let zeros = after * WIDTH - scale;
-        let mut groups = small_groups(magnitude, zeros).unwrap_or_else(|| large_groups(magnitude, zeros));
+        let after = self.scale().div_ceil(WIDTH);
+        let zeros = after * WIDTH - self.scale();
+        let mut groups = match &self.0 {
+            Repr::Small { unscaled, .. } if !self.is_zero() => {
+                small_groups(i128::unsigned_abs(unscaled.0), zeros)
+            }
+            Repr::Big { unscaled, .. } => large_groups(unscaled.magnitude(), zeros),
+            _ => return Digits::default(),
+        };
         let weight = groups.len() as i32 - after as i32 - 1;
-        while groups.pop_if(|group| *group == 0).is_some() {}
+        while groups.last() == Some(&0) {
+            groups.pop();
+        }
         Digits { weight, groups }
     }
 
@@ -40,33 +47,46 @@ impl Numeric {
     pub(crate) fn from_digits(negative: bool, weight: i32, groups: &[u16], scale: u32) -> Numeric {
         // The value is the groups, read as an integer, times 10000^(weight + 1 - group count).
         let shift = (i64::from(weight) + 1 - groups.len() as i64) * i64::from(WIDTH) + i64::from(scale);
-        let unscaled = small_value(groups, shift).map_or_else(|| large_value(groups, shift), BigInt::from);
+        if let Some(unscaled) = small_value(groups, shift).and_then(|n| signed(n, negative)) {
+            return Numeric::from_parts(unscaled, scale);
+        }
+        let unscaled = large_value(groups, shift);
         Numeric::finite(if negative { -unscaled } else { unscaled }, scale)
     }
 }
 
-/// Returns the base-10000 digits of the positive number `magnitude * 10^zeros`, if it fits in a `u64`.
-fn small_groups(magnitude: &BigUint, zeros: u32) -> Option<Vec<u16>> {
-    let (mut rest, base) = (u64::try_from(magnitude).ok()?.checked_mul(10u64.pow(zeros))?, u64::from(BASE));
-    let mut groups = vec![0; (rest.checked_ilog10()? / WIDTH + 1) as usize];
-    for group in groups.iter_mut().rev() {
-        (*group, rest) = ((rest % base) as u16, rest / base);
+/// Returns the base-10000 digits of the positive number `magnitude * 10^zeros`, for up to three zeros.
+fn small_groups(magnitude: u128, zeros: u32) -> Groups {
+    let (mut rest, last) = div_rem(magnitude, 10u16.pow(WIDTH - zeros).into());
+    let mut groups = Groups::new();
+    groups.push(last as u16 * 10u16.pow(zeros));
+    while rest > 0 {
+        let (higher, group) = div_rem(rest, BASE.into());
+        groups.push(group as u16);
+        rest = higher;
     }
-    Some(groups)
+    groups.reverse();
+    groups
 }
 
-fn large_groups(magnitude: &BigUint, zeros: u32) -> Vec<u16> {
+fn large_groups(magnitude: &BigUint, zeros: u32) -> Groups {
     let text = magnitude.to_string() + &"0".repeat(zeros as usize);
     let group = |digits: &[u8]| digits.iter().fold(0, |n, digit| n * 10 + u16::from(digit - b'0'));
     text.as_bytes().rchunks(WIDTH as usize).rev().map(group).collect()
 }
 
-/// Returns the value of `groups` times 10^shift, truncated to an integer, if the computation fits in a `u64`.
-fn small_value(groups: &[u16], shift: i64) -> Option<u64> {
-    let more = |n: u64, group: &u16| n.checked_mul(BASE.into())?.checked_add((*group).into());
-    let value = groups.iter().try_fold(0, more)?;
-    let factor = 10u64.checked_pow(shift.unsigned_abs().try_into().ok()?)?;
-    if shift >= 0 { value.checked_mul(factor) } else { Some(value / factor) }
+/// Returns the value of `groups` times 10^shift, truncated to an integer, if it fits and no more than the
+/// last group is cut off.
+fn small_value(groups: &[u16], shift: i64) -> Option<u128> {
+    let Some((last, higher)) = groups.split_last() else { return Some(0) };
+    let more = |n: u128, group: &u16| n.checked_mul(BASE.into())?.checked_add((*group).into());
+    let higher = higher.iter().try_fold(0, more)?;
+    let places = u32::try_from(shift.unsigned_abs()).ok()?;
+    if shift >= 0 {
+        return more(higher, last)?.checked_mul(power(places)?);
+    }
+    let higher = higher.checked_mul(power(WIDTH.checked_sub(places)?)?)?;
+    higher.checked_add(u128::from(last / 10u16.pow(places)))
 }
 
 fn large_value(groups: &[u16], shift: i64) -> BigInt {
@@ -93,7 +113,7 @@ mod tests {
             ("100000000000000000000000.00", 5, &[1000]),
         ] {
             let digits = Numeric::parse(text).unwrap().digits();
-            assert_eq!(digits, Digits { weight, groups: groups.to_vec() }, "{text}");
+            assert_eq!(digits, Digits { weight, groups: Groups::from_slice(groups) }, "{text}");
         }
     }
 
@@ -106,10 +126,8 @@ mod tests {
             if let Some(small) = small_value(&groups, shift) {
                 prop_assert_eq!(BigInt::from(small), large_value(&groups, shift));
             }
-            let (magnitude, zeros) = (BigUint::from((n >> cut).unsigned_abs()), scale % WIDTH);
-            if let Some(small) = small_groups(&magnitude, zeros) {
-                prop_assert_eq!(small, large_groups(&magnitude, zeros));
-            }
+            let (magnitude, zeros) = ((n >> cut).unsigned_abs().max(1), scale % WIDTH);
+            prop_assert_eq!(small_groups(magnitude, zeros), large_groups(&BigUint::from(magnitude), zeros));
         }
     }
 }

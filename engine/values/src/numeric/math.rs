@@ -3,7 +3,7 @@
 
 use num_bigint::{BigInt, Sign};
 
-use super::{MIN_SIGNIFICANT, Numeric, Repr, divide_rounded, overflow, pow10, series};
+use super::{MIN_SIGNIFICANT, Numeric, Rounding, divide_rounded, overflow, pow10, series};
 use crate::{SqlError, SqlResult, sqlstate};
 
 /// The maximum scale of a result.
@@ -34,13 +34,6 @@ fn from_fixed(n: &BigInt, bits: u64, scale: i64) -> Numeric {
 }
 
 impl Numeric {
-    fn parts(&self) -> Option<(&BigInt, u32)> {
-        match &self.0 {
-            Repr::Finite { unscaled, scale } => Some((unscaled, *scale)),
-            _ => None,
-        }
-    }
-
     fn is_one(&self) -> bool {
         self.compare(&Numeric::from(1i64)).is_eq()
     }
@@ -61,12 +54,11 @@ impl Numeric {
 
     /// Returns the quotient truncated to an integer, like SQL's `div`.
     pub fn div_trunc(&self, other: &Numeric) -> SqlResult<Numeric> {
-        let (Some((a, s)), Some((b, t))) = (self.parts(), other.parts()) else { return self.div(other) };
-        if b.sign() == Sign::NoSign {
-            return Err(SqlError::division_by_zero());
+        if !self.is_finite() || !other.is_finite() {
+            return self.div(other);
         }
-        let scale = s.max(t);
-        Ok(Numeric::finite((a * pow10(scale - s)) / (b * pow10(scale - t)), 0))
+        other.refuse_zero()?;
+        Ok(self.quotient(other, 0, Rounding::TowardZero))
     }
 
     pub fn sqrt(&self) -> SqlResult<Numeric> {
@@ -80,8 +72,8 @@ impl Numeric {
         // Compute one extra digit so that the last digit is rounded correctly.
         let digits = result as u32 + 1;
         let square = match i64::from(2 * digits) - i64::from(scale) {
-            up @ 0.. => unscaled * pow10(up as u32),
-            down => unscaled / pow10(down.unsigned_abs() as u32),
+            up @ 0.. => &*unscaled * pow10(up as u32),
+            down => &*unscaled / pow10(down.unsigned_abs() as u32),
         };
         Ok(Numeric::finite(square.sqrt(), digits).round(result as i32))
     }
@@ -123,14 +115,15 @@ impl Numeric {
     }
 
     fn ln_fixed(&self, bits: u64) -> BigInt {
-        let (unscaled, scale) = self.parts().map_or((BigInt::from(1), 0), |(n, scale)| (n.clone(), scale));
+        let (unscaled, scale) =
+            self.parts().map_or((BigInt::from(1), 0), |(n, scale)| (n.into_owned(), scale));
         series::ln(&unscaled, &pow10(scale), bits)
     }
 
     /// Returns the natural logarithm.
     pub fn ln(&self) -> SqlResult<Numeric> {
         self.check_ln()?;
-        if self.parts().is_none() {
+        if !self.is_finite() {
             return Ok(self.clone());
         }
         let scale = scale_for(self.ln_weight(), &[self]);
@@ -188,7 +181,7 @@ impl Numeric {
             };
         }
         let bits = bits_for(scale + (estimate * LOG10_E).max(0.0) as i64);
-        let x = (unscaled << bits) / pow10(numerator_scale);
+        let x = (&*unscaled << bits) / pow10(numerator_scale);
         Numeric::exp_fixed(&x, bits, scale)
     }
 
@@ -234,7 +227,7 @@ impl Numeric {
         let (unscaled, _) = exponent.parts().ok_or_else(overflow)?;
         let digits = (unscaled.bits() as i64 * 3 / 10 - i64::from(exponent.scale())).max(0);
         let bits = bits_for(scale + (estimate * LOG10_E).max(0.0) as i64 + digits);
-        let x = magnitude.ln_fixed(bits) * unscaled / pow10(exponent_scale);
+        let x = magnitude.ln_fixed(bits) * &*unscaled / pow10(exponent_scale);
         Numeric::exp_fixed(&x, bits, scale).map(signed)
     }
 
@@ -260,7 +253,7 @@ impl Numeric {
         let n = exponent.unsigned_abs();
         // Intermediate products need only as many digits as the result shows, plus guard digits.
         let keep = weight.abs() as i64 + i64::from(scale) + 20;
-        let (mut base, mut base_scale) = (unscaled.clone(), i64::from(base_scale));
+        let (mut base, mut base_scale) = (unscaled.into_owned(), i64::from(base_scale));
         let (mut power, mut power_scale) = (BigInt::from(1), 0i64);
         let shorten = |n: &mut BigInt, scale: &mut i64| {
             let digits = (n.bits() as i64) * 3 / 10;
@@ -337,8 +330,7 @@ impl Numeric {
     /// Returns the smallest scale that represents the value exactly, or `None` for NaN and infinity.
     #[must_use]
     pub fn min_scale(&self) -> Option<u32> {
-        self.parts()?;
-        Some(self.clone().trim_scale().scale())
+        self.is_finite().then(|| self.clone().trim_scale().scale())
     }
 
     /// Returns the greatest common divisor.
@@ -356,7 +348,7 @@ impl Numeric {
 
     /// Returns the least common multiple.
     pub fn lcm(&self, other: &Numeric) -> SqlResult<Numeric> {
-        if self.parts().is_none() || other.parts().is_none() {
+        if !self.is_finite() || !other.is_finite() {
             return Ok(Numeric::NAN);
         }
         if self.is_zero() || other.is_zero() {

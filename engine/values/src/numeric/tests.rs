@@ -1,3 +1,5 @@
+use proptest::prelude::*;
+
 use super::*;
 
 fn n(s: &str) -> Numeric {
@@ -67,5 +69,61 @@ proptest::proptest! {
         let number = Numeric::from_parts(i128::from(digits >> shift), scale);
         let parsed: f64 = number.to_string().parse().unwrap();
         proptest::prop_assert_eq!(number.to_f64().to_bits(), parsed.to_bits());
+    }
+}
+
+/// Generates inline numbers of every length, and favours those at which a result overflows or rounds.
+fn small_numbers() -> impl Strategy<Value = Numeric> {
+    let unscaled = prop_oneof![
+        6 => (any::<i128>(), 0..128u32).prop_map(|(n, cut)| n >> cut),
+        3 => (-10..=10i128, 0..38u32, -1..=1i128).prop_map(|(n, zeros, off)| n * 10i128.pow(zeros) + off),
+        1 => prop::sample::select(vec![i128::MIN, i128::MAX, i128::from(i64::MIN), -1, 0]),
+    ];
+    let scale = prop_oneof![4 => 0..5u32, 4 => 0..45u32, 1 => 990..1010u32];
+    (unscaled, scale).prop_map(|(unscaled, scale)| Numeric::from_parts(unscaled, scale))
+}
+
+/// Returns the same number in the form that makes operations use big integers. Zero has no such form.
+fn as_big(number: &Numeric) -> Numeric {
+    match number.parts().filter(|_| !number.is_zero()) {
+        Some((unscaled, scale)) => Numeric(Repr::Big { unscaled: Arc::new(unscaled.into_owned()), scale }),
+        None => number.clone(),
+    }
+}
+
+proptest! {
+    #![proptest_config(ProptestConfig::with_cases(10_000))]
+
+    #[test]
+    fn small_and_big_arithmetic_agree(a in small_numbers(), b in small_numbers()) {
+        let results = |a: &Numeric, b: &Numeric| {
+            (a.add(b), a.sub(b), a.mul(b), a.div(b), a.div_trunc(b), a.rem(b), a.compare(b))
+        };
+        prop_assert_eq!(results(&a, &b), results(&as_big(&a), &as_big(&b)));
+    }
+
+    #[test]
+    fn small_and_big_rounding_agree(a in small_numbers(), places in -45..45i16, precision in 1..45u16) {
+        let results = |a: &Numeric| {
+            let rounded = (a.round(places.into()), a.trunc(places.into()), a.floor(), a.ceil(), a.to_i64());
+            (rounded, a.neg(), a.clone().trim_scale(), a.has_more_digits_than(precision.into()))
+        };
+        prop_assert_eq!(results(&a), results(&as_big(&a)));
+    }
+
+    #[test]
+    fn small_and_big_encodings_agree(a in small_numbers(), exponent in 0..45u32) {
+        let forms = |a: &Numeric| {
+            let (mut stored, mut key) = (Vec::<u8>::new(), Vec::new());
+            crate::binary::encode_numeric(a, &mut stored);
+            crate::key::encode_numeric(a, &mut key);
+            (stored, key, a.to_string(), a.memory())
+        };
+        prop_assert_eq!(forms(&a), forms(&as_big(&a)));
+        prop_assert_eq!(crate::binary::decode_numeric(&forms(&a).0, crate::SqlType::NUMERIC), Ok(a.clone()));
+        prop_assert_eq!(n(&a.to_string()), a.clone());
+        let product = as_big(&a).mul(&Numeric::finite(pow10(exponent), 0)).unwrap();
+        let text = format!("{a}e{exponent}");
+        prop_assert_eq!(n(&text), product.round(a.scale().saturating_sub(exponent) as i32));
     }
 }
