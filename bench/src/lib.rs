@@ -26,6 +26,7 @@
 //! | `drops` | dropping a large table during commits |
 //! | `catalog` | DDL, catalog queries and `pg_dump` with many tables |
 //! | `queries` | the queries of a web application |
+//! | `routines` | functions, procedures and triggers |
 //! | `vector`, `gist` | searches through vector and GiST indexes |
 //! | `scan`, `analytics` | analytical queries over whole tables |
 //! | `loads` | bulk loading |
@@ -71,6 +72,7 @@ mod replication;
 pub mod report;
 mod restart;
 pub mod rounds;
+mod routines;
 pub mod run;
 mod scan;
 mod soak;
@@ -110,7 +112,7 @@ pub struct BenchArgs {
     /// Number of sysbench tables.
     #[arg(long, default_value_t = 4)]
     pub tables: u32,
-    /// Rows per table. Default 100,000; `all --quick` 25,000.
+    /// Rows per table. Default 100,000; `all --quick` and `routines --quick` 25,000.
     #[arg(long)]
     pub rows: Option<u32>,
     /// Number of warehouses for tpcc.
@@ -152,6 +154,9 @@ pub struct BenchArgs {
     /// Comma-separated scenarios for `failover`. Default: all.
     #[arg(long, value_enum, value_delimiter = ',')]
     pub changes: Vec<FailoverCause>,
+    /// Comma-separated kinds of work for `routines`, as its report names them. Default: all.
+    #[arg(long, value_delimiter = ',')]
+    pub kinds: Vec<String>,
     /// Segment layout of Sextant's volumes, as for `sextant dev`. With full-tail, pages are stored on three nodes instead of six,
     /// so twice as much data fits on the disk. The report notes the layout.
     #[arg(long, value_name = "KIND", default_value_t)]

@@ -87,6 +87,8 @@ pub enum BenchName {
     Pooling,
     /// An hour of TPC-C with replicas, backup and failovers: memory, disk and latency must stay level.
     Soak,
+    /// Functions, procedures and triggers, compared with one PostgreSQL server.
+    Routines,
 }
 
 impl BenchName {
@@ -130,6 +132,7 @@ impl BenchName {
                 | Branches
                 | Pooling
                 | BenchName::Soak
+                | BenchName::Routines
         );
         !is_other && !self.is_storage_benchmark()
     }
@@ -204,6 +207,7 @@ impl BenchName {
             None if self == BenchName::Branches => "branches",
             None if self == BenchName::Pooling => "pooling",
             None if self == BenchName::Soak => "soak",
+            None if self == BenchName::Routines => "routines",
             None => "all",
         }
     }
@@ -222,7 +226,7 @@ mod tests {
         names.dedup();
         assert_eq!(
             names.len(),
-            36 + usize::from(cfg!(feature = "tpch")),
+            37 + usize::from(cfg!(feature = "tpch")),
             "figures of two benchmarks would have one name"
         );
     }

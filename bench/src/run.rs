@@ -12,7 +12,7 @@ use crate::{
     encryption, failover, groups, growth, html, lag, loads, options, pooling, queries, region, replication,
     restart, scan, tpch,
 };
-use crate::{gist, vector};
+use crate::{gist, routines, vector};
 
 /// The results of one benchmark.
 #[derive(Debug, Clone, Serialize)]
@@ -37,6 +37,9 @@ pub struct RunResults {
 pub fn run(args: &BenchArgs, sextant: &Path) -> Result<(), BenchError> {
     let (loads, others): (Vec<BenchName>, Vec<BenchName>) =
         args.name.selected_benchmarks().into_iter().partition(|name| name.is_standard_workload());
+    if !args.kinds.is_empty() && args.name != BenchName::Routines {
+        return Err(BenchError::Usage("--kinds applies only to the benchmark routines".to_owned()));
+    }
     // Report missing programs before starting any server.
     if args.zones.zone_delay.is_none() && others.iter().any(|name| name.is_storage_benchmark()) {
         command::find("fio", "fio")?;
@@ -88,6 +91,7 @@ fn other(
         BenchName::Scan => BenchResult::Table(scan::run(args, sextant)?),
         BenchName::Analytics => BenchResult::Table(crate::analytics::run(args, sextant)?),
         BenchName::Queries => BenchResult::Table(queries::run(args, sextant)?),
+        BenchName::Routines => BenchResult::Table(routines::run(args, sextant)?),
         BenchName::Tpch => BenchResult::Table(tpch::run(args, sextant)?),
         _ => BenchResult::Table(device::run(name, args, sextant)?),
     };

@@ -97,6 +97,14 @@ fn analytical_queries_give_postgresqls_answers() {
 
 #[test]
 #[ignore = "long tier"]
+fn routines_give_postgresqls_answers() {
+    let Some(printed) = run(&["routines", "--rows", "1000", "--rounds", "1"]) else { return };
+    assert!(figure(&printed, "routines_count") >= 20.0, "{printed}");
+    assert!(figure(&printed, "routines_lowest_speed_vs_pg") > 0.0, "{printed}");
+}
+
+#[test]
+#[ignore = "long tier"]
 fn loads_leave_all_their_rows_on_every_side() {
     let Some(printed) = run(&["load", "--rows", "20000", "--rounds", "1"]) else { return };
     assert!(figure(&printed, "load_vs_pg_quorum") > 0.0 && figure(&printed, "load_random_vs_pg_alone") > 0.0);
