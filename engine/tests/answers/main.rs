@@ -15,6 +15,7 @@
 //! | --- | --- |
 //! | [`dump`] | dumps and restores a database, and compares the copies |
 //! | [`file`] | the format of the files |
+//! | [`generator`] | generates routines, and compares them with a running PostgreSQL |
 //! | [`mode`] | the ways to run a file, and what must be equal in each |
 //! | [`partitioned`] | turns a CREATE TABLE into one of a partitioned table |
 //! | [`record`] | records the answers of PostgreSQL |
@@ -22,6 +23,7 @@
 
 mod dump;
 mod file;
+mod generator;
 mod mode;
 mod partitioned;
 #[path = "../../sql/tests/sql/prepared.rs"]
@@ -30,7 +32,7 @@ mod record;
 mod session;
 
 use std::fmt::Write as _;
-use std::net::TcpStream;
+use std::net::{SocketAddr, TcpStream};
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
@@ -42,6 +44,7 @@ use sextant_sql::Database;
 use sextant_testkit::{Tier, updating};
 use sextant_volume::memory::MemoryStore;
 use tokio::net::TcpListener;
+use tokio::runtime::Runtime;
 
 use file::Case;
 use mode::Mode;
@@ -61,9 +64,12 @@ fn main() {
         |path: &Path| path.strip_prefix(&folder).expect("a name").with_extension("").display().to_string();
     if updating() {
         let wanted = arguments.filter.as_deref().unwrap_or_default();
+        if format!("{}::", generator::RECORDED_FILE).contains(wanted) {
+            generator::write_statements(&folder.join(generator::RECORDED_FILE).with_extension("sql"));
+        }
         record::all(files.iter().filter(|path| format!("{}::", name(path)).contains(wanted)));
     }
-    let mut trials = Vec::new();
+    let mut trials = vec![Trial::test("generated_routines", generator::compare_with_postgres)];
     for path in &files {
         let cases = file::read(path);
         for mode in Mode::ALL
@@ -94,20 +100,28 @@ async fn migration_differences(store: &MemoryStore) -> Result<Vec<String>, Faile
     Ok(before.catalog.compare_with(&after.catalog))
 }
 
-fn play(name: &str, cases: &[Case], mode: Mode) -> Result<(), Failed> {
+/// Starts an engine, which serves until its runtime is dropped.
+fn serve(
+    store: Arc<MemoryStore>,
+    level: FeatureLevel,
+) -> Result<(Runtime, Arc<Database>, SocketAddr), Failed> {
     let mut builder = tokio::runtime::Builder::new_multi_thread();
     let runtime =
         builder.worker_threads(1).thread_stack_size(sextant_sql::STACK_BYTES).enable_all().build()?;
-    let (store, level) = match mode {
-        Mode::Migrated => (MemoryStore::new(), OLD_LEVEL),
-        _ => (prepared::prepared_store(), FeatureLevel::CURRENT),
-    };
-    let database = runtime.block_on(open(store.clone(), level))?;
+    let database = runtime.block_on(open(store, level))?;
     let listener = runtime.block_on(TcpListener::bind("127.0.0.1:0"))?;
     let address = listener.local_addr()?;
     let server = runtime.block_on(async { Server::new(database.clone(), Limits::default()) })?;
     runtime.spawn(server.accept(listener));
+    Ok((runtime, database, address))
+}
 
+fn play(name: &str, cases: &[Case], mode: Mode) -> Result<(), Failed> {
+    let (store, level) = match mode {
+        Mode::Migrated => (MemoryStore::new(), OLD_LEVEL),
+        _ => (prepared::prepared_store(), FeatureLevel::CURRENT),
+    };
+    let (runtime, database, address) = serve(store.clone(), level)?;
     let stream = TcpStream::connect(address)?;
     stream.set_nodelay(true)?;
     let mut session = Session::start(stream, "postgres", mode.settings());

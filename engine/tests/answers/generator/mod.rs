@@ -1,0 +1,197 @@
+//! A seeded generator of routines, whose rows, errors and notices must equal those of PostgreSQL 15. Side
+//! effects raise notices, so their number and order are compared too.
+//!
+//! | file | job |
+//! | --- | --- |
+//! | `fixture.sql` | the types, tables and functions that all seeds use |
+//! | `routines.grammar`, `statements.grammar`, `expressions.grammar` | what is generated |
+//! | [`grammar`] | the notation of those files, and their expansion |
+//! | [`script`] | splits the result into statements, and reduces it |
+//!
+//! `docs/internals/testing.md` describes the environment variables.
+
+mod grammar;
+mod script;
+
+use std::env;
+use std::net::{SocketAddr, TcpStream, ToSocketAddrs};
+use std::ops::Range;
+use std::panic::{AssertUnwindSafe, catch_unwind};
+use std::path::Path;
+
+use libtest_mimic::Failed;
+use sextant_redo::FeatureLevel;
+use sextant_testkit::by_tier;
+use sextant_testkit::postgres::PostgresServer;
+use tokio_postgres::config::{Config, Host};
+
+use self::grammar::Grammar;
+use self::script::Script;
+use crate::file::{self, Answer, Case};
+use crate::session::Session;
+
+/// The answer file with the first seeds, which needs no PostgreSQL to run.
+pub(crate) const RECORDED_FILE: &str = "routines/generated";
+const RECORDED_SEEDS: Range<u64> = 0..8;
+/// The number of routines in the rule `script`.
+const ROUTINES_PER_SEED: usize = 4;
+/// Only this many failures are reduced, because a reduction runs its script about a hundred times.
+const REDUCED_MAX: usize = 3;
+
+/// Reads a file at run time, so that a change of the grammar needs no build.
+fn read(name: &str) -> String {
+    let folder = Path::new(env!("CARGO_MANIFEST_DIR")).join("tests/answers/generator");
+    std::fs::read_to_string(folder.join(name)).expect(name)
+}
+
+fn read_grammar() -> Grammar {
+    Grammar::parse(&["routines.grammar", "statements.grammar", "expressions.grammar"].map(read).concat())
+}
+
+fn fixture() -> Vec<String> {
+    Script(read("fixture.sql")).statements()
+}
+
+/// Replaces the statements of the recorded file, and keeps its first comment.
+pub(crate) fn write_statements(path: &Path) {
+    let grammar = read_grammar();
+    let generated = RECORDED_SEEDS.flat_map(|seed| Script(grammar.expand("script", seed)).statements());
+    let statements = fixture().into_iter().chain(generated);
+    let mut cases: Vec<Case> = statements.map(|sql| Case { sql, ..Case::default() }).collect();
+    cases[0].comment = file::read(path).swap_remove(0).comment;
+    file::write(path, &cases);
+}
+
+fn seeds() -> Range<u64> {
+    let Ok(given) = env::var("SEXTANT_ROUTINE_SEEDS") else {
+        return RECORDED_SEEDS.end..RECORDED_SEEDS.end + by_tier(5, 100, 5000);
+    };
+    let range = given.split_once("..").and_then(|(from, to)| Some(from.parse().ok()?..to.parse().ok()?));
+    range.expect("SEXTANT_ROUTINE_SEEDS is FROM..TO")
+}
+
+fn connect(address: SocketAddr, database: &str) -> Result<Session<TcpStream>, Failed> {
+    let stream = TcpStream::connect(address)?;
+    stream.set_nodelay(true)?;
+    Ok(Session::start(stream, database, &[]))
+}
+
+/// Runs the seeds on a temporary PostgreSQL, and on an engine in this process or at `SEXTANT_ROUTINE_URL`.
+pub(crate) fn compare_with_postgres() -> Result<(), Failed> {
+    let settings = ["timezone=UTC", "jit=off", "log_min_messages=fatal"];
+    let Some(server) = PostgresServer::start_if_installed("postgres", &settings) else { return Ok(()) };
+    let postgres = connect(SocketAddr::from(([127, 0, 0, 1], server.port())), "postgres")?;
+    let Ok(url) = env::var("SEXTANT_ROUTINE_URL") else {
+        let (_runtime, _, address) = crate::serve(crate::prepared::prepared_store(), FeatureLevel::CURRENT)?;
+        return Servers::new(postgres, connect(address, "postgres")?).compare_seeds();
+    };
+    let config: Config = url.parse()?;
+    let ([Host::Tcp(host)], [port], None | Some("postgres"), None) =
+        (config.get_hosts(), config.get_ports(), config.get_user(), config.get_password())
+    else {
+        return Err("SEXTANT_ROUTINE_URL must have the form postgresql://postgres@HOST:PORT/DATABASE".into());
+    };
+    let address = (host.as_str(), *port).to_socket_addrs()?.next().ok_or("the host has no address")?;
+    let mut admin = connect(address, config.get_dbname().unwrap_or("postgres"))?;
+    let database = format!("generated_routines_{}", std::process::id());
+    admin.run_or_panic(&format!("create database {database}"));
+    let outcome = Servers::new(postgres, connect(address, &database)?).compare_seeds();
+    admin.run_or_panic(&format!("drop database {database} with (force)"));
+    outcome
+}
+
+struct Servers {
+    postgres: Session<TcpStream>,
+    sextant: Session<TcpStream>,
+}
+
+/// A statement with the answers of both servers.
+struct Step {
+    sql: String,
+    expected: Answer,
+    actual: Answer,
+}
+
+impl Step {
+    fn differs(&self) -> bool {
+        self.expected != self.actual
+    }
+
+    /// Whether PostgreSQL reports an error of syntax, names or types, which the grammar must not produce.
+    fn is_invalid(&self) -> bool {
+        self.expected.sqlstate().is_some_and(|code| code.starts_with("42"))
+    }
+}
+
+impl Servers {
+    fn new(mut postgres: Session<TcpStream>, mut sextant: Session<TcpStream>) -> Servers {
+        for session in [&mut postgres, &mut sextant] {
+            session.run_or_panic(file::SETUP);
+            fixture().iter().for_each(|sql| session.run_or_panic(sql));
+        }
+        Servers { postgres, sextant }
+    }
+
+    /// Runs a script up to the first statement that is invalid or has different answers.
+    fn play(&mut self, script: &Script) -> Vec<Step> {
+        let mut steps = Vec::new();
+        for sql in script.statements() {
+            let step = Step { expected: self.postgres.run(&sql), actual: self.sextant.run(&sql), sql };
+            let has_failed = step.differs() || step.is_invalid();
+            steps.push(step);
+            if has_failed {
+                self.postgres.run("rollback");
+                self.sextant.run("rollback");
+                break;
+            }
+        }
+        steps
+    }
+
+    fn print_reduced(&mut self, script: Script) {
+        let script = script.reduced(|shorter| {
+            self.play(shorter).last().is_some_and(|step| step.differs() && !step.is_invalid())
+        });
+        for step in self.play(&script) {
+            eprint!("{}", step.sql);
+            if step.differs() || step.is_invalid() {
+                eprintln!("{}instead of\n{}", step.actual, step.expected);
+            }
+        }
+    }
+
+    fn compare_seeds(mut self) -> Result<(), Failed> {
+        let grammar = read_grammar();
+        let (mut failed, mut calls, mut completed, mut notices) = (Vec::new(), 0, 0, 0);
+        for seed in seeds() {
+            let script = Script(grammar.expand("script", seed));
+            let steps = catch_unwind(AssertUnwindSafe(|| self.play(&script)))
+                .map_err(|_| format!("seed {seed} ended a session:\n{}", script.statements().concat()))?;
+            // Only the calls of routines raise notices.
+            for step in
+                steps.iter().filter(|step| !step.expected.notes.is_empty() || step.expected.error.is_some())
+            {
+                calls += 1;
+                completed += usize::from(step.expected.error.is_none());
+                notices += step.expected.notes.len();
+            }
+            if let Some(step) = steps.last().filter(|step| step.differs() || step.is_invalid()) {
+                eprintln!("seed {seed} {}", if step.is_invalid() { "is invalid" } else { "differs" });
+                failed.push(seed);
+                if failed.len() <= REDUCED_MAX {
+                    self.print_reduced(script);
+                }
+            }
+        }
+        let routines = seeds().count() * ROUTINES_PER_SEED;
+        eprintln!(
+            "{routines} routines: {completed} of {calls} calls ran to their end; {notices} notice lines"
+        );
+        if !failed.is_empty() {
+            return Err(format!("{} seeds failed: {failed:?}", failed.len()).into());
+        }
+        // A few seeds say little about the share.
+        assert!(routines < 100 || completed * 3 > calls * 2, "too many generated calls end with an error");
+        Ok(())
+    }
+}
