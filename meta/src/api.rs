@@ -416,6 +416,8 @@ pub enum Request {
     },
     /// Asks for the engines of a volume's endpoint: [`crate::MetaClient::wake_endpoint`].
     WakeEndpoint { name: String },
+    /// Reads a member's clock: [`crate::MetaClient::cluster_time`]. Any member answers at any time.
+    Clock,
 }
 
 /// Raises a requirement to `floor`. It must not be inlined, because Rust 1.95 miscompiles a function that
@@ -434,6 +436,7 @@ impl Request {
             Request::ManageVolume { .. } | Request::ManagedVolumes { .. } | Request::WakeEndpoint { .. } => {
                 Some(FeatureLevel::ENDPOINTS)
             }
+            Request::Clock => Some(FeatureLevel::DISASTER_RECOVERY),
             Request::By { request, .. } => at_least(request.required_level(), Feature::Audit.level()),
             _ => self.required_feature().map(Feature::level),
         }
@@ -578,6 +581,8 @@ pub enum Reply {
     },
     /// The reply to [`Request::ManagedVolumes`].
     Managed(ManagedReply),
+    /// The reply to [`Request::Clock`].
+    Clock(crate::clock::ClockReading),
 }
 
 /// A snapshot of one member's state machine at some position in the Raft log.

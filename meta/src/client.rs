@@ -10,6 +10,7 @@
 
 mod audit;
 mod branches;
+mod clock;
 mod disk_usage;
 mod growth;
 mod managed;

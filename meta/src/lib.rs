@@ -17,6 +17,7 @@
 //! | [`mod@room`] | ranking storage nodes for the placement of new segments: a pure decision |
 //! | [`mod@region`] | a volume's cross-region replication state |
 //! | [`mod@managed`] | the endpoints, expiry times and protection of volumes |
+//! | [`mod@clock`] | the time on which the members agree |
 //! | `duplicate_node` | detecting two live processes with one node id: a pure decision |
 //! | `raft` | the only module that uses openraft: log store, snapshots, network |
 //! | `server` | the TCP server for clients and peers, and the startup checks |
@@ -33,6 +34,7 @@
 
 pub mod api;
 pub mod client;
+pub mod clock;
 mod config;
 mod console;
 mod deprecated;

@@ -12,6 +12,7 @@ mod address_check;
 mod audit;
 mod branches;
 mod candidates;
+mod clock;
 mod connection;
 mod duties;
 mod engines;
@@ -95,6 +96,7 @@ async fn serve(
     let result = tokio::select! {
         () = stop => Ok(()),
         () = connection::accept(listener, Arc::clone(&member)) => Ok(()),
+        never = member.keep_clock() => match never {},
         stopped = startup::run_member(&member, dir) => stopped,
     };
     if let Some(group) = member.group.get() {
@@ -140,6 +142,7 @@ struct Member {
     reached: Mutex<MonotonicTime>,
     /// The zero point of this process's monotonic time.
     epoch: Instant,
+    clock: Mutex<crate::clock::BoundedClock>,
     /// How long a storage node may be silent before its segments are replaced, in seconds; 0 means never.
     replace_after_s: AtomicU64,
 }
@@ -161,6 +164,7 @@ impl Member {
             looks_for_itself: AtomicBool::new(false),
             reached: Mutex::default(),
             epoch: Instant::now(),
+            clock: Mutex::new(clock::load(&config.data)),
             replace_after_s: AtomicU64::new(config.replace_after_s),
             config,
         }

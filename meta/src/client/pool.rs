@@ -139,6 +139,11 @@ impl Pool {
         self.state.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
+    /// Returns the configured addresses and those that the group has reported, possibly twice.
+    pub(super) fn known_addresses(&self) -> Vec<SocketAddr> {
+        [&self.addrs[..], &self.state().members[..]].concat()
+    }
+
     /// Returns the address of the member to try next.
     pub(super) fn target(&self) -> Result<SocketAddr> {
         let mut state = self.state();
@@ -196,7 +201,7 @@ impl Pool {
                 if !matches!(
                     answer,
                     Err(MetaError::NotLeader { .. } | MetaError::Unavailable { .. })
-                        | Ok(Reply::Hello(_) | Reply::State(_))
+                        | Ok(Reply::Hello(_) | Reply::State(_) | Reply::Clock(_))
                 ) {
                     self.state().leader = Some(addr);
                 }

@@ -4,7 +4,7 @@
 //! metadata group starts recording immediately. An upgraded group waits until all members have run new builds
 //! for [`SETTLED`], so that the upgrade can be rolled back until then.
 
-use std::time::{Duration, SystemTime, UNIX_EPOCH};
+use std::time::Duration;
 
 use sextant_redo::Feature;
 
@@ -66,8 +66,8 @@ impl EventRecorder {
         if changes.is_empty() {
             return;
         }
-        let at = SystemTime::now().duration_since(UNIX_EPOCH).unwrap_or_default();
-        let at_ms = u64::try_from(at.as_millis()).unwrap_or(u64::MAX);
+        // A restore may take the time of a rewind from its event.
+        let at_ms = member.client.cluster_time().await.now_ms();
         match group.propose(Command::Record { after, at_ms, changes: changes.clone() }).await {
             Ok(_) => changes.iter().for_each(log_event),
             Err(error) => {

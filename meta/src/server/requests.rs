@@ -54,9 +54,12 @@ impl Member {
             self.warn_if_duplicate(from, caller.addr);
             return Ok(Reply::Hello(self.hello(from)));
         }
+        if let Request::Clock = request {
+            return Ok(Reply::Clock(self.read_clock()));
+        }
         let group = self.group()?;
         match request {
-            Request::Hello { .. } => Ok(Reply::Done),
+            Request::Hello { .. } | Request::Clock => Ok(Reply::Done),
             Request::State => self.store.copy_state().map(Reply::State),
             Request::Cluster => self.cluster_view(group).await,
             Request::RegisterNode { uuid, az, addr, http, cluster, process } => {

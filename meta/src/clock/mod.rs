@@ -1,0 +1,69 @@
+//! The cluster's agreed time, which no single wrong clock can change.
+//!
+//! Every metadata member tells its clock to whoever asks, and the caller compares the answers. No leader
+//! and no log entry is involved.
+//!
+//! | module | contents |
+//! | --- | --- |
+//! | `vote` | finds the time on which clocks agree: a pure decision |
+//! | `bounded` | a clock that follows a jump only slowly, for decisions to delete: a pure core |
+
+mod bounded;
+mod vote;
+
+use std::net::SocketAddr;
+use std::time::{Instant, SystemTime, UNIX_EPOCH};
+
+pub use bounded::BoundedClock;
+use serde::{Deserialize, Serialize};
+pub use vote::{Vote, majority_time, median_time};
+
+/// One member's clocks. Times are Unix time in microseconds.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct ClockReading {
+    /// The member's Raft ID.
+    pub id: u64,
+    pub wall_micros: u64,
+    /// The reading of the member's [`BoundedClock`].
+    pub bounded_micros: u64,
+    /// The addresses of all members.
+    pub members: Vec<SocketAddr>,
+}
+
+/// The agreed time, which runs on by this process's monotonic clock.
+#[derive(Clone, Copy, Debug)]
+pub struct ClusterTime {
+    pub(crate) at: Instant,
+    pub(crate) micros: u64,
+    pub(crate) is_agreed: bool,
+}
+
+impl ClusterTime {
+    /// Returns the time of this host's clock, which nobody has confirmed.
+    #[must_use]
+    pub fn local() -> ClusterTime {
+        ClusterTime { micros: wall_micros(), at: Instant::now(), is_agreed: false }
+    }
+
+    /// Returns the current Unix time in microseconds.
+    #[must_use]
+    pub fn now_micros(&self) -> u64 {
+        self.micros.saturating_add(self.at.elapsed().as_micros() as u64)
+    }
+
+    /// Returns the current Unix time in milliseconds.
+    #[must_use]
+    pub fn now_ms(&self) -> u64 {
+        self.now_micros() / 1000
+    }
+
+    /// Whether enough members answered. Otherwise this is the time of this host's clock.
+    #[must_use]
+    pub fn is_agreed(&self) -> bool {
+        self.is_agreed
+    }
+}
+
+pub(crate) fn wall_micros() -> u64 {
+    SystemTime::now().duration_since(UNIX_EPOCH).map_or(0, |time| time.as_micros() as u64)
+}

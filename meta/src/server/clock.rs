@@ -1,0 +1,65 @@
+//! A member's share in the agreed time. It stores its bounded clock, so that a restart does not lift the
+//! bound.
+
+use std::convert::Infallible;
+use std::fs::File;
+use std::io::Write;
+use std::path::Path;
+use std::sync::PoisonError;
+use std::time::Duration;
+
+use super::Member;
+use crate::clock::{BoundedClock, ClockReading, wall_micros};
+
+/// The file in the data folder that holds the bounded clock, as decimal Unix time in microseconds.
+const FILE: &str = "clock";
+const SAVE_INTERVAL_S: u32 = 60;
+/// The clock may skip this much at a start, so that a short stop delays no expiry.
+const RESTART_ALLOWANCE_MICROS: u64 = 300_000_000;
+
+fn saved_micros(data: &Path) -> Option<u64> {
+    std::fs::read_to_string(data.join(FILE)).ok()?.trim().parse().ok()
+}
+
+fn save(data: &Path, micros: u64) -> std::io::Result<()> {
+    let new = data.join(FILE).with_extension("new");
+    let mut file = File::create(&new)?;
+    writeln!(file, "{micros}")?;
+    file.sync_all()?;
+    std::fs::rename(new, data.join(FILE))
+}
+
+/// Returns the bounded clock of a member that is starting.
+pub(super) fn load(data: &Path) -> BoundedClock {
+    let resumed = |saved: u64| wall_micros().clamp(saved, saved.saturating_add(RESTART_ALLOWANCE_MICROS));
+    BoundedClock::new(saved_micros(data).map_or_else(wall_micros, resumed), Duration::ZERO)
+}
+
+impl Member {
+    fn bounded_micros(&self) -> u64 {
+        self.clock.lock().unwrap_or_else(PoisonError::into_inner).read(wall_micros(), self.now())
+    }
+
+    pub(super) fn read_clock(&self) -> ClockReading {
+        let (id, members) = (self.config.id, self.peers().into_values().collect());
+        ClockReading { id, bounded_micros: self.bounded_micros(), wall_micros: wall_micros(), members }
+    }
+
+    /// Advances and stores the bounded clock. A restarted member first runs for a whole interval, so that
+    /// rapid restarts do not add up their allowances.
+    pub(super) async fn keep_clock(&self) -> Infallible {
+        let mut saved = saved_micros(&self.config.data);
+        let mut pause_s = if saved.is_some() { SAVE_INTERVAL_S } else { 0 };
+        loop {
+            for _ in 0..pause_s {
+                tokio::time::sleep(Duration::from_secs(1)).await;
+                self.bounded_micros();
+            }
+            let (data, micros) = (self.config.data.clone(), self.bounded_micros().max(saved.unwrap_or(0)));
+            if let Ok(Err(error)) = tokio::task::spawn_blocking(move || save(&data, micros)).await {
+                tracing::warn!(%error, "cannot store the clock; after a restart, backups may expire late");
+            }
+            (saved, pause_s) = (Some(micros), SAVE_INTERVAL_S);
+        }
+    }
+}
