@@ -193,6 +193,11 @@ impl StoredArchive {
     async fn read_range(&self, object: &str, range: Range<u64>) -> Result<Bytes, ArchiveError> {
         let (path, wanted) = (path(object)?, range.end.saturating_sub(range.start));
         let short = || ArchiveError::Short { object: object.to_owned(), end: range.end };
+        // The library rejects an empty range, but objects may be empty: Azure's uploads have an empty ID.
+        if wanted == 0 {
+            let size = self.store.head(&path).await.map_err(answer(object))?.size;
+            return if size < range.end { Err(short()) } else { Ok(Bytes::new()) };
+        }
         match self.store.get_range(&path, range.clone()).await {
             Ok(bytes) if bytes.len() as u64 == wanted => Ok(bytes),
             Ok(_) => Err(short()),
@@ -405,6 +410,17 @@ mod tests {
             archive.delete("a/b/one").await.expect("deleted");
             archive.delete("a/b/one").await.expect("gone is as good");
             assert!(matches!(archive.read("a/b/one", 0..1).await, Err(ArchiveError::Missing { .. })));
+        });
+    }
+
+    #[test]
+    fn the_record_of_an_upload_with_an_empty_id_is_read() {
+        let folder = tempfile::tempdir().expect("a folder");
+        let archive = StoredArchive::open_folder(folder.path()).expect("a folder is an archive");
+        block_on(async {
+            archive.create("a/upload-x", Bytes::new()).await.expect("created");
+            assert_eq!(archive.whole("a/upload-x", 0).await, Ok(Bytes::new()));
+            assert!(matches!(archive.whole("a/upload-y", 0).await, Err(ArchiveError::Missing { .. })));
         });
     }
 
