@@ -16,6 +16,7 @@
 //! | `newest` | the LSN up to which all groups are archived |
 //! | [`missing`] | detecting groups whose objects are lost |
 //! | [`time`] | mapping a time to an LSN |
+//! | [`timeline`] | keeping apart the histories of a volume whose storage went back in time |
 //! | [`catalog`] | resolving a volume name at a given time |
 //! | [`marker`] | the object by which storage nodes recognize their archive |
 //! | [`survey`] | listing and verifying an archive's contents |
@@ -42,6 +43,7 @@ pub mod retention;
 pub mod run;
 pub mod survey;
 pub mod time;
+pub mod timeline;
 pub mod volume;
 
 #[cfg(test)]

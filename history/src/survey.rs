@@ -15,6 +15,7 @@ use crate::missing::MissingLog;
 use crate::name::{Group, ObjectName, cluster_of, parse_hex_u64, volume_folder};
 use crate::page::{GroupHistory, VolumeStart};
 use crate::run::{Run, RunId, SealTimes};
+use crate::timeline::is_same_cluster;
 use crate::volume::{VolumeHistory, VolumeHistoryError};
 
 /// The number of chunks read per request: about 1 MiB.
@@ -264,7 +265,8 @@ async fn missing_description_or_origin(
             "{error}. The volume's last change of name may be unknown, so restore it by ID. Its storage nodes write the names again"
         )));
     }
-    let is_needed = |origin: &Origin| origin.cluster == of.0 && origin.copying == BranchCopyMode::OnWrite;
+    let is_needed =
+        |origin: &Origin| is_same_cluster(origin.cluster, of.0) && origin.copying == BranchCopyMode::OnWrite;
     let Some(origin) = about.document.origin.filter(is_needed) else { return Ok(None) };
     let folder = volume_folder(origin.cluster, origin.volume);
     Ok(archive.list(&folder).await?.objects.is_empty().then(|| {

@@ -175,9 +175,22 @@ impl<'a> VolumeHistory<'a> {
         self.groups.read_where(|pg| self.recorded_lsn(pg) >= lsn.max(Lsn(1))).await
     }
 
+    /// Returns the cluster ID and volume under which this history is archived.
+    #[must_use]
+    pub fn key(&self) -> (ClusterId, VolumeId) {
+        let Group { cluster, segment } = self.first().group();
+        (cluster, segment.volume)
+    }
+
     /// Returns group 0.
     pub(crate) fn first(&self) -> &GroupHistory<'a> {
         self.groups.first()
+    }
+
+    /// Returns the reader of one group, if the volume has that group and its list has been read.
+    #[must_use]
+    pub fn group(&self, pg: PgId) -> Option<&GroupHistory<'a>> {
+        self.groups.get(pg)
     }
 
     /// Returns the volume's description.

@@ -2,8 +2,6 @@
 //!
 //! Invariant: a name is never resolved by guessing. If the records allow several volumes, the error names all of them.
 
-use std::collections::BTreeSet;
-
 use futures_util::{StreamExt, stream};
 use sextant_redo::{ClusterId, VolumeId};
 
@@ -11,10 +9,11 @@ use crate::archive::{Archive, ArchiveError, MAX_CONCURRENT_REQUESTS};
 use crate::list::{DocumentError, StoredNames, VolumeDescription, VolumeNameRecord, read_newest_in};
 use crate::name::{parse_hex_u64, volume_folder};
 use crate::survey::list_volumes;
+use crate::timeline::is_same_cluster;
 
-/// When a rewind or a follower replaces a volume, the old volume gets a new name that contains one of these
+/// When a rewind, a follower or a salvage replaces a volume, the old volume gets a new name that contains one of these
 /// substrings.
-const SET_ASIDE: [&str; 2] = [".before-rewind-", ".before-follow-"];
+const SET_ASIDE: [&str; 3] = [".before-rewind-", ".before-follow-", ".before-salvage-"];
 
 /// A volume that has a description in the archive, with its past and present names.
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -61,7 +60,7 @@ pub struct Catalog {
 }
 
 impl Catalog {
-    /// Reads the volumes of one cluster, or of all clusters if `cluster` is `None`.
+    /// Reads the volumes of one cluster with all their timelines, or of all clusters if `cluster` is `None`.
     ///
     /// `wanted` is the name or ID that the caller will resolve. A volume with a damaged description is an error only if `wanted`
     /// may refer to it. Otherwise it is left out.
@@ -71,7 +70,7 @@ impl Catalog {
         wanted: &str,
     ) -> Result<Catalog, DocumentError> {
         let mut all = list_volumes(archive).await?;
-        all.retain(|of| cluster.is_none_or(|cluster| cluster == of.0));
+        all.retain(|of| cluster.is_none_or(|cluster| is_same_cluster(cluster, of.0)));
         let mut entries = stream::iter(all)
             .map(|of| async move { (of, read_entry(archive, of).await) })
             .buffered(MAX_CONCURRENT_REQUESTS);
@@ -102,7 +101,7 @@ impl Catalog {
             let found = self.volumes.iter().filter(|entry| Some(entry.volume_key.1) == parse_volume_id(text));
             return single(found.collect());
         }
-        if holders.iter().map(|entry| entry.volume_key.0).collect::<BTreeSet<_>>().len() > 1 {
+        if holders.iter().any(|entry| !is_same_cluster(entry.volume_key.0, holders[0].volume_key.0)) {
             return Err(ResolveError::Ambiguous(holders));
         }
         // A name that contains a `SET_ASIDE` substring was generated for one replaced volume. It identifies
@@ -145,13 +144,19 @@ impl Catalog {
         let Some(own) = self.get(live).filter(|own| own.name() == name) else { return Ok(self.get(live)) };
         match self.resolve(name, Some(at)) {
             // Another volume that still has the name was dropped, not replaced by a rewind.
-            Ok(then) if self.root(then) == self.root(own) && then.name() != name => Ok(Some(then)),
+            Ok(then) if self.are_related(then, own) && then.name() != name => Ok(Some(then)),
             Err(ResolveError::Ambiguous(mut candidates)) => {
-                candidates.retain(|candidate| self.root(candidate) == self.root(own));
+                candidates.retain(|candidate| self.are_related(candidate, own));
                 if candidates.len() > 1 { Err(ResolveError::Ambiguous(candidates)) } else { Ok(Some(own)) }
             }
             _ => Ok(Some(own)),
         }
+    }
+
+    /// Whether two volumes have the same oldest ancestor, on any of its timelines.
+    fn are_related(&self, one: &Entry, other: &Entry) -> bool {
+        let (one, other) = (self.root(one), self.root(other));
+        one.1 == other.1 && is_same_cluster(one.0, other.0)
     }
 
     /// Returns the volume's oldest known ancestor.

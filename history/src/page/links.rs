@@ -25,6 +25,17 @@ impl GroupHistory<'_> {
         Ok(None)
     }
 
+    /// Returns the links of the records above `low` in the first run that has any, in LSN order.
+    pub async fn links_after(&self, low: Lsn) -> Result<Vec<RecordLinks>, ReadError> {
+        for at in self.list.runs.partition_point(|run| run.to <= low)..self.list.runs.len() {
+            let links = self.links(at, low).await?;
+            if !links.is_empty() {
+                return Ok(links);
+            }
+        }
+        Ok(Vec::new())
+    }
+
     /// Returns the links of the records above `low` in run `at`, in LSN order.
     pub(crate) async fn links(&self, at: usize, low: Lsn) -> Result<Vec<RecordLinks>, ReadError> {
         let (run, mut links) = (self.run(at).await?, Vec::new());
