@@ -107,6 +107,25 @@ fn needs_repair(view: &ClusterView, volume: &VolumeInfo) -> bool {
     volume.pgs.iter().any(|pg| !pg.replacements.is_empty() || is_incomplete(pg))
 }
 
+/// Opens a volume, and retries until an engine takes over or the volume is gone. A failed attempt leaves the
+/// caretaker on record as the writer, so giving up would lose the record of a paused engine.
+async fn open_for_repair(client: &MetaClient, info: &VolumeInfo, instance: &str) -> Option<Arc<Volume>> {
+    loop {
+        match open(client, &info.name, instance, OPENING).await {
+            Ok(volume) => return Some(volume),
+            Err(error) => {
+                tracing::warn!(target: "sextant::caretaker", volume = info.name, %error, "cannot open an idle volume (one with no engine) to replace its copies; retrying");
+            }
+        }
+        sleep(OPENING).await;
+        let view = client.cluster().await.ok()?;
+        let now = view.volumes.iter().find(|now| now.id == info.id && now.name == info.name)?;
+        if now.writer.as_ref()?.instance != instance || is_wanted(&view, info.id, instance) {
+            return None;
+        }
+    }
+}
+
 /// Holds a volume open until its copies are replaced or an engine wants the volume.
 async fn repair(client: MetaClient, info: VolumeInfo, instance: String) {
     // An engine that is alive but cannot reach the metadata group keeps its volume.
@@ -121,13 +140,7 @@ async fn repair(client: MetaClient, info: VolumeInfo, instance: String) {
     if !client.cluster().await.is_ok_and(is_still_so) {
         return;
     }
-    let volume = match open(&client, &info.name, &instance, OPENING).await {
-        Ok(volume) => volume,
-        Err(error) => {
-            tracing::warn!(target: "sextant::caretaker", volume = info.name, %error, "cannot open an idle volume (one with no engine) to replace its copies; retrying");
-            return sleep(OPENING).await;
-        }
-    };
+    let Some(volume) = open_for_repair(&client, &info, &instance).await else { return };
     tracing::info!(target: "sextant::caretaker", volume = info.name, "opened a volume that has no engine in order to replace its copies");
     // A drain replaces copies one at a time, so wait briefly for the next replacement.
     let mut needed = Instant::now();

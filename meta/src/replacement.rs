@@ -5,6 +5,8 @@
 //! - At most one replacement runs per protection group, and few per cluster, so that copying does not overload the healthy nodes.
 //! - If a node returns before its replacement is hydrated, the node stays and the replacement is reverted.
 //! - Replacements started by an operator are neither reverted nor counted here.
+//! - A group that has a read quorum but no write quorum is exempt from the limits, and loses any replacement
+//!   that prevents its repair. A group without a read quorum cannot be repaired, and holds up no other.
 
 #![deny(clippy::disallowed_methods, clippy::disallowed_types)]
 
@@ -14,10 +16,13 @@ use std::time::Duration;
 use sextant_redo::{AzId, NodeId, PgId, VolumeId};
 
 use crate::Replacement;
-use crate::state::{Command, MetaState, PgRecord};
+use crate::state::{Command, MetaState, PgMember, PgRecord, REPLACEMENTS_MAX};
 
 /// The maximum number of concurrent automatic replacements.
 pub const AUTOMATIC_REPLACEMENTS_MAX: usize = 8;
+
+/// The maximum number of commands in one plan, so that the leader's other duties do not wait for long.
+const STEPS_MAX: usize = 256;
 
 /// The leader's view of which storage nodes are alive.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
@@ -71,13 +76,21 @@ pub fn plan_replacements(state: &MetaState, heard: &NodeLiveness, after: Duratio
         state.volumes.iter().flat_map(numbered).filter_map(|at| Some((at, state.group(at).ok()?)))
     };
     let automatic = |group: &PgRecord| group.replacements.iter().filter(|r| r.automatic).count();
-    let mut under_way: usize = groups().map(|(_, group)| automatic(group)).sum();
+    let mut under_way: usize =
+        groups().filter(|(_, group)| has_read_quorum(group, heard)).map(|(_, group)| automatic(group)).sum();
     let load = state.segments_per_node();
     let mut steps = Vec::new();
     for (at, group) in groups() {
+        if steps.len() == STEPS_MAX {
+            break;
+        }
         if let Some(back) = group.replacements.iter().find(|r| should_revert(r, heard, after)) {
             steps.push(revert(at, group, back));
+        } else if needs_repair(group, heard) {
+            let replaceable = find_lost_member((state, &load), at, group, &lost, &heard.alive);
+            steps.extend(plan_repair(at, group, replaceable, heard, after));
         } else if group.replacements.is_empty()
+            && has_read_quorum(group, heard)
             && under_way < AUTOMATIC_REPLACEMENTS_MAX
             && let Some(old) = find_lost_member((state, &load), at, group, &lost, &heard.alive)
         {
@@ -88,10 +101,63 @@ pub fn plan_replacements(state: &MetaState, heard: &NodeLiveness, after: Duratio
     steps
 }
 
+/// Returns those of the group's six members that are alive. Successors are not included.
+fn survivors(group: &PgRecord, heard: &NodeLiveness) -> Vec<PgMember> {
+    let survives = |member: &PgMember| heard.alive.contains(&member.node) && !group.is_successor(member.node);
+    group.members.iter().copied().filter(survives).collect()
+}
+
+fn has_read_quorum(group: &PgRecord, heard: &NodeLiveness) -> bool {
+    let survivors = survivors(group, heard);
+    survivors.len() >= 3 && survivors.iter().any(|member| member.kind.is_full())
+}
+
+/// Whether the live nodes form a read quorum but no write quorum. A member that is being replaced counts for
+/// writes only together with its successor.
+fn needs_repair(group: &PgRecord, heard: &NodeLiveness) -> bool {
+    let mut writable = survivors(group, heard);
+    writable.retain(|member| group.replacement_of(member.node).is_none_or(|r| heard.alive.contains(&r.new)));
+    let has_tails = group.members.iter().any(|member| !member.kind.is_full());
+    let has_all_full = has_tails && writable.iter().filter(|member| member.kind.is_full()).count() == 3;
+    writable.len() < 4 && !has_all_full && has_read_quorum(group, heard)
+}
+
+/// Whether a member that is not alive has a successor.
+fn replaces_absent_member(group: &PgRecord, heard: &NodeLiveness) -> bool {
+    group.replacements.iter().any(|replacement| !heard.alive.contains(&replacement.old))
+}
+
+/// Returns the number of groups whose write quorum is being restored from a read quorum.
+pub(crate) fn groups_under_repair(state: &MetaState, heard: &NodeLiveness) -> usize {
+    let groups = state.volumes.values().flat_map(|volume| &volume.pgs);
+    groups.filter(|group| replaces_absent_member(group, heard) && needs_repair(group, heard)).count()
+}
+
+/// Returns the next step toward a write quorum. One successor of a lost member suffices for that.
+fn plan_repair(
+    at: (VolumeId, PgId),
+    group: &PgRecord,
+    replaceable: Option<NodeId>,
+    heard: &NodeLiveness,
+    after: Duration,
+) -> Option<Command> {
+    if let Some(doomed) = group.replacements.iter().find(|r| heard.is_dead(r.new, after)) {
+        return Some(revert(at, group, doomed));
+    }
+    if replaces_absent_member(group, heard) {
+        return None;
+    }
+    let has_dead_member = group.members.iter().any(|member| heard.is_dead(member.node, after));
+    if has_dead_member && group.replacements.len() == REPLACEMENTS_MAX {
+        return group.replacements.last().map(|newest| revert(at, group, newest));
+    }
+    replaceable.map(|old| begin(at, group, old, heard))
+}
+
 /// Whether an unfinished automatic replacement should be reverted, because the old node is back or the new node is dead too.
 fn should_revert(replacement: &Replacement, heard: &NodeLiveness, after: Duration) -> bool {
     let Replacement { old, new, hydrated, automatic } = *replacement;
-    automatic && !hydrated && (heard.alive.contains(&old) || heard.is_dead(new, after))
+    automatic && ((!hydrated && heard.alive.contains(&old)) || heard.is_dead(new, after))
 }
 
 /// Returns the dead nodes, except those in a zone with no live node. No replacement exists in such a zone, so searching for one
@@ -103,7 +169,8 @@ fn lost_nodes(state: &MetaState, heard: &NodeLiveness, after: Duration) -> BTree
     dead.filter(|node| zone(node).is_some_and(|az| living.contains(&az))).copied().collect()
 }
 
-/// Finds a dead member of the group for which a replacement node is available.
+/// Finds a dead member of the group for which a replacement node is available. Full segments come first,
+/// because only they have pages.
 fn find_lost_member(
     (state, load): (&MetaState, &BTreeMap<NodeId, usize>),
     at: (VolumeId, PgId),
@@ -111,8 +178,10 @@ fn find_lost_member(
     lost: &BTreeSet<NodeId>,
     alive: &BTreeSet<NodeId>,
 ) -> Option<NodeId> {
-    let mut members = group.members.iter().map(|member| member.node).filter(|node| lost.contains(node));
-    members.find(|node| state.successor_with_load(load, at, *node, alive).is_ok())
+    let members = group.members.iter().filter(|member| lost.contains(&member.node));
+    let replaceable =
+        members.filter(|member| state.successor_with_load(load, at, member.node, alive).is_ok());
+    replaceable.min_by_key(|member| !member.kind.is_full()).map(|member| member.node)
 }
 
 fn begin((volume, pg): (VolumeId, PgId), group: &PgRecord, old: NodeId, heard: &NodeLiveness) -> Command {
@@ -263,6 +332,38 @@ mod tests {
         let gone = heard(&state, &[(30, 400)]);
         assert_eq!(take(&mut state, &gone), AUTOMATIC_REPLACEMENTS_MAX);
         assert_eq!(take(&mut state, &gone), 0);
+    }
+
+    fn begin_as_operator(state: &mut MetaState, old: u64) {
+        let (volume, pg, old) = (VOLUME, PgId(0), NodeId(old));
+        let membership = state.group((volume, pg)).expect("there").membership;
+        let alive = heard(state, &[]).alive;
+        let begin = Command::BeginReplacement { volume, pg, membership, old, automatic: false, alive };
+        state.apply(1000, &begin).0.expect("begins");
+    }
+
+    #[test]
+    fn every_group_without_a_write_quorum_is_repaired_at_once() {
+        let mut state = state(3, 1);
+        let groups = &mut state.volumes.get_mut(&VOLUME).expect("there").pgs;
+        *groups = vec![groups[0].clone(); 40];
+        let four = heard(&state, &[(30, 400), (31, 400), (20, 400), (10, 400)]);
+        assert_eq!(take(&mut state, &four), 0, "two copies are no read quorum");
+        let three = heard(&state, &[(30, 400), (31, 400), (20, 400)]);
+        assert_eq!((take(&mut state, &three), take(&mut state, &three)), (40, 0));
+        assert_eq!(groups_under_repair(&state, &three), 40);
+    }
+
+    #[test]
+    fn replacements_that_prevent_a_repair_are_reverted() {
+        for (begun, remaining) in [(&[30][..], &[20][..]), (&[10], &[10, 20]), (&[10, 11], &[10, 20])] {
+            let mut state = state(4, 1);
+            begun.iter().for_each(|old| begin_as_operator(&mut state, *old));
+            let lost = heard(&state, &[(30, 400), (31, 400), (32, 400), (33, 400), (20, 400)]);
+            assert!((0..3).any(|_| take(&mut state, &lost) == 0), "the plan settles");
+            let group = state.group((VOLUME, PgId(0))).expect("there");
+            assert_eq!(group.replacements.iter().map(|r| r.old.0).collect::<Vec<_>>(), remaining);
+        }
     }
 
     #[test]

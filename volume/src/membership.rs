@@ -17,7 +17,7 @@
 use sextant_meta::{PgInfo, Replacement};
 use sextant_redo::{MembershipEpoch, NodeId};
 
-use crate::quorum::{MAX_MEMBERS, MemberSet, QuorumSet};
+use crate::quorum::{MAX_MEMBERS, MemberSet, Quorum, QuorumSet, repair_quorum};
 
 #[derive(Debug, Clone)]
 struct Slot {
@@ -38,6 +38,8 @@ pub struct Membership {
     quorums: QuorumSet,
     /// The quorums that take effect once their write quorum has recorded the new epoch.
     next: Option<QuorumSet>,
+    /// The [`repair_quorum`] of each of `replacements`.
+    repairs: Vec<Quorum>,
 }
 
 /// The members that joined and left in a newer membership.
@@ -65,13 +67,38 @@ impl Membership {
             replacements: info.replacements.clone(),
             quorums: QuorumSet::four_of_six(),
             next: None,
+            repairs: Vec::new(),
         };
         membership.quorums = membership.quorums_of(info);
+        membership.repairs = membership.repairs_of(info);
         membership
     }
 
     fn quorums_of(&self, info: &PgInfo) -> QuorumSet {
         QuorumSet::for_group(info, |node| self.index_of(node).unwrap_or(MAX_MEMBERS - 1))
+    }
+
+    fn repairs_of(&self, info: &PgInfo) -> Vec<Quorum> {
+        let index = |node| self.index_of(node).unwrap_or(MAX_MEMBERS - 1);
+        info.replacements.iter().map(|replacement| repair_quorum(info, replacement, index)).collect()
+    }
+
+    /// Returns the members that either form a write quorum or suffice to finish some replacement.
+    pub(crate) fn write_or_repair_quorum(&self) -> Quorum {
+        Quorum::Any(self.repairs.iter().chain([&self.quorums.write]).cloned().collect())
+    }
+
+    /// Returns the replacements that `members` suffice to finish.
+    pub(crate) fn finishable_by(&self, members: MemberSet) -> impl Iterator<Item = &Replacement> {
+        self.replacements.iter().zip(&self.repairs).filter_map(move |(replacement, quorum)| {
+            let has_successor = members.contains(self.index_of(replacement.new)?);
+            (has_successor && quorum.is_met_by(members)).then_some(replacement)
+        })
+    }
+
+    /// Returns the members whose segments have recorded the latest membership epoch.
+    pub(crate) fn members_with_epoch(&self) -> MemberSet {
+        self.members().filter(|member| self.has_recorded(*member)).collect()
     }
 
     /// Adopts a newer membership. `busy` reports which indices a task still uses. Returns `None` if the membership is not newer,
@@ -120,6 +147,7 @@ impl Membership {
         let next = self.quorums_of(info);
         self.quorums = self.quorums.and(&next);
         self.next = Some(next);
+        self.repairs = self.repairs_of(info);
         Some(change)
     }
 
@@ -127,7 +155,7 @@ impl Membership {
     pub fn mark_epoch_recorded(&mut self, member: usize, epoch: MembershipEpoch) -> bool {
         let slot = &mut self.slots[member];
         slot.recorded = slot.recorded.max(epoch);
-        let told: MemberSet = self.members().filter(|m| self.slots[*m].recorded >= self.epoch).collect();
+        let told = self.members_with_epoch();
         match self.next.take_if(|next| next.write.is_met_by(told)) {
             Some(next) => {
                 self.quorums = next;

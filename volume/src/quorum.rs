@@ -9,7 +9,7 @@
 
 #![deny(clippy::disallowed_methods, clippy::disallowed_types)]
 
-use sextant_meta::PgInfo;
+use sextant_meta::{PgInfo, Replacement};
 use sextant_redo::{Lsn, NodeId, SegmentKind};
 
 /// The number of copies in a group (P17 2.1: V = 6).
@@ -206,6 +206,20 @@ impl QuorumSet {
         let both = |a: &Quorum, b: &Quorum| if a == b { a.clone() } else { all(vec![a.clone(), b.clone()]) };
         QuorumSet { write: both(&self.write, &other.write), read: both(&self.read, &other.read) }
     }
+}
+
+/// Returns the members that suffice to finish `replacement`: a read quorum of the group, which has all
+/// durable log and fences older writers, and a write quorum of the group that results. It makes nothing
+/// durable, because the replacement can still be reverted.
+pub(crate) fn repair_quorum(
+    info: &PgInfo,
+    replacement: &Replacement,
+    index: impl Fn(NodeId) -> usize,
+) -> Quorum {
+    let mut finished = info.clone();
+    finished.members.retain(|member| member.node != replacement.old);
+    finished.replacements.retain(|other| other.old != replacement.old);
+    all(vec![QuorumSet::for_group(info, &index).read, QuorumSet::for_group(&finished, &index).write])
 }
 
 fn all(mut parts: Vec<Quorum>) -> Quorum {

@@ -40,7 +40,7 @@ impl PgRecord {
         self.replacements.iter().find(|replacement| replacement.old == old)
     }
 
-    fn is_successor(&self, node: NodeId) -> bool {
+    pub(crate) fn is_successor(&self, node: NodeId) -> bool {
         self.replacements.iter().any(|replacement| replacement.new == node)
     }
 

@@ -68,12 +68,16 @@ impl PeerReports {
 
     /// Returns the LSN to which a log-only (tail) segment may skip when no peer has the log after `reach`,
     /// where its own log ends. Each full member's log start is a candidate, and the result is the highest
-    /// candidate that all full members have reached.
+    /// candidate that all full members have reached. Another tail's log start meets that condition by itself,
+    /// so a tail can be replaced while a full member is lost.
     #[must_use]
     pub fn restart_lsn(&self, membership: MembershipEpoch, full: &[NodeId], reach: Lsn) -> Option<Lsn> {
         let safe = self.safe_discard_lsn(membership, full);
         let starts = full.iter().filter_map(|node| self.peers.get(node)).map(|has| has.log_start);
-        starts.filter(|start| *start > reach && *start <= safe).max()
+        let tails =
+            self.peers.iter().filter(|(node, _)| membership == self.membership && !full.contains(node));
+        let of_tails = tails.map(|(_, has)| has.log_start).filter(|start| *start <= self.vdl);
+        starts.filter(|start| *start <= safe).chain(of_tails).filter(|start| *start > reach).max()
     }
 }
 
@@ -174,6 +178,13 @@ mod tests {
         let heard = heard(&told);
         assert_eq!(heard.restart_lsn(M, &FULL, Lsn(10)), Some(Lsn(60)), "85 is more than two of them have");
         assert_eq!(heard.restart_lsn(M, &FULL, Lsn(60)), None, "the log reaches back to there");
-        assert_eq!(heard.restart_lsn(M, &FULL[..2], Lsn(10)), Some(Lsn(60)));
+    }
+
+    #[test]
+    fn a_tail_begins_where_another_does_while_a_full_segment_is_lost() {
+        let told = [(1, state(80, 70, 60)), (3, state(75, 70, 55)), (2, state(80, 70, 40))];
+        assert_eq!(heard(&told[..2]).restart_lsn(M, &FULL, Lsn(10)), None);
+        assert_eq!(heard(&told).restart_lsn(M, &FULL, Lsn(10)), Some(Lsn(40)));
+        assert_eq!(heard(&told).restart_lsn(MembershipEpoch(2), &FULL, Lsn(10)), None);
     }
 }

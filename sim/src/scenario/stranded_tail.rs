@@ -1,6 +1,6 @@
 //! The tail segment on node 3 is down for longer than its peers retain log, and no writer reaches it afterwards. A tail has no
 //! pages to copy, so it must restart its log at an LSN that all full segments have reached. While one full segment is also down,
-//! the tail must wait, because that segment's position is unknown.
+//! only the start of another tail's log is known to be such an LSN.
 
 use super::lost_full_segments::small_log_with_tails;
 use super::{Scenario, Step};
@@ -25,8 +25,8 @@ pub(super) const SCENARIO: Scenario = Scenario {
                 },
             ),
             Step::new(
-                "the log-only segment has not restarted its log; node 4 returns",
-                |w| w.since_remembered() > 5 * SECOND && w.has_all_log(3) && w.is_stranded(3),
+                "the log-only segment has restarted its log; node 4 returns",
+                |w| w.since_remembered() > 5 * SECOND && !w.has_all_log(3) && !w.is_stranded(3),
                 |w| {
                     w.power_on();
                     w.remember_ends(&[1]);

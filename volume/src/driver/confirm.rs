@@ -1,6 +1,7 @@
-//! Confirms that this writer's epoch is still the newest, so that it can serve reads without a valid lease. A read quorum of one
-//! group must accept the epoch. A newer writer records its epoch at a write quorum of every group before it acknowledges anything,
-//! so at least one of those copies would reject the old epoch.
+//! Confirms that this writer's epoch is still the newest, so that it can serve reads without a valid lease. A
+//! write quorum of one group must accept the epoch. A newer writer records its epoch at a read quorum of
+//! these members, or more, before it acknowledges anything, so at least one copy would reject the old epoch.
+//! Three copies prove nothing, because they may be the lost ones that a repair has replaced.
 //!
 //! A call that arrives during a round waits for the next round, because only requests sent after the call prove anything for it.
 //! There is thus one round at a time, however many statements are waiting.
@@ -14,11 +15,14 @@ use tokio::sync::oneshot;
 use super::Driver;
 use super::copies::{InFlightRequest, next_reply};
 use crate::VolumeError;
-use crate::host::timeout;
+use crate::host::{Moment, timeout};
 use crate::quorum::MemberSet;
 
 /// The pause before trying another group.
 const PAUSE: Duration = Duration::from_millis(10);
+
+/// The interval between looks at the lease during a round.
+const LEASE_POLL: Duration = Duration::from_millis(50);
 
 /// The calls that wait for the next confirmation round.
 #[derive(Default)]
@@ -54,8 +58,13 @@ impl Driver {
     async fn ask_groups(&self) -> Result<(), VolumeError> {
         let started = self.host.now();
         let mut group = 0;
+        let mut renewed = std::pin::pin!(self.lease_renewed(started));
         loop {
-            let answer = self.ask_read_quorum(group).await;
+            let answer = tokio::select! {
+                biased;
+                () = &mut renewed => Ok(()),
+                answer = self.ask_write_quorum(group) => answer,
+            };
             if let Some(error) = self.lost.reason() {
                 return Err(error.clone());
             }
@@ -67,8 +76,16 @@ impl Driver {
         }
     }
 
-    /// Asks every copy of a group to confirm that it knows no newer epoch. Succeeds once a read quorum has done so.
-    async fn ask_read_quorum(&self, group: usize) -> Result<(), VolumeError> {
+    /// Resolves when the metadata service has granted a renewal that was requested after `since`. That proves
+    /// the epoch too, so reads continue while a group has no write quorum.
+    async fn lease_renewed(&self, since: Moment) {
+        while self.since(since) <= self.lease.age() {
+            self.host.sleep(LEASE_POLL).await;
+        }
+    }
+
+    /// Asks every copy of a group to confirm that it knows no newer epoch. Succeeds once a write quorum has done so.
+    async fn ask_write_quorum(&self, group: usize) -> Result<(), VolumeError> {
         let (members, quorum, request, pg) = {
             let core = self.core.borrow();
             let of = &core.groups[group];
@@ -76,7 +93,7 @@ impl Driver {
             let members: Vec<(usize, usize)> =
                 of.membership.members().map(|m| (m, of.members[m].node)).collect();
             let request = Request::OpenSegment { segment: of.segment, epochs };
-            (members, of.membership.quorums().read.clone(), request, of.segment.pg)
+            (members, of.membership.quorums().write.clone(), request, of.segment.pg)
         };
         let ask = |(member, node): (usize, usize)| Some((member, self.start_call(node, &request).ok()?));
         let mut flying: Vec<InFlightRequest> = members.into_iter().filter_map(ask).collect();

@@ -28,7 +28,7 @@ const REFRESH: Duration = Duration::from_secs(2);
 const CHANGING: Duration = Duration::from_millis(250);
 
 /// The next metadata request that a replacement needs.
-enum Step {
+pub(super) enum Step {
     MarkHydrated { pg: PgId, new: NodeId },
     Finish { pg: PgId, membership: MembershipEpoch, pair: (NodeId, NodeId) },
     Confirm { group: usize, pg: PgId, membership: MembershipEpoch },
@@ -37,19 +37,20 @@ enum Step {
 impl Driver {
     /// Tracks node address and membership changes, and completes replacements whose new copy has caught up.
     pub(crate) async fn follow_volume(self: Rc<Self>) {
+        let mut changing_until = self.host.now();
         loop {
-            let pause = if self.core.borrow().is_changing() { CHANGING } else { REFRESH };
+            // The leader replaces a lost node's copies a few at a time, so one change often follows another.
+            if self.core.borrow().is_changing() {
+                changing_until = self.host.now() + REFRESH;
+            }
+            let pause = if self.host.now() < changing_until { CHANGING } else { REFRESH };
             tokio::select! {
                 biased;
                 () = self.host.sleep(pause) => {}
                 () = self.ask_members.notified() => {}
             }
-            let step = self.core.borrow().next_step();
-            let taken = match step {
-                Some(step) => Some(self.take_step(step).await),
-                None => None,
-            };
-            let asked = match taken {
+            let steps = self.core.borrow().next_steps();
+            let asked = match self.take_steps(steps).await {
                 // Refresh the membership before the next step, because a rejected step may be based on
                 // members that an operator has since changed. A step that the metadata leader's build does
                 // not support yet is retried.
@@ -77,6 +78,17 @@ impl Driver {
 
     fn lose_dropped(&self) {
         self.lose(VolumeError::Dropped { volume: self.setup.volume });
+    }
+
+    /// Takes the steps in order until one fails. Returns the last answer, if there was a step.
+    pub(super) async fn take_steps(&self, steps: Vec<Step>) -> Option<Result<VolumeInfo, MetaError>> {
+        let mut last = None;
+        for step in steps {
+            if last.insert(self.take_step(step).await).is_err() {
+                break;
+            }
+        }
+        last
     }
 
     async fn take_step(&self, step: Step) -> Result<VolumeInfo, MetaError> {
@@ -118,6 +130,10 @@ impl Driver {
             info.pgs.iter().for_each(|pg| self.adopt_members(pg));
             self.connect_members();
             self.publish_points();
+        } else {
+            let granted = self.granted.borrow();
+            let mut groups = info.pgs.iter().zip(granted.iter());
+            self.has_newer_members.set(groups.any(|(now, then)| now.membership > then.membership));
         }
     }
 
@@ -169,31 +185,32 @@ impl Core {
         self.tracker.is_some() && self.active.iter().any(|index| changes(&self.groups[*index]))
     }
 
-    /// Returns the next step of a replacement: report that the new copy has all durable data, then finish the replacement, then
-    /// confirm the resulting membership.
-    fn next_step(&self) -> Option<Step> {
-        let tracker = self.tracker.as_ref()?;
-        let active = || self.active.iter().map(|index| (*index, &self.groups[*index]));
-        let settled = || active().filter(|(_, group)| group.membership.is_settled());
-        let replacement = settled().find_map(|(index, group)| {
-            let durable = tracker.pgcl(index).max(tracker.required_scl(index));
-            let complete = |new| {
-                let member = group.membership.index_of(new).map(|member| &group.members[member]);
-                member.is_some_and(|member| member.live && member.scl >= durable)
-            };
-            let ready = group.membership.replacements().iter().find(|r| complete(r.new))?;
-            let (pg, membership) = (group.segment.pg, group.membership.epoch());
-            Some(match ready.hydrated {
-                false => Step::MarkHydrated { pg, new: ready.new },
-                true => Step::Finish { pg, membership, pair: (ready.old, ready.new) },
-            })
-        });
-        replacement.or_else(|| {
-            let stands = |group: &super::state::Group| {
-                group.membership.replacements().is_empty() && group.membership.epoch() > group.confirmed
-            };
-            let (index, group) = settled().find(|(_, group)| stands(group))?;
-            Some(Step::Confirm { group: index, pg: group.segment.pg, membership: group.membership.epoch() })
+    fn next_steps(&self) -> Vec<Step> {
+        self.active.iter().filter_map(|index| self.next_step(*index)).collect()
+    }
+
+    /// Returns the next step of a group's replacement: report that the new copy has all durable data, then
+    /// finish the replacement, then confirm the resulting membership. The first two need no write quorum of
+    /// the old members, which may be lost for good.
+    fn next_step(&self, index: usize) -> Option<Step> {
+        let (tracker, group) = (self.tracker.as_ref()?, &self.groups[index]);
+        let (pg, membership) = (group.segment.pg, group.membership.epoch());
+        if group.membership.replacements().is_empty() {
+            let is_due = group.membership.is_settled() && membership > group.confirmed;
+            return is_due.then_some(Step::Confirm { group: index, pg, membership });
+        }
+        let durable = tracker.pgcl(index).max(tracker.required_scl(index));
+        let complete = |new| {
+            let member = group.membership.index_of(new).map(|member| &group.members[member]);
+            member.is_some_and(|member| member.live && member.scl >= durable)
+        };
+        let ready = group
+            .membership
+            .finishable_by(group.membership.members_with_epoch())
+            .find(|r| complete(r.new))?;
+        Some(match ready.hydrated {
+            false => Step::MarkHydrated { pg, new: ready.new },
+            true => Step::Finish { pg, membership, pair: (ready.old, ready.new) },
         })
     }
 

@@ -5,6 +5,7 @@
 //! | --- | --- |
 //! | `state` | groups, members, nodes and connections; never waits |
 //! | `opening` | performs the actions that [`crate::recovery`] requests |
+//! | `repair` | restores a write quorum from a read quorum during an opening |
 //! | `send` | rounds of batches and vectored writes |
 //! | `slow` | logs slow rounds |
 //! | `link` | one connection: handshake, frames and reconnection |
@@ -38,6 +39,7 @@ mod opening;
 mod read;
 mod read_many;
 mod read_order;
+mod repair;
 mod replica;
 mod segments;
 mod send;
@@ -208,6 +210,8 @@ pub(crate) struct Driver {
     pub(crate) granted: RefCell<Vec<PgInfo>>,
     /// Whether a segment has reported a newer membership than the one in this opening's lease grant.
     pub(crate) outdated: Cell<bool>,
+    /// Whether the metadata service lists a newer membership than this opening's lease grant.
+    has_newer_members: Cell<bool>,
     /// Triggers an immediate membership refresh from the metadata service.
     pub(crate) ask_members: Notify,
     /// The copies that are not accepting log, and since when.
@@ -234,6 +238,7 @@ impl Driver {
             growing: tokio::sync::Mutex::new(()),
             granted: RefCell::default(),
             outdated: Cell::new(false),
+            has_newer_members: Cell::new(false),
             ask_members: Notify::new(),
             outages: RefCell::default(),
         })
@@ -247,6 +252,7 @@ impl Driver {
         let is_first = self.epoch.replace(grant.epoch) == VolumeEpoch(0);
         self.notify_renewer(false);
         self.outdated.set(false);
+        self.has_newer_members.set(false);
         self.granted.replace(grant.volume.pgs.clone());
         {
             let mut core = self.core.borrow_mut();

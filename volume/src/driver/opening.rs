@@ -14,7 +14,7 @@ use super::link::CallError;
 use super::segments::States;
 use crate::VolumeError;
 use crate::host::{Moment, timeout};
-use crate::recovery::{Action, Event, Recovery, SegmentIndex};
+use crate::recovery::{Action, Event, Outcome, Recovery, SegmentIndex};
 
 /// The pause after a failure.
 const PAUSE: Duration = Duration::from_millis(50);
@@ -27,6 +27,12 @@ const OBSOLETE_TIMEOUT: Duration = Duration::from_millis(100);
 /// [`OBSOLETE_TIMEOUT`] is multiplied by `1 + groups / GROUPS_PER_OBSOLETE_TIMEOUT`, so that large volumes get more
 /// time.
 const GROUPS_PER_OBSOLETE_TIMEOUT: usize = 3000;
+
+/// How long an opening waits without progress before it counts on successors and stale members.
+const REPAIR_AFTER: Duration = Duration::from_millis(500);
+
+/// How long an opening waits without progress for such copies to catch up. A new epoch would interrupt them.
+const REPAIR_WAIT: Duration = Duration::from_secs(60);
 
 type Events = mpsc::UnboundedSender<Event>;
 
@@ -56,12 +62,12 @@ impl Driver {
         let mut lost = std::pin::pin!(self.lost.wait());
         let (mut stuck_since, mut asking_since) = (None, None);
         let mut progress = (recovery.remaining_work(), self.host.now());
+        let (mut reviewed, mut is_repairing) = (self.host.now(), false);
         let mut pause = self.host.sleep(PAUSE);
         loop {
             self.start_actions(recovery.take_actions(), &events);
             if let Some(outcome) = recovery.outcome() {
-                self.begin_service(&recovery, &outcome);
-                return Ok(Attempt::Done { vdl: outcome.points.vdl });
+                return Ok(self.conclude(&recovery, &outcome).await);
             }
             tokio::select! {
                 biased;
@@ -92,13 +98,34 @@ impl Driver {
                 true => {}
                 false => stuck_since = None,
             }
+            if now >= reviewed.max(progress.1) + REPAIR_AFTER {
+                (reviewed, is_repairing) = (now, self.core.borrow().allow_repairs(&mut recovery));
+                if !is_repairing && self.has_newer_members.get() && now < deadline {
+                    return Ok(Attempt::Again);
+                }
+            }
             if recovery.remaining_work() < progress.0 {
                 progress = (recovery.remaining_work(), now);
             }
+            let max_wait = if is_repairing { max_wait.max(REPAIR_WAIT) } else { max_wait };
             if now >= deadline.max(progress.1 + max_wait) {
                 return Err(self.no_quorum(&recovery));
             }
         }
+    }
+
+    /// Starts to serve after a completed recovery, unless some group first needs its new members.
+    async fn conclude(self: &Rc<Self>, recovery: &Recovery, outcome: &Outcome) -> Attempt {
+        let repairs = self.core.borrow().repair_steps(recovery);
+        let Some(steps) = repairs else {
+            self.begin_service(recovery, outcome);
+            return Attempt::Done { vdl: outcome.points.vdl };
+        };
+        tracing::warn!("restoring write quorums with copies that were rebuilt from a read quorum");
+        if let Some(Err(error)) = self.take_steps(steps).await {
+            tracing::warn!(%error, "cannot finish a replacement; retrying");
+        }
+        Attempt::Again
     }
 
     fn no_quorum(&self, recovery: &Recovery) -> VolumeError {
@@ -184,6 +211,14 @@ impl Driver {
     }
 
     async fn pause_after(&self, place: SegmentIndex, error: &CallError) {
+        if matches!(error, CallError::NeedsPages { .. }) {
+            tracing::debug!(
+                group = place.group,
+                member = place.member,
+                "waiting for a segment to copy pages"
+            );
+            return self.host.sleep(PAUSE * 4).await;
+        }
         tracing::warn!(group = place.group, member = place.member, %error, "a recovery step failed; retrying");
         self.host.sleep(PAUSE).await;
     }

@@ -4,7 +4,7 @@
 //! writes, and the metadata service records all created segments in one command.
 
 use sextant_redo::TruncationRange;
-use sextant_redo::wire::{Reply, Request, SegmentState};
+use sextant_redo::wire::{Reply, Request, SegmentError, SegmentState};
 
 use super::Driver;
 use super::join::state_of;
@@ -20,6 +20,14 @@ const BATCH_MAX: usize = 4096;
 pub(super) type States = Vec<Result<SegmentState, CallError>>;
 
 impl Core {
+    /// Records whether a segment went back to an old state. Its earlier acknowledgements are then void.
+    fn set_stale(&mut self, at: SegmentIndex, is_stale: bool) {
+        self.member(at).is_stale = is_stale;
+        if is_stale && let Some(tracker) = &mut self.tracker {
+            tracker.reset_member(at.group, at.member);
+        }
+    }
+
     /// Splits segments into batches, and returns each batch with its node.
     pub(super) fn batches(&self, places: Vec<SegmentIndex>) -> Vec<(usize, Vec<SegmentIndex>)> {
         let mut by_node = vec![Vec::new(); self.nodes.len()];
@@ -75,6 +83,8 @@ impl Driver {
             }
         }
         for (at, state) in places.iter().zip(&states) {
+            let is_stale = matches!(state, Err(CallError::Refused(SegmentError::NotComplete { .. })));
+            self.core.borrow_mut().set_stale(*at, is_stale);
             if let Ok(state) = state {
                 self.core.borrow_mut().on_recorded(*at, node, state.epochs.membership);
             }

@@ -160,7 +160,7 @@ impl Core {
         {
             let group = &mut groups[index];
             let (base, end) = (group.log_base, group.log_end());
-            let Some(member) = group.members.iter_mut().find(|m| m.node == node) else {
+            let Some(member) = group.member_on(node).map(|member| &mut group.members[member]) else {
                 node_state.dirty.pop_front();
                 continue;
             };

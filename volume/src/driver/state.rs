@@ -199,6 +199,8 @@ pub(crate) struct Member {
     pub(crate) is_opening: bool,
     /// Whether the member rejected a batch and has accepted none since.
     pub(crate) refused: bool,
+    /// Whether the segment refused to be opened because its folder was restored from an old copy.
+    pub(crate) is_stale: bool,
     /// The sequence number of the next batch to send.
     pub(crate) next: u64,
     /// One above the highest sequence number ever put on a connection.
@@ -243,6 +245,7 @@ impl Member {
             joining: false,
             is_opening: false,
             refused: false,
+            is_stale: false,
             next: 0,
             sent: 0,
             sent_to: Lsn::ZERO,

@@ -35,7 +35,7 @@ use std::collections::BTreeSet;
 use sextant_redo::wire::SegmentState;
 use sextant_redo::{Lsn, RecordLinks, TruncationRange, VolumeEpoch};
 
-use crate::quorum::{MemberSet, QuorumSet};
+use crate::quorum::{MemberSet, Quorum, QuorumSet};
 pub use sextant_redo::points::{GroupLog, RecoveryPoints, compute_recovery_points};
 
 /// Identifies a segment by its group index and member index.
@@ -141,6 +141,8 @@ struct Member {
 struct Group {
     quorums: QuorumSet,
     members: Vec<Member>,
+    /// The members that answer but cannot be opened until they have caught up with their peers.
+    stale: MemberSet,
     /// The most complete segment, whose log is used.
     source: usize,
     log: GroupLog,
@@ -230,6 +232,7 @@ impl Recovery {
         let group = |(quorums, members): (QuorumSet, usize)| Group {
             quorums,
             members: (0..members).map(|_| Member::default()).collect(),
+            stale: MemberSet::EMPTY,
             source: 0,
             log: GroupLog::default(),
             read: false,
@@ -310,6 +313,29 @@ impl Recovery {
         Ok(())
     }
 
+    /// Lets a group proceed with `quorum`, which must include a read quorum, instead of its write quorum. The
+    /// outcome is then durable only if [`Recovery::holders_of`] the group still form a write quorum.
+    pub(crate) fn relax(&mut self, index: usize, quorum: Quorum, stale: MemberSet) {
+        (self.groups[index].quorums.write, self.groups[index].stale) = (quorum, stale);
+        self.review(index);
+        self.advance();
+    }
+
+    /// Returns the groups that have not completed the current stage.
+    pub(crate) fn pending_groups(&self) -> Vec<usize> {
+        self.pending.iter().copied().collect()
+    }
+
+    /// Whether the VDL is decided, and only copying remains.
+    pub(crate) fn is_finishing(&self) -> bool {
+        self.stage == Stage::Finish
+    }
+
+    /// Returns the members of a group that have its log up to the VDL and this opening's truncation list.
+    pub(crate) fn holders_of(&self, index: usize) -> MemberSet {
+        self.holders(&self.groups[index])
+    }
+
     /// Enters a stage, or restarts it with a different truncation list.
     fn enter(&mut self, stage: Stage) {
         self.stage = stage;
@@ -319,8 +345,7 @@ impl Recovery {
     /// Updates the per-stage sets after a change in group `index`.
     fn review(&mut self, index: usize) {
         let group = &self.groups[index];
-        let is_aligned =
-            || group.quorums.write.is_met_by(group.members_where(|s| s.truncations == self.ranges));
+        let is_aligned = || group.can_decide(group.members_where(|s| s.truncations == self.ranges));
         let (is_done, is_lost) = match self.stage {
             Stage::Collect => (is_aligned(), false),
             Stage::Chain => (group.read, false),
@@ -585,6 +610,14 @@ impl Recovery {
 }
 
 impl Group {
+    /// Whether the states of `aligned` suffice to determine the durable log. Stale members can catch up only
+    /// after that, so a read quorum suffices if they will complete a write quorum.
+    fn can_decide(&self, aligned: MemberSet) -> bool {
+        let QuorumSet { write, read } = &self.quorums;
+        write.is_met_by(aligned)
+            || (read.is_met_by(aligned) && write.is_met_by(aligned.iter().chain(self.stale.iter()).collect()))
+    }
+
     fn read_to(&self, low: Lsn) -> Lsn {
         self.log.links.last().map_or(low, |l| l.lsn)
     }

@@ -64,10 +64,13 @@ async fn without_a_lease_storage_confirms_the_newest_writer_alone() {
     for call in calls {
         call.await.expect("no other writer has the volume");
     }
-    for node in &mut cluster.nodes[..3] {
+    for node in &mut cluster.nodes[..2] {
         node.kill().await;
     }
-    old.confirm_epoch().await.expect("three copies are a read quorum");
+    old.confirm_epoch().await.expect("four copies are a write quorum");
+    cluster.nodes[2].kill().await;
+    let unproven = old.confirm_epoch().await;
+    assert!(matches!(unproven, Err(VolumeError::NoQuorum { .. })), "the others may have been repaired");
     for node in &mut cluster.nodes[..3] {
         node.revive().await;
     }

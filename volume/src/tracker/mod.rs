@@ -118,7 +118,7 @@ impl Tracker {
         self.count(group)
     }
 
-    /// Resets a member index for a new, empty member. The index must not be in any quorum.
+    /// Forgets the acknowledgements of a member index, because it has a new member or lost its log.
     pub fn reset_member(&mut self, group: usize, member: usize) {
         self.groups[group].scls[member] = Lsn::ZERO;
     }
