@@ -24,7 +24,7 @@ use crate::managed::{ControllerInfo, ManagedReply, VolumeChange};
 use crate::packed::PackedGroups;
 use crate::region::{RegionChange, Upstream};
 use crate::room::{DiskUsage, PlacementCandidate};
-use crate::state::{AuditRecord, Event, MetaState};
+use crate::state::{AuditRecord, Event, FolderRecord, FolderReport, MetaState};
 use crate::{
     Candidate, CandidateReply, ClusterView, LeaseGrant, MemberChange, MemberChangePlan, Origin, PgInfo,
     Switchover, VolumeEngines, VolumeInfo, WriterInfo,
@@ -416,6 +416,10 @@ pub enum Request {
     },
     /// Asks for the engines of a volume's endpoint: [`crate::MetaClient::wake_endpoint`].
     WakeEndpoint { name: String },
+    /// Reports the generation of a storage node's data folder: [`crate::MetaClient::report_folder`].
+    Folder { cluster: ClusterId, node: NodeId, addr: SocketAddr, report: FolderReport },
+    /// Lets a storage node's stale copies count as they are: [`crate::MetaClient::accept_rollback`].
+    AcceptRollback { node: NodeId, dry_run: bool },
     /// Reads a member's clock: [`crate::MetaClient::cluster_time`]. Any member answers at any time.
     Clock,
 }
@@ -433,6 +437,7 @@ impl Request {
     pub fn required_level(&self) -> Option<FeatureLevel> {
         match self {
             Request::AddGroups { .. } | Request::MarkCopies { .. } => Some(FeatureLevel::GROUP_BATCHES),
+            Request::Folder { .. } | Request::AcceptRollback { .. } => Some(FeatureLevel::DISASTER_RECOVERY),
             Request::ManageVolume { .. } | Request::ManagedVolumes { .. } | Request::WakeEndpoint { .. } => {
                 Some(FeatureLevel::ENDPOINTS)
             }
@@ -581,6 +586,8 @@ pub enum Reply {
     },
     /// The reply to [`Request::ManagedVolumes`].
     Managed(ManagedReply),
+    /// The reply to [`Request::Folder`] and [`Request::AcceptRollback`].
+    Folder(FolderRecord),
     /// The reply to [`Request::Clock`].
     Clock(crate::clock::ClockReading),
 }

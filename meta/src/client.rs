@@ -12,6 +12,7 @@ mod audit;
 mod branches;
 mod clock;
 mod disk_usage;
+mod folders;
 mod growth;
 mod managed;
 mod members;

@@ -16,6 +16,7 @@ mod clock;
 mod connection;
 mod duties;
 mod engines;
+mod folders;
 mod history;
 mod levels;
 mod liveness;

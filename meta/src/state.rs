@@ -21,6 +21,7 @@ mod command;
 mod decommission;
 mod dropped_copies;
 mod encryption;
+mod folders;
 mod history;
 mod maintenance;
 mod managed;
@@ -43,6 +44,7 @@ pub(crate) use branches::VolumeAtEpoch;
 pub use command::{Command, CommandResult};
 pub use decommission::DecommissionedNodes;
 pub use encryption::EncryptionState;
+pub use folders::{FolderRecord, FolderReport};
 pub use history::{ClusterStateChange, Event, EventHistory};
 pub use membership::REPLACEMENTS_MAX;
 pub(crate) use nodes::removed_member_message;
@@ -101,6 +103,9 @@ pub struct MetaState {
     /// The endpoints, expiry times and protection of volumes.
     #[serde(default, skip_serializing_if = "ManagedVolumes::is_unused")]
     pub managed: ManagedVolumes,
+    /// The generation of each storage node's data folder.
+    #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
+    pub folders: BTreeMap<NodeId, FolderRecord>,
 }
 
 /// A registered storage node.
@@ -269,6 +274,8 @@ impl MetaState {
             Command::ForgetOrigin { volume, epoch } => self.forget_origin(*volume, *epoch),
             Command::ExchangeNames { a, b } => self.exchange_names(index, *a, *b),
             Command::DrainNode { node, drains } => self.drain_node(*node, *drains),
+            Command::Folder { node, report } => self.report_folder(*node, *report),
+            Command::AcceptRollback { node } => self.accept_rollback(*node),
             Command::RemoveNode { node } => self.remove_node(*node),
             Command::AddMember { id, uuid, addr, replaces } => self.add_member(*id, uuid, *addr, *replaces),
             Command::RemoveMember { id } => self.remove_member(*id),

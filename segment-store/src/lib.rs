@@ -41,6 +41,7 @@ mod error;
 #[cfg(test)]
 mod faults;
 mod folder_key;
+mod folder_witness;
 pub mod health;
 pub mod history;
 pub mod host;

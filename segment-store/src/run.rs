@@ -13,6 +13,7 @@ use sextant_redo::{ClusterId, NodeId};
 use tokio::task::{LocalSet, spawn_local};
 
 use crate::disk::EncryptedDisk;
+use crate::folder_witness::MetaWitness;
 use crate::health::HealthOptions;
 use crate::host::TokioHost;
 use crate::log::LogIdentity;
@@ -96,9 +97,15 @@ async fn serve(config: &SegmentConfig) -> Result<std::convert::Infallible, NodeE
         scrub_bytes_per_s: config.scrub_bytes_per_s,
         scrub_period: Duration::from_secs(config.scrub_period_hours.saturating_mul(3600)),
     };
-    health::start(&node, peers.clone(), options);
+    let witness = MetaWitness { meta: registration.meta.clone(), identity, addr: registration.addr };
+    let admits = health::start_with_witness(&node, peers.clone(), options, Rc::new(witness));
     history::start(&node, config, peers)?;
-    spawn_local(server::serve(node.clone(), listener, connections_max));
+    let serving = server::serve(node.clone(), listener, connections_max);
+    spawn_local(async move {
+        if admits.await.is_ok() {
+            serving.await;
+        }
+    });
     spawn_local(writer_reports::run(node.clone(), registration.meta.clone()));
     spawn_local(status_report::keep_fresh(node.clone(), health, config.listen));
     tracing::info!(node = %id, %cluster, listen = %config.listen, "storage node is accepting connections");

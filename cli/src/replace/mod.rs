@@ -15,6 +15,7 @@ use crate::target::{Change, Output, TargetError};
 use plan::{Plan, State};
 
 mod plan;
+mod rollback;
 
 /// Polling interval while waiting for a replacement.
 const POLL_INTERVAL: Duration = Duration::from_millis(500);
@@ -25,6 +26,8 @@ pub(crate) enum Verb {
     Replace(Replace),
     /// Undo a replacement that is not finished: the old node stays a member
     Revert(Which),
+    /// Let a node's folder that was restored from an old copy count as it is; commits may be lost
+    AcceptRollback(rollback::AcceptRollback),
 }
 
 #[derive(Debug, Args)]
@@ -73,6 +76,12 @@ pub(crate) enum ReplaceError {
         "the replacement of node {old} by node {new} was reverted by another command; the old node stays a member"
     )]
     Reverted { old: NodeId, new: NodeId },
+    #[error(
+        "commits since the folder of storage node {node} was copied may be lost; nothing was changed. \
+         First start every node with an intact folder: three intact copies repair the others by \
+         themselves. If there are fewer, confirm with --yes"
+    )]
+    UnconfirmedRollback { node: NodeId },
     #[error("cannot print: {0}")]
     Print(#[from] std::io::Error),
 }
@@ -82,6 +91,7 @@ pub(crate) async fn run(verb: Verb) -> Result<(), ReplaceError> {
     match verb {
         Verb::Replace(Replace { which, no_wait }) => replace(which, no_wait).await,
         Verb::Revert(which) => revert(which).await,
+        Verb::AcceptRollback(accept) => rollback::run(accept).await,
     }
 }
 

@@ -113,6 +113,9 @@ impl Member {
                 ("begin maintenance", format!("storage node {node} for {} min", for_s.div_ceil(60)))
             }
             Request::Maintain { node, for_s: None } => ("end maintenance", format!("storage node {node}")),
+            Request::AcceptRollback { node, dry_run: false } => {
+                ("accept rollback", format!("storage node {node}"))
+            }
             Request::RemoveNode { node } => ("remove node", format!("storage node {node}")),
             Request::BeginReplacement { volume, pg, old, .. } => {
                 ("replace segment", format!("volume {}, group {pg}, storage node {old}", name(volume)))

@@ -6,6 +6,7 @@ use std::io::Read;
 use std::sync::atomic::Ordering;
 use std::time::Duration;
 
+use sextant_node::conditions::{self, Kind};
 use sextant_redo::ClusterId;
 
 use super::Member;
@@ -75,6 +76,7 @@ pub(super) async fn follow_leadership(member: &Member, group: &Group) {
         observe::update_gauges(member, group, listens);
         if let Some(since) = listens {
             replace_lost(member, group, since).await;
+            report_repairs(member, since);
             member.end_maintenance(group).await;
             member.advance_membership_change(group).await;
             recorder.record(member, group, now.term, since).await;
@@ -96,6 +98,18 @@ async fn name_cluster(group: &Group) {
     match group.propose(Command::InitCluster { cluster }).await {
         Ok(applied) => tracing::info!(?applied, "the cluster id is committed"),
         Err(error) => tracing::debug!(%error, "the cluster's id could not be committed yet"),
+    }
+}
+
+/// Tells `sextant health` about the groups that are being repaired from a read quorum.
+fn report_repairs(member: &Member, since: MonotonicTime) {
+    let heard = member.node_liveness(since);
+    match member.store.read(|state| replacement::groups_under_repair(state, &heard)) {
+        0 => conditions::clear(Kind::QuorumRepair, ""),
+        count => {
+            let what = format!("protection groups that are being rebuilt from three copies: {count}");
+            conditions::raise_for(Kind::QuorumRepair, "", what, REFRESH * 10);
+        }
     }
 }
 

@@ -237,6 +237,10 @@ impl Member {
                 self.managed_volumes(group, known, controller).await
             }
             Request::WakeEndpoint { name } => self.wake_endpoint(group, name).await,
+            Request::Folder { cluster, node, addr, report } => {
+                self.report_folder(group, (cluster, node, addr), report).await
+            }
+            Request::AcceptRollback { node, dry_run } => self.accept_rollback(group, node, dry_run).await,
             Request::Maintain { node, for_s } => self.maintain(group, node, for_s).await,
             Request::ChangeMembers { change, dry_run } => self.change_members(group, change, dry_run).await,
             Request::MemberMoved { id, uuid, addr } => {

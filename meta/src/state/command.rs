@@ -13,7 +13,7 @@ use sextant_redo::{
     VolumeId,
 };
 
-use super::{Applied, AuditRecord, ClusterStateChange, NodeRecord};
+use super::{Applied, AuditRecord, ClusterStateChange, FolderReport, NodeRecord};
 use crate::managed::VolumeChange;
 use crate::region::{RegionChange, Upstream};
 use crate::{Origin, Result, WriterInfo};
@@ -322,6 +322,10 @@ pub enum Command {
     },
     /// Changes the endpoint, the expiry time or the protection of a volume. Only the metadata members need to support this command.
     ManageVolume { name: String, change: VolumeChange },
+    /// Records the generation of a storage node's data folder.
+    Folder { node: NodeId, report: FolderReport },
+    /// Lets a storage node's stale copies count in quorums as they are.
+    AcceptRollback { node: NodeId },
 }
 
 impl Command {
@@ -352,6 +356,7 @@ impl Command {
             Command::VolumePaused { .. } => Feature::PausedVolumes.level(),
             Command::AddGroups { .. } | Command::MarkCopies { .. } => FeatureLevel::GROUP_BATCHES,
             Command::ManageVolume { .. } => FeatureLevel::ENDPOINTS,
+            Command::Folder { .. } | Command::AcceptRollback { .. } => FeatureLevel::DISASTER_RECOVERY,
             _ => FeatureLevel::default(),
         }
     }
@@ -428,6 +433,8 @@ impl fmt::Display for Command {
             Command::RequireZones { .. } => "require zones",
             Command::VolumePaused { .. } => "volume paused",
             Command::ManageVolume { .. } => "manage volume",
+            Command::Folder { .. } => "folder",
+            Command::AcceptRollback { .. } => "accept rollback",
         };
         f.write_str(name)
     }

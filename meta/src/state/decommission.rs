@@ -87,6 +87,7 @@ impl MetaState {
         self.encryption.nodes.remove(&node);
         self.leaving.draining.remove(&node);
         self.maintenance.remove(&node);
+        self.folders.remove(&node);
         for group in self.volumes.values_mut().flat_map(|volume| &mut volume.pgs) {
             group.former.remove(&node);
             group.left.remove(&node);

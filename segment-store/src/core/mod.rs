@@ -23,6 +23,7 @@ mod segment;
 mod store;
 pub mod tail;
 mod totals;
+pub(crate) mod trust;
 mod written;
 
 pub use chain::{BatchTruncation, Chain, ChainError, StoredBatch};
@@ -37,6 +38,7 @@ pub use store::{
     Action, DeferredReply, LogPlan, LogReadLimit, MultiPageReadRequest, PageReadRequest, ReplyAddress,
     SegmentSlot, Store,
 };
+pub use trust::Trust;
 pub use written::EpochLogIndex;
 
 #[cfg(test)]

@@ -5,10 +5,11 @@ use std::ops::Bound;
 use std::sync::Arc;
 
 use sextant_redo::excerpt::Selection;
-use sextant_redo::wire::{Append, Epochs, Reply, Request, SegmentError};
+use sextant_redo::wire::{Append, Epochs, Reply, Request, SegmentError, SegmentState};
 use sextant_redo::{Batch, Lsn, PageId, RecordLocation, SegmentId, SegmentKind, StatementId};
 
 use super::totals::Totals;
+use super::trust::Trust;
 use super::{
     Admission, CopyPlan, CopyRequest, Entry, LogAddress, MapBlock, PageIndex, PagePlan, PendingRecord,
     Segment, SegmentCheckpoint, StoredBatch,
@@ -127,6 +128,7 @@ pub struct Store {
     dropped: Vec<PageIndex>,
     /// The round-robin position for evicting page map blocks.
     evict_from: Option<SegmentId>,
+    trust: Trust,
 }
 
 /// The maximum number of batches that one `ReadChain` or `ReadLog` reads.
@@ -190,6 +192,24 @@ impl Store {
         &self.segments
     }
 
+    /// Returns which copies may count in quorums.
+    #[must_use]
+    pub fn trust(&self) -> &Trust {
+        &self.trust
+    }
+
+    pub(crate) fn trust_mut(&mut self) -> &mut Trust {
+        &mut self.trust
+    }
+
+    /// Returns the states of the copies for a `Status` reply. Stale copies are left out, so that no caller
+    /// counts them.
+    #[must_use]
+    pub fn status(&self) -> Vec<SegmentState> {
+        let intact = self.segments.iter().filter(|(id, _)| !self.trust.is_stale(**id));
+        intact.map(|(_, slot)| slot.segment.state()).collect()
+    }
+
     pub fn segment_mut(&mut self, id: SegmentId) -> Option<&mut SegmentSlot> {
         self.totals.will_change(id, &self.segments);
         self.segments.get_mut(&id)
@@ -233,6 +253,7 @@ impl Store {
         request: Request,
         out: &mut Vec<Action>,
     ) -> Result<(), SegmentError> {
+        self.trust.admit(&request, |id| Some(self.segments.get(&id)?.segment.admission_epochs().volume))?;
         self.adopt_membership_epoch(&request, out);
         match request {
             Request::Hello { .. } => Err(SegmentError::BadRequest {
@@ -304,8 +325,7 @@ impl Store {
                 Ok(())
             }
             Request::Status => {
-                let states = self.segments.values().map(|slot| slot.segment.state()).collect();
-                out.push(Action::Reply(ticket, Reply::Status(states)));
+                out.push(Action::Reply(ticket, Reply::Status(self.status())));
                 Ok(())
             }
         }

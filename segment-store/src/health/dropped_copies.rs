@@ -85,7 +85,7 @@ async fn report_dropped(health: &Health) {
 }
 
 /// Drops segments together, so that they share log writes and one checkpoint.
-async fn drop_copies(health: &Health, segments: &[SegmentId], why: &str) {
+pub(super) async fn drop_copies(health: &Health, segments: &[SegmentId], why: &str) {
     let write = |segment: &SegmentId| {
         let entry = health.segments.borrow_mut().drop_segment(*segment)?;
         Some((*segment, health.loopback.write(entry)))

@@ -8,6 +8,7 @@
 //! | [`repair`] | replaces corrupt pages and log with a peer's copy |
 //! | [`tail`] | lets a tail segment discard or skip log that every full segment has |
 //! | [`dropped_copies`] | drops segments that have left their group or whose volume was dropped |
+//! | [`generation`], [`stale_copies`] | notice a folder that was restored from an old copy, and repair it |
 //! | [`blocks`] | rebuilds a lost page map block from a peer's images of its pages |
 //!
 //! The decision logic is in [`crate::core::gossip`], [`crate::core::copying`] and [`crate::core::tail`]. All of this is
@@ -16,9 +17,11 @@
 mod blocks;
 mod copy;
 mod dropped_copies;
+mod generation;
 mod gossip;
 mod repair;
 mod scrub;
+mod stale_copies;
 mod tail;
 #[cfg(test)]
 mod tests;
@@ -32,6 +35,7 @@ use std::time::Duration;
 use bytes::Bytes;
 use sextant_redo::wire::{Epochs, Reply, Request, SegmentError};
 use sextant_redo::{Lsn, NodeId, SegmentId, SegmentKind};
+use tokio::sync::oneshot;
 
 use crate::admission::Admission;
 use crate::context::Context;
@@ -44,6 +48,7 @@ use crate::pages::materializer::Materializer;
 use crate::pages::node_pages::NodePages;
 use crate::peers::{Loopback, PeerError, Peers};
 
+pub use generation::{FolderWitness, GENERATION_FILE};
 pub(crate) use repair::RepairRequests;
 
 /// The maximum bytes fetched from a peer before its state is checked again.
@@ -124,6 +129,21 @@ pub(crate) struct Health {
 
 /// Starts the tasks. They end when the node fails.
 pub fn start(node: &Rc<Node>, peers: Rc<dyn Peers>, options: HealthOptions) {
+    start_healing(node, peers, options);
+}
+
+/// Like [`start`], and also checks whether the folder was restored from an old copy. The node refuses
+/// requests until the returned receiver resolves.
+pub fn start_with_witness(
+    node: &Rc<Node>,
+    peers: Rc<dyn Peers>,
+    options: HealthOptions,
+    witness: Rc<dyn FolderWitness>,
+) -> oneshot::Receiver<()> {
+    generation::start(start_healing(node, peers, options), witness)
+}
+
+fn start_healing(node: &Rc<Node>, peers: Rc<dyn Peers>, options: HealthOptions) -> Rc<Health> {
     let health = Rc::new(Health {
         context: node.context.clone(),
         segments: node.segments.clone(),
@@ -146,7 +166,8 @@ pub fn start(node: &Rc<Node>, peers: Rc<dyn Peers>, options: HealthOptions) {
     let host = node.context.host.clone();
     host.spawn(Box::pin(gossip::run(health.clone())));
     host.spawn(Box::pin(dropped_copies::run(health.clone())));
-    host.spawn(Box::pin(scrub::run(health)));
+    host.spawn(Box::pin(scrub::run(health.clone())));
+    health
 }
 
 impl Health {

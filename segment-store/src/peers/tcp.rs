@@ -5,7 +5,7 @@ use std::cell::{Cell, RefCell};
 use std::collections::{BTreeMap, BTreeSet};
 use std::net::SocketAddr;
 use std::rc::Rc;
-use std::time::Duration;
+use std::time::{Duration, Instant};
 
 use sextant_meta::MetaClient;
 use sextant_node::cluster_transport;
@@ -32,6 +32,10 @@ const REFRESH_PER_GROUP: Duration = Duration::from_micros(100);
 
 /// A node without a heartbeat for this many milliseconds is considered down.
 const SILENT_MS: u64 = 3000;
+
+/// How long such a node is not asked again after a timeout. Each segment would otherwise wait for each lost
+/// peer in turn.
+const SILENT_PAUSE: Duration = Duration::from_secs(30);
 
 /// The cluster state last reported by the metadata service.
 #[derive(Debug, Default)]
@@ -62,6 +66,8 @@ pub struct TcpPeers {
     view: RefCell<View>,
     links: RefCell<BTreeMap<NodeId, Rc<Mutex<Option<Link>>>>>,
     stale: Notify,
+    /// When a request to each peer last timed out.
+    timed_out: RefCell<BTreeMap<NodeId, Instant>>,
 }
 
 /// A connection to one peer.
@@ -96,6 +102,7 @@ impl TcpPeers {
             view: RefCell::default(),
             links: RefCell::default(),
             stale: Notify::new(),
+            timed_out: RefCell::default(),
         });
         let weak = Rc::downgrade(&peers);
         spawn_local(async move {
@@ -252,7 +259,17 @@ impl Peers for TcpPeers {
 
     fn call(&self, node: NodeId, request: Request) -> LocalFuture<'_, Result<Reply, PeerError>> {
         Box::pin(async move {
-            match tokio::time::timeout(CALL_TIMEOUT, self.ask(node, &request)).await {
+            let has_timed_out =
+                self.timed_out.borrow().get(&node).is_some_and(|at| at.elapsed() < SILENT_PAUSE);
+            if has_timed_out && self.view.borrow().silent.contains(&node) {
+                return Err(PeerError::TimedOut { node });
+            }
+            let asked = Instant::now();
+            let answer = tokio::time::timeout(CALL_TIMEOUT, self.ask(node, &request)).await;
+            if asked.elapsed() >= CALL_TIMEOUT {
+                self.timed_out.borrow_mut().insert(node, Instant::now());
+            }
+            match answer {
                 Ok(Ok(Reply::Error(error))) => Err(PeerError::Refused { node, error }),
                 Ok(answer) => answer,
                 Err(_) => {

@@ -1,0 +1,205 @@
+//! Notices that the data folder was restored from an old copy. The folder stores a generation, which the node
+//! raises at each start and while its log grows, and then reports to the metadata group. A folder whose
+//! generation is below the recorded one has gone backwards.
+//!
+//! Invariants:
+//! - The generation is raised only after the stored one has been compared with the record, so an old folder
+//!   cannot outgrow the record unnoticed.
+//! - The generation and the list of stale copies are stored together, so a restart forgets neither.
+
+use std::collections::BTreeMap;
+use std::rc::Rc;
+use std::time::Duration;
+
+use serde::{Deserialize, Serialize};
+use sextant_meta::state::{FolderRecord, FolderReport};
+use sextant_meta::{MetaError, PgInfo, VolumeInfo};
+use sextant_redo::{PgId, SegmentId, VolumeId};
+use tokio::sync::oneshot;
+
+use super::{Health, stale_copies};
+use crate::core::LogAddress;
+use crate::core::trust::{FolderCheck, Staleness};
+use crate::disk::LocalFuture;
+use crate::host::timeout;
+
+/// The file in the data folder that stores the generation.
+pub const GENERATION_FILE: &str = "generation.json";
+
+/// How long a starting node waits for the metadata group before it serves the writers that it knows.
+const CHECK_TIMEOUT: Duration = Duration::from_secs(2);
+
+/// The interval between looks at the log's position, and the pause after a failed request.
+const POLL: Duration = Duration::from_millis(100);
+
+/// The average time between two generations while the log grows. Each costs a metadata command.
+const INTERVAL: Duration = Duration::from_secs(1);
+
+/// The number of generations that may follow one another without that interval after a quiet time.
+const BURST: u32 = 5;
+
+/// The metadata group as the witness of one node's folder, either real or simulated.
+pub trait FolderWitness {
+    /// Sends a report and returns the resulting record; see [`sextant_meta::MetaClient::report_folder`].
+    fn report(&self, report: FolderReport) -> LocalFuture<'_, Result<FolderRecord, MetaError>>;
+
+    /// Returns the cluster's current volumes.
+    fn volumes(&self) -> LocalFuture<'_, Result<Vec<VolumeInfo>, MetaError>>;
+}
+
+/// The contents of [`GENERATION_FILE`].
+#[derive(Debug, Default, Serialize, Deserialize)]
+struct Stored {
+    generation: u64,
+    stale: Vec<(VolumeId, PgId)>,
+}
+
+struct Folder {
+    health: Rc<Health>,
+    witness: Rc<dyn FolderWitness>,
+    /// The generation on disk.
+    stored: u64,
+    /// The highest generation that is accounted for. It exceeds `stored` until a rollback is noted on disk.
+    known: u64,
+    /// The node's [`Folder::progress`] when this process last raised the generation.
+    covered: Option<(LogAddress, usize)>,
+    /// The time up to which earlier generations have used up the rate limit.
+    paced_until: Duration,
+}
+
+/// Starts to watch the folder. The receiver resolves when the node begins to admit requests.
+pub(super) fn start(health: Rc<Health>, witness: Rc<dyn FolderWitness>) -> oneshot::Receiver<()> {
+    // A missing or damaged file counts as generation 0, so the copies are compared with their peers.
+    let bytes = health.context.disk.load(GENERATION_FILE).ok().flatten().unwrap_or_default();
+    let Stored { generation, stale } = serde_json::from_slice(&bytes).unwrap_or_default();
+    health.segments.borrow_mut().trust_mut().check = FolderCheck::Pending;
+    isolate(&health, stale.into_iter().map(|(volume, pg)| SegmentId { volume, pg }));
+    let (host, (admit, admits)) = (health.context.host.clone(), oneshot::channel());
+    host.spawn(Box::pin(stale_copies::run(health.clone(), witness.clone())));
+    let folder = Folder {
+        health,
+        witness,
+        stored: generation,
+        known: generation,
+        covered: None,
+        paced_until: Duration::ZERO,
+    };
+    host.spawn(Box::pin(folder.run(admit)));
+    admits
+}
+
+fn isolate(health: &Health, segments: impl IntoIterator<Item = SegmentId>) {
+    let stale = segments.into_iter().map(|segment| (segment, Staleness::Isolated));
+    health.segments.borrow_mut().trust_mut().stale.extend(stale);
+}
+
+/// Returns the groups of which this node is a member. Retries until the metadata group answers.
+pub(super) async fn own_groups(health: &Health, witness: &dyn FolderWitness) -> BTreeMap<SegmentId, PgInfo> {
+    let me = health.context.identity.node;
+    let of_volume = |VolumeInfo { id, pgs, .. }: VolumeInfo| {
+        let own = pgs.into_iter().filter(move |group| group.members.iter().any(|member| member.node == me));
+        own.map(move |group| (SegmentId { volume: id, pg: group.pg }, group))
+    };
+    loop {
+        match witness.volumes().await {
+            Ok(volumes) => return volumes.into_iter().flat_map(of_volume).collect(),
+            Err(_) => health.context.host.sleep(POLL).await,
+        }
+    }
+}
+
+impl Folder {
+    async fn run(mut self, admit: oneshot::Sender<()>) {
+        let health = self.health.clone();
+        let host = &*health.context.host;
+        let mut is_recorded = {
+            let mut check = Box::pin(self.check());
+            let in_time = timeout(host, CHECK_TIMEOUT, &mut check).await;
+            // Sending fails only if nobody waits.
+            let _ = admit.send(());
+            match in_time {
+                Some(is_recorded) => is_recorded,
+                None => {
+                    tracing::info!(
+                        "no new writer is accepted until the metadata group has checked the folder"
+                    );
+                    health.segments.borrow_mut().trust_mut().check = FolderCheck::Overdue;
+                    check.await
+                }
+            }
+        };
+        health.segments.borrow_mut().trust_mut().check = FolderCheck::Done;
+        while !health.context.has_failed() {
+            let is_stale = self.stale_copies() > 0;
+            let paced = self.paced_until.saturating_sub(host.now() + INTERVAL * BURST).max(POLL);
+            host.sleep(if is_recorded && !is_stale { paced } else { INTERVAL }).await;
+            let has_moved = self.covered != Some(self.progress());
+            if is_recorded && has_moved {
+                self.raise().await;
+            }
+            if has_moved || is_stale {
+                is_recorded = self.compare().await;
+            }
+        }
+    }
+
+    /// Compares the folder with its record, and outdates every copy that was made of it before this start.
+    async fn check(&mut self) -> bool {
+        if !self.compare().await {
+            return false;
+        }
+        self.raise().await;
+        self.compare().await
+    }
+
+    fn stale_copies(&self) -> u64 {
+        self.health.segments.borrow().trust().stale_copies() as u64
+    }
+
+    /// Returns values that change whenever the node acknowledges or repairs something.
+    fn progress(&self) -> (LogAddress, usize) {
+        (self.health.log.hot.borrow().position().address(), self.health.segments.borrow().trust().stale.len())
+    }
+
+    /// Reports the stored generation until the metadata group answers, and acts on its record. Returns false
+    /// if the cluster keeps no records yet.
+    async fn compare(&mut self) -> bool {
+        let record = loop {
+            let report = FolderReport { generation: self.stored, stale_copies: self.stale_copies() };
+            match self.witness.report(report).await {
+                Ok(record) => break record,
+                Err(MetaError::NotKnownYet { .. }) => return false,
+                Err(error) => tracing::debug!(%error, "cannot report the folder's generation; retrying"),
+            }
+            self.health.context.host.sleep(POLL).await;
+        };
+        let health = &*self.health;
+        if record.generation > self.known {
+            tracing::error!(
+                generation = self.stored,
+                recorded = record.generation,
+                "the data folder was restored from an old copy; its copies count in no quorum until they \
+                 have caught up with three intact ones"
+            );
+            isolate(health, health.segments());
+            isolate(health, own_groups(health, &*self.witness).await.into_keys());
+            (self.known, self.covered) = (record.generation, None);
+        } else if record.accepted {
+            stale_copies::accept(health, &own_groups(health, &*self.witness).await).await;
+        }
+        true
+    }
+
+    /// Stores the next generation. After a failure the node continues, so that a full disk can still be read.
+    async fn raise(&mut self) {
+        let (context, progress) = (&self.health.context, self.progress());
+        self.paced_until = self.paced_until.max(context.host.now()) + INTERVAL;
+        let stale = self.health.segments.borrow().trust().stale.keys().map(|id| (id.volume, id.pg)).collect();
+        let generation = self.known.saturating_add(1);
+        let bytes = serde_json::to_vec(&Stored { generation, stale }).expect("numbers can be serialized");
+        match context.disk.replace(GENERATION_FILE, bytes).await {
+            Ok(()) => (self.stored, self.known, self.covered) = (generation, generation, Some(progress)),
+            Err(error) => tracing::debug!(%error, "cannot store the folder's generation; retrying"),
+        }
+    }
+}
