@@ -2,11 +2,13 @@
 //! replacement was cancelled, and on all nodes when a volume is dropped.
 //!
 //! Invariants:
-//! - A segment is dropped if the metadata service lists members that exclude this node, under an epoch at least as high as the
-//!   segment's own. Epochs never go back, so no quorum counts this copy. It is also dropped if the service explicitly reports the
+//! - A segment is obsolete if the metadata service lists members that exclude this node, under an epoch at least as high as the
+//!   segment's own. Epochs never go back, so no quorum counts this copy. A segment is dropped at once if the service explicitly reports the
 //!   volume as dropped. A volume that is merely not listed is left alone.
 //! - A member's kind, full or tail, never changes. A segment whose kind differs from this node's assignment was created by a
-//!   delayed request of a superseded writer. It blocks the correct segment, so it is dropped too.
+//!   delayed request of a superseded writer. It blocks the correct segment, so it is obsolete too.
+//! - The metadata is only one witness. An obsolete segment with any log stays in [`super::quarantine`] until
+//!   a write quorum of the members has that log, or until its term has ended and such a quorum exists.
 //! - The node reports a copy as gone only when it has none. If it becomes a member again, it does so under a higher epoch and with
 //!   a new copy.
 
@@ -14,19 +16,26 @@ use std::collections::BTreeSet;
 use std::rc::Rc;
 use std::time::Duration;
 
-use sextant_redo::{SegmentId, VolumeId};
+use sextant_redo::wire::SegmentState;
+use sextant_redo::{Lsn, MembershipEpoch, NodeId, SegmentId, VolumeId};
 
-use super::Health;
+use super::gossip::{PeerState, peer_state};
+use super::quarantine::Quarantine;
+use super::{Health, PeerSyncError};
+use crate::disk::{LocalFuture, join_all};
 use crate::metrics::METRICS;
+use crate::peers::PeerError;
 
 /// The interval between checks.
 const POLL_INTERVAL: Duration = Duration::from_secs(1);
 /// The maximum number of segments per check. A node with more checks them round-robin.
 const SEGMENTS_PER_POLL: usize = 1024;
+const WRITE_QUORUM: usize = 4;
 
 /// Drops obsolete segments periodically until the node fails.
 pub(super) async fn run(health: Rc<Health>) {
     let mut after = None;
+    let mut quarantine = Quarantine::load(&*health.context.disk);
     while !health.context.has_failed() {
         health.context.host.sleep(POLL_INTERVAL).await;
         let mut segments = health.segments();
@@ -34,13 +43,101 @@ pub(super) async fn run(health: Rc<Health>) {
         segments.rotate_left(first);
         segments.truncate(SEGMENTS_PER_POLL);
         after = segments.last().copied().filter(|_| segments.len() == SEGMENTS_PER_POLL);
-        for segment in &segments {
-            if let Some(why) = why_obsolete(&health, *segment) {
-                drop_copies(&health, &[*segment], why).await;
-            }
-        }
+        drop_replaced(&health, &segments, &mut quarantine).await;
         drop_volumes(&health, &segments).await;
         report_dropped(&health).await;
+        quarantine.tick(|segment| {
+            let is_listed =
+                health.peers.members(segment).is_some() && why_obsolete(&health, segment).is_none();
+            health.birth(segment).is_ok() && !is_listed
+        });
+        quarantine.publish(&*health.context.disk).await;
+    }
+}
+
+/// Drops the obsolete segments that the members of their groups can do without, and quarantines the others.
+async fn drop_replaced(health: &Health, segments: &[SegmentId], quarantine: &mut Quarantine) {
+    let mut silent = BTreeSet::new();
+    for &segment in segments {
+        if why_obsolete(health, segment).is_none() || !quarantine.admit(segment) {
+            continue;
+        }
+        let (Some(mine), Some(told)) = (health.standing(segment), health.peers.members(segment)) else {
+            continue;
+        };
+        let (mine, mut others) = (mine.state, told.members.clone());
+        others.retain(|node| *node != health.context.identity.node);
+        if mine.highest.max(mine.scl) > Lsn::ZERO {
+            // A segment of the wrong kind blocks one seat of the quorum.
+            let has_seat = others.len() < told.members.len();
+            let needed = (WRITE_QUORUM - usize::from(has_seat)).min(others.len());
+            // A group that the metadata forgot and placed anew reaches higher LSNs without this log.
+            let is_same_group = has_seat || told.epoch > MembershipEpoch(1);
+            let mut shown = states_of(health, &mine, others, &mut silent).await;
+            if !quarantine.has_expired(segment) {
+                shown.retain(|(_, theirs)| is_same_group && has_log_of(health, theirs, &mine));
+            }
+            if shown.len() < needed || !shown.iter().any(|(node, _)| told.full.contains(node)) {
+                continue;
+            }
+        }
+        // The node may have become a member again while it was asking.
+        if let Some(why) = why_obsolete(health, segment) {
+            drop_copies(health, &[segment], why).await;
+        }
+    }
+}
+
+/// Asks `nodes` for their states of a segment. It skips the `silent` ones, and adds those that do not answer.
+async fn states_of(
+    health: &Health,
+    mine: &SegmentState,
+    mut nodes: Vec<NodeId>,
+    silent: &mut BTreeSet<NodeId>,
+) -> Vec<(NodeId, SegmentState)> {
+    nodes.retain(|node| !silent.contains(node));
+    let asked = nodes.iter().map(|node| -> LocalFuture<'_, Result<Option<SegmentState>, PeerSyncError>> {
+        Box::pin(state_of(health, mine, *node))
+    });
+    let answers = join_all(asked.collect()).await;
+    let mut states = Vec::new();
+    for (node, answer) in nodes.into_iter().zip(answers) {
+        match answer {
+            Ok(state) => states.extend(state.map(|state| (node, state))),
+            Err(PeerSyncError::Peer(PeerError::Refused { .. })) => {}
+            Err(_) => _ = silent.insert(node),
+        }
+    }
+    states
+}
+
+async fn state_of(
+    health: &Health,
+    mine: &SegmentState,
+    node: NodeId,
+) -> Result<Option<SegmentState>, PeerSyncError> {
+    let mut epochs = mine.epochs;
+    // A peer names one newer epoch at a time: that of the volume, then that of the membership.
+    for _ in 0..3 {
+        match peer_state(health, node, mine.segment, epochs).await? {
+            PeerState::Comparable(state) => return Ok(Some(state)),
+            PeerState::NewerEpochs(newer) => epochs = newer,
+        }
+    }
+    Ok(None)
+}
+
+/// Whether a member has this node's log, apart from the unacknowledged end that a later opening has voided.
+fn has_log_of(health: &Health, theirs: &SegmentState, mine: &SegmentState) -> bool {
+    let known = mine.truncations.iter().map(|range| range.epoch).max();
+    let later = theirs.truncations.iter().filter(|range| Some(range.epoch) > known && range.to >= mine.scl);
+    match later.map(|range| range.from).min().filter(|from| *from < mine.scl) {
+        None => theirs.scl >= mine.scl,
+        Some(from) => {
+            let store = health.segments.borrow();
+            let kept = store.segments().get(&mine.segment).map(|slot| slot.segment.chain().last_record(from));
+            from >= mine.vdl.min(mine.scl) && kept.is_some_and(|kept| theirs.scl >= kept)
+        }
     }
 }
 

@@ -9,6 +9,7 @@
 //! | [`tail`] | lets a tail segment discard or skip log that every full segment has |
 //! | [`dropped_copies`] | drops segments that have left their group or whose volume was dropped |
 //! | [`generation`], [`stale_copies`] | notice a folder that was restored from an old copy, and repair it |
+//! | [`quarantine`] | records removed copies that cannot be freed yet |
 //! | [`blocks`] | rebuilds a lost page map block from a peer's images of its pages |
 //!
 //! The decision logic is in [`crate::core::gossip`], [`crate::core::copying`] and [`crate::core::tail`]. All of this is
@@ -19,6 +20,7 @@ mod copy;
 mod dropped_copies;
 mod generation;
 mod gossip;
+mod quarantine;
 mod repair;
 mod scrub;
 mod stale_copies;
