@@ -7,6 +7,7 @@
 //! | [`controller`] | runs the engines of endpoints, deletes expired branches, and serves the HTTP API |
 //! | [`autoscale`] | adjusts the number of read replicas to their load |
 //! | [`region`] | cross-region replication |
+//! | [`rebuild`] | reads the archive for a rebuild of the metadata group |
 //! | [`recovery`] | clones, restores and rewinds volumes |
 //! | [`managed`] | branches and endpoints: volumes with a URL, whose engines run on demand |
 //! | [`branch`] | finds a point in a volume's history, and creates a volume from it |
@@ -30,6 +31,7 @@ pub mod log_file;
 pub mod managed;
 pub mod moment;
 pub mod notices;
+pub mod rebuild;
 pub mod recovery;
 pub mod region;
 pub mod segment_states;

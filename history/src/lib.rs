@@ -19,6 +19,7 @@
 //! | [`timeline`] | keeping apart the histories of a volume whose storage went back in time |
 //! | [`catalog`] | resolving a volume name at a given time |
 //! | [`marker`] | the object by which storage nodes recognize their archive |
+//! | [`metadata`] | the backups of a cluster's metadata |
 //! | [`survey`] | listing and verifying an archive's contents |
 //!
 //! This crate uses no clock, randomness or threads: times and random numbers are arguments. The only exceptions are encryption
@@ -35,6 +36,7 @@ mod groups;
 pub mod list;
 pub mod log;
 pub mod marker;
+pub mod metadata;
 pub mod missing;
 pub mod name;
 mod newest;

@@ -2,6 +2,8 @@
 //!
 //! ```text
 //! CLUSTER/marker                             the identity of the cluster's archive
+//! CLUSTER/metadata-N-LEADER-CHANGE           a backup of the cluster's metadata
+//! CLUSTER/metadata-key/key-N.json            the key of those backups, if they are encrypted
 //! CLUSTER/VOLUME/about-N.json                the volume's description
 //! CLUSTER/VOLUME/names-N.json                the volume's past and present names
 //! CLUSTER/VOLUME/groups-N.json               which protection groups are archived, and how far
@@ -19,6 +21,8 @@
 use std::fmt;
 
 use sextant_redo::{ClusterId, Lsn, NodeId, SegmentId, VolumeId};
+
+use crate::metadata::{METADATA, PREFIX};
 
 /// Identifies a protection group in the archive by cluster, volume and group number.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
@@ -53,6 +57,9 @@ impl fmt::Display for Group {
 /// Returns a volume's folder, which holds its descriptions, its marker objects and the folders of its groups.
 #[must_use]
 pub fn volume_folder(cluster: ClusterId, volume: VolumeId) -> String {
+    if volume == METADATA {
+        return format!("{cluster}/{PREFIX}key");
+    }
     format!("{cluster}/{:016x}", volume.0)
 }
 
@@ -65,7 +72,8 @@ pub(crate) fn cluster_of(folder: &str) -> Option<ClusterId> {
 /// Returns the volume whose folder contains this object or folder, if any.
 pub(crate) fn volume_of(object: &str) -> Option<(ClusterId, VolumeId)> {
     let mut parts = object.split('/');
-    Some((cluster_of(parts.next()?)?, VolumeId(parse_hex_u64(parts.next()?)?)))
+    let (cluster, name) = (cluster_of(parts.next()?)?, parts.next()?);
+    Some((cluster, if name.starts_with(PREFIX) { METADATA } else { VolumeId(parse_hex_u64(name)?) }))
 }
 
 /// The parsed last component of an archive object's name.

@@ -20,11 +20,13 @@ use sextant_redo::{
     VolumeEpoch, VolumeId,
 };
 
+use crate::backup::LogPosition;
 use crate::managed::{ControllerInfo, ManagedReply, VolumeChange};
 use crate::packed::PackedGroups;
 use crate::region::{RegionChange, Upstream};
 use crate::room::{DiskUsage, PlacementCandidate};
 use crate::state::{AuditRecord, Event, FolderRecord, FolderReport, MetaState};
+use crate::witness::{WitnessPoll, WitnessReply};
 use crate::{
     Candidate, CandidateReply, ClusterView, LeaseGrant, MemberChange, MemberChangePlan, Origin, PgInfo,
     Switchover, VolumeEngines, VolumeInfo, WriterInfo,
@@ -416,6 +418,12 @@ pub enum Request {
     },
     /// Asks for the engines of a volume's endpoint: [`crate::MetaClient::wake_endpoint`].
     WakeEndpoint { name: String },
+    /// Delivers a storage node's verdict and asks for a backup: [`crate::MetaClient::poll_as_witness`].
+    Witness(WitnessPoll),
+    /// Carries a part of a node's inventory, which has `total` bytes: [`crate::MetaClient::send_inventory`].
+    Inventory { cluster: ClusterId, node: NodeId, offset: usize, total: usize, text: String },
+    /// Asks how far a member knows the log to be committed. Any member answers.
+    Committed { cluster: ClusterId },
     /// Reports the generation of a storage node's data folder: [`crate::MetaClient::report_folder`].
     Folder { cluster: ClusterId, node: NodeId, addr: SocketAddr, report: FolderReport },
     /// Lets a storage node's stale copies count as they are: [`crate::MetaClient::accept_rollback`].
@@ -436,6 +444,9 @@ impl Request {
     #[must_use]
     pub fn required_level(&self) -> Option<FeatureLevel> {
         match self {
+            Request::Witness(_) | Request::Inventory { .. } | Request::Committed { .. } => {
+                Some(FeatureLevel::DISASTER_RECOVERY)
+            }
             Request::AddGroups { .. } | Request::MarkCopies { .. } => Some(FeatureLevel::GROUP_BATCHES),
             Request::Folder { .. } | Request::AcceptRollback { .. } => Some(FeatureLevel::DISASTER_RECOVERY),
             Request::ManageVolume { .. } | Request::ManagedVolumes { .. } | Request::WakeEndpoint { .. } => {
@@ -586,6 +597,10 @@ pub enum Reply {
     },
     /// The reply to [`Request::ManagedVolumes`].
     Managed(ManagedReply),
+    /// The reply to [`Request::Witness`].
+    Witness(WitnessReply),
+    /// The reply to [`Request::Committed`].
+    Committed(LogPosition),
     /// The reply to [`Request::Folder`] and [`Request::AcceptRollback`].
     Folder(FolderRecord),
     /// The reply to [`Request::Clock`].

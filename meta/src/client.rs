@@ -20,6 +20,7 @@ mod node_admin;
 mod pool;
 mod promotion;
 mod regions;
+mod witness;
 
 use std::collections::BTreeMap;
 use std::net::SocketAddr;

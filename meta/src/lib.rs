@@ -18,6 +18,9 @@
 //! | [`mod@region`] | a volume's cross-region replication state |
 //! | [`mod@managed`] | the endpoints, expiry times and protection of volumes |
 //! | [`mod@clock`] | the time on which the members agree |
+//! | [`mod@backup`] | the backup of the metadata that storage nodes store |
+//! | [`mod@witness`] | noticing metadata that went backwards: a pure decision |
+//! | [`mod@rebuild`] | rebuilding a lost or outdated group |
 //! | `duplicate_node` | detecting two live processes with one node id: a pure decision |
 //! | `raft` | the only module that uses openraft: log store, snapshots, network |
 //! | `server` | the TCP server for clients and peers, and the startup checks |
@@ -33,6 +36,7 @@
 //! - **Ids are log indexes**, so they are never reused, even if a machine or a name is.
 
 pub mod api;
+pub mod backup;
 pub mod client;
 pub mod clock;
 mod config;
@@ -50,6 +54,7 @@ mod presence;
 mod process;
 pub mod promotion;
 mod raft;
+pub mod rebuild;
 mod reconfiguration;
 pub mod region;
 pub mod replacement;
@@ -57,6 +62,7 @@ pub mod room;
 mod server;
 pub mod state;
 mod types;
+pub mod witness;
 
 pub use client::MetaClient;
 pub use config::MetaConfig;

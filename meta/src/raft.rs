@@ -10,7 +10,7 @@
 //!    be re-elected (`enable_leader_restore` is off), and every reply waits for ReadIndex.
 //! 3. *Damaged or wiped storage is undefined behaviour.* Every value carries a CRC32C over its key and bytes, and damage stops the
 //!    process. An empty folder that once belonged to the group, or a different folder under a known member id, is rejected at
-//!    startup ([`crate::server`]).
+//!    startup ([`crate::server`]). A folder that was restored from an old copy catches up ([`rollback`]).
 //! 4. *Ids must not be reused.* Ids are log indexes ([`crate::state`]). A member id is bound to its folder's uuid before the
 //!    member may vote, and stays on record after the member has left.
 //! 5. *Membership changes must not overlap or stay half-done.* Only the leader's background task changes the members, one step at
@@ -31,6 +31,7 @@
 
 mod directory;
 mod disk;
+mod generation;
 mod group;
 mod levels;
 mod link;
@@ -38,11 +39,13 @@ mod log_store;
 mod machine;
 mod members;
 mod network;
+mod rollback;
 mod store;
 #[cfg(test)]
 pub(crate) mod tests;
 mod wire;
 
+pub(crate) use generation::superseded;
 pub(crate) use group::{COMMAND_MAX, Group, Leadership, starting_reply};
 pub(crate) use members::RaftMember;
 pub(crate) use store::Store;

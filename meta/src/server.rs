@@ -32,6 +32,7 @@ mod startup;
 #[cfg(test)]
 mod tests;
 mod view;
+mod witnesses;
 
 use std::collections::BTreeSet;
 use std::net::SocketAddr;
@@ -53,7 +54,7 @@ use crate::replacement::NodeLiveness;
 use crate::{MetaClient, MetaConfig, MetaError, Result, console, process};
 
 /// The name of the Raft storage file in the data folder.
-const FILE: &str = "meta.redb";
+pub(crate) const FILE: &str = "meta.redb";
 
 /// Runs one metadata member until `shutdown` resolves, or until it fails with [`MetaError::Fatal`] or [`MetaError::Refused`].
 /// After such an error, the process must exit with a non-zero code.
@@ -135,6 +136,8 @@ struct Member {
     controller: Mutex<Option<(crate::managed::ControllerInfo, MonotonicTime)>>,
     /// The processes that this member has heard from.
     presence: Mutex<Presence>,
+    /// The backup that was last sent to a storage node.
+    backup: Mutex<Option<crate::backup::MetadataBackup>>,
     /// A random ID that distinguishes this process from another one running under the same member id.
     process: u64,
     /// Whether this process is currently probing its own advertised addresses to see which process answers there.
@@ -161,6 +164,7 @@ impl Member {
             managed_changed: Notify::new(),
             controller: Mutex::default(),
             presence: Mutex::default(),
+            backup: Mutex::default(),
             process: process::random_process_id(),
             looks_for_itself: AtomicBool::new(false),
             reached: Mutex::default(),
@@ -231,8 +235,10 @@ fn health_of(member: &Weak<Member>) -> Health {
     let cut_off = member.isolation_reason(now.leads);
     // A member is healthy only if it can serve or redirect requests. A leader without a quorum and a
     // partitioned follower cannot.
+    let objection = group.objection();
     let ok = cluster.is_some()
+        && objection.is_none()
         && if now.leads { now.confirmed } else { now.leader.is_some() && cut_off.is_none() };
-    detail["problem"] = cut_off.into();
+    detail["problem"] = objection.or(cut_off).into();
     Health { ok, detail }
 }

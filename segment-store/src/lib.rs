@@ -14,6 +14,7 @@
 //! | [`server`] | connections, replies, reads |
 //! | [`health`] | gossip, segment copies, scrubbing and repair from peers |
 //! | [`history`] | archiving of log and page images for point-in-time recovery |
+//! | [`witness`] | the node's backup of the metadata, by which it notices old metadata |
 //! | `folder_key` | the data folder's encryption keys |
 //! | `status_report` | the node's status on /health and /metrics |
 //! | [`admin`] | a client for tools that inspect a node |
@@ -62,6 +63,7 @@ mod sole_process;
 mod status_report;
 #[cfg(test)]
 mod testing;
+pub mod witness;
 mod worker;
 mod writer_reports;
 

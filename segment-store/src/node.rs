@@ -35,6 +35,7 @@ use crate::pages::write_throttle::WritePressure;
 use crate::pollable_task::PollableTask;
 use crate::recovery::DataFolder;
 use crate::server::{ReadServer, Replies, ReplySink};
+use crate::witness::SharedBackup;
 use crate::writer_reports::WriterProgress;
 
 /// The segments of a node, as its tasks share them.
@@ -80,6 +81,7 @@ pub struct Node {
     pub(crate) log_writer: Rc<LogWriter>,
     pub(crate) materializer: Rc<Materializer>,
     pub(crate) writers: WriterProgress,
+    pub(crate) metadata: SharedBackup,
     /// The log writer's task, once it runs.
     log_task: RefCell<Weak<PollableTask>>,
 }
@@ -160,6 +162,7 @@ impl Node {
             log_writer,
             materializer,
             writers: WriterProgress::default(),
+            metadata: SharedBackup::default(),
             log_task: RefCell::default(),
         })
     }

@@ -24,7 +24,7 @@ use crate::pages::page_cache::PageCache;
 use crate::peers::TcpPeers;
 use crate::{
     NodeError, SegmentConfig, disk, folder_key, health, history, server, sole_process, status_report,
-    writer_reports,
+    witness, writer_reports,
 };
 
 /// How long shutdown waits for file operations in progress.
@@ -106,6 +106,7 @@ async fn serve(config: &SegmentConfig) -> Result<std::convert::Infallible, NodeE
             serving.await;
         }
     });
+    spawn_local(witness::run(node.clone(), registration.clone()));
     spawn_local(writer_reports::run(node.clone(), registration.meta.clone()));
     spawn_local(status_report::keep_fresh(node.clone(), health, config.listen));
     tracing::info!(node = %id, %cluster, listen = %config.listen, "storage node is accepting connections");

@@ -218,9 +218,12 @@ impl Node {
 
     /// Creates a volume in the metadata service, with a segment on each registered node.
     pub(super) fn create_volume(&self, name: &str) -> Result<VolumeId, BenchError> {
-        let volume = self
-            .ask_meta(async |meta| meta.create_volume(name, Geometry::DEFAULT, SegmentLayout::Full).await)?;
-        Ok(volume.id)
+        self.ask_meta(async |meta| {
+            let volume = meta.create_volume(name, Geometry::DEFAULT, SegmentLayout::Full).await?.id;
+            // The writer uses epoch 1, and a node objects to metadata that has not granted its epochs.
+            let grant = meta.acquire_writer(volume, "bench", "-", "-").await?;
+            meta.release_lease(volume, "bench", grant.epoch).await.map(|()| volume)
+        })
     }
 
     /// Drops a volume in the metadata service. The node learns of this at its next poll.

@@ -74,7 +74,9 @@ fn fill(node: &Node, writer: &mut Writer) -> Result<(), BenchError> {
     writer.run(Load::Images(16), 4, PAGES / 16, SETTLE)?;
     // Send further batches, because the node learns that a batch is durable only from the VDL in a later one.
     writer.run(Load::Images(1), 1, 2, SETTLE)?;
-    let mut pusher = Writer::new(node.client()?, writer.segment().volume.0 + 1, PUSHER_PAGES, true)?;
+    // The placeholder nodes count as alive only shortly after they register.
+    node.register_absent(&[0, 1, 1, 2, 2])?;
+    let mut pusher = Writer::new(node.client()?, node.create_volume("pusher")?.0, PUSHER_PAGES, true)?;
     let log = 2 * SETTINGS.log_budget_bytes / BATCH as u64;
     pusher.run(Load::Updates(BATCH), 4, log, SETTLE)?;
     let started = Instant::now();

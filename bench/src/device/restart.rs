@@ -47,7 +47,9 @@ pub(super) fn run(args: &BenchArgs, sextant: &Path) -> Result<ResultTable, Bench
             "{gib} GiB of pages, then updates until the log is full; the node is killed, restarted and polled until it answers"
         ),
     ];
-    let mut writer = Writer::new(node.client()?, 1, pages, true)?;
+    // A restarted node objects to metadata that lacks its volume.
+    node.register_absent(&[0, 1, 1, 2, 2])?;
+    let mut writer = Writer::new(node.client()?, node.create_volume("bench")?.0, pages, true)?;
     eprintln!("writing {pages} pages ...");
     writer.run(Load::Images(64), 4, pages / 64, Duration::from_secs(1800))?;
     let budget = SETTINGS.log_budget_bytes / (64 << 10);

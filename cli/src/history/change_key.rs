@@ -1,12 +1,14 @@
 //! `sextant history change-key`: rotates the archive key. Only the volumes' data keys are rewrapped; archived data is not
 //! rewritten.
 
+use std::collections::BTreeSet;
 use std::fmt::{self, Display, Formatter};
 
 use clap::Args;
 use serde::Serialize;
 use sextant_control::archive_key::read;
 use sextant_history::archive::{self, ArchiveError, StoredArchive};
+use sextant_history::metadata::METADATA;
 use sextant_history::survey::list_volumes;
 
 use super::HistoryError;
@@ -47,9 +49,11 @@ pub(super) async fn run(change: &ChangeKey) -> Result<(), HistoryError> {
     let (old, new) = (read(&old).await?, read(&new).await?);
     let archive = StoredArchive::from_environment(&change.archive)?;
     let (mut changed, mut left) = (0, 0);
-    for volume in list_volumes(&archive).await? {
+    let volumes = list_volumes(&archive).await?;
+    let backups: BTreeSet<_> = volumes.iter().map(|(cluster, _)| (*cluster, METADATA)).collect();
+    for volume in volumes.into_iter().chain(backups) {
         match archive::rotate_key(&archive, volume, &old, &new[0]).await {
-            Ok(is_encrypted) => changed += usize::from(is_encrypted),
+            Ok(is_encrypted) => changed += usize::from(is_encrypted && volume.1 != METADATA),
             Err(ArchiveError::WrongKey { .. }) => left += 1,
             Err(error) => return Err(error.into()),
         }

@@ -1,4 +1,4 @@
-//! `sextant meta list`, `add`, `remove` and `replace`: manage the members of the metadata group.
+//! `sextant meta list`, `add`, `remove`, `replace` and `rebuild`: manage the members of the metadata group.
 //!
 //! Invariants: the plan is printed before anything changes. The metadata leader carries out the change, so interrupting this
 //! command does not cancel it; `sextant meta remove` cancels a join in progress.
@@ -17,6 +17,7 @@ use crate::status::StatusError;
 use crate::target::{Ask, Change, Output, TargetError};
 
 mod list;
+mod rebuild;
 
 /// Polling interval while waiting for a membership change.
 const POLL_INTERVAL: Duration = Duration::from_millis(300);
@@ -53,6 +54,9 @@ pub(crate) enum Verb {
         #[command(flatten)]
         how: How,
     },
+    /// Rebuild a group that has lost its majority or was restored from an old copy. Stop all members, and run
+    /// this in the place of one of them, with its configuration. Its data folder may be empty
+    Rebuild(Box<rebuild::RebuildFlags>),
 }
 
 /// Options shared by membership changes.
@@ -80,6 +84,8 @@ pub(crate) enum MembersError {
     Meta(#[from] MetaError),
     #[error(transparent)]
     Lookup(#[from] LookupError),
+    #[error(transparent)]
+    Rebuild(#[from] Box<rebuild::RebuildError>),
     #[error(
         "nothing was changed: the group tolerates {before} more member failures now, but would tolerate only {after} afterwards. Pass --yes, or add a member first"
     )]
@@ -138,6 +144,7 @@ pub(crate) async fn run(verb: Verb) -> Result<(), MembersError> {
     };
     match verb {
         Verb::List(ask) => list::run(ask).await,
+        Verb::Rebuild(flags) => Ok(rebuild::run(*flags).await.map_err(Box::new)?),
         Verb::Add { new, how } => change(add(new, None)?, how).await,
         Verb::Replace { old, new, how } => change(add(new, Some(old))?, how).await,
         Verb::Remove { id, how } => change(MemberChange::Remove { id }, how).await,

@@ -84,6 +84,12 @@ impl TryFrom<String> for Peer {
 }
 
 impl Options {
+    /// Enables TLS if it is configured, and returns the member's configuration.
+    pub(crate) fn prepare(self) -> Result<MetaConfig, RoleError> {
+        self.tls.start(self.config.path())?;
+        self.resolve()
+    }
+
     pub(super) fn resolve(self) -> Result<MetaConfig, RoleError> {
         let file: Options = from_file(self.config.path())?;
         let peers = list(self.peer, file.peer);
@@ -118,9 +124,8 @@ fn members(peers: &[Peer], own: u64) -> Result<BTreeMap<u64, SocketAddr>, RoleEr
 
 /// Serves until SIGINT or SIGTERM.
 pub(crate) async fn run(options: Options) -> Result<(), RoleError> {
-    options.tls.start(options.config.path())?;
     let file = options.config.clone();
-    let config = options.resolve()?;
+    let config = options.prepare()?;
     config.check().map_err(|error| match error {
         MetaError::Refused { reason } => RoleError::Wrong(reason),
         other => other.into(),

@@ -63,7 +63,8 @@ fn archived_volumes(cluster: &Cluster) -> usize {
     let folders = |path: &Path| {
         std::fs::read_dir(path).expect("a folder").flatten().filter(|entry| entry.path().is_dir())
     };
-    folders(&cluster.data().join("archive")).map(|of_cluster| folders(&of_cluster.path()).count()).sum()
+    let all = folders(&cluster.data().join("archive")).flat_map(|of_cluster| folders(&of_cluster.path()));
+    all.filter(|folder| folder.file_name() != "metadata-key").count()
 }
 
 async fn with_table(options: &[&str]) -> (Cluster, Client) {

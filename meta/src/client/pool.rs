@@ -201,7 +201,7 @@ impl Pool {
                 if !matches!(
                     answer,
                     Err(MetaError::NotLeader { .. } | MetaError::Unavailable { .. })
-                        | Ok(Reply::Hello(_) | Reply::State(_) | Reply::Clock(_))
+                        | Ok(Reply::Hello(_) | Reply::State(_) | Reply::Committed(_) | Reply::Clock(_))
                 ) {
                     self.state().leader = Some(addr);
                 }

@@ -18,6 +18,7 @@ use sextant_redo::FeatureLevel;
 use super::directory::Directory;
 use super::levels::PeerLevels;
 use super::network::Network;
+use super::rollback::RollbackGuard;
 use super::wire::{APPEND, Envelope, PRE_VOTE, Refusal, SNAPSHOT, SnapshotEnd, TRANSFER, VOTE};
 use super::{Raft, Store, Types};
 use crate::lease::MonotonicTime;
@@ -73,7 +74,8 @@ pub(crate) struct Leadership {
 pub(crate) struct Group {
     pub(super) id: u64,
     pub(super) directory: Directory,
-    store: Store,
+    pub(super) store: Store,
+    pub(super) guard: Arc<RollbackGuard>,
     levels: PeerLevels,
     scheduling: Arc<Mutex<SchedulingDelay>>,
     pub(super) raft: Raft,
@@ -90,7 +92,7 @@ impl Group {
         let raft = Raft::new(id, Arc::new(config), network, store.log.clone(), store.machine.clone())
             .await
             .map_err(MetaError::fatal)?;
-        Ok(Group { id, directory, store, levels, scheduling: Arc::default(), raft })
+        Ok(Group { id, directory, store, guard: Arc::default(), levels, scheduling: Arc::default(), raft })
     }
 
     /// Locks and returns the measurements of how late this process's timers fire, which indicates overload.
@@ -110,7 +112,7 @@ impl Group {
                 scheduling.record_probe(now.saturating_sub(due), now);
                 scheduling.may_start_election()
             };
-            self.raft.runtime_config().elect(may_stand);
+            self.raft.runtime_config().elect(may_stand && self.is_electable(self.metrics().last_log_index));
             probes = probes.wrapping_add(1);
             if probes.is_multiple_of(HEARTBEAT_PROBES) && self.leadership().leads {
                 // Ignore the error: `stopped` reports it if Raft has shut down.
@@ -136,6 +138,7 @@ impl Group {
             let now = self.leadership();
             return Err(if now.leads { behind } else { self.led_by(now.leader, None) });
         }
+        self.await_witnesses(&command).await?;
         let began = Instant::now();
         let (outcome, label) = match tokio::time::timeout(WAIT, self.raft.client_write(command)).await {
             Ok(Ok(written)) => {
@@ -255,6 +258,7 @@ impl Group {
                 return MetaError::fatal(format!("Raft stopped: {fatal}"));
             }
             tokio::select! {
+                () = self.guard.superseded.notified() => return super::superseded(),
                 changed = failed.changed() => if changed.is_err() { return MetaError::fatal("the disk I/O thread has exited") },
                 changed = watch.changed() => if changed.is_err() { return MetaError::fatal("Raft stopped") },
             }
@@ -284,8 +288,8 @@ impl Group {
         }
         match kind {
             APPEND => self.serve(payload, |rpc| self.append(rpc)).await,
-            VOTE => self.serve(payload, |rpc| self.raft.vote(rpc)).await,
-            PRE_VOTE => self.serve(payload, |rpc| self.raft.pre_vote(rpc)).await,
+            VOTE => self.serve(payload, |rpc| self.vote(rpc, false)).await,
+            PRE_VOTE => self.serve(payload, |rpc| self.vote(rpc, true)).await,
             TRANSFER => self.serve(payload, |rpc| self.raft.handle_transfer_leader(rpc)).await,
             SNAPSHOT => self.serve(payload, |end| self.install(end, bulk)).await,
             other => reply::<()>(Err(Refusal::Malformed(format!("kind {other}")))),
@@ -315,7 +319,7 @@ impl Group {
         }
         match (self.store.read(|state| state.cluster), envelope.cluster) {
             (Some(ours), Some(theirs)) if ours != theirs => Err(Refusal::WrongCluster { ours, theirs }),
-            _ => Ok(()),
+            _ => self.check_generation(envelope.generation),
         }
     }
 
@@ -369,7 +373,7 @@ impl Group {
     }
 
     /// Returns the error that redirects a request to the leader.
-    fn led_by(&self, leader: Option<u64>, noted: Option<&str>) -> MetaError {
+    pub(super) fn led_by(&self, leader: Option<u64>, noted: Option<&str>) -> MetaError {
         let addresses = leader.map(|id| self.directory.addresses(id, noted));
         MetaError::NotLeader { leader: addresses.and_then(|addresses| addresses.first().copied()) }
     }
@@ -431,6 +435,8 @@ fn config() -> Config {
         // A restarted leader must be re-elected, because its recovered state may be older than what it told
         // clients before the restart.
         enable_leader_restore: Some(false),
+        // A member that was restored from an old copy gets the entries again that it has lost.
+        allow_log_reversion: Some(true),
         ..Config::default()
     }
 }

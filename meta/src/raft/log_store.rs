@@ -55,6 +55,19 @@ impl LogStore {
         self.read().purged.map_or(0, |id| id.index)
     }
 
+    pub(super) fn committed(&self) -> Option<LogId> {
+        self.read().committed
+    }
+
+    /// Returns the term of the last vote, or 0 if there was none.
+    pub(super) fn term(&self) -> u64 {
+        self.read().vote.map_or(0, |vote| vote.leader_id.term)
+    }
+
+    pub(super) fn entries(&self) -> Vec<Entry> {
+        self.read().entries.values().cloned().collect()
+    }
+
     fn read(&self) -> RwLockReadGuard<'_, Cache> {
         self.cache.read().unwrap_or_else(PoisonError::into_inner)
     }

@@ -17,8 +17,10 @@ use serde::{Deserialize, Serialize};
 use tokio::sync::watch;
 
 use super::disk::{Disk, Write, encode_with_checksum, fact};
-use super::{LogId, Membership, SnapshotMeta, Types};
+use super::generation::position_of;
+use super::{Entry, LogId, Membership, SnapshotMeta, Types};
 use crate::api::StateSnapshot;
+use crate::backup::MetadataBackup;
 use crate::state::{Applied, CommandResult, MetaState};
 
 /// A snapshot as sent between members: the state in JSON.
@@ -38,6 +40,8 @@ struct Current {
     state: MetaState,
     applied: Option<LogId>,
     membership: Membership,
+    /// The log index after which only bookkeeping was applied.
+    changed: u64,
 }
 
 /// Raft's state machine. Clones share state.
@@ -56,9 +60,7 @@ impl Machine {
     pub(super) fn open(disk: Disk) -> io::Result<Machine> {
         let current = match disk.fact::<Stored>(fact::SNAPSHOT)? {
             None => Current::default(),
-            Some(Stored { meta, state }) => {
-                Current { state, applied: meta.last_log_id, membership: meta.last_membership }
-            }
+            Some(stored) => Current::from(stored),
         };
         let progress = watch::Sender::new(current.applied.map_or(0, |id| id.index));
         let stored = Arc::new(Mutex::new(current.applied));
@@ -68,6 +70,29 @@ impl Machine {
     /// Runs `read` on the state. `read` must be quick, because it blocks `apply`.
     pub(super) fn read<T>(&self, read: impl FnOnce(&MetaState) -> T) -> T {
         read(&self.current().state)
+    }
+
+    pub(super) fn applied(&self) -> Option<LogId> {
+        self.current().applied
+    }
+
+    pub(super) fn last_change(&self) -> u64 {
+        self.current().changed
+    }
+
+    pub(super) fn backup(&self) -> MetadataBackup {
+        let current = self.current();
+        MetadataBackup::of(&current.state, position_of(current.applied), current.changed)
+    }
+
+    /// Applies the entries that follow the state. Raft must not be running.
+    pub(super) fn replay(&self, entries: &[Entry]) {
+        let mut current = self.change();
+        for entry in entries {
+            if Some(entry.log_id) > current.applied {
+                current.apply(entry.log_id, &entry.payload);
+            }
+        }
     }
 
     /// Returns a copy of the current state.
@@ -117,6 +142,13 @@ impl Machine {
     }
 }
 
+impl From<Stored> for Current {
+    fn from(Stored { meta, state }: Stored) -> Current {
+        let changed = position_of(meta.last_log_id).index;
+        Current { state, applied: meta.last_log_id, membership: meta.last_membership, changed }
+    }
+}
+
 impl Current {
     fn meta(&self) -> SnapshotMeta {
         SnapshotMeta { last_log_id: self.applied, last_membership: self.membership.clone() }
@@ -129,7 +161,14 @@ impl Current {
     ) -> CommandResult {
         self.applied = Some(id);
         match payload {
-            EntryPayload::Normal(command) => self.state.apply_without_volume_info(id.index, command),
+            EntryPayload::Normal(command) => {
+                let is_bookkeeping = self.state.is_bookkeeping(command);
+                let result = self.state.apply_without_volume_info(id.index, command);
+                if result.0.is_ok() && !is_bookkeeping {
+                    self.changed = id.index;
+                }
+                result
+            }
             EntryPayload::Membership(membership) => {
                 self.membership = Membership::new(Some(id), membership.clone());
                 CommandResult(Ok(Applied::Done))
@@ -170,9 +209,8 @@ impl RaftStateMachine<Types> for Machine {
         let state = serde_json::from_slice(&snapshot)?;
         let stored = Stored { meta: meta.clone(), state };
         self.store(&stored).await?;
-        let Stored { meta, state } = stored;
         let index = meta.last_log_id.map_or(0, |id| id.index);
-        *self.change() = Current { state, applied: meta.last_log_id, membership: meta.last_membership };
+        *self.change() = Current::from(stored);
         self.progress.send_replace(index);
         Ok(())
     }

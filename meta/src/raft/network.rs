@@ -138,7 +138,8 @@ impl Peer {
         limit: Duration,
     ) -> Result<A, Failure> {
         let cluster = self.machine.read(|state| state.cluster);
-        let envelope = Envelope { from: self.from, to: self.to, cluster, body };
+        let generation = super::generation::position_of(self.machine.applied()).generation();
+        let envelope = Envelope { from: self.from, to: self.to, cluster, generation, body };
         let payload = serde_json::to_vec(&envelope).map_err(|error| Failure::Broken(error.to_string()))?;
         if payload.len() > frame::MAX_PAYLOAD {
             return Err(Failure::Broken(format!(

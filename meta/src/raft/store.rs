@@ -11,6 +11,7 @@ use super::disk::{Disk, FORMAT, FORMAT_WITH_LEVEL, Write, encode_with_checksum, 
 use super::log_store::LogStore;
 use super::machine::Machine;
 use crate::api::StateSnapshot;
+use crate::backup::MetadataBackup;
 use crate::state::MetaState;
 use crate::{MetaError, Result};
 
@@ -78,6 +79,15 @@ impl Store {
     /// Returns a copy of this member's state, for another member that has lost its own.
     pub(crate) fn copy_state(&self) -> Result<StateSnapshot> {
         self.machine.copy().map_err(MetaError::unavailable)
+    }
+
+    pub(crate) fn backup(&self) -> MetadataBackup {
+        self.machine.backup()
+    }
+
+    /// Returns the log index after which only bookkeeping was applied.
+    pub(crate) fn last_change(&self) -> u64 {
+        self.machine.last_change()
     }
 
     /// Whether `copy` belongs to the same cluster as this member's state.

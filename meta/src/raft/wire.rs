@@ -46,7 +46,14 @@ pub(super) struct Envelope<T> {
     pub(super) to: u64,
     /// The sender's cluster, if the sender knows it yet.
     pub(super) cluster: Option<ClusterId>,
+    /// The generation of the sender's group. Builds that omit it belong to generation 0.
+    #[serde(default, skip_serializing_if = "is_first")]
+    pub(super) generation: u64,
     pub(super) body: T,
+}
+
+fn is_first(generation: &u64) -> bool {
+    *generation == 0
 }
 
 /// The final message of a snapshot transfer: the sender's vote, the snapshot's metadata, and its size.
@@ -64,6 +71,8 @@ pub(super) enum Refusal {
     WrongCluster { ours: ClusterId, theirs: ClusterId },
     #[error("the receiver is member {ours}, but the message is for {meant}")]
     WrongMember { ours: u64, meant: u64 },
+    #[error("the group was rebuilt: the receiver has generation {ours}, but the sender has {theirs}")]
+    WrongGeneration { ours: u64, theirs: u64 },
     #[error("the message is malformed: {0}")]
     Malformed(String),
     #[error("the receiver is starting")]

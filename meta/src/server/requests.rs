@@ -58,9 +58,13 @@ impl Member {
             return Ok(Reply::Clock(self.read_clock()));
         }
         let group = self.group()?;
+        self.check_trusted(group, &request).await?;
         match request {
             Request::Hello { .. } | Request::Clock => Ok(Reply::Done),
             Request::State => self.store.copy_state().map(Reply::State),
+            Request::Committed { cluster } => self.report_committed(cluster),
+            Request::Witness(poll) => self.witness(group, poll).await,
+            Request::Inventory { .. } => Err(MetaError::refused("the metadata group is not being rebuilt")),
             Request::Cluster => self.cluster_view(group).await,
             Request::RegisterNode { uuid, az, addr, http, cluster, process } => {
                 let node = NodeRecord { uuid, az, addr, http };

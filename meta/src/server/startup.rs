@@ -5,10 +5,12 @@ use std::time::Duration;
 
 use sextant_node::identity::DataDir;
 use sextant_redo::NodeId;
+use tokio::task::JoinSet;
+use tokio::time::timeout;
 
 use super::{Member, duties};
 use crate::api::MemberStatus;
-use crate::raft::{Group, Store};
+use crate::raft::{Group, Store, superseded};
 use crate::{MetaError, Result};
 
 /// The delay between rounds of contacting the peers.
@@ -39,7 +41,9 @@ pub(super) async fn run_member(member: &Member, dir: &mut DataDir) -> Result<()>
         close_gap(member, purged).await?;
     }
     let forms = if member.store.has_history() { false } else { first_start(member, dir).await? };
+    let committed = committed_elsewhere(member, dir).await?;
     let group = Group::start(member.config.id, member.config.peers.clone(), member.store.clone()).await?;
+    group.require_log_up_to(committed);
     member.record_peer_contact();
     if forms {
         tracing::info!(members = ?member.config.peers, "forming the metadata group");
@@ -52,6 +56,27 @@ pub(super) async fn run_member(member: &Member, dir: &mut DataDir) -> Result<()>
         () = duties::follow_leadership(member, group) => Ok(()),
         () = group.run_timers(|| member.now()) => Ok(()),
         joined = join_cluster(member, dir) => joined,
+    }
+}
+
+/// Returns the highest log index that a running peer knows to be committed. Fails if a rebuilt group has
+/// replaced this member's.
+async fn committed_elsewhere(member: &Member, dir: &DataDir) -> Result<u64> {
+    let Some(cluster) = dir.identity().cluster else { return Ok(0) };
+    let mut asking = JoinSet::new();
+    for addr in member.config.peers.values().copied().filter(|addr| *addr != member.own_address()) {
+        let client = member.client.clone();
+        asking.spawn(async move { timeout(ASK_AGAIN * 5, client.committed(addr, cluster)).await.ok()?.ok() });
+    }
+    let (ours, answers) = (member.store.committed(), asking.join_all().await);
+    let newest = answers.into_iter().flatten().map(|theirs| (theirs.generation(), theirs.index)).max();
+    match newest {
+        Some((generation, _)) if generation > ours.generation() => Err(superseded()),
+        Some((generation, index)) if generation == ours.generation() && index > ours.index => {
+            tracing::info!(ours = ours.index, theirs = index, "this member's log is behind; catching up");
+            Ok(index)
+        }
+        _ => Ok(0),
     }
 }
 

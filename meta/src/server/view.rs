@@ -17,6 +17,7 @@ impl Member {
         let now = self.group.get().map(Group::leadership);
         // Call these methods before locking the state, because both take the same lock.
         let (peers, problem) = (self.peers(), now.as_ref().and_then(|now| self.isolation_reason(now.leads)));
+        let problem = problem.or_else(|| self.group.get()?.objection());
         self.store.read(|state| MemberStatus {
             id: self.config.id,
             cluster: state.cluster,

@@ -11,6 +11,7 @@
 //! | `volume_chain` | advances the LSN up to which a whole volume is archived |
 //! | `audit` | finds and repairs missing or damaged objects |
 //! | `lost_pins` | restores the retention marks of clones |
+//! | `metadata_backup` | copies the backup of the metadata to the archive |
 //! | `identity` | the marker of the archive that this node writes to |
 //! | `report` | the archive status for operators |
 //! | `hold` | retains log for the archive |
@@ -33,6 +34,7 @@ mod gather;
 mod hold;
 mod identity;
 mod lost_pins;
+mod metadata_backup;
 mod report;
 mod retention_policy;
 #[cfg(test)]
@@ -301,6 +303,7 @@ impl Archiver {
         if let Err(error) = checked {
             return self.warn(&error);
         }
+        self.back_up_metadata().await;
         self.follow_idle_volumes().await;
         self.audit_unarchived_clone().await;
         let is_kept = |(id, schedule): &(&SegmentId, &ArchiveSchedule)| {

@@ -1,0 +1,100 @@
+//! The leader's side of [`crate::witness`]: it sends backups to the storage nodes, and obeys their verdicts.
+
+use std::sync::PoisonError;
+use std::time::Duration;
+
+use sextant_node::conditions::{self, Kind};
+use sextant_redo::{ClusterId, FeatureLevel};
+
+use super::Member;
+use crate::api::{Reply, Request};
+use crate::backup::MetadataBackup;
+use crate::raft::Group;
+use crate::state::MetaState;
+use crate::witness::{LeaderId, WitnessPoll, WitnessReply};
+use crate::{MetaError, Result};
+
+/// The maximum time that a long poll is held open, so that the node notices an unresponsive leader.
+const HANG: Duration = Duration::from_millis(500);
+/// The number of log entries after which a backup is renewed in any case. A rebuild skips far more IDs.
+const ENTRIES_PER_BACKUP: u64 = 10_000;
+
+impl Member {
+    /// Records a node's verdict, and replies with a backup as soon as the node needs one.
+    pub(super) async fn witness(&self, group: &Group, poll: WitnessPoll) -> Result<Reply> {
+        let now = group.leadership();
+        self.require_leader(&now)?;
+        let ours = self.store.read(MetaState::cluster)?;
+        if ours != poll.cluster {
+            return Err(MetaError::WrongCluster { ours, theirs: poll.cluster });
+        }
+        let leader = LeaderId { process: self.process, term: now.term };
+        if let Some(verdict) = poll.verdict.filter(|verdict| verdict.leader == leader) {
+            let was_trusted = group.objection().is_none();
+            if self.store.read(|state| !state.leaving.removed.contains_key(&poll.node)) {
+                group.record_verdict(now.term, poll.node, verdict.objection);
+            }
+            if let Some(objection) = group.objection() {
+                if was_trusted {
+                    tracing::error!("{objection}");
+                }
+                conditions::raise_for(Kind::OldMetadata, "", objection.clone(), Duration::from_secs(30));
+                return Err(MetaError::unavailable(objection));
+            }
+            if !now.confirmed {
+                // A leader that is cut off must not keep the node from finding the next one.
+                group.read_barrier().await?;
+            }
+            let (mut progress, deadline) = (self.store.progress(), tokio::time::Instant::now() + HANG);
+            while !(poll.wants_changes && self.is_outdated(verdict.index)) {
+                if !matches!(tokio::time::timeout_at(deadline, progress.changed()).await, Ok(Ok(()))) {
+                    return Ok(Reply::Witness(WitnessReply::Unchanged));
+                }
+            }
+        }
+        let term = group.read_barrier().await?;
+        Ok(Reply::Witness(WitnessReply::Backup(LeaderId { term, ..leader }, Box::new(self.current_backup()))))
+    }
+
+    /// Tells a starting peer of this cluster how far the log is committed.
+    pub(super) fn report_committed(&self, theirs: ClusterId) -> Result<Reply> {
+        match self.store.read(MetaState::cluster)? {
+            ours if ours != theirs => Err(MetaError::WrongCluster { ours, theirs }),
+            _ => Ok(Reply::Committed(self.store.committed())),
+        }
+    }
+
+    fn is_outdated(&self, index: u64) -> bool {
+        let applied = *self.store.progress().borrow();
+        index < self.store.last_change() || applied.saturating_sub(index) >= ENTRIES_PER_BACKUP
+    }
+
+    fn current_backup(&self) -> MetadataBackup {
+        let mut cached = self.backup.lock().unwrap_or_else(PoisonError::into_inner);
+        cached.take_if(|backup| self.is_outdated(backup.position.index));
+        cached.get_or_insert_with(|| self.store.backup()).clone()
+    }
+
+    /// Refuses a request if this leader's state is known to be old. The error makes clients try other
+    /// members, and lets open volumes go on as if the group were down.
+    pub(super) async fn check_trusted(&self, group: &Group, request: &Request) -> Result<()> {
+        if matches!(request, Request::Witness(_) | Request::State | Request::JoinMember { .. }) {
+            return Ok(());
+        }
+        if let Some(objection) = group.objection() {
+            return Err(MetaError::unavailable(objection));
+        }
+        let Request::Renew { volume, epoch, .. } = request else { return Ok(()) };
+        let is_ahead = |state: &MetaState| {
+            state.level >= FeatureLevel::DISASTER_RECOVERY
+                && state.volumes.get(volume).is_some_and(|known| known.epoch < *epoch)
+        };
+        if self.store.read(is_ahead) {
+            group.read_barrier().await?;
+            if self.store.read(is_ahead) {
+                return Err(MetaError::unavailable("the metadata is older than this writer's epoch"));
+            }
+        }
+        Ok(())
+    }
+}
