@@ -49,6 +49,9 @@ const SESSION_CLOSE_TIMEOUT: Duration = Duration::from_secs(2);
 pub trait DescribeVolume: Send + Sync {
     /// Returns the volume's details as JSON.
     fn describe(&self) -> Value;
+
+    /// Called before the writer accepts its first client.
+    fn begin_serving(&self) {}
 }
 
 impl<F: Fn() -> Value + Send + Sync> DescribeVolume for F {
@@ -383,6 +386,7 @@ pub(crate) async fn serve_with_pool(
     if let Some(feed) = store.feed() {
         server.enable_time_travel(TimeTravel::new(config, feed.identity()));
     }
+    volume.begin_serving();
     let (server_of, store_of) = (Arc::clone(&server), Arc::clone(&store));
     let open = Open { server: server_of, tier: config.tier, store: store_of, volume, source: source.clone() };
     *probe.state.lock() = State { phase: "writer", open: Some(open), is_writer: true };

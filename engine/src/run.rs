@@ -269,6 +269,10 @@ async fn keep_cache(
 struct VolumeFacts(Arc<Volume>);
 
 impl DescribeVolume for VolumeFacts {
+    fn begin_serving(&self) {
+        self.0.enforce_region_bound();
+    }
+
     fn describe(&self) -> serde_json::Value {
         serde_json::to_value(self.0.status()).unwrap_or_default()
     }

@@ -342,6 +342,9 @@ impl Opener {
                     driver.notify_renewer(true);
                 }
                 Attempt::Done { vdl } => {
+                    if let Some(shared) = driver.shared.get() {
+                        *shared.granted_rpo_ms.lock() = grant.volume.region.rpo_ms;
+                    }
                     let (granted_after, recovered_after) = (granted - began, host.now() - granted);
                     let opened = OpenReport { epoch, vdl, granted_after, recovered_after, follows };
                     return Ok((driver, opened));

@@ -35,6 +35,15 @@ impl Volume {
         self.epoch
     }
 
+    /// Enforces the bound on loss between regions now, and not only from the next poll of the metadata. The
+    /// opening does not, because no follower can connect while the engine starts.
+    pub fn enforce_region_bound(&self) {
+        let bound = self.shared.feed.lag_bound();
+        if let Some(ms) = self.shared.granted_rpo_ms.lock().take().filter(|_| !bound.is_set()) {
+            bound.set(Some(ms));
+        }
+    }
+
     /// Returns the mapping of pages to protection groups.
     #[must_use]
     pub fn geometry(&self) -> Geometry {

@@ -2,7 +2,8 @@
 
 use std::time::Duration;
 
-use sextant_meta::{MetaClient, MetaError};
+use sextant_meta::region::RegionChange;
+use sextant_meta::{MetaClient, MetaError, VolumeInfo};
 use sextant_volume::past::now_micros;
 
 use super::{ArchiveLocation, BranchError};
@@ -22,6 +23,13 @@ pub(crate) async fn replace(
 ) -> Result<(), BranchError> {
     exchange(client, name, other).await?;
     let exchanged = now_micros();
+    if let Ok(Some(ms)) = client.volume(name).await.map(|volume| volume.region.rpo_ms) {
+        notices.send(&format!(
+            "\"{name}\" keeps its bound of {ms} ms on loss between regions, so its commits wait until another \
+             region follows the new volume. Run `sextant region follow` there, or lift the bound with \
+             `sextant region bound {name} none`"
+));
+    }
     let record = async {
         if let (Some(place), Ok(view)) = (place, client.cluster().await) {
             place.record_name(&view, name, exchanged).await;
@@ -32,15 +40,30 @@ pub(crate) async fn replace(
     Ok(())
 }
 
-/// Exchanges the names of two volumes, retrying if either is opened concurrently.
+/// Exchanges the names of two volumes, retrying if either is opened concurrently. The name `one` keeps
+/// its settings.
 pub(crate) async fn exchange(client: &MetaClient, one: &str, other: &str) -> Result<(), BranchError> {
     loop {
         let (one, other) = (client.volume(one).await?, client.volume(other).await?);
+        copy_settings(client, &one, &other).await?;
         match client.swap_volume_names((one.id, one.epoch), (other.id, other.epoch)).await {
             Err(MetaError::Fenced { .. }) => {}
             answer => return Ok(answer?),
         }
     }
+}
+
+/// Gives a volume the settings of the one that it is about to replace, so that the name is never without
+/// them. Endpoints, expiry times and protection belong to the name anyway.
+async fn copy_settings(client: &MetaClient, from: &VolumeInfo, to: &VolumeInfo) -> Result<(), MetaError> {
+    let encrypted = client.cluster().await?.encryption.volumes;
+    if encrypted.contains(&from.id) && !encrypted.contains(&to.id) {
+        client.require_volume_encryption(to.id).await?;
+    }
+    if from.region.rpo_ms != to.region.rpo_ms {
+        client.change_region_state(to.id, RegionChange::Bound { rpo_ms: from.region.rpo_ms }).await?;
+    }
+    Ok(())
 }
 
 /// Fences the writer of the volume that a rewind replaced. A writer cut off from the metadata group would

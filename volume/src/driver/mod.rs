@@ -129,6 +129,8 @@ pub(crate) struct Shared {
     second: AtomicU32,
     /// Whether batch timestamps are disabled; see [`Volume::set_batch_timestamps`].
     pub(crate) untimed: AtomicBool,
+    /// The bound on loss between regions with which the volume was granted, until it is enforced.
+    pub(crate) granted_rpo_ms: Mutex<Option<u64>>,
 }
 
 impl Shared {
@@ -311,6 +313,7 @@ impl Driver {
             read_floor: AtomicU64::new(0),
             second: AtomicU32::new(0),
             untimed: AtomicBool::new(false),
+            granted_rpo_ms: Mutex::default(),
         });
         shared.feed.set_members(&self.granted.borrow());
         let _ = self.shared.set(shared);
