@@ -1,6 +1,7 @@
 //! Deletes expired and abandoned branches, and gives back the archive of deleted ones.
 //!
 //! Invariant: a volume's archive is removed only when no storage node writes to it, and no branch or restore point refers to it.
+//! Nothing expires by the clock of this host alone.
 
 use std::collections::BTreeMap;
 use std::path::Path;
@@ -9,15 +10,15 @@ use std::time::Duration;
 use sextant_history::archive::{Archive, ArchiveError};
 use sextant_history::name::volume_folder;
 use sextant_history::retention::{delete_expired_marks, marked_lsns};
+use sextant_history::timeline::is_same_cluster;
 use sextant_meta::managed::{DeletedVolume, ManagedVolume, ManagedVolumes, Phase, VolumeChange};
 use sextant_meta::{ClusterView, MetaError};
-use sextant_redo::VolumeId;
+use sextant_redo::{BranchCopyMode, VolumeId};
 use tokio::time::{Instant, sleep};
 
 use super::{Desired, FailureLog};
 use crate::branch::{ArchiveLocation, BranchError, pins};
 use crate::managed::Manager;
-use crate::moment::{now, now_ms};
 use crate::segment_states::fetch_segment_states;
 
 const INTERVAL: Duration = Duration::from_secs(1);
@@ -37,8 +38,14 @@ pub(super) async fn run(manager: &Manager, desired: Desired) {
     loop {
         sleep(INTERVAL).await;
         let (volumes, mut outcome) = (desired.borrow().clone(), Ok(()));
+        let may_expire =
+            |record: &ManagedVolume| record.expires_ms.is_some() || record.phase == Phase::Creating;
+        let mut now_ms = 0;
+        if volumes.by_name.values().any(may_expire) {
+            outcome = manager.client.expiry_time_ms().await.map(|agreed| now_ms = agreed);
+        }
         for (name, record) in &volumes.by_name {
-            outcome = outcome.and(delete_if_due(manager, name, record).await);
+            outcome = outcome.and(delete_if_due(manager, name, record, now_ms).await);
         }
         failures[0].record(outcome.map_err(|error| error.to_string()), "delete a branch");
         let removed = remove_archives(manager, &volumes, &mut schedule).await;
@@ -47,8 +54,13 @@ pub(super) async fn run(manager: &Manager, desired: Desired) {
     }
 }
 
-async fn delete_if_due(manager: &Manager, name: &str, record: &ManagedVolume) -> Result<(), MetaError> {
-    let (id, now) = (record.id, now_ms());
+async fn delete_if_due(
+    manager: &Manager,
+    name: &str,
+    record: &ManagedVolume,
+    now: u64,
+) -> Result<(), MetaError> {
+    let id = record.id;
     let expired_by_ms = match record.phase {
         Phase::Deleting => return manager.drop_deleted(name, id).await.map(drop),
         Phase::Creating if now > record.created_ms + CREATION_MS_MAX && !record.is_protected => None,
@@ -102,6 +114,15 @@ async fn remove_archive(
     volumes: &ManagedVolumes,
     (id, deleted): (VolumeId, &DeletedVolume),
 ) -> Result<bool, BranchError> {
+    // The marks in the archive are only one witness, and may have been lost.
+    let mut origins = view.volumes.iter().filter_map(|volume| volume.origin.as_ref());
+    if origins.any(|origin| {
+        origin.volume == id
+            && origin.copying == BranchCopyMode::OnWrite
+            && is_same_cluster(origin.cluster, view.cluster)
+    }) {
+        return Ok(false);
+    }
     let place = match manager.open_archive(None).await {
         Err(BranchError::NoArchive) => None,
         place => Some(place?),
@@ -112,7 +133,7 @@ async fn remove_archive(
             archive,
             (view.cluster, id),
             &archive.list(&folder).await?.objects,
-            now().into(),
+            manager.client.expiry_time_ms().await? / 1000,
         )
         .await?;
         if !marked_lsns(&archive.list(&folder).await?.objects).is_empty() {

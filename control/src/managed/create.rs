@@ -11,7 +11,7 @@ use tokio::time::{Instant, sleep};
 
 use super::{ManageError, Manager, POLL_INTERVAL, new_record, schema, url};
 use crate::branch::{BranchError, replace, source};
-use crate::moment::{self, Moment, now_ms};
+use crate::moment::{self, Moment};
 
 /// The longest name, which is that of a label in a host name.
 const NAME_BYTES_MAX: usize = 63;
@@ -76,12 +76,14 @@ impl Manager {
                 Some(source::find(&self.client.cluster().await?, parent)?.clone())
             }
         };
+        let created_ms = self.client.cluster_time().await.now_ms();
         let record = ManagedVolume {
             phase: Phase::Creating,
+            created_ms,
             is_branch: true,
             parent: parent.as_ref().map(|parent| parent.name.clone()),
             is_schema_only: matches!(new.source, Source::Schema { .. }),
-            expires_ms: new.expires_s.map(|seconds| now_ms() + 1000 * seconds),
+            expires_ms: new.expires_s.map(|seconds| created_ms + 1000 * seconds),
             endpoint: Some(Endpoint { settings: new.endpoint, run: None }),
             ..new_record()
         };

@@ -212,11 +212,9 @@ impl Manager {
         seconds: Option<u64>,
     ) -> LocalFuture<'a, Result<(), ManageError>> {
         Box::pin(async move {
-            self.change(
-                name,
-                VolumeChange::SetExpiry { at_ms: seconds.map(|seconds| now_ms() + 1000 * seconds) },
-            )
-            .await
+            let now = self.client.cluster_time().await.now_ms();
+            self.change(name, VolumeChange::SetExpiry { at_ms: seconds.map(|seconds| now + 1000 * seconds) })
+                .await
         })
     }
 
