@@ -13,6 +13,7 @@ mod dropped_copies;
 mod encryption;
 mod leaving;
 mod managed;
+mod recovery;
 mod regions;
 mod replacing;
 mod tails;

@@ -380,6 +380,32 @@ fn a_block_of_the_page_map_that_is_lost_is_rebuilt_from_a_peer() {
 }
 
 #[test]
+fn a_removed_copy_stays_in_quarantine_until_the_members_have_its_log() {
+    block_on(async {
+        let (group, disks) = group().await;
+        let mut writer = Writer::new(1);
+        group.fill(&mut writer, &[1, 2, 3], 3).await;
+        group.fill(&mut writer, &[3], 5).await;
+        let tell = |epoch, last| {
+            let members: Vec<NodeId> = (1..=last).map(NodeId).collect();
+            let full = members.clone();
+            group.told.replace(Some(Membership { epoch: MembershipEpoch(epoch), members, full }));
+        };
+        let is_recorded = || disks[2].load("quarantine.json").unwrap().is_some_and(|list| list != b"[]");
+        tell(2, 2);
+        (1..=3).for_each(|id| heal(&group, id));
+        until("the copy is in quarantine", is_recorded).await;
+        same_pages(&group, 3, &writer).await;
+
+        tell(3, 3);
+        until("the copy has returned", || !is_recorded()).await;
+        until("the members have its log", || (1..=2).all(|id| group.scl(id) == writer.last)).await;
+        tell(4, 2);
+        until("the copy is dropped", || !group.has_copy(3)).await;
+    });
+}
+
+#[test]
 fn a_replaced_copy_is_dropped_and_its_space_comes_back() {
     block_on(async {
         let (group, disks) = group().await;
