@@ -1,8 +1,12 @@
 //! Process logging to stderr, filtered by level and module, as text or JSON.
 
+mod output;
+mod queue;
+
 use std::str::FromStr;
 use std::time::Duration;
 
+pub use output::{print_error_line, print_line, write_in_background};
 use serde::Deserialize;
 use tracing_subscriber::field::RecordFields;
 use tracing_subscriber::fmt::FormatFields;
@@ -81,7 +85,7 @@ pub fn init_with_format(filter: Option<&str>, format: Format) {
         Ok(parsed) => (parsed, None),
         Err(error) => (EnvFilter::new(without_raft(DEFAULT_FILTER)), Some(error)),
     };
-    let lines = tracing_subscriber::fmt().with_env_filter(parsed).with_writer(std::io::stderr);
+    let lines = tracing_subscriber::fmt().with_env_filter(parsed).with_writer(|| output::LogOutput);
     let started = match format {
         Format::Text => {
             let lines = lines.fmt_fields(EscapedFields).with_filter_reloading();

@@ -1,0 +1,185 @@
+//! A bounded queue of output lines, and the thread that writes them.
+//!
+//! Invariant: adding a line never waits for the output. A line that does not fit in the queue, or that the
+//! output refuses, is dropped and counted.
+
+use std::collections::VecDeque;
+use std::io::{self, ErrorKind, Write};
+use std::sync::{Arc, Condvar, Mutex, MutexGuard, PoisonError};
+use std::time::{Duration, Instant};
+
+/// The queue accepts no more lines once it has this many bytes.
+const QUEUED_BYTES_MAX: usize = 4 << 20;
+/// The pause before another write to a full output that is in non-blocking mode.
+const RETRY: Duration = Duration::from_millis(10);
+
+/// The functions that are told about lost lines. They are called without the queue's lock.
+pub(super) struct LossReports {
+    /// Called for each line that is dropped.
+    pub(super) dropped: fn(),
+    /// Called when the output works again, with the number of lines that were dropped meanwhile.
+    pub(super) resumed: fn(u64),
+}
+
+/// The lines that wait for one output.
+pub(super) struct LineQueue {
+    state: Mutex<State>,
+    filled: Condvar,
+    drained: Condvar,
+    reports: LossReports,
+}
+
+#[derive(Default)]
+struct State {
+    lines: VecDeque<Vec<u8>>,
+    /// The size of `lines` and of the line that is being written.
+    bytes: usize,
+    /// The number of dropped lines that the output has not been told about.
+    dropped: u64,
+    writing_since: Option<Instant>,
+}
+
+impl LineQueue {
+    /// Starts a thread that writes to `output` until the process ends.
+    pub(super) fn start(output: impl Write + Send + 'static, reports: LossReports) -> io::Result<Arc<Self>> {
+        let (filled, drained) = (Condvar::new(), Condvar::new());
+        let queue = Arc::new(LineQueue { state: Mutex::default(), filled, drained, reports });
+        let shared = Arc::clone(&queue);
+        std::thread::Builder::new().name("output".to_owned()).spawn(move || shared.write_lines(output))?;
+        Ok(queue)
+    }
+
+    fn state(&self) -> MutexGuard<'_, State> {
+        self.state.lock().unwrap_or_else(PoisonError::into_inner)
+    }
+
+    /// Queues a line, which includes its line break.
+    pub(super) fn push(&self, line: Vec<u8>) {
+        let mut state = self.state();
+        if state.bytes >= QUEUED_BYTES_MAX {
+            state.dropped += 1;
+            drop(state);
+            return (self.reports.dropped)();
+        }
+        state.bytes += line.len();
+        state.lines.push_back(line);
+        drop(state);
+        self.filled.notify_one();
+    }
+
+    /// Waits for at most `limit` until the queue is empty. The time that the output has already spent on its
+    /// current line counts, so a stuck output causes no wait.
+    pub(super) fn flush(&self, limit: Duration) {
+        let state = self.state();
+        let left = limit.saturating_sub(state.writing_since.map(|since| since.elapsed()).unwrap_or_default());
+        drop(self.drained.wait_timeout_while(state, left, |state| state.bytes > 0));
+    }
+
+    fn next_line(&self) -> Vec<u8> {
+        let filled = self.filled.wait_while(self.state(), |state| state.lines.is_empty());
+        let mut state = filled.unwrap_or_else(PoisonError::into_inner);
+        state.writing_since = Some(Instant::now());
+        state.lines.pop_front().unwrap_or_default()
+    }
+
+    fn write_lines(&self, mut output: impl Write) {
+        // Whether the output ends with a part of a line.
+        let mut is_torn = false;
+        loop {
+            let line = self.next_line();
+            is_torn = is_torn && write_most(&mut output, b"\n") == 0;
+            let written = if is_torn { 0 } else { write_most(&mut output, &line) };
+            if written < line.len() {
+                is_torn |= written > 0;
+                self.state().dropped += 1;
+                (self.reports.dropped)();
+            } else if let Some(dropped) = self.take_dropped() {
+                (self.reports.resumed)(dropped);
+            }
+            let mut state = self.state();
+            (state.bytes, state.writing_since) = (state.bytes - line.len(), None);
+            if state.bytes == 0 {
+                self.drained.notify_all();
+            }
+        }
+    }
+
+    /// Takes the count of dropped lines, once a line about them is sure to fit in the queue.
+    fn take_dropped(&self) -> Option<u64> {
+        let mut state = self.state();
+        (state.dropped > 0 && state.bytes < QUEUED_BYTES_MAX / 2).then(|| std::mem::take(&mut state.dropped))
+    }
+}
+
+/// Writes until the output fails, and returns the number of bytes written.
+fn write_most(output: &mut impl Write, bytes: &[u8]) -> usize {
+    let mut written = 0;
+    while written < bytes.len() {
+        match output.write(&bytes[written..]) {
+            Err(error) if error.kind() == ErrorKind::Interrupted => {}
+            Err(error) if error.kind() == ErrorKind::WouldBlock => std::thread::sleep(RETRY),
+            Ok(0) | Err(_) => break,
+            Ok(count) => written += count,
+        }
+    }
+    written
+}
+
+#[cfg(test)]
+mod tests {
+    use std::io::Read;
+    use std::sync::atomic::{AtomicU64, Ordering::SeqCst};
+
+    use super::*;
+
+    const LONG: Duration = Duration::from_secs(180);
+
+    #[test]
+    fn each_line_for_a_stuck_pipe_is_written_later_or_counted() {
+        static DROPPED: AtomicU64 = AtomicU64::new(0);
+        static REPORTED: AtomicU64 = AtomicU64::new(0);
+        let reports = LossReports {
+            dropped: || _ = DROPPED.fetch_add(1, SeqCst),
+            resumed: |lines| _ = REPORTED.fetch_add(lines, SeqCst),
+        };
+        let (mut reader, writer) = io::pipe().expect("a pipe");
+        let queue = LineQueue::start(writer, reports).expect("a thread");
+        (0..8000).for_each(|_| queue.push(vec![b'x'; 1000]));
+        let dropped = DROPPED.load(SeqCst);
+        assert!((2000..4000).contains(&dropped), "{dropped}");
+        reader.read_exact(&mut vec![0; (8000 - dropped as usize) * 1000]).expect("the other lines");
+        queue.flush(LONG);
+        assert_eq!((queue.state().bytes, REPORTED.load(SeqCst)), (0, dropped));
+    }
+
+    /// A file's contents, and the size of its disk.
+    struct SmallFile(Arc<Mutex<(Vec<u8>, usize)>>);
+
+    impl Write for SmallFile {
+        fn write(&mut self, bytes: &[u8]) -> io::Result<usize> {
+            let mut file = self.0.lock().expect("no panic");
+            match bytes.len().min(file.1 - file.0.len()) {
+                0 => Err(ErrorKind::StorageFull.into()),
+                count => file.0.write(&bytes[..count]),
+            }
+        }
+
+        fn flush(&mut self) -> io::Result<()> {
+            Ok(())
+        }
+    }
+
+    #[test]
+    fn output_resumes_on_a_new_line_after_a_full_disk() {
+        let file = Arc::new(Mutex::new((Vec::new(), 6)));
+        let reports = LossReports { dropped: || (), resumed: |_| () };
+        let queue = LineQueue::start(SmallFile(file.clone()), reports).expect("a thread");
+        ["one\n", "two\n", "three\n"].into_iter().for_each(|line| queue.push(line.into()));
+        queue.flush(LONG);
+        assert_eq!(queue.state().dropped, 2);
+        file.lock().expect("no panic").1 = 100;
+        queue.push("four\n".into());
+        queue.flush(LONG);
+        assert_eq!(file.lock().expect("no panic").0, b"one\ntw\nfour\n");
+    }
+}
