@@ -4,6 +4,7 @@
 //! | --- | --- |
 //! | this one | [`enable_tls`] enables TLS; [`connect`] and [`accept`] open connections |
 //! | `keys` | loads the certificate, key and CAs from a folder |
+//! | `handshakes` | keeps incoming handshakes off the serving thread |
 //! | `stream` | one type for both kinds of connection |
 //! | `secured` | non-blocking TLS reads and writes |
 //!
@@ -14,6 +15,7 @@
 //! A certificate proves only cluster membership. It is issued for the name [`CERTIFICATE_DNS_NAME`] instead of a host, because processes change
 //! addresses, and a process's permissions do not depend on its role.
 
+mod handshakes;
 mod keys;
 mod secured;
 mod stream;
@@ -34,6 +36,7 @@ use tokio::net::{TcpStream, ToSocketAddrs};
 use tokio::time::timeout;
 use tokio_rustls::TlsAcceptor;
 
+use crate::conditions::{self, Kind};
 use crate::net::NetError;
 use crate::pem::TlsError;
 use crate::{names, pem};
@@ -155,7 +158,10 @@ pub fn warn_if_unauthenticated(listen: SocketAddr) {
 /// # Errors
 /// The peer is unreachable or is not a cluster member.
 pub async fn connect(addr: impl ToSocketAddrs) -> io::Result<Stream> {
-    let stream = open(addr).await?;
+    secure(open(addr).await?).await
+}
+
+async fn secure(stream: TcpStream) -> io::Result<Stream> {
     match INSIDE.get() {
         None => Ok(Stream::Plain(stream)),
         Some(inside) => inside.secure(stream).await,
@@ -169,6 +175,25 @@ pub async fn connect(addr: impl ToSocketAddrs) -> io::Result<Stream> {
 pub async fn connect_within(addr: SocketAddr, time: Duration) -> Result<Stream, NetError> {
     let connected = timeout(time, async { connect(names::current_address(addr).await?).await }).await;
     Ok(connected.map_err(|_| NetError::TimedOut { after: time })??)
+}
+
+/// Like [`connect_within`], but `time` limits only the TCP connection, which the peer's kernel accepts. A peer
+/// that is reachable but slow has [`HANDSHAKE_TIMEOUT`] more, because a second attempt would only add to its work.
+///
+/// # Errors
+/// Those of [`connect_within`].
+pub async fn connect_patiently(addr: SocketAddr, time: Duration) -> Result<Stream, NetError> {
+    let opened = timeout(time, async { open(names::current_address(addr).await?).await }).await;
+    let stream = opened.map_err(|_| NetError::TimedOut { after: time })??;
+    let secured = timeout(HANDSHAKE_TIMEOUT, secure(stream)).await;
+    Ok(secured.map_err(|_| NetError::TimedOut { after: HANDSHAKE_TIMEOUT })??)
+}
+
+/// Returns how much longer to wait for a reply before replacing a connection that took `opening` to open. The
+/// slower handshakes get, the fewer are therefore started.
+#[must_use]
+pub fn extra_patience(opening: Duration) -> Duration {
+    (opening * 4).min(HANDSHAKE_TIMEOUT)
 }
 
 /// Authenticates an incoming connection.
@@ -236,10 +261,15 @@ impl ClusterTls {
             Ok(keys) => {
                 tracing::info!(dir = %self.dir.display(), "cluster certificate reloaded; it applies to new connections");
                 keys.show_end();
+                conditions::clear(Kind::Certificate, "cluster");
                 *self.keys.write().unwrap_or_else(PoisonError::into_inner) = Arc::new(keys);
             }
             Err(error) => {
-                tracing::error!("could not reload the cluster certificate; keeping the previous one: {error}")
+                tracing::error!(
+                    "could not reload the cluster certificate; keeping the previous one: {error}"
+                );
+                let what = format!("its new cluster certificate cannot be loaded: {error}");
+                conditions::raise(Kind::Certificate, "cluster", what);
             }
         }
         now
@@ -294,9 +324,7 @@ impl ClusterTls {
                     false => Err(stranger("the peer does not speak TLS".to_owned())),
                 };
             }
-            let stream = acceptor.accept(stream).await.map_err(|error| stranger(error.to_string()))?;
-            let (socket, session) = stream.into_inner();
-            Ok(Stream::secured(socket, session.into()))
+            handshakes::accept(acceptor.clone(), stream).await
         };
         match timeout(HANDSHAKE_TIMEOUT, learn).await {
             Ok(learned) => learned,

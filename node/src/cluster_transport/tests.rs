@@ -253,3 +253,19 @@ fn what_others_would_refuse_is_found_at_the_start() {
     std::fs::write(dir.path().join(CA_FILE), &ours.pem).expect("written");
     check_certificates(dir.path()).expect("good files");
 }
+
+#[tokio::test]
+async fn a_peer_that_has_given_up_costs_no_handshake() {
+    let (server, _dir) = Authority::new().process(Mode::Require);
+    let (keys, mut hello) = (server.keys(), Vec::new());
+    let client = rustls::ClientConnection::new(keys.connector.config().clone(), keys.name.clone());
+    client.expect("a client").write_tls(&mut hello).expect("its first message");
+    let (mut near, far) = sockets().await;
+    near.write_all(&hello).await.expect("sent");
+    near.shutdown().await.expect("closed");
+    while !far.ready(tokio::io::Interest::READABLE).await.expect("open").is_read_closed() {
+        tokio::task::yield_now().await;
+    }
+    assert!(matches!(server.serve(far).await, Err(NetError::Closed)));
+    assert_eq!(near.read(&mut [0]).await.unwrap_or(0), 0, "the server has answered");
+}
