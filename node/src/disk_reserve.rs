@@ -1,0 +1,78 @@
+//! A file that sets disk space aside. When the file system fills up, the process deletes the file and goes on
+//! with that space.
+
+use std::fs::File;
+use std::io;
+use std::os::fd::AsRawFd;
+use std::os::unix::fs::MetadataExt;
+use std::path::{Path, PathBuf};
+
+use crate::disk_space;
+
+const RESERVE_FILE: &str = "reserve";
+/// The reserve is at most the size of the file system divided by this.
+const DISK_SHARE: u64 = 8;
+/// The file is not created while more than this multiple of its size is free.
+const AMPLE_MULTIPLE: u64 = 64;
+
+/// The reserve of one data folder.
+#[derive(Debug, Clone)]
+pub struct DiskReserve {
+    dir: PathBuf,
+    bytes_max: u64,
+}
+
+/// The space of a file system that has a reserve.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub struct ReservedSpace {
+    /// The free space of the file system.
+    pub free_bytes: u64,
+    pub reserve_bytes: u64,
+    /// Whether the reserve has been released, and cannot be restored yet.
+    pub is_in_use: bool,
+}
+
+impl DiskReserve {
+    /// Describes a reserve of `bytes_max` bytes in `dir`. It is smaller on a small file system.
+    #[must_use]
+    pub fn new(dir: &Path, bytes_max: u64) -> DiskReserve {
+        DiskReserve { dir: dir.to_owned(), bytes_max }
+    }
+
+    /// Measures the file system. Releases the reserve if little else is free, and restores it once twice its size
+    /// is free. Blocks.
+    ///
+    /// # Errors
+    /// The file system cannot be measured, or does not report its size.
+    pub fn adjust(&self) -> io::Result<ReservedSpace> {
+        let (space, path) = (disk_space::measure(&self.dir)?, self.dir.join(RESERVE_FILE));
+        if space.total_bytes == 0 {
+            return Err(io::ErrorKind::Unsupported.into());
+        }
+        let reserve_bytes = self.bytes_max.min(space.total_bytes / DISK_SHARE);
+        // A sparse copy of the folder has the file, but not its space.
+        let is_held = std::fs::metadata(&path).is_ok_and(|file| file.blocks() > 0);
+        let is_in_use = space.free_bytes < if is_held { reserve_bytes / 4 } else { reserve_bytes * 2 };
+        let should_take = !is_held && !is_in_use && space.free_bytes < reserve_bytes * AMPLE_MULTIPLE;
+        if is_held && is_in_use || should_take && allocate(&path, reserve_bytes).is_err() {
+            // The next call tries again if this fails.
+            let _ = std::fs::remove_file(&path).and_then(|()| File::open(&self.dir)?.sync_all());
+        }
+        let free_bytes = space.free_bytes - if should_take { reserve_bytes } else { 0 };
+        Ok(ReservedSpace { free_bytes, reserve_bytes, is_in_use })
+    }
+}
+
+fn allocate(path: &Path, bytes: u64) -> io::Result<()> {
+    let file = File::create(path)?;
+    let bytes = libc::off_t::try_from(bytes).map_err(io::Error::other)?;
+    // SAFETY: the arguments are plain integers and a descriptor that `file` keeps open.
+    if unsafe { libc::fallocate(file.as_raw_fd(), 0, 0, bytes) } == 0 {
+        return Ok(());
+    }
+    match io::Error::last_os_error() {
+        // The file stays empty, and the reserve is only free space that this process leaves alone.
+        error if error.raw_os_error() == Some(libc::EOPNOTSUPP) => Ok(()),
+        error => Err(error),
+    }
+}
