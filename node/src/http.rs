@@ -80,7 +80,8 @@ async fn report(State(probe): State<Probe>) -> Response {
     let health = probe();
     let status = if health.ok { StatusCode::OK } else { StatusCode::SERVICE_UNAVAILABLE };
     let process = crate::conditions::SelfReport::now();
-    let body = serde_json::json!({ "ok": health.ok, "detail": health.detail, "process": process }).to_string();
+    let body =
+        serde_json::json!({ "ok": health.ok, "detail": health.detail, "process": process }).to_string();
     (status, [(header::CONTENT_TYPE, "application/json")], body).into_response()
 }
 

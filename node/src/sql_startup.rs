@@ -7,6 +7,7 @@ use rustls::server::{NoServerSessionStorage, WantsServerCert};
 use rustls::{ConfigBuilder, ServerConfig};
 
 use crate::pem::{self, TlsError};
+use crate::sql_certificates;
 
 /// The startup parameter that names a volume. An engine of another volume refuses it.
 pub const VOLUME_PARAMETER: &str = "sextant.volume";
@@ -26,12 +27,13 @@ pub fn server_config(
 ) -> Result<(Arc<ServerConfig>, rustls::pki_types::CertificateDer<'static>), TlsError> {
     let chain = pem::load_certificates(certificate)?;
     let own = chain.first().cloned().ok_or_else(|| TlsError::invalid_content(certificate, "is empty"))?;
-    let mut config = builder.with_single_cert(chain, pem::load_private_key(key)?).map_err(|error| {
+    let identity = sql_certificates::identity(chain, pem::load_private_key(key)?).map_err(|error| {
         TlsError::invalid_content(
             certificate,
             format!("cannot be used with the key in {}: {error}", key.display()),
         )
     })?;
+    let mut config = builder.with_cert_resolver(identity);
     config.alpn_protocols = vec![ALPN.to_vec()];
     // Use the server's cipher order, like PostgreSQL's ssl_prefer_server_ciphers. OpenSSL clients list the slowest cipher first.
     config.ignore_client_order = true;

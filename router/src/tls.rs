@@ -6,21 +6,24 @@
 use std::io;
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
-use std::time::Duration;
+use std::time::{Duration, Instant};
 
 use parking_lot::RwLock;
-use rustls::client::WebPkiServerVerifier;
-use rustls::client::danger::{HandshakeSignatureValid, ServerCertVerified, ServerCertVerifier};
 use rustls::crypto::aws_lc_rs;
-use rustls::pki_types::{CertificateDer, ServerName, UnixTime};
-use rustls::{
-    ClientConfig, ClientConnection, DigitallySignedStruct, ServerConfig, ServerConnection, SignatureScheme,
-};
+use rustls::pki_types::{CertificateDer, ServerName};
+use rustls::{ClientConfig, ClientConnection, RootCertStore, ServerConfig, ServerConnection};
 use sextant_node::pem::{self, FileStamp, TlsError};
+use sextant_node::sql_certificates::{Presented, ServerPolicy, common_name, server_verifier};
 use sextant_node::sql_startup::server_config;
 
 /// The interval between checks for changed files.
 const POLL_INTERVAL: Duration = Duration::from_secs(2);
+/// How long engines may still present a certificate that the router has replaced. Their copies of the files
+/// are renewed at other times.
+const RENEWAL_OVERLAP: Duration = Duration::from_secs(600);
+
+/// The router's earlier certificates, each with the time until which engines may present it.
+type Replaced = Vec<(CertificateDer<'static>, Instant)>;
 
 /// The PEM files with which a router terminates TLS.
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -37,12 +40,13 @@ pub struct TlsFiles {
 pub(crate) struct Tls {
     /// The certificate that clients see.
     pub(crate) certificate: CertificateDer<'static>,
+    replaced: Replaced,
     for_clients: Arc<ServerConfig>,
     for_engines: Arc<ClientConfig>,
 }
 
 impl TlsFiles {
-    fn load(&self) -> Result<Tls, TlsError> {
+    fn load(&self, replaced: Replaced) -> Result<Tls, TlsError> {
         let provider = Arc::new(aws_lc_rs::default_provider());
         let invalid = |error: rustls::Error| TlsError::invalid_content(&self.certificate, error);
         let builder = ServerConfig::builder_with_provider(Arc::clone(&provider))
@@ -51,20 +55,19 @@ impl TlsFiles {
         let (for_clients, certificate) =
             server_config(builder.with_no_client_auth(), &self.certificate, &self.key)?;
         let authorities = self.engine_authorities.as_ref().unwrap_or(&self.certificate);
-        let roots = Arc::new(pem::load_root_store(authorities)?);
         let verifier = EngineVerifier {
-            listed: [vec![certificate.clone()], pem::load_certificates(authorities)?].concat(),
-            by_authority: WebPkiServerVerifier::builder_with_provider(roots, Arc::clone(&provider))
-                .build()
-                .map_err(|error| TlsError::invalid_content(authorities, error))?,
+            own: certificate.clone(),
+            replaced: replaced.clone(),
+            listed: pem::load_certificates(authorities)?,
+            roots: pem::load_root_store(authorities)?,
         };
         let for_engines = ClientConfig::builder_with_provider(provider)
             .with_safe_default_protocol_versions()
             .map_err(invalid)?
             .dangerous()
-            .with_custom_certificate_verifier(Arc::new(verifier))
+            .with_custom_certificate_verifier(server_verifier(verifier))
             .with_no_client_auth();
-        Ok(Tls { certificate, for_clients, for_engines: Arc::new(for_engines) })
+        Ok(Tls { certificate, replaced, for_clients, for_engines: Arc::new(for_engines) })
     }
 
     fn stamps(&self) -> Vec<FileStamp> {
@@ -95,7 +98,7 @@ pub(crate) struct WatchedTls {
 impl WatchedTls {
     pub(crate) fn load(files: TlsFiles) -> Result<WatchedTls, TlsError> {
         let stamps = files.stamps();
-        Ok(WatchedTls { loaded: RwLock::new((Arc::new(files.load()?), stamps)), files })
+        Ok(WatchedTls { loaded: RwLock::new((Arc::new(files.load(Replaced::new())?), stamps)), files })
     }
 
     pub(crate) fn current(&self) -> Arc<Tls> {
@@ -117,61 +120,54 @@ impl WatchedTls {
         if stamps == self.loaded.read().1 {
             return;
         }
-        let tls = match self.files.load() {
+        let (before, now) = (self.current(), Instant::now());
+        let mut replaced = before.replaced.clone();
+        replaced.retain(|(_, until)| now < *until);
+        replaced.push((before.certificate.clone(), now + RENEWAL_OVERLAP));
+        let tls = match self.files.load(replaced) {
             Ok(tls) => {
                 tracing::info!(file = %self.files.certificate.display(), "certificate reloaded; it applies to new connections");
                 Arc::new(tls)
             }
             Err(error) => {
                 tracing::error!("could not reload the certificate; keeping the previous one: {error}");
-                self.current()
+                before
             }
         };
         *self.loaded.write() = (tls, stamps);
     }
 }
 
-/// Accepts a certificate that is listed itself, or that a listed authority has issued for the engine's host.
+/// Accepts a certificate that is listed itself or shared with the router, or that a listed authority has issued
+/// for the engine's host or for the router's name.
 #[derive(Debug)]
 struct EngineVerifier {
+    own: CertificateDer<'static>,
+    replaced: Replaced,
     listed: Vec<CertificateDer<'static>>,
-    by_authority: Arc<WebPkiServerVerifier>,
+    roots: RootCertStore,
 }
 
-impl ServerCertVerifier for EngineVerifier {
-    fn verify_server_cert(
-        &self,
-        certificate: &CertificateDer<'_>,
-        intermediates: &[CertificateDer<'_>],
-        name: &ServerName<'_>,
-        ocsp: &[u8],
-        now: UnixTime,
-    ) -> Result<ServerCertVerified, rustls::Error> {
-        match self.listed.iter().any(|listed| listed == certificate) {
-            true => Ok(ServerCertVerified::assertion()),
-            false => self.by_authority.verify_server_cert(certificate, intermediates, name, ocsp, now),
+impl EngineVerifier {
+    /// Whether a certificate has the first name of the router's own. Its holder could pose as the router anyway.
+    fn has_own_name(&self, presented: &Presented<'_>) -> bool {
+        let own = pem::subject_alt_names(&self.own).into_iter().next().or_else(|| common_name(&self.own));
+        own.is_some_and(|own| match ServerName::try_from(own.clone()) {
+            Ok(host) => presented.check_host(&host, &self.roots).is_ok(),
+            // A wildcard is not a host name, and must be present as it is.
+            Err(_) => pem::subject_alt_names(presented.certificate).contains(&own),
+        })
+    }
+}
+
+impl ServerPolicy for EngineVerifier {
+    fn check(&self, presented: &Presented<'_>, host: &ServerName<'_>) -> Result<(), rustls::Error> {
+        let recent = self.replaced.iter().filter(|(_, until)| Instant::now() < *until).map(|(old, _)| old);
+        let mut known = self.listed.iter().chain(recent);
+        if known.any(|known| known[..] == presented.certificate[..]) || presented.has_key_of(&self.own) {
+            return Ok(());
         }
-    }
-
-    fn verify_tls12_signature(
-        &self,
-        message: &[u8],
-        certificate: &CertificateDer<'_>,
-        signature: &DigitallySignedStruct,
-    ) -> Result<HandshakeSignatureValid, rustls::Error> {
-        self.by_authority.verify_tls12_signature(message, certificate, signature)
-    }
-
-    fn verify_tls13_signature(
-        &self,
-        message: &[u8],
-        certificate: &CertificateDer<'_>,
-        signature: &DigitallySignedStruct,
-    ) -> Result<HandshakeSignatureValid, rustls::Error> {
-        self.by_authority.verify_tls13_signature(message, certificate, signature)
-    }
-
-    fn supported_verify_schemes(&self) -> Vec<SignatureScheme> {
-        self.by_authority.supported_verify_schemes()
+        presented.check_issuer(&self.roots)?;
+        if self.has_own_name(presented) { Ok(()) } else { presented.check_host(host, &self.roots) }
     }
 }

@@ -2,21 +2,17 @@
 
 use std::sync::Arc;
 
-use rustls::client::danger::{HandshakeSignatureValid, ServerCertVerified, ServerCertVerifier};
-use rustls::client::{verify_server_cert_signed_by_trust_anchor, verify_server_name};
-use rustls::crypto::{
-    WebPkiSupportedAlgorithms, aws_lc_rs, verify_tls12_signature, verify_tls13_signature_with_raw_key,
-};
+use rustls::crypto::aws_lc_rs;
 use rustls::pki_types::pem::PemObject;
-use rustls::pki_types::{CertificateDer, PrivateKeyDer, ServerName, UnixTime};
-use rustls::server::ParsedCertificate;
-use rustls::{CertificateError, ClientConfig, DigitallySignedStruct, RootCertStore, SignatureScheme};
+use rustls::pki_types::{CertificateDer, PrivateKeyDer, ServerName};
+use rustls::{ClientConfig, RootCertStore};
+use sextant_node::sql_certificates::{Presented, ServerPolicy, identity, server_verifier};
 use sha2::{Digest, Sha256, Sha384, Sha512};
 use tokio::net::TcpStream;
 use tokio_rustls::TlsConnector;
 use tokio_rustls::client::TlsStream;
 use x509_cert::Certificate;
-use x509_cert::der::{Decode, Encode};
+use x509_cert::der::Decode;
 
 use crate::{ClientError, ClientResult, ConnectionOptions};
 
@@ -61,21 +57,17 @@ fn configuration(options: &ConnectionOptions) -> ClientResult<ClientConfig> {
         None => None,
     };
     let provider = Arc::new(aws_lc_rs::default_provider());
-    let verifier = Verifier {
-        trusted,
-        checks_name: mode(options) == "verify-full",
-        algorithms: provider.signature_verification_algorithms,
-    };
+    let verifier = Verifier { trusted, checks_name: mode(options) == "verify-full" };
     let builder = ClientConfig::builder_with_provider(provider)
         .with_safe_default_protocol_versions()
         .map_err(std::io::Error::other)?;
-    let builder = builder.dangerous().with_custom_certificate_verifier(Arc::new(verifier));
+    let builder = builder.dangerous().with_custom_certificate_verifier(server_verifier(verifier));
     let Some(certificate) = options.get("sslcert") else { return Ok(builder.with_no_client_auth()) };
     let path = options.get("sslkey").unwrap_or(certificate);
     let key = PrivateKeyDer::from_pem_file(path).map_err(|error| unreadable(path, error))?;
-    builder
-        .with_client_auth_cert(read_certificates(certificate)?, key)
-        .map_err(|error| unreadable(certificate, error))
+    let own =
+        identity(read_certificates(certificate)?, key).map_err(|error| unreadable(certificate, error))?;
+    Ok(builder.with_client_cert_resolver(own))
 }
 
 /// Verifies as much of a server's certificate as the options ask for.
@@ -84,62 +76,18 @@ struct Verifier {
     /// The certificates of `sslrootcert`. Without them, any certificate is accepted.
     trusted: Option<Vec<CertificateDer<'static>>>,
     checks_name: bool,
-    algorithms: WebPkiSupportedAlgorithms,
 }
 
-impl ServerCertVerifier for Verifier {
-    fn verify_server_cert(
-        &self,
-        certificate: &CertificateDer<'_>,
-        intermediates: &[CertificateDer<'_>],
-        name: &ServerName<'_>,
-        _ocsp: &[u8],
-        now: UnixTime,
-    ) -> Result<ServerCertVerified, rustls::Error> {
-        let Some(trusted) = &self.trusted else { return Ok(ServerCertVerified::assertion()) };
-        let parsed = ParsedCertificate::try_from(certificate)?;
+impl ServerPolicy for Verifier {
+    fn check(&self, presented: &Presented<'_>, host: &ServerName<'_>) -> Result<(), rustls::Error> {
+        let Some(trusted) = &self.trusted else { return Ok(()) };
+        let mut roots = RootCertStore::empty();
         // A self-signed certificate is commonly listed as its own authority.
-        if !trusted.iter().any(|root| root[..] == certificate[..]) {
-            let mut roots = RootCertStore::empty();
+        if !trusted.iter().any(|root| root[..] == presented.certificate[..]) {
             roots.add_parsable_certificates(trusted.iter().cloned());
-            verify_server_cert_signed_by_trust_anchor(
-                &parsed,
-                &roots,
-                intermediates,
-                now,
-                self.algorithms.all,
-            )?;
+            presented.check_issuer(&roots)?;
         }
-        if self.checks_name {
-            verify_server_name(&parsed, name)?;
-        }
-        Ok(ServerCertVerified::assertion())
-    }
-
-    fn verify_tls12_signature(
-        &self,
-        message: &[u8],
-        certificate: &CertificateDer<'_>,
-        signature: &DigitallySignedStruct,
-    ) -> Result<HandshakeSignatureValid, rustls::Error> {
-        verify_tls12_signature(message, certificate, signature, &self.algorithms)
-    }
-
-    fn verify_tls13_signature(
-        &self,
-        message: &[u8],
-        certificate: &CertificateDer<'_>,
-        signature: &DigitallySignedStruct,
-    ) -> Result<HandshakeSignatureValid, rustls::Error> {
-        // The key is extracted here because rustls cannot parse X.509 version 1, which `openssl x509 -req` writes.
-        let key = Certificate::from_der(certificate)
-            .and_then(|parsed| parsed.tbs_certificate().subject_public_key_info().to_der());
-        let key = key.map_err(|_| CertificateError::BadEncoding)?;
-        verify_tls13_signature_with_raw_key(message, &key.into(), signature, &self.algorithms)
-    }
-
-    fn supported_verify_schemes(&self) -> Vec<SignatureScheme> {
-        self.algorithms.supported_schemes()
+        if self.checks_name { presented.check_host(host, &roots) } else { Ok(()) }
     }
 }
 

@@ -5,13 +5,14 @@ use std::sync::Arc;
 use std::time::SystemTime;
 
 use rustls::crypto::{CryptoProvider, aws_lc_rs};
+use rustls::pki_types::CertificateRevocationListDer;
 use rustls::pki_types::pem::PemObject;
-use rustls::pki_types::{CertificateDer, CertificateRevocationListDer};
-use rustls::server::WebPkiClientVerifier;
 use rustls::{CipherSuite, ServerConfig, SupportedCipherSuite};
 use sextant_node::pem;
 pub use sextant_node::pem::TlsError;
 use sextant_node::pem::read;
+pub use sextant_node::sql_certificates::common_name;
+use sextant_node::sql_certificates::optional_client_verifier;
 use sextant_sql::TlsInfo;
 use tokio_rustls::TlsAcceptor;
 use x509_cert::Certificate;
@@ -60,17 +61,14 @@ impl TlsFilePaths {
     /// # Errors
     /// A file cannot be read, lacks the expected PEM content, or does not match the other files.
     pub fn load(&self) -> Result<Tls, TlsError> {
-        let provider = Arc::new(provider());
-        let builder = ServerConfig::builder_with_provider(Arc::clone(&provider))
+        let builder = ServerConfig::builder_with_provider(Arc::new(provider()))
             .with_safe_default_protocol_versions()
             .map_err(|error| TlsError::invalid_content(&self.certificate, error))?;
         let builder = match &self.authorities {
             None => builder.with_no_client_auth(),
             Some(path) => {
-                let roots = Arc::new(pem::load_root_store(path)?);
-                let verifier = WebPkiClientVerifier::builder_with_provider(roots, provider);
                 // The pg_hba.conf rules decide which clients need a certificate.
-                let verifier = verifier.allow_unauthenticated().with_crls(self.revoked()?).build();
+                let verifier = optional_client_verifier(pem::load_root_store(path)?, self.revoked()?);
                 builder.with_client_cert_verifier(
                     verifier.map_err(|error| TlsError::invalid_content(path, error))?,
                 )
@@ -132,15 +130,6 @@ pub fn encryption_details(wire: &Wire) -> Option<TlsInfo> {
     Some(TlsInfo { version: version.as_str()?.replace('_', "."), cipher, bits, names })
 }
 
-/// Returns the common name of a client certificate, if it has one that can be a role name.
-#[must_use]
-pub fn common_name(certificate: &CertificateDer<'_>) -> Option<String> {
-    let certificate = Certificate::from_der(certificate).ok()?;
-    let name = certificate.tbs_certificate().subject().common_name().ok()??;
-    // Reject NUL bytes, at which other software would truncate the name.
-    Some(name.value().into_owned()).filter(|name| !name.contains('\0'))
-}
-
 // Names that release 0.2.0 exported.
 #[deprecated(since = "0.3.0", note = "renamed to `TlsFilePaths`")]
 pub use self::TlsFilePaths as Files;
@@ -152,6 +141,7 @@ mod tests {
     use rcgen::{
         CertificateParams, DnType, KeyPair, PKCS_ECDSA_P256_SHA256, PKCS_ECDSA_P384_SHA384, PKCS_ED25519,
     };
+    use rustls::pki_types::CertificateDer;
     use sha2::{Digest, Sha256, Sha384};
 
     use super::*;
