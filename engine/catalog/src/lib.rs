@@ -16,6 +16,7 @@ mod copy;
 pub mod deferred;
 mod dependency;
 mod deprecated;
+mod durable;
 mod event;
 pub mod identifiers;
 mod in_use;
@@ -130,9 +131,11 @@ pub use replica::recovery_conflict;
 pub use replication::{FollowerState, ReceiverState, Replication};
 pub use replication_tables::{PG_PUBLICATION, PG_PUBLICATION_NAMESPACE, PG_PUBLICATION_REL, PG_SUBSCRIPTION};
 pub use row_batch::{RetainProgress, RowBatch};
+use sextant_pages::buffer::using_reserve;
 use sextant_redo::{FeatureLevel, Lsn};
 use sextant_tables::txn::{Transaction, TransactionSystem, TxnError};
 use sextant_values::SqlResult;
+use sextant_volume_interface::LogStore;
 use shared::SharedCatalog;
 pub use snapshot::{LookupRecorder, PlanValidity};
 use snapshot::{Overlay, RecentCommits};
@@ -156,6 +159,9 @@ struct State {
     /// The commit LSN of the latest catalog change.
     lsn: AtomicU64,
     committed: RwLock<Arc<CatalogSnapshot>>,
+    /// This is locked while a commit replaces `committed`.
+    earlier: Mutex<durable::EarlierCatalogs>,
+    store: Arc<dyn LogStore>,
     recent: Mutex<RecentCommits>,
     /// The catalogs that match the exported snapshots, by identifier.
     exported: Mutex<std::collections::HashMap<String, std::sync::Weak<CatalogSnapshot>>>,
@@ -210,7 +216,9 @@ impl Catalog {
     ) -> SqlResult<Catalog> {
         let (root, query_layer) = (database.catalog, self.view(None).query_layer()?);
         let mut stored = StoredCatalog::load(&system, root, None, query_layer).await?;
-        if !self.is_replica() && bootstrap::add_missing_system_objects(&system, &stored.view).await? {
+        if !self.is_replica()
+            && using_reserve(bootstrap::add_missing_system_objects(&system, &stored.view)).await?
+        {
             stored = StoredCatalog::load(&system, root, None, query_layer).await?;
         }
         Catalog::with(system, stored, self.shared.clone()).await
@@ -232,6 +240,8 @@ impl Catalog {
             version: AtomicU64::new(view.version),
             lsn: AtomicU64::new(0),
             committed: RwLock::new(view),
+            earlier: Mutex::default(),
+            store: system.pool().store().clone(),
             recent: Mutex::default(),
             exported: Mutex::default(),
             restructured: Mutex::default(),
@@ -262,6 +272,7 @@ impl Catalog {
         }
         match txn.and_then(Transaction::attached::<Overlay>) {
             Some(overlay) => overlay.read(Arc::clone),
+            None if txn.is_some_and(Transaction::reads_durable_catalog) => self.state.durable(),
             None => self.state.committed.read().clone(),
         }
     }
@@ -274,7 +285,12 @@ impl Catalog {
         }
         match txn.and_then(Transaction::attached::<Overlay>) {
             Some(overlay) => overlay.read(|view| view.version),
-            None => self.state.version.load(Ordering::Acquire),
+            None => {
+                let latest = self.state.version.load(Ordering::Acquire);
+                let is_behind =
+                    txn.is_some_and(Transaction::reads_durable_catalog) && !self.state.is_durable();
+                if is_behind { self.state.durable().version } else { latest }
+            }
         }
     }
 

@@ -92,6 +92,8 @@ impl State {
         let changes: Vec<Change> = changes.map(Change::as_committed).collect();
         changes.iter().for_each(|change| view.apply(change));
         let version = super::fresh_version();
+        let (mut earlier, latest) = (self.earlier.lock(), self.committed.read().clone());
+        earlier.record(lsn, &changes, latest, self.store.vdl());
         self.recent.lock().push(std::mem::replace(&mut view.version, version), version, changes);
         self.lsn.fetch_max(lsn.0, Ordering::AcqRel);
         *self.committed.write() = Arc::new(view);

@@ -4,7 +4,6 @@
 //! system relation sees the definitions as of the transaction's snapshot. `pg_dump` relies on that. A replica
 //! uses those older definitions for binding too. A privilege that has been revoked since no longer applies.
 
-use std::sync::atomic::Ordering;
 use std::sync::{Arc, Weak};
 
 use parking_lot::Mutex;
@@ -59,14 +58,13 @@ impl Catalog {
         if !txn.isolation().uses_transaction_snapshot() || txn.current_snapshot_lsn().is_some() {
             return Ok(());
         }
-        let before = self.view(None);
-        self.wait_until_durable().await?;
+        txn.accept_durable_catalog(true);
+        self.wait_until_durable_for(txn).await?;
+        let before = self.state.durable();
         txn.ensure_transaction_snapshot().await?;
-        // DDL may have committed meanwhile, so use the newer catalog if the snapshot sees that commit. The
-        // commit LSN is published before the catalog, so the LSN read here is at least as new as `after`.
-        let after = self.view(None);
-        let is_visible = Some(Lsn(self.state.lsn.load(Ordering::Acquire))) <= txn.current_snapshot_lsn();
-        txn.attach(Box::new(CatalogAtSnapshot::new(if is_visible { after } else { before })));
+        // DDL may have become durable meanwhile.
+        let exact = txn.current_snapshot_lsn().and_then(|lsn| self.state.as_of(lsn));
+        txn.attach(Box::new(CatalogAtSnapshot::new(exact.unwrap_or(before))));
         Ok(())
     }
 

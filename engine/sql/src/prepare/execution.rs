@@ -396,6 +396,7 @@ impl Execution {
 
     /// Takes the locks and the snapshot, and replans if the catalog has changed.
     async fn begin_on_writer(&mut self, txn: &mut Transaction) -> SqlResult<()> {
+        txn.accept_durable_catalog(!matches!(self.prepared.task, Task::Ddl));
         // Take the transaction's snapshot before waiting for locks, except for LOCK TABLE and DDL. After LOCK TABLE, a transaction
         // must see the commits that it waited for. DDL needs a snapshot that includes every catalog change.
         if matches!(
@@ -415,7 +416,7 @@ impl Execution {
             self.prepare_again(txn).await?;
             self.lock_tables(txn).await?;
         }
-        self.db.catalog.wait_until_durable().await?;
+        self.db.catalog.wait_until_durable_for(txn).await?;
         // LOCK TABLE takes no snapshot, so that a transaction sees what was committed before the last of its locks.
         if self.seen.is_none() && !matches!(self.prepared.task, Task::Lock) {
             txn.begin_statement();

@@ -1,11 +1,12 @@
-//! The two background tasks of the transaction system. One reclaims undo pages, repairs rows whose newest version was rolled back,
-//! logs the current time and reports the minimum read point to storage. The other frees dropped trees. They block neither
+//! The three background tasks of the transaction system. One reclaims undo pages, repairs rows whose newest version was rolled
+//! back, and logs the current time. One frees dropped trees, and one reports the minimum read point to storage. They block neither
 //! statements nor each other.
 
 use std::sync::{Arc, Weak};
 use std::time::Duration;
 
 use sextant_pages::buffer::StorageError;
+use sextant_redo::Lsn;
 
 use super::TransactionSystem;
 use super::clock::log_current_second;
@@ -20,6 +21,22 @@ const MUCH: usize = 256;
 pub(super) fn spawn(system: &Arc<TransactionSystem>) {
     tokio::spawn(tidy(Arc::downgrade(system)));
     tokio::spawn(free(Arc::downgrade(system)));
+    tokio::spawn(advance_read_floor(Arc::downgrade(system)));
+}
+
+/// Advances the minimum read point. This must not wait for a write, because a storage node that is short of space
+/// accepts more log only after the point has let it free some.
+async fn advance_read_floor(system: Weak<TransactionSystem>) {
+    let mut before = Lsn::ZERO;
+    loop {
+        tokio::time::sleep(INTERVAL).await;
+        let Some(system) = system.upgrade() else { return };
+        // Pages are always read at the VDL, and old snapshots use undo records. The point can therefore advance
+        // to the VDL of the previous pass: earlier reads have been answered by now, or are retried at a newer one.
+        let store = system.pool().store();
+        store.set_read_floor(system.replica_registry().min_read_point(before));
+        before = store.vdl();
+    }
 }
 
 async fn tidy(system: Weak<TransactionSystem>) {
@@ -75,9 +92,9 @@ fn ends(error: &StorageError, what: &str) -> bool {
 }
 
 impl TransactionSystem {
-    /// Runs one maintenance pass, which updates the metrics, advances the minimum read point and reclaims undo pages.
+    /// Runs one maintenance pass, which updates the metrics and reclaims undo pages.
     pub(crate) async fn run_maintenance(&self) -> Result<ReclaimReport, StorageError> {
-        let mut before = self.tidying.lock().await;
+        let _one = self.tidying.lock().await;
         let horizon = self.horizon();
         let store = self.pool().store();
         METRICS.oldest_snapshot_lag.set(i64::try_from(store.vdl().bytes_since(horizon)).unwrap_or(i64::MAX));
@@ -86,10 +103,6 @@ impl TransactionSystem {
         let age = self.ages.lock().observe(std::time::Instant::now(), oldest, next);
         METRICS.oldest_snapshot_age.set(age.as_secs_f64());
         METRICS.waiting.set(i64::try_from(self.waiter_count()).unwrap_or(i64::MAX));
-        // Pages are always read at the VDL, and old snapshots use undo records. The minimum read point can therefore advance to
-        // the VDL of the previous pass: earlier reads have been answered by now, or are retried at a newer read point.
-        store.set_read_floor(self.replica_registry().min_read_point(*before));
-        *before = store.vdl();
         self.forget_moves().await?;
         self.reclaim_undo().await
     }

@@ -58,6 +58,7 @@ mod moves;
 mod own;
 mod prepared;
 mod receipt;
+mod redefined;
 mod running;
 mod savepoint;
 mod sizes;

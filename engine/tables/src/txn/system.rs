@@ -20,6 +20,7 @@ use super::exported::Exports;
 use super::lock::LockManager;
 use super::moves::Moves;
 use super::prepared::PreparedTransactions;
+use super::redefined::RedefinedRelations;
 use super::running::XminHistory;
 use super::snapshot::{Pin, Snapshots};
 use super::ssi::{SsiHandle, SsiManager};
@@ -71,13 +72,14 @@ pub struct SharedTxnState {
     /// The temporary storage of all databases.
     all_spill: Arc<Spill>,
     pub(super) drops: PendingDrops,
-    /// Serializes background passes, and holds the VDL that the previous pass observed.
-    pub(super) tidying: tokio::sync::Mutex<Lsn>,
+    /// Serializes background passes.
+    pub(super) tidying: tokio::sync::Mutex<()>,
     followers: Arc<ReplicaRegistry>,
     /// On a replica, snapshots below this LSN are invalid, because the writer may have reclaimed their data.
     void: AtomicU64,
     /// The LSN of the newest commit whose locks have been released.
     unlocked: AtomicU64,
+    pub(super) redefined: RedefinedRelations,
 }
 
 impl Deref for TransactionSystem {
@@ -161,10 +163,11 @@ impl TransactionSystem {
             next_owner,
             all_spill: spill.clone(),
             drops,
-            tidying: tokio::sync::Mutex::new(Lsn::ZERO),
+            tidying: tokio::sync::Mutex::new(()),
             followers: Arc::default(),
             void: AtomicU64::new(0),
             unlocked: AtomicU64::new(0),
+            redefined: RedefinedRelations::default(),
         });
         Ok(Arc::new(TransactionSystem {
             common,

@@ -50,6 +50,8 @@ pub struct Transaction {
     /// Whether the transaction has acquired a lock that an earlier holder may have released at commit. This transaction's
     /// snapshots must then see that commit, even if it is not durable yet.
     has_locked: bool,
+    /// Whether the statements so far can do without catalog changes that are not durable. `None` before the first.
+    accepts_durable_catalog: Option<bool>,
     read_only: bool,
     /// Whether the transaction waits for a safe snapshot (DEFERRABLE).
     deferrable: bool,
@@ -104,6 +106,7 @@ impl Transaction {
             visible_lsn: Lsn::ZERO,
             exported: Vec::new(),
             has_locked: false,
+            accepts_durable_catalog: None,
             read_only: false,
             deferrable: false,
             tracked: None,
@@ -285,10 +288,28 @@ impl Transaction {
     /// every commit that has released its locks, durable or not. Its own commit follows those in the log.
     fn take_snapshot(&mut self) -> Arc<Pin> {
         let pin = self.system.pin();
-        let has_locked = self.has_locked || self.session.as_ref().is_some_and(|session| session.has_locked());
-        self.visible_lsn = if has_locked { self.system.last_unlocked_commit() } else { Lsn::ZERO };
+        self.visible_lsn =
+            if self.sees_logged_commits() { self.system.last_unlocked_commit() } else { Lsn::ZERO };
         self.record_read_dependency(self.visible_lsn);
         pin
+    }
+
+    fn sees_logged_commits(&self) -> bool {
+        self.has_locked || self.session.as_ref().is_some_and(|session| session.has_locked())
+    }
+
+    /// States whether a statement can do without the catalog changes that are not durable yet. After one that
+    /// cannot, the transaction always sees the newest catalog.
+    pub fn accept_durable_catalog(&mut self, accepts: bool) {
+        *self.accepts_durable_catalog.get_or_insert(true) &= accepts;
+    }
+
+    /// Whether the transaction sees only the durable catalog changes, as it sees only the durable rows. That ends
+    /// when it writes, or takes a lock that orders it after a commit.
+    #[inline]
+    #[must_use]
+    pub fn reads_durable_catalog(&self) -> bool {
+        self.accepts_durable_catalog == Some(true) && self.active.is_none() && !self.sees_logged_commits()
     }
 
     /// Returns the LSN up to which the current statement sees commits.
@@ -435,8 +456,11 @@ impl Transaction {
             return Ok(());
         }
         let unlocked = self.system.last_unlocked_commit();
-        self.lock(LockKey::table(self.system.number, oid), lock.into(), wait).await?;
-        self.has_locked |= lock != TableLock::AccessShare || self.system.last_unlocked_commit() != unlocked;
+        let key = LockKey::table(self.system.number, oid);
+        self.lock(key, lock.into(), wait).await?;
+        self.has_locked |= lock != TableLock::AccessShare
+            || self.system.last_unlocked_commit() != unlocked
+            || self.system.redefined.contains(key, self.system.pool().store().vdl());
         self.last_table = Some((oid, lock));
         Ok(())
     }
@@ -629,6 +653,12 @@ impl Transaction {
         self.finish();
     }
 
+    fn exclusive_table_locks(&self) -> Vec<LockKey> {
+        let exclusive = Mode::from(TableLock::AccessExclusive).bit;
+        let tables = self.locks.iter().map(|taken| taken.key).filter(|key| matches!(key, LockKey::Table(..)));
+        tables.filter(|key| self.system.locks.modes_of(self.owner, *key) & exclusive != 0).collect()
+    }
+
     /// Releases all of the transaction's resources, after its outcome has been decided. Calling it again has no effect.
     pub(super) fn finish(&mut self) {
         let system = &self.system;
@@ -639,6 +669,9 @@ impl Transaction {
         let commit = self.active.as_ref().and_then(|a| a.commit_lsn());
         if let Some(lsn) = commit {
             system.note_unlocked_commit(lsn);
+            if self.attached.iter().any(|attached| attached.changes_catalog()) {
+                system.redefined.record(self.exclusive_table_locks(), lsn, system.pool().store().vdl());
+            }
         }
         // Notify the attached state before waking the waiters, because the waiters must see the new catalog.
         for mut attached in self.attached.drain(..) {
