@@ -13,7 +13,7 @@ use parking_lot::Mutex;
 use serde_json::{Value, json};
 use sextant_node::http::Health;
 use sextant_node::net::Acceptor;
-use sextant_pages::buffer::BufferPool;
+use sextant_pages::buffer::{BufferPool, using_reserve};
 use sextant_sql::Database;
 use sextant_tables::txn::TxnError;
 use sextant_values::SqlError;
@@ -362,10 +362,10 @@ pub(crate) async fn serve_with_pool(
     let prewarmer =
         store.feed().and_then(|feed| Prewarmer::new(config, feed.identity(), &pool, probe.capacity()));
     let level = feature_level::for_writer(&pool, &config.meta).await?;
-    let database = Database::open_at_level(pool, config.temp_dir.clone(), level).await?;
-    name(&database, config.database.as_deref()).await?;
+    let database = using_reserve(Database::open_at_level(pool, config.temp_dir.clone(), level)).await?;
+    using_reserve(name(&database, config.database.as_deref())).await?;
     if let Some(password) = &config.superuser_password
-        && sextant_sql::set_initial_superuser_password(&database, password).await?
+        && using_reserve(sextant_sql::set_initial_superuser_password(&database, password)).await?
     {
         tracing::info!("superuser password set; clients must now authenticate");
         probe
@@ -382,7 +382,7 @@ pub(crate) async fn serve_with_pool(
     let server = Server::with_authenticator(probe.authenticator(), database, config.limits())
         .map_err(EngineError::Threads)?;
     server.set_volume_name(&config.volume);
-    server.prepare_grants().await;
+    using_reserve(server.prepare_grants()).await;
     if let Some(feed) = store.feed() {
         server.enable_time_travel(TimeTravel::new(config, feed.identity()));
     }

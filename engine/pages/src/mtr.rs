@@ -305,6 +305,9 @@ impl<'a> MiniTxn<'a> {
             return Ok(Lsn::ZERO);
         }
         self.check_sizes()?;
+        if self.pool.begins() != Lsn::ZERO {
+            self.check_room_for_origin_pages()?;
+        }
         let needed = self.buffers.redo.max_log_bytes() as u64;
         if needed > log.bytes() {
             return Err(StepInterruption::NeedLog(needed));
@@ -318,6 +321,16 @@ impl<'a> MiniTxn<'a> {
         self.apply();
         // Dropping `self` releases the latches, so all pages are changed before any of them can be read.
         Ok(lsn)
+    }
+
+    /// Checks that storage has room for the pages that a branch changes for the first time.
+    fn check_room_for_origin_pages(&self) -> Result<(), StorageError> {
+        for held in self.held.iter().filter(|held| held.record.is_some()) {
+            if held.latch.as_ref().is_some_and(|latch| page::lsn(latch.bytes()) <= self.pool.begins()) {
+                self.pool.check_room_for(held.page)?;
+            }
+        }
+        Ok(())
     }
 
     fn check_sizes(&self) -> Result<(), StorageError> {
@@ -337,6 +350,7 @@ impl<'a> MiniTxn<'a> {
             };
             let change = &self.buffers.redo.changes()[record];
             let target = latch.bytes_mut();
+            self.pool.undurable.count_change(page::lsn(target));
             for patch in Patches::new(&change.patches).flatten() {
                 patch.apply(target, change.lsn);
             }

@@ -323,6 +323,7 @@ pub(crate) fn allocate(mtr: &mut MiniTxn<'_>) -> Step<PageHandle> {
     let taken = if space.trunk == 0 {
         let page = PageId(space.next);
         mtr.pool().check_ensured(page)?;
+        mtr.pool().check_room_for(page)?;
         space.next += 1;
         mtr.latch_new(page)?
     } else {

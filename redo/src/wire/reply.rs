@@ -73,6 +73,9 @@ pub enum Reply {
     /// The epochs, in order, of the truncation ranges that no longer apply to any record in the segment's
     /// log.
     ObsoleteRanges(Vec<VolumeEpoch>),
+    /// The space that the node has left for new pages, or `u64::MAX` if it is ample. This answers no request: a
+    /// node sends it to engines of [`crate::FeatureLevel::DISASTER_RECOVERY`] and later whenever it changes.
+    Room { bytes: u64 },
     /// The request was refused or failed.
     Error(SegmentError),
 }
@@ -118,6 +121,7 @@ const OBSOLETE_RANGES: u8 = 137;
 const PAGE_RESULTS: u8 = 138;
 const EXCERPTS: u8 = 139;
 const PACKED_STATUS: u8 = 140;
+const ROOM: u8 = 141;
 
 /// The wire tags of the [`PageResult`] variants.
 const IMAGE: u8 = 0;
@@ -143,6 +147,7 @@ impl Reply {
             Reply::Status(_) => STATUS,
             Reply::Pages(_) => PAGES,
             Reply::ObsoleteRanges(_) => OBSOLETE_RANGES,
+            Reply::Room { .. } => ROOM,
             Reply::Error(_) => ERROR,
             Reply::PageResults(_) => PAGE_RESULTS,
             Reply::Excerpts(_) => EXCERPTS,
@@ -183,6 +188,7 @@ impl Reply {
             }
             Reply::Pages(pages) => put_pages(&mut out, pages),
             Reply::ObsoleteRanges(epochs) => epochs.iter().for_each(|epoch| put_u64(&mut out, epoch.0)),
+            Reply::Room { bytes } => put_u64(&mut out, *bytes),
             Reply::Error(error) => error.encode(&mut out),
         }
         out
@@ -222,6 +228,7 @@ impl Reply {
                 let epochs = (0..count).map(|_| r.u64().map(VolumeEpoch));
                 Reply::ObsoleteRanges(epochs.collect::<Result<_, _>>()?)
             }
+            ROOM => Reply::Room { bytes: r.u64()? },
             ERROR => Reply::Error(SegmentError::decode(r)?),
             tag => {
                 return Err(DecodeError::UnknownTag { what: "reply", tag: u64::from(tag) });
@@ -409,6 +416,7 @@ mod tests {
         round_trip(Reply::Pages(part(None, &[])));
         round_trip(Reply::ObsoleteRanges(vec![VolumeEpoch(3), VolumeEpoch(9)]));
         round_trip(Reply::ObsoleteRanges(Vec::new()));
+        round_trip(Reply::Room { bytes: 1 << 20 });
         round_trip(Reply::Error(SegmentError::Fenced { current: VolumeEpoch(8) }));
     }
 

@@ -159,6 +159,11 @@ pub trait LogStore: Send + Sync + 'static {
     /// Ensures that every page up to and including `last` has a protection group, adding groups as needed.
     fn ensure_pages(&self, last: PageId) -> BoxFuture<'_, Result<(), VolumeError>>;
 
+    /// Whether storage has disk space for `page`, which it does not hold yet, without using its reserve.
+    fn has_room_for(&self, _page: PageId) -> bool {
+        true
+    }
+
     /// Sets the lowest LSN that this instance may still read, which determines the PGMRPL.
     fn set_read_floor(&self, lsn: Lsn);
 

@@ -26,6 +26,12 @@ pub enum StorageError {
         /// The number of frames in the cache.
         frames: usize,
     },
+    /// The volume has no free page, and its storage nodes have no space for a new one.
+    #[error(
+        "could not extend the volume: the disks of its storage nodes are full. Committed data is safe and can be \
+         read; drop or truncate a table, or enlarge the disks"
+    )]
+    VolumeFull,
     /// A key exceeds the B+tree's maximum key length.
     #[error("a key of {len} bytes is longer than the limit of {limit} bytes; nothing was changed")]
     KeyTooLarge {
@@ -85,7 +91,7 @@ impl StorageError {
     pub fn is_retryable(&self) -> bool {
         match self {
             StorageError::Volume(error) => error.is_retryable(),
-            StorageError::CacheFull { .. } => true,
+            StorageError::CacheFull { .. } | StorageError::VolumeFull => true,
             _ => false,
         }
     }

@@ -17,6 +17,7 @@
 //! | `ghost_list` | the ghost list of recently evicted pages |
 //! | `hints`, `entry_hints` | cache the leaves in which searches ended, and the places of single entries |
 //! | `run` | retries steps, reserves log space and commits |
+//! | `undurable`, `reserve` | keep writers from taking all frames, and the last disk space |
 //! | `step`, `error`, `metrics` | the reasons why a step stops; errors; statistics |
 
 mod bulk_read;
@@ -32,6 +33,7 @@ mod pool;
 mod prefetch;
 mod prefetch_window;
 mod replay;
+mod reserve;
 mod run;
 mod secondary;
 mod size;
@@ -39,6 +41,7 @@ mod step;
 mod table;
 #[cfg(test)]
 mod tests;
+mod undurable;
 mod usage;
 
 pub use error::StorageError;
@@ -49,6 +52,7 @@ pub use metrics::PoolStats;
 pub(crate) use pool::Wait;
 pub use pool::{BufferPool, FrameLocation, Pin, ReadGuard};
 pub use prefetch_window::PrefetchWindow;
+pub use reserve::using_reserve;
 pub(crate) use run::LogSpace;
 pub use secondary::SecondaryCache;
 pub use step::{Step, StepInterruption};

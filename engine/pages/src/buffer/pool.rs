@@ -18,6 +18,7 @@ use super::ghost_list::GhostList;
 use super::hints::FrameHints;
 use super::size::Size;
 use super::table::PageTable;
+use super::undurable::UndurablePages;
 use super::{PoolStats, SecondaryCache, Step, StepInterruption, StorageError, frame, metrics};
 use crate::sync::{AtomicU64, AtomicUsize, Mutex, Ordering};
 
@@ -39,6 +40,7 @@ pub struct BufferPool {
     /// The progress of a resize. See [`BufferPool::resize`].
     pub(super) size: Mutex<Size>,
     pub(super) left: GhostList,
+    pub(crate) undurable: UndurablePages,
     /// The number of pages with a prefetch in flight. See [`BufferPool::prefetch`].
     pub(super) prefetches_in_flight: AtomicUsize,
     /// The number of free frames that large scans have released for reuse (see `bulk_read`).
@@ -163,6 +165,7 @@ impl BufferPool {
             bulk_read_pages: AtomicUsize::new(0),
             table: PageTable::new(),
             hints: FrameHints::new(frames),
+            undurable: UndurablePages::new(frames),
             hand: AtomicUsize::new(0),
             ensured: AtomicU64::new(0),
             waits: AtomicU64::new(0),

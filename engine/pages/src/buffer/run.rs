@@ -5,6 +5,7 @@
 //! never wait.
 
 use std::sync::Arc;
+use std::time::Duration;
 
 use sextant_redo::{Lsn, PageId};
 use sextant_volume_interface::{LogStore, Reservation};
@@ -12,7 +13,7 @@ use sextant_volume_interface::{LogStore, Reservation};
 use super::pool::Pin;
 use super::{BufferPool, Step, StepInterruption, StorageError};
 use crate::mtr::MiniTxn;
-use crate::sync::yield_now;
+use crate::sync::{sleep, yield_now};
 
 /// The log bytes reserved before a step's first attempt. Only B+tree splits need more; they are retried with
 /// a larger reservation.
@@ -21,6 +22,10 @@ const FIRST_RESERVATION: u64 = 2048;
 const MAX_PINS: usize = 64;
 /// Protection groups are created in advance for this many pages after the page being allocated.
 const PAGES_AHEAD: u64 = 64;
+/// How often, and after what pause, a step is retried on a full volume. The pages of a table that was just dropped
+/// are freed in the background, and storage nodes gain space by shortening their log.
+const FULL_RETRIES: u32 = 60;
+const FULL_PAUSE: Duration = Duration::from_millis(50);
 
 /// A reservation of log space, which is released if it is dropped unused.
 pub(crate) struct LogSpace<'a> {
@@ -96,7 +101,10 @@ impl BufferPool {
         mut step: impl FnMut(&mut MiniTxn<'_>) -> Step<T> + Send,
         mut on_lsn: impl FnMut(Lsn) + Send,
     ) -> Result<(T, Lsn), StorageError> {
-        let mut pins = Vec::new();
+        if self.undurable.is_generation_full() {
+            Box::pin(self.undurable.begin_generation(&*self.store)).await?;
+        }
+        let (mut pins, mut full_retries) = (Vec::new(), 0);
         loop {
             let reservation = match self.store.try_reserve(bytes) {
                 Some(reservation) => reservation,
@@ -108,6 +116,10 @@ impl BufferPool {
             };
             match stop {
                 StepInterruption::NeedLog(needed) => bytes = needed,
+                StepInterruption::Failed(StorageError::VolumeFull) if full_retries < FULL_RETRIES => {
+                    full_retries += 1;
+                    Box::pin(sleep(FULL_PAUSE)).await;
+                }
                 stop => Box::pin(self.resolve_stop(stop, &mut pins)).await?,
             }
         }

@@ -45,6 +45,7 @@ impl BufferPool {
         let frames = frames.clamp(1, self.arena.max_frames());
         let mut size = self.size.lock();
         self.arena.set_len(frames);
+        self.undurable.set_frames(frames);
         size.end = size.end.max(frames);
         if size.end > frames {
             self.arena.give_back(self.arena.claim_excess_free_frames());

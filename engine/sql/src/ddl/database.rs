@@ -5,6 +5,7 @@ use std::time::Duration;
 
 use sextant_catalog::{DatabaseInfo, DatabaseLocale, FIRST_USER_OID, ObjectAddress};
 use sextant_functions::check_may_signal_session;
+use sextant_pages::buffer::using_reserve;
 use sextant_parser::ast::{
     AlterDatabase, CreateDatabase, DatabaseChange, DefinitionOption, DropDatabase, RoleName, SourcePosition,
     Statement,
@@ -203,7 +204,7 @@ pub(crate) async fn change_databases(
             drop(kept_out);
             Ok(())
         }
-        Statement::DropDatabase(drop) => match ddl.drop_database(drop).await? {
+        Statement::DropDatabase(drop) => match using_reserve(ddl.drop_database(drop)).await? {
             None => Ok(()),
             Some((dropped, _kept_out)) => {
                 let _dropping = DropDatabaseGuard::begin(dropped, db.clone());

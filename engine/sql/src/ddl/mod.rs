@@ -70,6 +70,7 @@ pub(crate) use redefine::bind_old_definitions;
 pub(crate) use routine::body::check_sql_body;
 use sextant_catalog::stored_expr::BinderResolutions;
 use sextant_catalog::{CatalogSnapshot, ObjectAddress, Relation, TableInfo, identifiers};
+use sextant_pages::buffer::using_reserve;
 use sextant_parser::ast::{ObjectKind, ObjectName, Statement};
 use sextant_query::bind::{Binder, find_relation, undefined_table};
 use sextant_session::session::audit;
@@ -301,8 +302,10 @@ impl Ddl<'_> {
             }
             Statement::AlterDatabase(alter) => self.alter_database(alter).await.map(|()| "ALTER DATABASE"),
             Statement::Cluster(cluster) => self.cluster(cluster).await.map(|()| "CLUSTER"),
-            Statement::Truncate(truncate) => self.truncate(truncate).await.map(|()| "TRUNCATE TABLE"),
-            Statement::Drop(drop) => self.drop(drop).await,
+            Statement::Truncate(truncate) => {
+                using_reserve(self.truncate(truncate)).await.map(|()| "TRUNCATE TABLE")
+            }
+            Statement::Drop(drop) => using_reserve(self.drop(drop)).await,
             Statement::Comment(comment) => self.comment(comment).await.map(|()| "COMMENT"),
             Statement::AlterCompositeType(alter) => self.alter_composite(alter).await.map(|()| "ALTER TYPE"),
             Statement::Grant(grant) => self.grant(grant).await,
@@ -312,7 +315,7 @@ impl Ddl<'_> {
             Statement::ReassignOwned(reassign) => {
                 self.reassign_owned(reassign).await.map(|()| "REASSIGN OWNED")
             }
-            Statement::DropOwned(drop) => self.drop_owned(drop).await.map(|()| "DROP OWNED"),
+            Statement::DropOwned(drop) => using_reserve(self.drop_owned(drop)).await.map(|()| "DROP OWNED"),
             Statement::Discard(_) => {
                 self.ctx.refuse_if_restricted("execute DISCARD")?;
                 self.drop_temporary().await.map(|()| "DISCARD TEMP")

@@ -17,7 +17,7 @@ use std::sync::atomic::{AtomicU64, Ordering};
 use foldhash::{HashMap, HashSet};
 use parking_lot::{Mutex, RwLock};
 use sextant_pages::btree::{Edit, Tree};
-use sextant_pages::buffer::{BufferPool, Step, StepInterruption, StorageError};
+use sextant_pages::buffer::{BufferPool, Step, StepInterruption, StorageError, using_reserve};
 use sextant_pages::mtr::{MiniTxn, PageHandle};
 use sextant_pages::space::{PAGE_TYPE, RootSlots, page_type};
 use sextant_redo::{Lsn, PAGE_SIZE, PageId};
@@ -150,7 +150,7 @@ impl CommitTable {
         loop {
             let next = self.next.load(Ordering::Acquire);
             if next >= self.limit.load(Ordering::Acquire) {
-                self.prepare_block(pool).await?;
+                using_reserve(self.prepare_block(pool)).await?;
                 continue;
             }
             let Some(started) = self.take(next) else { continue };
@@ -194,7 +194,7 @@ impl CommitTable {
 
     /// Makes the next id available, and waits until the high-water mark is durable.
     pub(super) async fn prepare_durable_ids(&self, pool: &BufferPool) -> Result<(), StorageError> {
-        self.prepare_block(pool).await?;
+        using_reserve(self.prepare_block(pool)).await?;
         let (_, lsn) = *self.last_raise.lock();
         Ok(pool.store().durable(lsn).await?)
     }

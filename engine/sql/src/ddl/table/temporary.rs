@@ -9,6 +9,7 @@ use std::time::Duration;
 use sextant_catalog::{
     BOOTSTRAP_SUPERUSER_OID, ObjectId, PrivilegeSet, TEMP_SCHEMA_PREFIX, TableInfo, is_temporary,
 };
+use sextant_pages::buffer::using_reserve;
 use sextant_parser::ast::{CreateView, ObjectName, OnCommit, Persistence, Query};
 use sextant_session::{Notice, OpenDatabase, SessionContext};
 use sextant_tables::table::{RowBatch, TableScan};
@@ -168,7 +169,7 @@ impl Ddl<'_> {
 
     async fn drop_temporary_schema(&mut self, name: &str) -> SqlResult<()> {
         let Some(oid) = self.view().namespace(name) else { return Ok(()) };
-        self.drop_objects(&[ObjectId::Schema(oid)], DropBehavior::Quiet).await
+        using_reserve(self.drop_objects(&[ObjectId::Schema(oid)], DropBehavior::Quiet)).await
     }
 
     /// Rejects ON COMMIT DELETE ROWS for a table that a table without that clause references by a foreign

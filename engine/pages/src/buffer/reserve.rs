@@ -1,0 +1,24 @@
+//! Stops a volume from growing when its storage nodes are down to their reserves of disk space. The volume's free
+//! pages can still be used, because storage holds them already.
+
+use sextant_redo::PageId;
+
+use super::{BufferPool, StorageError};
+
+tokio::task_local! {
+    static MAY_USE_RESERVE: ();
+}
+
+/// Runs `work` with the right to grow a full volume. This is for work that needs a few pages in order to open
+/// the volume or to free many more.
+pub fn using_reserve<F: Future>(work: F) -> impl Future<Output = F::Output> {
+    MAY_USE_RESERVE.scope((), work)
+}
+
+impl BufferPool {
+    /// Checks that storage may be given a page that it does not hold yet.
+    pub(crate) fn check_room_for(&self, page: PageId) -> Result<(), StorageError> {
+        let is_allowed = self.store.has_room_for(page) || MAY_USE_RESERVE.try_with(|()| ()).is_ok();
+        if is_allowed { Ok(()) } else { Err(StorageError::VolumeFull) }
+    }
+}
