@@ -4,7 +4,8 @@
 //! Invariants:
 //! - At most one replacement runs per protection group, and few per cluster, so that copying does not overload the healthy nodes.
 //! - If a node returns before its replacement is hydrated, the node stays and the replacement is reverted.
-//! - Replacements started by an operator are neither reverted nor counted here.
+//! - Replacements started by an operator are not counted, and are reverted only if they keep a lost copy from
+//!   being replaced.
 //! - A group that has a read quorum but no write quorum is exempt from the limits, and loses any replacement
 //!   that prevents its repair. A group without a read quorum cannot be repaired, and holds up no other.
 
@@ -84,18 +85,23 @@ pub fn plan_replacements(state: &MetaState, heard: &NodeLiveness, after: Duratio
         if steps.len() == STEPS_MAX {
             break;
         }
-        if let Some(back) = group.replacements.iter().find(|r| should_revert(r, heard, after)) {
+        let replaceable = find_lost_member((state, &load), at, group, &lost, &heard.alive);
+        if let Some(back) = group.replacements.iter().find(|r| is_needless(r, heard)) {
             steps.push(revert(at, group, back));
         } else if needs_repair(group, heard) {
-            let replaceable = find_lost_member((state, &load), at, group, &lost, &heard.alive);
             steps.extend(plan_repair(at, group, replaceable, heard, after));
-        } else if group.replacements.is_empty()
-            && has_read_quorum(group, heard)
-            && under_way < AUTOMATIC_REPLACEMENTS_MAX
-            && let Some(old) = find_lost_member((state, &load), at, group, &lost, &heard.alive)
-        {
-            under_way += 1;
-            steps.push(begin(at, group, old, heard));
+        } else if has_read_quorum(group, heard) {
+            let is_doomed =
+                |r: &&Replacement| heard.is_dead(r.new, after) && (r.automatic || replaceable.is_some());
+            if let Some(doomed) = group.replacements.iter().find(is_doomed) {
+                steps.push(revert(at, group, doomed));
+            } else if group.replacements.is_empty()
+                && under_way < AUTOMATIC_REPLACEMENTS_MAX
+                && let Some(old) = replaceable
+            {
+                under_way += 1;
+                steps.push(begin(at, group, old, heard));
+            }
         }
     }
     steps
@@ -122,9 +128,9 @@ fn needs_repair(group: &PgRecord, heard: &NodeLiveness) -> bool {
     writable.len() < 4 && !has_all_full && has_read_quorum(group, heard)
 }
 
-/// Whether a member that is not alive has a successor.
+/// Whether a member that is not alive has a successor that is.
 fn replaces_absent_member(group: &PgRecord, heard: &NodeLiveness) -> bool {
-    group.replacements.iter().any(|replacement| !heard.alive.contains(&replacement.old))
+    group.replacements.iter().any(|r| !heard.alive.contains(&r.old) && heard.alive.contains(&r.new))
 }
 
 /// Returns the number of groups whose write quorum is being restored from a read quorum.
@@ -141,23 +147,25 @@ fn plan_repair(
     heard: &NodeLiveness,
     after: Duration,
 ) -> Option<Command> {
-    if let Some(doomed) = group.replacements.iter().find(|r| heard.is_dead(r.new, after)) {
-        return Some(revert(at, group, doomed));
+    let (doomed, viable): (Vec<&Replacement>, Vec<_>) =
+        group.replacements.iter().partition(|r| heard.is_dead(r.new, after));
+    if let Some(blocking) = doomed.iter().find(|r| heard.alive.contains(&r.old)) {
+        return Some(revert(at, group, blocking));
     }
-    if replaces_absent_member(group, heard) {
+    if viable.iter().any(|r| !heard.alive.contains(&r.old)) {
         return None;
     }
-    let has_dead_member = group.members.iter().any(|member| heard.is_dead(member.node, after));
-    if has_dead_member && group.replacements.len() == REPLACEMENTS_MAX {
-        return group.replacements.last().map(|newest| revert(at, group, newest));
+    // A dead successor stays unless there is another spare node, because it could not rejoin after a revert.
+    let old = replaceable?;
+    if group.replacement_of(old).is_none() && group.replacements.len() < REPLACEMENTS_MAX {
+        return Some(begin(at, group, old, heard));
     }
-    replaceable.map(|old| begin(at, group, old, heard))
+    doomed.first().or(viable.last()).map(|blocking| revert(at, group, blocking))
 }
 
-/// Whether an unfinished automatic replacement should be reverted, because the old node is back or the new node is dead too.
-fn should_revert(replacement: &Replacement, heard: &NodeLiveness, after: Duration) -> bool {
-    let Replacement { old, new, hydrated, automatic } = *replacement;
-    automatic && ((!hydrated && heard.alive.contains(&old)) || heard.is_dead(new, after))
+/// Whether the node of an automatic replacement is back before its successor is complete.
+fn is_needless(replacement: &Replacement, heard: &NodeLiveness) -> bool {
+    replacement.automatic && !replacement.hydrated && heard.alive.contains(&replacement.old)
 }
 
 /// Returns the dead nodes, except those in a zone with no live node. No replacement exists in such a zone, so searching for one
@@ -178,9 +186,9 @@ fn find_lost_member(
     lost: &BTreeSet<NodeId>,
     alive: &BTreeSet<NodeId>,
 ) -> Option<NodeId> {
-    let members = group.members.iter().filter(|member| lost.contains(&member.node));
-    let replaceable =
-        members.filter(|member| state.successor_with_load(load, at, member.node, alive).is_ok());
+    let members =
+        group.members.iter().filter(|member| lost.contains(&member.node) && !group.is_successor(member.node));
+    let replaceable = members.filter(|member| state.spare_for(load, at, member.node, alive).is_ok());
     replaceable.min_by_key(|member| !member.kind.is_full()).map(|member| member.node)
 }
 
@@ -356,7 +364,9 @@ mod tests {
 
     #[test]
     fn replacements_that_prevent_a_repair_are_reverted() {
-        for (begun, remaining) in [(&[30][..], &[20][..]), (&[10], &[10, 20]), (&[10, 11], &[10, 20])] {
+        for (begun, remaining) in
+            [(&[30][..], &[30, 20][..]), (&[30, 31], &[31, 20]), (&[10], &[10, 20]), (&[10, 11], &[10, 20])]
+        {
             let mut state = state(4, 1);
             begun.iter().for_each(|old| begin_as_operator(&mut state, *old));
             let lost = heard(&state, &[(30, 400), (31, 400), (32, 400), (33, 400), (20, 400)]);

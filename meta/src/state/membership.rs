@@ -128,6 +128,18 @@ impl MetaState {
                 group.replacements.len()
             )));
         }
+        self.spare_for(load, (volume, pg), old, alive)
+    }
+
+    /// Chooses a node that could replace `old`, regardless of the replacements that are under way.
+    pub(crate) fn spare_for(
+        &self,
+        load: &BTreeMap<NodeId, usize>,
+        (volume, pg): (VolumeId, PgId),
+        old: NodeId,
+        alive: &BTreeSet<NodeId>,
+    ) -> Result<NodeId> {
+        let group = self.group((volume, pg))?;
         let az = self.nodes.get(&old).ok_or(MetaError::UnknownNode { node: old })?.az;
         let in_zone = || self.nodes.iter().filter(|(_, node)| node.az == az).map(|(id, _)| *id);
         let epoch = self.volume(volume)?.epoch;
