@@ -276,7 +276,6 @@ impl<'a> EvalCx<'a> {
     /// Ends the evaluation of a row and discards its memoized volatile results.
     pub fn finish_row(&self) {
         self.volatile_memo.borrow_mut().clear();
-        self.ctx.finish_row();
         if let Some(remembered) = self.subplan_cache {
             remembered.row_done();
         }

@@ -47,6 +47,8 @@ impl ReindexSpec {
 
 #[rustfmt::skip]
 impl SessionContext {
+    #[deprecated(since = "0.4.0", note = "does nothing, because a row is evaluated only once")]
+    pub fn finish_row(&self) {}
     #[deprecated(since = "0.3.0", note = "renamed to `record_statement_start_time`")]
     pub fn start_statement(&mut self) { self.record_statement_start_time() }
     #[deprecated(since = "0.3.0", note = "renamed to `record_transaction_start_time`")]

@@ -94,8 +94,10 @@ impl Run {
 impl SessionLocks {
     #[deprecated(since = "0.3.0", note = "renamed to `has_session_locks`")]
     pub fn holds_some(&self) -> bool { self.has_session_locks() }
-    #[deprecated(since = "0.3.0", note = "renamed to `finish_row`")]
-    pub fn row_done(&self) { self.finish_row_evaluation() }
+    #[deprecated(since = "0.4.0", note = "does nothing, because a row is evaluated only once")]
+    pub fn row_done(&self) {}
+    #[deprecated(since = "0.4.0", note = "does nothing, because a row is evaluated only once")]
+    pub fn finish_row_evaluation(&self) {}
 }
 
 #[rustfmt::skip]

@@ -493,13 +493,6 @@ impl SessionContext {
         &self.session
     }
 
-    /// Notifies the advisory locks that the evaluation of the current row has finished.
-    pub fn finish_row(&self) {
-        if let Some(locks) = self.advisory_locks() {
-            locks.finish_row_evaluation();
-        }
-    }
-
     #[must_use]
     pub fn session(&self) -> &SessionInfo {
         &self.session

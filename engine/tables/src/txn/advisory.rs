@@ -3,9 +3,7 @@
 //! A lock is held by a session or by its transaction. Both are the same owner in the lock table, so they never block each other,
 //! as in PostgreSQL. This module counts the acquisitions of each mode and scope.
 //!
-//! Invariant: a mode is in the lock table exactly while its count is nonzero. When an expression must wait for a lock, its
-//! evaluation for the current row restarts afterward. The locks that it had already acquired are remembered as *credits*, so that
-//! the retry does not count them twice.
+//! Invariant: a mode is in the lock table exactly while its count is nonzero.
 
 use std::collections::BTreeSet;
 use std::sync::Arc;
@@ -54,11 +52,6 @@ impl AdvisoryLockRequest {
 struct Counts {
     /// One entry per acquisition, in acquisition order.
     held: Vec<AdvisoryLockRequest>,
-    /// The locks acquired while evaluating expressions for the current row.
-    given: Vec<AdvisoryLockRequest>,
-    /// The locks acquired for the current row before its evaluation restarted. The retry does not count them
-    /// again.
-    credits: Vec<AdvisoryLockRequest>,
 }
 
 /// A session's advisory locks and its identity in the lock table. Dropping it releases all the locks.
@@ -103,56 +96,24 @@ impl SessionLocks {
     pub fn try_lock(&self, request: AdvisoryLockRequest) -> bool {
         self.used.store(true, Ordering::Relaxed);
         let mut counts = self.counts.lock();
-        if let Some(at) = counts.credits.iter().position(|credit| *credit == request) {
-            counts.credits.swap_remove(at);
-            counts.given.push(request);
-            return true;
-        }
         let is_given =
             self.system.locks.try_acquire(self.owner(), request.key(self.system.number), request.mode());
         if is_given {
             counts.held.push(request);
-            counts.given.push(request);
         }
         is_given
     }
 
-    /// Waits for a lock that [`SessionLocks::try_lock`] could not acquire. The caller must then evaluate the current row again.
+    /// Waits for a lock that [`SessionLocks::try_lock`] could not acquire.
     pub async fn wait(
         &self,
         request: AdvisoryLockRequest,
         timeout: Option<Duration>,
     ) -> Result<(), TxnError> {
-        {
-            let mut counts = self.counts.lock();
-            let given = std::mem::take(&mut counts.given);
-            counts.credits.extend(given);
-        }
-        let locks = &self.system.locks;
-        let got = locks
-            .acquire(self.owner(), request.key(self.system.number), request.mode(), LockWait::Block, timeout)
-            .await;
-        let mut counts = self.counts.lock();
-        match got {
-            Ok(_) => {
-                counts.held.push(request);
-                counts.credits.push(request);
-                Ok(())
-            }
-            Err(error) => {
-                counts.credits.clear();
-                Err(error)
-            }
-        }
-    }
-
-    /// Marks the end of a row's evaluation, and forgets the locks that were remembered for a retry of that row.
-    pub fn finish_row_evaluation(&self) {
-        if self.used.load(Ordering::Relaxed) {
-            let mut counts = self.counts.lock();
-            counts.given.clear();
-            counts.credits.clear();
-        }
+        let (key, mode) = (request.key(self.system.number), request.mode());
+        self.system.locks.acquire(self.owner(), key, mode, LockWait::Block, timeout).await?;
+        self.counts.lock().held.push(request);
+        Ok(())
     }
 
     /// Releases one acquisition of a session-level lock. Returns false if the session does not hold it.
@@ -179,7 +140,6 @@ impl SessionLocks {
     /// Releases all transaction-level locks.
     pub(super) fn end_transaction(&self) {
         if self.used.load(Ordering::Relaxed) {
-            self.finish_row_evaluation();
             self.drop_where(|held| held.scope == Scope::Transaction);
         }
     }
@@ -187,7 +147,6 @@ impl SessionLocks {
     /// Leaves the session's identity and its transaction-level locks to a prepared transaction, and returns those locks. The session
     /// continues as `owner`. Others may be waiting for the transaction under its identity, so it is the session that gets a new one.
     pub(super) fn leave_to_transaction(&self, owner: LockOwner) -> SqlResult<Vec<AcquiredLock>> {
-        self.finish_row_evaluation();
         let (mut counts, locks, former) = (self.counts.lock(), &self.system.locks, self.owner());
         let keys = |scope: Scope| -> BTreeSet<LockKey> {
             counts
@@ -221,7 +180,6 @@ impl SessionLocks {
     /// locks stay.
     pub(super) fn rollback_to(&self, mark: usize) {
         if self.used.load(Ordering::Relaxed) {
-            self.finish_row_evaluation();
             let mut seen = 0;
             self.drop_where(|held| {
                 seen += usize::from(held.scope == Scope::Transaction);
