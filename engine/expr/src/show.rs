@@ -110,11 +110,11 @@ fn constant(datum: &Datum) -> String {
     match datum {
         Datum::Null => "NULL".to_owned(),
         Datum::Bool(b) => b.to_string(),
-        Datum::Text(s) => format!("'{}'", s.replace('\'', "''")),
-        Datum::Enum(label) => format!("'{}'", label.name.replace('\'', "''")),
+        Datum::Text(s) => sextant_parser::quote_literal(s),
+        Datum::Enum(label) => sextant_parser::quote_literal(&label.name),
         Datum::Int2(_) | Datum::Int4(_) | Datum::Int8(_) | Datum::Oid(_) => text(datum),
         Datum::Float4(_) | Datum::Float8(_) | Datum::Numeric(_) => text(datum),
-        other => format!("'{}'", text(other).replace('\'', "''")),
+        other => sextant_parser::quote_literal(&text(other)),
     }
 }
 

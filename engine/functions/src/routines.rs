@@ -5,6 +5,7 @@ use sextant_catalog::{
     TriggerFiringTime, TriggerInfo, quote_if_needed, stored_expr,
 };
 use sextant_expr::EvalCx;
+use sextant_parser::quote_literal;
 use sextant_values::functions::Volatility;
 use sextant_values::{Datum, SqlError, SqlResult, SqlType, TypeCatalog, function, sqlstate};
 
@@ -14,10 +15,6 @@ use crate::procedures::{self, BuiltinProc};
 
 fn oid(d: &Datum) -> u32 {
     d.as_i64().and_then(|n| u32::try_from(n).ok()).unwrap_or_default()
-}
-
-fn literal(text: &str) -> String {
-    format!("'{}'", text.replace('\'', "''"))
 }
 
 fn type_name(names: &NameResolver<'_>, of: DeclaredType) -> String {
@@ -120,10 +117,10 @@ fn definition(cx: &EvalCx<'_>, routine: &RoutineInfo) -> SqlResult<String> {
             "search_path" => {
                 let names = sextant_catalog::identifiers::split_identifier_list(value)
                     .into_iter()
-                    .map(|name| literal(&name));
+                    .map(|name| quote_literal(&name));
                 names.collect::<Vec<_>>().join(", ")
             }
-            _ => literal(value),
+            _ => quote_literal(value),
         };
         text += &format!(" SET {} TO {value}\n", quote_if_needed(name));
     }
@@ -241,7 +238,7 @@ fn trigger_definition(cx: &EvalCx<'_>, trigger: &TriggerInfo, pretty: bool) -> S
     let tables: String = tables.collect();
     let referencing = if tables.is_empty() { "" } else { "REFERENCING " };
     let function = cx.name_resolver.routine_name(trigger.routine).unwrap_or_default();
-    let args: Vec<String> = trigger.args.iter().map(|arg| literal(arg)).collect();
+    let args: Vec<String> = trigger.args.iter().map(|arg| quote_literal(arg)).collect();
     Ok(format!(
         "CREATE {constraint}TRIGGER {} {time} {} ON {on} {timing}{referencing}{tables}FOR EACH {each} {}EXECUTE FUNCTION {function}({})",
         quote_if_needed(&trigger.name),

@@ -11,6 +11,7 @@
 //! c ...`), lists and set operations do not count as nesting, so their length is not limited.
 
 pub mod ast;
+pub mod build;
 mod deprecated;
 mod error;
 mod grammar;
@@ -28,7 +29,7 @@ use lexer::keywords::Keyword;
 pub use lexer::stream::{SqlToken, TokenClass, has_token, tokens};
 pub use lexer::text::{double_backslashes, identifiers, identifiers_in};
 pub use lexer::truncate_identifier;
-pub use render::{Piece, Pieces, quote_identifier};
+pub use render::{Piece, Pieces, quote_identifier, quote_literal};
 pub use walk::{Clause, Node, Walk, walk_expression, walk_query, walk_statement};
 
 /// A parsed statement and its byte range in the source.

@@ -3,9 +3,9 @@
 use std::sync::Arc;
 use std::sync::atomic::{AtomicU64, Ordering};
 
-use sextant_catalog::stored_expr::{mark_as_stored, split_body_statement};
+use sextant_catalog::stored_expr::{mark_as_stored, parse_stored_expression, split_body_statement};
 use sextant_catalog::{Language, NameResolver, RoutineBody, RoutineInfo, ViewReference};
-use sextant_parser::{plpgsql, walk_statement};
+use sextant_parser::{build, plpgsql, walk_statement};
 use sextant_values::{SqlError, SqlResult, SqlType};
 
 use crate::ParsedStatement;
@@ -39,7 +39,14 @@ impl ParsedBody {
         ParsedBody { plan_cache_id: number, kind, may_end_transaction, references: None }
     }
 
-    /// Parses statements that were bound when their routine, operator or cast was created.
+    /// Builds the body of an operator or cast from its stored call. Without a call, it returns its argument.
+    fn from_call(call: Option<&str>) -> SqlResult<Arc<ParsedBody>> {
+        let value = call.map_or(Ok(build::parameter(1)), parse_stored_expression)?;
+        let statement = crate::parse::from_tree(build::select_value(value))?;
+        Ok(Arc::new(ParsedBody::new(BodyKind::Sql(vec![statement]))))
+    }
+
+    /// Parses statements that were bound when their routine was created.
     fn from_stored(texts: &[String]) -> SqlResult<Arc<ParsedBody>> {
         let (mut statements, mut references) = (Vec::new(), Vec::new());
         for text in texts {
@@ -74,10 +81,8 @@ pub fn parse_body(routine: &RoutineInfo) -> SqlResult<Arc<ParsedBody>> {
             let what = routine.kind_name();
             Err(SqlError::internal(format!("{what} \"{}\" was called as a function", routine.name)))
         }
-        (RoutineBody::Operator(of), _) => ParsedBody::from_stored(&[format!("SELECT {}", of.call)]),
-        (RoutineBody::Cast(of), _) => {
-            ParsedBody::from_stored(&[format!("SELECT {}", of.call.as_deref().unwrap_or("$1"))])
-        }
+        (RoutineBody::Operator(of), _) => ParsedBody::from_call(Some(&of.call)),
+        (RoutineBody::Cast(of), _) => ParsedBody::from_call(of.call.as_deref()),
         (RoutineBody::Text(_), Language::Internal) => ParsedBody::from_stored(&[]),
         (RoutineBody::Text(text), Language::PlPgSql) => parse_plpgsql_block(text),
         (RoutineBody::Text(text), Language::Sql) => {

@@ -201,7 +201,7 @@ impl PartitionBound {
                     Datum::Numeric(_) => text.starts_with(|c: char| c.is_ascii_digit()) && text.contains('.'),
                     _ => false,
                 };
-                if is_bare { text } else { format!("'{}'", text.replace('\'', "''")) }
+                if is_bare { text } else { sextant_parser::quote_literal(&text) }
             }
         };
         let limit = |(limit, key): (&RangeLimit, &IndexColumn)| match limit {

@@ -18,5 +18,5 @@ mod write;
 mod xml;
 
 pub use pieces::{Piece, Pieces};
-pub use words::quote_identifier;
 pub(crate) use words::{Body, Clause, Joined, ListClause, Name, NameClause, Names, NamesClause, Text, when};
+pub use words::{quote_identifier, quote_literal};

@@ -40,6 +40,12 @@ impl Display for Names<'_> {
     }
 }
 
+/// Returns a string literal in standard syntax, in which a backslash is an ordinary character.
+#[must_use]
+pub fn quote_literal(text: &str) -> String {
+    Text(text).to_string()
+}
+
 /// Renders a string literal.
 pub(crate) struct Text<'a>(pub(crate) &'a str);
 

@@ -5,11 +5,10 @@
 
 use std::sync::Arc;
 
-use sextant_catalog::quote_if_needed;
 use sextant_expr::Expr;
 use sextant_expr::rel::{Rel, WorkingTable};
 use sextant_parser::ast::{CommonTableExpr, ExprKind, FromItem, QueryBody, SetOperator, Target};
-use sextant_parser::{ast, parse_query};
+use sextant_parser::{ast, build};
 use sextant_values::{SqlError, SqlResult, SqlType, sqlstate};
 
 use super::from::{renamed, scope_from_columns};
@@ -49,8 +48,8 @@ impl Binder<'_> {
         })
     }
 
-    /// Binds the original terms to collect their annotations. SEARCH and CYCLE bind a rewritten copy, whose
-    /// source positions differ.
+    /// Binds the original terms to collect their annotations. SEARCH and CYCLE bind a rewritten copy, which
+    /// has more columns.
     fn annotate_terms(&mut self, name: &str, parts: &RecursiveTerms, bound: &BoundQuery) -> SqlResult<()> {
         let subqueries = self.subqueries.len();
         let base = self
@@ -160,11 +159,11 @@ struct Cycle {
     path: String,
     columns: Vec<String>,
     /// The mark values for a row that closes a cycle and for any other row.
-    values: (String, String),
+    values: (ast::Expr, ast::Expr),
 }
 
 /// The alias of a rewritten term. It must not be the name of a variable.
-const TERM: &str = "\"recursive term\"";
+const TERM: &str = "recursive term";
 
 /// The name of the hidden column that holds a row's recursion depth.
 const DEPTH: &str = "depth of the row";
@@ -191,8 +190,8 @@ impl SearchCycleColumns {
             path: cycle.path.clone(),
             columns: cycle.columns.clone(),
             values: match &cycle.values {
-                Some(values) => (values.0.to_string(), values.1.to_string()),
-                None => ("true".to_owned(), "false".to_owned()),
+                Some(values) => (**values).clone(),
+                None => (build::boolean(true), build::boolean(false)),
             },
         });
         Ok(SearchCycleColumns { search, cycle })
@@ -211,42 +210,39 @@ impl SearchCycleColumns {
     /// Rewrites both terms to compute the added columns.
     fn put(&self, table: &str, names: &[String], parts: RecursiveTerms) -> SqlResult<RecursiveTerms> {
         let RecursiveTerms { base, mut step, all } = parts;
-        let row = |columns: &[String]| {
-            let columns: Vec<String> =
-                columns.iter().map(|name| format!("{TERM}.{}", quote_if_needed(name))).collect();
-            columns.join(", ")
-        };
-        let (mut first, mut next) = (String::new(), String::new());
-        if let Some((name, breadth, by)) = &self.search {
-            let (by, name) = (row(by), quote_if_needed(name));
-            if *breadth {
-                first += &format!(", ROW(0, {by})");
-                next += &format!(", ROW({TERM}.{} + 1, {by})", quote_if_needed(DEPTH));
-            } else {
-                first += &format!(", ARRAY[ROW({by})]");
-                next += &format!(", {TERM}.{name} || ROW({by})");
+        let column = |name: &str| build::column(TERM, name);
+        let columns = |names: &[String]| names.iter().map(|name| column(name)).collect::<Vec<_>>();
+        let new_path = |of: &[String]| build::expr(ExprKind::Array(vec![build::row(columns(of))]));
+        let longer_path =
+            |path: &str, of: &[String]| build::infix(column(path), "||", build::row(columns(of)));
+        let deeper = build::infix(column(DEPTH), "+", build::integer(1));
+        let (mut first, mut next) = (columns(names), columns(names));
+        match &self.search {
+            Some((_, true, by)) => {
+                first.push(build::row([vec![build::integer(0)], columns(by)].concat()));
+                next.push(build::row([vec![deeper.clone()], columns(by)].concat()));
             }
+            Some((sequence, false, by)) => {
+                first.push(new_path(by));
+                next.push(longer_path(sequence, by));
+            }
+            None => {}
         }
-        if let Some(Cycle { path, columns, values: (yes, no), .. }) = &self.cycle {
-            let (row, path) = (row(columns), quote_if_needed(path));
-            first += &format!(", {no}, ARRAY[ROW({row})]");
-            next += &format!(
-                ", CASE WHEN ROW({row}) = ANY ({TERM}.{path}) THEN {yes} ELSE {no} END, {TERM}.{path} || ROW({row})"
-            );
+        if let Some(Cycle { path, columns: by, values: (yes, no), .. }) = &self.cycle {
+            let whens = vec![(build::equals_any(build::row(columns(by)), column(path)), yes.clone())];
+            let mark = ExprKind::Case { operand: None, whens, otherwise: Some(Box::new(no.clone())) };
+            first.extend([no.clone(), new_path(by)]);
+            next.extend([build::expr(mark), longer_path(path, by)]);
         }
-        let all_names = |more: &[String]| {
-            names.iter().chain(more).map(|name| quote_if_needed(name)).collect::<Vec<String>>().join(", ")
-        };
-        let shown = row(names);
-        let base = format!("SELECT {shown}{first}, 0 FROM ({base}) AS {TERM}({})", all_names(&[]));
+        first.push(build::integer(0));
+        next.push(deeper);
         self.look_back(table, &mut step)?;
-        let next = format!(
-            "SELECT {shown}{next}, {TERM}.{} + 1 FROM ({step}) AS {TERM}({})",
-            quote_if_needed(DEPTH),
-            all_names(&self.names())
-        );
-        let parse = |text: &str| parse_query(text).map_err(|error| SqlError::syntax(error.to_string()));
-        Ok(RecursiveTerms { base: parse(&base)?, step: parse(&next)?, all })
+        let select = |values: Vec<ast::Expr>, term: ast::Query, names: Vec<String>| {
+            let targets = values.into_iter().map(|value| build::target(value, None)).collect();
+            build::select(targets, vec![build::item(term, TERM, names)], None)
+        };
+        let step = select(next, step, [names.to_vec(), self.names()].concat());
+        Ok(RecursiveTerms { base: select(first, base, names.to_vec()), step, all })
     }
 
     /// Makes the recursive term output the added columns of its input row, and skip input rows that close a cycle.
@@ -262,14 +258,8 @@ impl SearchCycleColumns {
             |name: &str| ast::Expr { kind: ExprKind::Column(vec![alias.clone(), name.to_owned()]), at };
         select.targets.extend(self.names().iter().map(|name| Target { value: column(name), alias: None }));
         if let Some(cycle) = &self.cycle {
-            let text =
-                format!("{}.{} <> {}", quote_if_needed(&alias), quote_if_needed(&cycle.mark), cycle.values.0);
-            let open = sextant_parser::parse_expression(&text)
-                .map_err(|error| SqlError::syntax(error.to_string()))?;
-            select.filter = Some(match select.filter.take() {
-                Some(filter) => ast::Expr { kind: ExprKind::And(vec![filter, open]), at },
-                None => open,
-            });
+            let open = build::infix(column(&cycle.mark), "<>", cycle.values.0.clone());
+            select.filter = build::both(select.filter.take(), Some(open));
         }
         Ok(())
     }

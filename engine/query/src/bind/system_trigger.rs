@@ -1,7 +1,9 @@
 //! Binds the built-in trigger functions. `tsvector_update_trigger` in particular is common in dumps.
 
-use sextant_catalog::{TableInfo, TriggerFiringTime, TriggerInfo, quote_if_needed, stored_expr};
+use sextant_catalog::{TableInfo, TriggerFiringTime, TriggerInfo};
 use sextant_functions::SystemTrigger;
+use sextant_parser::ast::ExprKind;
+use sextant_parser::build;
 use sextant_values::cast::Context;
 use sextant_values::{SqlError, SqlResult, SqlType, oids, sqlstate};
 
@@ -50,13 +52,14 @@ impl Binder<'_> {
                 Some(_) => {}
             }
         }
+        let column = |name: &String| build::expr(ExprKind::Column(vec![name.clone()]));
         let configuration = match of {
-            SystemTrigger::TsvectorUpdateColumn => quote_if_needed(configuration),
-            _ => format!("'{}'::regconfig", configuration.replace('\'', "''")),
+            SystemTrigger::TsvectorUpdateColumn => column(configuration),
+            _ => build::cast(build::string(configuration), build::type_name(&["pg_catalog", "regconfig"])),
         };
-        let texts: Vec<String> = texts.iter().map(|text| quote_if_needed(text)).collect();
-        let made = format!("to_tsvector({configuration}, concat_ws(' ', {}))", texts.join(", "));
-        let tree = stored_expr::parse_stored_expression(&made)?;
+        let words = std::iter::once(build::string(" ")).chain(texts.iter().map(column)).collect();
+        let tree =
+            build::builtin_call("to_tsvector", vec![configuration, build::builtin_call("concat_ws", words)]);
         let scope = Scope::for_table(table, &table.name);
         let value = self.bind_stored(|binder| {
             let typed = binder.expr(&tree, &scope)?;

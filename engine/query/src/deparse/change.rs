@@ -21,7 +21,7 @@ impl Deparser<'_> {
                 self.line("", 0, CLAUSE_INDENT, 1);
                 self.text.push_str(&format!("NOTIFY {}", quote_if_needed(&notify.channel)));
                 if let Some(payload) = &notify.payload {
-                    self.text.push_str(&format!(", '{}'", payload.replace('\'', "''")));
+                    self.text.push_str(&format!(", {}", sextant_parser::quote_literal(payload)));
                 }
             }
             change => self.change(change, rows),

@@ -35,7 +35,7 @@ impl Deparser<'_> {
     pub(super) fn constant_with_typmod(&mut self, value: &Datum, ty: SqlType, label: LiteralCast) {
         let text = self.value_text(value, ty);
         let is_number = text.starts_with(|c: char| c.is_ascii_digit());
-        let quoted = || format!("'{}'", text.replace('\'', "''"));
+        let quoted = || sextant_parser::quote_literal(&text);
         let (shown, is_clear) = match (value, ty.oid) {
             (Datum::Null, _) => ("NULL".to_owned(), false),
             (_, oids::BOOL) => (if value.is_true() { "true" } else { "false" }.to_owned(), true),

@@ -3,7 +3,8 @@
 use std::collections::BTreeSet;
 
 use sextant_catalog::{CatalogSnapshot, RuleInfo, stored_expr};
-use sextant_parser::ast::{Expr, ExprKind, FromItem, Insert, Literal, Query, QueryBody, Statement, Target};
+use sextant_parser::ast::{Expr, ExprKind, FromItem, Insert, Query, QueryBody, Statement, Target};
+use sextant_parser::build::{self, column, expr, item, lateral_item, select, target};
 use sextant_parser::{Clause, Node, Walk, walk_expression, walk_query};
 use sextant_session::parse::implied_column_name;
 use sextant_values::{SqlError, SqlResult};
@@ -11,7 +12,7 @@ use sextant_values::{SqlError, SqlResult};
 use super::rows::{
     OldNewColumn, RuleTargetStatement, named_by, named_in, old_new_column_name, old_new_value, side,
 };
-use super::tree::{assignment_cast, column, expr, item, lateral_item, select, target};
+use super::tree::assignment_cast;
 use crate::bind::{RULE_RETURNING_ALIAS, RULE_ROWS_ALIAS};
 
 /// Replaces a reference to `old` or `new` with the corresponding columns of [`RULE_ROWS_ALIAS`].
@@ -47,12 +48,9 @@ impl RuleTargetStatement<'_> {
     ) -> SqlResult<(Statement, bool)> {
         let mut action = stored_expr::parse_stored_statement(action)?;
         if let Statement::Notify(notify) = &action {
-            let text = |text: &str| expr(ExprKind::Literal(Literal::String(text.to_owned())));
             let args =
-                [&notify.channel, notify.payload.as_ref().unwrap_or(&String::new())].map(|one| text(one));
-            let call =
-                stored_expr::parse_stored_query(&format!("SELECT pg_notify({}, {})", args[0], args[1]))?;
-            return Ok((Statement::Query(Box::new(call)), false));
+                [notify.channel.as_str(), notify.payload.as_deref().unwrap_or_default()].map(build::string);
+            return Ok((build::select_value(build::builtin_call("pg_notify", args.into())), false));
         }
         let condition = rule.condition.as_deref().map(stored_expr::parse_stored_expression).transpose()?;
         let mut sides = named_by(rule, self.view, &action);
@@ -291,7 +289,7 @@ fn insert_rows(insert: &mut Insert, rows: FromItem) -> SqlResult<()> {
         // Insert all VALUES rows for one affected row before those for the next.
         (_, first) => {
             let all = first.into_iter().chain(kept).collect();
-            beside(&rows, &super::tree::query(QueryBody::Values(all)))
+            beside(&rows, &build::query(QueryBody::Values(all)))
         }
     };
     Ok(())

@@ -2,9 +2,9 @@
 //! the relation of its rule, or is `None` for the user.
 
 use sextant_parser::ast::{Expr, ExprKind, Query};
+use sextant_parser::build::{column, expr, item, lateral_item, select, target};
 use sextant_parser::{Clause, Walk};
 
-use super::tree::{column, expr, item, lateral_item, select, target};
 use crate::bind::RULE_AUTHOR_PREFIX;
 
 fn alias(author: Option<u32>) -> String {

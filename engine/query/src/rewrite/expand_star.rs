@@ -1,10 +1,10 @@
 //! Expands `new.*` and `old.*` in a rule action to the columns that the relation has when the rule is created.
 
 use sextant_parser::ast::{Expr, ExprKind, QueryBody, Statement, Target};
+use sextant_parser::build::{column, target};
 use sextant_parser::{Clause, Node, Walk};
 
 use super::rows::side;
-use super::tree::{column, target};
 
 fn columns(expr: &Expr, known: &[String]) -> Option<Vec<Expr>> {
     let ExprKind::Star(names) = &expr.kind else { return None };

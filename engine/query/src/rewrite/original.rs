@@ -4,12 +4,12 @@ use std::collections::BTreeSet;
 
 use sextant_catalog::{RuleInfo, stored_expr};
 use sextant_parser::ast::{ColumnTarget, ExprKind, Statement};
+use sextant_parser::build::{NOWHERE, both, column, expr, item, null, select, target};
 use sextant_parser::{Node, walk_expression};
 use sextant_values::{SqlError, SqlResult};
 
 use super::author::expression_by;
 use super::rows::{RuleTargetStatement, named_in, old_new_column_name, old_new_value};
-use super::tree::{NOWHERE, both, column, expr, item, null, select, target};
 use crate::bind::RULE_ROWS_ALIAS;
 
 impl RuleTargetStatement<'_> {

@@ -11,12 +11,13 @@ use sextant_parser::ast::{
     Alias, Assignment, Expr, ExprKind, FromItem, Insert, Query, QueryBody, RelationName, Statement, Target,
     With,
 };
+use sextant_parser::build::{column, expr, item, null, select, target};
 use sextant_parser::{Node, walk_expression, walk_statement};
 use sextant_values::types::ROW_TYPE_OID_OFFSET;
 use sextant_values::{SqlError, SqlResult};
 
 use super::author::query_by;
-use super::tree::{assignment_cast, column, expr, item, null, select, target, typed};
+use super::tree::{assignment_cast, typed};
 use crate::bind::{Binder, RULE_BASE_ALIAS, ViewStack};
 
 const SOURCE: &str = "*SOURCE*";

@@ -1,68 +1,16 @@
-//! Constructors for the syntax tree nodes that the rewriter builds.
+//! Builds the casts with which the rewriter gives a value the type of a column.
 
 use sextant_catalog::ColumnInfo;
-use sextant_parser::ast::{
-    Alias, Expr, ExprKind, FromItem, Literal, Query, QueryBody, Select, SourcePosition, Target, TypeName,
-};
+use sextant_parser::ast::{Expr, ExprKind, TypeName};
+use sextant_parser::build::cast;
 use sextant_values::{SqlType, oids};
 
 use crate::bind::ASSIGNMENT_CAST;
 
-pub(super) const NOWHERE: SourcePosition = SourcePosition(0);
-
-pub(super) fn expr(kind: ExprKind) -> Expr {
-    Expr { kind, at: NOWHERE }
-}
-
-pub(super) fn column(table: &str, name: &str) -> Expr {
-    expr(ExprKind::Column(vec![table.to_owned(), name.to_owned()]))
-}
-
-pub(super) fn null() -> Expr {
-    expr(ExprKind::Literal(Literal::Null))
-}
-
-pub(super) fn target(value: Expr, alias: Option<String>) -> Target {
-    Target { value, alias }
-}
-
-pub(super) fn query(body: QueryBody) -> Query {
-    Query {
-        with: None,
-        body,
-        order_by: Vec::new(),
-        limit: None,
-        offset: None,
-        locking: Vec::new(),
-        at: NOWHERE,
-    }
-}
-
-pub(super) fn select(targets: Vec<Target>, from: Vec<FromItem>, filter: Option<Expr>) -> Query {
-    query(QueryBody::Select(Box::new(Select { targets, from, filter, ..Select::default() })))
-}
-
-pub(super) fn item(query: Query, name: &str, columns: Vec<String>) -> FromItem {
-    let alias = Some(Alias { name: name.to_owned(), columns });
-    FromItem::Query { lateral: false, query: Box::new(query), alias, at: NOWHERE }
-}
-
-pub(super) fn lateral_item(query: Query, name: &str) -> FromItem {
-    let alias = Some(Alias { name: name.to_owned(), columns: Vec::new() });
-    FromItem::Query { lateral: true, query: Box::new(query), alias, at: NOWHERE }
-}
-
-pub(super) fn both(a: Option<Expr>, b: Option<Expr>) -> Option<Expr> {
-    match (a, b) {
-        (Some(a), Some(b)) => Some(expr(ExprKind::And(vec![a, b]))),
-        (a, b) => a.or(b),
-    }
-}
-
 /// Casts a value to a column's type, so that expressions that use it see that type.
 pub(super) fn typed(value: Expr, column: &ColumnInfo) -> Expr {
     match type_of(column) {
-        Some(ty) => expr(ExprKind::Cast { arg: Box::new(value), ty: Box::new(ty) }),
+        Some(ty) => cast(value, ty),
         None => value,
     }
 }

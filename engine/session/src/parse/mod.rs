@@ -75,6 +75,15 @@ fn classify_all(
     parsed.into_iter().map(one).collect()
 }
 
+/// Builds a parsed statement from a generated tree. Its text is only shown, and never parsed.
+///
+/// # Errors
+/// As [`parse`], for a statement that is not supported.
+pub fn from_tree(tree: ast::Statement) -> SqlResult<ParsedStatement> {
+    let text: Arc<str> = tree.to_string().into();
+    statement(&text, text.clone(), tree)
+}
+
 /// Builds a parsed statement from a tree whose positions refer to `source`.
 fn statement(source: &Arc<str>, text: Arc<str>, statement: ast::Statement) -> SqlResult<ParsedStatement> {
     let text = without_connection_string(&statement).map_or(text, Arc::from);

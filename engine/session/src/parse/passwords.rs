@@ -46,7 +46,7 @@ fn requoted(written: &str, token: &SqlToken<'_>, value: &str) -> String {
         let tag = &written[..(written.len() - token.value.len()) / 2];
         format!("{tag}{value}{tag}")
     } else {
-        format!("'{}'", value.replace('\'', "''"))
+        sextant_parser::quote_literal(value)
     }
 }
 

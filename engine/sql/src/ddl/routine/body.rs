@@ -3,7 +3,8 @@
 use std::sync::Arc;
 
 use sextant_catalog::{CacheSlot, NameResolver, RoutineBody, RoutineInfo};
-use sextant_parser::ast::{Expr, FunctionBody, Query, QueryBody, Select, Statement, Target};
+use sextant_parser::ast::{FunctionBody, Statement};
+use sextant_parser::build::select_value;
 use sextant_session::routine_body::{BodyKind, parsed_body};
 use sextant_session::{Notice, OpenDatabase, SessionContext, Variables, parse};
 use sextant_tables::txn::Transaction;
@@ -22,10 +23,10 @@ impl Ddl<'_> {
         must_bind: bool,
     ) -> SqlResult<RoutineInfo> {
         let statements = match body {
-            FunctionBody::Return(value) => vec![select(value)],
+            FunctionBody::Return(value) => vec![select_value(value.clone())],
             FunctionBody::Atomic(statements) => {
                 let one = |statement: &Statement| match statement {
-                    Statement::Return(value) => select(value),
+                    Statement::Return(value) => select_value((**value).clone()),
                     other => other.clone(),
                 };
                 statements.iter().map(one).collect()
@@ -57,20 +58,6 @@ impl Ddl<'_> {
         let body = RoutineBody::Statements(texts, matches!(body, FunctionBody::Return(_)));
         Ok(RoutineInfo { body, parsed_body: CacheSlot::default(), ..routine })
     }
-}
-
-/// Returns the statement `SELECT value`.
-fn select(value: &Expr) -> Statement {
-    let select = Select { targets: vec![Target { value: value.clone(), alias: None }], ..Select::default() };
-    Statement::Query(Box::new(Query {
-        with: None,
-        body: QueryBody::Select(Box::new(select)),
-        order_by: Vec::new(),
-        limit: None,
-        offset: None,
-        locking: Vec::new(),
-        at: value.at,
-    }))
 }
 
 /// Binds the statements of an SQL function, and checks the type of their result.

@@ -2,7 +2,11 @@
 
 use sextant_catalog::Property;
 use sextant_catalog::{AccessMethod, OperatorClass, quote_if_needed};
-use sextant_parser::ast::{DefinitionOption, ObjectName, OptionValue, Statement, TypeName};
+use sextant_parser::ast::{
+    CreateFunction, DefinitionOption, FunctionBody, FunctionOption, FunctionParameter, FunctionResult,
+    ObjectName, OptionValue, ParameterMode, TypeName,
+};
+use sextant_parser::build;
 use sextant_values::{SqlError, SqlResult, SqlType, TypeCategory, sqlstate};
 
 use crate::ddl::Ddl;
@@ -85,11 +89,7 @@ impl Ddl<'_> {
         })?;
         let view = self.view();
         let [range_name, multirange_name] = [&range, &multirange].map(|(namespace, name)| {
-            format!(
-                "{}.{}",
-                quote_if_needed(view.namespace_name(*namespace).unwrap_or_default()),
-                quote_if_needed(name)
-            )
+            build::type_name(&[view.namespace_name(*namespace).unwrap_or_default(), name.as_str()])
         });
         self.db.catalog.create_range(self.txn, [range.clone(), multirange], subtype).await?;
         if let Some(collation) = options.collation.map(|own| own.name).filter(|own| own.name() != "default")
@@ -148,29 +148,49 @@ impl Ddl<'_> {
     /// Creates the functions that are named after a new range type and its multirange type.
     async fn create_constructors(
         &mut self,
-        range: &str,
-        multirange: &str,
+        range: &TypeName,
+        multirange: &TypeName,
         subtype: SqlType,
     ) -> SqlResult<()> {
-        let bounds = format!("{0}, {0}", quote_if_needed(subtype.catalog_name()));
-        let constructors = [
-            (range, bounds.clone(), "_range_constructor", ", $1, $2, '[)'"),
-            (range, format!("{bounds}, pg_catalog.text"), "_range_constructor", ", $1, $2, $3"),
-            (multirange, String::new(), "_multirange_constructor", ""),
-            (multirange, range.to_owned(), "_multirange_constructor", ", $1"),
-            (multirange, format!("VARIADIC {range}[]"), "_multirange_constructor", ", $1"),
-        ];
-        for (ty, parameters, function, arguments) in constructors {
-            let text = format!(
-                "CREATE FUNCTION {ty}({parameters}) RETURNS {ty} LANGUAGE sql IMMUTABLE PARALLEL SAFE \
-                 RETURN pg_catalog.{function}(NULL::{ty}{arguments})"
-            );
-            let parsed =
-                sextant_parser::parse(&text).map_err(|error| SqlError::internal(error.to_string()))?;
-            if let Some(Statement::CreateFunction(create)) = parsed.first().map(|one| &one.statement) {
-                self.create_function(create).await?;
-            }
+        let parameter = |mode, ty| FunctionParameter { mode, name: None, ty, default: None };
+        let bound = parameter(ParameterMode::In, build::type_name(&[subtype.catalog_name()]));
+        let flags = parameter(ParameterMode::In, build::type_name(&["pg_catalog", "text"]));
+        let one = parameter(ParameterMode::In, range.clone());
+        let many = parameter(ParameterMode::Variadic, TypeName { array_bounds: vec![None], ..range.clone() });
+        for create in [
+            constructor(range, "_range_constructor", vec![bound.clone(), bound.clone()], Some("[)")),
+            constructor(range, "_range_constructor", vec![bound.clone(), bound, flags], None),
+            constructor(multirange, "_multirange_constructor", Vec::new(), None),
+            constructor(multirange, "_multirange_constructor", vec![one], None),
+            constructor(multirange, "_multirange_constructor", vec![many], None),
+        ] {
+            self.create_function(&create).await?;
         }
         Ok(())
+    }
+}
+
+/// Defines a function named after `ty` that calls `builtin` with a NULL of that type, its own arguments and
+/// the `flags` of the bounds.
+fn constructor(
+    ty: &TypeName,
+    builtin: &str,
+    parameters: Vec<FunctionParameter>,
+    flags: Option<&str>,
+) -> CreateFunction {
+    let mut args = vec![build::cast(build::null(), ty.clone())];
+    args.extend((1..).map(build::parameter).take(parameters.len()).chain(flags.map(build::string)));
+    CreateFunction {
+        procedure: false,
+        or_replace: false,
+        name: ty.name.clone(),
+        parameters,
+        returns: Some(FunctionResult::Type(ty.clone())),
+        options: vec![
+            FunctionOption::Language("sql".to_owned()),
+            FunctionOption::Immutable,
+            FunctionOption::Parallel("safe".to_owned()),
+        ],
+        body: Some(FunctionBody::Return(build::builtin_call(builtin, args))),
     }
 }
