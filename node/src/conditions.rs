@@ -3,6 +3,7 @@
 //! A condition is a fact. The crate `sextant-health` decides its severity, and adds its effects and its runbook.
 //! Conditions live in memory, so a process raises them again after a restart. No function here does I/O or logs.
 
+use std::cell::RefCell;
 use std::collections::BTreeMap;
 use std::sync::{Mutex, MutexGuard, PoisonError};
 use std::time::{Duration, Instant, SystemTime, UNIX_EPOCH};
@@ -96,7 +97,40 @@ fn entries() -> MutexGuard<'static, Entries> {
     ENTRIES.lock().unwrap_or_else(PoisonError::into_inner)
 }
 
+/// The conditions of one of several simulated processes. They do not expire, because their time is virtual.
+#[derive(Debug, Default)]
+pub struct Scope(BTreeMap<(Kind, String), String>);
+
+thread_local! {
+    static SCOPE: RefCell<Option<Scope>> = const { RefCell::new(None) };
+}
+
+impl Scope {
+    /// Runs `work`, which raises and clears conditions here instead of in the real process.
+    pub fn enter(&mut self, work: impl FnOnce()) {
+        SCOPE.set(Some(std::mem::take(self)));
+        work();
+        *self = SCOPE.take().unwrap_or_default();
+    }
+
+    #[must_use]
+    pub fn current(&self) -> Vec<Condition> {
+        self.0
+            .iter()
+            .map(|((kind, _), what)| Condition { kind: *kind, what: what.clone(), for_s: 0 })
+            .collect()
+    }
+}
+
+/// Changes the scope that this thread has entered, and returns false if there is none.
+fn change_scope(change: impl FnOnce(&mut Scope)) -> bool {
+    SCOPE.with_borrow_mut(|scope| scope.as_mut().map(change).is_some())
+}
+
 fn insert(kind: Kind, key: &str, what: String, lasts: Option<Duration>) {
+    if change_scope(|scope| _ = scope.0.insert((kind, key.to_owned()), what.clone())) {
+        return;
+    }
     let (now, key) = (Instant::now(), (kind, key.to_owned()));
     let mut entries = entries();
     let held = entries.get(&key).filter(|entry| entry.until.is_none_or(|until| now < until));
@@ -116,7 +150,10 @@ pub fn raise_for(kind: Kind, key: &str, what: impl Into<String>, lasts: Duration
 
 /// Ends a condition, if it holds.
 pub fn clear(kind: Kind, key: &str) {
-    entries().remove(&(kind, key.to_owned()));
+    let key = (kind, key.to_owned());
+    if !change_scope(|scope| _ = scope.0.remove(&key)) {
+        entries().remove(&key);
+    }
 }
 
 /// Raises a condition if there is a symptom, and ends it otherwise.
