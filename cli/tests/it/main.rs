@@ -75,6 +75,7 @@ mod healing;
 mod kept_data;
 mod large_calls;
 mod logical;
+mod lost_copies;
 mod lost_metadata;
 mod manual;
 mod many_groups;
