@@ -5,6 +5,7 @@
 //! | [`gossip`] | compares state with peers and fetches missing epochs, truncation lists and log |
 //! | [`copy`] | copies page images from a peer when no peer retains the missing log |
 //! | [`scrub`] | periodically rereads all data to detect corruption |
+//! | [`mend`] | starts and retries the repair of all damage that is found |
 //! | [`repair`] | replaces corrupt pages and log with a peer's copy |
 //! | [`tail`] | lets a tail segment discard or skip log that every full segment has |
 //! | [`dropped_copies`] | drops segments that have left their group or whose volume was dropped |
@@ -20,6 +21,7 @@ mod copy;
 mod dropped_copies;
 mod generation;
 mod gossip;
+mod mend;
 mod quarantine;
 mod repair;
 mod scrub;
@@ -168,6 +170,7 @@ fn start_healing(node: &Rc<Node>, peers: Rc<dyn Peers>, options: HealthOptions) 
     let host = node.context.host.clone();
     host.spawn(Box::pin(gossip::run(health.clone())));
     host.spawn(Box::pin(dropped_copies::run(health.clone())));
+    host.spawn(Box::pin(mend::run(health.clone())));
     host.spawn(Box::pin(scrub::run(health.clone())));
     health
 }

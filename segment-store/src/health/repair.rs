@@ -64,6 +64,8 @@ impl RepairRequests {
 /// Spawns a task that repairs the page's corrupt image or log. The receiver yields true if the page can be built again. Returns
 /// `None` if the page is already being repaired or too many repairs are running.
 pub(super) fn start(health: &Rc<Health>, key: RepairKey) -> Option<oneshot::Receiver<bool>> {
+    // The page stays listed until a repair succeeds.
+    health.log.damage.add_page(key.0, key.1);
     {
         let mut running = health.repairs.running.borrow_mut();
         if running.len() >= REPAIRS_MAX || !running.insert(key) {
@@ -86,6 +88,7 @@ async fn repair_and_report(health: &Rc<Health>, key: RepairKey) -> bool {
     match repair_page(health, segment, number).await {
         Ok(()) => {
             health.repairs.hopeless.borrow_mut().remove(&key);
+            health.log.damage.pages.borrow_mut().remove(&key);
             health.materializer.failed_pages.repaired(key);
             true
         }

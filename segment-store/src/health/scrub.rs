@@ -1,7 +1,6 @@
-//! Scrubbing slowly and repeatedly reads every page image and every full log file, and repairs corruption while peers still have
+//! Scrubbing slowly and repeatedly reads every page image and every log file, and repairs corruption while peers still have
 //! good copies. Undetected corruption would otherwise accumulate until too few good copies remain.
 
-use std::collections::BTreeSet;
 use std::rc::Rc;
 use std::time::Duration;
 
@@ -29,11 +28,10 @@ const PAUSE_MAX: Duration = Duration::from_secs(60);
 
 /// Scrubs until the node fails.
 pub(super) async fn run(health: Rc<Health>) {
-    let mut bad_files = BTreeSet::new();
     while !health.context.has_failed() {
         let started = health.context.host.now();
         scrub_pages(&health).await;
-        scrub_log_files(&health, &mut bad_files).await;
+        scrub_log_files(&health).await;
         METRICS.scrub_passes.inc();
         let left = health.options.scrub_period.saturating_sub(health.context.host.now() - started);
         health.context.host.sleep(left.min(IDLE).max(Duration::from_millis(10))).await;
@@ -140,56 +138,68 @@ async fn verify_page(health: &Rc<Health>, segment: SegmentId, page: PageId, base
     }
 }
 
-/// Verifies every full log file.
-async fn scrub_log_files(health: &Rc<Health>, bad: &mut BTreeSet<u32>) {
+/// Verifies every log file, and lists those that need repair.
+async fn scrub_log_files(health: &Rc<Health>) {
     let (first, active) = {
         let log = health.log.hot.borrow();
         (log.first_file(), log.position().file)
     };
-    bad.retain(|number| *number >= first);
-    METRICS.damaged_files.set(bad.len() as i64);
-    for number in first..active {
+    for number in first..=active {
         if health.context.has_failed() {
             return;
         }
-        let Some(damage) = find_damage(health, number).await else { continue };
-        if bad.insert(number) {
-            METRICS.damaged_files.set(bad.len() as i64);
-            METRICS.scrub_bad.with_label_values(&["log"]).inc();
-            tracing::error!(
-                file = %file_name(number), offset = damage[0].start,
-                "scrubbing found a damaged log file; rewriting the batches that are still needed"
-            );
-        }
-        let mut mended = true;
-        for range in damage {
-            mended &= rewrite_batches(health, number, range).await;
-        }
-        if mended {
-            health.materializer.discard_log_below(number + 1);
+        if scan_log_file(health, number, Speed::OverPeriod).await.is_some_and(|damage| !damage.is_empty()) {
+            health.log.damage.add_file(number);
         }
     }
+}
+
+/// Scans a log file in which a read has failed, because a single bad read does not count as corruption. If it is
+/// damaged, rewrites the batches in the damaged parts and has the file freed. Returns false if that must be retried.
+pub(super) async fn repair_log_file(health: &Rc<Health>, number: u32) -> bool {
+    let damage = scan_log_file(health, number, Speed::AtRate).await.unwrap_or_default();
+    let Some(first) = damage.first() else { return true };
+    if health.log.damage.damaged_files.borrow_mut().insert(number) {
+        METRICS.scrub_bad.with_label_values(&["log"]).inc();
+        tracing::error!(
+            file = %file_name(number), offset = first.start,
+            "scrubbing found a damaged log file; rewriting the batches that are still needed"
+        );
+    }
+    // The active file cannot be freed, and the node could not start again with it.
+    if !health.context.space.lacks_log_file.get() {
+        health.log.hot.borrow_mut().close_active_file(number);
+        health.admission.preallocator.keep_up();
+    }
+    let mut mended = true;
+    for range in damage {
+        mended &= rewrite_batches(health, number, range).await;
+    }
+    if mended {
+        health.materializer.discard_log_below(number + 1);
+    }
+    mended
 }
 
 type Range = std::ops::Range<u32>;
 
-/// Returns the corrupt ranges of a log file, if a second scan confirms them. A single bad read does not count as corruption.
-async fn find_damage(health: &Rc<Health>, number: u32) -> Option<Vec<Range>> {
-    let suspected = scan_log_file(health, number).await?;
-    if suspected.is_empty() {
-        return None;
-    }
-    let damage = scan_log_file(health, number).await?;
-    (!damage.is_empty()).then_some(damage)
+/// How fast a log file is scanned.
+#[derive(Clone, Copy)]
+enum Speed {
+    /// As a part of a pass that takes the scrub period.
+    OverPeriod,
+    /// As fast as the rate limit allows.
+    AtRate,
 }
 
-/// Scans a full log file and returns its invalid ranges, or `None` if the file has been freed.
-async fn scan_log_file(health: &Rc<Health>, number: u32) -> Option<Vec<Range>> {
-    let (mut sequence, end_sequence) = {
+/// Scans the written part of a log file and returns its invalid ranges, or `None` if the file has been freed.
+async fn scan_log_file(health: &Rc<Health>, number: u32, speed: Speed) -> Option<Vec<Range>> {
+    let (mut sequence, end_sequence, len) = {
         let log = health.log.hot.borrow();
-        (log.first_sequence(number)?, log.first_sequence(number + 1)?)
+        let end = log.position();
+        let len = if number == end.file { end.offset } else { health.context.options.log_file_bytes };
+        (log.first_sequence(number)?, log.first_sequence(number + 1).unwrap_or(end.sequence), len as usize)
     };
-    let len = health.context.options.log_file_bytes as usize;
     let (mut at, mut damage, mut bad_from) = (FILE_HEADER, Vec::new(), None);
     let mut window = (at, Bytes::new());
     while sequence < end_sequence && at < len {
@@ -211,7 +221,12 @@ async fn scan_log_file(health: &Rc<Health>, number: u32) -> Option<Vec<Range>> {
                 continue;
             };
             window = (at, bytes);
-            pause_after(health, size, group).await;
+            match speed {
+                Speed::OverPeriod => pause_after(health, size, group).await,
+                Speed::AtRate => {
+                    health.context.host.sleep(Health::pace(size, health.options.scrub_rate())).await
+                }
+            }
             if group_bytes(&window, at, len) > window.1.len() {
                 continue;
             }
@@ -281,7 +296,7 @@ async fn rewrite_batches(health: &Rc<Health>, number: u32, range: Range) -> bool
         if let Err(error) = written {
             saved = false;
             METRICS.scrub_unrepairable.inc();
-            tracing::error!(?segment, %error, "damaged log cannot be replaced yet; the next pass tries again");
+            tracing::error!(?segment, %error, "damaged log cannot be replaced yet; the node tries again");
         }
     }
     saved

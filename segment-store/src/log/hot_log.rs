@@ -210,6 +210,18 @@ impl HotLog {
         self.first_sequences.remove(&number);
     }
 
+    /// Returns the bytes of log that the active file and the empty ones after it can still take.
+    pub(crate) fn capacity(&self) -> u64 {
+        self.room() as u64 + self.spare_file_count() as u64 * self.file_bytes
+    }
+
+    /// Makes the next entry begin a new file, if `number` is the active file.
+    pub(crate) fn close_active_file(&mut self, number: u32) {
+        if self.next.file == number {
+            self.active_bytes = self.next.offset;
+        }
+    }
+
     fn room(&self) -> usize {
         let start = self.next.offset.max(FILE_HEADER as u64);
         let left = self.active_bytes.saturating_sub(start) as usize;

@@ -16,6 +16,7 @@
 //! - The file number and sequence number distinguish the groups of a recycled file from those of its earlier use.
 
 mod cache;
+mod damage;
 mod hot_log;
 pub(crate) mod layout;
 mod node_log;

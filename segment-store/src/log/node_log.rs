@@ -9,6 +9,7 @@ use bytes::Bytes;
 use sextant_redo::Batch;
 use sextant_redo::wire::SegmentError;
 
+use super::damage::DamageList;
 use super::runs::{Limits, runs_within};
 use super::{HotLog, LogCache, file_name};
 use crate::core::{LogAddress, PendingRecord, StoredBatch};
@@ -32,6 +33,7 @@ pub(crate) struct NodeLog {
     pub(crate) pinned_until: Cell<Option<Duration>>,
     /// Tracks the log that is retained only for the archive.
     pub(crate) hold: ArchiveHold,
+    pub(crate) damage: DamageList,
 }
 
 fn damaged(at: LogAddress, what: impl ToString) -> SegmentError {
@@ -63,6 +65,7 @@ impl NodeLog {
             empty_files: RefCell::new(empty_files),
             pinned_until: Cell::new(None),
             hold: ArchiveHold::default(),
+            damage: DamageList::default(),
         })
     }
 
@@ -94,12 +97,12 @@ impl NodeLog {
         if let Some(bytes) = cached {
             return Ok(bytes);
         }
-        let bytes = self.read_disk(at, len as usize).await?;
-        match Batch::decode(&bytes) {
+        let read = self.read_disk(at, len as usize).await.and_then(|bytes| match Batch::decode(&bytes) {
             Ok(batch) if batch.bytes().len() == len as usize => Ok(bytes),
             Ok(_) => Err(damaged(at, "a different batch is stored at this offset")),
             Err(error) => Err(damaged(at, error)),
-        }
+        });
+        read.inspect_err(|_| self.damage.add_file(at.file()))
     }
 
     /// Returns batches from the cache or from disk, unverified. Nearby batches are coalesced into one call of `read`. Batches
@@ -146,7 +149,7 @@ impl NodeLog {
             Err(error) => {
                 METRICS.error("read_again");
                 tracing::warn!(%error, "retrying the read of a log record");
-                read().await
+                read().await.inspect_err(|_| self.damage.add_file(record.batch.file()))
             }
         }
     }

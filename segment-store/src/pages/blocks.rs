@@ -84,7 +84,8 @@ impl NodePages {
             segments.segments().get(&segment).map(|slot| slot.pages.map().get(page))
         };
         if let Some(MapLookup::InBlock(block)) = looked {
-            let bytes = self.read_block(block).await?;
+            let bytes =
+                self.read_block(block).await.inspect_err(|_| self.log.damage.add_page(segment, page))?;
             self.cache_block(segment, block, bytes);
         }
         Ok(())

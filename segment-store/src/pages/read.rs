@@ -114,11 +114,18 @@ impl PageReader {
         mut plan: PagePlan,
         aside: usize,
     ) -> (Result<PageBuf, SegmentError>, &'static str) {
-        if let Err(error) = self.pages.resolve_plan(segment, &mut plan).await {
-            return (Err(error), "page_store");
+        let page = plan.page;
+        let built = match self.pages.resolve_plan(segment, &mut plan).await {
+            Ok(()) => {
+                let records = self.records_in_memory(segment, &plan);
+                self.build_with_records(plan, (records, "memory"), aside).await
+            }
+            Err(error) => (Err(error), "page_store"),
+        };
+        if let Err(SegmentError::Damaged { .. }) = built.0 {
+            self.log.damage.add_page(segment, page);
         }
-        let records = self.records_in_memory(segment, &plan);
-        self.build_with_records(plan, (records, "memory"), aside).await
+        built
     }
 
     /// Builds a page from a resolved plan, given the records that are already in memory and the name of their source.
