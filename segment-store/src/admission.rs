@@ -15,6 +15,8 @@ use crate::append_backpressure::HeldAppend;
 use crate::append_queue::AppendQueue;
 use crate::context::Context;
 use crate::core::{Action, Entry, ReplyAddress};
+use crate::log::NodeLog;
+use crate::log_preallocator::LogPreallocator;
 use crate::metrics::METRICS;
 use crate::node::Segments;
 use crate::server::{ReadServer, Replies};
@@ -23,6 +25,8 @@ use crate::server::{ReadServer, Replies};
 pub(crate) struct Admission {
     pub(crate) context: Rc<Context>,
     pub(crate) segments: Segments,
+    pub(crate) log: Rc<NodeLog>,
+    pub(crate) preallocator: Rc<LogPreallocator>,
     pub(crate) queue: Rc<AppendQueue>,
     pub(crate) replies: Rc<Replies>,
     pub(crate) reads: Rc<ReadServer>,
@@ -56,6 +60,9 @@ impl Admission {
                     if !self.has_room(batch.header()) =>
                 {
                     self.hold_back(ticket, append.clone(), *batch.header());
+                    if self.refuses_log() {
+                        self.refuse_held();
+                    }
                 }
                 (action, _) => self.perform(action),
             }
@@ -92,26 +99,40 @@ impl Admission {
         }
     }
 
-    /// Whether the in-memory index of pending records has room for a batch. Always true for a log-only (tail)
-    /// segment, which indexes no records, and for the previous writer's log if it is needed to finish opening
+    /// Whether the log files are full but for a quarter of one, and another may not come. That quarter is kept for
+    /// opening volumes, and for the log that has to be moved or repaired before a file can be freed.
+    pub(crate) fn is_short_of_log(&self) -> bool {
+        let Context { space, options, .. } = &*self.context;
+        (space.is_tight() || space.lacks_log_file.get())
+            && self.queue.admitted_bytes() + options.log_file_bytes / 4 > self.log.hot.borrow().capacity()
+    }
+
+    /// Whether appends are refused, because the disk has no space for another log file.
+    pub(crate) fn refuses_log(&self) -> bool {
+        self.preallocator.no_space.is_on() && self.is_short_of_log()
+    }
+
+    /// Whether the log files and the in-memory index of pending records have room for a batch. A log-only (tail)
+    /// segment indexes no records. Always true for the previous writer's log if it is needed to finish opening
     /// the volume.
     fn has_room(&self, header: &BatchHeader) -> bool {
         let segments = self.segments.borrow();
         let Some(slot) = segments.segments().get(&header.segment) else { return true };
-        !slot.segment.kind().is_full()
-            || slot.segment.is_needed_for_recovery(header)
+        let fits_index = !slot.segment.kind().is_full()
             || self
                 .queue
                 .backpressure
                 .borrow()
-                .admits(segments.pending_record_count(), header.records as usize)
+                .admits(segments.pending_record_count(), header.records as usize);
+        fits_index && !self.is_short_of_log() || slot.segment.is_needed_for_recovery(header)
     }
 
     /// Whether an append to this segment would be admitted immediately. Checked before fetching log from a peer.
     pub(crate) fn can_admit_append(&self, segment: SegmentId) -> bool {
         let segments = self.segments.borrow();
         let tail = segments.segments().get(&segment).is_some_and(|slot| !slot.segment.kind().is_full());
-        tail || self.queue.backpressure.borrow().admits(segments.pending_record_count(), 1)
+        (tail || self.queue.backpressure.borrow().admits(segments.pending_record_count(), 1))
+            && !self.is_short_of_log()
     }
 
     /// Whether any append is being delayed by back-pressure.
@@ -139,7 +160,7 @@ impl Admission {
     /// Admits as many delayed appends as the record index has room for.
     pub(crate) fn admit_held(&self) {
         let mut held = SlowAppends::default();
-        loop {
+        while !self.is_short_of_log() {
             let pending = self.segments.borrow().pending_record_count();
             let Some(next) = self.queue.backpressure.borrow_mut().next_admissible(pending) else { break };
             self.admit_again(next, &mut held);
@@ -183,7 +204,7 @@ impl Admission {
         held.tickets.iter().for_each(|ticket| self.replies.flush(ticket.connection));
     }
 
-    /// Rejects all delayed appends with `DeviceFull`: the disk has no space for the page images that would free the record index.
+    /// Rejects all delayed appends with `DeviceFull`: the disk has no space for more log, or for page images.
     pub(crate) fn refuse_held(&self) {
         let refused = self.queue.backpressure.borrow_mut().take_all();
         for ticket in refused.into_iter().flat_map(|held| held.tickets) {
@@ -213,7 +234,11 @@ impl SlowAppends {
         if !self.batches.is_empty() {
             let ms = self.longest.as_millis() as u64;
             let batches = display(BatchName::format_list(self.batches));
-            tracing::warn!(batches, ms, "appends were delayed because the in-memory record index was full");
+            tracing::warn!(
+                batches,
+                ms,
+                "appends were delayed because the in-memory record index was full, or the log files were"
+            );
         }
     }
 }

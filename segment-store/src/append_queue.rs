@@ -98,6 +98,11 @@ impl AppendQueue {
         METRICS.queued_bytes.set(left as i64);
     }
 
+    /// Returns the total size of the entries that are queued or being written, in bytes.
+    pub(crate) fn admitted_bytes(&self) -> u64 {
+        self.bytes.get()
+    }
+
     /// Returns the total size of queued entries and delayed appends, in bytes.
     pub(crate) fn bytes(&self) -> u64 {
         self.bytes.get() + self.backpressure.borrow().held_bytes()

@@ -11,6 +11,7 @@ use crate::host::Host;
 use crate::log::LogIdentity;
 use crate::metrics::METRICS;
 use crate::node::NodeOptions;
+use crate::space::Space;
 
 /// The identity, options, disk, host and failure state that all tasks of a node share.
 pub(crate) struct Context {
@@ -19,6 +20,7 @@ pub(crate) struct Context {
     pub(crate) options: NodeOptions,
     pub(crate) disk: Rc<dyn Disk>,
     pub(crate) host: Rc<dyn Host>,
+    pub(crate) space: Space,
     /// Whether the node has failed. It is never cleared.
     failed: Cell<bool>,
     failure: RefCell<Option<NodeError>>,
@@ -37,6 +39,7 @@ impl Context {
             options,
             disk,
             host,
+            space: Space::new(options),
             failed: Cell::new(false),
             failure: RefCell::default(),
             failure_reported: Notify::new(),

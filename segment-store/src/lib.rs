@@ -15,6 +15,7 @@
 //! | [`health`] | gossip, segment copies, scrubbing and repair from peers |
 //! | [`history`] | archiving of log and page images for point-in-time recovery |
 //! | [`witness`] | the node's backup of the metadata, by which it notices old metadata |
+//! | `space` | the reserve, and the limits that apply as the disk fills up |
 //! | `folder_key` | the data folder's encryption keys |
 //! | `status_report` | the node's status on /health and /metrics |
 //! | [`admin`] | a client for tools that inspect a node |
@@ -60,6 +61,7 @@ pub mod recovery;
 mod run;
 pub mod server;
 mod sole_process;
+mod space;
 mod status_report;
 #[cfg(test)]
 mod testing;

@@ -19,11 +19,16 @@ use crate::outage::Outage;
 
 /// The delay before retrying to create a log file on a full device.
 const FULL_RETRY: Duration = Duration::from_secs(1);
+/// How often to look for a freed log file while the disk has too little room for a new one.
+const RECYCLE_RETRY: Duration = Duration::from_millis(50);
+/// The disk counts as full if no log file has been freed after this long.
+const RECYCLE_WAIT: Duration = Duration::from_secs(10);
 
 /// Creates or recycles the next log file in the background.
 pub(crate) struct LogPreallocator {
     context: Rc<Context>,
     log: Rc<NodeLog>,
+    materializer_wake: Rc<Notify>,
     requested: Notify,
     /// Notified when an empty file is ready or cannot be created.
     settled: Notify,
@@ -34,10 +39,15 @@ pub(crate) struct LogPreallocator {
 }
 
 impl LogPreallocator {
-    pub(crate) fn new(context: Rc<Context>, log: Rc<NodeLog>) -> Rc<LogPreallocator> {
+    pub(crate) fn new(
+        context: Rc<Context>,
+        log: Rc<NodeLog>,
+        materializer_wake: Rc<Notify>,
+    ) -> Rc<LogPreallocator> {
         Rc::new(LogPreallocator {
             context,
             log,
+            materializer_wake,
             requested: Notify::new(),
             settled: Notify::new(),
             pacer: RefCell::default(),
@@ -77,16 +87,22 @@ impl LogPreallocator {
                 self.requested.notified().await;
                 continue;
             }
+            self.wait_for_recycling().await;
             let number = self.log.hot.borrow().next_file_number();
             match self.take_or_create_file(number).await {
                 Ok(file) => {
                     self.log.hot.borrow_mut().add_spare(number, file);
+                    if self.context.space.lacks_log_file.take() || self.context.space.is_tight() {
+                        // The materializer admits the appends that were delayed.
+                        self.materializer_wake.notify_one();
+                    }
                     if self.no_space.end() {
                         tracing::info!("disk space is available again; accepting log writes");
                     }
                     self.settled.notify_one();
                 }
                 Err(error) if disk::is_out_of_space(&error) => {
+                    self.context.space.lacks_log_file.set(true);
                     if self.no_space.begin(self.context.host.now()) {
                         METRICS.error("disk_full");
                         tracing::error!(
@@ -105,6 +121,22 @@ impl LogPreallocator {
         }
     }
 
+    /// Whether a new file would take the space that the pages of the existing log need. Two files always may.
+    fn must_recycle(&self) -> bool {
+        self.context.space.spare_files() < 2 && self.log.hot.borrow().file_count() >= 2
+    }
+
+    /// Gives the materializer time to free a file, if none may be created.
+    async fn wait_for_recycling(&self) {
+        let Context { host, space, .. } = &*self.context;
+        let deadline = host.now() + RECYCLE_WAIT;
+        let must_wait = || self.must_recycle() && self.log.empty_files.borrow().is_empty();
+        while must_wait() && !self.no_space.is_on() && host.now() < deadline {
+            space.lacks_log_file.set(true);
+            host.sleep(RECYCLE_RETRY).await;
+        }
+    }
+
     /// Provides an empty log file with this number, by renaming a freed file or creating a new one.
     pub(crate) async fn take_or_create_file(&self, number: u32) -> std::io::Result<FileId> {
         let name = log::file_name(number);
@@ -114,6 +146,7 @@ impl LogPreallocator {
                 self.context.disk.rename(&log::file_name(before), &name).await?;
                 (file, "reused")
             }
+            None if self.must_recycle() => return Err(std::io::ErrorKind::StorageFull.into()),
             None => (self.create_file(&name).await?, "made"),
         };
         METRICS.log_files.with_label_values(&[how]).inc();

@@ -5,6 +5,7 @@
 //! Invariant: no other task runs between adding a group to the log ([`crate::log::HotLog::advance_past`]) and applying it, so
 //! other tasks always see segment state that matches the log position.
 
+use std::cell::Cell;
 use std::future::poll_fn;
 use std::pin::pin;
 use std::rc::Rc;
@@ -40,6 +41,8 @@ pub(crate) struct LogWriter {
     pub(crate) preallocator: Rc<LogPreallocator>,
     pub(crate) pressure: Rc<WritePressure>,
     pub(crate) materializer_wake: Rc<Notify>,
+    /// When the write in flight began, by the host's clock.
+    pub(crate) writing_since: Cell<Option<Duration>>,
 }
 
 impl LogWriter {
@@ -115,7 +118,10 @@ impl LogWriter {
         let started = host.now();
         let len = group.buffer.len();
         let buffer = std::mem::replace(&mut group.buffer, AlignedBuf::zeroed(1));
+        self.writing_since.set(Some(started));
         let (result, buffer) = disk.append(group.file, group.offset, buffer, self.flush).await;
+        self.writing_since.set(None);
+        self.context.space.count_written(len as u64);
         group.buffer = buffer;
         let place = || {
             format!("writing the hot log ({}, offset {})", log::file_name(group.start.file()), group.offset)

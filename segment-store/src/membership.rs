@@ -57,10 +57,13 @@ impl Registration {
     }
 
     /// Sends heartbeats until the service rejects one, which means that another process has taken over this node's identity. Logs
-    /// when the service becomes unreachable and when it returns.
-    pub(crate) async fn heartbeats(&self, node: NodeId) -> MetaError {
+    /// when the service becomes unreachable and when it returns. Sends none while `has_failed` is true.
+    pub(crate) async fn heartbeats(&self, node: NodeId, has_failed: impl Fn() -> bool) -> MetaError {
         let (mut reachable, mut untold, mut beats) = (true, self.encrypts, 0u32);
         loop {
+            while has_failed() {
+                tokio::time::sleep(HEARTBEAT).await;
+            }
             match self.meta.heartbeat(node).await {
                 Ok(()) => {
                     if !reachable {

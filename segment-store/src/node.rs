@@ -8,9 +8,10 @@
 //! | `log_preallocator` | keeps an empty log file ready |
 //! | `pages::materializer` | turns log into page images, writes checkpoints, frees old log |
 
-use std::cell::{Ref, RefCell};
+use std::cell::{Cell, OnceCell, Ref, RefCell};
 use std::rc::{Rc, Weak};
 
+use sextant_node::disk_watch::{HUNG_AFTER, WriteTimer};
 use sextant_redo::wire::{Request, SegmentError};
 use sextant_redo::{Lsn, Page, PageId, SegmentId};
 use tokio::sync::Notify;
@@ -82,6 +83,8 @@ pub struct Node {
     pub(crate) materializer: Rc<Materializer>,
     pub(crate) writers: WriterProgress,
     pub(crate) metadata: SharedBackup,
+    /// The timer of the writes that test an idle disk, if the disk is a real one.
+    pub(crate) probes: OnceCell<WriteTimer>,
     /// The log writer's task, once it runs.
     log_task: RefCell<Weak<PollableTask>>,
 }
@@ -118,7 +121,10 @@ impl Node {
         let replies = Rc::new(Replies::default());
         let materializer_wake = Rc::new(Notify::new());
         let reader = PageReader::new(pages.clone(), Rc::new(RepairRequests::default()));
+        let preallocator = LogPreallocator::new(context.clone(), log.clone(), materializer_wake.clone());
         let admission = Rc::new(Admission {
+            log: log.clone(),
+            preallocator: preallocator.clone(),
             context: context.clone(),
             segments: segments.clone(),
             queue: queue.clone(),
@@ -135,7 +141,6 @@ impl Node {
             pages: pages.clone(),
             hot_pages: Rc::new(HotPages::default()),
         });
-        let preallocator = LogPreallocator::new(context.clone(), log.clone());
         let log_writer = Rc::new(LogWriter {
             context: context.clone(),
             flush,
@@ -145,6 +150,7 @@ impl Node {
             replies: replies.clone(),
             preallocator: preallocator.clone(),
             pressure: pressure.clone(),
+            writing_since: Cell::default(),
             materializer_wake: materializer_wake.clone(),
         });
         let checkpointer = Checkpointer::new(pages.clone(), data.list, materializer_wake.clone());
@@ -163,6 +169,7 @@ impl Node {
             materializer,
             writers: WriterProgress::default(),
             metadata: SharedBackup::default(),
+            probes: OnceCell::new(),
             log_task: RefCell::default(),
         })
     }
@@ -251,6 +258,14 @@ impl Node {
     #[must_use]
     pub fn queue_len(&self) -> usize {
         self.admission.queue.len()
+    }
+
+    /// Whether a write has been outstanding for so long that the node counts as failed. It must then send no
+    /// heartbeats, so that its copies are replaced.
+    #[must_use]
+    pub fn is_disk_hung(&self) -> bool {
+        self.log_writer.writing_since.get().is_some_and(|since| self.context.host.now() >= since + HUNG_AFTER)
+            || self.probes.get().is_some_and(WriteTimer::is_hung)
     }
 
     /// Resolves when the node has failed.

@@ -6,6 +6,8 @@ use std::rc::Rc;
 use std::time::Duration;
 
 use sextant_meta::MetaClient;
+use sextant_node::disk_reserve::DiskReserve;
+use sextant_node::disk_watch::{self, WriteTimer};
 use sextant_node::encryption::DataKey;
 use sextant_node::identity::DataDir;
 use sextant_node::{cluster_transport, disk_space, http, net, open_files};
@@ -23,7 +25,7 @@ use crate::node::Node;
 use crate::pages::page_cache::PageCache;
 use crate::peers::TcpPeers;
 use crate::{
-    NodeError, SegmentConfig, disk, folder_key, health, history, server, sole_process, status_report,
+    NodeError, SegmentConfig, disk, folder_key, health, history, server, sole_process, space, status_report,
     witness, writer_reports,
 };
 
@@ -63,6 +65,10 @@ async fn serve(config: &SegmentConfig) -> Result<std::convert::Infallible, NodeE
     let connections_max = config.connections_max(open_files::limit())?;
     let mut data = DataDir::open(&config.data, "segment")?;
     let key = folder_key::open(config).await?;
+    let reserve = DiskReserve::new(&config.data, space::RESERVE_FILES * config.log_file_bytes);
+    if let Err(error) = reserve.adjust() {
+        tracing::warn!(%error, "cannot measure the disk, so the node keeps no reserve of space");
+    }
     disk_space::register_metrics("data", &config.data);
     let listener = net::bind(config.listen, "storage requests").await?;
     cluster_transport::warn_if_unauthenticated(config.listen);
@@ -90,6 +96,7 @@ async fn serve(config: &SegmentConfig) -> Result<std::convert::Infallible, NodeE
     sole_process::claim(&config.data, identity, registration.addr).await?;
     let node = open(config, identity, key).await?;
     node.materializer.reader.cache.replace(PageCache::new(config.page_cache_bytes));
+    watch_disk(&node, config, reserve)?;
     node.start();
     let peers = TcpPeers::start(cluster, registration.meta.clone());
     let options = HealthOptions {
@@ -112,8 +119,17 @@ async fn serve(config: &SegmentConfig) -> Result<std::convert::Infallible, NodeE
     tracing::info!(node = %id, %cluster, listen = %config.listen, "storage node is accepting connections");
     tokio::select! {
         failed = node.wait_for_failure() => Err(failed),
-        refused = stay_registered(&registration, known, (cluster, id), &mut data) => Err(refused),
+        refused = stay_registered(&registration, known, &node, &mut data) => Err(refused),
     }
+}
+
+/// Starts the tasks that notice a full or a hung disk.
+fn watch_disk(node: &Rc<Node>, config: &SegmentConfig, reserve: DiskReserve) -> Result<(), NodeError> {
+    let (probes, node) = (WriteTimer::probe(&config.data).map_err(NodeError::Runtime)?, node.clone());
+    node.probes.get_or_init(|| probes);
+    spawn_local(space::watch(node.clone(), reserve));
+    spawn_local(disk_watch::report(move || node.is_disk_hung()));
+    Ok(())
 }
 
 async fn open(
@@ -143,9 +159,10 @@ async fn open(
 async fn stay_registered(
     registration: &Registration,
     known: Option<(ClusterId, NodeId)>,
-    (cluster, id): (ClusterId, NodeId),
+    node: &Node,
     data: &mut DataDir,
 ) -> NodeError {
+    let LogIdentity { cluster, node: id } = node.identity;
     if known.is_some() {
         // Register again after a restart, because the addresses may have changed.
         match registration.register(Some(cluster)).await {
@@ -157,7 +174,7 @@ async fn stay_registered(
             Err(error) => return error.into(),
         }
     }
-    registration.heartbeats(id).await.into()
+    registration.heartbeats(id, || node.is_disk_hung()).await.into()
 }
 
 #[cfg(test)]

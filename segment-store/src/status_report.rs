@@ -40,6 +40,9 @@ struct AppendStatus {
     no_images_for: Option<Duration>,
     /// How long the oldest append has been held back.
     held_for: Option<Duration>,
+    /// How long the disk has had no room for new pages beside the reserve.
+    no_room_for: Option<Duration>,
+    is_disk_hung: bool,
 }
 
 impl AppendStatus {
@@ -47,23 +50,27 @@ impl AppendStatus {
         let now = node.context.host.now();
         AppendStatus {
             no_log_file_for: node.preallocator.no_space.duration(now),
-            is_log_full: node.log.hot.borrow().needs_file(),
+            is_log_full: node.log.hot.borrow().needs_file() || node.admission.is_short_of_log(),
+            no_room_for: node.context.space.no_room.duration(now),
+            is_disk_hung: node.is_disk_hung(),
             no_images_for: node.pages.device_full_for(),
             held_for: node.admission.queue.backpressure.borrow().oldest_since().map(|since| now - since),
         }
     }
 
     fn device_full_for(&self) -> Option<Duration> {
-        self.no_log_file_for.max(self.no_images_for)
+        self.no_log_file_for.max(self.no_images_for).max(self.no_room_for)
     }
 
     fn takes_log(&self) -> bool {
-        !(self.no_log_file_for.is_some() && self.is_log_full) && self.held_for.is_none()
+        !(self.no_log_file_for.is_some() && self.is_log_full) && self.held_for.is_none() && !self.is_disk_hung
     }
 
     /// Returns a message that describes the current problem, its effect and the remedy.
     fn problem(&self) -> Option<&'static str> {
-        if self.no_log_file_for.is_some() && self.is_log_full {
+        if self.is_disk_hung {
+            Some("the disk does not complete writes, so the node counts as failed. Check or replace the disk")
+        } else if self.no_log_file_for.is_some() && self.is_log_full {
             Some("the device is full: log writes are refused, reads continue. Free disk space")
         } else if self.no_log_file_for.is_some() {
             Some(
@@ -72,6 +79,10 @@ impl AppendStatus {
         } else if self.no_images_for.is_some() {
             Some(
                 "the device has no space for page images: log is retained, and writes will be refused once memory is full. Free disk space",
+            )
+        } else if self.no_room_for.is_some() {
+            Some(
+                "the device is full: volumes cannot grow here, but can reuse their free pages. Free disk space",
             )
         } else if self.held_for.is_some_and(|time| time > HELD_TOO_LONG) {
             Some(

@@ -96,6 +96,13 @@ impl Volume {
         let _ = self.commands.send(Command::PreferZone(zone));
     }
 
+    /// Returns the end of the log if more of it is in flight than the storage nodes have room for.
+    fn excess_backlog(&self) -> Option<Lsn> {
+        let bytes_max = self.shared.room.backlog_bytes_max()?;
+        let vdl = self.vdl();
+        Some(self.last()).filter(|last| *last > vdl.advance(bytes_max))
+    }
+
     /// Sends a command to the driver and waits for its result.
     async fn call_driver<T>(
         &self,
@@ -151,11 +158,17 @@ impl LogStore for Volume {
     }
 
     fn try_reserve(&self, bytes: u64) -> Option<Reservation> {
-        self.shared.log.quota.try_reserve(bytes)
+        if self.excess_backlog().is_some() { None } else { self.shared.log.quota.try_reserve(bytes) }
     }
 
     fn reserve(&self, bytes: u64) -> BoxFuture<'_, Result<Reservation, VolumeError>> {
-        Box::pin(self.shared.log.quota.reserve(bytes))
+        Box::pin(async move {
+            if let Some(last) = self.excess_backlog() {
+                self.shared.log.count_waiting_commit(last);
+                self.shared.commits.durable(last).await?;
+            }
+            self.shared.log.quota.reserve(bytes).await
+        })
     }
 
     fn release(&self, reservation: Reservation) {
@@ -221,6 +234,10 @@ impl LogStore for Volume {
         }
         let statement = statement::current_id();
         Box::pin(self.call_driver(move |reply| Command::Grow { statement, pg, reply }))
+    }
+
+    fn has_room_for(&self, page: PageId) -> bool {
+        !self.shared.room.is_full(self.geometry.pg_for_page(page))
     }
 
     fn set_read_floor(&self, lsn: Lsn) {

@@ -15,7 +15,13 @@ pub async fn choose_flush(disk: &dyn Disk) -> io::Result<(FlushMethod, Duration,
     if disk.list()?.iter().any(|name| name == PROBE_FILE) {
         disk.delete(PROBE_FILE).await?;
     }
-    let file = disk.create(PROBE_FILE, (2 * ROUNDS * ALIGN) as u64).await?;
+    let file = match disk.create(PROBE_FILE, (2 * ROUNDS * ALIGN) as u64).await {
+        // A node must be able to start on a full disk.
+        Err(error) if super::is_out_of_space(&error) => {
+            return Ok((FlushMethod::DsyncWrite, Duration::ZERO, Duration::ZERO));
+        }
+        created => created?,
+    };
     let ways = [FlushMethod::DsyncWrite, FlushMethod::LinkedFdatasync];
     let mut times = [Vec::new(), Vec::new()];
     let mut buffer = AlignedBuf::zeroed(ALIGN);

@@ -115,7 +115,8 @@ impl Checkpointer {
     /// Whether a checkpoint would free much page store space or page map memory.
     pub(super) fn is_wanted(&self) -> bool {
         let (_, dirty) = self.segments.borrow().map_block_counts();
-        self.pages.store.borrow().wants_checkpoint() || dirty > self.context.options.map_blocks_max / 2
+        self.pages.store.borrow().wants_checkpoint(self.context.space.is_tight())
+            || dirty > self.context.options.map_blocks_max / 2
     }
 
     /// Returns the bytes of log after `from`.

@@ -17,6 +17,8 @@ use super::materializer::Materializer;
 
 /// The delay before retrying to free old log that was still needed.
 pub(super) const PINNED_RETRY: Duration = Duration::from_secs(5);
+/// The same delay while disk space is tight, when appends may be waiting for the file.
+const PINNED_RETRY_TIGHT: Duration = Duration::from_millis(200);
 
 impl Materializer {
     /// Whether the oldest log files were recently found to be still needed.
@@ -39,7 +41,7 @@ impl Materializer {
 
     /// Frees log files from the oldest on, until a quarter of the log's budget is free.
     pub(super) async fn free_old_log(self: &Rc<Self>) -> Result<(), NodeError> {
-        let options = &self.context.options;
+        let options = self.context.space.options();
         let (first, active) = (self.log.first_needed_file(), self.log.hot.borrow().position().file);
         let files = options.log_budget_bytes / 4 / options.log_file_bytes;
         let for_space = if self.exceeded_bounds().log { first + 1 + files as u32 } else { first };
@@ -62,7 +64,8 @@ impl Materializer {
         let needed = self.segments.borrow().oldest_file_needed().unwrap_or(active);
         let free_to = needed.min(goal);
         pinned |= goal > first && free_to <= first;
-        self.log.pinned_until.set(pinned.then(|| self.context.host.now() + PINNED_RETRY));
+        let retry = if self.context.space.is_tight() { PINNED_RETRY_TIGHT } else { PINNED_RETRY };
+        self.log.pinned_until.set(pinned.then(|| self.context.host.now() + retry));
         if free_to > first {
             self.release_log(free_to).await?;
         }
@@ -75,6 +78,12 @@ impl Materializer {
             return self.checkpointer.write(file).await.map(drop);
         }
         self.log.hold.release(file, &self.segments.borrow());
+        if self.context.space.is_tight() || self.log.damage.has_file_below(file) {
+            // The files cannot wait for the archive's usual interval.
+            let segments = self.segments.borrow();
+            let full = segments.segments().iter().filter(|(_, slot)| slot.segment.kind().is_full());
+            full.for_each(|(id, _)| self.log.hold.request_archiving(*id));
+        }
         self.free_released_log().await
     }
 

@@ -204,9 +204,9 @@ impl Materializer {
         if !self.admission.is_holding() {
             return;
         }
-        if self.pages.is_device_full() {
+        if self.pages.is_device_full() || self.admission.refuses_log() {
             self.admission.refuse_held();
-        } else if !self.has_ready_page() {
+        } else if !self.admission.is_short_of_log() && !self.has_ready_page() {
             let now = self.context.host.now();
             let vdl_stands_still = now >= self.admit_required_at.get();
             if vdl_stands_still {
@@ -220,7 +220,7 @@ impl Materializer {
     }
 
     pub(super) fn exceeded_bounds(&self) -> ExceededBounds {
-        let options = &self.context.options;
+        let options = &self.context.space.options();
         let segments = self.segments.borrow();
         ExceededBounds {
             log: self.log.bytes_needed() > options.log_budget_bytes

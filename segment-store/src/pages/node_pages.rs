@@ -5,6 +5,7 @@ use std::cell::{Cell, RefCell};
 use std::rc::Rc;
 use std::time::Duration;
 
+use sextant_redo::PAGE_SIZE;
 use tokio::sync::Mutex;
 
 use crate::NodeError;
@@ -16,6 +17,7 @@ use crate::metrics::METRICS;
 use crate::node::Segments;
 use crate::outage::Outage;
 
+use super::free_slots::RUN;
 use super::pins::Pins;
 use super::store::{self, PageStore};
 
@@ -93,36 +95,46 @@ impl NodePages {
 
     /// Allocates a free slot. Returns `None` if the device is full.
     pub(super) async fn allocate_slot(&self) -> Result<Option<(FileId, Slot)>, NodeError> {
-        let disk = &*self.context.disk;
         let _turn = self.growing.lock().await;
         loop {
-            let (file, run, slots) = {
-                let mut store = self.store.borrow_mut();
-                let file = store.file();
-                if let (Some(file), Some(slot)) = (file, store.take_free()) {
-                    self.no_space_for_images.end();
-                    return Ok(Some((file, slot)));
-                }
-                (file, store.run_to_reserve(), store.grown())
-            };
-            let has_space = match file.zip(run) {
-                Some((file, run)) => {
-                    let reserved = store::reserve(disk, file, run).await?;
-                    if reserved {
-                        self.store.borrow_mut().reserved(run);
-                    }
-                    reserved
-                }
-                None => {
-                    let grown = store::grow(disk, file, slots).await?;
-                    grown.inspect(|file| self.store.borrow_mut().set_slots(*file, slots)).is_some()
-                }
-            };
-            if !has_space {
+            let free = self.store.borrow_mut().take_free();
+            if let Some(found) = self.file().zip(free) {
+                self.no_space_for_images.end();
+                return Ok(Some(found));
+            }
+            if !self.grow(self.context.space.is_tight().then_some(1)).await? {
                 self.on_device_full(&self.no_space_for_images, "page images");
                 return Ok(None);
             }
         }
+    }
+
+    /// Grows the store until about `slots` are free, but by no more than `bytes_max`.
+    pub(crate) async fn allocate_ahead(&self, slots: usize, bytes_max: u64) -> Result<(), NodeError> {
+        let _turn = self.growing.lock().await;
+        let free = || self.store.borrow().bytes().1 / PAGE_SIZE as u64;
+        let goal = (slots as u64).min(free() + bytes_max / PAGE_SIZE as u64);
+        while free() + u64::from(RUN) <= goal && self.grow(u32::try_from(goal - free()).ok()).await? {}
+        Ok(())
+    }
+
+    /// Adds free slots; see [`PageStore::grown`]. Returns false if the device is full. The caller holds `growing`.
+    async fn grow(&self, wanted: Option<u32>) -> Result<bool, NodeError> {
+        let disk = &*self.context.disk;
+        let (file, run, slots, before) = {
+            let store = self.store.borrow();
+            (store.file(), store.run_to_reserve(), store.grown(wanted), store.bytes().0)
+        };
+        if let Some((file, run)) = file.zip(run) {
+            if store::reserve(disk, file, run).await? {
+                self.store.borrow_mut().reserved(run);
+            }
+        } else if let Some(file) = store::grow(disk, file, slots).await? {
+            self.store.borrow_mut().set_slots(file, slots);
+        }
+        let gained = self.store.borrow().bytes().0 - before;
+        self.context.space.count_written(gained);
+        Ok(gained > 0)
     }
 
     /// Probes for free space, so that a disk-full outage ends even if no image needs to be written.
@@ -146,10 +158,11 @@ impl NodePages {
         // Hold this lock so that the file does not grow meanwhile. The work below is bounded, so an
         // allocation does not wait long for the lock.
         let _turn = self.growing.lock().await;
+        let space = &self.context.space;
         for _ in 0..RETURNED_AT_ONCE {
             let (file, run) = {
                 let mut store = self.store.borrow_mut();
-                (store.file(), store.run_to_give_back())
+                (store.file(), store.run_to_give_back(space.is_tight().then(|| space.owed_slots())))
             };
             let Some((file, run)) = file.zip(run) else { break };
             store::give_back(&*self.context.disk, file, run).await?;
@@ -170,14 +183,15 @@ impl NodePages {
     }
 
     /// Deletes empty log files in excess of the log budget. One is kept for when the active file fills, because a recycled file
-    /// needs no zero-filling.
+    /// needs no zero-filling. On a full disk, only two files are kept in all.
     async fn delete_excess_log_files(&self) -> Result<(), NodeError> {
-        let Context { disk, options, .. } = &*self.context;
+        let Context { disk, space, .. } = &*self.context;
         loop {
             let excess = {
                 let mut empty = self.log.empty_files.borrow_mut();
                 let all = self.log.hot.borrow().file_count() + empty.len();
-                if all > options.log_files_max() && empty.len() > 1 { empty.pop() } else { None }
+                let is_excess = all > space.options().log_files_max() && empty.len() > 1;
+                if is_excess || all > 2 && space.spare_files() == 0 { empty.pop() } else { None }
             };
             let Some((number, file)) = excess else {
                 return Ok(());

@@ -97,10 +97,10 @@ impl PageStore {
     }
 
     /// Removes a range of free slots so that its space can be returned to the file system. Returns `None` if
-    /// the free slots will soon be needed.
-    pub(super) fn run_to_give_back(&mut self) -> Option<Run> {
+    /// the free slots will soon be needed. `needed` is the number of those, if it is known.
+    pub(super) fn run_to_give_back(&mut self, needed: Option<usize>) -> Option<Run> {
         let (free, held) = (self.free.count(), self.held());
-        if free <= 2 * KEEP_MIN || free <= held / 2 {
+        if free <= 2 * KEEP_MIN || free <= needed.map_or(held / 2, |needed| needed + 2 * KEEP_MIN) {
             return None;
         }
         let run = self.free.take_run()?;
@@ -121,9 +121,10 @@ impl PageStore {
     }
 
     /// Whether enough superseded slots are waiting for a checkpoint to free them: more than a quarter of the file, within fixed
-    /// lower and upper bounds.
-    pub(crate) fn wants_checkpoint(&self) -> bool {
-        self.superseded.len() > (self.slots as usize / 4).clamp(2 * GROW_MIN as usize, SUPERSEDED_MAX)
+    /// lower and upper bounds. While disk space is tight, the lower bound applies.
+    pub(crate) fn wants_checkpoint(&self, is_tight: bool) -> bool {
+        let share = if is_tight { 0 } else { self.slots as usize / 4 };
+        self.superseded.len() > share.clamp(2 * GROW_MIN as usize, SUPERSEDED_MAX)
     }
 
     pub(crate) fn take_free(&mut self) -> Option<Slot> {
@@ -145,9 +146,9 @@ impl PageStore {
         slots.into_iter().for_each(|slot| self.free.insert(slot));
     }
 
-    /// Returns the number of slots that the file should grow to.
-    pub(crate) fn grown(&self) -> u32 {
-        self.slots.saturating_add((self.slots / 8).clamp(GROW_MIN, GROW_MAX))
+    /// Returns the number of slots that the file should grow to, in order to gain about `wanted`, or else an eighth.
+    pub(crate) fn grown(&self, wanted: Option<u32>) -> u32 {
+        self.slots.saturating_add(wanted.unwrap_or(self.slots / 8).clamp(GROW_MIN, GROW_MAX))
     }
 
     /// Records that the file now has `slots` slots, and frees the new ones.

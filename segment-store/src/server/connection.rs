@@ -8,9 +8,11 @@ use std::time::Duration;
 use sextant_node::cluster_transport;
 use sextant_node::cluster_transport::{ReadHalf, Stream};
 use sextant_node::net::{FrameReader, NetError};
+use sextant_redo::FeatureLevel;
 use sextant_redo::frame::Frame;
-use sextant_redo::wire::{Reply, Request, SegmentError};
+use sextant_redo::wire::{PeerKind, Reply, Request, SegmentError};
 use tokio::net::TcpStream;
+use tokio::task::JoinHandle;
 use tokio::time::Instant;
 
 use super::{Outbox, ReplySink};
@@ -71,7 +73,13 @@ async fn serve(node: &Rc<Node>, id: u64, stream: Stream, hello_until: Instant) -
     };
     let mut reader = FrameReader::new(read);
     let ended = match hello(node, id, &mut reader, hello_until).await {
-        Ok(()) => requests(node, id, &outbox, &mut reader).await,
+        Ok(wants_room) => {
+            let reporter =
+                wants_room.then(|| tokio::task::spawn_local(report_room(node.clone(), outbox.clone())));
+            let ended = requests(node, id, &outbox, &mut reader).await;
+            reporter.iter().for_each(JoinHandle::abort);
+            ended
+        }
         Err(ended) => Err(ended),
     };
     node.disconnect(id);
@@ -81,12 +89,23 @@ async fn serve(node: &Rc<Node>, id: u64, stream: Stream, hello_until: Instant) -
     ended
 }
 
+/// Tells an engine how much room the node has whenever that changes. The engine assumes at first that it is ample.
+async fn report_room(node: Rc<Node>, outbox: Rc<Outbox>) {
+    let (mut room, mut told) = (node.context.space.room.subscribe(), u64::MAX);
+    while let Ok(bytes) = room.wait_for(move |bytes| *bytes != told).await.map(|bytes| *bytes) {
+        outbox.push(0, &Reply::Room { bytes });
+        outbox.flush();
+        told = bytes;
+    }
+}
+
+/// Answers the Hello. Returns whether the peer is an engine that understands [`Reply::Room`].
 async fn hello(
     node: &Rc<Node>,
     id: u64,
     reader: &mut FrameReader<ReadHalf>,
     until: Instant,
-) -> Result<(), CloseReason> {
+) -> Result<bool, CloseReason> {
     let first = tokio::time::timeout_at(until, reader.next()).await;
     let frame = match first {
         Ok(frame) => frame?.ok_or(CloseReason::Gone)?,
@@ -103,7 +122,10 @@ async fn hello(
             let error = SegmentError::WrongNode { ours };
             (Reply::Error(error), Err(CloseReason::Refused(format!("the peer expects node {wanted}"))))
         }
-        Ok(Request::Hello { .. }) => (Reply::Hello { cluster, node: ours }, Ok(())),
+        Ok(Request::Hello { peer, .. }) => {
+            let wants_room = peer == PeerKind::Engine && frame.level >= FeatureLevel::DISASTER_RECOVERY;
+            (Reply::Hello { cluster, node: ours }, Ok(wants_room))
+        }
         Ok(_) => {
             let what = "Hello must be the first request on a connection".to_owned();
             (Reply::Error(SegmentError::BadRequest { what: what.clone() }), Err(CloseReason::Refused(what)))

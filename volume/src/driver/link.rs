@@ -172,6 +172,10 @@ impl Driver {
         if let Some(link) = &mut self.core.borrow_mut().nodes[node].link {
             link.level = frame.level;
         }
+        if let Reply::Room { bytes } = reply {
+            self.on_room(node, bytes);
+            return Ok(());
+        }
         let call = self.core.borrow_mut().take_call(self.host.now(), node, frame.request);
         match &reply {
             Reply::Appended { segment, scl } => self.core.borrow_mut().on_appended(node, *segment, *scl)?,

@@ -27,6 +27,7 @@ const UNWRITTEN_TOLD_MAX: usize = 1536;
 impl Driver {
     /// Runs the periodic checks once. `check_stalls` is true once a second.
     pub(crate) fn tick(self: &Rc<Self>, check_stalls: bool) {
+        self.publish_room();
         let mut core = self.core.borrow_mut();
         let lagging = core.fill_holes();
         if let Some(shared) = self.shared.get() {

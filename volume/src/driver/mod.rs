@@ -41,6 +41,7 @@ mod read_many;
 mod read_order;
 mod repair;
 mod replica;
+mod room;
 mod segments;
 mod send;
 mod slow;
@@ -123,6 +124,7 @@ pub(crate) struct Shared {
     pub(crate) members: Mutex<(Vec<GroupStatus>, Vec<NodeStatus>)>,
     pub(crate) feed: Arc<Feed>,
     pub(crate) rounds: Rounds,
+    pub(crate) room: room::Room,
     vcl: AtomicU64,
     read_floor: AtomicU64,
     /// The Unix time in seconds at the last tick, or 0 while batches must not carry timestamps.
@@ -302,6 +304,7 @@ impl Driver {
             hand_over: Arc::clone(&self.hand_over),
             members: Mutex::default(),
             rounds: Rounds::default(),
+            room: room::Room::ample(),
             feed: Feed::new(
                 (setup.cluster, setup.volume),
                 self.epoch.get(),

@@ -77,6 +77,8 @@ pub(crate) struct Link {
     pub(crate) ready: bool,
     /// The node's feature level, from its last frame.
     pub(crate) level: FeatureLevel,
+    /// The room for new pages that the node last reported, in bytes.
+    pub(crate) room: u64,
     pub(crate) broken: bool,
     pub(crate) frames_received: u64,
     pub(crate) frames_seen: u64,
@@ -94,6 +96,7 @@ impl Link {
             want_write,
             ready: false,
             level: FeatureLevel::default(),
+            room: u64::MAX,
             broken: false,
             frames_received: 0,
             frames_seen: 0,
