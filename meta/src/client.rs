@@ -512,9 +512,9 @@ impl MetaClient {
         Box::pin(async move {
             let mut overdue = TimedOutAttempts::default();
             let answer = self.ask_leader(request, &mut overdue).await;
-            // A late lease renewal is harmless, so let it finish in the background. Other requests, such as an engine's request to
+            // A late renewal or heartbeat is harmless, so let it finish in the background. Other requests, such as an engine's request to
             // become the writer, must not outlive the call.
-            if matches!(request, Request::Renew { .. }) {
+            if matches!(request, Request::Renew { .. } | Request::Heartbeat { .. }) {
                 overdue.finish_later();
             }
             answer

@@ -15,6 +15,7 @@ use sextant_node::{BoxFuture, cluster_transport, statement};
 use sextant_redo::statement::request_id;
 use sextant_redo::{FeatureLevel, NodeId, VolumeId, frame};
 use tokio::io::AsyncWriteExt;
+use tokio::sync::{Semaphore, oneshot};
 use tokio::time::Instant;
 
 use crate::api::{KIND_REPLY, KIND_REPLY_PART, KIND_REQUEST, Reply, Request};
@@ -22,6 +23,8 @@ use crate::{MetaError, Result};
 
 /// The timeout for establishing a TCP connection.
 const CONNECT_TIMEOUT: Duration = Duration::from_secs(1);
+/// The maximum number of connections to one member that are being opened at a time.
+const OPENING_MAX: usize = 2;
 /// The maximum size of a reply, in bytes.
 const ANSWER_MAX: usize = 256 << 20;
 /// The maximum number of idle connections.
@@ -30,21 +33,22 @@ const IDLE_MAX: usize = 8;
 /// requests.
 const IDLE_FOR: Duration = Duration::from_secs(10);
 
-/// How long an unanswered attempt is awaited before it is abandoned and its connection closed.
+/// How long an unanswered attempt is awaited before it is abandoned and its connection closed. It is longer
+/// while connections are slow to open.
 const OVERDUE_FOR: Duration = Duration::from_secs(3);
 
 type Exchange = BoxFuture<'static, Result<Result<Reply>, String>>;
 
 /// The requests of one call that timed out but may still get a reply, keyed by member address, with their
-/// start times. Dropping this value closes their connections.
+/// deadlines. Dropping this value closes their connections.
 #[derive(Default)]
 pub(super) struct TimedOutAttempts(BTreeMap<SocketAddr, (Instant, Exchange)>);
 
 impl TimedOutAttempts {
     /// Lets the attempts finish in the background, so that their connections return to the pool.
     pub(super) fn finish_later(self) {
-        for (began, exchange) in self.0.into_values() {
-            tokio::spawn(tokio::time::timeout_at(began + OVERDUE_FOR, exchange));
+        for (deadline, exchange) in self.0.into_values() {
+            tokio::spawn(tokio::time::timeout_at(deadline, exchange));
         }
     }
 }
@@ -90,6 +94,10 @@ struct State {
     /// The member addresses last reported by the group, in case all configured members have left.
     members: Vec<SocketAddr>,
     idle: Vec<Connection>,
+    /// The permits to open a connection to each member.
+    opening: BTreeMap<SocketAddr, Arc<Semaphore>>,
+    /// How long the newest connection took to open.
+    last_opening: Duration,
 }
 
 #[derive(Debug)]
@@ -185,13 +193,17 @@ impl Pool {
         limit: Instant,
         overdue: &mut TimedOutAttempts,
     ) -> Attempt {
-        let earlier = overdue.0.remove(&addr).filter(|(began, _)| began.elapsed() < OVERDUE_FOR);
-        let (began, mut exchange) = match earlier {
+        let earlier = overdue.0.remove(&addr).filter(|(deadline, _)| Instant::now() < *deadline);
+        let (deadline, mut exchange) = match earlier {
             Some(earlier) => earlier,
             None => match encode(request) {
                 Ok(message) => {
                     let pool = Arc::clone(self);
-                    (Instant::now(), Box::pin(async move { pool.exchange(addr, &message).await }) as Exchange)
+                    let patience = OVERDUE_FOR + cluster_transport::extra_patience(self.state().last_opening);
+                    (
+                        Instant::now() + patience,
+                        Box::pin(async move { pool.exchange(addr, &message).await }) as Exchange,
+                    )
                 }
                 Err(error) => return Attempt::Answered(Err(error)),
             },
@@ -209,27 +221,52 @@ impl Pool {
             }
             Ok(Err(reason)) => Attempt::Failed(reason),
             Err(_) => {
-                overdue.0.insert(addr, (began, exchange));
+                overdue.0.insert(addr, (deadline, exchange));
                 Attempt::Failed("no answer in time".to_owned())
             }
         }
     }
 
-    async fn exchange(&self, addr: SocketAddr, message: &Message) -> Result<Result<Reply>, String> {
-        let pooled = self.take(addr);
-        let was_pooled = pooled.is_some();
-        let connection = match pooled {
-            Some(connection) => connection,
-            None => Connection::open(addr).await?,
-        };
-        match self.exchange_on(connection, message).await {
-            // A pooled connection may have died while idle. Requests are idempotent, so retry once on a new connection.
-            Err(_) if was_pooled => {
-                let fresh = Connection::open(addr).await?;
-                self.exchange_on(fresh, message).await
+    async fn exchange(
+        self: &Arc<Self>,
+        addr: SocketAddr,
+        message: &Message,
+    ) -> Result<Result<Reply>, String> {
+        if let Some(pooled) = self.take(addr) {
+            if let Ok(answer) = self.exchange_on(pooled, message).await {
+                return Ok(answer);
             }
-            done => done,
+            // The pooled connections may have died while idle. Requests are idempotent, so retry on a new one.
+            self.state().idle.retain(|idle| idle.addr != addr);
         }
+        let fresh = self.connect(addr, Connection::open(addr)).await?;
+        self.exchange_on(fresh, message).await
+    }
+
+    /// Returns a connection from `open`, or one that has become idle while others were being opened. If the caller
+    /// gives up, the connection is still completed and pooled. Otherwise a member that is too slow for its callers
+    /// would do nothing but handshakes that they abandon.
+    async fn connect(
+        self: &Arc<Self>,
+        addr: SocketAddr,
+        open: impl Future<Output = Result<Connection, String>> + Send + 'static,
+    ) -> Result<Connection, String> {
+        let permits = Arc::clone(
+            self.state().opening.entry(addr).or_insert_with(|| Arc::new(Semaphore::new(OPENING_MAX))),
+        );
+        let permit = permits.acquire_owned().await.map_err(|error| error.to_string())?;
+        if let Some(idle) = self.take(addr) {
+            return Ok(idle);
+        }
+        let (pool, began, (sender, opened)) = (Arc::clone(self), Instant::now(), oneshot::channel());
+        tokio::spawn(async move {
+            let outcome = open.await.inspect(|_| pool.state().last_opening = began.elapsed());
+            if let Err(Ok(unclaimed)) = sender.send(outcome) {
+                pool.state().keep(unclaimed);
+            }
+            drop(permit);
+        });
+        opened.await.map_err(|error| error.to_string())?
     }
 
     async fn exchange_on(
@@ -294,7 +331,7 @@ fn encode(request: &Request) -> Result<Message> {
 
 impl Connection {
     async fn open(addr: SocketAddr) -> Result<Connection, String> {
-        let stream = cluster_transport::connect_within(addr, CONNECT_TIMEOUT)
+        let stream = cluster_transport::connect_patiently(addr, CONNECT_TIMEOUT)
             .await
             .map_err(|error| error.to_string())?;
         let (reader, writer) = stream.into_split();
@@ -378,6 +415,33 @@ mod tests {
             tokio::time::sleep(Duration::from_millis(10)).await;
         }
         assert_eq!(renew(&client).await.expect("the connection was kept").lease_ms, 3);
+    }
+
+    #[tokio::test]
+    async fn impatient_callers_share_a_few_slow_handshakes() {
+        let listener = tokio::net::TcpListener::bind("127.0.0.1:0").await.expect("a port");
+        let addr = listener.local_addr().expect("bound");
+        let pool = Arc::new(Pool::new(vec![addr]));
+        let ((answer, answered), (begin, begun)) =
+            (tokio::sync::watch::channel(false), std::sync::mpsc::channel());
+        let handshake = || {
+            let (mut answered, begin) = (answered.clone(), begin.clone());
+            async move {
+                begin.send(()).expect("counted");
+                answered.changed().await.expect("answered");
+                Connection::open(addr).await
+            }
+        };
+        for _ in 0..20 {
+            assert!(
+                tokio::time::timeout(Duration::from_millis(1), pool.connect(addr, handshake()))
+                    .await
+                    .is_err()
+            );
+        }
+        answer.send_replace(true);
+        pool.connect(addr, handshake()).await.expect("a connection that an earlier caller began");
+        assert_eq!(begun.try_iter().count(), OPENING_MAX);
     }
 
     #[tokio::test]

@@ -7,7 +7,7 @@ use std::net::SocketAddr;
 use std::time::Duration;
 
 use bytes::{Buf, Bytes};
-use sextant_node::cluster_transport::{ReadHalf, Stream, WriteHalf};
+use sextant_node::cluster_transport::{self, ReadHalf, WriteHalf};
 use sextant_node::net::FrameReader;
 use sextant_redo::frame;
 use sextant_redo::frame::Frame;
@@ -17,7 +17,7 @@ use tokio::time::Instant;
 use super::wire::{SNAPSHOT_PART, SNAPSHOT_PART_BYTES};
 
 /// A connection is replaced once a reply has been outstanding for this long, because its packets may be getting lost.
-pub(super) const STALLED: Duration = Duration::from_secs(3);
+const STALLED: Duration = Duration::from_secs(3);
 
 /// A connection to another member on which calls can be cancelled safely.
 pub(super) struct Link {
@@ -29,24 +29,29 @@ pub(super) struct Link {
     requests: u64,
     /// When the link began to wait for a reply without receiving anything; `None` if no reply is outstanding.
     waits_since: Option<Instant>,
+    /// [`STALLED`], or more if the connection was slow to open.
+    patience: Duration,
 }
 
 impl Link {
-    pub(super) fn new(addr: SocketAddr, stream: Stream) -> Link {
-        let (reader, writer) = stream.into_split();
-        Link {
+    pub(super) async fn open(addr: SocketAddr) -> Result<Link, String> {
+        let began = Instant::now();
+        let stream = cluster_transport::connect_patiently(addr, STALLED).await;
+        let (reader, writer) = stream.map_err(|error| error.to_string())?.into_split();
+        Ok(Link {
             addr,
             reader: FrameReader::new(reader),
             writer,
             unsent: Bytes::new(),
             requests: 0,
             waits_since: None,
-        }
+            patience: STALLED + cluster_transport::extra_patience(began.elapsed()),
+        })
     }
 
-    /// Whether a reply has been outstanding for at least [`STALLED`].
+    /// Whether a reply has been outstanding for too long.
     pub(super) fn is_stalled(&self) -> bool {
-        self.waits_since.is_some_and(|since| since.elapsed() >= STALLED)
+        self.waits_since.is_some_and(|since| since.elapsed() >= self.patience)
     }
 
     /// Sends the snapshot data `bulk` in parts, then the request, and returns the reply. Cancel-safe. After an error, the
@@ -87,7 +92,6 @@ impl Link {
 
 #[cfg(test)]
 mod tests {
-    use sextant_node::cluster_transport;
     use tokio::net::TcpListener;
     use tokio::time::timeout;
 
@@ -97,7 +101,7 @@ mod tests {
     async fn a_cancelled_call_leaves_the_connection_usable() {
         let listener = TcpListener::bind("127.0.0.1:0").await.expect("a port");
         let addr = listener.local_addr().expect("bound");
-        let mut link = Link::new(addr, cluster_transport::connect(addr).await.expect("connected"));
+        let mut link = Link::open(addr).await.expect("connected");
         let (read, mut write) = listener.accept().await.expect("accepted").0.into_split();
         // The peer is not reading yet, so the second call is cancelled in the middle of sending.
         for bulk in [Vec::new(), vec![7; 32 << 20]] {
