@@ -31,6 +31,7 @@
 
 mod directory;
 mod disk;
+mod disk_health;
 mod generation;
 mod group;
 mod levels;

@@ -97,6 +97,7 @@ async fn serve(
 
     let result = tokio::select! {
         () = stop => Ok(()),
+        () = sextant_node::disk_watch::report(|| member.store.is_disk_hung()) => Ok(()),
         () = connection::accept(listener, Arc::clone(&member)) => Ok(()),
         never = member.keep_clock() => match never {},
         stopped = startup::run_member(&member, dir) => stopped,
@@ -237,6 +238,7 @@ fn health_of(member: &Weak<Member>) -> Health {
     // partitioned follower cannot.
     let objection = group.objection();
     let ok = cluster.is_some()
+        && !member.store.is_disk_hung()
         && objection.is_none()
         && if now.leads { now.confirmed } else { now.leader.is_some() && cut_off.is_none() };
     detail["problem"] = objection.or(cut_off).into();

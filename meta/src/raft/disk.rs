@@ -27,6 +27,8 @@ use serde::de::DeserializeOwned;
 use sextant_redo::FeatureLevel;
 use tokio::sync::{oneshot, watch};
 
+use super::disk_health::{DiskHealth, IDLE_CHECK};
+
 const LOG: TableDefinition<u64, &[u8]> = TableDefinition::new("log");
 const FACTS: TableDefinition<&str, &[u8]> = TableDefinition::new("facts");
 
@@ -73,11 +75,13 @@ pub(super) struct Disk {
     /// The feature level that the file requires.
     level: Arc<Mutex<FeatureLevel>>,
     failed: watch::Receiver<Option<String>>,
+    pub(super) health: DiskHealth,
 }
 
 impl Disk {
     /// Opens or creates the file at `path`.
     pub(super) fn open(path: &Path) -> io::Result<Disk> {
+        let health = DiskHealth::watch(path)?;
         let db = builder().create(path).map_err(|error| {
             let kind = match error {
                 redb::DatabaseError::DatabaseAlreadyOpen => io::ErrorKind::WouldBlock,
@@ -85,16 +89,16 @@ impl Disk {
             };
             io::Error::new(kind, format!("{}: {error}", path.display()))
         })?;
-        Disk::start(db)
+        Disk::start(db, health)
     }
 
     /// Opens the store on a custom backend, for fault injection.
     #[cfg(test)]
     pub(super) fn with_backend(backend: impl redb::StorageBackend) -> io::Result<Disk> {
-        Disk::start(builder().create_with_backend(backend).map_err(io::Error::other)?)
+        Disk::start(builder().create_with_backend(backend).map_err(io::Error::other)?, DiskHealth::default())
     }
 
-    fn start(db: Database) -> io::Result<Disk> {
+    fn start(db: Database, health: DiskHealth) -> io::Result<Disk> {
         let setup = db.begin_write().map_err(io::Error::other)?;
         setup.open_table(LOG).map_err(io::Error::other)?;
         setup.open_table(FACTS).map_err(io::Error::other)?;
@@ -102,11 +106,11 @@ impl Disk {
         let db = Arc::new(db);
         let (jobs, queue) = mpsc::channel();
         let (report, failed) = watch::channel(None);
-        let writer = Arc::clone(&db);
+        let (writer, watched) = (Arc::clone(&db), health.clone());
         std::thread::Builder::new()
             .name("meta-disk".to_owned())
-            .spawn(move || write_loop(&writer, &queue, &report))?;
-        let disk = Disk { db, jobs, level: Arc::default(), failed };
+            .spawn(move || write_loop(&writer, &queue, &report, &watched))?;
+        let disk = Disk { db, jobs, level: Arc::default(), failed, health };
         let level = disk.fact(fact::LEVEL)?.unwrap_or_default();
         *disk.level.lock().unwrap_or_else(PoisonError::into_inner) = level;
         Ok(disk)
@@ -213,9 +217,21 @@ fn open<T: DeserializeOwned>(key: &[u8], what: &str, stored: &[u8]) -> io::Resul
     serde_json::from_slice(payload).map_err(|error| damaged(error.to_string()))
 }
 
-fn write_loop(db: &Database, queue: &mpsc::Receiver<(Write, Done)>, report: &watch::Sender<Option<String>>) {
+fn write_loop(
+    db: &Database,
+    queue: &mpsc::Receiver<(Write, Done)>,
+    report: &watch::Sender<Option<String>>,
+    health: &DiskHealth,
+) {
     let mut failed: Option<String> = None;
-    while let Ok(first) = queue.recv() {
+    loop {
+        let next = queue.recv_timeout(IDLE_CHECK);
+        if matches!(next, Err(mpsc::RecvTimeoutError::Disconnected)) {
+            return;
+        }
+        health.adjust_reserve();
+        let Ok(first) = next else { continue };
+        health.commits.begin();
         let mut batch = vec![first];
         batch.extend(queue.try_iter().take(BATCH_MAX - 1));
         if failed.is_none()
@@ -224,6 +240,7 @@ fn write_loop(db: &Database, queue: &mpsc::Receiver<(Write, Done)>, report: &wat
             failed = Some(error.to_string());
             report.send_replace(failed.clone());
         }
+        health.commits.end();
         for (_, done) in batch {
             done(match &failed {
                 None => Ok(()),

@@ -87,8 +87,13 @@ impl Group {
         let directory = Directory { configured: Arc::new(peers), machine: store.machine.clone() };
         let config = config().validate().map_err(MetaError::fatal)?;
         let levels = PeerLevels::default();
-        let network =
-            Network { id, directory: directory.clone(), levels: levels.clone(), idle: Arc::default() };
+        let network = Network {
+            id,
+            directory: directory.clone(),
+            levels: levels.clone(),
+            idle: Arc::default(),
+            disk: store.disk.health.clone(),
+        };
         let raft = Raft::new(id, Arc::new(config), network, store.log.clone(), store.machine.clone())
             .await
             .map_err(MetaError::fatal)?;

@@ -21,14 +21,14 @@ use openraft::raft::{
 use openraft::{BasicNode, OptionalSend, RaftNetworkFactory, RaftNetworkV2};
 use serde::Serialize;
 use serde::de::DeserializeOwned;
-use sextant_node::cluster_transport;
 use sextant_redo::{FeatureLevel, frame};
 use tokio::task::JoinHandle;
 
 use super::directory::Directory;
+use super::disk_health::DiskHealth;
 use super::group::too_old;
 use super::levels::PeerLevels;
-use super::link::{Link, STALLED};
+use super::link::Link;
 use super::machine::{Machine, SnapshotBytes};
 use super::wire::{
     APPEND, Envelope, KIND_RAFT_REPLY, PRE_VOTE, Refusal, SNAPSHOT, SnapshotEnd, TRANSFER, VOTE,
@@ -52,6 +52,7 @@ pub(super) struct Network {
     pub(super) directory: Directory,
     pub(super) levels: PeerLevels,
     pub(super) idle: Idle,
+    pub(super) disk: DiskHealth,
 }
 
 /// A connection to a member.
@@ -80,6 +81,7 @@ impl RaftNetworkFactory<Types> for Network {
             is_inherited: kept.is_some(),
             connection: kept,
             idle: Arc::clone(&self.idle),
+            disk: self.disk.clone(),
             refused: None,
         }
     }
@@ -103,6 +105,7 @@ pub(super) struct Peer {
     /// Whether the connection was taken from the idle pool, and so may have broken while it was unused.
     is_inherited: bool,
     idle: Idle,
+    disk: DiskHealth,
     /// The reason for the last rejection, stored so that it is logged only once.
     refused: Option<String>,
 }
@@ -137,6 +140,9 @@ impl Peer {
         bulk: &[u8],
         limit: Duration,
     ) -> Result<A, Failure> {
+        if self.disk.is_hung() {
+            return Err(Failure::Unreachable("this member's disk does not complete writes".to_owned()));
+        }
         let cluster = self.machine.read(|state| state.cluster);
         let generation = super::generation::position_of(self.machine.applied()).generation();
         let envelope = Envelope { from: self.from, to: self.to, cluster, generation, body };
@@ -223,10 +229,7 @@ impl Peer {
                     self.noted
                 )));
             };
-            self.connection = Some(Connection::Opening(tokio::spawn(async move {
-                let stream = cluster_transport::connect_within(addr, STALLED).await;
-                stream.map(|stream| Link::new(addr, stream)).map_err(|error| error.to_string())
-            })));
+            self.connection = Some(Connection::Opening(tokio::spawn(Link::open(addr))));
         }
         if let Some(Connection::Opening(opening)) = &mut self.connection {
             let opened = opening.await.unwrap_or_else(|error| Err(error.to_string()));

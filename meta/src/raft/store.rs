@@ -63,6 +63,12 @@ impl Store {
         Ok(Store { disk, log, machine })
     }
 
+    /// Whether the disk has stopped completing writes. The member then neither sends nor answers messages, so that
+    /// the others elect a leader without it and report it as down.
+    pub(crate) fn is_disk_hung(&self) -> bool {
+        self.disk.health.is_hung()
+    }
+
     /// Whether this member has ever participated in a Raft group.
     pub(crate) fn has_history(&self) -> bool {
         self.log.has_history()

@@ -136,6 +136,9 @@ impl Connection {
 
     /// Starts processing a received frame.
     fn dispatch(&mut self, frame: Frame) -> Result<(), End> {
+        if self.member.store.is_disk_hung() {
+            return Err(End::Lost("this member's disk does not complete writes".to_owned()));
+        }
         let Frame { kind, level, request, payload } = frame;
         let member = Arc::clone(&self.member);
         if kind == KIND_REQUEST {
