@@ -5,6 +5,7 @@ use std::path::PathBuf;
 
 use sextant_engine::EngineConfig;
 use sextant_meta::MetaClient;
+use sextant_node::host_memory;
 
 use super::RoleError;
 
@@ -23,8 +24,17 @@ pub(super) async fn configure(config: &mut EngineConfig) -> Result<bool, RoleErr
     (config.volume, config.pause_after_s, config.tier) =
         (engine.volume, settings.idle_s, u8::from(engine.number > 1));
     if let Some(max) = settings.cache_bytes_max {
-        (config.cache_bytes, config.cache_bytes_min) =
-            (max as usize, settings.cache_bytes_min.map(|min| min as usize));
+        // The kernel would kill an engine whose cache outgrows the memory of its container or host.
+        let fits = host_memory::available_bytes().map_or(usize::MAX, |bytes| bytes / 4 * 3);
+        if max as usize > fits {
+            tracing::warn!(
+                wanted = max,
+                used = fits,
+                "the endpoint's page cache is limited to 3/4 of the engine's memory"
+            );
+        }
+        config.cache_bytes = fits.min(max as usize);
+        config.cache_bytes_min = settings.cache_bytes_min.map(|min| fits.min(min as usize));
     }
     if settings.millicores_max.is_some() {
         [config.processors_min, config.processors_max] = [settings.millicores_min, settings.millicores_max]

@@ -114,7 +114,7 @@ fn start_with<'a>(
         let work = async {
             tokio::select! {
                 () = follow(&manager, info, &sender, (&is_connected, on_volumes)) => {}
-                () = run_engines(&mut runner, host, desired.clone()) => {}
+                () = run_engines(&mut runner, host, desired.clone(), &manager) => {}
                 () = cleanup::run(&manager, desired) => {}
                 () = requests => {}
                 () = stop => {}
@@ -157,7 +157,7 @@ async fn follow(
     }
 }
 
-async fn run_engines<R: Runner>(runner: &mut R, host: Host, mut desired: Desired) {
+async fn run_engines<R: Runner>(runner: &mut R, host: Host, mut desired: Desired, manager: &Manager) {
     let mut failures = FailureLog::default();
     // The channel stays open for as long as this runs.
     let _ = desired.changed().await;
@@ -166,6 +166,9 @@ async fn run_engines<R: Runner>(runner: &mut R, host: Host, mut desired: Desired
         wanted.retain(|engine| host.runs(engine));
         ENGINES.set(wanted.len() as i64);
         failures.record(runner::reconcile(runner, &wanted).await, "start or stop engines");
+        if let Err(error) = runner::restart_lost(&*runner, &wanted, &manager.client).await {
+            tracing::warn!(target: "sextant::controller", %error, "cannot restart an endpoint; the controller tries again");
+        }
         let _ = timeout(R::CHECK_INTERVAL, desired.changed()).await;
     }
 }

@@ -24,6 +24,9 @@ tls:
   clusterSecret: ""
   # A Secret with tls.crt and tls.key, which routers and engines present to SQL clients. Without it, clients cannot use TLS.
   clientSecret: ""
+  # The key of clientSecret that holds its certificate authority, with which routers accept engines during a renewal.
+  # The default is ca.crt if Helm finds that key in the cluster, which `helm template` cannot.
+  clientCaKey: ""
 
 # A Secret whose key `token` gives other hosts access to the consoles and the controller's API.
 httpTokenSecret: ""
@@ -62,7 +65,9 @@ segment:
   # Replaces the pod's seccomp profile, for example with one that allows io_uring.
   seccompProfile: {}
   config:
+    # Keep the sum of these well below the memory request. Without a limit, their defaults follow the size of the node.
     memory_bytes: 1073741824
+    page_cache_bytes: 268435456
   resources:
     requests: {cpu: 500m, memory: 2Gi}
   nodeSelector: {}
@@ -84,6 +89,9 @@ engine:
 # The engines that the controller starts for branches.
 branchEngine:
   config: {}
+  # How long a pod stays on a node that has failed, before its endpoint starts elsewhere. Kubernetes's default is 300.
+  lostNodeSeconds: 10
+  # The controller raises these for an endpoint whose size needs more.
   resources:
     requests: {cpu: 100m, memory: 512Mi}
     limits: {memory: 2Gi}

@@ -1,10 +1,10 @@
 //! Runs engines as pods, which Kubernetes places. The controller needs to list, create and delete pods in its namespace.
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 use std::error::Error;
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
-use std::time::Duration;
+use std::time::{Duration, Instant};
 
 use bytes::Bytes;
 use http_body_util::{BodyExt, Full, Limited};
@@ -19,7 +19,7 @@ use tokio_rustls::TlsConnector;
 use tokio_rustls::rustls::ClientConfig;
 use tokio_rustls::rustls::crypto::aws_lc_rs::default_provider;
 
-use super::Runner;
+use super::{Runner, pod_resources};
 
 /// The label that has an engine's name. The template passes it to the engine.
 const ENGINE_LABEL: &str = "sextant/engine";
@@ -32,8 +32,8 @@ pub struct Kubernetes {
     account: PathBuf,
     namespace: String,
     template: Value,
-    /// The pods that are being deleted, as of the last listing.
-    terminating: BTreeSet<String>,
+    /// The pods that are being deleted, as of the last listing, and when that was first seen.
+    terminating: BTreeMap<String, Instant>,
 }
 
 fn read(path: &Path) -> Result<String, String> {
@@ -62,7 +62,7 @@ impl Kubernetes {
         }
         let (server, namespace) =
             ((variable("KUBERNETES_SERVICE_HOST")?, port), read(&account.join("namespace"))?);
-        Ok(Kubernetes { server, account, namespace, template, terminating: BTreeSet::new() })
+        Ok(Kubernetes { server, account, namespace, template, terminating: BTreeMap::new() })
     }
 
     fn pod_name(&self, engine: &str) -> String {
@@ -131,7 +131,7 @@ impl Runner for Kubernetes {
         );
         let (pods, mut running) =
             (self.call(Method::GET, &query, String::new(), None).await?, BTreeSet::new());
-        self.terminating.clear();
+        let before = std::mem::take(&mut self.terminating);
         for pod in pods["items"].as_array().into_iter().flatten() {
             let Some(name) =
                 pod["metadata"]["labels"][ENGINE_LABEL].as_str().filter(|name| is_endpoint_engine(name))
@@ -139,7 +139,8 @@ impl Runner for Kubernetes {
                 continue;
             };
             if !pod["metadata"]["deletionTimestamp"].is_null() {
-                self.terminating.insert(name.to_owned());
+                self.terminating
+                    .insert(name.to_owned(), before.get(name).copied().unwrap_or_else(Instant::now));
             }
             // A pod that has ended is never started again, and blocks its name.
             if matches!(pod["status"]["phase"].as_str(), Some("Succeeded" | "Failed")) {
@@ -151,15 +152,20 @@ impl Runner for Kubernetes {
         Ok(running)
     }
 
+    fn ending_for(&self, name: &str) -> Option<Duration> {
+        self.terminating.get(name).map(Instant::elapsed)
+    }
+
     async fn start(&mut self, engine: &WantedEngine) -> Result<(), String> {
         let mut pod = self.template.clone();
         pod["metadata"]["name"] = self.pod_name(&engine.name).into();
         pod["metadata"]["labels"][ENGINE_LABEL] = engine.name.clone().into();
+        pod_resources::fit(&mut pod, &engine.settings);
         self.call(Method::POST, "", pod.to_string(), Some(StatusCode::CONFLICT)).await.map(drop)
     }
 
     async fn stop(&mut self, name: &str) -> Result<(), String> {
-        if self.terminating.contains(name) {
+        if self.terminating.contains_key(name) {
             return Ok(());
         }
         self.call(

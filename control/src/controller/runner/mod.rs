@@ -1,6 +1,7 @@
 //! The interface to whatever runs engines. Each engine is started as `sextant engine --endpoint NAME`, and finds the rest itself.
 
 mod kubernetes;
+mod pod_resources;
 mod processes;
 mod systemd;
 
@@ -11,8 +12,12 @@ use std::time::Duration;
 pub use kubernetes::Kubernetes;
 pub use processes::Processes;
 use serde::Deserialize;
-use sextant_meta::managed::WantedEngine;
+use sextant_meta::managed::{VolumeChange, WantedEngine};
+use sextant_meta::{MetaClient, MetaError};
 pub(crate) use systemd::Systemd;
+
+/// An engine that has been ending for this long is taken for lost. That is twice a pod's default grace period.
+const LOST_AFTER: Duration = Duration::from_secs(60);
 
 pub(crate) trait Runner {
     /// How often the engines are listed while the metadata does not change.
@@ -22,6 +27,12 @@ pub(crate) trait Runner {
     async fn running(&mut self) -> Result<BTreeSet<String>, String>;
 
     async fn start(&mut self, engine: &WantedEngine) -> Result<(), String>;
+
+    /// Returns how long an engine has been ending, as of the last listing. Its name cannot be used meanwhile, and
+    /// a pod on a dead node stays in that state.
+    fn ending_for(&self, _name: &str) -> Option<Duration> {
+        None
+    }
 
     /// Begins to stop an engine. This is repeated until the engine has ended.
     async fn stop(&mut self, name: &str) -> Result<(), String>;
@@ -43,6 +54,32 @@ pub(super) async fn reconcile(runner: &mut impl Runner, wanted: &[WantedEngine])
         outcome = outcome.and(runner.stop(&name).await);
     }
     outcome
+}
+
+/// Begins a new run of each endpoint whose engines are all ending, or that has lost one. The new engines have new
+/// names, and the volume's epoch fences an old one that is still alive.
+pub(super) async fn restart_lost(
+    runner: &impl Runner,
+    wanted: &[WantedEngine],
+    meta: &MetaClient,
+) -> Result<(), MetaError> {
+    for engines in wanted.chunk_by(|a, b| a.record == b.record) {
+        let ending: Vec<Duration> =
+            engines.iter().filter_map(|engine| runner.ending_for(&engine.name)).collect();
+        if ending.len() < engines.len() && ending.iter().all(|time| *time < LOST_AFTER) {
+            continue;
+        }
+        // The endpoint may have been stopped, or another controller may have restarted it.
+        let current = meta.poll_managed_volumes(None, None).await?.volumes.unwrap_or_default();
+        if current.wanted_engines().contains(&engines[0]) {
+            let volume = engines[0].volume.as_str();
+            tracing::warn!(target: "sextant::controller::runner", volume, "an engine was lost; restarting its endpoint");
+            meta.manage_volume(volume, VolumeChange::Stop).await?;
+            // If this fails, the next client starts the endpoint.
+            meta.manage_volume(volume, VolumeChange::Start).await?;
+        }
+    }
+    Ok(())
 }
 
 /// One of several hosts that run engines. Each engine has a fixed host, and those of one endpoint have different ones if there are enough.

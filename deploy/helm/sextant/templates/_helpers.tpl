@@ -76,7 +76,13 @@ imagePullSecrets:
 {{- with .values.nodeSelector }}
 nodeSelector: {{ toJson . }}
 {{- end }}
-{{- with .values.tolerations }}
+{{- $tolerations := .values.tolerations | default list }}
+{{- if hasKey .values "lostNodeSeconds" }}
+{{- range list "node.kubernetes.io/not-ready" "node.kubernetes.io/unreachable" }}
+{{- $tolerations = append $tolerations (dict "key" . "operator" "Exists" "effect" "NoExecute" "tolerationSeconds" $.values.lostNodeSeconds) }}
+{{- end }}
+{{- end }}
+{{- with $tolerations }}
 tolerations: {{ toJson . }}
 {{- end }}
 affinity:

@@ -28,6 +28,12 @@
 {{- $engine = merge $engine $client $archive $ssl -}}
 {{- if $v.engine.hba }}{{ $_ := set $engine "hba_file" "/etc/sextant/config/pg_hba.conf" }}{{ end -}}
 {{- $router := merge (dict "listen" $at.write "listen_reader" $at.read "proxy_protocol" true) $client $ssl -}}
+{{- if and $v.tls.clientSecret (not (hasKey $v.router.config "ssl_engine_ca_file")) -}}
+{{- $found := lookup "v1" "Secret" .Release.Namespace $v.tls.clientSecret | dig "data" "ca.crt" "" -}}
+{{- with $v.tls.clientCaKey | default (ternary "" "ca.crt" (empty $found)) -}}
+{{- $_ := set $router "ssl_engine_ca_file" (printf "/etc/sextant/client-tls/%s" .) -}}
+{{- end -}}
+{{- end -}}
 {{- if $v.controller.enabled }}{{ $_ := set $router "all_volumes" true }}{{ end -}}
 apiVersion: v1
 kind: ConfigMap
