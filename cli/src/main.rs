@@ -209,6 +209,7 @@ fn main() -> ExitCode {
     match cli.verb {
         // Stay on the main thread: the kernel kills children when the thread that started them exits.
         Verb::Dev(dev) => on(Builder::new_current_thread(), |runtime| {
+            sextant_node::logging::write_in_background();
             let outcome = runtime.block_on(dev::run(dev, logs));
             let wrong_use = outcome.as_ref().is_err_and(DevError::is_usage_error);
             let code = report(outcome);
@@ -400,7 +401,7 @@ fn report<E: std::fmt::Display>(outcome: Result<(), E>) -> ExitCode {
     match outcome {
         Ok(()) => ExitCode::SUCCESS,
         Err(error) => {
-            eprintln!("sextant: {error}");
+            sextant_node::logging::print_error_line(&format!("sextant: {error}"));
             ExitCode::FAILURE
         }
     }

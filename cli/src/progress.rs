@@ -42,5 +42,5 @@ impl Progress {
 
 /// Returns a receiver that prints an operation's warnings and progress on stderr.
 pub(crate) fn notices() -> Notices {
-    Notices::new(|message| eprintln!("sextant: {message}"))
+    Notices::new(|message| sextant_node::logging::print_error_line(&format!("sextant: {message}")))
 }

@@ -1,6 +1,5 @@
 //! The supervisor of a development cluster. It starts all processes, restarts those that exit, and stops them in order.
 
-use std::io::Write;
 use std::os::unix::process::ExitStatusExt;
 use std::path::{Path, PathBuf};
 use std::time::{Duration, Instant};
@@ -9,6 +8,7 @@ use scaling::{PollResult, Scaling};
 use sextant_meta::MetaClient;
 use sextant_node::cluster_transport::Mode;
 use sextant_node::identity::DataDir;
+pub(crate) use sextant_node::logging::print_line;
 use sextant_node::{cluster_transport, exit, net, shutdown, sql_port};
 use tokio::runtime::Builder;
 use tokio::sync::mpsc;
@@ -430,11 +430,6 @@ impl Supervisor<'_> {
 /// Returns the libpq connection URL of the cluster.
 pub(crate) fn postgres_url(layout: &Layout) -> String {
     format!("postgresql://postgres@{}/postgres", layout.sql())
-}
-
-/// Prints a line, ignoring errors so that a closed stdout does not stop the cluster.
-pub(crate) fn print_line(line: &str) {
-    let _ = writeln!(std::io::stdout(), "{line}");
 }
 
 /// Checks that all ports are free before starting anything. The error names the process that needs the port.

@@ -4,7 +4,6 @@
 
 use std::fmt;
 use std::fmt::{Display, Formatter};
-use std::io::Write;
 
 use clap::Args;
 use serde::Serialize;
@@ -223,6 +222,7 @@ async fn elsewhere(asked: &Autoscale) -> Result<(), InstanceError> {
         commands,
         cluster: asked.change.ask.target.meta_argument(),
     };
+    sextant_node::logging::write_in_background();
     let output = asked.change.ask.output;
     match asked.change.dry_run {
         true => output.print(&Rehearsed { steps: scaler.dry_run().await? })?,
@@ -270,7 +270,8 @@ fn print(output: Output, step: &Step) -> std::io::Result<()> {
         Output::Text => step.why.clone(),
         Output::Json => serde_json::to_string(step)?,
     };
-    writeln!(std::io::stdout(), "{line}")
+    sextant_node::logging::print_line(&line);
+    Ok(())
 }
 
 #[cfg(test)]

@@ -12,7 +12,7 @@ use sextant_control::archive_key::ArchiveKeyError;
 use sextant_engine::EngineError;
 use sextant_node::config::ConfigError;
 use sextant_node::pem::TlsError;
-use sextant_node::{build_info, exit, open_files, shutdown};
+use sextant_node::{build_info, exit, logging, open_files, shutdown};
 use sextant_segment_store::NodeError;
 
 use crate::address::{Address, LookupError};
@@ -74,8 +74,10 @@ impl RoleError {
     }
 }
 
-/// Performs the setup common to all roles: registers build metrics, ignores SIGHUP and raises the open file limit.
+/// Performs the setup common to all roles: queues the log, registers build metrics, ignores SIGHUP and
+/// raises the open file limit.
 pub(crate) fn prepare(role: &str) {
+    logging::write_in_background();
     build_info::register(role);
     shutdown::ignore_hangups();
     open_files::raise_limit();
