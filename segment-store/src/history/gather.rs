@@ -46,6 +46,26 @@ impl Archiver {
         Ok(log)
     }
 
+    /// Verifies `bytes` of the log after `after`, batch by batch. A read that fails lists its file for repair.
+    pub(super) async fn locate_damage(
+        &self,
+        id: SegmentId,
+        mut after: Lsn,
+        mut bytes: u64,
+    ) -> Result<(), HistoryError> {
+        while bytes > 0 {
+            let _pin = self.node.pages.pins.pin();
+            let part = self.next_batches(id, after)?;
+            let Some(last) = part.last() else { break };
+            after = last.last;
+            for batch in part {
+                self.node.log.read_batch(batch.at, batch.len).await?;
+                bytes = bytes.saturating_sub(batch.len.into());
+            }
+        }
+        Ok(())
+    }
+
     fn next_batches(&self, id: SegmentId, after: Lsn) -> Result<Vec<StoredBatch>, HistoryError> {
         let store = self.node.store();
         let segment = &store.segments().get(&id).ok_or(HistoryError::Freed)?.segment;
@@ -84,7 +104,7 @@ impl Archiver {
             for page in some {
                 match self.image(id, *page).await {
                     Ok(image) => images.push(image),
-                    // No repair is started here: scrubbing will find this page and repair it from a peer.
+                    // The failed read has listed the page for repair.
                     Err(error) => {
                         tracing::warn!(segment = ?id, %page, %error, "cannot read a page to archive it");
                         break;
@@ -177,7 +197,10 @@ async fn read_batches(log: &NodeLog, batches: &[StoredBatch]) -> Result<Vec<Byte
         .read_batches(batches, async |run| log.read_span_in_background(run.first()?, run.last()?).await)
         .await;
     let copy = |(bytes, batch): (Option<Bytes>, &StoredBatch)| {
-        let unreadable = || SegmentError::Damaged { what: format!("unreadable hot log at {:?}", batch.at) };
+        let unreadable = || {
+            log.damage.add_file(batch.at.file());
+            SegmentError::Damaged { what: format!("unreadable hot log at {:?}", batch.at) }
+        };
         Ok(Bytes::copy_from_slice(&bytes.ok_or_else(unreadable)?))
     };
     read.into_iter().zip(batches).map(copy).collect()

@@ -483,8 +483,11 @@ impl Archiver {
             .await?;
         let log = self.read_log(id, known.archived, Lsn::MAX).await?;
         let log_bytes = log.bytes();
-        let busy = self.worker.run_job(move |writer| Box::pin(async move { writer.begin(id, &log) })).await?;
-        self.add_images(id, &busy, false).await?;
+        let busy = self.worker.run_job(move |writer| Box::pin(async move { writer.begin(id, &log) })).await;
+        if matches!(busy, Err(HistoryError::Batch(_))) {
+            self.locate_damage(id, known.archived, log_bytes).await?;
+        }
+        self.add_images(id, &busy?, false).await?;
         let swept = self.sweep(id, &known, log_bytes).await?;
         if log_bytes == 0 && swept.is_none() {
             return Err(HistoryError::Stuck);
@@ -525,7 +528,10 @@ fn archivable(segment: &Segment, after: Lsn) -> impl Iterator<Item = &StoredBatc
 async fn watch_space(node: Rc<Node>, has_room: Box<dyn Fn() -> bool>) {
     while !node.context.has_failed() {
         let is_full = node.preallocator.no_space.is_on() || node.pages.device_full_for().is_some();
-        node.log.hold.set_no_space(is_full || !has_room());
+        // While space is tight, a file is released as soon as it is full, before the archive can have its log.
+        let (space, first) = (&node.context.space, node.log.hot.borrow().first_file());
+        let is_recent = space.is_tight() && node.log.hold.released() <= first + 2;
+        node.log.hold.set_no_space(is_full || !is_recent && (space.is_full() || !has_room()));
         node.context.host.sleep(POLL_INTERVAL).await;
     }
 }
