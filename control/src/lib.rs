@@ -12,6 +12,7 @@
 //! | [`managed`] | branches and endpoints: volumes with a URL, whose engines run on demand |
 //! | [`branch`] | finds a point in a volume's history, and creates a volume from it |
 //! | [`caretaker`] | repairs and archives volumes that no engine has open |
+//! | [`health`] | gathers the facts for the health check, and repeats it for the alerts and the console |
 //! | [`segment_states`] | asks the storage nodes which segments they have |
 //! | [`archive_key`] | loads the key that encrypts the archive |
 //! | [`log_file`] | opens the log of a child process |
@@ -27,6 +28,7 @@ pub mod autoscale;
 pub mod branch;
 pub mod caretaker;
 pub mod controller;
+pub mod health;
 pub mod log_file;
 pub mod managed;
 pub mod moment;

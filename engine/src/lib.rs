@@ -35,6 +35,7 @@ pub mod server;
 pub mod session;
 mod subscription;
 mod time_travel;
+mod volume_watch;
 pub mod wire;
 
 pub use config::EngineConfig;

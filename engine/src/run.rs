@@ -237,10 +237,17 @@ impl RoleCycle<'_> {
         let RoleCycle { config, probe, port, .. } = self;
         let port = port.open().await?;
         let store: Arc<dyn LogStore> = Arc::clone(volume) as Arc<dyn LogStore>;
-        let described: Arc<dyn DescribeVolume> = Arc::new(VolumeFacts(Arc::clone(volume)));
-        match keep_cache(followed, &store, opened.vdl).await {
-            Some(pool) => front::serve_with_pool(config, pool, described, port, probe, stop).await,
-            None => front::serve_new(config, store, described, port, probe, stop).await,
+        let watch = crate::volume_watch::VolumeWatch::new(volume);
+        let described = Arc::clone(&watch) as Arc<dyn DescribeVolume>;
+        let serve = Box::pin(async {
+            match keep_cache(followed, &store, opened.vdl).await {
+                Some(pool) => front::serve_with_pool(config, pool, described, port, probe, stop).await,
+                None => front::serve_new(config, store, described, port, probe, stop).await,
+            }
+        });
+        tokio::select! {
+            ended = serve => ended,
+            never = watch.run() => match never {},
         }
     }
 }
@@ -263,18 +270,6 @@ async fn keep_cache(
             );
             None
         }
-    }
-}
-
-struct VolumeFacts(Arc<Volume>);
-
-impl DescribeVolume for VolumeFacts {
-    fn begin_serving(&self) {
-        self.0.enforce_region_bound();
-    }
-
-    fn describe(&self) -> serde_json::Value {
-        serde_json::to_value(self.0.status()).unwrap_or_default()
     }
 }
 

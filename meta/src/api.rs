@@ -47,6 +47,8 @@ pub const REPLY_PART_BYTES: usize = 1 << 20;
 pub enum Request {
     /// Reads the state of the whole cluster: [`crate::MetaClient::cluster`].
     Cluster,
+    /// Exchanges facts about health: [`crate::MetaClient::vitals`].
+    Vitals(crate::vitals::VitalsRequest),
     /// Registers a storage node: [`crate::MetaClient::register_node`].
     RegisterNode {
         /// The UUID of the node's data folder.
@@ -447,6 +449,7 @@ impl Request {
             Request::Witness(_) | Request::Inventory { .. } | Request::Committed { .. } => {
                 Some(FeatureLevel::DISASTER_RECOVERY)
             }
+            Request::Vitals(_) => Some(FeatureLevel::DISASTER_RECOVERY),
             Request::AddGroups { .. } | Request::MarkCopies { .. } => Some(FeatureLevel::GROUP_BATCHES),
             Request::Folder { .. } | Request::AcceptRollback { .. } => Some(FeatureLevel::DISASTER_RECOVERY),
             Request::ManageVolume { .. } | Request::ManagedVolumes { .. } | Request::WakeEndpoint { .. } => {
@@ -567,6 +570,8 @@ pub enum Reply {
     Level(FeatureLevel),
     /// The reply to [`Request::State`].
     State(StateSnapshot),
+    /// The reply to [`Request::Vitals`].
+    Vitals(crate::vitals::Vitals),
     /// The reply to [`Request::Events`], oldest event first.
     Events(Vec<Event>),
     /// The reply to [`Request::Attend`].

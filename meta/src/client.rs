@@ -20,6 +20,7 @@ mod node_admin;
 mod pool;
 mod promotion;
 mod regions;
+mod vitals;
 mod witness;
 
 use std::collections::BTreeMap;

@@ -26,6 +26,7 @@
 //! | `server` | the TCP server for clients and peers, and the startup checks |
 //! | [`mod@api`] | the wire protocol |
 //! | [`mod@client`] | [`MetaClient`]: finds and follows the leader, with a deadline per call |
+//! | [`mod@vitals`] | the messages with which health is measured and published |
 //! | `console` | a web page that shows the cluster |
 //! | `metrics` | Prometheus metrics |
 //!
@@ -62,6 +63,7 @@ pub mod room;
 mod server;
 pub mod state;
 mod types;
+pub mod vitals;
 pub mod witness;
 
 pub use client::MetaClient;

@@ -32,6 +32,7 @@ mod startup;
 #[cfg(test)]
 mod tests;
 mod view;
+mod vitals;
 mod witnesses;
 
 use std::collections::BTreeSet;
@@ -135,6 +136,7 @@ struct Member {
     managed_changed: Notify,
     /// The controller that polled last, and when it did.
     controller: Mutex<Option<(crate::managed::ControllerInfo, MonotonicTime)>>,
+    observed: Mutex<vitals::Observed>,
     /// The processes that this member has heard from.
     presence: Mutex<Presence>,
     /// The backup that was last sent to a storage node.
@@ -164,6 +166,7 @@ impl Member {
             attending: Notify::new(),
             managed_changed: Notify::new(),
             controller: Mutex::default(),
+            observed: Mutex::default(),
             presence: Mutex::default(),
             backup: Mutex::default(),
             process: process::random_process_id(),

@@ -134,6 +134,7 @@ fn describe(node: &Node, intake: &AppendStatus, listen: SocketAddr) -> Value {
         "append_held_s": seconds(intake.held_for),
         "disk": node.context.disk.name(), "flush": node.log_writer.flush.name(),
         "encrypted": node.context.disk.is_encrypted(),
+        "clock_s": node.context.host.now().as_secs(),
         "log_bytes": log_bytes, "log_first_file": log_first_file, "log_active_file": log_active_file,
         "page_bytes": page_bytes, "page_free_bytes": page_free_bytes,
         "archive": node.log.hold.report.borrow().publish(node.context.host.now()),
@@ -146,6 +147,8 @@ struct Shown {
     id: SegmentId,
     epoch: VolumeEpoch,
     scl: Lsn,
+    /// The second, by the host's monotonic clock, at which the SCL was first seen.
+    advanced_at_s: u64,
     highest: Lsn,
     vdl: Lsn,
     log_start: Lsn,
@@ -158,6 +161,7 @@ fn update_segments(node: &Node, first: usize, shown: &mut Vec<Shown>, described:
     let store = node.store();
     shown.truncate(store.segments().len());
     described.truncate(shown.len());
+    let clock_s = node.context.host.now().as_secs();
     let (mut updates, mut next) = (0, 0);
     for (at, (id, slot)) in store.segments().iter().enumerate().skip(first) {
         if updates == UPDATES_MAX {
@@ -165,10 +169,12 @@ fn update_segments(node: &Node, first: usize, shown: &mut Vec<Shown>, described:
             break;
         }
         let (segment, chain) = (&slot.segment, slot.segment.chain());
+        let unchanged = shown.get(at).filter(|before| before.id == *id && before.scl == segment.scl());
         let now = Shown {
             id: *id,
             epoch: segment.epochs().volume,
             scl: segment.scl(),
+            advanced_at_s: unchanged.map_or(clock_s, |before| before.advanced_at_s),
             highest: chain.highest_lsn(),
             vdl: segment.vdl(),
             log_start: chain.log_start(),
@@ -184,6 +190,7 @@ fn update_segments(node: &Node, first: usize, shown: &mut Vec<Shown>, described:
         METRICS.segment(*id, now.scl, now.vdl, now.holes);
         described[at] = json!({
             "volume": id.volume, "pg": id.pg, "epoch": now.epoch, "scl": now.scl,
+            "advanced_at_s": now.advanced_at_s,
             "highest": now.highest, "vdl": now.vdl, "log_start": now.log_start, "holes": now.holes,
         });
     }

@@ -20,6 +20,7 @@ mod metrics;
 mod open;
 mod outages;
 pub mod past;
+pub mod progress;
 pub mod quorum;
 pub mod recovery;
 mod renewer;

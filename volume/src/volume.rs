@@ -68,6 +68,17 @@ impl Volume {
         }
     }
 
+    /// Returns the number of protection groups.
+    #[must_use]
+    pub fn group_count(&self) -> usize {
+        self.shared.log.groups()
+    }
+
+    /// Returns a page for which [`LogStore::read_page`] has failed since the last call.
+    pub fn take_unreadable_page(&self) -> Option<PageId> {
+        self.shared.unreadable.lock().take()
+    }
+
     /// Returns the volume complete LSN, up to which every record has met its quorum. It is at or above the VDL.
     #[must_use]
     pub fn vcl(&self) -> Lsn {
@@ -212,7 +223,13 @@ impl LogStore for Volume {
 
     fn read_page(&self, page: PageId) -> BoxFuture<'_, Result<Page, VolumeError>> {
         let wanted = PageRead { page, at: None, statement: statement::current_id() };
-        Box::pin(self.call_driver(move |reply| Command::Read { wanted, reply }))
+        Box::pin(async move {
+            let read = self.call_driver(move |reply| Command::Read { wanted, reply }).await;
+            if read.is_err() {
+                *self.shared.unreadable.lock() = Some(page);
+            }
+            read
+        })
     }
 
     fn read_pages(&self, pages: &[PageId]) -> BoxFuture<'_, Vec<Option<PageImage>>> {

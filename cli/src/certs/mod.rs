@@ -14,7 +14,7 @@ use std::time::{Duration, SystemTime};
 use std::{fmt, io};
 
 use clap::{Args, Subcommand};
-pub(crate) use make::day;
+
 use serde::Serialize;
 use sextant_node::pem::TlsError;
 use sextant_node::{cluster_transport, pem};

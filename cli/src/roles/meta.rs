@@ -132,6 +132,7 @@ pub(crate) async fn run(options: Options) -> Result<(), RoleError> {
     })?;
     let used = [("lease_ms", config.lease_ms.into()), ("replace_after_s", config.replace_after_s.into())];
     settings::publish("meta", file.path(), used, config.http_token.clone());
+    sextant_control::health::monitor::start(config.peers.values().copied().collect(), config.id)?;
     let caretaker =
         caretaker::run(MetaClient::new(config.peers.values().copied().collect::<Vec<_>>()), config.id);
     tokio::select! {

@@ -1,24 +1,16 @@
-//! `sextant status`: shows the cluster on one screen.
-//!
-//! | module | purpose |
-//! | --- | --- |
-//! | [`collect`] | queries the metadata group, storage nodes and writers |
-//! | [`report`], [`screen`] | the results, as JSON and as text |
-//! | [`problems`] | derives problems and their effects from the results |
+//! `sextant status`: shows the cluster on one screen. The crate `sextant-health` builds and formats the report.
 //!
 //! Invariants: the command is read-only. An unresponsive process is shown as such and delays the output by at most the timeout.
 
 use clap::Args;
+pub(crate) use sextant_health::report;
+#[cfg(test)]
+pub(crate) use sextant_health::samples;
 use sextant_meta::MetaError;
 
 use crate::target::{Ask, TargetError};
 
 pub(crate) mod collect;
-pub(crate) mod problems;
-pub(crate) mod report;
-#[cfg(test)]
-pub(crate) mod samples;
-mod screen;
 
 /// Show members, zones, epochs, the writer, VDL and quorum health of a cluster. Exit code 1: a volume cannot be written, or
 /// the metadata group does not answer

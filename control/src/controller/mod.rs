@@ -6,6 +6,7 @@
 //! | here | follows the metadata group, and starts and stops engines |
 //! | `runner` | the ways to run an engine: child processes, systemd units and Kubernetes pods |
 //! | `cleanup` | deletes expired branches, and removes the archives of deleted ones |
+//! | `vitals` | reports a failing runner to `sextant health` |
 //! | `api` | the HTTP API and the console's page of branches |
 //! | `access` | authentication, and the defence against cross-site requests |
 //!
@@ -16,6 +17,7 @@ mod access;
 mod api;
 mod cleanup;
 mod runner;
+mod vitals;
 
 use std::net::SocketAddr;
 use std::sync::atomic::{AtomicBool, Ordering::Relaxed};
@@ -116,6 +118,7 @@ fn start_with<'a>(
                 () = follow(&manager, info, &sender, (&is_connected, on_volumes)) => {}
                 () = run_engines(&mut runner, host, desired.clone(), &manager) => {}
                 () = cleanup::run(&manager, desired) => {}
+                () = vitals::report(&manager.client, format!("controller {host} at {listen}")) => {}
                 () = requests => {}
                 () = stop => {}
             }
@@ -165,7 +168,7 @@ async fn run_engines<R: Runner>(runner: &mut R, host: Host, mut desired: Desired
         let mut wanted = desired.borrow_and_update().wanted_engines();
         wanted.retain(|engine| host.runs(engine));
         ENGINES.set(wanted.len() as i64);
-        failures.record(runner::reconcile(runner, &wanted).await, "start or stop engines");
+        failures.record(vitals::watch(runner::reconcile(runner, &wanted)).await, "start or stop engines");
         if let Err(error) = runner::restart_lost(&*runner, &wanted, &manager.client).await {
             tracing::warn!(target: "sextant::controller", %error, "cannot restart an endpoint; the controller tries again");
         }

@@ -8,6 +8,7 @@ use sextant_node::http_get;
 use sextant_redo::{NodeId, VolumeId};
 use tokio::task::JoinSet;
 
+use crate::vitals::VitalsRequest;
 use crate::{ClusterView, FAILOVER_ALERT_THRESHOLD, MetaClient, Result, WriterInfo, recent_failover_counts};
 
 /// The timeout for a request to a storage node or an engine.
@@ -25,9 +26,11 @@ pub(super) async fn gather(client: &MetaClient, token: Option<&str>) -> Result<V
     let now_ms = SystemTime::now().duration_since(UNIX_EPOCH).map_or(0, |time| time.as_millis() as u64);
     let mut failovers = recent_failover_counts(&events, now_ms);
     failovers.retain(|_, count| *count >= FAILOVER_ALERT_THRESHOLD);
-    Ok(
-        json!({ "view": view, "events": events, "nodes": nodes, "writers": writers, "repeated_failovers": failovers }),
-    )
+    let health = client.vitals(VitalsRequest::Leader).await.ok().and_then(|leader| leader.findings);
+    Ok(json!({
+        "view": view, "events": events, "nodes": nodes, "writers": writers, "repeated_failovers": failovers,
+        "health": health,
+    }))
 }
 
 async fn ask_nodes(view: &ClusterView) -> BTreeMap<NodeId, Value> {

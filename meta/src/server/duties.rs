@@ -73,6 +73,7 @@ pub(super) async fn follow_leadership(member: &Member, group: &Group) {
             audit.begin();
             pause = NAME_AGAIN;
         }
+        member.observe_endpoints(listens);
         observe::update_gauges(member, group, listens);
         if let Some(since) = listens {
             replace_lost(member, group, since).await;

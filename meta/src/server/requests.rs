@@ -50,6 +50,9 @@ impl Member {
 
     async fn dispatch_request(&self, request: Request, caller: Caller) -> Result<Reply> {
         let level = caller.level;
+        if let Request::Vitals(request) = request {
+            return self.vitals(request).await;
+        }
         if let Request::Hello { from } = request {
             self.warn_if_duplicate(from, caller.addr);
             return Ok(Reply::Hello(self.hello(from)));
@@ -60,7 +63,7 @@ impl Member {
         let group = self.group()?;
         self.check_trusted(group, &request).await?;
         match request {
-            Request::Hello { .. } | Request::Clock => Ok(Reply::Done),
+            Request::Hello { .. } | Request::Vitals(_) | Request::Clock => Ok(Reply::Done),
             Request::State => self.store.copy_state().map(Reply::State),
             Request::Committed { cluster } => self.report_committed(cluster),
             Request::Witness(poll) => self.witness(group, poll).await,

@@ -124,6 +124,8 @@ pub(crate) struct Shared {
     pub(crate) members: Mutex<(Vec<GroupStatus>, Vec<NodeStatus>)>,
     pub(crate) feed: Arc<Feed>,
     pub(crate) rounds: Rounds,
+    /// The page of the last read that failed.
+    pub(crate) unreadable: Mutex<Option<sextant_redo::PageId>>,
     pub(crate) room: room::Room,
     vcl: AtomicU64,
     read_floor: AtomicU64,
@@ -297,6 +299,7 @@ impl Driver {
         core.tracker = Some(tracker);
         core.ranges.clone_from(&outcome.ranges);
         let shared = Arc::new(Shared {
+            unreadable: Mutex::default(),
             log,
             commits: CommitQueue::new(vdl),
             lost: Arc::clone(&self.lost),

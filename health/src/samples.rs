@@ -8,7 +8,7 @@ use sextant_redo::{
 
 use super::report::{Leftover, Member, Node, PgStatus, Report, Segment, Space, Volume, Writer};
 
-pub(crate) fn pg(up: usize) -> PgStatus {
+pub fn pg(up: usize) -> PgStatus {
     let segment = |index: usize| Segment {
         node: NodeId(index as u64 + 1),
         az: AzId(index as u16 / 2),
@@ -16,12 +16,14 @@ pub(crate) fn pg(up: usize) -> PgStatus {
         epoch: (index < up).then_some(VolumeEpoch(3)),
         scl: (index < up).then_some(Lsn(700)),
         takes_log: index < up,
+        stalled_s: None,
+        is_missing: false,
         error: (index >= up).then(|| "connection refused".to_owned()),
     };
     PgStatus::new(&info(vec![]), (0..6).map(segment).collect())
 }
 
-pub(crate) fn info(replacements: Vec<Replacement>) -> PgInfo {
+pub fn info(replacements: Vec<Replacement>) -> PgInfo {
     let member = |index: u64| sextant_meta::Member {
         node: NodeId(index + 1),
         az: AzId(index as u16 / 2),
@@ -33,7 +35,7 @@ pub(crate) fn info(replacements: Vec<Replacement>) -> PgInfo {
     PgInfo { pg: PgId(0), membership: MembershipEpoch(1), members, replacements, former: Vec::new() }
 }
 
-pub(crate) fn report() -> Report {
+pub fn report() -> Report {
     Report {
         cluster: ClusterId(0xabc),
         leader: Some(2),
@@ -44,17 +46,29 @@ pub(crate) fn report() -> Report {
         leftovers: vec![Leftover { node: NodeId(5), volume: VolumeId(8), pg: PgId(1) }],
         standbys: Vec::new(),
         problems: Vec::new(),
+        notices: Vec::new(),
+        observations: Default::default(),
     }
 }
 
-pub(crate) fn member(id: u64, alive: bool) -> Member {
+pub fn member(id: u64, alive: bool) -> Member {
     let error = (!alive).then(|| "connection refused".to_owned());
     let address = ([127, 0, 0, 1], 5450 + id as u16).into();
     let silent_s = Some(if alive { 0 } else { 90 });
-    Member { id, address, joining: false, alive, silent_s, problem: None, error }
+    Member {
+        id,
+        address,
+        joining: false,
+        alive,
+        silent_s,
+        lag_entries: None,
+        disk: None,
+        problem: None,
+        error,
+    }
 }
 
-pub(crate) fn node() -> Node {
+pub fn node() -> Node {
     Node {
         id: NodeId(5),
         az: AzId(1),
@@ -66,6 +80,9 @@ pub(crate) fn node() -> Node {
         alive: true,
         silent_s: Some(0),
         takes_log: Some(true),
+        is_full: false,
+        is_hung: false,
+        has_archive: Some(true),
         problem: None,
         problem_s: None,
         space: Some(Space { log_bytes: 64 << 20, page_bytes: 20 << 20, page_free_bytes: 3 << 20 }),
@@ -76,7 +93,7 @@ pub(crate) fn node() -> Node {
     }
 }
 
-pub(crate) fn volume(pg: PgStatus) -> Volume {
+pub fn volume(pg: PgStatus) -> Volume {
     Volume {
         id: VolumeId(9),
         name: "main".into(),
@@ -98,9 +115,17 @@ pub(crate) fn volume(pg: PgStatus) -> Volume {
             broken_definitions: Vec::new(),
             oldest_transaction: None,
             region_problem: None,
+            region_lag_s: None,
+            is_caretaker: false,
+            commit_wait_s: 0,
+            region_wait_s: 0,
+            read_error: None,
+            lacks_follower: false,
             error: None,
         }),
         paused: None,
+        unserved: None,
+        restorable: None,
         pgs: vec![pg],
     }
 }

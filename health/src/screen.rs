@@ -7,8 +7,8 @@ use sextant_meta::{Replacement, Standby};
 use sextant_node::units::Since;
 use sextant_redo::PgId;
 
-use super::problems::summarise;
-use super::report::{Leftover, Paused, PgStatus, Report, Space, Volume, Writer};
+use crate::report::{Leftover, Paused, PgStatus, Report, Restorable, Space, Volume, Writer};
+use crate::summarise;
 
 /// Maximum number of protection groups listed per volume. Larger volumes show counts by state and list only groups that need
 /// attention.
@@ -67,10 +67,15 @@ impl Display for Report {
         if self.leftovers.len() > GROUPS_SHOWN {
             writeln!(f, "    and {} more", self.leftovers.len() - GROUPS_SHOWN)?;
         }
-        if !self.problems.is_empty() {
-            writeln!(f, "\nproblems")?;
+        for (title, findings) in [("problems", &self.problems), ("notices", &self.notices)] {
+            if !findings.is_empty() {
+                writeln!(f, "\n{title}")?;
+            }
+            for finding in summarise(findings) {
+                writeln!(f, "  {finding}\n    see {}", finding.kind.runbook)?;
+            }
         }
-        summarise(&self.problems).iter().try_for_each(|problem| writeln!(f, "  {problem}"))
+        Ok(())
     }
 }
 
@@ -116,6 +121,9 @@ impl Display for Volume {
                 writeln!(f, "  writer   {instance} at {address}, epoch {epoch}, VDL {vdl}{state}{note}")?;
             }
         }
+        if let Some(Restorable { from, to }) = &self.restorable {
+            writeln!(f, "  backup   restorable from {from} to {to} UTC")?;
+        }
         let is_summarised = self.pgs.len() > GROUPS_SHOWN;
         let needs_attention = |pg: &&PgStatus| pg.verdict() != "healthy" || !pg.replacements.is_empty();
         let mut shown: Vec<&PgStatus> =
@@ -147,6 +155,9 @@ impl Display for Volume {
             for segment in &pg.segments {
                 let state = match (segment.scl, segment.epoch, &segment.error) {
                     (Some(scl), Some(epoch), _) if segment.takes_log => format!("SCL {scl}, epoch {epoch}"),
+                    (Some(scl), Some(epoch), _) if segment.stalled_s.is_some() => {
+                        format!("SCL {scl}, epoch {epoch}, STALLED{}", Since(segment.stalled_s))
+                    }
                     (Some(scl), Some(epoch), _) => format!("SCL {scl}, epoch {epoch}, REJECTS LOG WRITES"),
                     (.., Some(error)) => format!("DOWN ({error})"),
                     _ => "DOWN".to_owned(),
@@ -181,6 +192,8 @@ mod tests {
             epoch: up.then_some(VolumeEpoch(3)),
             scl: up.then_some(Lsn(700)),
             takes_log: up,
+            stalled_s: None,
+            is_missing: false,
             error: None,
         };
         let with = |up: &[u64]| {

@@ -1,13 +1,14 @@
 //! Finds volumes with repeated failovers.
 
-use sextant_meta::{Event, FAILOVER_ALERT_THRESHOLD, FAILOVER_WINDOW, recent_failover_counts};
+use std::collections::BTreeMap;
 
-use super::rules::warning;
-use crate::status::report::Problem;
+use sextant_meta::{FAILOVER_ALERT_THRESHOLD, FAILOVER_WINDOW};
 
-pub(super) fn find(events: &[Event], now_ms: u64) -> Vec<Problem> {
+use crate::{Kind, Problem};
+
+pub(super) fn find(counts: &BTreeMap<String, usize>) -> Vec<Problem> {
     let problem = |(volume, count)| {
-        warning(
+        Kind::FAILOVERS_REPEAT.warning(
             format!("volume \"{volume}\""),
             format!("repeated failovers: {count} in the last {} minutes", FAILOVER_WINDOW.as_secs() / 60),
             [
@@ -18,15 +19,13 @@ pub(super) fn find(events: &[Event], now_ms: u64) -> Vec<Problem> {
             ],
         )
     };
-    recent_failover_counts(events, now_ms)
-        .into_iter()
-        .filter(|(_, count)| *count >= FAILOVER_ALERT_THRESHOLD)
-        .map(problem)
-        .collect()
+    counts.iter().filter(|(_, count)| **count >= FAILOVER_ALERT_THRESHOLD).map(problem).collect()
 }
 
 #[cfg(test)]
 mod tests {
+    use sextant_meta::{Event, recent_failover_counts};
+
     use super::*;
 
     #[test]
@@ -40,7 +39,9 @@ mod tests {
         };
         let events =
             [(1, "lease lapsed"), (2, "switchover"), (5, "lease lapsed"), (9, "lease lapsed")].map(event);
-        assert!(find(&events, 10 * 60_000)[0].what.contains("repeated failovers: 3"));
-        assert!(find(&events, 12 * 60_000).is_empty());
+        assert!(
+            find(&recent_failover_counts(&events, 10 * 60_000))[0].what.contains("repeated failovers: 3")
+        );
+        assert!(find(&recent_failover_counts(&events, 12 * 60_000)).is_empty());
     }
 }

@@ -1,0 +1,165 @@
+//! Asks all processes of a cluster for their facts, concurrently and with a timeout.
+
+use std::collections::BTreeMap;
+use std::net::SocketAddr;
+use std::time::UNIX_EPOCH;
+
+use serde_json::Value;
+use sextant_health::facts::{Answer, MemberFacts, Unanswered};
+use sextant_health::report::Disk;
+use sextant_health::{EngineFacts, Facts, NodeFacts, ProcessFacts};
+use sextant_meta::vitals::VitalsRequest;
+use sextant_meta::{ClusterView, MetaClient, MetaError};
+use sextant_node::conditions::SelfReport;
+use sextant_node::{cluster_transport, http_get};
+use sextant_redo::NodeId;
+use tokio::task::JoinSet;
+use tokio::time::timeout;
+
+use super::TIMEOUT;
+use crate::moment::now_ms;
+use crate::segment_states::fetch_segment_states;
+
+pub(super) async fn facts(client: &MetaClient, view: &ClusterView) -> Result<Facts, MetaError> {
+    let nodes = view.nodes.iter().map(|info| (info.id, node(info.id, info.http.to_string()))).collect();
+    let engines = engines_of(view).into_keys().map(|http| (http.clone(), engine(http))).collect();
+    let addresses = view.members.iter().map(|member| (member.id, member.addr)).collect();
+    let (segments, nodes, engines, members, managed, vitals, events) = tokio::join!(
+        fetch_segment_states(view),
+        all(nodes),
+        all(engines),
+        members(client, addresses),
+        client.poll_managed_volumes(None, None),
+        client.vitals(VitalsRequest::Leader),
+        client.events(),
+    );
+    Ok(Facts {
+        segments,
+        nodes,
+        engines,
+        members,
+        managed: unless_older(managed.map(|reply| reply.volumes.unwrap_or_default()))?,
+        endpoints: unless_older(vitals)?.endpoints,
+        events: events.unwrap_or_default(),
+        now_ms: now_ms(),
+        ..Facts::new(view.clone())
+    })
+}
+
+/// Treats what a leader of an older build does not know as empty.
+fn unless_older<T: Default>(answer: Result<T, MetaError>) -> Result<T, MetaError> {
+    match answer {
+        Err(MetaError::NotKnownYet { .. }) => Ok(T::default()),
+        answer => answer,
+    }
+}
+
+/// Returns the instance names of all engines by HTTP address. A caretaker has no port.
+fn engines_of(view: &ClusterView) -> BTreeMap<String, String> {
+    let writers = view.volumes.iter().flat_map(|volume| volume.writer.iter().chain(&volume.paused));
+    let writers = writers.map(|writer| (writer.http.clone(), writer.instance.clone()));
+    let standbys = view.standbys.iter().map(|standby| (standby.http.clone(), standby.instance.clone()));
+    writers.chain(standbys).filter(|(http, _)| http.contains(':')).collect()
+}
+
+async fn all<K, T, F>(questions: Vec<(K, F)>) -> BTreeMap<K, T>
+where
+    K: Ord + Send + 'static,
+    T: Send + 'static,
+    F: Future<Output = T> + Send + 'static,
+{
+    let mut asking = JoinSet::new();
+    for (key, question) in questions {
+        asking.spawn(async move { (key, question.await) });
+    }
+    asking.join_all().await.into_iter().collect()
+}
+
+async fn in_time<T>(question: impl Future<Output = Result<T, String>>) -> Answer<T> {
+    match timeout(TIMEOUT, question).await {
+        Ok(answer) => answer.map_err(|why| Unanswered { why, is_fault: false }),
+        Err(_) => Err(Unanswered { why: format!("no answer within {TIMEOUT:?}"), is_fault: true }),
+    }
+}
+
+/// Converts a report that was requested at `asked_ms` and has just arrived.
+fn process(report: SelfReport, asked_ms: u64) -> ProcessFacts {
+    let ahead = |clock: u64| (clock.wrapping_sub(now_ms()) as i64, clock.wrapping_sub(asked_ms) as i64);
+    ProcessFacts { conditions: report.conditions, clock_ahead_ms: report.clock_ms.map(ahead) }
+}
+
+async fn health(http: &str) -> Answer<(Value, ProcessFacts)> {
+    let asked_ms = now_ms();
+    // The outer timeout must expire first, so that a hang is told from a refusal.
+    let health = in_time(http_get::health(http, TIMEOUT * 10)).await?;
+    let report = serde_json::from_value(health["process"].clone()).unwrap_or_default();
+    Ok((health, process(report, asked_ms)))
+}
+
+async fn node(id: NodeId, http: String) -> Answer<NodeFacts> {
+    let (answer, metrics) = tokio::join!(health(&http), http_get::metrics(&http, TIMEOUT));
+    let (health, process) = answer?;
+    // A host that has lost its folder returns as a new node at the same address.
+    if let Some(other) = health["detail"]["node"].as_u64().filter(|other| *other != id.0) {
+        return Err(Unanswered { why: format!("node {other} answers at {http}"), is_fault: false });
+    }
+    Ok(NodeFacts { process, ..NodeFacts::read(&health, &metrics.unwrap_or_default()) })
+}
+
+async fn engine(http: String) -> Answer<EngineFacts> {
+    let (health, process) = health(&http).await?;
+    let mut facts = EngineFacts { process, ..EngineFacts::read(&health) };
+    // Only `/activity` names a session's user and client, and only to a host that may read it.
+    if let Some(oldest) = &mut facts.oldest_transaction
+        && oldest.user.is_none()
+        && let Ok(activity) = http_get::get_json_authenticated(&http, "/activity", None, TIMEOUT).await
+        && let Some(session) =
+            activity["sessions"].as_array().into_iter().flatten().find(|one| one["pid"] == oldest.pid)
+    {
+        let text = |key: &str| session[key].as_str().map(str::to_owned);
+        (oldest.user, oldest.client) = (text("user"), text("client"));
+    }
+    Ok(facts)
+}
+
+pub(super) async fn members<K: Ord + Send + 'static>(
+    client: &MetaClient,
+    addresses: Vec<(K, SocketAddr)>,
+) -> BTreeMap<K, Answer<MemberFacts>> {
+    let questions =
+        addresses.into_iter().map(|(key, at)| (key, in_time(member(client.clone(), at)))).collect();
+    let answers: BTreeMap<K, Answer<MemberFacts>> = all(questions).await;
+    // Unlike an HTTP port, a member's port is never private to its host.
+    let as_fault = |error: Unanswered| Unanswered { is_fault: true, ..error };
+    answers.into_iter().map(|(key, answer)| (key, answer.map_err(as_fault))).collect()
+}
+
+async fn member(client: MetaClient, address: SocketAddr) -> Result<MemberFacts, String> {
+    let status = client.member_status(address).await.map_err(|error| match error {
+        MetaError::Unavailable { reason } => reason.replace(&format!("{address}: "), ""),
+        other => other.to_string(),
+    })?;
+    let asked_ms = now_ms();
+    // A member of an older build has no vitals.
+    let vitals = client.member_vitals(address).await.unwrap_or_default();
+    let disk = vitals.disk_bytes.map(|(total_bytes, free_bytes)| Disk { total_bytes, free_bytes });
+    Ok(MemberFacts { process: process(vitals.process, asked_ms), problem: status.problem, disk })
+}
+
+/// Returns when each reachable process's certificate expires, if this process uses TLS itself.
+pub(super) async fn certificates(view: &ClusterView) -> Vec<(String, u64)> {
+    if !cluster_transport::is_tls_enabled() {
+        return Vec::new();
+    }
+    let mut named = Vec::new();
+    named.extend(view.members.iter().map(|of| (format!("metadata member {}", of.id), of.addr.to_string())));
+    named.extend(view.nodes.iter().map(|of| (format!("storage node {}", of.id), of.addr.to_string())));
+    named.extend(engines_of(view).into_iter().map(|(http, instance)| (format!("engine {instance}"), http)));
+    let questions = named.into_iter().map(|(who, at)| (format!("{who} at {at}"), expiry(at))).collect();
+    all(questions).await.into_iter().filter_map(|(who, ends_s)| Some((who, ends_s?))).collect()
+}
+
+async fn expiry(address: String) -> Option<u64> {
+    let stream = timeout(TIMEOUT, cluster_transport::connect(&address)).await.ok()?.ok()?;
+    Some(stream.peer_certificate_expiry()?.duration_since(UNIX_EPOCH).ok()?.as_secs())
+}

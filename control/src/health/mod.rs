@@ -1,0 +1,110 @@
+//! Checks a cluster's health. The crate `sextant-health` judges the facts that this module gathers.
+//!
+//! | module | purpose |
+//! | --- | --- |
+//! | `gather` | asks all processes at once |
+//! | [`monitor`] | repeats the check in the metadata leader's process, for the alerts and the console |
+//!
+//! Invariants: a check changes nothing, and finishes within seconds even if processes hang.
+
+mod gather;
+pub mod monitor;
+
+use std::collections::BTreeMap;
+use std::net::SocketAddr;
+use std::time::{Duration, Instant};
+
+use serde::Serialize;
+use sextant_health::report::Restorable;
+use sextant_health::{Limits, Problem, Report, without_metadata};
+use sextant_meta::{MetaClient, MetaError};
+use sextant_node::BoxFuture;
+
+/// How long any one process may take to answer.
+const TIMEOUT: Duration = Duration::from_secs(2);
+/// The pause before a second look. A switchover takes less.
+const SECOND_LOOK_AFTER: Duration = Duration::from_secs(1);
+/// How long the expiry times of certificates are reused, because each costs a handshake.
+const CERTIFICATES_KEPT: Duration = Duration::from_secs(60);
+
+/// The result of a check, and the JSON output of `sextant health`.
+#[derive(Debug, Default, Serialize)]
+pub struct Verdict {
+    pub healthy: bool,
+    /// Summary of what was checked.
+    pub looked_at: String,
+    /// Problems, most severe first.
+    pub problems: Vec<Problem>,
+    /// Findings that are no faults.
+    pub notices: Vec<Problem>,
+    /// The times that can be restored, by volume name.
+    pub restorable: BTreeMap<String, Restorable>,
+    /// The number of protection groups, on which the cost of a check depends.
+    #[serde(skip)]
+    pub group_count: usize,
+}
+
+/// Looks at one cluster.
+pub struct Inspector {
+    members: Vec<SocketAddr>,
+    client: MetaClient,
+    limits: Limits,
+    certificates: Vec<(String, u64)>,
+    certificates_read: Option<Instant>,
+}
+
+impl Inspector {
+    #[must_use]
+    pub fn new(members: Vec<SocketAddr>, limits: Limits) -> Inspector {
+        let client = MetaClient::new(members.clone()).with_call_timeout(TIMEOUT * 2);
+        Inspector { members, client, limits, certificates: Vec::new(), certificates_read: None }
+    }
+
+    /// Returns the state of the cluster at this moment.
+    pub fn look(&mut self) -> BoxFuture<'_, Result<Report, MetaError>> {
+        Box::pin(async move {
+            let view = self.client.cluster().await?;
+            let certificates = async {
+                if self.certificates_read.is_none_or(|at| at.elapsed() >= CERTIFICATES_KEPT) {
+                    self.certificates = gather::certificates(&view).await;
+                    self.certificates_read = Some(Instant::now());
+                }
+            };
+            let (facts, ()) = tokio::join!(gather::facts(&self.client, &view), certificates);
+            let mut facts = facts?;
+            facts.certificates.clone_from(&self.certificates);
+            Ok(Report::new(&facts, self.limits))
+        })
+    }
+
+    /// Judges the cluster. If a finding may be momentary, a second look decides.
+    pub fn check(&mut self) -> BoxFuture<'_, Verdict> {
+        Box::pin(async move {
+            let mut seen = self.look().await;
+            if seen.as_ref().is_ok_and(|report| report.problems.iter().any(Problem::may_be_momentary)) {
+                tokio::time::sleep(SECOND_LOOK_AFTER).await;
+                seen = self.look().await;
+            }
+            match seen {
+                Ok(report) => Verdict {
+                    healthy: report.problems.is_empty(),
+                    looked_at: report.summary(),
+                    group_count: report.volumes.iter().map(|volume| volume.pgs.len()).sum(),
+                    problems: report.problems,
+                    notices: report.notices,
+                    restorable: report
+                        .volumes
+                        .into_iter()
+                        .filter_map(|of| Some((of.name, of.restorable?)))
+                        .collect(),
+                },
+                Err(error) => {
+                    let asked = self.members.iter().map(|address| (*address, *address)).collect();
+                    let members = Vec::from_iter(gather::members(&self.client, asked).await);
+                    let looked_at = format!("{} metadata members", members.len());
+                    Verdict { looked_at, problems: without_metadata(&members, &error), ..Verdict::default() }
+                }
+            }
+        })
+    }
+}

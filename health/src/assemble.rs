@@ -1,0 +1,285 @@
+//! Combines the facts of all processes into one report.
+
+use std::collections::BTreeMap;
+
+use sextant_meta::{MetaMember, NodeInfo, PgInfo, VolumeInfo, WriterInfo, recent_failover_counts};
+use sextant_node::conditions;
+use sextant_redo::{Lsn, NodeId, PgId, SegmentId, VolumeId};
+use sextant_volume::progress::CopyProgress;
+
+use crate::facts::{Answer, EngineFacts, Facts, NodeFacts, ProcessFacts};
+use crate::report::{
+    Leftover, Member, Node, Observations, Paused, PgStatus, Process, Report, Restorable, Segment, Volume,
+    Writer,
+};
+use crate::{Limits, STALLED_AFTER_S, UNRESPONSIVE_AFTER_MS, demand, utc};
+
+/// The copies that a writer waits for.
+type Awaited<'a> = BTreeMap<(PgId, NodeId), &'a CopyProgress>;
+
+impl Report {
+    /// Builds the report, with its findings.
+    #[must_use]
+    pub fn new(facts: &Facts, limits: Limits) -> Report {
+        let view = &facts.view;
+        let mut report = Report {
+            cluster: view.cluster,
+            leader: view.leader,
+            term: view.term,
+            members: view.members.iter().map(|info| member(info, facts)).collect(),
+            nodes: view.nodes.iter().map(|info| node(info, facts)).collect(),
+            volumes: view.volumes.iter().map(|info| volume(info, facts)).collect(),
+            standbys: view.standbys.clone(),
+            leftovers: leftovers(facts),
+            problems: Vec::new(),
+            notices: Vec::new(),
+            observations: Observations::default(),
+        };
+        let has_endpoints = facts.managed.by_name.values().any(|record| record.endpoint.is_some());
+        report.observations = Observations {
+            processes: processes(&report, facts),
+            failovers: recent_failover_counts(&facts.events, facts.now_ms),
+            certificates: facts.certificates.clone(),
+            controller_silent_s: if has_endpoints { facts.endpoints.controller_silent_s } else { 0 },
+            now_s: facts.now_ms / 1000,
+        };
+        report.with_findings(limits)
+    }
+}
+
+fn seconds(ms: u64) -> u64 {
+    ms / 1000
+}
+
+fn error_of<T>(answer: Option<&Answer<T>>) -> Option<String> {
+    answer?.as_ref().err().map(|error| error.why.clone())
+}
+
+/// Lists the processes that have answered, and the live ones that have not.
+fn processes(report: &Report, facts: &Facts) -> Vec<Process> {
+    fn one<T>(
+        (who, is_alive): (String, bool),
+        answer: Option<&Answer<T>>,
+        part: fn(&T) -> &ProcessFacts,
+    ) -> Option<Process> {
+        let facts = answer?.as_ref().map(|facts| part(facts).clone()).map_err(Clone::clone);
+        (is_alive || facts.is_ok()).then_some(Process { who, facts })
+    }
+    let mut all = Vec::new();
+    for member in &report.members {
+        all.extend(one((member.name(), member.alive), facts.members.get(&member.id), |of| &of.process));
+    }
+    for node in &report.nodes {
+        let is_alive = node.alive && node.error.is_none();
+        all.extend(one((node.name(), is_alive), facts.nodes.get(&node.id), |of| &of.process));
+    }
+    for volume in &report.volumes {
+        let Some(writer) = &volume.writer else { continue };
+        let who = (volume.name_of(writer), writer.alive);
+        all.extend(one(who, facts.engines.get(&writer.http), |of| &of.process));
+    }
+    for standby in &report.standbys {
+        let who = format!("engine {} at {}", standby.instance, standby.advertise);
+        all.extend(one((who, true), facts.engines.get(&standby.http), |of| &of.process));
+    }
+    for (name, conditions) in &facts.endpoints.reported {
+        let facts = Ok(ProcessFacts { conditions: conditions.clone(), clock_ahead_ms: None });
+        all.push(Process { who: name.clone(), facts });
+    }
+    all
+}
+
+fn member(info: &MetaMember, facts: &Facts) -> Member {
+    let answer = facts.members.get(&info.id);
+    let told = answer.and_then(|answer| answer.as_ref().ok());
+    Member {
+        id: info.id,
+        address: info.addr,
+        joining: info.joining,
+        // An older leader does not report `silent_ms`; then only the member's own response counts.
+        alive: info.silent_ms.map_or(told.is_some(), |ms| ms < UNRESPONSIVE_AFTER_MS),
+        silent_s: info.silent_ms.map(seconds),
+        lag_entries: info.lacks,
+        disk: told.and_then(|told| told.disk),
+        problem: told.and_then(|told| told.problem.clone()),
+        error: error_of(answer),
+    }
+}
+
+/// Finds copies that belong to no protection group, because their volume was dropped or their node replaced.
+fn leftovers(facts: &Facts) -> Vec<Leftover> {
+    let volumes: BTreeMap<_, _> = facts.view.volumes.iter().map(|volume| (volume.id, volume)).collect();
+    let is_member = |node: NodeId, segment: SegmentId| {
+        let pg = volumes.get(&segment.volume).and_then(|volume| volume.pgs.get(segment.pg.0 as usize));
+        pg.is_some_and(|pg| pg.members.iter().any(|member| member.node == node))
+    };
+    let told = facts.segments.iter().filter_map(|(node, states)| Some((*node, states.as_ref().ok()?)));
+    let copies = told.flat_map(|(node, states)| states.iter().map(move |state| (node, state.segment)));
+    let left = copies.filter(|(node, segment)| !is_member(*node, *segment));
+    left.map(|(node, segment)| Leftover { node, volume: segment.volume, pg: segment.pg }).collect()
+}
+
+fn is_hung(node: &NodeFacts) -> bool {
+    node.process.conditions.iter().any(|condition| condition.kind == conditions::Kind::DiskHung)
+}
+
+fn takes_log(node: &NodeFacts) -> bool {
+    !node.refuses_log && !is_hung(node)
+}
+
+fn node(info: &NodeInfo, facts: &Facts) -> Node {
+    let told = facts.node(info.id);
+    let archive = told.and_then(|told| told.archive.as_ref());
+    Node {
+        space: told.and_then(|told| told.space),
+        disk: told.and_then(|told| told.disk),
+        damaged_log_files: told.and_then(|told| told.damaged_log_files),
+        has_archive: told.filter(|told| !told.is_starting).map(|_| archive.is_some()),
+        archive_problems: archive.map(|archive| archive.problems.clone()).unwrap_or_default(),
+        takes_log: told.map(takes_log),
+        is_full: told.is_some_and(|told| told.is_full),
+        is_hung: told.is_some_and(is_hung),
+        problem: told.and_then(|told| told.problem.clone()),
+        problem_s: told.and_then(|told| told.problem_s),
+        silent_s: info.silent_ms.map(seconds),
+        id: info.id,
+        az: info.az,
+        address: info.addr,
+        http: info.http,
+        encrypted: facts.view.encryption.nodes.contains(&info.id),
+        draining: info.draining,
+        maintenance_s: info.maintenance_s,
+        alive: info.alive,
+        error: facts.segments.get(&info.id).and_then(|states| states.as_ref().err().cloned()),
+    }
+}
+
+fn volume(info: &VolumeInfo, facts: &Facts) -> Volume {
+    let unknown = EngineFacts::default();
+    let engine = info.writer.as_ref().and_then(|writer| facts.engine(&writer.http)).unwrap_or(&unknown);
+    let awaited: Awaited<'_> =
+        engine.progress.copies.iter().map(|copy| ((copy.pg, copy.node), copy)).collect();
+    let group = |pg: &PgInfo| {
+        protection_group(info.id, pg, facts, &awaited)
+            .with_writer_problem(engine.blocked.get(&pg.pg).cloned())
+    };
+    Volume {
+        id: info.id,
+        name: info.name.clone(),
+        epoch: info.epoch,
+        geometry_epoch: info.geometry_epoch,
+        segments: info.segments,
+        encrypted: facts.view.encryption.volumes.contains(&info.id),
+        writer: info.writer.as_ref().map(|lease| writer(info, lease, engine, facts)),
+        paused: info.paused.clone().map(|engine| Paused {
+            instance: engine.instance,
+            address: engine.advertise,
+            http: engine.http,
+        }),
+        unserved: demand::unserved(info, facts),
+        restorable: restorable(info.id, facts),
+        // Segments are created when a writer first opens the volume. Until then, omit the group instead of
+        // reporting its copies as missing.
+        pgs: info.pgs.iter().filter(|pg| pg.members.iter().any(|copy| copy.created)).map(group).collect(),
+    }
+}
+
+fn writer(volume: &VolumeInfo, info: &WriterInfo, told: &EngineFacts, facts: &Facts) -> Writer {
+    let silent_ms = facts.view.writers_silent_ms.get(&volume.id).copied();
+    Writer {
+        instance: info.instance.clone(),
+        address: info.advertise.clone(),
+        http: info.http.clone(),
+        epoch: info.epoch,
+        tier: told.tier,
+        // An older leader does not report `silent_ms`; then only the writer's own response counts.
+        alive: facts.engine(&info.http).is_some() || silent_ms.is_some_and(|ms| ms < UNRESPONSIVE_AFTER_MS),
+        is_caretaker: !demand::is_engine(info),
+        silent_s: silent_ms.map(seconds),
+        vdl: told.vdl,
+        commit_wait_s: told.progress.commit_wait_s,
+        region_wait_s: told.progress.region_wait_s,
+        read_error: told.progress.read_error.clone(),
+        lacks_follower: volume.region.rpo_ms.is_some() && told.is_serving && !told.has_follower,
+        connections: told.connections,
+        open_to_all: told.open_to_all.clone(),
+        broken_definitions: told.broken_definitions.clone(),
+        oldest_transaction: told.oldest_transaction.clone(),
+        region_problem: told.region.as_ref().and_then(|region| region.problem.clone()),
+        region_lag_s: told.region.as_ref().and_then(|region| region.lag_ms).map(seconds),
+        error: error_of(facts.engines.get(&info.http)),
+    }
+}
+
+/// Combines what the nodes know: a time can be restored only if every group has it.
+fn restorable(volume: VolumeId, facts: &Facts) -> Option<Restorable> {
+    let archives = facts.nodes.values().flatten().filter_map(|node| node.archive.as_ref());
+    let spans = archives.flat_map(|archive| &archive.restorable).filter(|span| span.volume == volume);
+    let (from, to) =
+        spans.fold((None::<u64>, None::<u64>), |(from, to), span| (span.from_s.max(from), span.to_s.max(to)));
+    let text = |seconds| utc(seconds, "%Y-%m-%d %H:%M:%S");
+    let (from, to) = from.zip(to).filter(|(from, to)| from <= to)?;
+    // The archived log begins at some moment within the first second.
+    let from = from.saturating_add(1);
+    Some(Restorable { from: text(from), to: text(to.max(from)) })
+}
+
+fn protection_group(volume: VolumeId, info: &PgInfo, facts: &Facts, awaited: &Awaited<'_>) -> PgStatus {
+    let id = SegmentId { volume, pg: info.pg };
+    let segment = |member: &sextant_meta::Member| {
+        let state = match facts.segments.get(&member.node) {
+            None => Err("the node is not registered".to_owned()),
+            Some(Err(error)) => Err(error.clone()),
+            Some(Ok(states)) => states
+                .binary_search_by_key(&id, |state| state.segment)
+                .map(|at| &states[at])
+                .map_err(|_| "the node has no such segment".to_owned()),
+        };
+        Segment {
+            node: member.node,
+            az: member.az,
+            kind: member.kind,
+            epoch: state.as_ref().ok().map(|state| state.epochs.volume),
+            scl: state.as_ref().ok().map(|state| state.scl),
+            takes_log: state.is_ok() && facts.node(member.node).is_none_or(takes_log),
+            stalled_s: None,
+            is_missing: member.created && state.is_err(),
+            error: state.err(),
+        }
+    };
+    let mut segments: Vec<Segment> = info.members.iter().map(segment).collect();
+    let unchanged_s = |node| facts.node(node)?.unchanged_s.get(&id).copied();
+    let mut settled: Vec<Lsn> = segments
+        .iter()
+        .filter(|copy| unchanged_s(copy.node) >= Some(STALLED_AFTER_S))
+        .filter_map(|copy| copy.scl)
+        .collect();
+    settled.sort_unstable();
+    // Four copies have had the log up to here for a while, so the others should have it too.
+    let due = settled.iter().rev().nth(3).copied();
+    for copy in &mut segments {
+        // A new copy receives pages first, during which its SCL stands still.
+        let is_filling = info.replacements.iter().any(|one| one.new == copy.node && !one.hydrated);
+        if !is_filling {
+            let awaited = awaited.get(&(info.pg, copy.node)).copied();
+            copy.stalled_s = stalled_s(copy.scl, due, unchanged_s(copy.node), awaited);
+            copy.takes_log &= copy.stalled_s.is_none();
+        }
+    }
+    PgStatus::new(info, segments)
+}
+
+/// Returns how long a copy has been stalled. A copy that lags but advances is only slow.
+fn stalled_s(
+    scl: Option<Lsn>,
+    due: Option<Lsn>,
+    unchanged_s: Option<u64>,
+    awaited: Option<&CopyProgress>,
+) -> Option<u64> {
+    let behind_writer = awaited
+        .filter(|copy| scl < Some(copy.awaited))
+        .map(|copy| copy.behind_s.min(unchanged_s.unwrap_or(u64::MAX)));
+    let behind_peers = unchanged_s.filter(|_| scl < due);
+    let longest = behind_writer.max(behind_peers).max(awaited.map(|copy| copy.unreachable_s));
+    longest.filter(|seconds| *seconds >= STALLED_AFTER_S)
+}

@@ -1,0 +1,59 @@
+//! Decides whether a volume lacks an engine that it should have.
+
+use sextant_history::timeline::is_same_cluster;
+use sextant_meta::managed::Phase;
+use sextant_meta::{VolumeInfo, WriterInfo};
+
+use crate::report::Unserved;
+use crate::{Facts, STALLED_AFTER_S};
+
+/// An operation that replaces a volume, such as a rewind, sets it aside as `NAME.before-OPERATION-TIME`.
+const SET_ASIDE: &str = ".before-";
+
+/// Whether a lease belongs to an engine. A caretaker serves no SQL, so it advertises no port.
+pub(crate) fn is_engine(writer: &WriterInfo) -> bool {
+    writer.advertise.contains(':')
+}
+
+/// Returns why nobody serves a volume, unless it is served or rests on purpose.
+pub(crate) fn unserved(volume: &VolumeInfo, facts: &Facts) -> Option<Unserved> {
+    let record = facts.managed.by_name.get(&volume.name);
+    if record.is_some_and(|record| record.phase != Phase::Ready) || volume.name.contains(SET_ASIDE) {
+        return None;
+    }
+    let engine = volume.writer.as_ref().filter(|writer| is_engine(writer));
+    if let Some(engine) = engine {
+        // An engine that does not answer has a finding of its own.
+        facts.engine(&engine.http).filter(|engine| !engine.is_serving && engine.region.is_none())?;
+    } else if volume.paused.as_ref().is_some_and(|paused| facts.engine(&paused.http).is_some()) {
+        return None;
+    }
+    if let Some(endpoint) = record.and_then(|record| record.endpoint) {
+        let wanted_s = facts.endpoints.wanted_s.get(&endpoint.run?)?;
+        return (*wanted_s >= STALLED_AFTER_S).then_some(Unserved::EndpointDown);
+    }
+    if engine.is_some() || facts.view.standbys.iter().any(|standby| standby.volume == volume.id) {
+        return Some(Unserved::NotOpened);
+    }
+    let is_branch = record.is_some_and(|record| record.is_branch) || is_clone(volume, facts);
+    let is_needed = volume.region.follows.is_some() || (volume.epoch.0 > 0 && !is_branch);
+    is_needed.then_some(Unserved::NoEngine)
+}
+
+/// Whether a volume is a clone beside its source. A volume that has taken the place of its source, by a
+/// rewind or by a restore in a new cluster, is not.
+fn is_clone(volume: &VolumeInfo, facts: &Facts) -> bool {
+    let (view, replaced) = (&facts.view, format!("{}{SET_ASIDE}", volume.name));
+    let mut descendant = volume;
+    while let Some(origin) =
+        descendant.origin.as_ref().filter(|origin| is_same_cluster(origin.cluster, view.cluster))
+    {
+        // IDs grow, so a source has a lower one.
+        let source = view.volumes.iter().find(|other| other.id == origin.volume && other.id < descendant.id);
+        match source {
+            Some(source) if source.name.starts_with(&replaced) => descendant = source,
+            other => return other.is_some(),
+        }
+    }
+    false
+}

@@ -1,0 +1,139 @@
+//! Finds the problems of storage nodes.
+
+use std::collections::BTreeMap;
+
+use sextant_node::units::Since;
+use sextant_redo::NodeId;
+
+use super::{Limits, processes};
+use crate::facts::Unanswered;
+use crate::report::{Node, PgStatus, Report, Segment};
+use crate::{Kind, Problem, Severity};
+
+/// A copy on a node, with its protection group.
+type Held<'a> = (&'a PgStatus, &'a Segment);
+
+pub(super) fn find(report: &Report, limits: Limits) -> Vec<Problem> {
+    let mut held = BTreeMap::<NodeId, Vec<Held<'_>>>::new();
+    for pg in report.volumes.iter().flat_map(|volume| &volume.pgs) {
+        pg.segments.iter().for_each(|copy| held.entry(copy.node).or_default().push((pg, copy)));
+    }
+    let of_node = |node: &Node| {
+        let copies = held.get(&node.id).map_or(&[][..], Vec::as_slice);
+        [out_of_service(node, copies), low_space(node, limits), damage(node)]
+    };
+    report.nodes.iter().flat_map(of_node).flatten().collect()
+}
+
+/// Reports the most basic reason for which a node's copies do not take part in commits.
+fn out_of_service(node: &Node, copies: &[Held<'_>]) -> Option<Problem> {
+    // A hung disk is reported as the node's condition, and explains all these symptoms.
+    if node.is_hung {
+        return None;
+    }
+    if !node.alive {
+        let todo = restart_advice(node, copies);
+        return Some(with_effects(Kind::NODE_SILENT, node, copies, ["silent", &todo]).lasting(node.silent_s));
+    }
+    if let Some(what) = &node.problem {
+        let kind = if node.is_full { Kind::DISK_FULL } else { Kind::LOG_HELD_BACK };
+        // The node's own text contains the specific advice.
+        let problem = with_effects(kind, node, copies, [what, "Look at this node's device and log"]);
+        return Some(problem.lasting(node.problem_s));
+    }
+    if let Some(why) = &node.error {
+        return Some(processes::unanswered(&node.name(), &Unanswered { why: why.clone(), is_timeout: true }));
+    }
+    let stalled = copies.iter().filter(|(_, copy)| copy.is_missing || copy.stalled_s.is_some()).count();
+    (stalled > 0).then(|| {
+        let what = format!("{stalled} of its {} copies are missing or do not advance", copies.len());
+        let todo = "Look at this node's disk and log, and at its network path to the engines";
+        let longest = copies.iter().filter_map(|(_, copy)| copy.stalled_s).max();
+        with_effects(Kind::COPY_STALLED, node, copies, [&what, todo]).lasting(longest)
+    })
+}
+
+fn with_effects(kind: Kind, node: &Node, copies: &[Held<'_>], [what, todo]: [&str; 2]) -> Problem {
+    let blocked = copies.iter().filter(|(pg, _)| !pg.writable).count();
+    let writes = match (copies.len(), blocked) {
+        (0, _) => "It holds no copy: writes continue".to_owned(),
+        (_, 0) => "Writes continue with the other copies".to_owned(),
+        (all, blocked) => format!("Commits to {blocked} of its {all} protection groups wait"),
+    };
+    let data = match copies.iter().map(|(pg, _)| (pg.recoverable, pg.up, pg.segments.len())).min() {
+        None => "It holds no data".to_owned(),
+        Some((false, ..)) => {
+            "Keep its data folder: it may have commits that no responding copy has".to_owned()
+        }
+        Some((true, up, all)) => {
+            format!(
+                "Nothing is lost: each of its protection groups has at least {up} of {all} copies responding"
+            )
+        }
+    };
+    let severity = if blocked > 0 { Severity::Critical } else { Severity::Warning };
+    Problem { severity, ..kind.warning(node.name(), what, [&writes, &data, todo]) }
+}
+
+fn restart_advice(node: &Node, copies: &[Held<'_>]) -> String {
+    let Node { id, az, maintenance_s, .. } = node;
+    if copies.is_empty() {
+        format!("Start it again if it is still wanted. Otherwise run `sextant node remove {id}`")
+    } else if maintenance_s.is_some() {
+        format!(
+            "It is under maintenance{}: start it again by then, or its copies move to a spare node in az {az}",
+            Since(*maintenance_s)
+        )
+    } else {
+        format!(
+            "Start it again with its data folder. If the folder is lost, the node's copies move to a spare \
+             node in az {az} automatically"
+        )
+    }
+}
+
+/// Reports low disk space, unless the node already reports a problem itself.
+fn low_space(node: &Node, limits: Limits) -> Option<Problem> {
+    let what = limits.low_space(node.disk).filter(|_| node.problem.is_none())?;
+    let texts = [
+        "Writes continue. Once the disk is full, this node rejects new log, and writes rely on the other copies",
+        "Nothing is lost: a full node keeps and serves what it has",
+        "Free disk space, or move the node to another disk: stop it, copy its data folder and start it there",
+    ];
+    Some(Kind::DISK_LOW.warning(node.name(), what, texts))
+}
+
+fn damage(node: &Node) -> Option<Problem> {
+    let files = node.damaged_log_files.filter(|files| *files > 0)?;
+    let texts = [
+        "Writes continue",
+        "The damaged log is fetched from peers. Until then there is one fewer good copy",
+        "Look at this node's log. If the damage recurs, replace the disk: `sextant segment replace`",
+    ];
+    Some(Kind::DAMAGE.warning(
+        node.name(),
+        format!("{files} log files are damaged and cannot be freed yet"),
+        texts,
+    ))
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::report::Disk;
+    use crate::samples;
+
+    #[test]
+    fn a_disk_is_named_before_it_is_full() {
+        let node =
+            |free_bytes| Node { disk: Some(Disk { total_bytes: 100 << 30, free_bytes }), ..samples::node() };
+        let found = |node| find(&Report { nodes: vec![node], ..samples::report() }, Limits::default());
+        assert_eq!(found(node(11 << 30)), []);
+        let problems = found(node(9 << 30));
+        assert!(problems[0].what.contains("9216 MiB of 100 GiB are free"), "{problems:?}");
+        let full = Node { problem: Some("the device is full".to_owned()), ..node(0) };
+        assert_eq!(found(full), [], "it says so itself");
+        let damaged = Node { damaged_log_files: Some(2), ..samples::node() };
+        assert!(found(damaged)[0].what.starts_with("2 log files are damaged"));
+    }
+}

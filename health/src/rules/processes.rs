@@ -1,0 +1,78 @@
+//! Finds what can be wrong with a process of any role.
+
+use std::collections::BTreeSet;
+
+use sextant_node::conditions::{self, Condition};
+
+use super::conditions::explain;
+use crate::facts::Unanswered;
+use crate::report::{Observations, Process};
+use crate::{Kind, Problem, STALLED_AFTER_S, Severity};
+
+/// The largest tolerated difference between clocks. Synchronised hosts differ by milliseconds.
+const SKEW_MAX_MS: i64 = 5000;
+
+pub(super) fn find(observations: &Observations) -> Vec<Problem> {
+    let mut found = Vec::<Problem>::new();
+    let usual = median_clock(&observations.processes);
+    for Process { who, facts } in &observations.processes {
+        match facts {
+            Err(error) => found.push(unanswered(who, error)),
+            Ok(facts) => {
+                found.extend(facts.conditions.iter().map(|condition| explain(who, condition)));
+                if facts.conditions.iter().all(|condition| condition.kind != conditions::Kind::ClockSkew) {
+                    found.extend(
+                        facts.clock_ahead_ms.zip(usual).and_then(|(own, usual)| skew(who, own, usual)),
+                    );
+                }
+            }
+        }
+    }
+    // Every node of a volume reports its new timeline.
+    let mut timelines = BTreeSet::new();
+    found.retain(|one| one.kind != Kind::NEW_TIMELINE || timelines.insert(one.what.clone()));
+    if observations.controller_silent_s >= STALLED_AFTER_S {
+        let texts = [
+            "Stopped endpoints do not start, so their clients wait. Expired branches are not deleted",
+            "Nothing is lost",
+            "Start `sextant controller`",
+        ];
+        let problem =
+            Kind::NO_CONTROLLER.warning("controller", "there are endpoints, but it is silent", texts);
+        found.push(problem.lasting(Some(observations.controller_silent_s)));
+    }
+    found
+}
+
+/// Reports a process that the metadata leader hears from, but that does not answer.
+pub(super) fn unanswered(who: &str, error: &Unanswered) -> Problem {
+    let texts = [
+        "Its progress could not be checked",
+        "Nothing is known to be lost",
+        "Look at its log and the load of its host, and check that its ports can be reached from here",
+    ];
+    let severity = if error.is_fault { Severity::Warning } else { Severity::Notice };
+    Problem {
+        severity,
+        ..Kind::NOT_ANSWERING.warning(who, format!("it does not answer: {}", error.why), texts)
+    }
+}
+
+/// Returns the bounds of the median clock, so that the observer's own clock does not matter.
+fn median_clock(processes: &[Process]) -> Option<(i64, i64)> {
+    let clocks = processes.iter().filter_map(|process| process.facts.as_ref().ok()?.clock_ahead_ms);
+    let (mut lows, mut highs): (Vec<i64>, Vec<i64>) = clocks.unzip();
+    lows.sort_unstable();
+    highs.sort_unstable();
+    Some((*lows.get(lows.len() / 2)?, *highs.get(highs.len() / 2)?))
+}
+
+/// Reports only a difference that slow replies cannot explain.
+fn skew(who: &str, own: (i64, i64), usual: (i64, i64)) -> Option<Problem> {
+    let (ms, side) =
+        (own.0.saturating_sub(usual.1), "ahead of").max((usual.0.saturating_sub(own.1), "behind"));
+    (ms > SKEW_MAX_MS).then(|| {
+        let what = format!("its clock is {:.0} s {side} the other processes' clocks", ms as f64 / 1000.0);
+        explain(who, &Condition { kind: conditions::Kind::ClockSkew, what, for_s: 0 }).lasting(None)
+    })
+}
