@@ -7,6 +7,7 @@ use std::collections::BTreeSet;
 use std::net::{Ipv4Addr, SocketAddr};
 use std::time::Duration;
 
+use sextant_meta::backup::{LogPosition, MetadataBackup};
 use sextant_meta::lease::Leases;
 use sextant_meta::promotion::PromotionCoordinator;
 use sextant_meta::region::{RegionChange, Upstream};
@@ -161,11 +162,7 @@ impl Meta {
     ) -> Result<(), MetaError> {
         self.apply(Command::InitCluster { cluster: CLUSTER })?;
         for n in 0..3 * nodes_per_az {
-            let az = AzId((n / nodes_per_az) as u16);
-            let node = NodeRecord { uuid: format!("disk-{n}"), az, addr: addr(n), http: addr(n) };
-            if let Applied::Node(_, id) = self.apply(Command::RegisterNode { node, cluster: None })? {
-                self.nodes.push(id);
-            }
+            self.register(AzId((n / nodes_per_az) as u16))?;
         }
         let alive = self.nodes.iter().copied().collect();
         let name = NAME.to_owned();
@@ -181,8 +178,38 @@ impl Meta {
         Ok(())
     }
 
+    /// Registers the next node, which has an empty folder.
+    pub(crate) fn register(&mut self, az: AzId) -> Result<(), MetaError> {
+        let n = self.nodes.len();
+        let node = NodeRecord { uuid: format!("disk-{n}"), az, addr: addr(n), http: addr(n) };
+        if let Applied::Node(_, id) = self.apply(Command::RegisterNode { node, cluster: None })? {
+            self.nodes.push(id);
+        }
+        Ok(())
+    }
+
+    /// Returns the current state as a storage node would keep it.
+    pub(crate) fn backup(&self) -> MetadataBackup {
+        let index = self.log.len() as u64;
+        MetadataBackup::of(self.state(), LogPosition { term: self.term, index }, index)
+    }
+
+    /// Restarts all members with `state`.
+    pub(crate) fn restart_with(&mut self, state: &MetaState, now: Time) {
+        for member in &mut self.members {
+            (member.state, member.applied) = (state.clone(), self.log.len());
+        }
+        self.elect(self.leader, now);
+    }
+
+    /// Returns the time since the writer of a volume last renewed its lease.
+    pub(crate) fn writer_silence(&self, volume: &VolumeInfo, now: Time) -> Duration {
+        let leader = &self.members[self.leader];
+        leader.leases.time_since_renewal(volume.id, volume.epoch, leader.now(now))
+    }
+
     /// Commits a command and applies it on the leader.
-    fn apply(&mut self, command: Command) -> Result<Applied, MetaError> {
+    pub(crate) fn apply(&mut self, command: Command) -> Result<Applied, MetaError> {
         self.log.push(command);
         let outcome = self.members[self.leader].catch_up(&self.log);
         outcome.unwrap_or_else(|| Err(MetaError::Refused { reason: "nothing was applied".into() }))
@@ -232,7 +259,7 @@ impl Meta {
         self.members.windows(2).all(|pair| pair[0].state == pair[1].state)
     }
 
-    fn state(&self) -> &MetaState {
+    pub(crate) fn state(&self) -> &MetaState {
         &self.members[self.leader].state
     }
 
@@ -308,6 +335,7 @@ impl Meta {
                 self.apply(begin).and_then(volume)
             }
             MetaRequest::MarkHydrated { epoch, pg, new } => {
+                self.sabotage_repair((id, pg), &alive)?;
                 self.apply(Command::MarkHydrated { volume: id, epoch, pg, new }).and_then(volume)
             }
             MetaRequest::FinishReplacement { pg, membership, old, new } => {
@@ -346,6 +374,15 @@ impl Meta {
                 self.apply(Command::CopyGone { volume: id, pg, membership, node }).map(|_| MetaReply::Done)
             }
         }
+    }
+
+    fn sabotage_repair(&self, at: (VolumeId, PgId), alive: &BTreeSet<NodeId>) -> Result<(), MetaError> {
+        let old =
+            self.state().group(at)?.members.iter().take(6).filter(|member| alive.contains(&member.node));
+        if self.mutant == Some(Mutant::RepairNeedsFour) && old.count() < 4 {
+            return Err(MetaError::Refused { reason: "the old members have no write quorum".into() });
+        }
+        Ok(())
     }
 
     fn exchange_names(&mut self, now: Time, a: VolumeId, b: VolumeId) -> Result<MetaReply, MetaError> {

@@ -138,6 +138,16 @@ mutants! {
     BranchBeginsTooLow = "branch-begins-too-low",
     /// A replica latches the pages of a mini-transaction one at a time, so statements can see it partly applied.
     ReplicaLatchesSingly = "replica-latches-singly",
+    /// A replacement finishes only while four of the old six members are running.
+    RepairNeedsFour = "repair-needs-four",
+    /// A writer without a lease takes three copies as proof that it is the newest.
+    ConfirmAtThree = "confirm-at-3-of-6",
+    /// The metadata group forgets the generations of folders, so an old folder counts like any other.
+    TrustOldFolders = "trust-old-folders",
+    /// The metadata group ignores the storage nodes' objections to its old state.
+    TrustOldMetadata = "trust-old-metadata",
+    /// Health considers only whether processes reply, not what they report.
+    HealthByReplies = "health-by-replies",
 }
 
 impl std::str::FromStr for Mutant {

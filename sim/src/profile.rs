@@ -18,6 +18,24 @@ pub(crate) const REPLICAS: u64 = 0x7265_706c_6963_6173;
 /// XORed with the seed to derive the random stream for the archive.
 pub(crate) const ARCHIVES: u64 = 0x6172_6368_6976_6573;
 
+/// XORed with the seed to derive the random stream for disasters.
+pub(crate) const DISASTERS: u64 = 0x6469_7361_7374_6572;
+
+/// A failure that strikes once in a run, in addition to its faults. Most affect a zone and one more node.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub enum Disaster {
+    /// The nodes are lost, and empty ones join later. In some runs the lost ones return after all.
+    Loss,
+    /// The nodes restart on old copies of their folders.
+    StaleFolders,
+    /// The nodes' disks complete no operation, while their processes continue.
+    HungDisks,
+    /// The nodes' disks are full.
+    FullDisks,
+    /// All metadata members return to an old state.
+    OldMetadata,
+}
+
 /// A kind of fault that is injected at a point in time.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 pub enum Fault {
@@ -187,6 +205,10 @@ pub struct Profile {
     pub impaired_max: usize,
     /// The mean duration of a fault.
     pub repair: Time,
+    /// Whether the metadata group replaces silent nodes and records the generations of folders.
+    pub self_healing: bool,
+    /// The run's disaster and its duration.
+    pub disaster: Option<(Disaster, Time)>,
 }
 
 impl Profile {
@@ -237,6 +259,8 @@ impl Profile {
             faults: Vec::new(),
             impaired_max: 3,
             repair: SECOND,
+            self_healing: false,
+            disaster: None,
         }
     }
 
@@ -263,7 +287,33 @@ impl Profile {
         if profile.branches {
             profile.make_room_for_images();
         }
+        let mut disasters = Rng::new(seed ^ DISASTERS);
+        // A faulty disk would be a fourth lost copy, and repairs need gossip.
+        if disasters.chance_percent(85)
+            && profile.has_good_disks()
+            && !profile.peers_silent
+            && !profile.branches
+        {
+            profile.add_disaster(&mut disasters);
+        }
         profile
+    }
+
+    fn add_disaster(&mut self, rng: &mut Rng) {
+        use Disaster::{FullDisks, HungDisks, Loss, OldMetadata, StaleFolders};
+        let kinds = [Loss, Loss, Loss, StaleFolders, StaleFolders, HungDisks, FullDisks, OldMetadata];
+        let (kind, mut lasts) = (kinds[rng.index(kinds.len())], rng.between(200 * MS, 2 * SECOND));
+        // Some outages are so long that health must report them. They have as many faults as a short run.
+        if (kind == HungDisks || (kind == Loss && self.nodes_per_az == 2)) && rng.chance_percent(30) {
+            (lasts, self.fault_time, self.fault_gap) = (36 * SECOND, 39 * SECOND, self.fault_gap * 5);
+            self.scrub_seldom();
+        }
+        if self.archive {
+            // Replacing a lost archiver takes minutes, in which scrubbing and replicas would cause most events.
+            self.scrub_seldom();
+            self.replicas = 0;
+        }
+        (self.self_healing, self.disaster, self.restores) = (true, Some((kind, lasts)), false);
     }
 
     /// Generates a random profile.
@@ -327,6 +377,8 @@ impl Profile {
             faults,
             impaired_max: rng.between(1, 3) as usize,
             repair: [100 * MS, 500 * MS, 2 * SECOND][rng.index(3)],
+            self_healing: false,
+            disaster: None,
         };
         if peers_silent {
             profile.keep_all_log();
@@ -359,7 +411,9 @@ impl Profile {
     /// Whether nodes may discard unarchived log because they run out of memory or disk space.
     #[must_use]
     pub fn can_have_archive_gaps(&self) -> bool {
-        self.pending_records_max < 100_000 || self.faults.iter().any(|(fault, _)| *fault == Fault::FullDisk)
+        self.pending_records_max < 100_000
+            || matches!(self.disaster, Some((Disaster::FullDisks, _)))
+            || self.faults.iter().any(|(fault, _)| *fault == Fault::FullDisk)
     }
 
     /// Ensures that no node frees log, either to meet its budget or because scrubbing found corruption.

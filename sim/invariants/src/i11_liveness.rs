@@ -1,6 +1,9 @@
 //! I11, liveness: after the faults end, commits resume and copies converge within the deadlines. Queues are bounded at all times.
 //! Source: docs/internals/testing.md.
 
+use sextant_meta::PgInfo;
+use sextant_volume::quorum::COPIES;
+
 use crate::time::{SECOND, Time};
 use crate::{CheckResult, check};
 
@@ -8,6 +11,8 @@ use crate::{CheckResult, check};
 /// a commit that started after the faults completes. Commits queued earlier complete first, and they are slow
 /// when memory is short.
 pub const COMMIT_DEADLINE: Time = 5 * SECOND;
+/// Replaces [`COMMIT_DEADLINE`] if a copy may have to be rebuilt before the first commit.
+pub const REPAIR_DEADLINE: Time = 30 * SECOND;
 /// The time allowed from the end of the faults until all copies are equal.
 pub const CONVERGE_DEADLINE: Time = 60 * SECOND;
 /// The maximum number of requests that may be queued at a node or a writer.
@@ -21,6 +26,13 @@ pub fn check_deadline(what: &str, done: bool, since: Time, deadline: Time) -> Ch
 /// Checks that a node has not exited for a reason (`why`) that no injected fault explains.
 pub fn check_no_unexpected_exit(node: usize, why: Option<&String>) -> CheckResult {
     check("I11", why.is_none(), || format!("node {node} exited unexpectedly: {why:?}"))
+}
+
+/// Checks that a group has six members again, and that all of them are among its `intact` copies.
+pub fn check_six_copies(group: &PgInfo, intact: usize) -> CheckResult {
+    check("I11", intact == COPIES && group.members.len() == COPIES, || {
+        format!("six copies have not returned: {intact} are intact in {group:?}")
+    })
 }
 
 /// Checks that a queue's length does not exceed the limit.

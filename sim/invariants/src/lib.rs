@@ -35,13 +35,14 @@ pub mod i13_replicas;
 pub mod i14_history;
 pub mod i15_branches;
 pub mod i16_regions;
+pub mod i17_truth;
 pub mod model;
 pub mod time;
 
 /// A violated invariant.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Violation {
-    /// I1 to I16, or "panic".
+    /// I1 to I17, or "panic".
     pub invariant: &'static str,
     /// A description of the violation.
     pub what: String,

@@ -24,7 +24,7 @@ impl Write {
     }
 }
 
-#[derive(Debug, Default)]
+#[derive(Debug, Clone, Default)]
 struct Content {
     durable: Vec<u8>,
     /// Unflushed writes with their sequence numbers, in order of completion.
@@ -35,7 +35,7 @@ struct Content {
 pub(super) type Inode = u64;
 
 /// The files of one simulated disk.
-#[derive(Debug, Default)]
+#[derive(Debug, Clone, Default)]
 pub(super) struct Files {
     contents: BTreeMap<Inode, Content>,
     names: BTreeMap<String, Inode>,

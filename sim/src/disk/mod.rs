@@ -105,6 +105,9 @@ struct Inner {
     counts: DiskCounters,
 }
 
+/// A disk's files at one moment, without the operations that were in flight.
+pub(crate) struct DiskSnapshot(Files);
+
 /// A simulated disk with fault injection.
 pub struct SimDisk {
     inner: RefCell<Inner>,
@@ -161,6 +164,15 @@ impl SimDisk {
     #[must_use]
     pub fn has_failed(&self) -> bool {
         self.inner.borrow().failed
+    }
+
+    pub(crate) fn snapshot(&self) -> DiskSnapshot {
+        DiskSnapshot(self.inner.borrow().files.clone())
+    }
+
+    /// Replaces all files. The node must be down.
+    pub(crate) fn restore(&self, snapshot: DiskSnapshot) {
+        self.inner.borrow_mut().files = snapshot.0;
     }
 
     /// Sets whether operations that allocate space fail.

@@ -4,6 +4,7 @@ use std::io;
 
 use sextant_redo::{PAGE_SIZE, page};
 use sextant_segment_store::disk::{AlignedBuf, FileId, TransferResult};
+use sextant_segment_store::health::GENERATION_FILE;
 use tokio::sync::oneshot::Sender;
 
 use super::files::{Inode, Write};
@@ -118,8 +119,10 @@ impl Inner {
             }
             Operation::Replace { name, bytes, tell } => {
                 let result = self.space().map(|()| {
-                    self.counts.checkpoints += 1;
-                    self.replaced = Some((name.clone(), self.files.find(&name)));
+                    if name != GENERATION_FILE {
+                        self.counts.checkpoints += 1;
+                        self.replaced = Some((name.clone(), self.files.find(&name)));
+                    }
                     self.files.put_file(&name, bytes);
                 });
                 let _ = tell.send(result);

@@ -5,10 +5,12 @@
 pub(crate) mod agenda;
 pub(crate) mod peers;
 pub(crate) mod sabotage;
+pub(crate) mod witness;
 
 use std::cell::{Cell, RefCell};
 use std::rc::Rc;
 
+use sextant_node::conditions::Scope;
 use sextant_redo::wire::{Reply, Request, SegmentError, SegmentState};
 use sextant_redo::{Lsn, NodeId, PAGE_SIZE, Page, PageId, SegmentId};
 use sextant_segment_store::NodeError;
@@ -22,7 +24,7 @@ use sextant_segment_store::node::{Node, NodeOptions};
 use sextant_segment_store::server::ReplySink;
 
 use crate::archive::{ProcessArchive, SimArchive};
-use crate::disk::{CrashKind, SimDisk};
+use crate::disk::{CrashKind, DiskSnapshot, SimDisk};
 use crate::meta::CLUSTER;
 use crate::mutant::Mutant;
 use crate::profile::Profile;
@@ -30,6 +32,7 @@ use crate::rng::Rng;
 use crate::schedule::Time;
 use agenda::{Agenda, SimHost};
 use peers::{Call, SimPeers};
+use witness::SimWitness;
 
 /// An action that a node requests from the simulator's event loop, or a change of the node's state.
 pub(crate) enum NodeOut {
@@ -110,6 +113,16 @@ pub(crate) struct StorageNode {
     page_reads: sabotage::Reads,
     /// The peak number of pending records (records not yet in a page image).
     pub(crate) most_pending: usize,
+    /// The node's connection for checking its folder, if the run does that.
+    pub(crate) witness: Option<Rc<SimWitness>>,
+    /// While the disk hangs: the operations that would have completed.
+    pub(crate) hung: Option<Vec<u64>>,
+    /// Whether the machine is lost, so that nothing restarts it.
+    pub(crate) is_lost: bool,
+    /// Whether the folder went back to a snapshot and is not repaired yet.
+    pub(crate) is_rolled_back: bool,
+    /// What the process would tell `sextant health`.
+    pub(crate) conditions: Scope,
 }
 
 impl StorageNode {
@@ -158,6 +171,11 @@ impl StorageNode {
             mutant,
             page_reads: sabotage::Reads::default(),
             most_pending: 0,
+            witness: profile.self_healing.then(Rc::default),
+            hung: None,
+            is_lost: false,
+            is_rolled_back: false,
+            conditions: Scope::default(),
         };
         node.start();
         while !node.up {
@@ -177,6 +195,7 @@ impl StorageNode {
         }
         self.host.kill();
         self.peers.kill();
+        self.conditions = Scope::default();
         self.opened = Opened::default();
         self.failed = Rc::default();
         self.replies = Replies::default();
@@ -184,6 +203,17 @@ impl StorageNode {
         self.up = false;
         self.life += 1;
         self.disk.crash(crash);
+    }
+
+    /// Puts an old copy of the folder back. The node must be down.
+    pub(crate) fn roll_back(&mut self, snapshot: DiskSnapshot) {
+        self.disk.restore(snapshot);
+        (self.last, self.is_rolled_back) = (Store::default(), true);
+    }
+
+    /// Whether the node may lack something that it has acknowledged, through no fault of its own.
+    pub(crate) fn may_have_lost_data(&self) -> bool {
+        self.is_rolled_back || self.disk.is_damaged()
     }
 
     /// Whether [`StorageNode::start`] was called and recovery has neither succeeded nor failed yet.
@@ -214,7 +244,12 @@ impl StorageNode {
                 let lost = lost_since(&self.last, &node.store(), &self.unheard);
                 node.store().check_invariants();
                 node.start();
-                health::start(&node, self.peers.clone(), self.health);
+                match self.witness.clone() {
+                    Some(witness) => {
+                        drop(health::start_with_witness(&node, self.peers.clone(), self.health, witness))
+                    }
+                    None => health::start(&node, self.peers.clone(), self.health),
+                }
                 self.keep_history(&node);
                 let (failing, failed) = (node.clone(), self.failed.clone());
                 self.host.executor.spawn(Box::pin(async move {
@@ -305,16 +340,19 @@ impl StorageNode {
     pub(crate) fn on_event(&mut self, now: Time, number: u64, out: &mut Vec<NodeOut>) {
         self.host.set_now(now);
         if !self.host.fire(number) {
-            self.disk.complete(number);
+            match &mut self.hung {
+                Some(hung) => hung.push(number),
+                None => self.disk.complete(number),
+            }
         }
         self.run(out);
     }
 
     /// Runs the node's tasks until all are waiting, and collects their output.
     pub(crate) fn run(&mut self, out: &mut Vec<NodeOut>) {
-        self.host.executor.run();
+        self.conditions.enter(|| self.host.executor.run());
         self.look_at_opening(out);
-        self.host.executor.run();
+        self.conditions.enter(|| self.host.executor.run());
         for (ticket, mut reply) in self.replies.take() {
             if let (Some(mutant), Some(node)) = (self.mutant, &self.node) {
                 let reads_page = self.page_reads.remove(&ticket);
@@ -334,6 +372,11 @@ impl StorageNode {
         }
     }
 
+    /// Whether the node has noticed that its disk hangs. It then sends no heartbeats.
+    pub(crate) fn is_disk_hung(&self) -> bool {
+        self.node.as_ref().is_some_and(|node| node.is_disk_hung())
+    }
+
     /// Whether a log write is in flight.
     pub(crate) fn is_writing(&self) -> bool {
         !self.disk.unacknowledged_appends().is_empty()
@@ -351,7 +394,7 @@ impl StorageNode {
         }
     }
 
-    fn with_store<T>(&self, look: impl FnOnce(&Store) -> T) -> T {
+    pub(crate) fn with_store<T>(&self, look: impl FnOnce(&Store) -> T) -> T {
         match &self.node {
             Some(node) => look(&node.store()),
             None => look(&self.last),

@@ -7,6 +7,7 @@
 
 mod allocation_limit;
 mod archive_away;
+mod archive_gap;
 mod archived_openings;
 mod bounded_memory;
 mod clones;
@@ -15,7 +16,9 @@ mod dying_openings;
 mod failing_peer;
 mod folded_history;
 mod forgotten_ranges;
+mod gone_backwards;
 mod holes;
+mod hung_disks;
 mod kept_origin;
 mod lagging_copies;
 mod late_group;
@@ -24,6 +27,7 @@ mod lost_cache;
 mod lost_full_segments;
 mod lost_grant;
 mod lost_keeper;
+mod lost_zone;
 mod merged_ranges;
 mod other_region;
 mod past_window;
@@ -84,6 +88,7 @@ impl Step {
 pub const ALL: &[&Scenario] = &[
     &allocation_limit::SCENARIO,
     &archive_away::SCENARIO,
+    &archive_gap::SCENARIO,
     &archived_openings::SCENARIO,
     &bounded_memory::SCENARIO,
     &clones::SCENARIO,
@@ -92,7 +97,11 @@ pub const ALL: &[&Scenario] = &[
     &failing_peer::SCENARIO,
     &folded_history::SCENARIO,
     &forgotten_ranges::SCENARIO,
+    &gone_backwards::METADATA,
+    &gone_backwards::THREE_FOLDERS,
+    &gone_backwards::TWO_FOLDERS,
     &holes::SCENARIO,
+    &hung_disks::SCENARIO,
     &kept_origin::SCENARIO,
     &lagging_copies::SCENARIO,
     &late_group::SCENARIO,
@@ -101,6 +110,9 @@ pub const ALL: &[&Scenario] = &[
     &lost_full_segments::SCENARIO,
     &lost_grant::SCENARIO,
     &lost_keeper::SCENARIO,
+    &lost_zone::WITH_OLD_WRITER,
+    &lost_zone::WITH_WRITER,
+    &lost_zone::WITHOUT_WRITER,
     &merged_ranges::SCENARIO,
     &other_region::SCENARIO,
     &past_window::SCENARIO,

@@ -49,7 +49,7 @@ pub(super) const SCENARIO: Scenario = Scenario {
 };
 
 /// Returns the epoch of the writer that sent `request`.
-fn sender(request: &Request) -> Option<VolumeEpoch> {
+pub(super) fn sender(request: &Request) -> Option<VolumeEpoch> {
     match request {
         Request::Append(Append { epochs, .. })
         | Request::ReadPage { epochs, .. }

@@ -203,7 +203,7 @@ impl World {
         let Some(info) = self.meta.info_of(volume) else { return Ok(()) };
         for pg in &info.pgs {
             let segment = sextant_redo::SegmentId { volume: info.id, pg: pg.pg };
-            let standing = |node: usize| match self.nodes[node].disk.is_damaged() {
+            let standing = |node: usize| match self.nodes[node].may_have_lost_data() {
                 true => Lsn::MAX,
                 false => self.nodes[node].scl(segment),
             };
@@ -273,7 +273,7 @@ impl World {
             let segment = SegmentId { volume: info.id, pg: pg.pg };
             let copy = |node: NodeId, at: usize| Some((node, self.nodes[at].copy(segment)?));
             let members = pg.members.iter().map(|m| (m.node, node_at(m.addr)));
-            let sound = members.filter(|(_, at)| !self.nodes[*at].disk.is_damaged());
+            let sound = members.filter(|(_, at)| !self.nodes[*at].may_have_lost_data());
             let copies: Vec<(NodeId, (SegmentState, Lsn))> =
                 sound.filter_map(|(n, at)| copy(n, at)).collect();
             for (node, (state, pgmrpl)) in &copies {

@@ -59,7 +59,10 @@ impl World {
 
     /// Returns how many more nodes may be impaired.
     fn budget(&self) -> usize {
-        let impaired = (0..self.nodes.len()).filter(|node| self.is_impaired(*node)).count();
+        // Lost nodes are not counted, so that faults also strike during their repair.
+        let impaired = (0..self.nodes.len())
+            .filter(|node| !self.nodes[*node].is_lost && self.is_impaired(*node))
+            .count();
         self.profile.impaired_max.saturating_sub(impaired)
     }
 

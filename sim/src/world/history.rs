@@ -147,6 +147,12 @@ impl World {
         self.tested_volume().list.as_ref().map_or(Lsn::ZERO, |list| list.archived)
     }
 
+    /// Whether every node has freed log of group 0 that the archive lacks.
+    pub(crate) fn has_freed_unarchived_log(&self) -> bool {
+        let segment = SegmentId { volume: self.meta.volume, pg: PgId(0) };
+        self.nodes.iter().all(|node| node.log_start(segment) > self.archived())
+    }
+
     /// Delays the next upload of an archive run list, or lets it proceed if `delays` is false.
     pub(crate) fn delay_list(&mut self, delays: bool) {
         let delay = if delays { Delay::Next } else { Delay::None };

@@ -8,6 +8,8 @@
 //! | `links` | the writers' connections, which are ordered until they break |
 //! | `replicas` | read replicas and their log streams |
 //! | `faults` | the kinds of faults, their limits, and ending them |
+//! | `disasters`, `leader` | permanent losses and rollbacks, and the metadata leader's response |
+//! | `truth` | checking the health rules against what clients experience |
 //! | `checks` | checking writer events against the model and invariants |
 //! | `volume_record` | the record of each volume |
 //! | `history` | driving the archive |
@@ -19,8 +21,10 @@
 
 mod branches;
 mod checks;
+mod disasters;
 mod faults;
 mod history;
+mod leader;
 mod links;
 mod network;
 mod nodes;
@@ -29,14 +33,17 @@ mod phases;
 mod replace;
 mod replicas;
 mod stage;
+mod truth;
 mod volume_record;
 mod writers;
 
 use std::collections::BTreeMap;
 use std::panic::{AssertUnwindSafe, catch_unwind};
 use std::rc::Rc;
+use std::time::Duration;
 
 pub(crate) use branches::{BranchPoint, BranchRequest};
+use disasters::Disasters;
 use links::{Direction, Link};
 use network::{MetaCut, Network, Requester};
 use phases::Phase;
@@ -46,7 +53,9 @@ use sextant_meta::state::COPIES_PER_AZ;
 use sextant_redo::wire::{Reply, Request};
 use sextant_redo::{Geometry, Lsn, NodeId, VolumeId};
 use sextant_volume::follow::ToReplica;
+use sextant_volume::progress::ProgressWatch;
 use stage::ScriptState;
+use truth::HealthWatch;
 use volume_record::{BranchBase, VolumeRecord};
 
 use crate::archive::SimArchive;
@@ -57,7 +66,7 @@ use crate::invariants::{CheckResult, Violation};
 use crate::meta::{Meta, MetaCall, MetaReply};
 use crate::mutant::Mutant;
 use crate::node::{NodeOut, StorageNode};
-use crate::profile::{ARCHIVES, Profile, REPLICAS};
+use crate::profile::{ARCHIVES, DISASTERS, Profile, REPLICAS};
 use crate::rng::Rng;
 use crate::scenario::{Scenario, Step};
 use crate::schedule::{EventQueue, MS, SECOND, Time};
@@ -133,12 +142,21 @@ struct Process {
     granted: String,
     /// The arrival times of statements that wait for confirmation that this writer is the newest.
     statements: BTreeMap<u64, Time>,
+    progress: ProgressWatch,
 }
 
 impl Process {
     fn new(writer: Writer, clock: Clock) -> Process {
         let (points, statements) = (DurabilityPoints::default(), BTreeMap::new());
-        Process { writer, clock, points, last_ack: Lsn::ZERO, granted: String::new(), statements }
+        Process {
+            writer,
+            clock,
+            points,
+            last_ack: Lsn::ZERO,
+            granted: String::new(),
+            statements,
+            progress: ProgressWatch::default(),
+        }
     }
 }
 
@@ -173,6 +191,10 @@ pub(crate) struct World {
     /// The number of further responses after which the recovering writer is killed.
     opening_dies: Option<u64>,
     stage: ScriptState,
+    disasters: Disasters,
+    health: HealthWatch,
+    /// The time of each node's last heartbeat.
+    heartbeats: BTreeMap<usize, Duration>,
     /// Running writers by number; numbers are not reused.
     writers: BTreeMap<usize, Process>,
     next_writer: usize,
@@ -305,6 +327,9 @@ impl World {
             lose_grant: false,
             opening_dies: None,
             stage: ScriptState::default(),
+            disasters: Disasters::new(Rng::new(!seed ^ DISASTERS)),
+            health: HealthWatch::default(),
+            heartbeats: BTreeMap::new(),
             writers: BTreeMap::new(),
             next_writer: 0,
             current: 0,

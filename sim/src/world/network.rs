@@ -145,7 +145,8 @@ impl World {
     fn arrival_times(&mut self, asker: usize, node: usize, to: bool) -> Vec<Time> {
         let (near, far) = (Some(asker), Some(node));
         let (from, into) = if to { (near, far) } else { (far, near) };
-        if self.network.blocks(from, into) || self.network.loses(&mut self.rng) {
+        let are_apart = self.stage.apart.contains(&asker) != self.stage.apart.contains(&node);
+        if are_apart || self.network.blocks(from, into) || self.network.loses(&mut self.rng) {
             return Vec::new();
         }
         let copies = 1 + usize::from(self.rng.chance_ppm(self.network.duplicate_ppm));

@@ -117,7 +117,7 @@ impl World {
     }
 
     pub(super) fn start_node(&mut self, node: usize) -> CheckResult {
-        if self.nodes[node].up || self.nodes[node].is_starting() {
+        if self.nodes[node].up || self.nodes[node].is_starting() || self.nodes[node].is_lost {
             return Ok(());
         }
         self.stats.restarts += 1;

@@ -42,7 +42,7 @@ impl World {
     }
 
     /// Returns the lowest LSN that the archive must have, which is the start of the retention window.
-    fn floor(&self, archive: &SimArchive, line: &VolumeRecord) -> Lsn {
+    pub(super) fn floor(&self, archive: &SimArchive, line: &VolumeRecord) -> Lsn {
         let now = archive.second(Duration::from_micros(self.schedule.now()));
         let begin = now.saturating_sub(u64::from(WINDOW_H) * 3600);
         let first = line.moments.iter().find(|(second, _)| *second >= begin);

@@ -50,6 +50,9 @@ impl World {
             self.start_reaching(instance, reach);
         }
         self.close_orphans();
+        self.tend_disaster();
+        self.lead()?;
+        self.check_health()?;
         self.broadcast_membership();
         self.tend_archive()?;
         self.tend_branches()?;
@@ -58,7 +61,7 @@ impl World {
 
     /// If the metadata service is reachable, sends every node the group memberships and collects its reports of deleted copies.
     fn broadcast_membership(&mut self) {
-        if self.meta_away || self.network.meta_cut.from || self.network.meta_cut.to {
+        if !self.is_meta_reachable() {
             return;
         }
         for node in 0..self.nodes.len() {
@@ -72,7 +75,7 @@ impl World {
                 );
             }
         }
-        let infos: Vec<_> = self.lines.keys().filter_map(|volume| self.meta.info_of(*volume)).collect();
+        let infos = self.volumes();
         let volumes = Rc::new(infos.iter().map(|info| (info.id, self.about(info))).collect());
         let mut told =
             MetaSnapshot { volumes, dropped: self.meta.dropped().clone(), ..MetaSnapshot::default() };
@@ -83,7 +86,8 @@ impl World {
             told.groups.insert(segment, Membership { epoch: pg.membership, members, full });
             told.former.insert(segment, pg.former.clone());
         }
-        self.nodes.iter().for_each(|node| node.peers.learn(told.clone()));
+        let informed = self.nodes.iter().enumerate().filter(|(node, _)| !self.stage.apart.contains(node));
+        informed.for_each(|(_, node)| node.peers.learn(told.clone()));
     }
 
     pub(super) fn heal(&mut self) -> CheckResult {
@@ -92,6 +96,7 @@ impl World {
         }
         self.script_is_over()?;
         self.end_faults();
+        self.resume_disks();
         self.set_archive_away(false);
         self.end_branching();
         let at = self.schedule.now();
@@ -128,7 +133,12 @@ impl World {
         if self.is_dropped() {
             return self.look_for_leftovers(since);
         }
-        i11_liveness::check_deadline("a commit", committed, now - acked, i11_liveness::COMMIT_DEADLINE)?;
+        let deadline = if self.profile.self_healing {
+            i11_liveness::REPAIR_DEADLINE
+        } else {
+            i11_liveness::COMMIT_DEADLINE
+        };
+        i11_liveness::check_deadline("a commit", committed, now - acked, deadline)?;
         i11_liveness::check_deadline("a new commit", committed, since, i11_liveness::CONVERGE_DEADLINE)?;
         if !committed || since < WORK_AFTER {
             return Ok(());
@@ -146,6 +156,9 @@ impl World {
             return i11_liveness::check_deadline("all log archived", false, since, ARCHIVE_DEADLINE);
         }
         if idle && converged.is_ok() && current {
+            if self.awaits_gap_report()? {
+                return Ok(());
+            }
             self.stats.converged = self.stats.converged.max(since);
             return self.compare();
         }
@@ -193,6 +206,7 @@ impl World {
 
     /// Checks that all copies are complete and equal, except those on a corrupted disk.
     fn converged(&self) -> CheckResult {
+        self.check_six_copies()?;
         let Some(info) = self.meta.info() else { return Ok(()) };
         let Some(process) = self.writers.get(&self.current) else { return Ok(()) };
         let (epoch, vdl) = (process.writer.epoch, process.writer.vdl());

@@ -32,6 +32,8 @@ pub(super) struct ScriptState {
     pub(super) all_ask_the_deposed: bool,
     /// A writer whose metadata requests are dropped.
     pub(super) cut_from_meta: Option<usize>,
+    /// Nodes that reach neither the metadata service nor the other nodes.
+    pub(super) apart: Vec<usize>,
     opening_death_seen: u64,
     answers: u64,
     moment: Time,
@@ -314,6 +316,11 @@ impl World {
     /// Partitions the current writer from the metadata service, or ends that partition if `cuts` is false.
     pub(crate) fn cut_writer_from_meta(&mut self, cuts: bool) {
         self.stage.cut_from_meta = cuts.then_some(self.current);
+    }
+
+    /// Partitions `nodes` from the metadata service and from the other nodes, but not from writers.
+    pub(crate) fn set_apart(&mut self, nodes: &[usize]) {
+        self.stage.apart = nodes.to_vec();
     }
 
     /// Drops the volume. This is rejected while a lease is valid.

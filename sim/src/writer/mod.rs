@@ -34,6 +34,7 @@ use sextant_redo::wire::{PageResult, Reply, Request};
 use sextant_redo::{Geometry, Lsn, Page, PageId, VolumeEpoch, VolumeId, page};
 use sextant_volume::directory::Instance;
 use sextant_volume::follow::ToReplica;
+use sextant_volume::status::VolumeStatus;
 use sextant_volume::{Candidacy, Feed, LogStore, OpenReport, OpenResult, Opener, Tuning, Volume};
 use tokio::sync::oneshot;
 
@@ -195,6 +196,11 @@ impl Writer {
 
     pub(crate) fn vdl(&self) -> Lsn {
         self.client.as_ref().map_or(Lsn::ZERO, |client| client.volume().vdl())
+    }
+
+    /// Returns the status of the open volume and the LSN of its newest record.
+    pub(crate) fn status(&self) -> Option<(VolumeStatus, Lsn)> {
+        self.client.as_ref().map(|client| (client.volume().status(), client.volume().last()))
     }
 
     /// Returns the log feed for replicas, once the volume is open.

@@ -85,6 +85,12 @@ impl Sabotage {
                 self.copy(*segment, node).is_tail = *kind == SegmentKind::Tail;
                 RequestAction::Send
             }
+            Request::OpenSegment { segment, .. }
+                if self.mutant == Mutant::ConfirmAtThree && node == 0 && !is_opening =>
+            {
+                let state = self.copy(*segment, node).state.clone();
+                state.map_or(RequestAction::Send, |state| RequestAction::Answer(Reply::State(state)))
+            }
             Request::OpenSegment { segment, .. } => {
                 let copy = self.copy(*segment, node);
                 copy.link = link;

@@ -2,7 +2,7 @@
 
 use sextant_sim::invariants::Violation;
 use sextant_sim::mutant::Mutant;
-use sextant_sim::scenario::ALL;
+use sextant_sim::scenario::{ALL, find_by_name};
 use sextant_sim::{Failure, run_scenario};
 use sextant_testkit::by_tier;
 
@@ -34,6 +34,17 @@ fn scenarios_catch_what_they_name() {
                 found.failure
             );
         }
+    }
+}
+
+#[test]
+#[ignore = "ci tier"]
+fn disasters_catch_what_they_name() {
+    for name in ["lost-zone", "lost-zone-lives", "stale-folders", "old-metadata", "hung-disks", "archive-gap"]
+    {
+        let scenario = find_by_name(name).expect("a scenario");
+        let found = run_scenario(scenario, Some(scenario.catches[0]), false);
+        assert!(found.violated_invariant().is_some(), "{name}: {:?}", found.failure);
     }
 }
 
