@@ -17,17 +17,19 @@
 
 use std::io;
 use std::net::{Ipv4Addr, SocketAddr};
-use std::path::Path;
+use std::path::{Path, PathBuf};
 use std::time::Duration;
 
 use sextant_meta::MetaClient;
 use sextant_sim::rng::Rng;
+use sextant_testkit::faults::WrongClock;
 
 use crate::backups::Tools;
 use crate::ledger::{Pooling, Router};
 use crate::ports::Ports;
 use crate::process::RoleProcess;
 use crate::proxy::{Fault, Proxy};
+use crate::truth::Admin;
 
 /// The number of metadata members.
 pub const META_MEMBER_COUNT: usize = 3;
@@ -50,6 +52,8 @@ const LOG_FILE_BYTES: u64 = 8 << 20;
 const LOG_BUDGET_BYTES: u64 = 160 << 20;
 const CACHE_BYTES: u64 = 4 << 20;
 const PAGES_PER_PG: u64 = 1024;
+/// The silence after which a storage node is replaced. Ordinary faults are shorter.
+const REPLACE_AFTER_S: u64 = 15;
 
 /// The processes and proxies of a test cluster.
 #[derive(Debug)]
@@ -71,6 +75,12 @@ pub struct Cluster {
     /// The flag that specifies the certificate, if TLS is used.
     tls: Vec<String>,
     ports: Ports,
+    sextant: PathBuf,
+    dir: PathBuf,
+    /// The data folders of the storage nodes, except the spare one.
+    pub(crate) node_folders: Vec<PathBuf>,
+    /// The name and the clock of each of [`Cluster::processes_mut`], if they have their own clocks.
+    pub(crate) clocks: Vec<(String, WrongClock)>,
 }
 
 impl Cluster {
@@ -96,9 +106,12 @@ impl Cluster {
         let meta = (0..META_MEMBER_COUNT)
             .map(|n| with_data(format!("meta-{}", n + 1), at.meta_arguments(n), dir))
             .collect();
+        let mut node_folders = Vec::new();
         let node = |n| {
             let place = small_disk.filter(|_| n == SMALL_DISK_NODE).unwrap_or(dir);
-            with_data(format!("segment-{}", n + 1), at.node_arguments(n), place)
+            let name = format!("segment-{}", n + 1);
+            node_folders.push(place.join(&name));
+            with_data(name, at.node_arguments(n), place)
         };
         let nodes = (0..STORAGE_NODE_COUNT).map(node).collect();
         let engines = [0, 1].map(|n| role(format!("engine-{}", n + 1), at.engine_arguments(n)));
@@ -119,7 +132,30 @@ impl Cluster {
             tools: None,
             tls: Vec::new(),
             ports,
+            sextant: sextant.to_owned(),
+            dir: dir.to_owned(),
+            node_folders,
+            clocks: Vec::new(),
         })
+    }
+
+    /// Gives each process a wall clock of its own, if there is a C compiler.
+    pub(crate) fn use_own_clocks(&mut self) {
+        let give = |role: &mut RoleProcess| {
+            let clock = WrongClock::new()?;
+            role.env = clock.env();
+            Some((role.name.clone(), clock))
+        };
+        let clocks = self.processes_mut().map_while(give).collect();
+        self.clocks = clocks;
+    }
+
+    pub(crate) fn snapshot_folder(&self, node: usize) -> PathBuf {
+        self.dir.join(format!("snapshot-{}", node + 1))
+    }
+
+    pub(crate) fn admin(&self) -> Admin {
+        Admin { sextant: self.sextant.clone(), flags: self.flags() }
     }
 
     /// Configures all processes to use the certificate in `folder`.
@@ -277,6 +313,7 @@ impl Addresses {
     fn meta_arguments(&self, n: usize) -> Vec<String> {
         let mut out = line("meta", self.meta(n), self.meta_http(n));
         out.extend(["--id".to_owned(), (n + 1).to_string()]);
+        out.extend(["--replace-after-s".to_owned(), REPLACE_AFTER_S.to_string()]);
         for peer in 0..META_MEMBER_COUNT {
             out.extend(["--peer".to_owned(), format!("{}={}", peer + 1, self.meta_proxy(peer))]);
         }

@@ -1,4 +1,4 @@
-//! The disk-full fault. The affected storage node must reject log writes with a typed error, keep serving reads, and accept writes
+//! The disk-full fault. The affected storage node must be reported, keep serving reads, and accept writes
 //! again once space is available.
 
 use std::io;
@@ -11,13 +11,14 @@ use sextant_redo::{PAGE_SIZE, PageId, page};
 use sextant_segment_store::admin::{AdminClient, AdminError};
 use tokio::time::sleep;
 
-use crate::bank;
 use crate::catch_up::TIMEOUT;
 use crate::cluster::SMALL_DISK_NODE;
+use crate::disk::SmallDisk;
 use crate::storm::FaultInjector;
+use crate::{bank, truth};
 
-/// How long to wait for the node to need a log file that it cannot allocate. If that never happens, the report notes it.
-const REFUSED_LIMIT: Duration = Duration::from_secs(20);
+/// How long to wait for the node to need a log file that it cannot allocate. It may manage with its old files.
+const REFUSED_LIMIT: Duration = Duration::from_secs(8);
 /// How long the node may take to accept log writes again. It checks for space every second.
 const ACCEPTED_LIMIT: Duration = Duration::from_secs(30);
 /// The timeout for each statement of `fill_log`.
@@ -32,19 +33,16 @@ const REFUSALS: &str = "sextant_segment_errors_total{kind=\"device_full\"}";
 pub(crate) async fn strike(storm: &mut FaultInjector<'_>, lasts: Duration) -> io::Result<()> {
     let Some(disk) = storm.disk else { return Ok(()) };
     disk.fill()?;
-    let refused = refuses(storm).await;
-    if refused {
-        storm.report.event("full disk: log refused");
-        match read_pages(storm).await {
-            Ok(pages) => storm.report.events("full disk: pages read", pages),
-            Err(why) => {
-                storm.report.finding(format!("a node whose disk is full does not serve reads: {why}"))
-            }
-        }
-        sleep(lasts).await;
-    } else {
-        storm.report.event("full disk: no write was rejected in time");
+    match refuses(storm, disk).await {
+        true => storm.report.event("full disk: log refused"),
+        false => storm.report.event("full disk: no write was rejected in time"),
     }
+    truth::expect_problem(storm, "disk_full").await?;
+    match read_pages(storm).await {
+        Ok(pages) => storm.report.events("full disk: pages read", pages),
+        Err(why) => storm.report.finding(format!("a node whose disk is full does not serve reads: {why}")),
+    }
+    sleep(lasts).await;
     disk.remove_ballast()?;
     let deadline = Instant::now() + ACCEPTED_LIMIT;
     while !is_well(storm).await {
@@ -74,7 +72,7 @@ async fn is_well(storm: &FaultInjector<'_>) -> bool {
 }
 
 /// Generates log until the node rejects a write. Returns false on timeout.
-async fn refuses(storm: &FaultInjector<'_>) -> bool {
+async fn refuses(storm: &FaultInjector<'_>, disk: &SmallDisk) -> bool {
     let before = refusals(storm).await;
     let ports = storm.cluster.sql_ports();
     let filling = tokio::spawn(fill_log(ports));
@@ -82,6 +80,8 @@ async fn refuses(storm: &FaultInjector<'_>) -> bool {
     let mut refused = false;
     while !refused && Instant::now() < deadline {
         sleep(POLL_INTERVAL).await;
+        // Take the reserve that the node releases, too. The first call has shown that this works.
+        let _ = disk.fill();
         refused = refusals(storm).await > before;
     }
     filling.abort();

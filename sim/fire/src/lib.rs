@@ -12,6 +12,8 @@
 //! | [`storm`] | starting and ending faults, and checking liveness meanwhile |
 //! | [`catch_up`] | checking that a storage node has caught up with its peers |
 //! | [`full_disk`], [`replace`] | the two multi-step faults |
+//! | `disasters` | permanent losses, stale folders, wrong clocks and hung disks, and the recovery from them |
+//! | `truth` | checking that `sextant health` reports outages, and nothing in a healed cluster |
 //! | [`backups`] | concurrent clones, restores and rewinds |
 //! | `subscriber` | a second database that follows the bank by logical replication |
 //! | [`run`] | the whole run: start, inject faults, recover, verify, kill everything, verify again |
@@ -26,6 +28,7 @@ pub mod bank;
 mod catch_up;
 pub mod cluster;
 mod deprecated;
+mod disasters;
 pub mod disk;
 mod failovers;
 mod full_disk;
@@ -39,6 +42,7 @@ pub mod report;
 pub mod run;
 pub mod storm;
 mod subscriber;
+mod truth;
 mod verify;
 
 pub use failovers::{FailoverConfig, FailoverReport, run_failovers};

@@ -15,7 +15,8 @@ use sextant_fire::{
 #[derive(Debug, Parser)]
 #[command(name = "sextant-fire", version)]
 struct Arguments {
-    /// How long to inject faults, not counting startup and verification
+    /// How long to inject faults, not counting startup and verification. A run has at least one disaster, and
+    /// finishes the one that it has begun
     #[arg(long, default_value_t = 60, conflicts_with = "kills")]
     seconds: u64,
     /// Inject faults until this many processes were killed; killing all at once counts as one

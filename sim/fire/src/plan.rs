@@ -188,7 +188,7 @@ fn zone(node: usize) -> [usize; 2] {
     [node / 2 * 2, node / 2 * 2 + 1]
 }
 
-fn zone_and_one_more(node: usize, rng: &mut Rng) -> Vec<usize> {
+pub(crate) fn zone_and_one_more(node: usize, rng: &mut Rng) -> Vec<usize> {
     let zone = zone(node);
     let others: Vec<usize> = (0..STORAGE_NODE_COUNT).filter(|other| !zone.contains(other)).collect();
     vec![zone[0], zone[1], *pick(rng, &others)]

@@ -17,6 +17,8 @@ pub struct RoleProcess {
     pub name: String,
     program: PathBuf,
     arguments: Vec<String>,
+    /// Additional environment variables, which take effect at the next start.
+    pub(crate) env: Vec<(String, String)>,
     log: PathBuf,
     child: Option<Child>,
     paused: bool,
@@ -26,7 +28,15 @@ impl RoleProcess {
     /// Creates a role without starting it. Its output is appended to `log`.
     #[must_use]
     pub fn new(name: String, program: &Path, arguments: Vec<String>, log: PathBuf) -> RoleProcess {
-        RoleProcess { name, program: program.to_owned(), arguments, log, child: None, paused: false }
+        RoleProcess {
+            name,
+            program: program.to_owned(),
+            arguments,
+            env: Vec::new(),
+            log,
+            child: None,
+            paused: false,
+        }
     }
 
     /// Appends command-line arguments, which take effect at the next start.
@@ -43,7 +53,7 @@ impl RoleProcess {
         let mut command = Command::new(&self.program);
         command.arg("--supervisor").arg(std::process::id().to_string()).args(&self.arguments);
         // An engine writes its list of cached pages to TMPDIR.
-        command.env("TMPDIR", self.log.with_file_name(""));
+        command.env("TMPDIR", self.log.with_file_name("")).envs(self.env.iter().cloned());
         command.stdin(Stdio::null()).stdout(log.try_clone()?).stderr(log).process_group(0);
         self.child = Some(command.spawn()?);
         self.paused = false;

@@ -71,6 +71,12 @@ impl Report {
         *self.events.entry(what.to_owned()).or_default() += times;
     }
 
+    /// Adds the events and findings of a check that ran beside the faults.
+    pub(crate) fn absorb(&mut self, other: Report) {
+        other.events.iter().for_each(|(what, times)| self.events(what, *times));
+        self.findings.extend(other.findings);
+    }
+
     pub(crate) fn recovered(&mut self, after: Duration) {
         self.longest_recovery = self.longest_recovery.max(after);
     }

@@ -13,6 +13,7 @@ use tempfile::TempDir;
 use crate::backups::Operator;
 use crate::bank::{BankWorkload, LoadConfig};
 use crate::cluster::{Cluster, SMALL_DISK_BYTES};
+use crate::disasters::{Disasters, six_copies};
 use crate::disk::SmallDisk;
 use crate::ledger::{self, LedgerWorkload};
 use crate::plan::{FaultGenerator, PlannedFault, initial_faults};
@@ -20,7 +21,7 @@ use crate::ports::Ports;
 use crate::report::Report;
 use crate::storm::{FaultInjector, START_LIMIT};
 use crate::verify::verify;
-use crate::{bank, subscriber};
+use crate::{bank, subscriber, truth};
 
 /// The clients of the bank workload.
 const CREW: LoadConfig = LoadConfig { first: 0, tellers: 8, readers: 2, patience: Duration::from_secs(3) };
@@ -117,7 +118,7 @@ pub fn run_with_options(config: &FireConfig, extras: ExtraOptions) -> Result<Rep
     let disk = match SmallDisk::mount(&small, SMALL_DISK_BYTES) {
         Ok(disk) => Some(disk),
         Err(why) => {
-            let what = format!("skipping the disk-full fault: {why}");
+            let what = format!("skipping full and hung disks: {why}");
             println!("SKIPPED: {what}");
             report.note(what);
             None
@@ -135,6 +136,7 @@ pub fn run_with_options(config: &FireConfig, extras: ExtraOptions) -> Result<Rep
         if extras.uses_backups {
             cluster.use_archive(&config.sextant, folder.path())?;
         }
+        cluster.use_own_clocks();
         let run =
             under_fire(config, extras.is_short_run, folder.path(), &mut cluster, disk.as_ref(), &mut report);
         tokio::select! {
@@ -202,6 +204,7 @@ async fn under_fire(
     let think_time = if is_short { SCRIPT_THINK_TIMES.1 } else { SCRIPT_THINK_TIMES.0 };
     let scripts = LedgerWorkload::start(&routers, config.seed, think_time);
     let mut storm = FaultInjector::new(cluster, disk, report, load.commit_progress().clone());
+    let (admin, mut outages) = (storm.cluster.admin(), Report::default());
     let is_over = Cell::new(false);
     let faults = async {
         strike(config, if is_short { Vec::new() } else { initial_faults() }, disk.is_some(), &mut storm)
@@ -218,7 +221,13 @@ async fn under_fire(
         }
         Ok(())
     };
-    let (lasted, ()) = tokio::try_join!(faults, operate)?;
+    let (lasted, ()) = tokio::select! {
+        outcome = async { tokio::try_join!(faults, operate) } => outcome?,
+        never = truth::watch_outages(&admin, load.commit_progress(), &mut outages) => match never {},
+    };
+    storm.report.absorb(outages);
+    six_copies(&mut storm).await?;
+    truth::expect_healthy(&mut storm).await?;
     if !load.wait_for_acks(COMMITS_AFTER.0, COMMITS_AFTER.1).await {
         let what =
             format!("fewer than {} commits in {:?} after all faults ended", COMMITS_AFTER.0, COMMITS_AFTER.1);
@@ -239,6 +248,7 @@ async fn under_fire(
     if let Some(operator) = operator {
         operator.finish(storm.report).await;
     }
+    truth::check_restorable(&mut storm).await;
     let pages = if is_short { "100" } else { "1000" };
     verify(config, pages, &mut storm, &outcome, &scripts).await?;
     storm.print_progress("killing all processes once more");
@@ -254,7 +264,7 @@ async fn under_fire(
     Ok(())
 }
 
-/// Injects the faults `first`, and then random ones, until the run's limit is reached.
+/// Injects the faults `first`, and then random ones and disasters, until the run's limit is reached.
 async fn strike(
     config: &FireConfig,
     first: Vec<PlannedFault>,
@@ -269,7 +279,7 @@ async fn strike(
         StopCondition::Kills(kills) => TIME_A_KILL * u32::try_from(kills).unwrap_or(u32::MAX),
     };
     let enough = |kills: u64| matches!(config.limit, StopCondition::Kills(wanted) if kills >= wanted);
-    let mut next = Instant::now();
+    let (mut next, mut disasters) = (Instant::now(), Disasters::new(config.seed));
     while storm.elapsed() < limit && !enough(storm.kill_count()) && !storm.is_stuck() {
         storm.tick().await?;
         if Instant::now() < next {
@@ -284,12 +294,20 @@ async fn strike(
                     None
                 }
             }
+            None if disasters.is_due() => {
+                disasters.strike(storm).await?;
+                None
+            }
             None => plan.next_fault(storm.impaired_processes()),
         };
         if let Some(drawn) = drawn {
             storm.inject(drawn).await?;
         }
         next = Instant::now() + plan.next_delay();
+    }
+    // On a slow machine, the fixed faults can take all the time.
+    if disasters.count == 0 && !storm.is_stuck() {
+        disasters.strike(storm).await?;
     }
     Ok(())
 }

@@ -48,7 +48,9 @@ pub struct FaultInjector<'a> {
     pub(crate) cluster: &'a mut Cluster,
     pub(crate) disk: Option<&'a SmallDisk>,
     pub(crate) report: &'a mut Report,
-    pace: Arc<CommitProgress>,
+    pub(crate) pace: Arc<CommitProgress>,
+    /// Whether a disaster has taken the write quorum away.
+    pub(crate) is_outage_planned: bool,
     impaired: ImpairedProcesses,
     active: Vec<ActiveFault>,
     recovering: Vec<RecoveringFault>,
@@ -71,6 +73,7 @@ impl<'a> FaultInjector<'a> {
             disk,
             report,
             pace,
+            is_outage_planned: false,
             impaired: ImpairedProcesses::default(),
             active: Vec::new(),
             recovering: Vec::new(),
@@ -152,9 +155,29 @@ impl<'a> FaultInjector<'a> {
         self.cluster.start_all()?;
         self.wait_for_sql().await?;
         // A node that lagged before the kill still lags, so all nodes must catch up.
+        self.mark_nodes_recovering();
+        Ok(())
+    }
+
+    /// Counts all storage nodes as impaired until they have caught up with each other.
+    pub(crate) fn mark_nodes_recovering(&mut self) {
         let strike = InjectedFault::KillNodes((0..STORAGE_NODE_COUNT).collect());
         strike.set_targets_impaired(&mut self.impaired, true);
         self.recovering.push(RecoveringFault { strike, since: Instant::now(), target: None });
+    }
+
+    /// Records a finding after which more faults would be pointless.
+    pub(crate) fn give_up(&mut self, finding: String) {
+        self.stuck = true;
+        self.report.finding(finding);
+    }
+
+    /// Keeps ticking for `time`.
+    pub(crate) async fn pass(&mut self, time: Duration) -> io::Result<()> {
+        let began = Instant::now();
+        while began.elapsed() < time {
+            self.tick().await?;
+        }
         Ok(())
     }
 
@@ -191,6 +214,7 @@ impl<'a> FaultInjector<'a> {
     pub async fn heal_all(&mut self) -> io::Result<()> {
         let now = Instant::now();
         self.active.iter_mut().for_each(|active| active.until = now);
+        self.cluster.clocks.iter().for_each(|(_, clock)| clock.set(0));
         let deadline = now + RECOVER_LIMIT;
         loop {
             self.tick().await?;
@@ -329,7 +353,8 @@ impl<'a> FaultInjector<'a> {
     }
 
     fn watch_commits(&self) {
-        self.pace.expect_commits(self.impaired.impaired_node_count() <= IMPAIRED_NODES_MAX);
+        let has_quorum = self.impaired.impaired_node_count() <= IMPAIRED_NODES_MAX;
+        self.pace.expect_commits(has_quorum && !self.is_outage_planned);
     }
 }
 

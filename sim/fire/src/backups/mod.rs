@@ -126,8 +126,7 @@ impl Operator {
                     .finding(format!("{} cannot be queried in the healed cluster: {why}", moment.time));
             }
         }
-        self.report.events.iter().for_each(|(what, times)| report.events(what, *times));
-        report.findings.append(&mut self.report.findings);
+        report.absorb(self.report);
     }
 
     async fn attempt(&mut self, action: Action) -> Result<(), String> {
