@@ -4,38 +4,45 @@ use super::fragment::Reader;
 use super::{
     Block, Condition, DataType, Declaration, DeclarationKind, Function, Handler, Statement, VariableConflict,
 };
-use crate::error::SyntaxError;
-use crate::grammar::cursor::{Parse, Sign, TokenKind};
+use crate::error::{SyntaxError, SyntaxErrorCode};
+use crate::grammar::cursor::{Parse, Sign};
 
 impl Reader<'_> {
     pub(super) fn function(&mut self) -> Parse<Function> {
-        let conflict = self.options()?;
+        let (conflict, prints_strict_params) = self.options()?;
         let label = self.label()?;
         let block = self.block(label)?;
         self.p.eat_sign(Sign::Semicolon);
         if !self.p.is_end() {
             return Err(self.p.unexpected());
         }
-        Ok(Function { block, conflict, fragments: self.fragments })
+        Ok(Function {
+            block,
+            conflict: conflict.unwrap_or_default(),
+            states_conflict: conflict.is_some(),
+            prints_strict_params,
+            fragments: self.fragments,
+        })
     }
 
     /// Parses compiler options such as `#variable_conflict use_column`.
-    fn options(&mut self) -> Parse<VariableConflict> {
-        let mut conflict = VariableConflict::default();
+    fn options(&mut self) -> Parse<(Option<VariableConflict>, Option<bool>)> {
+        let (mut conflict, mut prints_params) = (None, None);
         while self.is_text(0, "#") {
             self.p.advance();
             let (option, value) = (self.word(), self.word_at(1));
             match (option.as_str(), value.as_str()) {
-                ("variable_conflict", "error") => conflict = VariableConflict::Error,
-                ("variable_conflict", "use_variable") => conflict = VariableConflict::Variable,
-                ("variable_conflict", "use_column") => conflict = VariableConflict::Column,
-                ("option", "dump") | ("print_strict_params", "on" | "off") => {}
+                ("variable_conflict", "error") => conflict = Some(VariableConflict::Error),
+                ("variable_conflict", "use_variable") => conflict = Some(VariableConflict::Variable),
+                ("variable_conflict", "use_column") => conflict = Some(VariableConflict::Column),
+                ("print_strict_params", "on" | "off") => prints_params = Some(value == "on"),
+                ("option", "dump") => {}
                 _ => return Err(self.p.unexpected()),
             }
             self.p.advance();
             self.p.advance();
         }
-        Ok(conflict)
+        Ok((conflict, prints_params))
     }
 
     /// Parses `<<label>>`, if present.
@@ -75,7 +82,8 @@ impl Reader<'_> {
             while !self.is("begin") && !self.is("declare") {
                 let one = self.declaration()?;
                 if declarations.iter().any(|other: &Declaration| other.name == one.name) {
-                    return Err(SyntaxError::near("duplicate declaration", &one.name, 0, one.name.len()));
+                    let message = format!("duplicate declaration at or near \"{}\"", one.name);
+                    return Err(SyntaxError::at(message, one.at));
                 }
                 if let DeclarationKind::Cursor { parameters, .. } = &one.what {
                     self.cursors
@@ -137,39 +145,39 @@ impl Reader<'_> {
     }
 
     fn declaration(&mut self) -> Parse<Declaration> {
-        let (line, name) = (self.line(), self.name()?);
+        let (at, line, name) = (self.offset(), self.line(), self.name()?);
         let what = if self.eat("alias") {
             self.expect("for")?;
-            let of = match self.p.kind() {
-                TokenKind::Parameter => {
-                    let number = self.p.text_at(0).to_owned();
-                    self.p.advance();
-                    number
-                }
-                _ => self.name()?,
-            };
-            DeclarationKind::Alias(of)
+            DeclarationKind::Alias(self.variable_name()?)
         } else if self.is("cursor") || self.is("scroll") || self.is("no") && self.is_at(1, "scroll") {
             self.cursor()?
         } else {
-            self.variable()?
+            self.variable(&name)?
         };
         self.semicolon()?;
-        Ok(Declaration { name, line, id: self.numbered(String::new()).id, what })
+        Ok(Declaration { name, line, at, id: self.numbered(String::new()).id, what })
     }
 
-    fn variable(&mut self) -> Parse<DeclarationKind> {
+    fn variable(&mut self, name: &str) -> Parse<DeclarationKind> {
         let constant = self.eat("constant");
         let mut ty = self.data_type(|r| r.p.is_sign(Sign::Semicolon))?;
         if self.eat("collate") {
             ty = DataType::Collated(Box::new(ty), self.p.object_name()?);
         }
+        let not_null_at = self.offset();
         let not_null = self.eat("not");
         if not_null {
             self.expect("null")?;
         }
         let has_default =
             self.eat("default") || self.p.eat_sign(Sign::ColonEquals) || self.p.eat_sign(Sign::Equal);
+        if not_null && !has_default {
+            let message =
+                format!("variable \"{name}\" must have a default value, since it's declared NOT NULL");
+            let mut error = SyntaxError::at(message, not_null_at);
+            error.code = SyntaxErrorCode::Other("22004");
+            return Err(error);
+        }
         let default = if has_default { Some(self.expression_to_end()?) } else { None };
         Ok(DeclarationKind::Variable { constant, ty, not_null, default })
     }

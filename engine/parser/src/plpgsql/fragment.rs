@@ -63,6 +63,21 @@ impl<'a> Reader<'a> {
         self.p.column_label()
     }
 
+    /// Parses the name of a variable, which may be that of a parameter such as `$1`.
+    pub(super) fn variable_name(&mut self) -> Parse<String> {
+        if self.p.kind() != TokenKind::Parameter {
+            return self.name();
+        }
+        let number = self.p.text_at(0).to_owned();
+        self.p.advance();
+        Ok(number)
+    }
+
+    /// Returns the byte offset of the next token.
+    pub(super) fn offset(&self) -> usize {
+        self.p.next_token_position().0 as usize
+    }
+
     /// Returns the 1-based line number of the next token.
     pub(super) fn line(&self) -> u32 {
         let before = &self.p.text.as_bytes()[..self.p.next_token_position().0 as usize];
@@ -142,13 +157,14 @@ impl<'a> Reader<'a> {
         if text.trim().is_empty() {
             return Err(self.p.unexpected());
         }
-        crate::parse_query(&format!("SELECT {text}")).map_err(unplaced)?;
+        crate::parse_query(&format!("SELECT {text}"))
+            .map_err(|error| self.placed(error, text, "SELECT ".len()))?;
         Ok(self.numbered(text.to_owned()))
     }
 
     /// Checks the syntax of an extracted SQL statement and returns it as a fragment.
     pub(super) fn statement_text(&mut self, text: String) -> Parse<SqlFragment> {
-        crate::parse(&text).map_err(unplaced)?;
+        crate::parse(&text).map_err(|error| self.placed(error, &text, 0))?;
         Ok(self.numbered(text))
     }
 
@@ -164,9 +180,11 @@ impl<'a> Reader<'a> {
     pub(super) fn target(&mut self) -> Parse<ColumnTarget> {
         self.p.variable_target()
     }
-}
 
-/// Removes an error's position, which is relative to a fragment and would be wrong for the whole body.
-fn unplaced(error: SyntaxError) -> BoxedSyntaxError {
-    Box::new(SyntaxError { at: None, ..error })
+    /// Moves the position of an error in the last fragment, which was parsed after `prefix` bytes, to the body.
+    fn placed(&self, error: SyntaxError, fragment: &str, prefix: usize) -> BoxedSyntaxError {
+        let start = self.p.text[..self.offset()].rfind(fragment);
+        let at = start.zip(error.at).map(|(start, at)| start + at.saturating_sub(prefix));
+        Box::new(SyntaxError { at, ..error })
+    }
 }

@@ -125,7 +125,7 @@ impl Reader<'_> {
             if !known {
                 return Err(self.p.error_at_next_token("unrecognized GET DIAGNOSTICS item"));
             }
-            if of_stack != stacked {
+            if of_stack != stacked && item != "pg_context" {
                 let which = if stacked { "GET STACKED DIAGNOSTICS" } else { "GET CURRENT DIAGNOSTICS" };
                 let message =
                     format!("diagnostics item {} is not allowed in {which}", item.to_ascii_uppercase());

@@ -16,8 +16,8 @@ const QUERIES: [&str; 10] =
 impl Reader<'_> {
     pub(super) fn statement(&mut self) -> Parse<Statement> {
         let beside = self.p.enter(4)?;
-        let line = self.line();
         let label = self.label()?;
+        let (line, start) = (self.line(), self.p.next_token_position());
         let word = self.word();
         let kind = match word.as_str() {
             "declare" | "begin" => {
@@ -31,7 +31,8 @@ impl Reader<'_> {
             word => self.other(word)?,
         };
         self.p.leave(beside);
-        Ok(Statement { line, kind })
+        let length = self.p.text_from(start).trim_end_matches(';').trim_end().len();
+        Ok(Statement { line, span: start.0 as usize..start.0 as usize + length, kind })
     }
 
     /// Whether the statement is an assignment: a name followed by `:=`, `=`, a dot or a bracket.
@@ -101,7 +102,7 @@ impl Reader<'_> {
             "open" => self.open(),
             "fetch" | "move" => self.fetch(word == "move"),
             "close" => {
-                let cursor = self.name()?;
+                let cursor = self.variable_name()?;
                 self.semicolon()?;
                 Ok(StatementKind::Close(cursor))
             }
@@ -241,7 +242,13 @@ impl Reader<'_> {
         if crate::lexer::keywords::Keyword::find(&first).is_none() && !self.p.is_sign(Sign::LeftParen) {
             return Err(self.p.unexpected());
         }
-        let (mut into, mut text) = (None, String::new());
+        if self.is_routine_definition() {
+            let text = self.routine_definition()?;
+            let text = self.statement_text(text)?;
+            self.semicolon()?;
+            return Ok(StatementKind::Sql { text, into: None });
+        }
+        let (mut into, mut text, start) = (None, String::new(), self.offset());
         // In these utility statements, INTO is part of the SQL syntax and does not name variables.
         let takes_into = !matches!(first.as_str(), "create" | "import" | "alter" | "grant");
         loop {
@@ -257,12 +264,38 @@ impl Reader<'_> {
             if into.is_some() {
                 return Err(self.p.error_at("INTO specified more than once", self.p.next_token_position()));
             }
+            text.push_str(&self.p.text[start + text.len()..self.offset()]);
             into = self.destination()?;
-            text.push(' ');
+            // As in PostgreSQL, spaces replace the clause, so that positions in the rest stay the same.
+            text.push_str(&" ".repeat(self.offset() - start - text.len()));
         }
-        let text = self.statement_text(text)?;
+        let text = self.statement_text(text.trim_end().to_owned())?;
         self.semicolon()?;
         Ok(StatementKind::Sql { text, into })
+    }
+
+    fn is_routine_definition(&self) -> bool {
+        let kind = if self.is_at(1, "or") { 3 } else { 1 };
+        self.is("create") && (self.is_at(kind, "function") || self.is_at(kind, "procedure"))
+    }
+
+    /// Reads CREATE FUNCTION or CREATE PROCEDURE, whose BEGIN ATOMIC body contains semicolons.
+    fn routine_definition(&mut self) -> Parse<String> {
+        let (start, mut depth) = (self.p.next_token_position(), 0_usize);
+        loop {
+            self.text_until(|r| {
+                if r.is("begin") && r.is_at(1, "atomic") || r.is("case") {
+                    depth += 1;
+                } else if r.is("end") {
+                    depth = depth.saturating_sub(1);
+                }
+                r.p.is_sign(Sign::Semicolon)
+            })?;
+            if depth == 0 {
+                return Ok(self.p.text_from(start).to_owned());
+            }
+            self.p.advance();
+        }
     }
 
     fn looping(&mut self, word: &str, label: Option<String>) -> Parse<StatementKind> {
@@ -304,6 +337,10 @@ impl Reader<'_> {
     }
 
     fn for_loop(&mut self, label: Option<String>) -> Parse<StatementKind> {
+        if self.p.is_sign_at(1, Sign::LeftBracket) {
+            self.p.advance();
+            return Err(self.p.unexpected());
+        }
         let at = self.p.next_token_position();
         let targets = self.targets()?;
         self.expect("in")?;
@@ -419,7 +456,7 @@ impl Reader<'_> {
     }
 
     fn open(&mut self) -> Parse<StatementKind> {
-        let (cursor, scroll) = (self.name()?, self.scroll()?);
+        let (cursor, scroll) = (self.variable_name()?, self.scroll()?);
         let query = if self.eat("for") {
             if self.eat("execute") {
                 let (query, using) = self.dynamic(|r| r.p.is_sign(Sign::Semicolon))?;
@@ -487,7 +524,7 @@ impl Reader<'_> {
         if !self.eat("from") {
             self.eat("in");
         }
-        let cursor = self.name()?;
+        let cursor = self.variable_name()?;
         let targets = match is_move {
             true => Vec::new(),
             false => {

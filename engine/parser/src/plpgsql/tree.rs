@@ -9,6 +9,10 @@ pub struct Function {
     pub block: Block,
     /// How a name that is both a variable and a column is resolved (`#variable_conflict`).
     pub conflict: VariableConflict,
+    /// Whether the body has `#variable_conflict`, which overrides the setting.
+    pub states_conflict: bool,
+    /// The option `#print_strict_params`, if the body has it.
+    pub prints_strict_params: Option<bool>,
     /// The number of IDs assigned to SQL fragments and declarations. Every such ID is below this number.
     pub fragments: u32,
 }
@@ -51,6 +55,8 @@ pub struct Declaration {
     pub name: String,
     /// The 1-based line number of the declaration.
     pub line: u32,
+    /// The byte offset of the name in the body.
+    pub at: usize,
     /// A unique ID, from the same sequence as the fragment IDs.
     pub id: u32,
     /// The variable, alias or cursor being declared.
@@ -118,6 +124,8 @@ pub enum Condition {
 pub struct Statement {
     /// The 1-based line number on which the statement starts.
     pub line: u32,
+    /// The byte range of the statement in the body, without its label and semicolon.
+    pub span: std::ops::Range<usize>,
     pub kind: StatementKind,
 }
 
