@@ -168,6 +168,21 @@ struct State {
     restructured: Mutex<snapshot::RestructuredTables>,
 }
 
+impl State {
+    fn new(view: Arc<CatalogSnapshot>, system: &TransactionSystem) -> Arc<State> {
+        Arc::new(State {
+            version: AtomicU64::new(view.version),
+            lsn: AtomicU64::new(0),
+            committed: RwLock::new(view),
+            earlier: Mutex::default(),
+            store: system.pool().store().clone(),
+            recent: Mutex::default(),
+            exported: Mutex::default(),
+            restructured: Mutex::default(),
+        })
+    }
+}
+
 /// The source of catalog versions. They are unique across all databases of the process, so a session that switches databases never
 /// reuses a cached plan.
 static NEXT_VERSION: AtomicU64 = AtomicU64::new(1);
@@ -236,16 +251,7 @@ impl Catalog {
         let own = view.database(view.current_database_oid()).map(|database| database.sequences);
         let sequences = Sequences::open(system.shared_pool(), own).await?;
         system.set_database_oid(view.current_database_oid());
-        let state = Arc::new(State {
-            version: AtomicU64::new(view.version),
-            lsn: AtomicU64::new(0),
-            committed: RwLock::new(view),
-            earlier: Mutex::default(),
-            store: system.pool().store().clone(),
-            recent: Mutex::default(),
-            exported: Mutex::default(),
-            restructured: Mutex::default(),
-        });
+        let state = State::new(view, &system);
         joint.register(&state, next_oid);
         let (others, has_objects) = (OnceLock::new(), AtomicBool::new(false));
         Ok(Catalog {
@@ -256,6 +262,22 @@ impl Catalog {
             replication: others,
             large_objects_supported: has_objects,
         })
+    }
+
+    /// Returns a catalog that always shows the types and routines of `view` and no relations, with the
+    /// transaction system of its database. Returns `None` once that database has no open table any more.
+    #[must_use]
+    pub fn frozen(view: &CatalogSnapshot) -> Option<(Catalog, Arc<TransactionSystem>)> {
+        let system = view.system.upgrade()?;
+        let catalog = Catalog {
+            state: State::new(Arc::new(view.without_relations()), &system),
+            sequences: Sequences::none(system.shared_pool()),
+            system: system.clone(),
+            shared: SharedCatalog::new(None),
+            replication: OnceLock::new(),
+            large_objects_supported: AtomicBool::new(false),
+        };
+        Some((catalog, system))
     }
 
     /// Returns the catalog snapshot that `txn` sees: the latest committed state plus its own changes.

@@ -26,7 +26,7 @@ pub const RELATIONS_MAX: usize = 64;
 pub const INDEX_EXPRESSION_DEPTH_MAX: usize = 100;
 
 /// The maximum depth of nested routine calls. Each level uses stack for all the frames between one call and the next.
-pub const CALL_DEPTH_MAX: u32 = 200;
+pub const CALL_DEPTH_MAX: u32 = 2000;
 
 /// The maximum number of statement parameters, which is the most that the wire protocol can carry.
 pub const PARAMETERS_MAX: usize = 65_535;

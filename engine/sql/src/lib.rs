@@ -62,7 +62,9 @@ pub use sextant_catalog::{
     FollowerState, IndexExpr, ReceiverState, Replication, RowBatch, STACK_BYTES, search_path,
 };
 pub use sextant_executor::{CursorRetention, CursorRows, set_max_processors};
+pub use sextant_session::session::cancel_trap::CancelTrap;
 pub use sextant_session::session::changed_settings::STATEMENT_SETTINGS;
+pub use sextant_session::session::date_style::date_style;
 pub use sextant_session::session::planner_switches::Rewrite;
 pub use sextant_session::{
     AuditTrail, AuditedChange, ChangeClass, Column, ConstraintSettings, CopyEncoding, CopyErrorSkipping,

@@ -11,14 +11,14 @@
 use std::future::{Future, poll_fn};
 use std::pin::{Pin, pin};
 use std::sync::Arc;
-use std::sync::atomic::{AtomicU64, Ordering::Relaxed};
+use std::sync::atomic::{AtomicBool, AtomicU64, Ordering::Relaxed};
 use std::task::{Context, Poll, ready};
 use std::time::Duration;
 
 use parking_lot::Mutex;
 use sextant_redo::Lsn;
 use sextant_resources::Account;
-use sextant_sql::TransactionTimer;
+use sextant_sql::{CancelTrap, TransactionTimer};
 use sextant_tables::txn::{Transaction, poll_with_commit_lsn};
 use sextant_values::{SqlError, SqlResult, sqlstate};
 use sextant_volume::LogStore;
@@ -84,12 +84,14 @@ impl Client<'_> {
 pub(super) struct Deadlines {
     statement: Option<Instant>,
     transaction: Option<Arc<TransactionTimer>>,
+    /// Whether a routine has caught the statement's timeout, which expires only once.
+    is_caught: Arc<AtomicBool>,
 }
 
 impl Deadlines {
     fn earliest(&self) -> Option<Instant> {
         let transaction = self.transaction.as_ref().map(|timer| Instant::from_std(timer.deadline()));
-        self.statement.into_iter().chain(transaction).min()
+        self.statement.filter(|_| !self.is_caught.load(Relaxed)).into_iter().chain(transaction).min()
     }
 
     pub(super) fn have_passed(&self) -> bool {
@@ -109,10 +111,15 @@ pub(super) struct Guard {
     client_check: Option<Duration>,
     /// The LSN of the last commit whose outcome was reported as unknown, or 0.
     unresolved_commit: AtomicU64,
+    cancel_trap: Arc<CancelTrap>,
 }
 
 impl Guard {
-    pub(super) fn new(interrupt: Arc<Interrupt>, store: Arc<dyn LogStore>) -> Guard {
+    pub(super) fn new(
+        interrupt: Arc<Interrupt>,
+        store: Arc<dyn LogStore>,
+        cancel_trap: Arc<CancelTrap>,
+    ) -> Guard {
         let host = Arc::new(SessionHost { interrupt: interrupt.clone(), deadlines: Mutex::default() });
         Guard {
             interrupt,
@@ -122,6 +129,7 @@ impl Guard {
             deadlines: Deadlines::default(),
             client_check: None,
             unresolved_commit: AtomicU64::new(0),
+            cancel_trap,
         }
     }
 
@@ -159,7 +167,11 @@ impl Guard {
         client_check: Option<Duration>,
     ) {
         if limit.is_some() || transaction.is_some() || self.deadline().is_some() {
-            self.deadlines = Deadlines { statement: limit.map(|limit| Instant::now() + limit), transaction };
+            self.deadlines = Deadlines {
+                statement: limit.map(|limit| Instant::now() + limit),
+                transaction,
+                is_caught: Arc::default(),
+            };
             self.host.deadlines.lock().clone_from(&self.deadlines);
         }
         self.account.begin_statement();
@@ -243,6 +255,11 @@ impl Guard {
             loop {
                 let wait = stopped.get_or_insert_with(|| Box::pin(unconstrained(self.stopped())));
                 if let Some(error) = ready!(wait.as_mut().poll(cx)) {
+                    if commit.is_none() && self.hand_to_routine(&error) {
+                        stopped = None;
+                        cx.waker().wake_by_ref();
+                        return Poll::Pending;
+                    }
                     return Poll::Ready(Err((error, commit)));
                 }
                 stopped = None;
@@ -256,6 +273,19 @@ impl Guard {
             Err((error, None)) => Err(error),
             Err((error, Some(commit))) => Box::pin(self.stop_in_commit(work, commit, error, after)).await,
         }
+    }
+
+    /// Passes a cancellation or statement timeout to a handler for `query_canceled`, if there is one.
+    fn hand_to_routine(&self, error: &SqlError) -> bool {
+        let now = Instant::now();
+        let ends_session =
+            self.deadlines.transaction.as_ref().is_some_and(|timer| timer.deadline() <= now.into_std());
+        if error.sqlstate != sqlstate::QUERY_CANCELED || ends_session || !self.cancel_trap.offer(error) {
+            return false;
+        }
+        self.interrupt.clear_cancel();
+        self.deadlines.is_caught.store(self.deadlines.statement.is_some_and(|at| at <= now), Relaxed);
+        true
     }
 
     /// Finishes a statement that `error` interrupted while it was waiting for the commit at LSN `commit` to become durable.

@@ -174,7 +174,7 @@ impl Session {
         Session {
             mailbox,
             statements: Statements::listed_in(context.prepared_statements()),
-            guard: Guard::new(interrupt, Arc::clone(db.txns.pool().store())),
+            guard: Guard::new(interrupt, Arc::clone(db.txns.pool().store()), context.cancel_trap().clone()),
             context,
             db,
             settings,

@@ -39,6 +39,7 @@ const ERROR_FIELD_BYTES_MAX: usize = 1 << 20;
 
 fn write(out: &mut BytesMut, tag: u8, severity: &str, error: &SqlError) {
     let position = error.position.map(|at| at.to_string());
+    let (query, query_position) = error.internal_query().map(|(query, at)| (query, at.to_string())).unzip();
     let fields = [
         (b'S', Some(severity)),
         (b'V', Some(severity)),
@@ -47,6 +48,8 @@ fn write(out: &mut BytesMut, tag: u8, severity: &str, error: &SqlError) {
         (b'D', error.detail.as_deref()),
         (b'H', error.hint.as_deref()),
         (b'P', position.as_deref()),
+        (b'p', query_position.as_deref()),
+        (b'q', query),
         (b'W', error.context.as_deref()),
         (b's', error.schema.as_deref()),
         (b't', error.table.as_deref()),

@@ -83,7 +83,8 @@ impl DerivedSettings {
     /// Writes a notice and returns true, unless `client_min_messages` suppresses it.
     fn write_notice(&self, severity: &str, notice: &SqlError, wire: &mut Wire) -> bool {
         let wanted = match severity {
-            "INFO" => true,
+            // A routine queues LOG and DEBUG only if the client wants them.
+            "INFO" | "LOG" | "DEBUG" => true,
             "WARNING" => self.warnings,
             _ => self.notices,
         };

@@ -10,6 +10,7 @@
 //! | [`YieldCheck::should_yield`] | rows of a synchronous loop, which then returns so that its caller can yield |
 
 use std::cell::Cell;
+use std::task::{Context, Poll, Waker};
 use std::time::{Duration, Instant};
 
 /// The time slice for which a task may run before it yields.
@@ -83,6 +84,30 @@ pub async fn yield_if_due_amortized() {
         }
         left => STEPS_LEFT.set(left - 1),
     }
+}
+
+/// Runs `work` from synchronous code, and calls `check` whenever it yields. Returns `None` if it waits for
+/// something else.
+pub fn run_without_waiting<T, E>(
+    work: impl Future<Output = Result<T, E>>,
+    mut check: impl FnMut() -> Result<(), E>,
+) -> Result<Option<T>, E> {
+    let (began, was_used) = (BEGAN.take(), USED.take());
+    let mut work = std::pin::pin!(tokio::task::unconstrained(work));
+    let outcome = loop {
+        match work.as_mut().poll(&mut Context::from_waker(Waker::noop())) {
+            Poll::Ready(result) => break result.map(Some),
+            Poll::Pending if !USED.take() => break Ok(None),
+            Poll::Pending => {
+                if let Err(error) = check() {
+                    break Err(error);
+                }
+            }
+        }
+    };
+    BEGAN.set(began);
+    USED.set(was_used);
+    outcome
 }
 
 /// Checks the time slice in a synchronous loop, after steps 1, 2, 4 and so on, and after every 64th. Short steps pay little for

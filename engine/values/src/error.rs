@@ -16,6 +16,8 @@ struct Contents {
     fields: Fields,
     /// A DETAIL that shows values of the table with this OID. See [`SqlError::row_detail`].
     withheld: Option<(u32, String)>,
+    /// SQL text that a routine ran, and the error position in it.
+    internal_query: Option<(String, usize)>,
 }
 
 /// The fields of an error.
@@ -68,7 +70,7 @@ macro_rules! setters {
 impl SqlError {
     pub fn new(sqlstate: &'static str, message: impl Into<String>) -> SqlError {
         let fields = Fields { sqlstate, message: message.into(), ..Fields::default() };
-        SqlError(Box::new(Contents { fields, withheld: None }))
+        SqlError(Box::new(Contents { fields, withheld: None, internal_query: None }))
     }
 
     setters! {
@@ -94,7 +96,7 @@ impl SqlError {
     #[must_use]
     pub fn with_context_line(mut self, line: impl AsRef<str>) -> SqlError {
         self.0.fields.context = Some(match self.0.fields.context.take() {
-            Some(inner) => format!("{inner}\n{}", line.as_ref()),
+            Some(inner) => inner + "\n" + line.as_ref(),
             None => line.as_ref().to_owned(),
         });
         self
@@ -105,6 +107,21 @@ impl SqlError {
     pub fn without_position(mut self) -> SqlError {
         self.0.fields.position = None;
         self
+    }
+
+    /// Makes the error position refer to `query`, which a routine ran, instead of the client's statement.
+    #[must_use]
+    pub fn in_internal_query(mut self, query: &str) -> SqlError {
+        if let Some(position) = self.0.fields.position.take() {
+            self.0.internal_query = Some((query.to_owned(), position));
+        }
+        self
+    }
+
+    /// Returns the text and position that [`SqlError::in_internal_query`] recorded.
+    #[must_use]
+    pub fn internal_query(&self) -> Option<(&str, usize)> {
+        self.0.internal_query.as_ref().map(|(query, position)| (query.as_str(), *position))
     }
 
     /// Attaches a DETAIL that shows values of a row of `table`. A role may be allowed to write a table but not to read it, so the

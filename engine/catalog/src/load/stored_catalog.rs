@@ -91,6 +91,7 @@ impl StoredCatalog {
         }
         let mut view = CatalogSnapshot::default();
         (view.query_layer, view.work) = (Some(query_layer), work);
+        view.system = Arc::downgrade(system);
         view.count_work(reader.rows_read);
         reader.finish();
         let last_oid = stored.build(system, batch, &mut view, None)?;

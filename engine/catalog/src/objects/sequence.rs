@@ -62,6 +62,11 @@ impl Sequences {
         Ok(Sequences { pool, tree, positions: Mutex::default() })
     }
 
+    /// Returns the sequence values of a catalog that has no sequences, and so never reads them.
+    pub(crate) fn none(pool: Arc<BufferPool>) -> Sequences {
+        Sequences { pool, tree: Tree { root: PageId(0) }, positions: Mutex::default() }
+    }
+
     /// Returns the encoded next value of the sequence with this key, if it is cached. Unlike the stored value, it does not skip
     /// reserved but unused values.
     pub(crate) fn cached_next_value(&self, key: &[u8]) -> Option<Vec<u8>> {

@@ -95,6 +95,8 @@ pub struct CatalogSnapshot {
     pub(crate) load_failures: Arc<LoadFailures>,
     pub(crate) dependencies: DependencyIndex,
     pub(crate) query_layer: Option<&'static dyn QueryLayer>,
+    /// The transaction system of the database that the snapshot describes.
+    pub(crate) system: std::sync::Weak<sextant_tables::txn::TransactionSystem>,
     pub(crate) stamps: Stamps,
     /// See [`crate::Catalog::work_count`]. All snapshots of a catalog share the counter.
     pub(crate) work: Arc<AtomicU64>,
@@ -253,6 +255,7 @@ impl CatalogSnapshot {
             text_search: self.text_search.clone(),
             default_collation: self.default_collation,
             query_layer: self.query_layer,
+            system: self.system.clone(),
             ..CatalogSnapshot::default()
         }
     }

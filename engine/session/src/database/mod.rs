@@ -98,6 +98,27 @@ impl OpenDatabase {
         Ok(database)
     }
 
+    /// Creates the database in which functions compute keys. It has the types and routines of `view`, but no
+    /// relations or sessions, so a key cannot depend on who computes it or on stored rows.
+    pub fn for_keys(view: &CatalogSnapshot) -> SqlResult<Arc<OpenDatabase>> {
+        let (catalog, txns) = Catalog::frozen(view)
+            .ok_or_else(|| SqlError::internal("a key was computed after its database was closed"))?;
+        Ok(Arc::new(OpenDatabase {
+            changes: ChangeCapture::new(ChangeLog::on_replica(txns.clone()), &catalog),
+            spill: txns.spill().clone(),
+            txns,
+            catalog,
+            statements: StatementStatsTable::default(),
+            started: now_micros(),
+            name: RwLock::new(None),
+            replication: OnceLock::new(),
+            siblings: DatabaseSiblings::First(Databases::default()),
+            users: Connections::default(),
+            prepared: Default::default(),
+            on_open: |_| Box::pin(async { Ok(()) }),
+        }))
+    }
+
     /// Opens another database of the same volume.
     pub(crate) async fn open_secondary(
         first: &Arc<OpenDatabase>,

@@ -51,9 +51,21 @@ pub const STATEMENT_SETTINGS: [&str; 32] = [
     "work_mem",
 ];
 
+/// The settings that PL/pgSQL reads again after a change.
+const PLPGSQL_SETTINGS: [&str; 4] = [
+    "plpgsql.check_asserts",
+    "plpgsql.extra_errors",
+    "plpgsql.extra_warnings",
+    "plpgsql.print_strict_params",
+];
+
 /// Returns the names of the settings whose changes running routines must apply.
 pub fn tracked_settings() -> impl Iterator<Item = &'static str> {
-    FormatSettings::SETTINGS.into_iter().chain([PATH, ROLE, READ_ONLY]).chain(STATEMENT_SETTINGS)
+    FormatSettings::SETTINGS
+        .into_iter()
+        .chain([PATH, ROLE, READ_ONLY])
+        .chain(STATEMENT_SETTINGS)
+        .chain(PLPGSQL_SETTINGS)
 }
 
 /// The log of a session's changes to the settings that running routines must apply.
@@ -99,6 +111,7 @@ pub fn apply_setting_changes(ctx: &mut SessionContext, view: &CatalogSnapshot) -
             name if STATEMENT_SETTINGS.contains(&name) => {
                 ctx.update_session_info(|session| _ = session.settings.insert(name.to_owned(), value));
             }
+            name if PLPGSQL_SETTINGS.contains(&name) => {}
             style => ctx.update_session_info(|session| session.styles.set(style, &value)),
         }
     }
@@ -215,6 +228,15 @@ pub fn apply_routine_settings(
 }
 
 impl SavedSettings {
+    /// Saves what a routine replaces whose only SET clause is that of the search path.
+    pub fn of_search_path(ctx: &SessionContext) -> SavedSettings {
+        SavedSettings {
+            values: vec![(PATH.to_owned(), SavedValue::of(ctx, PATH))],
+            mark: ctx.settings().map_or(0, |settings| settings.mark()),
+            change_count: ctx.changed_settings().change_count(),
+        }
+    }
+
     /// Restores the saved settings when the routine ends. As in PostgreSQL, a SET without LOCAL overrides the SET clause and persists.
     pub fn restore(self, ctx: &SessionContext) {
         for (name, old) in self.values {

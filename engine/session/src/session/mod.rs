@@ -2,7 +2,9 @@
 
 pub mod audit;
 pub mod auto_explain;
+pub mod cancel_trap;
 pub mod changed_settings;
+pub mod date_style;
 pub mod debug_switches;
 pub(crate) mod host_rules;
 mod interfaces;
@@ -12,6 +14,7 @@ pub mod planner_switches;
 pub(crate) mod privileges;
 pub mod random;
 pub(crate) mod roles;
+pub mod routine_context;
 mod sequences;
 pub mod transaction_timer;
 
@@ -84,6 +87,7 @@ pub struct SessionContext {
     pub runs_extension_script: bool,
     /// Whether the running code is part of an [`owner::RestrictedOperation`].
     is_restricted: bool,
+    computes_key: bool,
     /// The nesting depth of routine calls.
     calls: u32,
     /// The nesting depth of trigger calls.
@@ -129,6 +133,7 @@ struct SharedSessionState {
     notices: notices::NoticeQueue,
     /// The cached plans of statements in routines.
     plans: CacheSlot,
+    cancel_trap: Arc<cancel_trap::CancelTrap>,
     changed_settings: ChangedSettings,
     prepared: Arc<PreparedStatements>,
     /// The number of cursors that were given a generated name.
@@ -223,6 +228,7 @@ impl SessionContext {
                 locks: OnceLock::new(),
                 notices: notices::NoticeQueue::default(),
                 plans: CacheSlot::default(),
+                cancel_trap: Arc::default(),
                 changed_settings: ChangedSettings::default(),
                 prepared: Arc::default(),
                 unnamed_cursors: AtomicU32::default(),
@@ -236,6 +242,7 @@ impl SessionContext {
             applies_subscription: false,
             runs_extension_script: false,
             is_restricted: false,
+            computes_key: false,
             calls: 0,
             triggers: 0,
             event: None,
@@ -487,6 +494,10 @@ impl SessionContext {
     /// Returns the slot in which the routine interpreter caches its plans.
     pub fn routine_plan_cache(&self) -> &CacheSlot {
         &self.own.plans
+    }
+
+    pub fn cancel_trap(&self) -> &Arc<cancel_trap::CancelTrap> {
+        &self.own.cancel_trap
     }
 
     pub fn session_info_arc(&self) -> &Arc<SessionInfo> {
