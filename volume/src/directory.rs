@@ -38,6 +38,11 @@ pub trait MetadataService {
     /// Returns the cluster's ID.
     fn cluster(&self) -> MetaFuture<'_, ClusterId>;
 
+    /// Returns the Unix time in microseconds on which the cluster agrees, if it is known.
+    fn agreed_micros(&self) -> LocalFuture<'_, Option<u64>> {
+        Box::pin(std::future::ready(None))
+    }
+
     /// Returns the volume called `name`, creating it if it does not exist.
     fn create_volume<'a>(
         &'a self,
@@ -161,6 +166,13 @@ pub trait MetadataService {
 }
 
 impl MetadataService for MetaClient {
+    fn agreed_micros(&self) -> LocalFuture<'_, Option<u64>> {
+        Box::pin(async {
+            let time = self.cluster_time().await;
+            time.is_agreed().then(|| time.now_micros())
+        })
+    }
+
     fn cluster(&self) -> MetaFuture<'_, ClusterId> {
         Box::pin(async { Ok(MetaClient::cluster(self).await?.cluster) })
     }

@@ -7,6 +7,7 @@
 //! otherwise it polls in random order.
 
 use std::future::poll_fn;
+use std::hash::{BuildHasher, RandomState};
 use std::io;
 use std::io::IoSlice;
 use std::net::SocketAddr;
@@ -36,6 +37,16 @@ pub trait Host {
     /// Returns the Unix time in microseconds, or 0 if it is unknown. This clock may jump, so it is used only
     /// for the log timestamps that point-in-time recovery needs.
     fn unix_micros(&self) -> u64 {
+        0
+    }
+
+    /// Returns microseconds by a clock that has the rate of the wall clock, but never jumps.
+    fn steady_micros(&self) -> u64 {
+        self.now().as_micros() as u64
+    }
+
+    /// Returns a random number, or 0 on a host whose runs must be repeatable.
+    fn random(&self) -> u64 {
         0
     }
 
@@ -97,6 +108,10 @@ impl Host for TokioHost {
 
     fn unix_micros(&self) -> u64 {
         SystemTime::now().duration_since(UNIX_EPOCH).map_or(0, |time| time.as_micros() as u64)
+    }
+
+    fn random(&self) -> u64 {
+        RandomState::new().hash_one(self.unix_micros())
     }
 
     fn sleep(&self, time: Duration) -> LocalFuture<'static, ()> {

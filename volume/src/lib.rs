@@ -3,6 +3,7 @@
 
 mod candidacy;
 mod commit;
+mod commit_clock;
 mod copied_log;
 mod deprecated;
 pub mod directory;

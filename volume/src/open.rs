@@ -342,6 +342,7 @@ impl Opener {
                     driver.notify_renewer(true);
                 }
                 Attempt::Done { vdl } => {
+                    driver.start_commit_clock(vdl).await;
                     if let Some(shared) = driver.shared.get() {
                         *shared.granted_rpo_ms.lock() = grant.volume.region.rpo_ms;
                     }

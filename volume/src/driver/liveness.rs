@@ -51,7 +51,7 @@ impl Driver {
         let reported = core.active.iter().position(is_new).unwrap_or(core.active.len());
         let new = core.active.split_off(reported);
         let (mut groups, nodes) = (core.group_statuses(), core.node_statuses());
-        let second = if core.know_seconds() { self.host.second() } else { 0 };
+        let second = if core.know_seconds() { self.commit_second() } else { 0 };
         core.retire_groups_at_rest();
         core.active.extend(new);
         drop(core);

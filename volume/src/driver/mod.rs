@@ -18,6 +18,7 @@
 //! | `lease` | renews the writer's lease |
 //! | `confirm` | confirms that this writer is the newest, for reads without a lease |
 //! | `archive` | asks storage nodes to archive their log |
+//! | `commit_times` | sets the clock that stamps the log |
 //! | `growth` | adds protection groups |
 //! | `liveness` | log gaps, silent nodes, VDL updates and status |
 //!
@@ -27,6 +28,7 @@
 #![deny(clippy::disallowed_methods, clippy::disallowed_types)]
 
 mod archive;
+mod commit_times;
 mod confirm;
 mod copies;
 mod growth;
@@ -63,6 +65,7 @@ use sextant_volume_interface::Lease;
 use tokio::sync::{Notify, mpsc, oneshot, watch};
 
 use crate::commit::CommitQueue;
+use crate::commit_clock::CommitClock;
 use crate::directory::{Instance, MetadataService, from_meta};
 use crate::hand_over::HandOver;
 use crate::host::{Host, Moment, timeout};
@@ -222,6 +225,7 @@ pub(crate) struct Driver {
     pub(crate) ask_members: Notify,
     /// The copies that are not accepting log, and since when.
     pub(crate) outages: RefCell<Outages>,
+    commit_clock: RefCell<CommitClock>,
 }
 
 impl Driver {
@@ -247,6 +251,7 @@ impl Driver {
             has_newer_members: Cell::new(false),
             ask_members: Notify::new(),
             outages: RefCell::default(),
+            commit_clock: RefCell::default(),
         })
     }
 

@@ -62,7 +62,7 @@ impl Driver {
         core.commits.send(now, waiting);
         shared.log.set_busy(true);
         METRICS.rounds.with_label_values(&[why.name()]).inc();
-        let micros = if shared.second() > 0 { self.host.unix_micros() } else { 0 };
+        let micros = if shared.second() > 0 { self.stamp_round() } else { 0 };
         core.seal_round(self.epoch.get(), micros, round, shared);
         let nodes = core.nodes.len();
         (0..nodes).for_each(|node| core.flush(node));

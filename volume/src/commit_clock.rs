@@ -1,0 +1,120 @@
+//! The source of the times with which a writer stamps its log. Point-in-time recovery searches these times.
+//!
+//! The clock is set to the cluster's agreed time and runs on by the host's steady clock, so a jump of the
+//! wall clock does not move it. Its stamps never decrease, and begin at the previous writer's last one.
+
+#![deny(clippy::disallowed_methods, clippy::disallowed_types)]
+
+/// The wall clock is used while it is this close, because clients on the same host compare with it.
+const WALL_TOLERANCE_MICROS: u64 = 100_000;
+/// A larger difference from the agreed time is a jump.
+const JUMP_MICROS: u64 = 2_000_000;
+/// How long a jump must last before it is followed. A stamp in the future cannot be taken back.
+const JUMP_LASTS_MICROS: u64 = 60_000_000;
+
+/// The host's clocks at one instant, in microseconds.
+#[derive(Debug, Clone, Copy, Default)]
+pub(crate) struct HostTime {
+    /// Unix time, or 0 if the host has no wall clock.
+    pub(crate) wall: u64,
+    pub(crate) steady: u64,
+}
+
+#[derive(Debug, Default)]
+pub(crate) struct CommitClock {
+    /// The Unix time to which the clock was last set, with the steady time of that instant.
+    set: Option<HostTime>,
+    /// Whether the clock has ever been set to an agreed time.
+    is_confirmed: bool,
+    /// The steady time since which the time to follow has differed by a jump.
+    differs_since: Option<u64>,
+    last_stamp: u64,
+}
+
+impl CommitClock {
+    fn reading(&self, now: HostTime) -> Option<u64> {
+        let expected = self.set.map(|set| set.wall.saturating_add(now.steady.saturating_sub(set.steady)))?;
+        Some(if now.wall.abs_diff(expected) <= WALL_TOLERANCE_MICROS { now.wall } else { expected })
+    }
+
+    /// Makes all later stamps at least `micros`.
+    pub(crate) fn continue_from(&mut self, micros: u64) {
+        self.last_stamp = self.last_stamp.max(micros);
+    }
+
+    /// Returns the time that a stamp would have now.
+    pub(crate) fn peek(&self, now: HostTime) -> u64 {
+        self.reading(now).map_or(now.wall, |reading| reading.max(self.last_stamp))
+    }
+
+    /// Returns the Unix time in microseconds for log that is sealed now.
+    pub(crate) fn stamp(&mut self, now: HostTime) -> u64 {
+        let stamp = self.peek(now);
+        self.continue_from(stamp);
+        stamp
+    }
+
+    /// Follows the agreed time. A clock that has never learned one follows the wall clock instead.
+    pub(crate) fn follow(&mut self, agreed: Option<u64>, now: HostTime) {
+        let Some(wanted) = agreed.or((!self.is_confirmed).then_some(now.wall)) else { return };
+        // A reading far below the log's last stamp is known to be wrong, and need not be defended.
+        let trusted = self.reading(now).filter(|reading| {
+            self.is_confirmed == agreed.is_some() && reading.saturating_add(JUMP_MICROS) >= self.last_stamp
+        });
+        if trusted.is_some_and(|reading| reading.abs_diff(wanted) > JUMP_MICROS)
+            && now.steady < *self.differs_since.get_or_insert(now.steady) + JUMP_LASTS_MICROS
+        {
+            return;
+        }
+        (self.set, self.differs_since) = (Some(HostTime { wall: wanted, ..now }), None);
+        self.is_confirmed = agreed.is_some();
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    const YEAR_S: i64 = 365 * 86_400;
+
+    fn at(second: u64, shift_s: i64) -> HostTime {
+        let wall = (1_800_000_000 + second).saturating_add_signed(shift_s) * 1_000_000;
+        HostTime { wall, steady: second * 1_000_000 }
+    }
+
+    #[test]
+    fn a_wrong_wall_clock_changes_no_stamp() {
+        for shift in [-YEAR_S, -1, 1, YEAR_S] {
+            let mut clock = CommitClock::default();
+            clock.follow(Some(at(0, 0).wall), at(0, shift));
+            for second in [1, 100, 200] {
+                clock.follow(None, at(second, shift));
+                assert_eq!(clock.stamp(at(second, shift)), at(second, 0).wall);
+            }
+        }
+    }
+
+    #[test]
+    fn a_jump_of_all_clocks_is_followed_only_if_it_lasts_and_never_backwards() {
+        let mut clock = CommitClock::default();
+        let mut stamp = |second, shift| {
+            clock.follow(Some(at(second, shift).wall), at(second, shift));
+            clock.stamp(at(second, shift))
+        };
+        for (second, shift) in [(0, 0), (5, YEAR_S), (60, YEAR_S), (65, 0), (70, 900), (125, 900)] {
+            assert_eq!(stamp(second, shift), at(second, 0).wall);
+        }
+        assert_eq!(stamp(130, 900), at(130, 900).wall);
+        assert_eq!([stamp(135, 0), stamp(200, 0)], [at(135, 900).wall; 2]);
+    }
+
+    #[test]
+    fn a_new_writer_continues_from_the_last_stamp_until_the_clocks_are_corrected() {
+        let mut clock = CommitClock::default();
+        clock.continue_from(at(0, 0).wall);
+        clock.follow(Some(at(1, -YEAR_S).wall), at(1, -YEAR_S));
+        assert_eq!(clock.stamp(at(2, -YEAR_S)), at(0, 0).wall);
+        clock.follow(Some(at(3, 0).wall), at(3, 0));
+        assert_eq!(clock.stamp(at(4, 0)), at(4, 0).wall);
+    }
+}
