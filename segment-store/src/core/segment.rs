@@ -181,6 +181,12 @@ impl Segment {
         }
     }
 
+    /// Returns the durable truncation list.
+    #[must_use]
+    pub fn truncation_ranges(&self) -> &[TruncationRange] {
+        self.truncations.ranges()
+    }
+
     /// Returns the segment complete LSN.
     #[must_use]
     pub fn scl(&self) -> Lsn {
@@ -403,11 +409,8 @@ impl Segment {
         self.check_has_pages()?;
         let cap = self.materialize_limit();
         let point = if at == Lsn::ZERO { self.chain.last_record(cap) } else { at };
-        if !self.has_current_truncations()
-            || self.copy_in_progress.is_some()
-            || point == Lsn::ZERO
-            || point > cap
-        {
+        // No opening can void log up to `cap`, so a salvage may read it although an opening is stuck.
+        if self.copy_in_progress.is_some() || point == Lsn::ZERO || point > cap {
             return Err(SegmentError::NotComplete { scl: cap });
         }
         Ok(point)

@@ -336,7 +336,7 @@ fn gossip_and_copies_of_another_epoch_are_refused() {
     let stale = SegmentError::StaleMembership { current: MembershipEpoch(2) };
     assert_eq!(error(bench.send(gossip(member(1)))), stale);
     assert_eq!(error(bench.send(copy(member(1)))), stale);
-    // This epoch's truncation has not arrived yet, so the segment cannot know which records are void.
+    // No record is known to be durable, so this epoch's truncation may still void any.
     assert!(matches!(error(bench.send(copy(member(2)))), SegmentError::NotComplete { .. }));
 }
 

@@ -195,8 +195,10 @@ impl ArchiveSchedule {
     /// Decides the next archiving step.
     pub(crate) fn next(&mut self, now: Duration, copy: &Backlog) -> ArchiveStep {
         let next = self.decide(now, copy);
-        let is_done =
-            copy.bytes == 0 && self.failures == 0 && self.known.is_none_or(|known| !known.needs_sweep);
+        let has_gap = |known: ListSummary| {
+            known.needs_sweep || (known.keeper == self.me && copy.log_start > known.archived)
+        };
+        let is_done = copy.bytes == 0 && self.failures == 0 && !self.known.is_some_and(has_gap);
         self.settled = (next == ArchiveStep::Idle && is_done).then_some((copy.log_start, copy.end));
         next
     }

@@ -18,9 +18,11 @@ use sextant_history::list::{
     DescriptionTimestamp, DocumentError, NewestVersion, RunList, Sweep, SweepProgress,
 };
 use sextant_history::marker::ArchiveMarker;
-use sextant_history::name::Group;
-use sextant_history::retention::{RetentionPolicy, apply_retention_policy, delete_garbage};
-use sextant_history::run::{MICROS_PER_SECOND, ReadError, RunBuilder, WriteError};
+use sextant_history::name::{Group, volume_folder};
+use sextant_history::retention::{
+    RetentionPolicy, apply_retention_policy, delete_expired_marks, delete_garbage,
+};
+use sextant_history::run::{ReadError, RunBuilder, WriteError};
 use sextant_history::survey::{MISSING_KEY_RENEWAL_SECS, clear_key_missing, mark_key_missing};
 use sextant_history::volume::{VolumeHistory, VolumeHistoryError};
 use sextant_meta::MetaError;
@@ -33,6 +35,7 @@ use sextant_redo::{
 
 use super::archive_schedule::ListSummary;
 use super::audit::Scrubbed;
+use super::clock::{AgreedClock, Clocks};
 use super::dropped_origins::OrphanedClone;
 use super::identity::Identity;
 use super::retention_policy;
@@ -154,11 +157,12 @@ pub(crate) type Opener = Box<dyn Fn() -> Result<Rc<dyn Archive>, ArchiveError>>;
 
 /// The archive thread's state: the open archive, the current lists and the run being built.
 pub(crate) struct ArchiveWriter {
-    cluster: ClusterId,
+    pub(super) cluster: ClusterId,
+    /// The cluster ID of each volume's timeline, if that is not its first.
+    timelines: RefCell<BTreeMap<VolumeId, ClusterId>>,
     pub(super) node: NodeId,
     open: Opener,
-    /// Returns the current Unix time in seconds.
-    clock: Box<dyn Fn() -> u64>,
+    pub(super) clock: Clocks,
     random: Cell<u64>,
     archive: RefCell<Option<Rc<dyn Archive>>>,
     /// The newest run list of each group that this node archives.
@@ -200,9 +204,10 @@ impl ArchiveWriter {
     ) -> ArchiveWriter {
         ArchiveWriter {
             cluster,
+            timelines: RefCell::default(),
             node,
             open,
-            clock,
+            clock: Clocks { own: clock, agreed: None },
             random: Cell::new(random),
             archive: RefCell::default(),
             lists: RefCell::default(),
@@ -226,9 +231,34 @@ impl ArchiveWriter {
         ArchiveWriter { identity: Some(identity), ..self }
     }
 
-    /// Returns the current Unix time in seconds.
+    pub(crate) fn with_agreed_clock(mut self, agreed: Option<Box<dyn AgreedClock>>) -> ArchiveWriter {
+        self.clock.agreed = agreed;
+        self
+    }
+
+    /// Returns the Unix time in seconds by this node's own clock.
     pub(super) fn now(&self) -> u64 {
-        (self.clock)()
+        (self.clock.own)()
+    }
+
+    /// Returns the key under which a volume is archived.
+    pub(super) fn key(&self, volume: VolumeId) -> (ClusterId, VolumeId) {
+        (self.timelines.borrow().get(&volume).copied().unwrap_or(self.cluster), volume)
+    }
+
+    /// Moves a volume to another timeline, and forgets what was known of the previous one.
+    pub(super) fn set_key(&self, (cluster, volume): (ClusterId, VolumeId)) {
+        self.timelines.borrow_mut().insert(volume, cluster);
+        self.lists.borrow_mut().retain(|id, _| id.volume != volume);
+        self.chains.borrow_mut().retain(|id, _| id.volume != volume);
+        self.swept.borrow_mut().retain(|id, _| id.volume != volume);
+        self.protected.borrow_mut().remove(&volume);
+        self.recorded.borrow_mut().remove(&volume);
+    }
+
+    /// Returns what the metadata service says of a volume, if it answers.
+    pub(super) async fn described(&self, volume: VolumeId) -> Option<Described> {
+        self.describe.as_ref()?(volume).await
     }
 
     /// Returns a group's newest list, if this node published it.
@@ -275,7 +305,7 @@ impl ArchiveWriter {
         if is_done || !is_encrypted(volume).await? {
             return Ok(());
         }
-        let (archive, of) = (self.archive().await?, (self.cluster, volume));
+        let (archive, of) = (self.archive().await?, self.key(volume));
         match archive.protect(of).await {
             Ok(()) => {
                 clear_key_missing(&*archive, of, self.node).await?;
@@ -284,8 +314,8 @@ impl ArchiveWriter {
             }
             Err(error) if error.is_key_error() => {
                 let reported = self.refused.borrow().get(&volume).copied();
-                let now = (self.clock)();
-                if reported.is_none_or(|at| now >= at + MISSING_KEY_RENEWAL_SECS) {
+                let now = self.now();
+                if self.clock.has_passed(reported, MISSING_KEY_RENEWAL_SECS) {
                     tracing::error!(
                         %volume, "cannot archive this encrypted volume on this node: {error}"
                     );
@@ -299,7 +329,7 @@ impl ArchiveWriter {
     }
 
     pub(super) fn group(&self, segment: SegmentId) -> Group {
-        Group { cluster: self.cluster, segment }
+        Group { cluster: self.key(segment.volume).0, segment }
     }
 
     /// Returns a pseudo-random number for a run's name, which must be unique but need not be unpredictable.
@@ -313,7 +343,7 @@ impl ArchiveWriter {
         let list = &newest.document;
         let needs_sweep = list.restorable_from_lsn().is_none();
         let swept = self.swept.borrow().get(&segment).copied();
-        let is_due = needs_sweep || swept.is_none_or(|at| (self.clock)() >= at + SWEEP_AGAIN_S);
+        let is_due = needs_sweep || self.clock.has_passed(swept, SWEEP_AGAIN_S);
         let sweeps_from = match &list.sweeping {
             Some(SweepProgress { next, .. }) => Some(*next),
             None => is_due.then_some(PageId(0)),
@@ -366,10 +396,8 @@ impl ArchiveWriter {
             return Ok(None);
         }
         if from > list.archived {
-            let group = self.group(segment);
-            if let Some(idle) =
-                retention_policy::idle_until(&*archive, group, (&list, from), (self.clock)()).await?
-            {
+            let (group, now) = (self.group(segment), self.clock.expiry_second().await.unwrap_or(0));
+            if let Some(idle) = retention_policy::idle_until(&*archive, group, (&list, from), now).await? {
                 let (empty, bytes) =
                     RunBuilder::new(group, list.archived).finish(idle, PageId(0)..PageId(0))?;
                 let run = empty.run_list_entry(number + 1, self.random());
@@ -440,7 +468,7 @@ impl ArchiveWriter {
         list.whole = Some(chain.point).filter(|point| *point > Lsn::ZERO);
         if let Some(swept) = swept {
             if swept.is_complete {
-                self.swept.borrow_mut().insert(segment, (self.clock)());
+                self.swept.borrow_mut().insert(segment, self.now());
             }
             note_sweep(&mut list, (from, to), highest, &swept);
         }
@@ -465,22 +493,21 @@ impl ArchiveWriter {
 
     /// Returns the clones of dropped volumes that are audited together with `volume`.
     pub(super) async fn orphaned_clones(&self, volume: VolumeId) -> Vec<OrphanedClone> {
-        let Some(describe) = &self.describe else { return Vec::new() };
-        describe(volume).await.map(|described| described.orphaned).unwrap_or_default()
+        self.described(volume).await.map(|described| described.orphaned).unwrap_or_default()
     }
 
     /// Writes the volume's current name and description to the archive, and the pins that its clones lack. Returns the
     /// same clones as [`ArchiveWriter::orphaned_clones`].
     pub(super) async fn describe(&self, volume: VolumeId) -> Result<Vec<OrphanedClone>, HistoryError> {
-        let Some(describe) = &self.describe else { return Ok(Vec::new()) };
-        let Some(Described { about, epoch, swaps, branches, orphaned }) = describe(volume).await else {
+        let Some(Described { about, epoch, swaps, branches, orphaned, .. }) = self.described(volume).await
+        else {
             return Ok(Vec::new());
         };
         self.ensure_encryption(volume).await?;
         self.restore_lost_pins(&branches).await?;
         let sighting =
-            DescriptionTimestamp { unix_micros: self.now() * MICROS_PER_SECOND, epoch, is_new_name: false };
-        list::publish_description(&*self.archive().await?, (self.cluster, volume), &about, sighting, &swaps)
+            DescriptionTimestamp { unix_micros: self.clock.agreed_micros().await, epoch, is_new_name: false };
+        list::publish_description(&*self.archive().await?, self.key(volume), &about, sighting, &swaps)
             .await?;
         Ok(orphaned)
     }
@@ -494,7 +521,7 @@ impl ArchiveWriter {
         let Some(whole) = self.own_list(segment).and_then(|list| list.document.whole) else { return Ok(()) };
         let archive = self.archive().await?;
         let recorded = async {
-            let history = VolumeHistory::open(&*archive, (self.cluster, segment.volume)).await?;
+            let history = VolumeHistory::open(&*archive, self.key(segment.volume)).await?;
             self.record_archived_groups(&history, segment.volume, whole).await
         };
         match recorded.await {
@@ -544,7 +571,7 @@ impl ArchiveWriter {
         if !self.has_chain_to_follow(segment, last) {
             return self.record_groups_once(segment).await;
         }
-        let of = (self.cluster, segment.volume);
+        let of = self.key(segment.volume);
         let followed = async {
             let history =
                 VolumeHistory::open_with_changed_groups(&*archive, of, |pg| last.get(&pg).copied()).await?;
@@ -579,7 +606,7 @@ impl ArchiveWriter {
     ) -> Result<Option<ListSummary>, HistoryError> {
         let newest = self.lists.borrow().get(&segment).cloned();
         let Some(NewestVersion { number, document: mut list }) = newest else { return Ok(None) };
-        let (archive, group, now) = (self.archive().await?, self.group(segment), (self.clock)());
+        let (archive, group) = (self.archive().await?, self.group(segment));
         if let Some(range) = choose_runs_to_merge(&list.runs) {
             let old = list.runs[range.clone()].to_vec();
             let bytes: u64 = old.iter().map(|run| run.bytes).sum();
@@ -597,11 +624,16 @@ impl ArchiveWriter {
             }
         }
         let cleaned = self.cleaned.borrow().get(&segment).copied();
-        if cleaned.is_none_or(|at| now >= at + CLEAN_AGAIN_S) {
-            // Reading the retention policy is expensive, so skip it if no policy could drop a run. Never skip
-            // it for group 0, because reading that group's policy also deletes expired retention marks.
+        if self.clock.has_passed(cleaned, CLEAN_AGAIN_S)
+            && let Some(now) = self.clock.expiry_second().await
+        {
+            if segment.pg == PgId(0) {
+                let folder = archive.list(&volume_folder(group.cluster, segment.volume)).await?.objects;
+                delete_expired_marks(&*archive, self.key(segment.volume), &folder, now).await?;
+            }
+            // Reading the retention policy is expensive, so skip it if no policy could drop a run.
             let shortest = RetentionPolicy { floor: Lsn::MAX, points: Vec::new() };
-            if (segment.pg == PgId(0) || apply_retention_policy(&list, &shortest) != list)
+            if apply_retention_policy(&list, &shortest) != list
                 && let Some(needs) = retention_policy::retention_needs(&*archive, group, &list, now).await?
             {
                 let kept = apply_retention_policy(&list, &needs);
@@ -611,7 +643,7 @@ impl ArchiveWriter {
             }
             // Pass no unfinished runs: this node does one job at a time, so it has no upload in progress.
             delete_garbage(&*archive, &group, self.node, &BTreeSet::new(), now).await?;
-            self.cleaned.borrow_mut().insert(segment, now);
+            self.cleaned.borrow_mut().insert(segment, self.now());
         }
         Ok(Some(self.remember_list(segment, NewestVersion { number, document: list })))
     }

@@ -115,7 +115,7 @@ impl ArchiveWriter {
             let anew = Scrubbed { modified: object.modified, began: now, next: Some(0) };
             let state = scrubbed.entry(run.object.clone()).or_insert(anew);
             if state.modified != object.modified
-                || (state.next.is_none() && now >= state.began + SCRUB_AGAIN_S)
+                || (state.next.is_none() && now.abs_diff(state.began) >= SCRUB_AGAIN_S)
             {
                 *state = anew;
             }
@@ -152,7 +152,7 @@ impl ArchiveWriter {
             let name = ObjectName::List { number }.to_string();
             let is_fresh = folder
                 .iter()
-                .any(|object| object.name == name && self.now() < object.modified + KEEPER_REPAIRS_S);
+                .any(|object| object.name == name && self.now().abs_diff(object.modified) < KEEPER_REPAIRS_S);
             if is_fresh || self.identity.is_none() {
                 return Err(error.into());
             }

@@ -7,6 +7,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use sextant_history::archive::Archive;
 use sextant_history::list::{self, RunList};
 use sextant_history::name::Group;
+use sextant_history::timeline::is_same_cluster;
 use sextant_history::volume::{VolumeHistory, VolumeHistoryError};
 use sextant_meta::{ClusterView, VolumeInfo};
 use sextant_redo::{BranchCopyMode, Origin, PgId, SegmentId, VolumeEpoch, VolumeId};
@@ -49,7 +50,7 @@ impl OrphanedClone {
         let live: BTreeSet<VolumeId> = view.volumes.iter().map(|volume| volume.id).collect();
         let origin = volume.origin.clone().filter(|origin| {
             origin.copying == BranchCopyMode::OnWrite
-                && origin.cluster == view.cluster
+                && is_same_cluster(origin.cluster, view.cluster)
                 && !live.contains(&origin.volume)
         })?;
         Some(OrphanedClone {
@@ -118,7 +119,7 @@ impl ArchiveWriter {
         let (archive, mut seen, mut next) =
             (self.archive().await?, clone.live.clone(), Some(clone.origin.clone()));
         while let Some(origin) = next.filter(|origin| {
-            origin.copying == BranchCopyMode::OnWrite && origin.cluster == clone.origin.cluster
+            origin.copying == BranchCopyMode::OnWrite && is_same_cluster(origin.cluster, clone.origin.cluster)
         }) && seen.insert(origin.volume)
         {
             next = match self.check_origin(&*archive, &origin, groups.clone()).await? {

@@ -3,6 +3,7 @@
 
 use sextant_history::name::volume_folder;
 use sextant_history::retention::{is_pin_lost, pin_branch_point};
+use sextant_history::timeline::is_same_cluster;
 use sextant_meta::{ClusterView, VolumeInfo};
 use sextant_redo::{BranchCopyMode, Origin, VolumeEpoch, VolumeId};
 
@@ -24,8 +25,8 @@ pub(super) fn dependent_branches(view: &ClusterView, volume: VolumeId) -> Vec<De
         // The metadata does not record whether a full copy has finished. Once it has begun, the operator may release its pin.
         let reads_origin = origin.copying == BranchCopyMode::OnWrite || branch.epoch == VolumeEpoch(0);
         // The archive of a dropped origin does not expire.
-        let may_expire =
-            origin.cluster == view.cluster && view.volumes.iter().any(|other| other.id == origin.volume);
+        let may_expire = is_same_cluster(origin.cluster, view.cluster)
+            && view.volumes.iter().any(|other| other.id == origin.volume);
         (reads_origin && may_expire).then(|| DependentBranch {
             id: branch.id,
             name: branch.name.clone(),

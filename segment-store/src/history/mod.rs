@@ -10,6 +10,9 @@
 //! | `retention_policy` | volume descriptions and the retention window |
 //! | `volume_chain` | advances the LSN up to which a whole volume is archived |
 //! | `audit` | finds and repairs missing or damaged objects |
+//! | `timelines` | starts a new timeline when storage has gone back in time |
+//! | `gaps` | reports restorable times, and resumes after log was lost |
+//! | `clock` | the agreed time, by which backups expire |
 //! | `lost_pins` | restores the retention marks of clones |
 //! | `metadata_backup` | copies the backup of the metadata to the archive |
 //! | `identity` | the marker of the archive that this node writes to |
@@ -29,7 +32,9 @@ mod archive_schedule;
 mod archive_worker;
 mod archive_writer;
 mod audit;
+mod clock;
 mod dropped_origins;
+mod gaps;
 mod gather;
 mod hold;
 mod identity;
@@ -39,6 +44,7 @@ mod report;
 mod retention_policy;
 #[cfg(test)]
 mod tests;
+mod timelines;
 mod volume_chain;
 
 use std::cell::{Cell, RefCell, RefMut};
@@ -50,6 +56,7 @@ use std::time::{Duration, SystemTime, UNIX_EPOCH};
 use archive_schedule::{ArchiveSchedule, ArchiveStep, Backlog, ListSummary, RUN_BYTES, SMALL_BACKLOG_BYTES};
 use archive_worker::ArchiveWorker;
 use archive_writer::{ArchiveWriter, HistoryError, Opener};
+pub use clock::AgreedClock;
 pub(crate) use hold::ArchiveHold;
 use identity::Identity;
 use report::Report;
@@ -97,6 +104,7 @@ pub(crate) struct Archiver {
     audited: Cell<Option<SegmentId>>,
     /// The first group of the last unarchived volume whose origins were audited.
     audited_clone: Cell<Option<SegmentId>>,
+    openings: RefCell<BTreeMap<VolumeId, timelines::OpeningChecks>>,
 }
 
 /// A node's archiving options.
@@ -134,9 +142,19 @@ pub struct ArchiverSetup {
 
 /// Starts archiving a node's groups, using only tasks on the node's own host.
 pub fn start_archiver(node: &Rc<Node>, setup: ArchiverSetup) {
+    start_archiver_with_clock(node, setup, None);
+}
+
+/// Like [`start_archiver`], but backups expire by the `agreed` time, if given, and not by the setup's clock.
+pub fn start_archiver_with_clock(
+    node: &Rc<Node>,
+    setup: ArchiverSetup,
+    agreed: Option<Box<dyn AgreedClock>>,
+) {
     let ArchiverSetup { archive, clock, random, hold_bytes, describe } = setup;
     let of = (node.identity.cluster, node.identity.node);
-    let writer = ArchiveWriter::new(of, Box::new(move || Ok(archive.clone())), clock, random);
+    let writer = ArchiveWriter::new(of, Box::new(move || Ok(archive.clone())), clock, random)
+        .with_agreed_clock(agreed);
     let describe = move |volume| describe(volume).map(retention_policy::Described::from);
     let writer =
         writer.with_describer(Box::new(move |volume| Box::pin(std::future::ready(describe(volume)))));
@@ -166,6 +184,7 @@ pub(crate) fn start(node: &Rc<Node>, config: &SegmentConfig, peers: Rc<TcpPeers>
         let writer =
             ArchiveWriter::new(of, opener(address), Box::new(unix_time), random).with_identity(identity);
         let writer = writer.with_describer(retention_policy::describer(meta.clone(), hours));
+        let writer = writer.with_agreed_clock(Some(Box::new(clock::MembersClock::new(meta.clone()))));
         if may_be_encrypted {
             writer.with_encryption_lookup(retention_policy::encryption_lookup(meta))
         } else {
@@ -225,6 +244,7 @@ impl Archiver {
             audit_due,
             audited,
             audited_clone: Cell::default(),
+            openings: RefCell::default(),
         });
         host.spawn(Box::pin(keeper.run()));
         host.spawn(Box::pin(watch_space(node.clone(), has_room)));
@@ -270,6 +290,9 @@ impl Archiver {
             let exists = |segment: &SegmentId| store.segments().contains_key(segment);
             schedules.retain(|segment, _| exists(segment));
             self.report().retain(exists);
+            let of = |volume, pg| SegmentId { volume, pg: PgId(pg) };
+            let has_volume = |id| store.segments().range(of(id, 0)..=of(id, u32::MAX)).next().is_some();
+            self.openings.borrow_mut().retain(|volume, _| has_volume(*volume));
         }
     }
 
@@ -316,11 +339,15 @@ impl Archiver {
         kept.rotate_left(first);
         let mut budget = AUDIT_BYTES;
         for id in kept.into_iter().take(AUDIT_GROUPS) {
+            self.audited.set(Some(id));
+            if !self.is_on_timeline(id).await {
+                continue;
+            }
             // For a group that another node archives, `audit` returns `None`. That makes the schedule reread
             // the group's list, which reveals whether the list is lost.
             let outcome = self.audit(id, &mut budget).await;
             self.conclude_audit(id, outcome);
-            self.audited.set(Some(id));
+            self.report_coverage(id).await;
             if budget == 0 {
                 break;
             }
@@ -336,7 +363,13 @@ impl Archiver {
     /// Performs the due steps for one segment. Returns true if more may be due immediately.
     async fn run_due_steps(&self, id: SegmentId) -> bool {
         for _ in 0..STEPS {
-            let Some((next, known)) = self.next(id) else { return false };
+            let gap_end = self.end_of_certain_gap(id).await;
+            let is_on_timeline = self.is_on_timeline(id).await;
+            let Some((next, known)) = self.next(id).filter(|_| is_on_timeline) else { return false };
+            let next = match (next, gap_end.zip(known)) {
+                (ArchiveStep::Idle, Some((from, _))) => ArchiveStep::Claim { from },
+                _ => next,
+            };
             let seen = known.map_or(0, |known| known.number);
             let outcome = match next {
                 ArchiveStep::Idle => return false,
@@ -359,6 +392,7 @@ impl Archiver {
             self.conclude(id, next, outcome);
             // Yield to the other groups after each run.
             if next == ArchiveStep::Run {
+                self.report_coverage(id).await;
                 return is_done;
             }
         }
@@ -406,6 +440,7 @@ impl Archiver {
         let schedule = schedules.entry(id).or_insert_with(|| ArchiveSchedule::new(self.node.identity.node));
         let backlog = self.backlog(id, schedule)?;
         let next = schedule.next(now, &backlog);
+        gaps::report_present(id, schedule.known().filter(|_| schedule.is_keeper()), backlog.log_start);
         if let Some(known) = schedule.known() {
             METRICS.archived(id, known.archived, schedule.lag(now));
         }
@@ -419,6 +454,7 @@ impl Archiver {
         if !is_responsible {
             self.report().set_damaged(id, now, None);
             self.report().set_lost_origin(id, now, None);
+            self.report().set_restorable(id, None);
             if backlog.bytes == 0 {
                 self.node.log.hold.clear_request(id);
             } else if let Some(peers) = self.peers.as_ref().filter(|_| backlog.is_wanted) {
@@ -472,7 +508,7 @@ impl Archiver {
         id: SegmentId,
         known: Option<ListSummary>,
     ) -> Result<Option<ListSummary>, HistoryError> {
-        let mut known = known.ok_or(HistoryError::Superseded)?;
+        let (mut known, opening) = (known.ok_or(HistoryError::Superseded)?, self.opening_of(id));
         // The client that waits for this run will also rely on the earlier runs, so audit them first.
         if self.audit_due.get().is_some() && self.node.log.hold.is_wanted(id) {
             let Some(audited) = self.audit(id, &mut 0).await? else { return Ok(None) };
@@ -491,6 +527,10 @@ impl Archiver {
         let swept = self.sweep(id, &known, log_bytes).await?;
         if log_bytes == 0 && swept.is_none() {
             return Err(HistoryError::Stuck);
+        }
+        // The run may hold log of an opening that has not been compared with the archive.
+        if self.opening_of(id) != opening {
+            return Ok(None);
         }
         let finish =
             self.worker.run_job(move |writer| Box::pin(async move { writer.finish(id, swept).await }));

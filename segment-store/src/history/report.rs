@@ -4,8 +4,9 @@ use std::collections::BTreeMap;
 use std::time::Duration;
 
 use serde_json::{Value, json};
-use sextant_redo::SegmentId;
+use sextant_redo::{SegmentId, VolumeId};
 
+use super::gaps::RestorableSpan;
 use crate::metrics::METRICS;
 
 /// A failure is reported once it has lasted this long.
@@ -31,6 +32,8 @@ pub(crate) struct Report {
     lost: Option<(Duration, String)>,
     /// The arrival time of the oldest unarchived log of each group that this node archives.
     unarchived: BTreeMap<SegmentId, Duration>,
+    /// The restorable times of each group that this node archives.
+    restorable: BTreeMap<SegmentId, RestorableSpan>,
     /// When the last archiving step ended. `None` without an archive.
     active: Option<Duration>,
 }
@@ -70,12 +73,33 @@ impl Report {
         }
     }
 
+    pub(super) fn set_restorable(&mut self, segment: SegmentId, span: Option<RestorableSpan>) {
+        match span {
+            Some(span) => _ = self.restorable.insert(segment, span),
+            None => _ = self.restorable.remove(&segment),
+        }
+    }
+
+    /// Returns the limits that this node's groups put on the restorable times of each volume.
+    fn restorable_volumes(&self) -> Vec<Value> {
+        let mut volumes = BTreeMap::<VolumeId, RestorableSpan>::new();
+        for (segment, span) in &self.restorable {
+            let all = volumes.entry(segment.volume).or_default();
+            (all.from_s, all.to_s) = (all.from_s.max(span.from_s), all.to_s.max(span.to_s));
+        }
+        volumes
+            .iter()
+            .map(|(id, span)| json!({ "volume": id, "from_s": span.from_s, "to_s": span.to_s }))
+            .collect()
+    }
+
     /// Removes the entries of segments that no longer exist.
     pub(super) fn retain(&mut self, exists: impl Fn(&SegmentId) -> bool) {
         self.failing.retain(|segment, _| segment.as_ref().is_none_or(&exists));
         self.damaged.retain(|segment, _| exists(segment));
         self.lost_origins.retain(|segment, _| exists(segment));
         self.unarchived.retain(|segment, _| exists(segment));
+        self.restorable.retain(|segment, _| exists(segment));
     }
 
     /// Updates the gauges and returns the problems for /health, at most one of each kind. Returns null without an archive.
@@ -106,7 +130,7 @@ impl Report {
             .filter_map(|(kind, problem)| {
                 problem.map(|(since, what)| json!({ "kind": kind, "what": what, "for_s": seconds(since) }))
             });
-        json!({ "problems": problems.collect::<Vec<_>>() })
+        json!({ "problems": problems.collect::<Vec<_>>(), "restorable": self.restorable_volumes() })
     }
 }
 

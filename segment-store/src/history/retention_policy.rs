@@ -15,10 +15,10 @@ use sextant_history::list::{
     DESCRIPTION_FORMAT, DocumentError, NameSwap, RunList, VolumeDescription, read_newest,
 };
 use sextant_history::name::{Group, volume_folder};
-use sextant_history::retention::{RetentionPolicy, delete_expired_marks, marked_lsns};
+use sextant_history::retention::{RetentionPolicy, marked_lsns};
 use sextant_history::volume::VolumeHistory;
 use sextant_meta::{MetaClient, MetaError, VolumeInfo, name_swaps_of};
-use sextant_redo::{Feature, Lsn, PgId, SegmentId, VolumeEpoch, VolumeId};
+use sextant_redo::{Feature, FeatureLevel, Lsn, PgId, SegmentId, VolumeEpoch, VolumeId};
 
 use super::dropped_origins::OrphanedClone;
 use super::lost_pins::{DependentBranch, dependent_branches};
@@ -43,6 +43,8 @@ pub(crate) fn encryption_lookup(meta: MetaClient) -> IsEncrypted {
 pub(crate) struct Described {
     pub(crate) about: VolumeDescription,
     pub(crate) epoch: VolumeEpoch,
+    /// Whether every storage node records openings in the archive.
+    pub(crate) records_openings: bool,
     /// The volume's past renamings (such as by a rewind), as far as the cluster's event history still has
     /// them.
     pub(crate) swaps: Vec<NameSwap>,
@@ -57,6 +59,7 @@ impl From<VolumeDescription> for Described {
         Described {
             about,
             epoch: VolumeEpoch(0),
+            records_openings: true,
             swaps: Vec::new(),
             branches: Vec::new(),
             orphaned: Vec::new(),
@@ -92,7 +95,8 @@ pub(crate) fn describer(meta: MetaClient, window_h: u32) -> Describer {
             }
             let about =
                 VolumeDescription { format: DESCRIPTION_FORMAT, name, geometry, segments, window_h, origin };
-            Some(Described { about, epoch, swaps, branches, orphaned })
+            let records_openings = view.level >= FeatureLevel::DISASTER_RECOVERY;
+            Some(Described { about, epoch, records_openings, swaps, branches, orphaned })
         })
     })
 }
@@ -130,9 +134,6 @@ pub(crate) async fn retention_needs(
         floor(&first.document, oldest)
     };
     let folder = archive.list(&volume_folder(cluster, volume)).await?.objects;
-    if pg == PgId(0) {
-        delete_expired_marks(archive, (cluster, volume), &folder, now).await?;
-    }
     Ok(Some(RetentionPolicy { floor, points: marked_lsns(&folder) }))
 }
 

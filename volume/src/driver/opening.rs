@@ -56,8 +56,10 @@ impl Driver {
         let groups = self.core.borrow().groups.iter().map(group).collect();
         let tuning = &self.setup.tuning;
         let recovery = Recovery::new(self.epoch.get(), tuning.lal_max, tuning.ranges_few, groups);
-        let mut recovery =
-            recovery.with_branch_point(self.setup.begins()).with_truncation_beyond(self.setup.reach);
+        let mut recovery = recovery
+            .with_branch_point(self.setup.begins())
+            .with_truncation_beyond(self.setup.reach)
+            .with_nonce(self.host.random());
         let (events, mut answers) = mpsc::unbounded_channel();
         let mut lost = std::pin::pin!(self.lost.wait());
         let (mut stuck_since, mut asking_since) = (None, None);

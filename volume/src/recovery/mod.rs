@@ -198,6 +198,8 @@ pub struct Recovery {
     begins: Lsn,
     /// The LSN that this opening's truncation range must extend beyond.
     reach: Lsn,
+    /// The random length by which that range is extended.
+    nonce: u64,
     points: RecoveryPoints,
     /// The groups that have not completed the current stage. Tracking them avoids scanning all groups on
     /// every event.
@@ -250,6 +252,7 @@ impl Recovery {
             low: Lsn::ZERO,
             begins: Lsn::ZERO,
             reach: Lsn::ZERO,
+            nonce: 0,
             points: nothing,
             pending: BTreeSet::new(),
             changed: BTreeSet::new(),
@@ -272,6 +275,13 @@ impl Recovery {
     #[must_use]
     pub fn with_truncation_beyond(self, reach: Lsn) -> Recovery {
         Recovery { reach, ..self }
+    }
+
+    /// Extends the truncation range by up to 1 MiB. If all disks return to a snapshot, the epoch and the VDL
+    /// repeat, and only this tells the two openings apart ([`sextant_history::timeline`]).
+    #[must_use]
+    pub fn with_nonce(self, random: u64) -> Recovery {
+        Recovery { nonce: random % (1 << 20), ..self }
     }
 
     /// Handles the result of an action. An error ends the opening.
@@ -516,7 +526,7 @@ impl Recovery {
     fn own_range(&self) -> TruncationRange {
         let from = self.points.vdl;
         let base = self.ranges.iter().map(|r| r.to).max().unwrap_or(from).max(from).max(self.reach);
-        TruncationRange { epoch: self.epoch, from, to: base.advance(self.lal) }
+        TruncationRange { epoch: self.epoch, from, to: base.advance(self.lal + self.nonce) }
     }
 
     /// Returns the actions to start now. Each action is returned once.

@@ -1,0 +1,124 @@
+//! Reports which times of a group can be restored, and resumes archiving after log was lost to the archive.
+
+use std::time::Duration;
+
+use sextant_history::list::RunList;
+use sextant_history::run::MICROS_PER_SECOND;
+use sextant_node::conditions::{self, Kind};
+use sextant_redo::wire::{Reply, Request};
+use sextant_redo::{Lsn, PgId, SegmentId};
+
+use super::archive_schedule::ListSummary;
+use super::archive_writer::{ArchiveWriter, HistoryError};
+use super::{AUDIT, AUDIT_GROUPS, Archiver, retention_policy};
+use crate::disk::join_all;
+use crate::peers::Peers;
+
+/// A gap is reported for this long after it was last seen, because the segment may leave the node.
+const REPORTED_FOR: Duration = Duration::from_secs(120);
+
+/// The limits that one group's archive puts on the volume's restorable times, as Unix time in seconds.
+#[derive(Debug, Clone, Copy, Default)]
+pub(super) struct RestorableSpan {
+    pub(super) from_s: Option<u32>,
+    pub(super) to_s: Option<u32>,
+}
+
+impl RestorableSpan {
+    fn of(pg: PgId, list: &RunList) -> RestorableSpan {
+        let Some(from) = list.restorable_from_lsn() else { return RestorableSpan::default() };
+        let later = || list.runs.iter().filter(|run| run.to >= from).filter_map(|run| run.seconds);
+        let from_s = match later().next() {
+            Some([_, last]) if from > Lsn::ZERO => Some(last),
+            seconds => seconds.filter(|_| pg == PgId(0)).map(|[first, _]| first),
+        };
+        RestorableSpan { from_s, to_s: later().next_back().filter(|_| pg == PgId(0)).map(|[_, last]| last) }
+    }
+}
+
+fn name_of(SegmentId { volume, pg }: SegmentId) -> String {
+    format!("protection group {pg} of volume {volume}")
+}
+
+fn time_text(second: Option<u32>) -> String {
+    let time = second.and_then(|second| chrono::DateTime::from_timestamp(second.into(), 0));
+    time.map_or_else(|| "an unknown time".to_owned(), |time| time.to_string())
+}
+
+/// Reports whether a group's present can be restored. `own` is its list, if this node archives it.
+pub(super) fn report_present(id: SegmentId, own: Option<ListSummary>, log_start: Lsn) {
+    let name = name_of(id);
+    let what = match own {
+        Some(own) if log_start > own.archived => {
+            format!("the log of {name} after LSN {} was freed before it was archived", own.archived)
+        }
+        Some(own) if own.needs_sweep => {
+            format!("the archive lacks log of {name}, and does not have new images of all its pages yet")
+        }
+        _ => return conditions::clear(Kind::ArchiveGap, &name),
+    };
+    conditions::raise_for(Kind::ArchiveGap, &name, what, REPORTED_FOR);
+}
+
+impl ArchiveWriter {
+    /// Returns a group's restorable span, and describes the gaps inside the retention window.
+    async fn coverage(
+        &self,
+        id: SegmentId,
+    ) -> Result<Option<(RestorableSpan, Option<String>)>, HistoryError> {
+        let Some(list) = self.own_list(id).map(|list| list.document) else { return Ok(None) };
+        let span = RestorableSpan::of(id.pg, &list);
+        let gaps = || list.gaps().filter(|[from, _]| *from > Lsn::ZERO);
+        let (Some(resumed), Some(last)) = (list.restorable_from_lsn(), gaps().last()) else {
+            return Ok(Some((span, None)));
+        };
+        let (archive, now) = (self.archive().await?, self.clock.agreed_micros().await / MICROS_PER_SECOND);
+        let floor = retention_policy::retention_needs(&*archive, self.group(id), &list, now).await?;
+        let floor = floor.map_or(Lsn::MAX, |needs| needs.floor);
+        let [from, _] = gaps().find(|[_, to]| *to >= floor).unwrap_or(last);
+        let before = list.runs.iter().rev().filter(|run| run.to <= from).find_map(|run| run.seconds);
+        // Expiry leaves gaps too, after each restore point, but those end before the window begins.
+        let what = (resumed > floor).then(|| {
+            let (from, to) = (time_text(before.map(|[_, last]| last)), time_text(span.from_s));
+            format!("the archive lacks log of {} for times between {from} and {to}", name_of(id))
+        });
+        Ok(Some((span, what)))
+    }
+}
+
+impl Archiver {
+    /// Updates what operators are told about the restorable times of a group.
+    pub(super) async fn report_coverage(&self, id: SegmentId) {
+        let job = self.worker.run_job(move |writer| Box::pin(async move { writer.coverage(id).await }));
+        // The audit reports an archive that cannot be read.
+        let Ok(found) = job.await else { return };
+        let (span, gap) = found.unzip();
+        self.report().set_restorable(id, span);
+        let audit_round = AUDIT * (self.schedules.borrow().len() / AUDIT_GROUPS) as u32;
+        match gap.flatten() {
+            Some(what) => {
+                conditions::raise_for(
+                    Kind::PastArchiveGap,
+                    &name_of(id),
+                    what,
+                    REPORTED_FOR + 2 * audit_round,
+                );
+            }
+            None => conditions::clear(Kind::PastArchiveGap, &name_of(id)),
+        }
+    }
+
+    /// Returns the start of this node's log if it archives the group, and every copy has freed the log that the
+    /// archive needs next. Waiting for another copy to take over would then only widen the gap.
+    pub(super) async fn end_of_certain_gap(&self, id: SegmentId) -> Option<Lsn> {
+        let (known, is_failing) = self.schedules.borrow().get(&id).map(|it| (it.known(), it.is_failing()))?;
+        let known = known.filter(|known| known.keeper == self.node.identity.node && !is_failing)?;
+        let log_start = self.node.store().segments().get(&id)?.segment.chain().log_start();
+        let peers = self.peers.as_ref().filter(|_| log_start > known.archived)?;
+        let others = peers.members(id)?.full.into_iter().filter(|node| *node != known.keeper);
+        let calls = others.map(|node| peers.call(node, Request::Archive { segment: id }));
+        let replies = join_all(calls.collect()).await;
+        let is_freed = |reply| matches!(reply, Ok(Reply::State(state)) if state.log_start > known.archived);
+        replies.into_iter().all(is_freed).then_some(log_start)
+    }
+}

@@ -1,0 +1,183 @@
+//! Chooses the timeline to which a segment's log belongs ([`sextant_history::timeline`]).
+//!
+//! Invariant: a segment archives nothing, and counts no log as archived, until its newest opening has been
+//! compared with the archive.
+
+use std::collections::BTreeMap;
+use std::time::Duration;
+
+use sextant_history::timeline::{Lineage, Timeline, lineage_of, record_opening};
+use sextant_node::conditions::{self, Kind};
+use sextant_redo::{Lsn, PgId, SegmentId, TruncationRange, VolumeId};
+
+use super::Archiver;
+use super::archive_schedule::ArchiveStep;
+use super::archive_writer::{ArchiveWriter, HistoryError};
+
+/// An admitted opening is compared again after this time, in case the archive has lost its record.
+const RECHECK: Duration = Duration::from_secs(60);
+/// The same for an opening that was not admitted.
+const RETRY: Duration = Duration::from_secs(1);
+/// How long `sextant health` mentions a new timeline.
+const MENTIONED_FOR: Duration = Duration::from_secs(24 * 3600);
+
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+enum Verdict {
+    /// The archive has recorded the opening.
+    Recorded,
+    /// The log may be archived, but the cluster may still have nodes that record no openings.
+    Unrecorded,
+    /// The log must not be archived now.
+    Refused,
+    Failed,
+}
+
+#[derive(Debug, Clone, Copy)]
+struct Check {
+    verdict: Verdict,
+    at: Duration,
+    was_recorded: bool,
+}
+
+/// The last checks of one volume's openings. A node's segments learn of a new opening one by one.
+#[derive(Debug, Default)]
+pub(super) struct OpeningChecks(BTreeMap<TruncationRange, Check>);
+
+impl Archiver {
+    fn openings_of<T>(&self, id: SegmentId, read: impl FnOnce(&[TruncationRange]) -> T) -> T {
+        read(self.node.store().segments().get(&id).map_or(&[][..], |slot| slot.segment.truncation_ranges()))
+    }
+
+    /// Returns a segment's newest opening.
+    pub(super) fn opening_of(&self, id: SegmentId) -> Option<TruncationRange> {
+        self.openings_of(id, |all| all.last().copied())
+    }
+
+    /// Whether a segment's log may be archived. The answer holds while its newest opening stays the same.
+    pub(super) async fn is_on_timeline(&self, id: SegmentId) -> bool {
+        if self.node.store().trust().is_stale(id) {
+            return false;
+        }
+        let Some(opening) = self.opening_of(id) else { return true };
+        let last = self.openings.borrow().get(&id.volume).and_then(|checks| checks.0.get(&opening).copied());
+        let lasts = |verdict| match verdict {
+            Verdict::Recorded => RECHECK,
+            // A new cluster reaches the feature level just after its first log.
+            Verdict::Unrecorded if self.node.log.hold.is_wanted(id) => RETRY / 5,
+            Verdict::Unrecorded => 10 * RETRY,
+            _ => RETRY,
+        };
+        let verdict = match last.filter(|last| self.now() < last.at + lasts(last.verdict)) {
+            Some(last) => last.verdict,
+            None => self.check_opening(id, opening, last).await,
+        };
+        matches!(verdict, Verdict::Recorded | Verdict::Unrecorded) && self.opening_of(id) == Some(opening)
+    }
+
+    async fn check_opening(&self, id: SegmentId, opening: TruncationRange, last: Option<Check>) -> Verdict {
+        let (all, uptime) = (self.openings_of(id, <[_]>::to_vec), self.now());
+        let was_recorded = last.is_some_and(|last| last.was_recorded);
+        let job = self.worker.run_job(move |writer| {
+            Box::pin(async move {
+                let before = writer.key(id.volume);
+                let verdict = writer.place_opening(id.volume, &all, was_recorded, uptime).await;
+                Ok((verdict, writer.key(id.volume) != before))
+            })
+        });
+        let (verdict, has_moved) = job.await.unwrap_or_else(|error| (Err(error), false));
+        if has_moved {
+            self.archive_anew(id.volume);
+        }
+        if verdict.is_ok() && last.is_some_and(|last| last.verdict == Verdict::Failed) {
+            self.report().set_failing(Some(id), self.now(), None);
+        }
+        let verdict = verdict.unwrap_or_else(|error| {
+            self.conclude(id, ArchiveStep::ReadList, Err(error));
+            Verdict::Failed
+        });
+        let (at, mut openings) = (self.now(), self.openings.borrow_mut());
+        let OpeningChecks(checks) = openings.entry(id.volume).or_default();
+        checks.retain(|other, check| *other > opening || at < check.at + RECHECK);
+        checks.insert(
+            opening,
+            Check { verdict, at, was_recorded: was_recorded || verdict == Verdict::Recorded },
+        );
+        verdict
+    }
+
+    /// Forgets what the previous timeline had archived of a volume.
+    fn archive_anew(&self, volume: VolumeId) {
+        self.openings.borrow_mut().remove(&volume);
+        self.schedules.borrow_mut().retain(|id, _| id.volume != volume);
+        self.report().retain(|id| id.volume != volume);
+        let (store, id) = (self.node.store(), |pg| SegmentId { volume, pg: PgId(pg) });
+        for (id, _) in store.segments().range(id(0)..=id(u32::MAX)) {
+            self.node.log.hold.archived(*id, Lsn::ZERO);
+            self.node.log.hold.request_archiving(*id);
+        }
+    }
+}
+
+impl ArchiveWriter {
+    /// Moves to the timeline of the last of `openings`, which is a new one if the history has diverged.
+    async fn place_opening(
+        &self,
+        volume: VolumeId,
+        openings: &[TruncationRange],
+        was_recorded: bool,
+        uptime: Duration,
+    ) -> Result<Verdict, HistoryError> {
+        let Some(own) = openings.last() else { return Ok(Verdict::Unrecorded) };
+        let archive = self.archive().await?;
+        let mut timeline = Timeline::at(&*archive, (self.cluster, volume), None).await?;
+        loop {
+            self.enter(timeline).await?;
+            match lineage_of(&*archive, timeline.key, openings).await? {
+                Lineage::Recorded => return Ok(Verdict::Recorded),
+                // The first record must be of the newest opening, because earlier log was archived unrecorded.
+                Lineage::Unknown if timeline.number == 1 => match self.described(volume).await {
+                    Some(now) if now.records_openings && own.epoch >= now.epoch => break,
+                    _ => return Ok(Verdict::Unrecorded),
+                },
+                Lineage::Unknown | Lineage::Continues => break,
+                Lineage::Earlier if self.described(volume).await.is_none_or(|now| now.epoch != own.epoch) => {
+                    return Ok(Verdict::Refused);
+                }
+                Lineage::Earlier | Lineage::Diverged => {}
+            }
+            // Two running clusters would otherwise start timelines in turn, without end.
+            if was_recorded {
+                let what = format!(
+                    "a running copy of this cluster has started timeline {} of volume {volume} in the same archive",
+                    timeline.number
+                );
+                conditions::raise_for(Kind::Diverged, &volume.to_string(), what, RECHECK);
+                return Ok(Verdict::Refused);
+            }
+            // The disks went back before this process started, and the new history began after that.
+            let since_micros = self.clock.agreed_micros().await.saturating_sub(uptime.as_micros() as u64);
+            timeline = timeline.start_next(&*archive, since_micros).await?;
+            tracing::warn!(
+                %volume, timeline = timeline.number, opening = ?own,
+                "storage went back to an earlier state than the archive has; backups continue on a new timeline, \
+                 and the abandoned history stays in the archive"
+            );
+        }
+        record_opening(&*archive, timeline.key, own).await?;
+        Ok(Verdict::Recorded)
+    }
+
+    async fn enter(&self, Timeline { key, number, since_micros }: Timeline) -> Result<(), HistoryError> {
+        let volume = key.1;
+        if self.key(volume) != key {
+            self.set_key(key);
+            let age = Duration::from_micros(self.clock.agreed_micros().await.saturating_sub(since_micros));
+            if let Some(left) = MENTIONED_FOR.checked_sub(age) {
+                let what =
+                    format!("volume {volume} went back to an earlier state, and is on timeline {number}");
+                conditions::raise_for(Kind::NewTimeline, &volume.to_string(), what, left);
+            }
+        }
+        self.ensure_encryption(volume).await
+    }
+}
