@@ -15,6 +15,7 @@
 //! | [`events`] | `sextant events`: cluster event log |
 //! | [`history`] | `sextant history`: the archive and restore points |
 //! | [`recovery`] | `sextant clone`, `restore` and `rewind`: point-in-time recovery |
+//! | [`salvage`] | `sextant salvage`: saves what is left of a volume without a read quorum |
 //! | [`managed`] | `sextant branch` and `endpoint`: volumes with a URL, whose engines run on demand |
 //! | [`region`] | `sextant region`: cross-region replication |
 //! | [`audit`] | `sextant audit`: the audit log |
@@ -77,6 +78,7 @@ mod region;
 mod released;
 mod replace;
 mod roles;
+mod salvage;
 mod status;
 mod table;
 mod target;
@@ -121,6 +123,7 @@ enum Verb {
     Clone(recovery::CloneOf),
     Restore(recovery::Restore),
     Rewind(recovery::Rewind),
+    Salvage(salvage::Salvage),
     FinishUpgrade(upgrade::FinishUpgrade),
     /// Replicate volumes across regions, and switch or fail over between regions
     #[command(subcommand)]
@@ -253,6 +256,9 @@ fn main() -> ExitCode {
         }
         Verb::Restore(restore) => {
             on(Builder::new_current_thread(), |runtime| report(runtime.block_on(recovery::restore(restore))))
+        }
+        Verb::Salvage(salvage) => {
+            on(Builder::new_current_thread(), |runtime| report(runtime.block_on(salvage::run(salvage))))
         }
         Verb::Rewind(rewind) => {
             on(Builder::new_current_thread(), |runtime| report(runtime.block_on(recovery::rewind(rewind))))

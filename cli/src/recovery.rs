@@ -57,6 +57,9 @@ pub(crate) struct Restore {
     /// ID of the source cluster, if several clusters in the archive have a volume of this name
     #[arg(long, value_name = "CLUSTER", value_parser = cluster_id)]
     cluster: Option<ClusterId>,
+    /// The timeline, if the volume's disks once went back to a snapshot. Default: the one that it was on at the time
+    #[arg(long, value_name = "NUMBER", conflicts_with = "restore_point")]
+    timeline: Option<u32>,
     /// Allow restoring an encrypted volume onto unencrypted storage nodes, if the cluster has no others
     #[arg(long)]
     plain: bool,
@@ -112,13 +115,15 @@ fn cluster_id(text: &str) -> Result<ClusterId, String> {
     id.map_err(|_| "a cluster's id has 32 hexadecimal digits: see `sextant history status`".to_owned())
 }
 
-/// A failure of `sextant clone`, `restore` or `rewind`.
+/// A failure of `sextant clone`, `restore`, `rewind` or `salvage`.
 #[derive(Debug, thiserror::Error)]
 pub(crate) enum CommandError {
     #[error(transparent)]
     Target(#[from] TargetError),
     #[error(transparent)]
     Branch(#[from] BranchError),
+    #[error(transparent)]
+    Salvage(#[from] sextant_control::salvage::SalvageError),
     #[error("cannot print: {0}")]
     Output(#[from] std::io::Error),
 }
@@ -133,7 +138,7 @@ impl How {
         ArchiveLocation::open_with_keys(&address, &self.keys.to_keys(), &notices()).await
     }
 
-    fn manager(&self) -> Result<Manager, TargetError> {
+    pub(crate) fn manager(&self) -> Result<Manager, TargetError> {
         let client = self.change.client()?;
         Ok(Manager { client, archive: self.archive(), keys: self.keys.to_keys(), notices: notices() })
     }
@@ -155,10 +160,10 @@ pub(crate) async fn clone(clone: CloneOf) -> Result<(), CommandError> {
 
 /// Runs `sextant restore`.
 pub(crate) async fn restore(restore: Restore) -> Result<(), CommandError> {
-    let Restore { volume, to, at, restore_point, cluster, plain, endpoint, how } = restore;
+    let Restore { volume, to, at, restore_point, cluster, timeline, plain, endpoint, how } = restore;
     let (place, manager) = (how.place().await?, how.manager()?);
     let (from, to) = (SourceState { volume, at, restore_point }, how.new_volume(to, &endpoint));
-    let restored = recovery::restore(&manager, &place, from, cluster, to, plain).await?;
+    let restored = recovery::restore(&manager, &place, from, (cluster, timeline), to, plain).await?;
     Ok(how.change.ask.output.render(&restored)?)
 }
 

@@ -8,6 +8,7 @@
 //! | [`autoscale`] | adjusts the number of read replicas to their load |
 //! | [`region`] | cross-region replication |
 //! | [`rebuild`] | reads the archive for a rebuild of the metadata group |
+//! | [`salvage`] | saves what is left of a volume without a read quorum |
 //! | [`recovery`] | clones, restores and rewinds volumes |
 //! | [`managed`] | branches and endpoints: volumes with a URL, whose engines run on demand |
 //! | [`branch`] | finds a point in a volume's history, and creates a volume from it |
@@ -36,6 +37,7 @@ pub mod notices;
 pub mod rebuild;
 pub mod recovery;
 pub mod region;
+pub mod salvage;
 pub mod segment_states;
 
 /// Whether the operator has confirmed an operation that takes commits away from a volume.

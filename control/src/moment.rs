@@ -2,7 +2,8 @@
 
 use chrono::{DateTime, NaiveDate, NaiveDateTime};
 use sextant_history::run::MICROS_PER_SECOND;
-use sextant_volume::past::{PointError, now_micros, wait_until};
+use sextant_meta::MetaClient;
+use sextant_volume::past::{PointError, now_micros, wait_until_by};
 
 /// Accepted timestamp formats, with and without seconds.
 const FORMS: [&str; 4] = ["%Y-%m-%d %H:%M:%S%.f", "%Y-%m-%d %H:%M", "%Y-%m-%dT%H:%M:%S%.f", "%Y-%m-%dT%H:%M"];
@@ -27,9 +28,11 @@ impl Moment {
 }
 
 /// Converts the requested time to Unix time in microseconds, and waits until that time has passed.
-pub(crate) async fn resolve(moment: Option<Moment>) -> Result<Option<u64>, PointError> {
-    let Some(micros) = moment.map(|moment| moment.micros(now_micros())) else { return Ok(None) };
-    wait_until(micros).await.map(|()| Some(micros))
+pub(crate) async fn resolve(client: &MetaClient, moment: Option<Moment>) -> Result<Option<u64>, PointError> {
+    let Some(moment) = moment else { return Ok(None) };
+    let time = client.cluster_time().await;
+    let micros = moment.micros(time.now_micros());
+    wait_until_by(time, micros).await.map(|()| Some(micros))
 }
 
 /// Formats Unix time in microseconds as UTC in a form that [`parse`] accepts, omitting a zero fraction.

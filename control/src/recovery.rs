@@ -5,9 +5,9 @@
 
 use serde::Serialize;
 use sextant_history::archive::LocalFuture;
+use sextant_history::timeline::is_same_cluster;
 use sextant_meta::{MetaClient, VolumeInfo};
 use sextant_redo::{BranchCopyMode, ClusterId, Lsn, VolumeId};
-use sextant_volume::past::now_micros;
 
 use crate::Consent;
 use crate::branch::{ArchiveLocation, BranchError, BranchPoint, replace, source};
@@ -119,7 +119,7 @@ pub fn clone<'a>(
         let (mut id, mut url) = (None, None);
         if !to.is_dry_run {
             let (made, view) = begin.make(&manager.client, &to.name, copying).await?;
-            place.record_name(&view, &to.name, now_micros()).await;
+            place.record_name(&view, &to.name, manager.client.cluster_time().await.now_micros()).await;
             id = Some(made.id);
             if to.has_endpoint {
                 let parent = source::find(&view, &from.volume).map_or(&from.volume, |parent| &parent.name);
@@ -130,25 +130,30 @@ pub fn clone<'a>(
     })
 }
 
-/// Restores an archived volume of any cluster, or of `cluster` if that is given. With `allows_plain`, an
+/// Restores an archived volume, which `cluster` and `timeline` may narrow down. With `allows_plain`, an
 /// encrypted volume may be placed on unencrypted storage nodes.
 pub fn restore<'a>(
     manager: &'a Manager,
     place: &'a ArchiveLocation,
     from: SourceState,
-    cluster: Option<ClusterId>,
+    (cluster, timeline): (Option<ClusterId>, Option<u32>),
     to: NewVolume,
     allows_plain: bool,
 ) -> LocalFuture<'a, Result<BranchOutput, BranchError>> {
     Box::pin(async move {
         let (SourceState { volume, at, restore_point }, client) = (from, &manager.client);
-        let at = moment::resolve(at).await?;
+        let at = moment::resolve(client, at).await?;
         let view = client.cluster().await?;
         let mut begin = match &restore_point {
             Some(name) => place.of_restore_point((&volume, cluster), name, &view).await?,
             None => {
                 place
-                    .of_archived((&volume, cluster), at, &view, &client.events().await.unwrap_or_default())
+                    .of_archived(
+                        (&volume, cluster, timeline),
+                        at,
+                        &view,
+                        &client.events().await.unwrap_or_default(),
+                    )
                     .await?
             }
         };
@@ -158,8 +163,8 @@ pub fn restore<'a>(
             let (made, view) = begin.make(client, &to.name, BranchCopyMode::All).await?;
             // Record the new volume's name only in this cluster's own archive. Another cluster's archive will
             // never hold the volume.
-            if begin.source.0 == view.cluster {
-                place.record_name(&view, &to.name, now_micros()).await;
+            if is_same_cluster(begin.source.0, view.cluster) {
+                place.record_name(&view, &to.name, manager.client.cluster_time().await.now_micros()).await;
             }
             id = Some(made.id);
             if to.has_endpoint {

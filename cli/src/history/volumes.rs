@@ -5,6 +5,7 @@ use sextant_control::moment::text;
 use sextant_history::archive::Archive;
 use sextant_history::catalog::read_entry;
 use sextant_history::list::DocumentError;
+use sextant_history::timeline::Timeline;
 use sextant_history::volume::{VolumeHistory, VolumeHistoryError};
 use sextant_redo::{ClusterId, VolumeId};
 
@@ -16,6 +17,8 @@ pub(super) struct Summary {
     #[serde(skip)]
     pub(super) of: Option<(ClusterId, VolumeId)>,
     name: Option<String>,
+    /// The number of this history of the volume, from 1.
+    timeline: u32,
     /// Earlier names, each with the time until which the volume had it.
     earlier_names: Vec<[String; 2]>,
     /// The volume that this one was created from, which holds the earlier history.
@@ -44,6 +47,7 @@ impl Summary {
         };
         Ok(Summary {
             of: Some(of),
+            timeline: Timeline::read(archive, of).await?.number,
             name: Some(entry.name().to_owned()),
             earlier_names: entry
                 .name_periods()
@@ -57,8 +61,16 @@ impl Summary {
 }
 
 pub(super) fn table(volumes: &[Summary]) -> Table {
-    let mut table =
-        Table::new(["ID", "NAME", "RESTORABLE FROM (UTC)", "TO (UTC)", "ORIGIN", "CLUSTER", "EARLIER NAMES"]);
+    let mut table = Table::new([
+        "ID",
+        "NAME",
+        "RESTORABLE FROM (UTC)",
+        "TO (UTC)",
+        "ORIGIN",
+        "CLUSTER",
+        "TIMELINE",
+        "EARLIER NAMES",
+    ]);
     for volume in volumes {
         let Some((cluster, id)) = volume.of else { continue };
         let earlier: Vec<_> =
@@ -70,6 +82,7 @@ pub(super) fn table(volumes: &[Summary]) -> Table {
             or_dash(volume.restorable_to.as_ref()),
             or_dash(volume.origin),
             cluster.to_string(),
+            volume.timeline.to_string(),
             or_dash((!earlier.is_empty()).then(|| earlier.join(", "))),
         ]);
     }

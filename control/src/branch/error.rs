@@ -32,6 +32,8 @@ pub enum BranchError {
     NoSuchTime { first: String, last: String },
     #[error("the archive has no volume \"{name}\". It has: {names}")]
     NotArchived { name: String, names: String },
+    #[error("the archive has no timeline {number} of volume \"{name}\": see `sextant history status`")]
+    NoTimeline { name: String, number: u32 },
     #[error(
         "that point reads pages from volume {volume}, whose archive no longer has them; nothing was changed: {source}"
     )]

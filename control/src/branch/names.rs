@@ -4,7 +4,6 @@ use std::time::Duration;
 
 use sextant_meta::region::RegionChange;
 use sextant_meta::{MetaClient, MetaError, VolumeInfo};
-use sextant_volume::past::now_micros;
 
 use super::{ArchiveLocation, BranchError};
 use crate::caretaker;
@@ -21,8 +20,9 @@ pub(crate) async fn replace(
     other: &str,
     notices: &Notices,
 ) -> Result<(), BranchError> {
+    let time = client.cluster_time().await;
     exchange(client, name, other).await?;
-    let exchanged = now_micros();
+    let exchanged = time.now_micros();
     if let Ok(Some(ms)) = client.volume(name).await.map(|volume| volume.region.rpo_ms) {
         notices.send(&format!(
             "\"{name}\" keeps its bound of {ms} ms on loss between regions, so its commits wait until another \

@@ -10,6 +10,7 @@ use sextant_history::list::{
     DESCRIPTION_FORMAT, DescriptionTimestamp, VolumeDescription, publish_description,
 };
 use sextant_history::retention::retention_marks;
+use sextant_history::timeline::{Timeline, is_same_cluster};
 use sextant_history::volume::{VolumeHistory, VolumeHistoryError};
 use sextant_meta::{ClusterView, Event, MetaClient, MetaError, VolumeInfo};
 use sextant_redo::{BranchCopyMode, ClusterId, Lsn, Origin, VolumeId};
@@ -35,10 +36,16 @@ pub(crate) fn find<'v>(view: &'v ClusterView, text: &str) -> Result<&'v VolumeIn
     found.ok_or_else(|| MetaError::UnknownVolume { name: text.to_owned() })
 }
 
+/// Whether `key` names a timeline of a volume of this cluster.
+fn is_timeline_of(key: (ClusterId, VolumeId), view: &ClusterView, volume: &VolumeInfo) -> bool {
+    key.1 == volume.id && is_same_cluster(key.0, view.cluster)
+}
+
 /// Returns the archive from which this cluster last cloned, restored or rewound one of its own volumes.
 pub fn archive_of_branches(view: &ClusterView) -> Option<String> {
     let origins = view.volumes.iter().filter_map(|volume| Some((volume.id, volume.origin.as_ref()?)));
-    let newest = origins.filter(|(_, origin)| origin.cluster == view.cluster).max_by_key(|(id, _)| *id);
+    let newest =
+        origins.filter(|(_, origin)| is_same_cluster(origin.cluster, view.cluster)).max_by_key(|(id, _)| *id);
     newest.map(|(_, origin)| origin.archive.clone())
 }
 
@@ -76,7 +83,7 @@ impl ArchiveLocation {
         at: Option<Moment>,
     ) -> LocalFuture<'a, Result<BranchPoint, BranchError>> {
         Box::pin(async move {
-            let at = moment::resolve(at).await?;
+            let at = moment::resolve(client, at).await?;
             let (view, events) = (client.cluster().await?, client.events().await.unwrap_or_default());
             self.of_live(&view, &events, find(&view, volume)?, at).await
         })
@@ -108,7 +115,7 @@ impl ArchiveLocation {
         .await?;
         let mut begin = self.begin(found, &volume.name, at).await?;
         begin.is_encrypted |= view.encryption.volumes.contains(&volume.id);
-        if at.is_some() && begin.source != (view.cluster, volume.id) {
+        if at.is_some() && !is_timeline_of(begin.source, view, volume) {
             self.reject_reused_name(view, volume, &begin, at).await?;
         }
         Ok(begin)
@@ -138,29 +145,35 @@ impl ArchiveLocation {
     /// the destination cluster, which may be the volume's own.
     pub(crate) async fn of_archived(
         &self,
-        (text, cluster): (&str, Option<ClusterId>),
+        (text, cluster, timeline): (&str, Option<ClusterId>, Option<u32>),
         at: Option<u64>,
         view: &ClusterView,
         events: &[Event],
     ) -> Result<BranchPoint, BranchError> {
         let destination = LiveCluster { view, events, on_progress: &reporter(&self.notices) };
-        let catalog = destination.read_catalog(&self.archive, cluster, text).await?;
+        let mut catalog = destination.read_catalog(&self.archive, cluster, text).await?;
+        if let Some(number) = timeline {
+            return self.of_timeline(catalog, (text, number), at).await;
+        }
+        catalog.keep_timelines_at(&self.archive, at).await?;
+        let entry_of = |live: &VolumeInfo| {
+            let all = catalog.volumes.iter().filter(|entry| is_timeline_of(entry.volume_key, view, live));
+            all.max_by_key(|entry| entry.name() == live.name)
+        };
         // The archive may not have recorded yet that a rewind swapped two volumes' names. Avoid choosing the volume that the
         // rewind replaced.
         let live = view.volumes.iter().find(|volume| volume.name == text);
-        let unrecorded =
-            live.and_then(|live| catalog.get((view.cluster, live.id))).filter(|live| live.name() != text);
+        let unrecorded = live.and_then(entry_of).filter(|live| live.name() != text);
         let entry = match catalog.resolve(text, at) {
-            Ok(entry) if entry.volume_key.0 == view.cluster => unrecorded.unwrap_or(entry),
+            Ok(entry) if is_same_cluster(entry.volume_key.0, view.cluster) => unrecorded.unwrap_or(entry),
             Ok(entry) => entry,
             Err(ResolveError::Ambiguous(candidates)) => {
                 // Several archived volumes have had this name. If no time is given and all belong to this cluster, choose the one
                 // that has the name now.
-                let is_here =
-                    at.is_none() && candidates.iter().all(|entry| entry.volume_key.0 == view.cluster);
+                let is_here = at.is_none()
+                    && candidates.iter().all(|entry| is_same_cluster(entry.volume_key.0, view.cluster));
                 let live = find(view, text).ok().filter(|_| is_here);
-                live.and_then(|live| catalog.get((view.cluster, live.id)))
-                    .ok_or_else(|| PointError::ambiguous(text, &candidates))?
+                live.and_then(entry_of).ok_or_else(|| PointError::ambiguous(text, &candidates))?
             }
             Err(ResolveError::Unknown) => {
                 let names: Vec<_> = catalog
@@ -172,18 +185,55 @@ impl ArchiveLocation {
                 return Err(catalog.key_error.clone().map_or(unknown, Into::into));
             }
         };
-        let found =
-            match restore_point_at_time(&self.address, entry.volume_key, at, at.map(|_| destination)).await {
-                // A restore must work when storage is down, so fall back to what the archive already has. The printed time shows
-                // how far the archive reaches.
-                Err(PointError::Behind { .. } | PointError::NoQuorum { .. }) => {
-                    restore_point_at_time(&self.address, entry.volume_key, at, None).await
-                }
-                found => found,
-            };
+        // The ID of a volume of an abandoned history may have been issued again.
+        let running = view.volumes.iter().find(|live| entry_of(live) == Some(entry));
+        let is_live_needed = match running {
+            Some(live) => at.is_some() || destination.has_diverged(&self.archive, live).await?,
+            None => false,
+        };
+        let found = match restore_point_at_time(
+            &self.address,
+            entry.volume_key,
+            at,
+            is_live_needed.then_some(destination),
+        )
+        .await
+        {
+            // A restore must work when storage is down, so fall back to what the archive already has. The printed time shows
+            // how far the archive reaches.
+            Err(PointError::Behind { .. } | PointError::NoQuorum { .. }) => {
+                restore_point_at_time(&self.address, entry.volume_key, at, None).await
+            }
+            found => found,
+        };
         let had_name = entry.name_history.iter().any(|naming| naming.name == text);
         let begin = self.begin(found?, if had_name { text } else { entry.name() }, at).await?;
         Ok(BranchPoint { is_present: false, ..begin })
+    }
+
+    /// Finds the point at time `at`, by default the newest, on one timeline of an archived volume.
+    async fn of_timeline(
+        &self,
+        mut catalog: Catalog,
+        (text, number): (&str, u32),
+        at: Option<u64>,
+    ) -> Result<BranchPoint, BranchError> {
+        for entry in std::mem::take(&mut catalog.volumes) {
+            if Timeline::read(&self.archive, entry.volume_key).await?.number == number {
+                catalog.volumes.push(entry);
+            }
+        }
+        let entry = catalog.resolve(text, at).map_err(|error| match error {
+            ResolveError::Ambiguous(candidates) => {
+                BranchError::from(PointError::ambiguous(text, &candidates))
+            }
+            ResolveError::Unknown => catalog
+                .key_error
+                .clone()
+                .map_or_else(|| BranchError::NoTimeline { name: text.to_owned(), number }, Into::into),
+        })?;
+        let found = restore_point_at_time(&self.address, entry.volume_key, at, None).await?;
+        Ok(BranchPoint { is_present: false, ..self.begin(found, text, at).await? })
     }
 
     /// Finds the restore point `name`, which must be in the history of a volume that has or had the name or ID `text`. `view` is
@@ -209,8 +259,8 @@ impl ArchiveLocation {
             }
             let found = restore_point_at_lsn(&self.address, owner.volume_key, mark.point).await?;
             let mut begin = self.begin(found, text, None).await?;
-            begin.is_encrypted |=
-                owner.volume_key.0 == view.cluster && view.encryption.volumes.contains(&owner.volume_key.1);
+            begin.is_encrypted |= is_same_cluster(owner.volume_key.0, view.cluster)
+                && view.encryption.volumes.contains(&owner.volume_key.1);
             return Ok(BranchPoint { is_present: false, ..begin });
         }
         Err(catalog
@@ -228,10 +278,15 @@ impl ArchiveLocation {
         place.check_origins(found.description.origin.clone()).await?;
         let is_encrypted = place.archive.is_encrypted(found.volume_key).await?;
         let RecoveryTarget { volume_key: of, description: about, lsn: point, unix_micros: time, .. } = found;
+        if let Some(next) = Timeline::all_from(&place.archive, of).await?.get(1) {
+            self.notices.send(&format!(
+                "this point is on a timeline that volume {} abandoned at {} UTC, when it went back to an earlier state",
+of.1, moment::text(next.since_micros)));
+        }
         if asked.is_some() && asked != time {
             self.notices.send(&format!(
-                "the archive's log of \"{name}\" ends before the requested time, or the volume did not exist yet. Commits \
-                 after the printed time, if any, are not included"
+                "the archive's log of \"{name}\" ends before the requested time, the volume did not exist yet, \
+                 or the next commit is dated in the future. Commits after the printed time, if any, are not included"
             ));
         }
         Ok(BranchPoint {
@@ -263,16 +318,33 @@ impl ArchiveLocation {
         Ok(())
     }
 
+    /// Returns the key under which a volume is described. After a return to a snapshot, a new volume may have the
+    /// ID of an archived one, and then starts a timeline so that it does not overwrite that one's description.
+    async fn timeline_for(
+        &self,
+        view: &ClusterView,
+        volume: &VolumeInfo,
+        micros: u64,
+    ) -> Result<(ClusterId, VolumeId), BranchError> {
+        let newest = Timeline::at(&self.archive, (view.cluster, volume.id), None).await?;
+        let start = |origin: &Option<Origin>| origin.as_ref().map(|it| (it.cluster, it.volume, it.lsn));
+        let is_other = read_entry(&self.archive, newest.key).await?.is_some_and(|entry| {
+            start(&entry.description.origin) != start(&volume.origin)
+                || (volume.epoch.0 == 0 && entry.name() != volume.name)
+        });
+        Ok(if is_other { newest.start_next(&self.archive, micros).await?.key } else { newest.key })
+    }
+
     /// Records in the archive that a volume received `name` at `micros` (Unix time). A failure is only a warning.
     pub(crate) async fn record_name(&self, view: &ClusterView, name: &str, micros: u64) {
         let record = async {
             let volume = find(view, name)?;
-            let of = (view.cluster, volume.id);
             if self.archive.list(&view.cluster.to_string()).await?.folders.is_empty() {
                 return Err(
                     ArchiveError::Unidentified { why: "it contains no volume of this cluster" }.into()
                 );
             }
+            let of = self.timeline_for(view, volume, micros).await?;
             if view.encryption.volumes.contains(&volume.id) {
                 self.archive.protect(of).await?;
             }

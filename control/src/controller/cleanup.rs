@@ -10,7 +10,7 @@ use std::time::Duration;
 use sextant_history::archive::{Archive, ArchiveError};
 use sextant_history::name::volume_folder;
 use sextant_history::retention::{delete_expired_marks, marked_lsns};
-use sextant_history::timeline::is_same_cluster;
+use sextant_history::timeline::{self, is_same_cluster};
 use sextant_meta::managed::{DeletedVolume, ManagedVolume, ManagedVolumes, Phase, VolumeChange};
 use sextant_meta::{ClusterView, MetaError};
 use sextant_redo::{BranchCopyMode, VolumeId};
@@ -127,11 +127,16 @@ async fn remove_archive(
         Err(BranchError::NoArchive) => None,
         place => Some(place?),
     };
-    let folder = volume_folder(view.cluster, id);
+    // An abandoned timeline stays, because it may belong to another volume that had this ID.
+    let key = match &place {
+        Some(place) => timeline::current(&place.archive, (view.cluster, id)).await?,
+        None => (view.cluster, id),
+    };
+    let folder = volume_folder(key.0, id);
     if let Some(ArchiveLocation { archive, .. }) = &place {
         delete_expired_marks(
             archive,
-            (view.cluster, id),
+            key,
             &archive.list(&folder).await?.objects,
             manager.client.expiry_time_ms().await? / 1000,
         )

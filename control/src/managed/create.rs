@@ -6,7 +6,7 @@ use sextant_history::archive::LocalFuture;
 use sextant_meta::managed::{ControllerInfo, Endpoint, EndpointSettings, ManagedVolume, Phase, VolumeChange};
 use sextant_meta::{MetaError, VolumeInfo};
 use sextant_redo::{BranchCopyMode, Geometry, SegmentLayout};
-use sextant_volume::past::now_micros;
+
 use tokio::time::{Instant, sleep};
 
 use super::{ManageError, Manager, POLL_INTERVAL, new_record, schema, url};
@@ -113,7 +113,7 @@ impl Manager {
         controller: &ControllerInfo,
     ) -> Result<(), ManageError> {
         let place = self.open_archive(Some(controller)).await?;
-        let at = moment::resolve(at).await.map_err(BranchError::from)?;
+        let at = moment::resolve(&self.client, at).await.map_err(BranchError::from)?;
         let events = if at.is_some() { self.client.events().await? } else { Vec::new() };
         let point = place.of_live(&self.client.cluster().await?, &events, parent, at).await?;
         let (_, view) = point.make(&self.client, name, BranchCopyMode::OnWrite).await?;
@@ -121,7 +121,7 @@ impl Manager {
         if view.volumes.iter().all(|volume| volume.id != parent.id) {
             return Err(MetaError::VolumeDropped { id: parent.id }.into());
         }
-        place.record_name(&view, name, now_micros()).await;
+        place.record_name(&view, name, self.client.cluster_time().await.now_micros()).await;
         Ok(())
     }
 
@@ -148,7 +148,7 @@ impl Manager {
         at: Option<Moment>,
         controller: &ControllerInfo,
     ) -> Result<(), ManageError> {
-        let at = moment::resolve(at)
+        let at = moment::resolve(&self.client, at)
             .await
             .map_err(BranchError::from)?
             .map(|at| format!("{}+00", moment::text(at)));

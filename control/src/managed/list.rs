@@ -108,7 +108,8 @@ impl Manager {
             let record = managed.by_name.get(name);
             let (mut own_bytes, mut times) = (None, None);
             if let Some((place, volume)) = place.as_ref().zip(volume) {
-                let key = (view.cluster, volume.id);
+                let first = (view.cluster, volume.id);
+                let key = sextant_history::timeline::current(&place.archive, first).await.unwrap_or(first);
                 own_bytes = archived_bytes(&place.archive, key).await.ok();
                 let range =
                     async { VolumeHistory::open(&place.archive, key).await?.restorable_time_range().await };

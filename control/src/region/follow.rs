@@ -5,6 +5,7 @@ use std::time::{SystemTime, UNIX_EPOCH};
 
 use serde::Serialize;
 use sextant_history::archive::LocalFuture;
+use sextant_history::timeline::{self, is_same_cluster};
 use sextant_meta::region::{RegionChange, Upstream};
 use sextant_meta::{MetaClient, MetaError};
 use sextant_redo::Lsn;
@@ -70,8 +71,9 @@ pub fn follow<'a>(
             return Err(RegionError::Itself);
         }
         let place = ArchiveLocation::open(&source.archive, notices).map_err(BranchError::from)?;
-        let upstream = |begins| Upstream {
-            cluster: there.cluster,
+        // A follower copies one timeline, which the cluster ID names.
+        let upstream = |cluster, begins| Upstream {
+            cluster,
             volume: wanted.id,
             name: of.to_owned(),
             meta: source.meta.clone(),
@@ -90,17 +92,20 @@ pub fn follow<'a>(
         let known = here.volumes.iter().find(|volume| volume.name == name);
         if let Some(known) = known.filter(|_| !starts_anew) {
             let follows = known.region.follows.as_ref();
-            let follows_it = follows.is_some_and(|it| (it.cluster, it.volume) == (there.cluster, wanted.id));
+            let key = timeline::current(&place.archive, (there.cluster, wanted.id))
+                .await
+                .map_err(BranchError::from)?;
+            let follows_it = follows.is_some_and(|it| (it.cluster, it.volume) == key);
             // Check whether the source volume used to follow the local volume, which makes the local one its
             // former primary.
             let left = wanted.region.left.as_ref();
-            let was_followed =
-                left.is_some_and(|left| (left.cluster, left.volume) == (here.cluster, known.id));
+            let was_followed = left
+                .is_some_and(|left| is_same_cluster(left.cluster, here.cluster) && left.volume == known.id);
             if !follows_it && !was_followed {
                 return Err(RegionError::Exists { name: name.to_owned() });
             }
             if !is_dry_run {
-                client.change_region_state(known.id, RegionChange::Follow(upstream(None))).await?;
+                client.change_region_state(known.id, RegionChange::Follow(upstream(key.0, None))).await?;
             }
             return Ok(done);
         }
@@ -117,7 +122,7 @@ pub fn follow<'a>(
             let made = new.as_deref().unwrap_or(name);
             let encrypted = is_encrypted || there.encryption.volumes.contains(&wanted.id);
             let shape = (wanted.geometry, wanted.segments, encrypted);
-            client.create_follower(made, shape, upstream(Some(begin.point))).await?;
+            client.create_follower(made, shape, upstream(begin.source.0, Some(begin.point))).await?;
             if new.is_some() {
                 exchange(client, name, made).await?;
             }

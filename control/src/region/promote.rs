@@ -9,6 +9,7 @@ use std::time::{Duration, Instant};
 use serde::Serialize;
 use serde_json::Value;
 use sextant_history::archive::LocalFuture;
+use sextant_history::timeline;
 use sextant_meta::MetaClient;
 use sextant_meta::region::{RegionChange, Upstream};
 use tokio::time::sleep;
@@ -128,8 +129,9 @@ pub fn switchover<'a>(
         let there = other.volume(&follows.name).await.map_err(RegionError::Other)?;
         let began = Instant::now();
         if !is_dry_run {
+            let own = timeline::current(&place.archive, (client.cluster().await?.cluster, volume.id)).await;
             let us = Upstream {
-                cluster: client.cluster().await?.cluster,
+                cluster: own.map_err(BranchError::from)?.0,
                 volume: volume.id,
                 name: name.clone(),
                 meta,

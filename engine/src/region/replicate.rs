@@ -35,6 +35,9 @@ const FLOOR: Duration = Duration::from_millis(250);
 /// How long the other region may be unreachable before its archive is checked for newer log.
 const SILENT: Duration = Duration::from_secs(5);
 
+/// The interval between checks for a new timeline in the other region's archive.
+const TIMELINE_INTERVAL: Duration = Duration::from_secs(5);
+
 struct RegionFollower<'a> {
     config: &'a EngineConfig,
     meta: &'a MetaClient,
@@ -148,30 +151,62 @@ impl RegionFollower<'_> {
 
     async fn follow(&self, probe: &EngineStatus) -> Stop {
         let mut append = Append::new(self.volume);
-        match self.take_all(probe, &mut append).await {
-            Ok(never) => match never {},
+        // Replicas can read the volume for as long as this lives, also after replication has ended.
+        let mut relay = None;
+        let start_relay = || drop(relay.replace(probe.relay_from(&self.source)));
+        match self.take_all(start_relay, &mut append).await {
+            Ok(()) => self.stand_apart().await,
             Err(stop) => stop,
         }
     }
 
-    async fn take_all(
-        &self,
-        probe: &EngineStatus,
-        append: &mut Append,
-    ) -> Result<std::convert::Infallible, Stop> {
+    /// Reports that the other region has abandoned the history which this volume has. Never returns.
+    async fn stand_apart(&self) -> Stop {
+        self.shown.state("has gone another way");
+        self.shown.problem(Some(format!(
+            "the other region's volume went back to an earlier state, and may lack commits that this one has. \
+             Promote this volume to keep them, or run `sextant region follow {} --anew ...`",
+self.config.volume)));
+        std::future::pending().await
+    }
+
+    /// Returns when the other region's archive shows that its volume has left the timeline which this one copies.
+    async fn until_abandoned(&self) {
+        let of = (self.upstream.cluster, self.upstream.volume);
+        while past::has_later_timeline(self.upstream.archive.clone(), of).await != Ok(true) {
+            sleep(TIMELINE_INTERVAL).await;
+        }
+    }
+
+    /// Replicates until the two histories have diverged.
+    async fn take_all(&self, start_relay: impl FnOnce(), append: &mut Append) -> Result<(), Stop> {
         if let Some(begins) = self.upstream.begins {
             self.copy_pages(begins, append).await?;
         }
         let end = self.volume.vdl();
         self.relay(DurablePoint { vdl: end, catalog: end, at: now_micros() });
         // From here on, this engine's own replica and other replicas can read the volume.
-        let _passes_on = probe.relay_from(&self.source);
+        start_relay();
         if self.upstream.begins.is_none() {
             self.agree(end).await?;
         }
+        tokio::select! {
+            () = self.until_abandoned() => Ok(()),
+            taken = self.take_log(append) => taken,
+        }
+    }
+
+    /// Appends the other region's log. Returns if that region lacks log which it has sent before.
+    async fn take_log(&self, append: &mut Append) -> Result<(), Stop> {
         let mut heard = Instant::now();
         loop {
             let why = match self.connect().await {
+                Ok((_, _, welcome))
+                    if welcome.last_of.iter().fold(welcome.begins, |end, last| end.max(*last))
+                        < self.volume.last() =>
+                {
+                    return Ok(());
+                }
                 Ok((link, write, welcome)) if welcome.goes_on => {
                     self.source.invalidate_snapshots_below(welcome.void);
                     self.shown.state("follows");
@@ -258,7 +293,7 @@ impl RegionFollower<'_> {
         self.shown.state("waits for the other region");
         loop {
             match self.other_volume().await.map(|info| info.region.left) {
-                Ok(Some(left)) if (left.cluster, left.volume) != (cluster, self.id) => {
+                Ok(Some(left)) if left.volume != self.id || !past::is_same_cluster(left.cluster, cluster) => {
                     self.shown.problem(Some(
                         "the other region's volume did not begin as a copy of this one".into(),
                     ));

@@ -306,7 +306,8 @@ impl<'a> Connection<'a> {
         welcome: FollowResponse,
         peer: SocketAddr,
     ) -> Result<(Connection<'a>, FollowResponse), String> {
-        if (follow.cluster, follow.volume) != source.feed.identity() {
+        let (cluster, volume) = source.feed.identity();
+        if follow.volume != volume || !sextant_volume::past::is_same_cluster(follow.cluster, cluster) {
             return Err("the replica belongs to another cluster or requested another volume".to_owned());
         }
         let floor = if welcome.goes_on { follow.floor } else { welcome.begins };

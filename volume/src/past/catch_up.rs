@@ -7,14 +7,15 @@ use sextant_history::archive::{Archive, ArchiveError};
 use sextant_history::catalog::{Catalog, Entry};
 use sextant_history::list::{DESCRIPTION_FORMAT, DocumentError, VolumeDescription, add_name_swaps};
 use sextant_history::marker::ArchiveMarker;
-use sextant_history::volume::VolumeHistory;
+use sextant_history::timeline::{self, Lineage, is_same_cluster, lineage_of};
+use sextant_history::volume::{VolumeHistory, VolumeHistoryError};
 use sextant_meta::{ClusterView, Event, PgInfo, VolumeInfo, name_swaps_of};
 use sextant_redo::wire::{Reply, Request};
 use sextant_redo::{ClusterId, Lsn, NodeId, PgId};
 use tokio::time::{Instant, sleep};
 
-use super::nodes::{Nodes, States};
-use super::point::{PointError, open_history};
+use super::nodes::{Nodes, States, newest_openings};
+use super::point::{PointError, VolumeKey, open_history};
 use super::settle::{last_lsns, settle};
 
 /// How long to wait while an incomplete archive makes no progress.
@@ -56,10 +57,23 @@ impl LiveCluster<'_> {
         wanted: &str,
     ) -> Result<Catalog, DocumentError> {
         let mut catalog = Catalog::read(archive, cluster, wanted).await?;
-        for entry in catalog.volumes.iter_mut().filter(|entry| entry.volume_key.0 == self.view.cluster) {
+        for entry in
+            catalog.volumes.iter_mut().filter(|entry| is_same_cluster(entry.volume_key.0, self.view.cluster))
+        {
             add_name_swaps(&mut entry.name_history, &name_swaps_of(self.events, entry.volume_key.1));
         }
         Ok(catalog)
+    }
+
+    /// Whether a volume has ever gone back to an earlier state than its archive had. The newest archived point
+    /// may then be one of the abandoned history, until the storage nodes have archived the present.
+    ///
+    /// # Errors
+    /// If the archive cannot be read.
+    pub async fn has_diverged(&self, archive: &dyn Archive, volume: &VolumeInfo) -> Result<bool, PointError> {
+        let (first, states) = ((self.view.cluster, volume.id), Nodes::of(self.view, volume).states().await);
+        let has_quorum = last_lsns(volume, &states).iter().all(Option::is_some);
+        Ok(has_quorum && timeline_of(archive, first, &states).await? != Some(first))
     }
 
     /// Adds the branches that the archive does not describe yet. Right after an interrupted rewind, that includes the volume that
@@ -98,16 +112,36 @@ pub async fn send_vdl_without_writer(view: &ClusterView, volume: &VolumeInfo) ->
     nodes.states().await.values().all(|state| state.vdl >= end.min(state.scl))
 }
 
-/// Waits until the archive has every commit that was acknowledged before the call. Returns the volume's history at that time, if
-/// it has one.
+/// Returns the timeline that has the copies' history, or `None` until the storage nodes have started it.
+async fn timeline_of(
+    archive: &dyn Archive,
+    first: VolumeKey,
+    states: &States,
+) -> Result<Option<VolumeKey>, PointError> {
+    let key = timeline::current(archive, first).await?;
+    let lineage = lineage_of(archive, key, newest_openings(states)).await?;
+    Ok((!matches!(lineage, Lineage::Diverged | Lineage::Earlier)).then_some(key))
+}
+
+/// Fails if a read quorum lacks log that is archived, as after a return to a snapshot and before the next opening.
+async fn check_storage_has(archived: Lsn, nodes: &Nodes, volume: &VolumeInfo) -> Result<(), PointError> {
+    let last = last_lsns(volume, &nodes.states().await);
+    if last.iter().all(|last| last.is_some_and(|last| last < archived)) {
+        return Err(PointError::Diverged { name: volume.name.clone() });
+    }
+    Ok(())
+}
+
+/// Waits until the archive has every commit that was acknowledged before the call. Returns the volume's present
+/// timeline, and its history if it has one.
 pub(super) async fn catch_up<'a>(
     archive: &'a dyn Archive,
     live: LiveCluster<'_>,
     volume: &VolumeInfo,
-) -> Result<Option<VolumeHistory<'a>>, PointError> {
+) -> Result<(VolumeKey, Option<VolumeHistory<'a>>), PointError> {
     let (nodes, began) = (Nodes::of(live.view, volume), Instant::now());
     let begins = volume.origin.as_ref().map_or(Lsn::ZERO, |origin| origin.lsn);
-    let (mut goal, mut moved) = (None, (began, 0));
+    let (mut goal, mut key, mut moved) = (None, None, (began, 0));
     let mut history: Option<VolumeHistory<'a>> = None;
     let (mut states, mut last, mut survey_due) = (States::new(), Vec::new(), began);
     // The copies that may have unarchived log.
@@ -123,14 +157,18 @@ pub(super) async fn catch_up<'a>(
         if goal.is_none() && last.iter().all(Option::is_some) {
             goal = Some(states.values().map(|state| state.scl).max().unwrap_or(Lsn::ZERO));
         }
+        if key.is_none() && goal.is_some() && is_surveyed {
+            key = timeline_of(archive, (live.view.cluster, volume.id), &states).await?;
+        }
         let told = states.values().map(|state| state.vdl).max().unwrap_or(Lsn::ZERO);
-        match &mut history {
+        match (&mut history, key) {
             // Refresh the lists of archive runs only for groups that are not fully archived.
-            Some(history) => {
+            (Some(history), _) => {
                 behind.retain(|copy| states[copy].scl > history.archived_lsn(copy.0));
                 history.refresh(behind.iter().map(|(pg, _)| *pg)).await?;
             }
-            None => history = open_history(archive, (live.view.cluster, volume.id), &last).await?,
+            (None, Some(key)) => history = open_history(archive, key, &last).await?,
+            (None, None) => {}
         }
         let archived_of = |pg| history.as_ref().map_or(Lsn::ZERO, |history| history.archived_lsn(pg));
         behind.retain(|copy| states[copy].scl > archived_of(copy.0));
@@ -150,8 +188,18 @@ pub(super) async fn catch_up<'a>(
             Some(history) if goal.is_some_and(|goal| !lacks(goal)) => history.newest_point().await?,
             _ => begins,
         };
-        if goal.is_some_and(|goal| archived >= goal) {
-            return Ok(history);
+        if let Some(key) = key.filter(|_| goal.is_some_and(|goal| archived >= goal)) {
+            if archived > begins && states.values().all(|state| state.scl < archived) {
+                check_storage_has(archived, &nodes, volume).await?;
+            }
+            // After a gap, the present can be restored only once images of all pages are archived.
+            let restorable = history.as_ref().map(|history| history.check_restorable(archived));
+            if !matches!(restorable, Some(Err(VolumeHistoryError::Past(_)))) || moved.0.elapsed() > TIMEOUT {
+                return Ok((key, history));
+            }
+            history = None;
+            sleep(POLL_INTERVAL.1).await;
+            continue;
         }
         let requests = behind.iter().map(|copy| (copy.1, Request::Archive { segment: states[copy].segment }));
         for (node, reply) in nodes.call_all(requests.collect::<Vec<_>>()).await {
@@ -173,6 +221,7 @@ pub(super) async fn catch_up<'a>(
             let name = volume.name.clone();
             return Err(match goal {
                 None => PointError::NoQuorum { name },
+                Some(_) if key.is_none() => PointError::Diverged { name },
                 Some(_)
                     if history.is_none()
                         && ArchiveMarker::read(archive, live.view.cluster).await?.is_none() =>

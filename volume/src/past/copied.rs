@@ -3,11 +3,13 @@
 use futures_util::StreamExt;
 use sextant_history::archive::{self, Archive, ArchiveError};
 use sextant_history::page::PastPage;
+use sextant_history::timeline;
 use sextant_history::volume::{VolumeHistory, VolumeHistoryError};
 use sextant_redo::{ClusterId, Lsn, Page, PageId, VolumeId};
 use tokio::sync::mpsc;
 
 use super::archived::READAHEAD;
+use super::point::on_blocking_thread;
 use crate::follow::EncodedRecord;
 
 /// The number of concurrent page reads.
@@ -89,6 +91,17 @@ pub async fn log_after(
     let unread = |why: String| ArchiveError::Unclear { object: address.clone(), why };
     let found = tokio::task::spawn_blocking(read).await.map_err(|error| unread(error.to_string()))?;
     found.map_err(|error| unread(error.to_string()))?
+}
+
+/// Whether the volume has abandoned the timeline that is archived under `of`.
+///
+/// # Errors
+/// If the archive cannot be read.
+pub async fn has_later_timeline(archive: String, of: (ClusterId, VolumeId)) -> Result<bool, ArchiveError> {
+    on_blocking_thread(archive.clone(), async move || {
+        Ok(timeline::current(&archive::open(&archive)?, of).await? != of)
+    })
+    .await?
 }
 
 /// Like [`log_after`], but runs on the caller's thread.

@@ -8,6 +8,7 @@
 //! | `catch_up` | waits until the archive has a volume's current log |
 //! | `settle` | finds the VDL without opening the volume |
 //! | `nodes` | the storage node requests of `catch_up` and `settle` |
+//! | [`salvage`] | rebuilds a volume that has lost its read quorum |
 //! | `store` | a read-only volume frozen at an LSN |
 //!
 //! The archive is read on a dedicated thread, started at the first page request. Decompressing log and waiting for a slow archive
@@ -18,6 +19,7 @@ mod catch_up;
 mod copied;
 mod nodes;
 mod point;
+pub mod salvage;
 mod settle;
 mod store;
 
@@ -37,11 +39,12 @@ use crate::host::Host;
 use crate::{BoxFuture, VolumeError};
 
 pub use catch_up::{LiveCluster, send_vdl_without_writer};
-pub use copied::{log_after, pages_as_of, read_log, read_pages};
+pub use copied::{has_later_timeline, log_after, pages_as_of, read_log, read_pages};
 pub use point::{
     PointError, RecoveryTarget, VolumeHistoryError, now_micros, restore_point_at_lsn, restore_point_at_time,
-    restore_point_for_engine, restore_point_of_live_volume, wait_until,
+    restore_point_for_engine, restore_point_of_live_volume, wait_until, wait_until_by,
 };
+pub use sextant_history::timeline::is_same_cluster;
 pub use store::point_in_time_store;
 
 /// The timeout for reading one page. A slow page does not delay other pages.

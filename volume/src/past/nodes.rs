@@ -9,7 +9,7 @@ use sextant_meta::{ClusterView, VolumeInfo};
 use sextant_node::cluster_transport;
 use sextant_node::net::FrameReader;
 use sextant_redo::wire::{PeerKind, Reply, Request, SegmentState};
-use sextant_redo::{ClusterId, NodeId, PgId, VolumeId, frame};
+use sextant_redo::{ClusterId, NodeId, PgId, TruncationRange, VolumeId, frame};
 use tokio::io::AsyncWriteExt;
 use tokio::time::timeout;
 
@@ -19,11 +19,18 @@ const TIMEOUT: Duration = Duration::from_secs(1);
 /// The states of a volume's copies.
 pub(super) type States = BTreeMap<(PgId, NodeId), SegmentState>;
 
+/// Returns the truncation list of the newest opening that any copy knows.
+pub(super) fn newest_openings(states: &States) -> &[TruncationRange] {
+    let lists = states.values().map(|state| &state.truncations[..]);
+    lists.max_by_key(|list| list.last().map(|range| range.epoch)).unwrap_or_default()
+}
+
 /// The nodes that hold copies of a volume.
 pub(super) struct Nodes {
     cluster: ClusterId,
     volume: VolumeId,
     addrs: BTreeMap<NodeId, SocketAddr>,
+    timeout: Duration,
 }
 
 impl Nodes {
@@ -33,7 +40,14 @@ impl Nodes {
             cluster: view.cluster,
             volume: volume.id,
             addrs: members.map(|member| (member.node, member.addr)).collect(),
+            timeout: TIMEOUT,
         }
+    }
+
+    /// Like `of`, but includes the nodes that are not members, and waits `timeout` for each.
+    pub(super) fn of_cluster(view: &ClusterView, volume: &VolumeInfo, timeout: Duration) -> Nodes {
+        let addrs = view.nodes.iter().map(|node| (node.id, node.addr)).collect();
+        Nodes { cluster: view.cluster, volume: volume.id, addrs, timeout }
     }
 
     /// Returns the states of the copies on all nodes that respond.
@@ -68,7 +82,7 @@ impl Nodes {
 
     async fn ask_node(&self, node: NodeId, requests: &[Request]) -> Option<Vec<Reply>> {
         let (read, mut write) =
-            cluster_transport::connect_within(*self.addrs.get(&node)?, TIMEOUT).await.ok()?.into_split();
+            cluster_transport::connect_within(*self.addrs.get(&node)?, self.timeout).await.ok()?.into_split();
         let hello = Request::Hello { cluster: self.cluster, node, peer: PeerKind::Admin };
         let mut out = Vec::new();
         for (id, request) in (1..).zip(std::iter::once(&hello).chain(requests)) {
@@ -77,7 +91,8 @@ impl Nodes {
         let receive = async {
             let (mut read, mut replies) = (FrameReader::new(read), Vec::new());
             while replies.len() <= requests.len() {
-                let answer = timeout(TIMEOUT, read.expect_next()).await.ok().and_then(Result::ok).ok_or(())?;
+                let answer =
+                    timeout(self.timeout, read.expect_next()).await.ok().and_then(Result::ok).ok_or(())?;
                 replies.push(Reply::decode(answer.kind, &answer.payload).map_err(drop)?);
             }
             Ok::<_, ()>(replies)

@@ -9,9 +9,12 @@ use std::time::{Duration, SystemTime, UNIX_EPOCH};
 use sextant_history::archive::{self, Archive, ArchiveError};
 use sextant_history::catalog::{Catalog, Entry, ResolveError, read_entry};
 use sextant_history::list::{DocumentError, VolumeDescription};
+use sextant_history::run::MICROS_PER_SECOND;
 use sextant_history::time::TimePosition;
+use sextant_history::timeline::{self, Timeline, is_same_cluster};
 use sextant_history::volume::VolumeHistory;
 pub use sextant_history::volume::VolumeHistoryError;
+use sextant_meta::clock::ClusterTime;
 use sextant_meta::{MetaClient, MetaError, VolumeInfo};
 use sextant_redo::{ClusterId, Geometry, Lsn, Origin, VolumeId};
 
@@ -27,7 +30,7 @@ const ORIGINS_MAX: usize = 10_000;
 /// which groups have changed.
 const GROUPS_FEW: usize = 64;
 
-type VolumeKey = (ClusterId, VolumeId);
+pub(super) type VolumeKey = (ClusterId, VolumeId);
 
 /// The reason why a point in time cannot be resolved. Nothing was changed.
 #[derive(Debug, thiserror::Error)]
@@ -61,9 +64,18 @@ pub enum PointError {
     },
     /// Too few copies respond to determine the volume's latest commits.
     #[error(
-        "too few copies of volume \"{name}\" answer to determine its latest commits: see `sextant health`. `sextant restore` can restore the archived data"
+        "too few copies of volume \"{name}\" answer to determine its latest commits: see `sextant health`. `sextant salvage` saves what is left"
     )]
     NoQuorum {
+        /// The volume's name.
+        name: String,
+    },
+    /// Storage went back to an earlier state, and its new timeline has not begun.
+    #[error(
+        "volume \"{name}\" went back to an earlier state than its archive has, and its present is not archived yet. \
+         A new timeline begins when an engine opens the volume; `sextant restore --timeline` restores an archived one"
+    )]
+    Diverged {
         /// The volume's name.
         name: String,
     },
@@ -139,7 +151,15 @@ pub fn now_micros() -> u64 {
 /// # Errors
 /// [`PointError::Future`] if that would take more than two seconds.
 pub async fn wait_until(micros: u64) -> Result<(), PointError> {
-    match Duration::from_micros(micros.saturating_sub(now_micros())) {
+    wait_until_by(ClusterTime::local(), micros).await
+}
+
+/// Like [`wait_until`], by the cluster's agreed time.
+///
+/// # Errors
+/// As for [`wait_until`].
+pub async fn wait_until_by(time: ClusterTime, micros: u64) -> Result<(), PointError> {
+    match Duration::from_micros(micros.saturating_sub(time.now_micros())) {
         ahead if ahead > SKEW => return Err(PointError::Future { ahead }),
         ahead if !ahead.is_zero() => tokio::time::sleep(ahead).await,
         _ => {}
@@ -160,8 +180,10 @@ pub async fn restore_point_of_live_volume(
 ) -> Result<RecoveryTarget, PointError> {
     let mut of = (live.view.cluster, volume.id);
     if let Some(at) = at {
-        let mut catalog = live.read_catalog(&archive::open(address)?, Some(of.0), &volume.name).await?;
+        let archive = archive::open(address)?;
+        let mut catalog = live.read_catalog(&archive, Some(of.0), &volume.name).await?;
         live.add_undescribed_branches(&mut catalog);
+        of = timeline_at(&archive, &mut catalog, (of, &volume.name), at).await?;
         match catalog.resolve_across_rewinds(of, &volume.name, at) {
             // Older versions did not record a volume's past names, so the name can be ambiguous. In that
             // case, use this volume or one of its origins, if its archive covers exactly that time.
@@ -179,21 +201,41 @@ pub async fn restore_point_of_live_volume(
     restore_point_at_time(address, of, at, Some(live)).await
 }
 
+/// Reduces a cluster's catalog to the timelines of time `at`, and returns that of the live volume `name`.
+async fn timeline_at(
+    archive: &dyn Archive,
+    catalog: &mut Catalog,
+    (of, name): (VolumeKey, &str),
+    at: u64,
+) -> Result<VolumeKey, ArchiveError> {
+    catalog.keep_timelines_at(archive, Some(at)).await?;
+    let had_name = |entry: &Entry| entry.name_history.iter().any(|naming| naming.name == name);
+    match catalog.volumes.iter().find(|entry| entry.volume_key.1 == of.1 && had_name(entry)) {
+        Some(entry) => Ok(entry.volume_key),
+        None => timeline::current(archive, of).await,
+    }
+}
+
 /// Returns a volume's point at time `at`, or its newest point if `at` is `None`. If the volume is in the `live` cluster, any
-/// missing log up to that time is archived first.
+/// missing log up to that time is archived first, and a later timeline than `of` is used if it had begun.
 ///
 /// # Errors
 /// See [`PointError`].
 pub async fn restore_point_at_time(
     address: &str,
-    of: VolumeKey,
+    mut of: VolumeKey,
     at: Option<u64>,
     live: Option<LiveCluster<'_>>,
 ) -> Result<RecoveryTarget, PointError> {
     let archive = archive::open(address)?;
-    let running = live.filter(|live| live.view.cluster == of.0);
-    let running =
+    let running = live.filter(|live| is_same_cluster(live.view.cluster, of.0));
+    let mut running =
         running.and_then(|live| Some((live, live.view.volumes.iter().find(|known| known.id == of.1)?)));
+    if running.is_some() && at.is_some() {
+        let timelines = Timeline::all_from(&archive, of).await?;
+        let begun = timelines.iter().rposition(|timeline| Some(timeline.since_micros) <= at).unwrap_or(0);
+        (of, running) = (timelines[begun].key, running.filter(|_| begun + 1 == timelines.len()));
+    }
     let mut history = match (at, running) {
         (None, Some(_)) => None,
         (_, Some((live, volume))) if volume.pgs.len() > GROUPS_FEW => {
@@ -205,7 +247,11 @@ pub async fn restore_point_at_time(
     let mut position = position_in(history.as_ref(), at).await?;
     let mut is_complete = matches!(position, Some(TimePosition::At(_) | TimePosition::BeforeFirst));
     if let Some((live, volume)) = running.filter(|_| !is_complete) {
-        history = catch_up(&archive, live, volume).await?;
+        let (present, found) = catch_up(&archive, live, volume).await?;
+        if present != of && Timeline::at(&archive, of, at).await?.key != present {
+            return Box::pin(restore_point_at_time(address, of, at, None)).await;
+        }
+        (of, history) = (present, found);
         (position, is_complete) = (position_in(history.as_ref(), at).await?, true);
     }
     let entry = read_entry(&archive, of).await?;
@@ -216,7 +262,8 @@ pub async fn restore_point_at_time(
         position.filter(|at| *at != TimePosition::AfterLast(begins))
         && let Some(history) = &history
     {
-        return checked(history, address, (of, lsn), is_complete.then_some(at)).await;
+        let is_exact = is_complete && !is_next_commit_misdated(history, lsn, at).await?;
+        return checked(history, address, (of, lsn), is_exact.then_some(at)).await;
     }
     let Some(origin) = origin else {
         return Err(match (VolumeHistory::open(&archive, of).await, running) {
@@ -231,6 +278,20 @@ pub async fn restore_point_at_time(
         entry.and_then(|entry| entry.name_history.first().and_then(|first| first.observed_at_micros));
     let existed = at.is_none_or(|at| created.is_some_and(|created| created <= at));
     in_origin(address, origin, at.filter(|_| !existed), (existed && is_complete).then_some(at)).await
+}
+
+/// Whether the commit after `lsn` is stamped in the future, so that it may really have preceded `at`.
+async fn is_next_commit_misdated(
+    history: &VolumeHistory<'_>,
+    lsn: Lsn,
+    at: Option<u64>,
+) -> Result<bool, VolumeHistoryError> {
+    let now = now_micros() + SKEW.as_micros() as u64;
+    let ends_in_future =
+        history.time_range_seconds().is_some_and(|[_, last]| u64::from(last) * MICROS_PER_SECOND > now);
+    Ok(at.is_some_and(|at| at <= now)
+        && ends_in_future
+        && history.time_at_lsn(lsn.advance(1)).await? > Some(now))
 }
 
 /// Returns the point at `lsn` in a volume's archived log. The LSN must be a consistency point, such as that of a retention mark.
@@ -332,7 +393,7 @@ pub async fn restore_point_for_engine(
     (of, name): (VolumeKey, String),
     micros: u64,
 ) -> Result<RecoveryTarget, PointError> {
-    wait_until(micros).await?;
+    wait_until_by(meta.cluster_time().await, micros).await?;
     let (address, (view, events)) = (archive.clone(), tokio::join!(meta.cluster(), meta.events()));
     let find = async move || match view {
         Ok(view) => {
@@ -347,7 +408,9 @@ pub async fn restore_point_for_engine(
             .await
         }
         Err(error) => {
-            let catalog = Catalog::read(&archive::open(&archive)?, Some(of.0), &name).await?;
+            let opened = archive::open(&archive)?;
+            let mut catalog = Catalog::read(&opened, Some(of.0), &name).await?;
+            let of = timeline_at(&opened, &mut catalog, (of, &name), micros).await?;
             let Ok(entry) = catalog.resolve_across_rewinds(of, &name, micros) else {
                 return Err(error.into());
             };
@@ -365,7 +428,7 @@ pub async fn restore_point_for_engine(
 }
 
 /// Runs `read` on a blocking thread, because the futures that read the archive at `address` cannot move between threads.
-async fn on_blocking_thread<T: Send + 'static>(
+pub(super) async fn on_blocking_thread<T: Send + 'static>(
     address: String,
     read: impl AsyncFnOnce() -> T + Send + 'static,
 ) -> Result<T, ArchiveError> {
