@@ -116,6 +116,10 @@ mutants! {
     FreeUnarchivedLog = "free-unarchived-log",
     /// Archive runs are deleted although the retention window still needs them.
     DeleteBeforeFloor = "delete-before-floor",
+    /// A storage node decides by its own wall clock which archive runs have expired.
+    RetentionByOwnClock = "retention-by-own-clock",
+    /// A writer sets its commit times by its own wall clock.
+    CommitTimeByOwnClock = "commit-time-by-own-clock",
     /// An archive run has a page image that lacks records from before the run.
     ImageOlderThanRun = "image-older-than-run",
     /// An archiver that is asked to archive treats all of its log as durable.

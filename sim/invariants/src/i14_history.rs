@@ -50,6 +50,14 @@ pub fn check_archiver_continues_from_newest_list(number: u64, newest: u64) -> Ch
     })
 }
 
+/// Checks that `seconds`, a group's commit times followed by the true time, never fall by more than `skew`.
+pub fn check_commit_times_in_order(seconds: &[u64], skew: u64) -> CheckResult {
+    let fall = seconds.windows(2).find(|pair| pair[0] > pair[1] + skew);
+    check("I14", fall.is_none(), || {
+        format!("a commit time is later than the next one, or than the present: {fall:?}")
+    })
+}
+
 // Names that release 0.2.0 exported.
 #[deprecated(since = "0.3.0", note = "renamed to `check_archived_page_matches_log`")]
 pub use self::check_archived_page_matches_log as page_was_so;

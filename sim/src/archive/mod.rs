@@ -2,6 +2,7 @@
 //! between any two. The archive can be unavailable, and mutants (deliberately injected bugs) corrupt stored objects as a buggy
 //! archiver would.
 
+mod clocks;
 mod sabotage;
 
 use std::cell::{Cell, RefCell};
@@ -21,6 +22,7 @@ use sextant_segment_store::host::Host;
 use crate::invariants::{Violation, i14_history};
 use crate::mutant::Mutant;
 use crate::node::agenda::SimHost;
+pub(crate) use clocks::{NodeClock, WallClock, WallClocks};
 use sabotage::Sabotage;
 
 /// Unix time at which every run begins, in seconds.
@@ -44,6 +46,7 @@ pub(crate) struct SimArchive {
     /// An invariant violation by an archiver, held until the simulator's event loop collects it.
     pub(crate) violation: RefCell<Option<Violation>>,
     pub(crate) sabotage: Sabotage,
+    pub(crate) clocks: WallClocks,
 }
 
 /// A scenario's request to delay the upload of a run list, the object that lists a group's archive runs.
@@ -79,6 +82,7 @@ impl SimArchive {
             delay: Cell::new(Delay::None),
             violation: RefCell::default(),
             sabotage: Sabotage::new(mutant),
+            clocks: WallClocks { wrong: Cell::new(None), mutant },
         })
     }
 

@@ -23,7 +23,7 @@ use sextant_segment_store::log::LogIdentity;
 use sextant_segment_store::node::{Node, NodeOptions};
 use sextant_segment_store::server::ReplySink;
 
-use crate::archive::{ProcessArchive, SimArchive};
+use crate::archive::{NodeClock, ProcessArchive, SimArchive, WallClock};
 use crate::disk::{CrashKind, DiskSnapshot, SimDisk};
 use crate::meta::CLUSTER;
 use crate::mutant::Mutant;
@@ -273,14 +273,16 @@ impl StorageNode {
     fn keep_history(&self, node: &Rc<Node>) {
         let Some(shared) = self.archive.clone() else { return };
         let (host, calendar, peers) = (self.host.clone(), shared.clone(), self.peers.clone());
+        let clock = WallClock::Node(self.identity.node);
+        let agreed = NodeClock { archive: shared.clone(), host: host.clone(), clock };
         let keeping = ArchiverSetup {
             archive: Rc::new(ProcessArchive::new(shared, host.clone(), self.life + self.identity.node.0)),
-            clock: Box::new(move || calendar.second(host.now())),
+            clock: Box::new(move || calendar.clocks.own(clock, calendar.second(host.now())) / 1_000_000),
             random: self.life << 32 | self.identity.node.0,
             hold_bytes: if self.mutant == Some(Mutant::FreeUnarchivedLog) { 1 } else { HOLD_BYTES },
             describe: Box::new(move |volume| peers.about(volume)),
         };
-        history::start_archiver(node, keeping);
+        history::start_archiver_with_clock(node, keeping, Some(Box::new(agreed)));
     }
 
     /// Handles a request.

@@ -49,6 +49,7 @@ mod unheard_revert;
 mod unreadable_pages;
 mod vdl_of_a_lost_batch;
 mod void_log;
+mod wrong_clocks;
 
 use crate::mutant::Mutant;
 use crate::profile::Profile;
@@ -134,6 +135,7 @@ pub const ALL: &[&Scenario] = &[
     &unreadable_pages::SCENARIO,
     &vdl_of_a_lost_batch::SCENARIO,
     &void_log::SCENARIO,
+    &wrong_clocks::SCENARIO,
 ];
 
 /// Returns the scenario called `name`.

@@ -212,6 +212,9 @@ impl World {
 
     /// Makes a random process's clock jump ahead or stop.
     fn jump(&mut self) -> Option<&'static str> {
+        if self.archive.is_some() && self.rng.chance_percent(60) {
+            return Some(self.shift_any_wall_clock());
+        }
         let now = self.schedule.now();
         let length = self.rng.between(100 * MS, 10 * SECOND);
         let process = match self.rng.index(3) {

@@ -13,6 +13,7 @@
 //! | `checks` | checking writer events against the model and invariants |
 //! | `volume_record` | the record of each volume |
 //! | `history` | driving the archive |
+//! | `wall_clocks` | wrong wall clocks, and checking commit times |
 //! | `past` | checking archived pages against the model |
 //! | `branches` | the operator's restores, clones, rewinds and followers |
 //! | `replace` | the operator's member replacements |
@@ -35,6 +36,7 @@ mod replicas;
 mod stage;
 mod truth;
 mod volume_record;
+mod wall_clocks;
 mod writers;
 
 use std::collections::BTreeMap;

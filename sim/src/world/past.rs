@@ -51,6 +51,7 @@ impl World {
 
     fn check_archived_group(&mut self, archive: &SimArchive, volume: VolumeId, pg: PgId) -> CheckResult {
         let Some(list) = list_of(archive, volume, pg)? else { return Ok(()) };
+        self.check_commit_times(archive, &list)?;
         let line = &self.lines[&volume];
         let floor = self.floor(archive, line);
         // Skip a former volume under test whose archive is incomplete. Its archiver may never have learned
@@ -62,6 +63,8 @@ impl World {
         let mut commits = line.model.consistency_points();
         commits.retain(|point| (floor..=archived).contains(point));
         let mut points = vec![floor, archived];
+        // The oldest commit in the window is the first that early expiry would lose.
+        points.extend(commits.first());
         for _ in 0..POINTS {
             points.push(Lsn(floor.0 + self.archivist.below(archived.bytes_since(floor) + 1)));
             points.extend(commits.get(self.archivist.index(commits.len())));

@@ -14,12 +14,12 @@ use sextant_redo::{
     VolumeEpoch, VolumeId,
 };
 use sextant_volume::directory::{Instance, MetaFuture, MetadataService};
-use sextant_volume::host::{Host, timeout};
+use sextant_volume::host::{Host, LocalFuture, timeout};
 use sextant_volume::past::{ArchiveResolver, PointInTimeReader};
 use tokio::sync::oneshot;
 
 use super::machine::{DriverHost, Machine, Sent};
-use crate::archive::{ProcessArchive, SimArchive};
+use crate::archive::{ProcessArchive, SimArchive, WallClock};
 use crate::meta::{CLUSTER, LEASE, MetaCall, MetaReply, MetaRequest};
 use crate::mutant::Mutant;
 
@@ -113,6 +113,13 @@ fn unexpected(reply: &MetaReply) -> MetaError {
 }
 
 impl MetadataService for SimDirectory {
+    fn agreed_micros(&self) -> LocalFuture<'_, Option<u64>> {
+        Box::pin(async {
+            let (archive, now) = (self.archive.as_ref()?, DriverHost(Rc::clone(&self.machine)).now());
+            archive.clocks.agreed(WallClock::Writer, archive.second(now))
+        })
+    }
+
     fn cluster(&self) -> MetaFuture<'_, ClusterId> {
         Box::pin(std::future::ready(Ok(CLUSTER)))
     }

@@ -17,10 +17,9 @@ use sextant_volume::host::{Clock, Connection, Host, LocalFuture, Moment};
 use tokio::sync::oneshot;
 
 use super::connection::Link;
-use crate::archive;
+use crate::archive::{SimArchive, WallClock};
 use crate::meta::{MetaCall, node_at};
 use crate::node::agenda::{Agenda, EventRequest, SimHost};
-use crate::profile::Profile;
 use crate::schedule::Time;
 
 /// A network action of a writer's process.
@@ -58,13 +57,13 @@ pub(crate) struct Machine {
     links: RefCell<BTreeMap<u64, Weak<Link>>>,
     /// The target node of every connection ever attempted.
     nodes: RefCell<BTreeMap<u64, usize>>,
-    /// Wall-clock seconds per simulated second, or 0 if the run needs no wall clock.
-    calendar: u64,
+    /// The source of wall-clock time, which only a run with an archive needs.
+    archive: Option<Rc<SimArchive>>,
 }
 
 impl Machine {
     /// Creates the machine of writer `number`.
-    pub(super) fn new(number: usize, profile: &Profile) -> Machine {
+    pub(super) fn new(number: usize, archive: Option<Rc<SimArchive>>) -> Machine {
         let agenda = Rc::new(Agenda::default());
         Machine {
             host: Rc::new(SimHost::new(Rc::clone(&agenda))),
@@ -75,7 +74,7 @@ impl Machine {
             dialing: RefCell::default(),
             links: RefCell::default(),
             nodes: RefCell::default(),
-            calendar: if profile.archive { profile.calendar } else { 0 },
+            archive,
         }
     }
 
@@ -169,10 +168,14 @@ impl Host for DriverHost {
     }
 
     fn unix_micros(&self) -> u64 {
-        match self.0.calendar {
-            0 => 0,
-            calendar => archive::second(self.now(), calendar) * 1_000_000,
-        }
+        self.0
+            .archive
+            .as_ref()
+            .map_or(0, |archive| archive.clocks.own(WallClock::Writer, archive.second(self.now())))
+    }
+
+    fn steady_micros(&self) -> u64 {
+        self.0.archive.as_ref().map_or(0, |archive| archive.second(self.now()) * 1_000_000)
     }
 
     fn sleep(&self, time: Duration) -> LocalFuture<'static, ()> {

@@ -120,7 +120,7 @@ impl Writer {
         rng: Rng,
         archive: Option<Rc<SimArchive>>,
     ) -> Writer {
-        let machine = Rc::new(Machine::new(number, profile));
+        let machine = Rc::new(Machine::new(number, archive.clone()));
         let directory = Rc::new(SimDirectory::new(Rc::clone(&machine), mutant, archive));
         let (tell, opened) = oneshot::channel();
         let seam = Rc::new(DriverHost(Rc::clone(&machine)));
@@ -157,7 +157,7 @@ impl Writer {
         mutant: Option<Mutant>,
         rng: Rng,
     ) -> Writer {
-        let machine = Rc::new(Machine::new(number, profile));
+        let machine = Rc::new(Machine::new(number, None));
         let directory = Rc::new(SimDirectory::new(Rc::clone(&machine), mutant, None));
         let seam = DriverHost(Rc::clone(&machine));
         let replica = Replica::new(seam, Rc::clone(&directory), volume, profile, mutant, rng);
