@@ -10,6 +10,7 @@
 //! | [`faults`] | SIGKILL of a zone, of the engine, of everything; a paused engine is fenced |
 //! | [`failover`] | the choice of the next writer: tiers, switchover, promotion |
 //! | [`backups`] | restoring to exact times, volume names across rewinds, backups under faults |
+//! | [`timelines`], [`salvage`] | backups under wrong clocks and after a return to a snapshot; volumes without a read quorum |
 //! | [`fire`] | half a minute of fault injection, followed by a correctness check |
 //! | [`observing`], [`panels`] | metrics, dashboards, lists and logs of a healthy cluster |
 //! | [`recovery`], [`prometheus`], [`browser`] | health, alerts, panels and the console during a series of failures |
@@ -94,11 +95,13 @@ mod replacing;
 mod replicas;
 mod router_tls;
 mod routing;
+mod salvage;
 mod scaling;
 mod scheduled_jobs;
 mod status;
 mod tails;
 mod tenants;
+mod timelines;
 mod tutorial;
 mod two_phase;
 mod upgrading;

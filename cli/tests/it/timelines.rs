@@ -1,0 +1,166 @@
+//! Tests backups when time or state goes the wrong way: wrong clocks, a return to a snapshot, and lost log.
+
+use sextant_testkit::cluster::{Cluster, ClusterHandle, StandaloneProcess};
+use sextant_testkit::faults::{WrongClock, copy_folder};
+use sextant_testkit::manual::Procedure;
+use sextant_testkit::{any_engine, connect_to, wait_for_ok, wait_until};
+use tokio_postgres::Client;
+
+use crate::replicas::{run, text, until};
+
+const ROWS: &str = "select string_agg(distinct w, ',' order by w) from t";
+const MONTH_S: i64 = 30 * 86_400;
+
+fn now() -> String {
+    sextant_control::moment::text(sextant_volume::past::now_micros())
+}
+
+async fn add(client: &Client, word: &str) {
+    run(client, &format!("create table if not exists t (w text); insert into t values ('{word}')")).await;
+}
+
+fn archive_now(cluster: &ClusterHandle) {
+    cluster.sextant(&["history", "keep", "main", "--name", &now()]).expect("archived");
+}
+
+async fn rows_of(cluster: &ClusterHandle, volume: &str) -> String {
+    let (_engine, port) = cluster.engine_for(volume, volume, 2, &["--must-exist"]);
+    text(&connect_to(port).await, ROWS).await
+}
+
+/// Creates the volume `to` with a command, and returns its rows.
+async fn rows_after(cluster: &ClusterHandle, words: &[&str], to: &str) -> String {
+    cluster.sextant(&[words, &["--to", to, "--no-endpoint"]].concat()).expect("created");
+    rows_of(cluster, to).await
+}
+
+fn until_health_has(cluster: &ClusterHandle, kind: &str) {
+    wait_until(kind, || cluster.json(&["health"]).to_string().contains(&format!("\"{kind}\"")));
+}
+
+/// Restarts a cluster after copying all data folders to its snapshot, or back from it.
+fn restart(cluster: &mut Cluster, goes_back: bool) {
+    let processes = [cluster.role("meta"), cluster.role("segment")].concat();
+    cluster.stop();
+    for process in processes {
+        let copy = cluster.folder().join(format!("snapshot-{}", process.name));
+        if goes_back { copy_folder(&copy, &process.data) } else { copy_folder(&process.data, &copy) }
+    }
+    cluster.start(&[]);
+}
+
+#[tokio::test(flavor = "multi_thread")]
+#[ignore = "ci tier"]
+async fn both_histories_can_be_restored_after_a_return_to_a_snapshot() {
+    let mut cluster = Cluster::new();
+    cluster.start(&["--pages-per-pg", "64"]);
+    add(&cluster.connect().await, "base").await;
+    let shared = now();
+    cluster.sextant(&["clone", "main", "--to", "early", "--no-endpoint"]).expect("cloned");
+    restart(&mut cluster, false);
+    add(&cluster.connect().await, "abandoned").await;
+    let abandoned = now();
+    cluster.sextant(&["clone", "main", "--to", "forgotten", "--no-endpoint"]).expect("cloned");
+    restart(&mut cluster, true);
+    let client = cluster.connect().await;
+    add(&client, "new").await;
+    let renewed = now();
+    assert_eq!(rows_after(&cluster, &["restore", "main"], "newest").await, "base,new");
+    add(&client, "newer").await;
+    assert_eq!(rows_after(&cluster, &["clone", "main"], "present").await, "base,new,newer");
+    for (time, rows) in [(shared, "base"), (abandoned, "abandoned,base"), (renewed, "base,new")] {
+        run(&client, &format!("set sextant.as_of = '{time}+00'")).await;
+        assert_eq!(text(&client, ROWS).await, rows);
+    }
+    until_health_has(&cluster, "new_timeline");
+    Procedure::of("All disks return to a snapshot").on(&cluster).run_next();
+    assert_eq!(rows_of(&cluster, "abandoned").await, "abandoned,base");
+    assert_eq!(rows_after(&cluster, &["restore", "forgotten"], "found").await, "abandoned,base");
+    assert_eq!(rows_of(&cluster, "early").await, "base");
+    cluster.sextant(&["history", "verify"]).expect("both histories are intact");
+}
+
+#[tokio::test(flavor = "multi_thread")]
+#[ignore = "ci tier"]
+async fn a_follower_keeps_the_history_that_its_source_has_abandoned() {
+    let (mut source, mut follower) = (Cluster::started(), Cluster::new());
+    add(&source.connect().await, "base").await;
+    restart(&mut source, false);
+    add(&source.connect().await, "abandoned").await;
+    let data = source.data().display().to_string();
+    follower.start(&["--follow", &data]);
+    until(&any_engine(follower.port()).await, ROWS, "abandoned,base").await;
+    restart(&mut source, true);
+    add(&source.connect().await, "new").await;
+    wait_until("the follower notices", || follower.run(&["region", "status"]).1.contains("went back"));
+    until(&any_engine(follower.port()).await, ROWS, "abandoned,base").await;
+    let mut second = Cluster::new();
+    drop(follower);
+    second.start(&["--follow", &data]);
+    add(&source.connect().await, "newer").await;
+    until(&any_engine(second.port()).await, ROWS, "base,new,newer").await;
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn restore_times_stay_true_under_a_writer_with_a_wrong_clock() {
+    let Some(clock) = WrongClock::new() else { return };
+    let mut cluster = Cluster::new();
+    cluster.start(&["--no-restart"]);
+    add(&cluster.connect().await, "a").await;
+    let mut times = vec![now()];
+    cluster.engine().kill();
+    clock.set(MONTH_S);
+    let mut words = vec![
+        "engine".to_owned(),
+        "--instance=wrong".to_owned(),
+        "--cache-bytes=67108864".to_owned(),
+        format!("--listen={}", cluster.address(1)),
+        format!("--http={}", cluster.address(51)),
+        format!("--archive={}", cluster.data().join("archive").display()),
+    ];
+    words.extend(cluster.meta_flags());
+    let _engine = StandaloneProcess::start_with_env(&words, &cluster.log("wrong"), &clock.env());
+    let client = connect_to(cluster.port() + 1).await;
+    // The agreed time is as exact as a round trip to the metadata members, which a busy host prolongs.
+    let margin = || tokio::time::sleep(std::time::Duration::from_millis(750));
+    for (word, shift) in [("b", MONTH_S), ("c", -MONTH_S)] {
+        clock.set(shift);
+        margin().await;
+        add(&client, word).await;
+        margin().await;
+        times.push(now());
+    }
+    for (time, rows) in times.iter().zip(["a", "a,b", "a,b,c"]) {
+        run(&client, &format!("set sextant.as_of = '{time}+00'")).await;
+        assert_eq!(text(&client, ROWS).await, rows);
+    }
+    until_health_has(&cluster, "clock_skew");
+    assert!(Procedure::of("A clock is wrong").on(&cluster).run_next().contains("main"));
+}
+
+#[tokio::test(flavor = "multi_thread")]
+#[ignore = "ci tier"]
+async fn backups_resume_after_lost_log_and_health_names_the_gap() {
+    let mut cluster = Cluster::new();
+    cluster.start(&["--no-restart"]);
+    let (archive, away) = (cluster.data().join("archive"), cluster.folder().join("away"));
+    let flag = format!("--archive={}", archive.display());
+    let options = [flag.as_str(), "--archive-hold-bytes=8388608", "--log-budget-bytes=16777216"];
+    let restart = |node| {
+        sextant_testkit::cluster::Process::kill(&node);
+        cluster.start_node(&node, &options)
+    };
+    let _nodes: Vec<_> = cluster.role("segment").into_iter().map(restart).collect();
+    let client = cluster.connect().await;
+    add(&client, "before").await;
+    archive_now(&cluster);
+    std::fs::rename(&archive, &away).expect("unmounted");
+    run(&client, "create table big as select repeat(md5(g::text), 31) from generate_series(1, 70000) g")
+        .await;
+    add(&client, "after").await;
+    std::fs::rename(&away, &archive).expect("mounted");
+    let mut procedure = Procedure::of("The archive lacks log").on(&cluster);
+    wait_for_ok("backups work again", || procedure.try_next());
+    until_health_has(&cluster, "past_archive_gap");
+    assert_eq!(rows_after(&cluster, &["clone", "main"], "present").await, "after,before");
+}
