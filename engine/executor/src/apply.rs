@@ -9,7 +9,7 @@ use sextant_planner::{Apply, Instrumentation, Plan};
 use sextant_values::{Datum, SqlResult};
 
 use super::ExecCx;
-use super::node::{BATCH, Node, values_of};
+use super::node::{BATCH, Node};
 use super::scan::FIRST_ROWS;
 use super::scan::prefetch::prefetch_inner_side;
 
@@ -90,7 +90,7 @@ impl ApplyNode {
                     if let Some(rows) = self.prefetch.advance(self.row..self.batch.len()) {
                         Box::pin(prefetch_inner_side(&self.right, args, (&self.batch, rows), cx)).await?;
                     }
-                    let args = cx.eval_with_retry(&mut |eval| values_of(args, left, eval)).await?;
+                    let args = cx.values(args, left).await?;
                     let mut node = Node::instrumented(&self.right, self.watch.as_ref());
                     if gives_left {
                         node.hint_one_row();

@@ -28,9 +28,7 @@ impl ChoiceNode {
         keep: Option<usize>,
     ) -> SqlResult<Option<RowBatch>> {
         if self.inputs.len() > 1 {
-            let test = &self.test;
-            let is_frequent =
-                cx.eval_with_retry(&mut |eval| Ok(test.contains(&*test.value.eval(&[], eval)?))).await?;
+            let is_frequent = self.test.contains(&cx.value(&self.test.value, &[]).await?);
             self.inputs.remove(usize::from(is_frequent));
         }
         self.inputs[0].next_of_at_most(cx, keep).await

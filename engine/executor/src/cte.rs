@@ -12,7 +12,7 @@ use sextant_tables::spill::Budget;
 use sextant_values::{Datum, SqlResult};
 
 use super::ExecCx;
-use super::node::{Node, values_of};
+use super::node::Node;
 use super::spill::{SpilledRowReader, SpilledRun, Spool, budget, row_size};
 
 /// The cached rows of a CTE, shared by its readers.
@@ -108,7 +108,7 @@ impl CteScanNode {
             Some(rows) => rows.clone(),
             None => {
                 let args = &self.args;
-                let values = cx.eval_with_retry(&mut |eval| values_of(args, &[], eval)).await?;
+                let values = cx.values(args, &[]).await?;
                 let remembered = cx.subplan_cache()?;
                 let plan = sextant_resources::interruptible(|| self.query.plan())?;
                 let new =

@@ -62,11 +62,12 @@ impl DistinctNode {
     }
 
     /// Puts an aggregation above the input, if that will be vectorized.
-    async fn try_aggregation(&mut self, cx: &ExecCx<'_>) -> SqlResult<()> {
+    async fn try_aggregation(&mut self, cx: &mut ExecCx<'_>) -> SqlResult<()> {
         let Source::Node(input) = &mut self.source else { return Ok(()) };
         if self.types.is_empty() || !tree::is_worthwhile(input, cx).await? {
             return Ok(());
         }
+        crate::vectorized::run_needed_subqueries(input, None, cx).await?;
         let Some((pipeline, given)) = tree::pipeline(input, cx) else { return Ok(()) };
         let group_keys = self.types.iter().enumerate().map(|(n, ty)| (Expr::Column(n), *ty)).collect();
         let plan = Aggregation { group_keys, calls: Vec::new(), empty_input_groups: Vec::new() };

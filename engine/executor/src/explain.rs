@@ -88,7 +88,7 @@ impl Explain {
     }
 
     async fn run(&self, before: &InitPlans, cx: &mut ExecCx<'_>, watch: &Instrumentation) -> SqlResult<()> {
-        let (answers, made) = before.run_deferring_events(cx, Some(watch)).await?;
+        let (answers, made) = before.start(cx).await?;
         let mut cx = ExecCx { subquery_results: &answers, ..cx.reborrow() };
         match &self.target {
             ExplainTarget::Query(plan) => {

@@ -6,7 +6,7 @@ use std::sync::Arc;
 
 use parking_lot::Mutex;
 use sextant_catalog::RowBatch;
-use sextant_expr::{EvalCx, FunctionScanItem, RowsSource};
+use sextant_expr::{FunctionScanItem, RowsSource};
 use sextant_tables::yielding;
 use sextant_tables::yielding::YieldCheck;
 use sextant_values::functions::Rows;
@@ -28,26 +28,19 @@ enum Source {
 }
 
 impl Running {
-    fn begin(items: &[FunctionScanItem], row: &[Datum], eval: &EvalCx<'_>) -> SqlResult<Running> {
-        let begin =
-            |item: &FunctionScanItem| Ok(Some(Source::BuiltIn(Mutex::new(item.begin_scan(row, eval)?))));
-        items.iter().map(begin).collect::<SqlResult<_>>().map(Running)
-    }
-
-    /// Starts the functions like `begin`, but also supports user-defined functions, which run asynchronously.
-    async fn begin_waiting(
-        items: &[FunctionScanItem],
-        row: &[Datum],
-        cx: &mut ExecCx<'_>,
-    ) -> SqlResult<Running> {
+    /// Starts the functions for one input row.
+    async fn begin(items: &[FunctionScanItem], row: &[Datum], cx: &mut ExecCx<'_>) -> SqlResult<Running> {
         let mut sources = Vec::with_capacity(items.len());
         for item in items {
+            let args = cx.values(item.source.exprs(), row).await?;
             let RowsSource::Routine(call, declared) = &item.source else {
-                let rows = cx.eval_with_retry(&mut |eval| item.begin_scan(row, eval)).await?;
+                let rows: Rows = match &item.source {
+                    RowsSource::Call(call) => call.begin(&args, &cx.eval_context())?,
+                    _ => Box::new(std::iter::once(Ok(args))),
+                };
                 sources.push(Some(Source::BuiltIn(Mutex::new(rows))));
                 continue;
             };
-            let args = cx.eval_with_retry(&mut |eval| call.eval_args(row, eval)).await?;
             if call.callee.routine.strict && args.iter().any(Datum::is_null) {
                 // A function that does not return a set returns one row of NULLs.
                 let nulls = std::iter::once(Ok(vec![Datum::Null; item.width()]));
@@ -102,10 +95,6 @@ impl Running {
     }
 }
 
-fn has_routine(items: &[FunctionScanItem]) -> bool {
-    items.iter().any(|item| matches!(item.source, RowsSource::Routine(..)))
-}
-
 /// Tracks the row, byte and time limits of an output batch.
 struct BatchLimits {
     pace: YieldCheck,
@@ -144,13 +133,7 @@ impl FunctionScanNode {
         let items = &self.items;
         let running = match &mut self.running {
             Some(running) => running,
-            None => {
-                let running = match has_routine(items) {
-                    true => Running::begin_waiting(items, &[], cx).await?,
-                    false => cx.eval_with_retry(&mut |eval| Running::begin(items, &[], eval)).await?,
-                };
-                self.running.insert(running)
-            }
+            None => self.running.insert(Running::begin(items, &[], cx).await?),
         };
         let (mut out, mut room) = (RowBatch::new(self.width), BatchLimits::new());
         loop {
@@ -193,10 +176,7 @@ impl ProjectSetNode {
                 (self.batch, self.row) = (batch, 0);
             }
             let mut out = RowBatch::new(self.batch.width() + self.sets.len());
-            match has_routine(&self.sets) {
-                true => self.fill_waiting(cx, &mut out).await?,
-                false => cx.eval_with_retry(&mut |eval| self.fill(eval, &mut out)).await?,
-            }
+            self.fill(cx, &mut out).await?;
             if !out.is_empty() {
                 return Ok(Some(out));
             }
@@ -204,14 +184,14 @@ impl ProjectSetNode {
         }
     }
 
-    /// Fills `out` like `fill`, but also supports user-defined functions, which run asynchronously.
-    async fn fill_waiting(&mut self, cx: &mut ExecCx<'_>, out: &mut RowBatch) -> SqlResult<()> {
+    /// Appends output rows until `out` is full or the current input batch is used up.
+    async fn fill(&mut self, cx: &mut ExecCx<'_>, out: &mut RowBatch) -> SqlResult<()> {
         let mut room = BatchLimits::new();
         while self.row < self.batch.len() && room.is_there(out) {
             let row = self.batch.row(self.row);
             let running = match &mut self.running {
                 Some(running) => running,
-                None => self.running.insert(Running::begin_waiting(&self.sets, row, cx).await?),
+                None => self.running.insert(Running::begin(&self.sets, row, cx).await?),
             };
             running.fetch().await?;
             let has_row = out.push_with(|data| {
@@ -221,28 +201,6 @@ impl ProjectSetNode {
             if !has_row {
                 self.running = None;
                 self.row += 1;
-            }
-        }
-        Ok(())
-    }
-
-    /// Appends output rows until `out` is full or the current input batch is used up.
-    fn fill(&mut self, eval: &EvalCx<'_>, out: &mut RowBatch) -> SqlResult<()> {
-        let mut room = BatchLimits::new();
-        while self.row < self.batch.len() && room.is_there(out) {
-            let row = self.batch.row(self.row);
-            let running = match &mut self.running {
-                Some(running) => running,
-                None => self.running.insert(Running::begin(&self.sets, row, eval)?),
-            };
-            let has_row = out.push_with(|data| {
-                data.extend(row.iter().cloned());
-                running.put_next(&self.sets, data)
-            })?;
-            if !has_row {
-                self.running = None;
-                self.row += 1;
-                eval.finish_row();
             }
         }
         Ok(())

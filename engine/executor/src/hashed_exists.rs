@@ -7,10 +7,9 @@ use parking_lot::Mutex;
 use sextant_expr::rel::CorrelatedSubquery;
 use sextant_planner::{HashedExists, Instrumentation, SubqueryPlans};
 use sextant_tables::spill::{KeySet, KeySetBuilder};
-use sextant_values::{SqlResult, key};
+use sextant_values::{Datum, SqlResult, key};
 use sextant_volume_interface::BoxFuture;
 
-use crate::join::join_key;
 use crate::{ExecCx, Node, hash_budget};
 
 /// The hashed form is not even planned for a subquery that runs only this often.
@@ -64,13 +63,14 @@ impl ExistsSets {
                 keys
             }
         };
-        let contains = cx
-            .eval_with_retry(&mut |eval| {
-                let (outer, mut key) = (hashed.outer_keys.iter().map(|(expr, ty)| (expr, *ty)), Vec::new());
-                Ok(join_key(outer, &[], eval, &mut key)? && keys.contains(&key)?)
-            })
-            .await;
-        contains.map(Some)
+        let mut bytes = Vec::new();
+        for (expr, ty) in &hashed.outer_keys {
+            match cx.value(expr, &[]).await? {
+                Datum::Null => return Ok(Some(false)),
+                value => key::encode_for_equality(&value, *ty, &mut bytes),
+            }
+        }
+        Ok(Some(keys.contains(&bytes)?))
     }
 }
 

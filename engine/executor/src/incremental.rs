@@ -136,7 +136,7 @@ impl GroupReader {
         while input.taken < input.batch.len() {
             let row = input.batch.row(input.taken);
             key.clear();
-            put_sort_key(&input.keys, row, &eval, &mut key)?;
+            put_sort_key(&input.keys, row, &eval, cx, &mut key).await?;
             if *self.group.get_or_insert_with(|| key.clone()) != key {
                 break;
             }

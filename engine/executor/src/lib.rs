@@ -1,12 +1,14 @@
-//! The executor, which runs a plan as a tree of nodes that pull batches of rows from their children. Expressions are evaluated
-//! synchronously; a node awaits only to read rows, to wait for a lock or to pull from a child.
+//! The executor, which runs a plan as a tree of nodes that pull batches of rows from their children. Any node can
+//! wait in the middle of an expression, for a routine, a subquery or a lock.
 //!
 //! Invariant: every loop whose length depends on the data checks its time slice ([`sextant_tables::yielding`]), between rows too, and yields when the
 //! slice ends. Yielding lets other sessions use the thread, and is where timeouts and cancellations stop the statement.
 //!
 //! | module | purpose |
 //! | --- | --- |
-//! | `node` | the node tree, and simple nodes such as filter and append |
+//! | `node` | the node tree, and simple nodes such as VALUES and append |
+//! | `eval` | expressions, and the calls for which they wait |
+//! | `filter` | conditions above scans and joins; DISTINCT ON |
 //! | `projection`, `limit`, `choice` | select lists; LIMIT and OFFSET; a choice between two plans at run time |
 //! | `scan` | table and index scans |
 //! | `functions` | set-returning functions in FROM and in select lists |
@@ -34,7 +36,9 @@ mod cte;
 mod cursor_rows;
 mod deprecated;
 mod distinct;
+mod eval;
 pub mod explain;
+mod filter;
 mod functions;
 mod hashed_exists;
 mod incremental;
@@ -58,11 +62,9 @@ mod spill;
 mod subplan_cache;
 pub mod subquery;
 mod ties;
-mod transaction_status;
 pub mod vectorized;
 mod window;
 
-use std::cell::RefCell;
 use std::sync::Arc;
 
 pub use cursor_rows::{CursorRetention, CursorRows};
@@ -76,20 +78,12 @@ pub use modify::statement::PendingCteEvents;
 pub use modify::triggers::{AfterRowEvent, FireTriggers};
 pub use node::Node;
 use sextant_expr::rel::Cte;
-use sextant_expr::{
-    ASSIGNED_XID_MEMO_KEY, CURRENT_SNAPSHOT_MEMO_KEY, EXPORT_SNAPSHOT_MEMO_KEY, EvalCx, PendingCall,
-    SubplanResults, SubqueryResult, VolatileMemo, crypt_memo_key, encode_values, large_object_memo_key,
-    transaction_status_memo_key,
-};
+use sextant_expr::{EvalCx, SubplanResults, SubquerySlot};
 use sextant_session::{OpenDatabase, SessionContext};
 use sextant_tables::spill::Spill;
 use sextant_tables::table::RowId;
-use sextant_tables::txn::{RunningTransactions, Snapshot, Transaction};
-use sextant_tables::yielding;
-use sextant_values::crypt::crypt;
-use sextant_values::xid::{PgSnapshot, xid8_to_datum};
+use sextant_tables::txn::{Snapshot, Transaction};
 use sextant_values::{Datum, SqlError, SqlResult};
-use sextant_volume_interface::BoxFuture;
 pub(crate) use spill::hash_budget;
 pub use subplan_cache::SubplanCache;
 pub use vectorized::set_max_processors;
@@ -105,8 +99,8 @@ pub struct ExecCx<'a> {
     pub snapshot: &'a Snapshot,
     pub routines: &'static dyn Routines,
     pub params: &'a [Datum],
-    /// The results of the uncorrelated subqueries, which ran before the main plan.
-    pub subquery_results: &'a [SubqueryResult],
+    /// The results of the uncorrelated subqueries, each of which runs when it is first needed.
+    pub subquery_results: &'a [SubquerySlot],
     /// The values of the outer references of the subquery being executed.
     pub outer_values: &'a [Datum],
     /// The statement's cache of subquery and CTE results, or `None` if it has no subqueries.
@@ -132,13 +126,6 @@ pub enum EpqTuple {
     Version(Option<(u32, RowId, Vec<u8>)>),
     /// A copy of the row of a FROM item that has no row ids, such as a function.
     Copy(Option<Vec<Datum>>),
-}
-
-/// The outcome of one attempt to evaluate an expression.
-enum Attempt<T> {
-    Done(T),
-    /// The evaluation needs this asynchronous call and must then be retried.
-    Wait(PendingCall),
 }
 
 impl<'a> ExecCx<'a> {
@@ -184,32 +171,14 @@ impl<'a> ExecCx<'a> {
         }
     }
 
-    /// Returns a context for evaluating expressions. It must not be held across an await.
-    pub fn eval_context(&self) -> EvalCx<'_> {
+    /// Returns a context for evaluating expressions.
+    #[inline]
+    pub fn eval_context(&self) -> EvalCx<'a> {
         EvalCx {
             subquery_results: self.subquery_results,
             outer_values: self.outer_values,
             subplan_cache: self.subplan_cache.map(|cache| cache as &dyn SubplanResults),
             ..EvalCx::new(self.db, self.ctx, self.params)
-        }
-    }
-
-    fn attempt<T>(
-        &self,
-        drawn: &mut VolatileMemo,
-        f: &mut (dyn FnMut(&EvalCx<'_>) -> SqlResult<T> + Send),
-    ) -> SqlResult<Attempt<T>> {
-        let cx = EvalCx { volatile_memo: RefCell::new(std::mem::take(drawn)), ..self.eval_context() };
-        match f(&cx) {
-            Ok(value) => Ok(Attempt::Done(value)),
-            Err(error) => match cx.pending_call.take() {
-                Some(wanted) => {
-                    *drawn = cx.volatile_memo.take();
-                    drawn.prepare_retry();
-                    Ok(Attempt::Wait(wanted))
-                }
-                None => Err(error),
-            },
         }
     }
 
@@ -222,153 +191,5 @@ impl<'a> ExecCx<'a> {
     /// Returns the statement's subquery cache, or an internal error if it has none.
     pub fn subplan_cache(&self) -> SqlResult<&'a SubplanCache> {
         self.subplan_cache.ok_or_else(|| SqlError::internal("subquery executed without a subquery cache"))
-    }
-
-    /// Runs the evaluation `f`, retrying it after each asynchronous call that it needs, such as a correlated subquery. Most
-    /// evaluations need none, so the future of the slow path is boxed.
-    pub async fn eval_with_retry<T>(
-        &mut self,
-        f: &mut (dyn FnMut(&EvalCx<'_>) -> SqlResult<T> + Send),
-    ) -> SqlResult<T> {
-        yielding::yield_if_due_amortized().await;
-        let mut drawn = VolatileMemo::default();
-        match self.attempt(&mut drawn, f)? {
-            Attempt::Done(value) => Ok(value),
-            Attempt::Wait(wanted) => Box::pin(self.compute_with(drawn, wanted, f)).await,
-        }
-    }
-
-    /// Continues an evaluation that was suspended for the asynchronous call `wanted`.
-    async fn compute_with<T>(
-        &mut self,
-        mut drawn: VolatileMemo,
-        wanted: PendingCall,
-        f: &mut (dyn FnMut(&EvalCx<'_>) -> SqlResult<T> + Send),
-    ) -> SqlResult<T> {
-        let mut first = Some(Attempt::Wait(wanted));
-        loop {
-            match self.evaluate_up_to_run(&mut drawn, first.take(), f).await? {
-                Attempt::Done(value) => return Ok(value),
-                Attempt::Wait(PendingCall::Subquery(query, args)) => {
-                    let run: BoxFuture<'_, _> = Box::pin(subplan_cache::run(query, args, self));
-                    run.await?;
-                }
-                Attempt::Wait(PendingCall::TransactionId) => {
-                    drawn.record_transaction_id(self.txn.assign_id().await?.0)
-                }
-                Attempt::Wait(PendingCall::TransactionStatus(id)) => {
-                    let status =
-                        Box::pin(transaction_status::transaction_status(id, self.db, self.txn)).await?;
-                    drawn.record_call_result(transaction_status_memo_key(id), status);
-                }
-                Attempt::Wait(PendingCall::WriteId) => {
-                    drawn.record_new_row_xmin(self.txn.id_for_write().await?.0)
-                }
-                Attempt::Wait(PendingCall::ExportSnapshot) => {
-                    let name = self.db.catalog.export_snapshot(self.txn);
-                    drawn.record_call_result(EXPORT_SNAPSHOT_MEMO_KEY, Datum::text(name));
-                }
-                Attempt::Wait(PendingCall::LargeObject(request)) => {
-                    let call = large_object_memo_key(&request);
-                    let run: BoxFuture<'_, _> =
-                        Box::pin(large_objects::run(request, self.db, self.ctx, self.txn));
-                    drawn.record_call_result(call, run.await?);
-                }
-                Attempt::Wait(PendingCall::Routine(callee, args)) => {
-                    let value = self.routines.call(&callee, &args, self).await?;
-                    drawn.record_call_result((callee.routine.oid, encode_values(&args)), value);
-                }
-                Attempt::Wait(_) => {
-                    return Err(SqlError::internal(
-                        "an expression requested an unexpected asynchronous call",
-                    ));
-                }
-            }
-        }
-    }
-
-    /// Retries an evaluation until it finishes, and performs the asynchronous calls that it requests. Stops
-    /// early at a call that needs `&mut self`. `first` is the outcome of the previous attempt, if the caller
-    /// has not handled it yet.
-    async fn evaluate_up_to_run<T>(
-        &self,
-        drawn: &mut VolatileMemo,
-        mut first: Option<Attempt<T>>,
-        f: &mut (dyn FnMut(&EvalCx<'_>) -> SqlResult<T> + Send),
-    ) -> SqlResult<Attempt<T>> {
-        yielding::yield_if_due_amortized().await;
-        loop {
-            let attempt = match first.take() {
-                Some(attempt) => attempt,
-                None => self.attempt(drawn, f)?,
-            };
-            match attempt {
-                done @ (Attempt::Done(_)
-                | Attempt::Wait(
-                    PendingCall::Subquery(..)
-                    | PendingCall::TransactionId
-                    | PendingCall::TransactionStatus(_)
-                    | PendingCall::WriteId
-                    | PendingCall::ExportSnapshot
-                    | PendingCall::LargeObject(_)
-                    | PendingCall::Routine(..),
-                )) => return Ok(done),
-                Attempt::Wait(PendingCall::Crypt(password, salt)) => {
-                    let call = crypt_memo_key(&password, &salt);
-                    let work = tokio::task::spawn_blocking(move || crypt(&password, &salt));
-                    let hash = work
-                        .await
-                        .map_err(|_| SqlError::internal("the task running crypt() did not finish"))??;
-                    drawn.record_call_result(call, Datum::text(hash));
-                }
-                Attempt::Wait(PendingCall::RowWriter(table, row)) => {
-                    let writer =
-                        table.store.version_writer(self.txn, self.snapshot, RowId(row as u64)).await?;
-                    let writer = writer.map_or((0, 0), |(id, command)| (id.0, command));
-                    drawn.record_row_writer((table.oid, row), writer);
-                }
-                Attempt::Wait(PendingCall::TransactionIdIfAssigned) => {
-                    let id = self.txn.id().map_or(Datum::Null, |id| xid8_to_datum(id.0));
-                    drawn.record_call_result(ASSIGNED_XID_MEMO_KEY, id);
-                }
-                Attempt::Wait(PendingCall::CurrentSnapshot) => {
-                    let RunningTransactions { xmin, xmax, others } =
-                        self.db.txns.running_transactions(self.snapshot).await?;
-                    let seen = PgSnapshot { xmin, xmax, running: others };
-                    drawn.record_call_result(CURRENT_SNAPSHOT_MEMO_KEY, Datum::text(seen.to_string()));
-                }
-                Attempt::Wait(PendingCall::ReserveSequenceValues(sequence)) => {
-                    self.db.catalog.sequences.reserve_values(&sequence).await?
-                }
-                Attempt::Wait(PendingCall::SequencePosition(sequence)) => {
-                    self.db.catalog.sequences.load_position(&sequence).await?
-                }
-                Attempt::Wait(PendingCall::SetVal(sequence, value, is_called)) => {
-                    let logged = self.db.catalog.sequences.set_value(&sequence, value, is_called).await?;
-                    self.ctx.record_sequence_lsn(logged);
-                    drawn.record_setval(sequence.oid, value);
-                }
-                Attempt::Wait(PendingCall::Sleep(time)) => {
-                    tokio::time::sleep(time).await;
-                    drawn.record_sleep();
-                }
-                Attempt::Wait(PendingCall::RelationSize(what, trees)) => {
-                    let mut bytes = 0;
-                    for tree in trees {
-                        bytes += self.db.txns.tree_size_bytes(tree).await?;
-                    }
-                    drawn.record_relation_size(what, bytes);
-                }
-                Attempt::Wait(PendingCall::DatabaseSize(database)) => {
-                    let bytes = self.db.database_size(database).await?;
-                    drawn.record_database_size(database, bytes);
-                }
-                Attempt::Wait(PendingCall::Lock(request)) => {
-                    if let Some(locks) = self.ctx.advisory_locks() {
-                        locks.wait(request, self.txn.lock_timeout()).await?;
-                    }
-                }
-            }
-        }
     }
 }

@@ -3,7 +3,7 @@
 use std::sync::Arc;
 
 use sextant_catalog::RowBatch;
-use sextant_expr::{EvalCx, Expr};
+use sextant_expr::Expr;
 use sextant_values::{SqlError, SqlResult, sqlstate};
 
 use super::ExecCx;
@@ -28,14 +28,7 @@ impl Limit {
             Some(left) => left,
             None => {
                 self.input.hint_early_stop(false);
-                let (offset, limit) = (self.offset.as_deref(), self.limit.as_deref());
-                let (skip, give) = cx
-                    .eval_with_retry(&mut |eval| {
-                        let skip = count(offset, eval, sqlstate::INVALID_ROW_COUNT_IN_OFFSET, "OFFSET")?;
-                        let give = count(limit, eval, sqlstate::INVALID_ROW_COUNT_IN_LIMIT, "LIMIT")?;
-                        Ok((skip.unwrap_or(0), give.unwrap_or(u64::MAX)))
-                    })
-                    .await?;
+                let (skip, give) = counts(self.offset.as_deref(), self.limit.as_deref(), cx).await?;
                 if let Ok(count @ 1..=BATCH) = usize::try_from(skip.saturating_add(give)) {
                     self.input.hint_row_count(count);
                 }
@@ -61,15 +54,26 @@ impl Limit {
     }
 }
 
+/// Returns the numbers of rows to skip and to return.
+pub(super) async fn counts(
+    offset: Option<&Expr>,
+    limit: Option<&Expr>,
+    cx: &mut ExecCx<'_>,
+) -> SqlResult<(u64, u64)> {
+    let skip = count(offset, cx, sqlstate::INVALID_ROW_COUNT_IN_OFFSET, "OFFSET").await?;
+    let give = count(limit, cx, sqlstate::INVALID_ROW_COUNT_IN_LIMIT, "LIMIT").await?;
+    Ok((skip.unwrap_or(0), give.unwrap_or(u64::MAX)))
+}
+
 /// Evaluates the row count of a LIMIT or OFFSET clause. Returns `None` if it is absent or NULL.
-pub(super) fn count(
+async fn count(
     expr: Option<&Expr>,
-    eval: &EvalCx<'_>,
+    cx: &mut ExecCx<'_>,
     code: &'static str,
     clause: &str,
 ) -> SqlResult<Option<u64>> {
     let Some(expr) = expr else { return Ok(None) };
-    let value = expr.eval(&[], eval)?.as_i64();
+    let value = cx.value(expr, &[]).await?.as_i64();
     value
         .map(|n| u64::try_from(n).map_err(|_| SqlError::new(code, format!("{clause} must not be negative"))))
         .transpose()

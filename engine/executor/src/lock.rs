@@ -128,7 +128,7 @@ impl LockRowsNode {
         let made = Node::new(self.marks.recheck_plan()).next_boxed(&mut cx).await?;
         let Some(row) = made.and_then(|batch| batch.into_rows().next()) else { return Ok(None) };
         let (new, semi_joins) = (self.mark_row(&row), &self.marks.semi_joins);
-        let holds = cx.eval_with_retry(&mut |eval| semi_joins.holds(&new, old, eval)).await?;
+        let holds = cx.matches_same_rows(semi_joins, &new, old).await?;
         Ok(holds.then_some(row))
     }
 

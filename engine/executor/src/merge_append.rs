@@ -59,14 +59,14 @@ impl MergeAppendNode {
 
     pub(super) async fn next(&mut self, cx: &mut ExecCx<'_>) -> SqlResult<Option<RowBatch>> {
         if let Some(pruning) = self.pruning.take() {
-            let kept = pruning.prune_at_run_time(&cx.eval_context())?;
+            let kept = pruning.prune_at_run_time(&cx.scan_keys(pruning.waiting_keys()).await?)?;
             self.drained.retain(|n| kept.get(*n).copied().unwrap_or(true));
         }
         while let Some(n) = self.drained.pop() {
             let input = &mut self.inputs[n];
             if let Some(batch) = input.node.next_boxed(cx).await? {
                 (input.batch, input.taken) = (batch, 0);
-                self.enqueue(n, Vec::new(), cx)?;
+                self.enqueue(n, Vec::new(), cx).await?;
             }
         }
         let mut out: Option<RowBatch> = None;
@@ -78,20 +78,20 @@ impl MergeAppendNode {
             let row = input.batch.row(input.taken);
             out.get_or_insert_with(|| RowBatch::new(row.len())).push(row.iter().cloned());
             input.taken += 1;
-            self.enqueue(n, key, cx)?;
+            self.enqueue(n, key, cx).await?;
         }
         Ok(out)
     }
 
     /// Queues the next row of input `n`, reusing the buffer `key`.
-    fn enqueue(&mut self, n: usize, mut key: Vec<u8>, cx: &ExecCx<'_>) -> SqlResult<()> {
-        let input = &self.inputs[n];
+    async fn enqueue(&mut self, n: usize, mut key: Vec<u8>, cx: &mut ExecCx<'_>) -> SqlResult<()> {
+        let input = &mut self.inputs[n];
         if input.taken == input.batch.len() {
             self.drained.push(n);
             return Ok(());
         }
         key.clear();
-        put_sort_key(&self.keys, input.batch.row(input.taken), &cx.eval_context(), &mut key)?;
+        put_sort_key(&self.keys, input.batch.row(input.taken), &cx.eval_context(), cx, &mut key).await?;
         self.heads.push(Reverse((key, n)));
         Ok(())
     }

@@ -1,11 +1,10 @@
-//! The tree of executor nodes, and simple nodes such as filter and append.
+//! The tree of executor nodes, and simple nodes such as VALUES and append.
 
-use std::borrow::Cow;
 use std::collections::VecDeque;
 use std::sync::Arc;
 
-use sextant_catalog::{RetainProgress, RowBatch};
-use sextant_expr::{EvalCx, Expr, SortKey};
+use sextant_catalog::RowBatch;
+use sextant_expr::{Expr, SortKey};
 use sextant_planner::{Instrumentation, PartitionPruning, Plan, SystemScan};
 use sextant_tables::yielding;
 use sextant_tables::yielding::YieldCheck;
@@ -28,12 +27,13 @@ use super::ties::LimitWithTiesNode;
 use super::window::WindowNode;
 use crate::choice::ChoiceNode;
 use crate::cte::CteScanNode;
+use crate::filter::{distinct_on, filtered, filtered_once, singly};
 use crate::incremental::{GroupReader, IncrementalNode};
 use crate::instrument::InstrumentedNode;
 use crate::limit::Limit;
 use crate::merge_append::MergeAppendNode;
 use crate::modify::returned::ReturnedRows;
-use crate::projection::{Projection, eval_into, needs_row_at_a_time};
+use crate::projection::{Projection, needs_row_at_a_time, start_row};
 use crate::row_mark_copy::RowMarkCopyNode;
 use crate::vectorized::Cutoff;
 use crate::vectorized::tree::LoadedBuildRows;
@@ -191,7 +191,10 @@ impl Node {
     /// Whether the node is known to have no more rows.
     pub fn is_exhausted(&self) -> bool {
         match self {
+            Node::One(is_done) => *is_done,
+            Node::Values { rows, at, .. } => *at == rows.len(),
             Node::Scan(scanner) => scanner.is_exhausted(),
+            Node::Aggregate(aggregate) => aggregate.is_exhausted(),
             Node::Project(projection) => {
                 projection.done == projection.batch.len() && projection.input.is_exhausted()
             }
@@ -229,6 +232,12 @@ impl Node {
         self.hint_early_stop(true);
     }
 
+    /// Hints that the consumer reads at most `count` rows, as a LIMIT would.
+    pub fn expect_rows(&mut self, count: usize) {
+        self.hint_early_stop(false);
+        self.hint_row_count(count.clamp(1, BATCH));
+    }
+
     /// Hints that the consumer will stop early, after one row if `is_one`. Expressions with side effects are then not evaluated
     /// beyond the last row consumed, also inside CTEs, so that `WHERE pg_try_advisory_lock(id) LIMIT 1` takes only one lock.
     pub fn hint_early_stop(&mut self, is_one: bool) {
@@ -247,7 +256,9 @@ impl Node {
             Node::DistinctOn(input, ..) => input.hint_early_stop(false),
             Node::Filter(input, filter) => {
                 input.hint_early_stop(is_one);
-                if filter.has_side_effects() && !matches!(**input, Node::RowAtATime(..)) {
+                if (filter.has_side_effects() || filter.is_costly())
+                    && !matches!(**input, Node::RowAtATime(..))
+                {
                     let rows = std::mem::replace(&mut **input, Node::One(true));
                     **input = Node::RowAtATime(Box::new(rows), Vec::new());
                 }
@@ -265,7 +276,9 @@ impl Node {
         match self {
             Node::Scan(scanner) => scanner.hint_row_count(count),
             Node::Project(projection) => projection.input.hint_row_count(count),
-            Node::Filter(input, _) | Node::OneTimeFilter(input, _) => input.hint_row_count(count),
+            Node::Filter(input, _) | Node::OneTimeFilter(input, _) | Node::RowAtATime(input, _) => {
+                input.hint_row_count(count)
+            }
             Node::Join(join) => join.hint_row_count(count),
             Node::Apply(apply) => apply.hint_row_count(count),
             Node::Choice(choice) => choice.inputs.iter_mut().for_each(|input| input.hint_row_count(count)),
@@ -280,7 +293,9 @@ impl Node {
         match self {
             Node::Scan(scanner) => scanner.row_limit = count,
             Node::Project(projection) => projection.input.hint_row_limit(count),
-            Node::Filter(input, _) | Node::OneTimeFilter(input, _) => input.hint_row_limit(count),
+            Node::Filter(input, _) | Node::OneTimeFilter(input, _) | Node::RowAtATime(input, _) => {
+                input.hint_row_limit(count)
+            }
             Node::Choice(choice) => choice.inputs.iter_mut().for_each(|input| input.hint_row_limit(count)),
             Node::MergeAppend(merge) => merge.hint_row_limit(count),
             Node::Incremental(incremental) => incremental.hint_row_limit(count),
@@ -324,7 +339,7 @@ impl Node {
     pub async fn next_batch(&mut self, cx: &mut ExecCx<'_>) -> SqlResult<Option<RowBatch>> {
         match self {
             Node::Scan(scanner) => scanner.next_batch(cx).await,
-            Node::Project(projection) => projection.next(cx).await,
+            Node::Project(projection) => projection.next(cx, None).await,
             other => other.next_boxed(cx).await,
         }
     }
@@ -337,6 +352,11 @@ impl Node {
     ) -> BoxFuture<'a, SqlResult<Option<RowBatch>>> {
         match self {
             Node::Sort(sort) => Box::pin(sort.next(cx, keep)),
+            Node::Project(projection) => Box::pin(async move {
+                sextant_resources::check_stack()?;
+                yielding::yield_if_due().await;
+                projection.next(cx, keep).await
+            }),
             Node::Incremental(incremental) => Box::pin(incremental.next(cx, keep)),
             Node::Choice(choice) => Box::pin(choice.next(cx, keep)),
             Node::Instrumented(node) => Box::pin(node.next(cx, keep)),
@@ -366,11 +386,11 @@ impl Node {
                 batch
             }))),
             Node::Scan(scanner) => step!(scanner.next_batch(cx).await),
-            Node::Project(projection) => step!(projection.next(cx).await),
+            Node::Project(projection) => step!(projection.next(cx, None).await),
             Node::Values { rows, width, at } => step!(values(rows, *width, at, cx).await),
             Node::Functions(functions) => step!(functions.next(cx).await),
             Node::ProjectSet(sets) => step!(sets.next(cx).await),
-            Node::System { scan, rows } => step!(system_rows(scan, rows, cx)),
+            Node::System { scan, rows } => step!(system_rows(scan, rows, cx).await),
             Node::Filter(input, filter) => step!(filtered(input, filter, cx).await),
             Node::OneTimeFilter(input, filter) => step!(filtered_once(input, filter.take(), cx).await),
             Node::Join(join) => step!(join.next(cx).await),
@@ -385,7 +405,7 @@ impl Node {
                 (None, Some(rest)) => rest.next_boxed(cx).await,
                 (None, None) => Ok(None),
             }),
-            Node::RowAtATime(input, rows) => step!(singly(input, rows, cx).await),
+            Node::RowAtATime(input, rows) => step!(singly(input, rows, None, cx).await),
             Node::Aggregate(aggregate) => step!(aggregate.next(cx).await),
             Node::Window(window) => step!(window.next(cx).await),
             Node::Sort(sort) => step!(sort.next(cx, None).await),
@@ -406,36 +426,14 @@ impl Node {
     }
 }
 
-async fn filtered(input: &mut Node, filter: &Expr, cx: &mut ExecCx<'_>) -> SqlResult<Option<RowBatch>> {
-    while let Some(mut batch) = input.next_boxed(cx).await? {
-        sift(&mut batch, cx, &mut |row, eval| filter.is_true(row, eval)).await?;
-        if !batch.is_empty() {
-            return Ok(Some(batch));
-        }
-    }
-    Ok(None)
-}
-
-async fn filtered_once(
-    input: &mut Node,
-    filter: Option<Arc<Expr>>,
-    cx: &mut ExecCx<'_>,
-) -> SqlResult<Option<RowBatch>> {
-    if let Some(filter) = filter
-        && !cx.eval_with_retry(&mut |eval| filter.is_true(&[], eval)).await?
-    {
-        *input = Node::One(true);
-    }
-    input.next_boxed(cx).await
-}
-
 async fn appended(
     inputs: &mut Vec<Node>,
     pruning: Option<Arc<PartitionPruning>>,
     cx: &mut ExecCx<'_>,
 ) -> SqlResult<Option<RowBatch>> {
     if let Some(pruning) = pruning {
-        let mut kept = pruning.prune_at_run_time(&cx.eval_context())?.into_iter().rev();
+        let keys = cx.scan_keys(pruning.waiting_keys()).await?;
+        let mut kept = pruning.prune_at_run_time(&keys)?.into_iter().rev();
         inputs.retain(|_| kept.next().unwrap_or(true));
     }
     while let Some(input) = inputs.last_mut() {
@@ -462,52 +460,17 @@ pub(super) fn put_row_key(row: &[Datum], types: &[SqlType], key: &mut Vec<u8>) {
     }
 }
 
-/// Retains the rows for which `keep` returns true.
-async fn sift(
-    batch: &mut RowBatch,
-    cx: &mut ExecCx<'_>,
-    keep: &mut (dyn FnMut(&[Datum], &EvalCx<'_>) -> SqlResult<bool> + Send),
-) -> SqlResult<()> {
-    let mut sifted = RetainProgress::default();
-    // A row whose evaluation is suspended is evaluated again from the start.
-    let mut some = |eval: &EvalCx<'_>| {
-        batch.retain_resumable(&mut sifted, |row| {
-            let is_kept = keep(row, eval)?;
-            eval.finish_row();
-            SqlResult::Ok(is_kept)
-        })
-    };
-    while !cx.eval_with_retry(&mut some).await? {
-        yielding::yield_if_due().await;
-    }
-    Ok(())
-}
-
-async fn singly(
-    input: &mut Node,
-    rows: &mut Vec<Vec<Datum>>,
-    cx: &mut ExecCx<'_>,
-) -> SqlResult<Option<RowBatch>> {
-    while rows.is_empty() {
-        let Some(batch) = input.next_boxed(cx).await? else { break };
-        rows.extend(batch.into_rows());
-        rows.reverse();
-    }
-    Ok(rows.pop().map(|row| {
-        let mut one = RowBatch::new(row.len());
-        one.push(row);
-        one
-    }))
-}
-
-fn system_rows(
+async fn system_rows(
     scan: &SystemScan,
     rows: &mut Option<std::vec::IntoIter<Vec<Datum>>>,
-    cx: &ExecCx<'_>,
+    cx: &mut ExecCx<'_>,
 ) -> SqlResult<Option<RowBatch>> {
     let rows = match rows {
         Some(rows) => rows,
-        None => rows.insert(scan.compute_rows(&cx.eval_context())?.into_iter()),
+        None => {
+            let keys = cx.scan_keys(scan.waiting_keys()).await?;
+            rows.insert(scan.compute_rows(&keys)?.into_iter())
+        }
     };
     let mut out = RowBatch::new(scan.relation.columns.len());
     rows.by_ref().take(BATCH).for_each(|row| out.push(row));
@@ -522,48 +485,16 @@ async fn values(
 ) -> SqlResult<Option<RowBatch>> {
     let part = &rows[*at..];
     let (mut out, mut bytes) = (RowBatch::new(width), 0);
-    cx.eval_with_retry(&mut |eval| {
-        let mut pace = YieldCheck::default();
-        while out.len() < part.len().min(BATCH) && bytes < BATCH_BYTES && !pace.should_yield() {
-            let exprs = &part[out.len()];
-            if !out.is_empty() && needs_row_at_a_time(exprs) {
-                break;
-            }
-            out.push_with(|data| eval_into(exprs, &[], eval, data, &mut bytes))?;
-            eval.finish_row();
+    let (eval, mut pace) = (cx.eval_context(), YieldCheck::default());
+    while out.len() < part.len().min(BATCH) && bytes < BATCH_BYTES && !pace.should_yield() {
+        let exprs = &part[out.len()];
+        if !out.is_empty() && needs_row_at_a_time(exprs) {
+            break;
         }
-        Ok(())
-    })
-    .await?;
-    *at += out.len();
-    Ok((!out.is_empty()).then_some(out))
-}
-
-/// Evaluates a list of expressions for a row.
-pub(super) fn values_of(exprs: &[Expr], row: &[Datum], eval: &EvalCx<'_>) -> SqlResult<Vec<Datum>> {
-    exprs.iter().map(|expr| expr.eval(row, eval).map(Cow::into_owned)).collect()
-}
-
-async fn distinct_on(
-    input: &mut Node,
-    keys: &[(Expr, SqlType)],
-    last: &mut Option<Vec<u8>>,
-    cx: &mut ExecCx<'_>,
-) -> SqlResult<Option<RowBatch>> {
-    while let Some(mut batch) = input.next_boxed(cx).await? {
-        sift(&mut batch, cx, &mut |row, eval| {
-            let mut bytes = Vec::new();
-            for (expr, ty) in keys {
-                key::encode(&*expr.eval(row, eval)?, *ty, KeyOrder::default(), &mut bytes);
-            }
-            let is_first = last.as_ref() != Some(&bytes);
-            *last = Some(bytes);
-            Ok(is_first)
-        })
-        .await?;
-        if !batch.is_empty() {
-            return Ok(Some(batch));
+        if let Err(partial) = start_row(exprs, &[], &eval, &mut out, &mut bytes) {
+            out.push(partial.finish(exprs, &[], cx, &mut bytes).await?);
         }
     }
-    Ok(None)
+    *at += out.len();
+    Ok((!out.is_empty()).then_some(out))
 }

@@ -4,10 +4,11 @@ use std::borrow::Cow;
 use std::sync::Arc;
 
 use sextant_catalog::RowBatch;
-use sextant_expr::{EvalCx, Expr};
+use sextant_expr::{EvalCx, Expr, Interrupt};
 use sextant_tables::yielding;
 use sextant_tables::yielding::YieldCheck;
-use sextant_values::{Datum, SqlResult};
+use sextant_values::{Datum, SqlError, SqlResult};
+use sextant_volume_interface::BoxFuture;
 
 use super::ExecCx;
 use super::node::{BATCH_BYTES, Node};
@@ -24,6 +25,8 @@ pub struct Projection {
     pub(super) done: usize,
     /// Whether the consumer may stop early, so that later rows must neither have side effects nor raise errors yet.
     pub(super) is_on_demand: bool,
+    /// The error of the next row, which the consumer has not asked for yet.
+    postponed: Option<SqlError>,
 }
 
 impl Projection {
@@ -43,14 +46,27 @@ impl Projection {
         };
         let columns: Option<Vec<usize>> = exprs.iter().map(column).collect();
         let columns = columns.filter(|all| (1..all.len()).all(|n| !all[..n].contains(&all[n])));
-        Projection { input, exprs, columns, batch: RowBatch::new(0), done: 0, is_on_demand: false }
+        Projection {
+            input,
+            exprs,
+            columns,
+            batch: RowBatch::new(0),
+            done: 0,
+            is_on_demand: false,
+            postponed: None,
+        }
     }
 
-    pub(super) async fn next(&mut self, cx: &mut ExecCx<'_>) -> SqlResult<Option<RowBatch>> {
+    /// Returns the next batch. `keep` is the number of rows that the consumer needs, if that is known.
+    pub(super) async fn next(
+        &mut self,
+        cx: &mut ExecCx<'_>,
+        keep: Option<usize>,
+    ) -> SqlResult<Option<RowBatch>> {
         if self.done == self.batch.len() {
             let next = match &mut self.input {
                 Node::Scan(scanner) => scanner.next_batch(cx).await?,
-                other => other.next_boxed(cx).await?,
+                other => other.next_of_at_most(cx, keep).await?,
             };
             let Some(batch) = next else { return Ok(None) };
             if let Some(columns) = &self.columns {
@@ -68,14 +84,19 @@ impl Projection {
     /// evaluated for one row at a time, and a data or constraint error is postponed until the consumer asks
     /// for the failing row.
     async fn project_on_demand(&mut self, cx: &mut ExecCx<'_>) -> SqlResult<RowBatch> {
-        let is_single = self.exprs.iter().any(|expr| expr.has_side_effects() || expr.may_suspend());
+        if let Some(error) = self.postponed.take() {
+            return Err(error);
+        }
+        let is_single = self.exprs.iter().any(|expr| {
+            expr.has_side_effects() || expr.is_costly() || expr.has_pending_subquery(cx.subquery_results)
+        });
         let end = if is_single { self.done + 1 } else { self.batch.len() };
         let mut out = RowBatch::new(self.exprs.len());
         match project_into(&mut out, (&self.batch, &mut self.done, end), &self.exprs, cx).await {
-            // The row that failed is evaluated again, and fails again, if the consumer asks for it.
             Err(error)
                 if !out.is_empty() && ["22", "23"].iter().any(|class| error.sqlstate.starts_with(class)) =>
             {
+                self.postponed = Some(error);
                 Ok(out)
             }
             result => result.map(|()| out),
@@ -104,21 +125,18 @@ async fn project_into(
     exprs: &[Expr],
     cx: &mut ExecCx<'_>,
 ) -> SqlResult<()> {
-    let mut bytes = 0;
-    cx.eval_with_retry(&mut |eval| {
-        let mut pace = YieldCheck::default();
-        // A row whose evaluation is suspended, for example to refill a sequence, is evaluated again from the start.
-        while *done < end && bytes < BATCH_BYTES && !pace.should_yield() {
-            let row = batch.row(*done);
-            out.push_with(|data| eval_into(exprs, row, eval, data, &mut bytes))?;
-            *done += 1;
-            eval.finish_row();
+    let (eval, mut pace, mut bytes) = (cx.eval_context(), YieldCheck::default(), 0);
+    while *done < end && bytes < BATCH_BYTES && !pace.should_yield() {
+        let row = batch.row(*done);
+        if let Err(partial) = start_row(exprs, row, &eval, out, &mut bytes) {
+            out.push(partial.finish(exprs, row, cx, &mut bytes).await?);
         }
-        Ok(())
-    })
-    .await?;
+        *done += 1;
+    }
     if *done < end {
         yielding::yield_if_due().await;
+    } else {
+        yielding::yield_if_due_amortized().await;
     }
     Ok(())
 }
@@ -129,20 +147,57 @@ pub(super) fn needs_row_at_a_time(exprs: &[Expr]) -> bool {
     exprs.iter().any(Expr::can_see_earlier_row_changes)
 }
 
+/// An output row whose evaluation was interrupted.
+pub(super) struct PartialRow {
+    /// The values of the expressions before the interrupted one.
+    values: Vec<Datum>,
+    stop: Interrupt,
+}
+
 /// Appends the values of `exprs` for a row, and adds the size of newly computed values to `bytes`.
-pub(super) fn eval_into(
+pub(super) fn start_row(
     exprs: &[Expr],
     row: &[Datum],
     eval: &EvalCx<'_>,
-    data: &mut Vec<Datum>,
+    out: &mut RowBatch,
     bytes: &mut usize,
-) -> SqlResult<bool> {
-    for expr in exprs {
-        let value = expr.eval(row, eval)?;
-        if let Cow::Owned(value) = &value {
-            *bytes += value.heap_bytes();
+) -> Result<(), PartialRow> {
+    let pushed = out.push_with(|data| {
+        let start = data.len();
+        data.reserve(exprs.len());
+        for expr in exprs {
+            match expr.start(row, eval) {
+                Ok(Cow::Borrowed(value)) => data.push(value.clone()),
+                Ok(Cow::Owned(value)) => {
+                    *bytes += value.heap_bytes();
+                    data.push(value);
+                }
+                Err(stop) => return Err(PartialRow { values: data.split_off(start), stop }),
+            }
         }
-        data.push(value.into_owned());
+        Ok(true)
+    });
+    pushed.map(drop)
+}
+
+impl PartialRow {
+    /// Computes the rest of the row, and adds its size to `bytes`.
+    pub(super) fn finish<'f>(
+        self,
+        exprs: &'f [Expr],
+        row: &'f [Datum],
+        cx: &'f mut ExecCx<'_>,
+        bytes: &'f mut usize,
+    ) -> BoxFuture<'f, SqlResult<Vec<Datum>>> {
+        let PartialRow { mut values, stop } = self;
+        Box::pin(async move {
+            let first = values.len();
+            values.push(cx.complete(&exprs[first], row, stop).await?);
+            for expr in &exprs[first + 1..] {
+                values.push(cx.value(expr, row).await?);
+            }
+            *bytes += values[first..].iter().map(Datum::heap_bytes).sum::<usize>();
+            Ok(values)
+        })
     }
-    Ok(true)
 }

@@ -1,5 +1,6 @@
 //! The interface through which the executor calls functions and triggers, which run statements of their own.
 
+use std::any::Any;
 use std::sync::Arc;
 
 use sextant_catalog::{RoutineInfo, TriggerEventSet, TriggerInfo};
@@ -18,6 +19,13 @@ pub trait Routines: Sync {
         &self,
         callee: &'a Arc<Callee>,
         args: &'a [Datum],
+        cx: &'a mut ExecCx<'_>,
+    ) -> BoxFuture<'a, SqlResult<Datum>>;
+
+    /// Continues a call that returned [`CallOutcome::Paused`](sextant_expr::CallOutcome::Paused).
+    fn resume<'a>(
+        &self,
+        paused: Box<dyn Any + Send + Sync>,
         cx: &'a mut ExecCx<'_>,
     ) -> BoxFuture<'a, SqlResult<Datum>>;
 

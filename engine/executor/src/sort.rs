@@ -13,6 +13,7 @@ use sextant_values::{Datum, SqlResult, key};
 use super::ExecCx;
 use super::node::{BATCH, Node};
 use super::spill::{Row, budget};
+use crate::eval::evaluate;
 use crate::small_sort::{Entry, SmallSorter};
 use crate::vectorized::{preselect_top_rows, tree};
 
@@ -86,7 +87,7 @@ impl SortNode {
             untold += batch.len();
             let mut rows = batch.into_rows();
             loop {
-                match push_some(&mut taking, &mut rows, &self.keys, cx)? {
+                match push_some(&mut taking, &mut rows, &self.keys, cx).await? {
                     Pushed::All => break,
                     Pushed::Full => {
                         if let ActiveSorter::Few(few) = taking {
@@ -132,11 +133,11 @@ enum Pushed {
 }
 
 /// Adds rows to the sorter until they run out, the sorter is full or the time slice ends.
-fn push_some(
+async fn push_some(
     taking: &mut ActiveSorter,
-    rows: &mut impl Iterator<Item = Vec<Datum>>,
+    rows: &mut (impl Iterator<Item = Vec<Datum>> + Send),
     keys: &[SortKey],
-    cx: &ExecCx<'_>,
+    cx: &mut ExecCx<'_>,
 ) -> SqlResult<Pushed> {
     let (eval, mut pace) = (cx.eval_context(), YieldCheck::default());
     let mut usual = 16;
@@ -146,7 +147,7 @@ fn push_some(
         }
         let Some(row) = rows.next() else { return Ok(Pushed::All) };
         let mut bytes = Vec::with_capacity(usual);
-        put_sort_key(keys, &row, &eval, &mut bytes)?;
+        put_sort_key(keys, &row, &eval, cx, &mut bytes).await?;
         usual = bytes.len();
         let is_full = match taking {
             ActiveSorter::Few(few) => !few.push(bytes, row),
@@ -159,14 +160,17 @@ fn push_some(
 }
 
 /// Appends the encoded sort keys of a row to `out`.
-pub(super) fn put_sort_key(
+#[inline]
+pub(super) async fn put_sort_key(
     keys: &[SortKey],
     row: &[Datum],
     eval: &EvalCx<'_>,
+    cx: &mut ExecCx<'_>,
     out: &mut Vec<u8>,
 ) -> SqlResult<()> {
     for key in keys {
-        key::encode(&*key.expr.eval(row, eval)?, key.ty, key.order, out);
+        let value = evaluate!(cx, eval, &key.expr, row);
+        key::encode(&value, key.ty, key.order, out);
     }
     Ok(())
 }

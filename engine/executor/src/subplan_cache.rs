@@ -1,17 +1,15 @@
 //! A running statement's cache of correlated subquery results by argument values, of CTE rows, and of the working tables of
 //! recursive CTEs.
 //!
-//! Subquery results may use up to `work_mem`. Beyond that they are evicted, except those of the current row, whose evaluation
-//! restarts after each subquery that it needs.
+//! Subquery results may use up to `work_mem`. Beyond that they are evicted, except those without arguments.
 
 use std::collections::HashMap;
-use std::sync::Arc;
-use std::sync::atomic::{AtomicU64, Ordering};
+use std::sync::{Arc, OnceLock};
 
 use parking_lot::Mutex;
 use sextant_expr::rel::{CorrelatedSubquery, Cte, SubqueryKind, WorkingTable};
 use sextant_expr::{HashedInListCache, SubplanResults, encode_values};
-use sextant_planner::{Instrumentation, SubqueryPlans};
+use sextant_planner::{Instrumentation, PlannedSubquery, SubqueryPlans};
 use sextant_tables::spill::Budget;
 use sextant_values::{Datum, SqlResult};
 
@@ -32,10 +30,8 @@ type CommonRows = (usize, Vec<u8>, Arc<CteRows>);
 #[derive(Default)]
 pub struct SubplanCache {
     answers: Mutex<Answers>,
-    /// The number of rows evaluated so far, in the statement and its subqueries.
-    rows: AtomicU64,
-    /// The number that identifies the current row.
-    row: AtomicU64,
+    /// The plans of the statement's uncorrelated subqueries.
+    pub(crate) uncorrelated: OnceLock<Arc<[PlannedSubquery]>>,
     /// The rows of each CTE, for the arguments with which it last ran.
     cte_rows: Mutex<Vec<CommonRows>>,
     working: Mutex<Vec<(Arc<WorkingTable>, Arc<WorkingRows>)>>,
@@ -53,15 +49,21 @@ pub struct SubplanCache {
 struct Answers {
     known: HashMap<(usize, Vec<u8>), Answer>,
     budget: Option<Budget>,
-    /// The rows whose evaluation waits for a running subquery, outermost first.
-    suspended_rows: Vec<u64>,
+    /// The latest row of each volatile subquery whose fields are read separately.
+    shared_rows: Vec<SharedRow>,
 }
 
 struct Answer {
     value: Datum,
-    /// The row for which this result was computed.
-    row: u64,
     bytes: usize,
+}
+
+/// One result of a volatile subquery, as in `SET (a, b) = (SELECT ...)`.
+struct SharedRow {
+    key: (usize, Vec<u8>),
+    value: Datum,
+    /// The fields that have been read. A second read of one belongs to the next outer row.
+    read: Vec<usize>,
 }
 
 fn place(query: &Arc<CorrelatedSubquery>) -> usize {
@@ -74,24 +76,37 @@ impl SubplanCache {
         SubplanCache { watch: Some(watch.clone()), ..SubplanCache::default() }
     }
 
-    fn remember(&self, query: &Arc<CorrelatedSubquery>, args: &[Datum], value: Datum, cx: &ExecCx<'_>) {
+    pub(crate) fn uncorrelated(&self) -> &[PlannedSubquery] {
+        self.uncorrelated.get().map_or(&[], |all| &all[..])
+    }
+
+    fn remember(
+        &self,
+        query: &Arc<CorrelatedSubquery>,
+        (args, field): (&[Datum], Option<usize>),
+        value: Datum,
+        cx: &ExecCx<'_>,
+    ) {
         let key = (place(query), self.key(args, &query.outer_working_tables));
         let mut answers = self.answers.lock();
-        let Answers { known, budget: held, suspended_rows } = &mut *answers;
+        let Answers { known, budget: held, shared_rows } = &mut *answers;
+        if query.is_volatile && !args.is_empty() {
+            shared_rows.retain(|row| row.key.0 != key.0);
+            shared_rows.extend(field.map(|field| SharedRow { key, value, read: vec![field] }));
+            return;
+        }
         let held = held.get_or_insert_with(|| budget(cx));
-        let row = self.row.load(Ordering::Relaxed);
         if held.is_full() {
             known.retain(|(_, args), answer| {
-                let is_needed = answer.row == row || suspended_rows.contains(&answer.row) || args.is_empty();
-                if !is_needed {
+                if !args.is_empty() {
                     held.release(answer.bytes);
                 }
-                is_needed
+                args.is_empty()
             });
         }
         let bytes = OVERHEAD + key.1.len() + value.heap_bytes();
         held.charge(bytes);
-        if let Some(before) = known.insert(key, Answer { value, row, bytes }) {
+        if let Some(before) = known.insert(key, Answer { value, bytes }) {
             held.release(before.bytes);
         }
     }
@@ -155,17 +170,16 @@ impl SubplanCache {
 }
 
 impl SubplanResults for SubplanCache {
-    fn row_done(&self) {
-        self.row.store(self.rows.fetch_add(1, Ordering::Relaxed) + 1, Ordering::Relaxed);
-    }
-
-    fn answer(&self, query: &Arc<CorrelatedSubquery>, args: &[Datum]) -> Option<Datum> {
+    fn answer(&self, query: &Arc<CorrelatedSubquery>, args: &[Datum], field: Option<usize>) -> Option<Datum> {
         let key = (place(query), self.key(args, &query.outer_working_tables));
-        let answers = self.answers.lock();
-        let answer = answers.known.get(&key)?;
-        let is_fresh =
-            !query.is_volatile || args.is_empty() || answer.row == self.row.load(Ordering::Relaxed);
-        is_fresh.then(|| answer.value.clone())
+        let mut answers = self.answers.lock();
+        if !query.is_volatile || args.is_empty() {
+            return answers.known.get(&key).map(|answer| answer.value.clone());
+        }
+        let field = field?;
+        let row = answers.shared_rows.iter_mut().find(|row| row.key == key && !row.read.contains(&field))?;
+        row.read.push(field);
+        Some(row.value.clone())
     }
 
     fn value_sets(&self) -> &HashedInListCache {
@@ -177,14 +191,11 @@ impl SubplanResults for SubplanCache {
 pub(crate) async fn run(
     query: Arc<CorrelatedSubquery>,
     args: Vec<Datum>,
+    field: Option<usize>,
     cx: &mut ExecCx<'_>,
-) -> SqlResult<()> {
+) -> SqlResult<Datum> {
     let (remembered, planned) = (cx.subplan_cache()?, sextant_resources::interruptible(|| query.planned())?);
     let mut inner = ExecCx { outer_values: &args, epq_rows: &[], ..cx.reborrow() };
-    // The subquery's own rows must not end the current row, or the volatile subqueries before it would run again.
-    let row = remembered.row.load(Ordering::Relaxed);
-    remembered.answers.lock().suspended_rows.push(row);
-    remembered.row_done();
     let watch = remembered.watch.as_ref();
     let hashed = match planned.kind {
         SubqueryKind::Exists => remembered.exists_sets.answer(&query, &mut inner, watch).await.transpose(),
@@ -193,9 +204,7 @@ pub(crate) async fn run(
     let value = match hashed {
         Some(exists) => exists.map(Datum::Bool),
         None => subquery::value(planned, &mut inner, watch).await,
-    };
-    remembered.answers.lock().suspended_rows.pop();
-    remembered.row.store(row, Ordering::Relaxed);
-    remembered.remember(&query, &args, value?, cx);
-    Ok(())
+    }?;
+    remembered.remember(&query, (&args, field), value.clone(), cx);
+    Ok(value)
 }

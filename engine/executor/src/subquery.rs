@@ -3,7 +3,7 @@
 use std::sync::Arc;
 
 use sextant_expr::rel::{Cte, Subquery, SubqueryKind};
-use sextant_expr::{SubqueryResult, SubqueryValueSetBuilder};
+use sextant_expr::{SubqueryResult, SubquerySlot, SubqueryValueSetBuilder};
 use sextant_planner::{Instrumentation, PlanShape, PlannedSubquery};
 use sextant_query::bind::BoundModifyingCte;
 use sextant_session::session::debug_switches::RewriteMode;
@@ -13,6 +13,29 @@ use super::{ExecCx, ModifyTable, Node, PendingCteEvents, SubplanCache, hash_budg
 
 /// The SQLSTATE classes of cardinality violations, data exceptions and the errors that PL/pgSQL raises.
 const VALUE_ERROR_CLASSES: [&str; 3] = ["21", "22", "P0"];
+
+/// Runs the uncorrelated subquery number `n` and stores its result, unless it has run already.
+pub(crate) async fn run_once(n: usize, cx: &mut ExecCx<'_>) -> SqlResult<()> {
+    let (cache, results) = (cx.subplan_cache()?, cx.subquery_results);
+    let (Some(subquery), Some(slot)) = (cache.uncorrelated().get(n), results.get(n)) else {
+        return Err(SqlError::internal(
+            "an expression refers to a subquery that its statement does not have",
+        ));
+    };
+    if slot.get().is_some() {
+        return Ok(());
+    }
+    sextant_resources::check_stack()?;
+    let mut cx = ExecCx { outer_values: &[], epq_rows: &[], ..cx.reborrow() };
+    let result = match answer(subquery, &mut cx, cache.watch.as_ref()).await {
+        Err(error) if !subquery.is_volatile && can_defer_error(&error, &cx) => {
+            SubqueryResult::Failed(Box::new(error))
+        }
+        answer => answer?,
+    };
+    slot.get_or_init(|| result);
+    Ok(())
+}
 
 async fn answer(
     subquery: &PlannedSubquery,
@@ -37,9 +60,9 @@ async fn answer(
 
 /// Whether a subquery's error can be postponed until its result is used. This requires one of [`VALUE_ERROR_CLASSES`],
 /// and no half-finished work such as a CTE that has other readers.
-fn can_defer_error(subquery: &PlannedSubquery, error: &SqlError, cx: &ExecCx<'_>) -> bool {
+pub(crate) fn can_defer_error(error: &SqlError, cx: &ExecCx<'_>) -> bool {
     let is_of_values = VALUE_ERROR_CLASSES.iter().any(|class| error.sqlstate.starts_with(class));
-    is_of_values && !subquery.is_volatile && !cx.subplan_cache.is_some_and(SubplanCache::has_cte_rows)
+    is_of_values && !cx.subplan_cache.is_some_and(SubplanCache::has_cte_rows)
 }
 
 /// Runs a subquery and returns its result as a single value.
@@ -80,14 +103,18 @@ async fn scalar(node: &mut Node, cx: &mut ExecCx<'_>) -> SqlResult<Datum> {
             ));
         }
         value = batch.row(0).first().cloned();
+        if node.is_exhausted() {
+            break;
+        }
     }
     Ok(value.unwrap_or_default())
 }
 
-/// The uncorrelated subqueries and data-modifying CTEs that run before a statement's main plan.
+/// The uncorrelated subqueries and data-modifying CTEs of a statement, each of which runs at most once.
+#[derive(Default)]
 pub struct InitPlans {
-    /// The uncorrelated subqueries in execution order. A nested subquery precedes the one that contains it.
-    pub subqueries: Vec<PlannedSubquery>,
+    /// The uncorrelated subqueries by number.
+    pub subqueries: Arc<[PlannedSubquery]>,
     /// The CTEs in execution order. The postponed ones, which follow the main plan, are last.
     pub modifying_ctes: Vec<ModifyingCte>,
 }
@@ -97,8 +124,6 @@ pub struct ModifyingCte {
     /// The CTE through which the statement reads the RETURNING rows.
     pub(crate) reader: Arc<Cte>,
     pub(crate) change: ModifyTable,
-    /// The number of subqueries that must run before this CTE.
-    subqueries: usize,
 }
 
 impl InitPlans {
@@ -107,18 +132,16 @@ impl InitPlans {
         self.modifying_ctes.iter().for_each(|cte| cte.change.add_to_shape(shape));
     }
 
-    /// Plans the subqueries and data-modifying CTEs that the binder collected. Each CTE comes with its reader and the number of
-    /// subqueries that precede it.
+    /// Plans the subqueries and data-modifying CTEs that the binder collected. Each CTE comes with its reader.
     pub fn new(
         subqueries: Vec<Subquery>,
-        mut changes: Vec<(Arc<Cte>, BoundModifyingCte, usize)>,
+        mut changes: Vec<(Arc<Cte>, BoundModifyingCte)>,
         rewrites: RewriteMode,
     ) -> InitPlans {
         changes.sort_by_key(|(reader, ..)| reader.order_after_main_statement());
-        let change = |(reader, bound, subqueries)| ModifyingCte {
+        let change = |(reader, bound)| ModifyingCte {
             reader,
             change: ModifyTable::from_modifying_cte(bound, rewrites),
-            subqueries,
         };
         InitPlans {
             subqueries: subqueries.into_iter().map(|bound| PlannedSubquery::new(bound, rewrites)).collect(),
@@ -130,33 +153,25 @@ impl InitPlans {
         self.subqueries.is_empty() && self.modifying_ctes.is_empty()
     }
 
-    /// Runs the subqueries and CTEs. Returns the subquery results, and the CTEs' queued checks and triggers, which the caller must
-    /// run after the main statement.
-    pub async fn run_deferring_events(
-        &self,
-        cx: &mut ExecCx<'_>,
-        watch: Option<&Instrumentation>,
-    ) -> SqlResult<(Vec<SubqueryResult>, PendingCteEvents<'_>)> {
+    /// Runs the CTEs that precede the main plan. Returns the slots for the results of the subqueries, and the
+    /// CTEs' queued checks and triggers, which the caller must run after the main statement.
+    pub async fn start(&self, cx: &mut ExecCx<'_>) -> SqlResult<(Vec<SubquerySlot>, PendingCteEvents<'_>)> {
         let (first, postponed) = self.modifying_ctes.split_at(
             self.modifying_ctes.partition_point(|cte| cte.reader.order_after_main_statement().is_none()),
         );
-        let (mut answers, mut made) =
-            (Vec::with_capacity(self.subqueries.len()), PendingCteEvents::new(postponed));
-        let mut changes = first.iter().peekable();
-        loop {
-            let mut cx = ExecCx { subquery_results: &answers, ..cx.reborrow() };
-            if let Some(change) = changes.next_if(|change| change.subqueries <= answers.len()) {
-                Box::pin(made.run_cte(change, &mut cx)).await?;
-                continue;
-            }
-            let Some(subquery) = self.subqueries.get(answers.len()) else { return Ok((answers, made)) };
-            let answer = match answer(subquery, &mut cx, watch).await {
-                Err(error) if can_defer_error(subquery, &error, &cx) => {
-                    SubqueryResult::Failed(Box::new(error))
-                }
-                answer => answer?,
-            };
-            answers.push(answer);
+        let (slots, mut made) =
+            (self.register_subqueries(cx.subplan_cache()?), PendingCteEvents::new(postponed));
+        for change in first {
+            Box::pin(made.run_cte(change, &mut ExecCx { subquery_results: &slots, ..cx.reborrow() })).await?;
         }
+        Ok((slots, made))
+    }
+
+    /// Makes the subqueries known to an execution, and returns the slots for their results.
+    pub fn register_subqueries(&self, cache: &SubplanCache) -> Vec<SubquerySlot> {
+        if !self.subqueries.is_empty() {
+            cache.uncorrelated.get_or_init(|| self.subqueries.clone());
+        }
+        self.subqueries.iter().map(|_| SubquerySlot::new()).collect()
     }
 }

@@ -4,11 +4,12 @@ use std::sync::Arc;
 
 use sextant_catalog::RowBatch;
 use sextant_planner::WithTiesParams;
-use sextant_values::{Datum, SqlResult, key, sqlstate};
+use sextant_values::SqlResult;
 
 use super::ExecCx;
-use super::limit::count;
+use super::limit::counts;
 use super::node::Node;
+use super::sort::put_sort_key;
 
 /// The executor node for FETCH FIRST ... WITH TIES.
 pub struct LimitWithTiesNode {
@@ -29,24 +30,14 @@ impl LimitWithTiesNode {
     pub(super) async fn next(&mut self, cx: &mut ExecCx<'_>) -> SqlResult<Option<RowBatch>> {
         let (mut skip, mut give) = match self.left {
             Some(left) => left,
-            None => {
-                let ties = &self.ties;
-                cx.eval_with_retry(&mut |eval| {
-                    let offset = ties.offset.as_ref();
-                    let skip = count(offset, eval, sqlstate::INVALID_ROW_COUNT_IN_OFFSET, "OFFSET")?;
-                    let limit = Some(&ties.limit);
-                    let give = count(limit, eval, sqlstate::INVALID_ROW_COUNT_IN_LIMIT, "LIMIT")?;
-                    Ok((skip.unwrap_or(0), give.unwrap_or(u64::MAX)))
-                })
-                .await?
-            }
+            None => counts(self.ties.offset.as_ref(), Some(&self.ties.limit), cx).await?,
         };
         if give == 0 && self.last.is_empty() {
             return Ok(None);
         }
         while !self.is_done {
             let Some(mut batch) = self.input.next_boxed(cx).await? else { break };
-            self.sift(&mut batch, (&mut skip, &mut give), cx)?;
+            self.sift(&mut batch, (&mut skip, &mut give), cx).await?;
             self.left = Some((skip, give));
             if !batch.is_empty() {
                 return Ok(Some(batch));
@@ -56,37 +47,27 @@ impl LimitWithTiesNode {
     }
 
     /// Removes the rows of a batch that fall before the offset, or after the limit and its ties.
-    fn sift(
+    async fn sift(
         &mut self,
         batch: &mut RowBatch,
         (skip, give): (&mut u64, &mut u64),
-        cx: &ExecCx<'_>,
+        cx: &mut ExecCx<'_>,
     ) -> SqlResult<()> {
-        let eval = cx.eval_context();
-        batch.retain(|row| {
-            if *skip > 0 {
-                *skip -= 1;
-                return Ok(false);
+        let (eval, skipped) = (cx.eval_context(), (*skip).min(batch.len() as u64));
+        batch.skip(skipped as usize);
+        *skip -= skipped;
+        for n in 0..batch.len() {
+            let mut key = Vec::new();
+            put_sort_key(&self.ties.keys, batch.row(n), &eval, cx, &mut key).await?;
+            if *give > 0 {
+                *give -= 1;
+                self.last = key;
+            } else if key != self.last {
+                self.is_done = true;
+                batch.truncate(n);
+                break;
             }
-            if self.is_done {
-                return Ok(false);
-            }
-            let key = self.key(row, &eval)?;
-            if *give == 0 {
-                self.is_done = key != self.last;
-                return Ok(!self.is_done);
-            }
-            *give -= 1;
-            self.last = key;
-            Ok(true)
-        })
-    }
-
-    fn key(&self, row: &[Datum], eval: &sextant_expr::EvalCx<'_>) -> SqlResult<Vec<u8>> {
-        let mut bytes = Vec::new();
-        for sort in &self.ties.keys {
-            key::encode(&*sort.expr.eval(row, eval)?, sort.ty, sort.order, &mut bytes);
         }
-        Ok(bytes)
+        Ok(())
     }
 }

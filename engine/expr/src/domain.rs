@@ -4,6 +4,7 @@ use std::sync::Arc;
 
 use sextant_values::{Datum, SqlError, SqlResult, sqlstate};
 
+use super::suspend::{Entry, Interrupt, Start, Step};
 use super::{EvalCx, Expr};
 
 /// The domain constraints that a value must satisfy: those of its own type, and those of its elements or fields.
@@ -49,16 +50,29 @@ impl DomainConstraints {
     }
 
     /// Checks a value against the constraints, failing with 23502 (NOT NULL) or 23514 (CHECK). A CHECK that evaluates to NULL
-    /// passes.
+    /// passes. Fails with 0A000 if a CHECK would have to wait.
     pub fn check(&self, value: &Datum, cx: &EvalCx<'_>) -> SqlResult<()> {
+        self.run(value, cx, &mut Start).map_err(Interrupt::into_error)
+    }
+
+    /// Checks a value. The positions count its elements or constrained fields, and then stand for its own checks.
+    pub(crate) fn run(&self, value: &Datum, cx: &EvalCx<'_>, entry: &mut impl Entry) -> Step<()> {
+        let position = entry.position();
         match (value, &self.element_constraints) {
             (Datum::Array(array), Some(rules)) => {
-                array.items.iter().try_for_each(|item| rules.check(item, cx))?
+                for (n, item) in array.items.iter().enumerate().skip(position) {
+                    rules.run(item, cx, entry).map_err(|stop| stop.at(n))?;
+                }
             }
-            (Datum::Record(record), _) => self.check_fields(&record.values, cx)?,
+            (Datum::Record(record), _) => {
+                for (n, (field, rules)) in self.field_constraints.iter().enumerate().skip(position) {
+                    let Some(value) = record.values.get(*field) else { continue };
+                    rules.run(value, cx, entry).map_err(|stop| stop.at(n))?;
+                }
+            }
             _ => {}
         }
-        self.check_one(value, cx)
+        self.check_one(value, cx, entry).map_err(|stop| stop.at(usize::MAX))
     }
 
     /// Checks the fields of a composite value.
@@ -68,17 +82,19 @@ impl DomainConstraints {
             .try_for_each(|(n, rules)| values.get(*n).map_or(Ok(()), |value| rules.check(value, cx)))
     }
 
-    fn check_one(&self, value: &Datum, cx: &EvalCx<'_>) -> SqlResult<()> {
+    fn check_one(&self, value: &Datum, cx: &EvalCx<'_>, entry: &mut impl Entry) -> Step<()> {
         if self.not_null && value.is_null() {
             let message = format!("domain {} does not allow null values", self.display_name);
-            return Err(self.of_domain(SqlError::new(sqlstate::NOT_NULL_VIOLATION, message)));
+            return Err(self.of_domain(SqlError::new(sqlstate::NOT_NULL_VIOLATION, message)).into());
         }
-        for (name, condition) in &self.checks {
-            if matches!(*condition.eval(std::slice::from_ref(value), cx)?, Datum::Bool(false)) {
+        for (n, (name, condition)) in self.checks.iter().enumerate().skip(entry.position()) {
+            if condition.truth(std::slice::from_ref(value), cx, entry).map_err(|stop| stop.at(n))?
+                == Some(false)
+            {
                 let message =
                     format!("value for domain {} violates check constraint \"{name}\"", self.display_name);
                 let error = SqlError::new(sqlstate::CHECK_VIOLATION, message);
-                return Err(self.of_domain(error).constraint(name.clone()));
+                return Err(self.of_domain(error).constraint(name.clone()).into());
             }
         }
         Ok(())

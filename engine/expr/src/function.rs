@@ -1,22 +1,36 @@
 //! The built-in function that a bound call refers to. The registry of all functions is in `sextant_functions`.
 
+use std::borrow::Cow;
+
 use sextant_values::functions::ScalarBody;
 use sextant_values::{Datum, SqlError, SqlResult, SqlType, functions, sqlstate};
 
-use super::EvalCx;
+use super::eval::{Value, with_operands, with_pair};
 use super::pure_call::{self, Signature};
+use super::suspend::{Entry, Interrupt, Step};
+use super::{Call, EvalCx};
 
 /// The implementation of a function that needs the evaluation context.
 pub type SessionBody = fn(&EvalCx<'_>, &[Datum]) -> SqlResult<Datum>;
 
-/// The implementation of a built-in function: either pure or dependent on the session.
+/// The implementation of a function that may [`wait`](crate::wait).
+pub type WaitingBody = fn(&EvalCx<'_>, &[Datum]) -> Step<Datum>;
+
+/// The implementation of a built-in function.
 #[derive(Debug, Clone, Copy)]
 pub enum FunctionImpl {
     Values(ScalarBody),
     Session(SessionBody),
+    Waiting(WaitingBody),
 }
 
 impl FunctionImpl {
+    /// Whether the function reads the session, the catalog or the database.
+    pub fn needs_session(self) -> bool {
+        !matches!(self, FunctionImpl::Values(_))
+    }
+
+    /// Calls the function. Fails with 0A000 if it would have to wait.
     #[inline]
     pub fn call(
         self,
@@ -36,7 +50,81 @@ impl FunctionImpl {
                 )
             }
             FunctionImpl::Session(run) => run(cx, args),
+            FunctionImpl::Waiting(run) => run(cx, args).map_err(Interrupt::into_error),
         }
+    }
+}
+
+impl Call {
+    #[inline(never)]
+    pub(crate) fn run<'a>(
+        &'a self,
+        row: &'a [Datum],
+        cx: &EvalCx<'a>,
+        entry: &mut impl Entry,
+    ) -> Step<Value<'a>> {
+        if let ([array, index], FunctionImpl::Values(run)) = (&self.args[..], self.function.run)
+            && std::ptr::fn_addr_eq(run, functions::SUBSCRIPT.run)
+        {
+            return with_pair((array, index), row, cx, entry, |array, index| {
+                Ok(Cow::Owned(match (array, index) {
+                    (Datum::Array(array), Datum::Int4(n)) => array.get(&[*n]).cloned().unwrap_or_default(),
+                    _ => self.apply(&self.arg_types, &[array.clone(), index.clone()], cx)?,
+                }))
+            });
+        }
+        with_operands(&self.args, row, cx, entry, |args, entry| {
+            Ok(Cow::Owned(match entry.result() {
+                Some(result) => result,
+                None if self.expands_variadic => self.apply_variadic(args, cx)?,
+                None => self.apply(&self.arg_types, args, cx)?,
+            }))
+        })
+    }
+
+    fn apply_variadic(&self, args: &[Datum], cx: &EvalCx<'_>) -> Step<Datum> {
+        let (mut values, mut types) = (args.to_vec(), self.arg_types.clone());
+        types.truncate(args.len() - 1);
+        match values.pop() {
+            Some(Datum::Array(last)) => {
+                values.extend_from_slice(&last.items);
+                types.resize(values.len(), last.element);
+            }
+            // Only `format` treats a NULL VARIADIC array as an empty one.
+            _ if self.function.name == "format" => {}
+            _ => return Ok(Datum::Null),
+        }
+        self.apply(&types, &values, cx)
+    }
+
+    fn apply(&self, types: &[SqlType], args: &[Datum], cx: &EvalCx<'_>) -> Step<Datum> {
+        let (function, result) = (self.function, self.result_type);
+        if function.strict && args.iter().any(Datum::is_null) {
+            return Ok(Datum::Null);
+        }
+        let run = || match function.run {
+            FunctionImpl::Waiting(run) => run(cx, args),
+            FunctionImpl::Values(run) if self.takes_constant_time(args) => {
+                let formatting = cx.format_context();
+                Ok(run(&functions::CallContext { formatting, types, result, declared: None }, args)?)
+            }
+            other => Ok(other.call(cx, (types, result), args)?),
+        };
+        if function.run.needs_session()
+            && args.iter().any(|arg| arg.estimated_bytes() > SESSION_ARGUMENT_BYTES)
+        {
+            return with_large_argument(function, run);
+        }
+        run()
+    }
+
+    /// Whether the call reads only an array's bounds or one element, and so never needs to be interrupted.
+    fn takes_constant_time(&self, args: &[Datum]) -> bool {
+        matches!(args, [Datum::Array(_), ..])
+            && matches!(
+                self.function.name,
+                "array_length" | "array_lower" | "array_upper" | "array_ndims" | "cardinality" | "subscript"
+            )
     }
 }
 
@@ -61,14 +149,11 @@ const WITH_SHORT_ARGUMENTS: [&str; 9] = [
 
 /// Calls a session-dependent function that has a large argument. It cannot run on another thread, but can be interrupted if it has
 /// no side effects.
-pub(super) fn with_large_argument(
-    function: &Function,
-    run: impl FnOnce() -> SqlResult<Datum>,
-) -> SqlResult<Datum> {
+fn with_large_argument(function: &Function, run: impl FnOnce() -> Step<Datum>) -> Step<Datum> {
     if WITH_SHORT_ARGUMENTS.iter().any(|prefix| function.name.starts_with(prefix)) {
         let message =
             format!("an argument of {} is longer than {SESSION_ARGUMENT_BYTES} bytes", function.name);
-        return Err(SqlError::new(sqlstate::PROGRAM_LIMIT, message));
+        return Err(SqlError::new(sqlstate::PROGRAM_LIMIT, message).into());
     }
     match function.volatility {
         functions::Volatility::Volatile => run(),

@@ -10,7 +10,10 @@ use parking_lot::Mutex;
 use sextant_values::functions::Volatility;
 use sextant_values::{Datum, SqlResult, SqlType, key};
 
-use super::{EvalCx, Expr};
+use super::eval::{first_operand, with_operands};
+use super::operators::try_compare;
+use super::suspend::{Entry, Interrupt, Step};
+use super::{EvalCx, Expr, FunctionImpl};
 
 /// Lists up to this length are searched linearly.
 pub(super) const SHORT: usize = 16;
@@ -32,11 +35,17 @@ impl InListId {
 pub struct InListItems {
     id: InListId,
     items: Vec<Expr>,
+    /// Whether all items are evaluated before the first comparison. PostgreSQL does so unless they read
+    /// columns, which can be observed only if they have effects.
+    is_eager: bool,
 }
 
 impl From<Vec<Expr>> for InListItems {
     fn from(items: Vec<Expr>) -> InListItems {
-        InListItems { id: InListId::generate(), items }
+        let reads_row = |item: &Expr| item.any_subexpr(&mut |part| matches!(part, Expr::Column(_)));
+        let is_eager =
+            items.iter().any(|item| item.can_wait() || item.is_volatile()) && !items.iter().any(reads_row);
+        InListItems { id: InListId::generate(), items, is_eager }
     }
 }
 
@@ -62,22 +71,99 @@ impl PartialEq for InListItems {
 }
 
 impl InListItems {
-    /// Returns the list as a hash set, if it is long and the same for all rows.
-    pub(super) fn set(&self, ty: SqlType, cx: &EvalCx<'_>) -> SqlResult<Option<Arc<ValueSet>>> {
-        if self.items.len() <= SHORT {
-            return Ok(None);
-        }
-        cx.value_set(self.id, || {
-            if !self.items.iter().all(Expr::is_row_invariant) {
-                return Ok(None);
-            }
-            let mut set = ValueSet::default();
-            for item in &self.items {
-                set.add(&*item.eval(&[], cx)?, ty);
-            }
-            Ok(Some(set))
-        })
+    /// Whether the list contains the value of `needle`. Returns `None` if a NULL makes the result unknown.
+    pub(super) fn find(
+        &self,
+        needle: &Expr,
+        ty: SqlType,
+        row: &[Datum],
+        cx: &EvalCx<'_>,
+        entry: &mut impl Entry,
+    ) -> Step<Option<bool>> {
+        let (_, needle) = first_operand(needle, row, cx, entry)?;
+        let found = match self.items.len() > SHORT {
+            true => self.find_in_long_list(&needle, ty, row, cx, entry),
+            false => self.search(&needle, ty, row, cx, entry),
+        };
+        found.map_err(|stop| stop.holding(0, &needle))
     }
+
+    /// Looks the value up in a hash set, if the list is the same for all rows.
+    fn find_in_long_list(
+        &self,
+        needle: &Datum,
+        ty: SqlType,
+        row: &[Datum],
+        cx: &EvalCx<'_>,
+        entry: &mut impl Entry,
+    ) -> Step<Option<bool>> {
+        if entry.position() == 0 {
+            let set = cx.value_set(self.id, || match self.items.iter().all(Expr::is_row_invariant) {
+                true => with_operands(&self.items, &[], cx, entry, |values, _| {
+                    let mut set = ValueSet::default();
+                    values.iter().for_each(|value| set.add(value, ty));
+                    Ok(Some(set))
+                }),
+                false => Ok(None),
+            });
+            if let Some(set) = set.map_err(|stop| stop.at(0))? {
+                return Ok(set.contains(needle, ty));
+            }
+        }
+        self.search(needle, ty, row, cx, entry).map_err(|stop| stop.at(1))
+    }
+
+    fn search(
+        &self,
+        needle: &Datum,
+        ty: SqlType,
+        row: &[Datum],
+        cx: &EvalCx<'_>,
+        entry: &mut impl Entry,
+    ) -> Step<Option<bool>> {
+        if self.is_eager {
+            return with_operands(&self.items, row, cx, entry, |values, _| {
+                Ok(is_among(needle, values, ty, cx)?)
+            });
+        }
+        let position = entry.position();
+        let mut has_null = position % 2 == 1;
+        for (n, item) in self.items.iter().enumerate().skip(position / 2) {
+            let save = |stop: Interrupt| stop.at(2 * n + usize::from(has_null));
+            let item = item.run(row, cx, entry).map_err(save)?;
+            match try_compare(needle, &item, ty)? {
+                Some(order) if order.is_eq() => return Ok(Some(true)),
+                order => has_null |= order.is_none(),
+            }
+        }
+        Ok((!has_null).then_some(false))
+    }
+}
+
+/// Whether `values` contains `needle`. Returns `None` if a NULL makes the result unknown.
+pub(super) fn is_among(
+    needle: &Datum,
+    values: &[Datum],
+    ty: SqlType,
+    cx: &EvalCx<'_>,
+) -> SqlResult<Option<bool>> {
+    let mut has_null = false;
+    for (n, value) in values.iter().enumerate() {
+        count_element(n)?;
+        match super::operators::order(needle, value, ty, cx)? {
+            Some(order) if order.is_eq() => return Ok(Some(true)),
+            order => has_null |= order.is_none(),
+        }
+    }
+    Ok((!has_null).then_some(false))
+}
+
+/// Lets the statement be stopped during a loop that has reached element `n`.
+pub(super) fn count_element(n: usize) -> SqlResult<()> {
+    if (n + 1).is_multiple_of(64) {
+        sextant_resources::count_call()?;
+    }
+    Ok(())
 }
 
 /// Returns an array's elements as a hash set, if the array is long and the same for all rows.
@@ -137,11 +223,11 @@ impl ValueSet {
 pub struct HashedInListCache(Mutex<HashMap<InListId, Option<Arc<ValueSet>>>>);
 
 impl EvalCx<'_> {
-    pub(super) fn value_set(
+    pub(super) fn value_set<E>(
         &self,
         id: InListId,
-        make: impl FnOnce() -> SqlResult<Option<ValueSet>>,
-    ) -> SqlResult<Option<Arc<ValueSet>>> {
+        make: impl FnOnce() -> Result<Option<ValueSet>, E>,
+    ) -> Result<Option<Arc<ValueSet>>, E> {
         let Some(sets) = self.subplan_cache.map(|of| of.value_sets()) else { return Ok(None) };
         if let Some(known) = sets.0.lock().get(&id) {
             return Ok(known.clone());
@@ -165,6 +251,7 @@ impl Expr {
             Expr::Cast(cast) => cast.expr.is_row_invariant(),
             Expr::Call(call) => {
                 call.function.volatility != Volatility::Volatile
+                    && !matches!(call.function.run, FunctionImpl::Waiting(_))
                     && call.args.iter().all(Expr::is_row_invariant)
             }
             _ => false,

@@ -6,7 +6,7 @@
 use sextant_values::functions::Volatility;
 use sextant_values::{FormatSettings, SqlType, TypeCategory, oids};
 
-use super::{Callee, Expr, FunctionImpl, is_printed_as_name};
+use super::{Callee, Expr, is_printed_as_name};
 
 /// The functions that depend on the time zone, but are known not to use the text form of their arguments.
 const WITHOUT_TEXT_FORM: [&str; 8] =
@@ -63,7 +63,7 @@ fn may_differ(body: &Expr, a: &FormatSettings, b: &FormatSettings) -> bool {
             let is_text_search = name == "@@"
                 || name.starts_with("ts_")
                 || types.iter().any(|ty| matches!(ty.oid, oids::TSVECTOR | oids::TSQUERY | oids::REGCONFIG));
-            matches!(call.function.run, FunctionImpl::Session(_))
+            call.function.run.needs_session()
                 || differs_for(&types, !WITHOUT_TEXT_FORM.contains(&name))
                 || name.ends_with("_tz") && !a.timezone.has_offsets_of(&b.timezone)
                 || is_text_search && a.search_configuration != b.search_configuration

@@ -1,10 +1,9 @@
 //! Calls of large-object functions, which evaluation hands to the executor.
 
-use std::hash::{DefaultHasher, Hash, Hasher};
 use std::sync::Arc;
 
 /// A large-object operation for the executor to perform.
-#[derive(Debug, Clone, Hash)]
+#[derive(Debug, Clone)]
 pub enum LargeObjectOp {
     /// Creates an object with this OID, or with any free OID if it is 0.
     Create(u32),
@@ -24,13 +23,6 @@ pub enum LargeObjectOp {
 }
 
 impl LargeObjectOp {
-    /// Returns a hash that identifies this call when a row is evaluated again.
-    pub(crate) fn fingerprint(&self) -> Vec<u8> {
-        let mut hasher = DefaultHasher::new();
-        self.hash(&mut hasher);
-        hasher.finish().to_le_bytes().to_vec()
-    }
-
     pub fn is_write(&self) -> bool {
         use LargeObjectOp as W;
         matches!(

@@ -9,7 +9,8 @@ use sextant_values::functions::CallContext;
 use sextant_values::operators::Binary;
 use sextant_values::{Datum, FormatContext, RowShape, SqlResult, SqlType};
 
-use super::{EvalCx, SHORT_OPERAND_BYTES, try_compare};
+use super::EvalCx;
+use super::operators::{SHORT_OPERAND_BYTES, try_compare};
 
 /// The types of a call.
 #[derive(Clone, Copy)]

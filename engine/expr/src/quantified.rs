@@ -2,7 +2,9 @@
 
 use sextant_values::{Datum, SqlResult, SqlType, key};
 
+use super::eval::first_operand;
 use super::in_list::{self, ValueSet};
+use super::suspend::{Entry, Start, Step};
 use super::{Comparison, EvalCx, Expr, Quantified};
 
 /// One equality of a membership test for rows: an expression over the left operand, one over the element, and their type.
@@ -31,17 +33,34 @@ impl Quantified {
         (*op == wanted && is_plain).then_some(*ty)
     }
 
-    pub(super) fn eval(&self, row: &[Datum], cx: &EvalCx<'_>) -> SqlResult<Option<bool>> {
-        let array = self.array.eval(row, cx)?;
-        let Some(array) = array.as_array() else { return Ok(None) };
-        if let Some(ty) = self.membership_test_type()
-            && let Some(set) = in_list::set_of_array(self.in_list_id, (&self.array, &array.items), ty, cx)?
-        {
-            let found = set.contains(&*self.left_operand.eval(row, cx)?, ty);
+    pub(super) fn run(&self, row: &[Datum], cx: &EvalCx<'_>, entry: &mut impl Entry) -> Step<Option<bool>> {
+        let (_, left) = first_operand(&self.left_operand, row, cx, entry)?;
+        self.compare_with_array(&left, row, cx, entry).map_err(|stop| stop.holding(0, &left))
+    }
+
+    fn compare_with_array(
+        &self,
+        left: &Datum,
+        row: &[Datum],
+        cx: &EvalCx<'_>,
+        entry: &mut impl Entry,
+    ) -> Step<Option<bool>> {
+        let (_, array) = first_operand(&self.array, row, cx, entry)?;
+        let Some(items) = array.as_array().map(|array| &array.items[..]) else { return Ok(None) };
+        if let Some(ty) = self.membership_test_type() {
+            let found = match in_list::set_of_array(self.in_list_id, (&self.array, items), ty, cx)? {
+                Some(set) => set.contains(left, ty),
+                None => in_list::is_among(left, items, ty, cx)?,
+            };
             return Ok(found.map(|found| found != self.requires_all));
         }
-        let left = self.left_operand.eval(row, cx)?.into_owned();
-        sextant_resources::interruptible(|| self.compare_rows(left, &array.items, cx))?
+        if items.len() > in_list::SHORT
+            && self.array.is_row_invariant()
+            && let Some(pairs) = self.field_pairs()
+        {
+            return sextant_resources::interruptible(|| self.compare_rows(&pairs, left, items, cx))?;
+        }
+        self.compare_each(left, items, cx, entry).map_err(|stop| stop.holding(0, &array))
     }
 
     /// Returns the equalities of a membership test for rows, that is `(a, b) = ANY` or `(a, b) <> ALL`.
@@ -70,41 +89,50 @@ impl Quantified {
     }
 
     /// Looks a row up in a hash set if possible. Rows with a NULL can only make the result unknown, and are compared one by one.
-    fn compare_rows(&self, left: Datum, items: &[Datum], cx: &EvalCx<'_>) -> SqlResult<Option<bool>> {
-        let is_hashable = items.len() > in_list::SHORT && self.array.is_row_invariant();
-        let Some(pairs) = is_hashable.then(|| self.field_pairs()).flatten() else {
-            return self.compare_each(left, items, cx);
-        };
+    /// The fields are only cast and compared, so nothing waits.
+    fn compare_rows(
+        &self,
+        pairs: &[FieldPair<'_>],
+        left: &Datum,
+        items: &[Datum],
+        cx: &EvalCx<'_>,
+    ) -> Step<Option<bool>> {
         let set = cx.value_set(self.in_list_id, || {
             let mut set = ValueSet::default();
             for item in items {
                 sextant_resources::checkpoint();
-                match row_key(&pairs, 1, item, cx)? {
+                match row_key(pairs, 1, item, cx)? {
                     Some(key) => _ = set.keys.insert(key),
                     None => set.rows_with_null.push(item.clone()),
                 }
             }
-            Ok(Some(set))
+            SqlResult::Ok(Some(set))
         })?;
-        match set.zip(row_key(&pairs, 0, &left, cx)?) {
+        match set.zip(row_key(pairs, 0, left, cx)?) {
             Some((set, key)) if set.keys.contains(&key) => Ok(Some(!self.requires_all)),
-            Some((set, _)) => self.compare_each(left, &set.rows_with_null, cx),
-            None => self.compare_each(left, items, cx),
+            Some((set, _)) => self.compare_each(left, &set.rows_with_null, cx, &mut Start),
+            None => self.compare_each(left, items, cx, &mut Start),
         }
     }
 
-    fn compare_each(&self, left: Datum, items: &[Datum], cx: &EvalCx<'_>) -> SqlResult<Option<bool>> {
-        let mut pair = [left, Datum::Null];
-        let mut result = Some(self.requires_all);
-        for item in items {
-            sextant_resources::checkpoint();
+    fn compare_each(
+        &self,
+        left: &Datum,
+        items: &[Datum],
+        cx: &EvalCx<'_>,
+        entry: &mut impl Entry,
+    ) -> Step<Option<bool>> {
+        let position = entry.position();
+        let (mut pair, mut has_null) = ([left.clone(), Datum::Null], position % 2 == 1);
+        for (n, item) in items.iter().enumerate().skip(position / 2) {
+            in_list::count_element(n)?;
             pair[1] = item.clone();
-            match self.comparison.eval(&pair, cx)?.as_ref() {
-                Datum::Bool(holds) if *holds != self.requires_all => return Ok(Some(*holds)),
-                Datum::Bool(_) => {}
-                _ => result = None,
+            let holds = self.comparison.truth(&pair, cx, entry);
+            match holds.map_err(|stop| stop.at(2 * n + usize::from(has_null)))? {
+                Some(holds) if holds != self.requires_all => return Ok(Some(holds)),
+                holds => has_null |= holds.is_none(),
             }
         }
-        Ok(result)
+        Ok((!has_null).then_some(self.requires_all))
     }
 }

@@ -1,19 +1,67 @@
 //! Calls of user-defined routines.
 //!
-//! A function whose body is a single expression is evaluated inline. Any other routine runs asynchronously, like a correlated
-//! subquery: evaluation requests the call ([`PendingCall::Routine`](super::PendingCall::Routine)) and is retried when the result
-//! is available.
+//! A function whose body is a single expression is evaluated inline. Any other runs through its compiled form
+//! as far as that needs no statement, and otherwise suspends the evaluation.
 
+use std::any::Any;
 use std::borrow::Cow;
-use std::sync::Arc;
+use std::sync::atomic::{AtomicU64, Ordering};
+use std::sync::{Arc, OnceLock};
 
 use sextant_catalog::{ObjectAddress, PrivilegeSet, RoutineInfo, is_name_type};
 use sextant_values::functions::Volatility;
-use sextant_values::{
-    Array, Collation, Datum, FormatSettings, RowShape, SqlError, SqlResult, SqlType, sqlstate,
-};
+use sextant_values::{Array, Collation, Datum, FormatSettings, RowShape, SqlResult, SqlType};
 
-use super::{EvalCx, Expr, PendingCall, encode_values};
+use super::eval::{Value, with_operands};
+use super::suspend::{Entry, Step, wait};
+use super::{EvalCx, Expr};
+
+/// A routine in the form in which its interpreter runs it.
+pub trait CompiledRoutine: Any + Send + Sync {
+    /// Runs a call as far as is possible without waiting.
+    fn call(&self, callee: &Callee, args: &[Datum], cx: &EvalCx<'_>) -> CallOutcome;
+}
+
+/// How far [`CompiledRoutine::call`] came.
+pub enum CallOutcome {
+    Done(SqlResult<Datum>),
+    /// Nothing has happened. The routine must be called within a statement.
+    NotStarted,
+    /// The routine must continue within a statement, from this state of its interpreter.
+    Paused(Box<dyn Any + Send + Sync>),
+}
+
+/// The compiled form of a call site's routine, once the interpreter has provided it.
+#[derive(Default, Clone)]
+pub struct CompiledSlot(OnceLock<Arc<dyn CompiledRoutine>>);
+
+impl CompiledSlot {
+    #[inline]
+    pub fn get(&self) -> Option<&Arc<dyn CompiledRoutine>> {
+        self.0.get()
+    }
+
+    /// Fills the slot, unless it is filled already.
+    pub fn set(&self, compiled: Arc<dyn CompiledRoutine>) {
+        self.0.get_or_init(|| compiled);
+    }
+}
+
+impl std::fmt::Debug for CompiledSlot {
+    fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
+        f.debug_struct("CompiledSlot").finish_non_exhaustive()
+    }
+}
+
+/// The catalog version and role for which a call site last found the EXECUTE privilege, 32 bits each.
+#[derive(Debug, Default)]
+pub struct ExecutePrivilege(AtomicU64);
+
+impl Clone for ExecutePrivilege {
+    fn clone(&self) -> ExecutePrivilege {
+        ExecutePrivilege::default()
+    }
+}
 
 /// A user-defined routine with its types resolved for one call site.
 #[derive(Debug, Clone)]
@@ -31,8 +79,8 @@ pub struct Callee {
     pub body_in_index: Option<Expr>,
     /// The settings of the session that bound the call.
     pub settings: FormatSettings,
-    /// Whether the routine runs asynchronously in the middle of expression evaluation.
-    pub may_suspend: bool,
+    pub compiled: CompiledSlot,
+    pub execute_privilege: ExecutePrivilege,
     /// Whether the first argument is an array, and the routine is a cast that converts each of its elements.
     pub for_each_element: bool,
     /// Whether the routine is a support function of an aggregate, for which the privilege on the aggregate suffices.
@@ -40,6 +88,30 @@ pub struct Callee {
 }
 
 impl Callee {
+    /// See [`Expr::can_wait`].
+    pub fn can_wait(&self) -> bool {
+        self.inlined_body.as_ref().is_none_or(Expr::can_wait)
+    }
+
+    /// See [`Expr::is_costly`].
+    pub fn is_costly(&self) -> bool {
+        self.inlined_body.as_ref().is_none_or(Expr::is_costly)
+    }
+
+    /// Fails with 42501 unless the current role may call the routine.
+    fn check_privilege(&self, cx: &EvalCx<'_>) -> SqlResult<()> {
+        if self.is_aggregate_support || cx.db.is_none() {
+            return Ok(());
+        }
+        let version = cx.name_resolver.catalog_snapshot().map(|view| view.version);
+        let key = version.filter(|n| (1..1 << 32).contains(n)).map(|n| n << 32 | u64::from(cx.ctx.role()));
+        if key != Some(self.execute_privilege.0.load(Ordering::Relaxed)) {
+            cx.require_privilege(ObjectAddress::Routine(self.routine.oid), PrivilegeSet::EXECUTE)?;
+            self.execute_privilege.0.store(key.unwrap_or(0), Ordering::Relaxed);
+        }
+        Ok(())
+    }
+
     /// Whether two call sites of one routine give the same result for the same arguments, which depends on their collations.
     pub(super) fn is_equivalent_to(&self, other: &Callee) -> bool {
         let collation = |ty: &SqlType| if ty.collation.is_default() { 0 } else { ty.collation.oid };
@@ -81,44 +153,79 @@ impl RoutineCall {
         self.callee.routine.volatility
     }
 
-    pub fn eval_args(&self, row: &[Datum], cx: &EvalCx<'_>) -> SqlResult<Vec<Datum>> {
-        self.args.iter().map(|arg| arg.eval(row, cx).map(Cow::into_owned)).collect()
+    /// Whether the call is volatile. As in PostgreSQL, an inlined function is only as volatile as its body.
+    pub fn is_volatile(&self) -> bool {
+        let is_volatile = |body: &Expr| body.is_costly() || body.is_volatile();
+        self.volatility() == Volatility::Volatile && self.callee.inlined_body.as_ref().is_none_or(is_volatile)
     }
 
-    pub(super) fn eval(&self, row: &[Datum], cx: &EvalCx<'_>) -> SqlResult<Datum> {
-        let args = self.eval_args(row, cx)?;
-        if !self.callee.for_each_element {
-            return self.call(args, cx);
+    /// Returns the inlined body over the caller's row, if the role may call the function and it makes no
+    /// difference how often the arguments are evaluated.
+    pub fn expanded(&self, cx: &EvalCx<'_>) -> Option<Expr> {
+        let is_plain = |arg: &Expr| matches!(arg, Expr::Column(_) | Expr::Const(_) | Expr::Param(_));
+        let body = self.callee.inlined_body.as_ref().filter(|_| !self.callee.for_each_element)?;
+        if !self.args.iter().all(is_plain) || self.callee.check_privilege(cx).is_err() {
+            return None;
         }
+        let mut body = body.clone();
+        body.substitute_columns(&self.args);
+        if !self.callee.routine.strict || self.args.is_empty() {
+            return Some(body);
+        }
+        let nulls = self.args.iter().map(|arg| Expr::IsNull(false, Box::new(arg.clone()))).collect();
+        Some(Expr::Case(vec![(Expr::Or(nulls), Expr::Const(Datum::Null))], Box::new(body)))
+    }
+
+    #[inline(never)]
+    pub(super) fn run<'a>(
+        &'a self,
+        row: &'a [Datum],
+        cx: &EvalCx<'a>,
+        entry: &mut impl Entry,
+    ) -> Step<Value<'a>> {
+        with_operands(&self.args, row, cx, entry, |args, entry| match self.callee.for_each_element {
+            true => self.call_for_each(args, cx, entry).map(Cow::Owned),
+            false => self.call(args, cx, entry).map(Cow::Owned),
+        })
+    }
+
+    #[cold]
+    fn call_for_each(&self, args: &[Datum], cx: &EvalCx<'_>, entry: &mut impl Entry) -> Step<Datum> {
         let Some(array) = args.first().and_then(Datum::as_array) else { return Ok(Datum::Null) };
-        let converted = |item: &Datum| self.call([std::slice::from_ref(item), &args[1..]].concat(), cx);
-        let items = array.items.iter().map(converted).collect::<SqlResult<_>>()?;
+        let mut items = entry.restore().map(|frame| frame.values).unwrap_or_default();
+        for item in &array.items[items.len()..] {
+            match self.call(&[std::slice::from_ref(item), &args[1..]].concat(), cx, entry) {
+                Ok(converted) => items.push(converted),
+                Err(stop) => return Err(stop.saving(0, items)),
+            }
+        }
         let element = SqlType::from_oid_unchecked(self.callee.result_type.oid);
         Ok(Datum::array(Array { element, dims: array.dims.clone(), items }))
     }
 
-    fn call(&self, args: Vec<Datum>, cx: &EvalCx<'_>) -> SqlResult<Datum> {
+    fn call(&self, args: &[Datum], cx: &EvalCx<'_>, entry: &mut impl Entry) -> Step<Datum> {
         let callee = &self.callee;
-        if !callee.is_aggregate_support {
-            cx.require_privilege(ObjectAddress::Routine(callee.routine.oid), PrivilegeSet::EXECUTE)?;
+        if callee.inlined_body.is_none()
+            && let Some(result) = entry.result()
+        {
+            return Ok(result);
         }
+        callee.check_privilege(cx)?;
         if callee.routine.strict && args.iter().any(Datum::is_null) {
             return Ok(Datum::Null);
         }
-        if let Some(direct) = &callee.inlined_body {
+        if let Some(body) = &callee.inlined_body {
             // Functions that call each other twice need exponential time.
             sextant_resources::count_call()?;
-            return direct.eval(&args, cx).map(Cow::into_owned);
+            return body.run(args, cx, entry).map(Cow::into_owned);
         }
-        let call = (callee.routine.oid, encode_values(&args));
-        if let Some(value) = cx.volatile_memo.borrow_mut().replay_call(&call) {
-            return Ok(value);
+        match callee.compiled.get().map(|compiled| compiled.call(callee, args, cx)) {
+            Some(CallOutcome::Done(result)) => Ok(result?),
+            Some(CallOutcome::Paused(paused)) => wait(move |host| host.resume_routine(paused)),
+            Some(CallOutcome::NotStarted) | None => {
+                let (callee, args) = (callee.clone(), args.to_vec());
+                wait(move |host| host.call_routine(callee, args))
+            }
         }
-        *cx.pending_call.borrow_mut() = Some(PendingCall::Routine(callee.clone(), args));
-        // A caller that can wait for the routine discards this error.
-        Err(SqlError::new(
-            sqlstate::FEATURE_NOT_SUPPORTED,
-            "only a function that is a single SQL expression can be called here",
-        ))
     }
 }

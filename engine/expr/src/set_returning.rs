@@ -3,7 +3,7 @@
 use std::sync::Arc;
 
 use sextant_values::functions::{Rows, SetReturningFunction, Volatility};
-use sextant_values::{Datum, RowShape, SqlError, SqlResult, SqlType};
+use sextant_values::{Datum, RowShape, SqlResult, SqlType};
 
 use super::pure_call::{self, Signature};
 use super::{EvalCx, Expr, RoutineCall};
@@ -51,12 +51,8 @@ pub struct FunctionScanItem {
 }
 
 impl SetReturningCall {
-    /// Starts the function for one input row and returns its rows.
-    fn begin(&self, row: &[Datum], cx: &EvalCx<'_>) -> SqlResult<Rows> {
-        let mut values = Vec::with_capacity(self.args.len());
-        for arg in &self.args {
-            values.push(arg.eval(row, cx)?.into_owned());
-        }
+    /// Starts the function with the values of its arguments and returns its rows.
+    pub fn begin(&self, values: &[Datum], cx: &EvalCx<'_>) -> SqlResult<Rows> {
         let function = &self.function.function;
         if function.strict && values.iter().any(Datum::is_null) {
             return Ok(Box::new(std::iter::empty()));
@@ -66,7 +62,7 @@ impl SetReturningCall {
             result: self.result_type,
             declared: self.column_definitions.as_ref(),
         };
-        pure_call::call((function.run as usize, function.run), cx, signature, &values)
+        pure_call::call((function.run as usize, function.run), cx, signature, values)
     }
 }
 
@@ -138,20 +134,6 @@ impl FunctionScanItem {
             ColumnMapping::Values(count) | ColumnMapping::Fields(count) => *count,
             ColumnMapping::Declared(shape) => shape.fields.len(),
             ColumnMapping::Record(_) => 1,
-        }
-    }
-
-    /// Starts the source for one input row and returns its rows.
-    pub fn begin_scan(&self, row: &[Datum], cx: &EvalCx<'_>) -> SqlResult<Rows> {
-        match &self.source {
-            RowsSource::Call(call) => call.begin(row, cx),
-            RowsSource::Routine(..) => {
-                Err(SqlError::internal("a set-returning routine was called synchronously"))
-            }
-            RowsSource::Value(value) => {
-                let value = value.eval(row, cx)?.into_owned();
-                Ok(Box::new(std::iter::once(Ok(vec![value]))))
-            }
         }
     }
 

@@ -1,7 +1,14 @@
-//! The results of uncorrelated subqueries, which run once before their statement.
+//! The results of subqueries in expressions. An uncorrelated subquery runs once, when it is first needed.
+
+use std::sync::OnceLock;
 
 use sextant_tables::spill::{Budget, InsertOutcome, KeySet, KeySetBuilder};
 use sextant_values::{Datum, SqlError, SqlResult, SqlType, key};
+
+use crate::eval::with_operands;
+use crate::rel::SubPlan;
+use crate::suspend::{Entry, Step, wait};
+use crate::{EvalCx, Expr};
 
 /// The maximum number of distinct values that are also retained as datums, for index lookups.
 const FEW: usize = 10_000;
@@ -15,9 +22,79 @@ const OVERHEAD: usize = size_of::<Datum>();
 pub enum SubqueryResult {
     Value(Datum),
     List(Box<SubqueryValueSet>),
-    /// The subquery failed. The error is raised only if the result is used, because the subquery may be in a CASE branch that is
-    /// never taken.
+    /// The subquery failed. If it ran ahead of the rows, the error is raised only when a row uses the result.
     Failed(Box<SqlError>),
+}
+
+/// The place for the result of an uncorrelated subquery, which is empty until the subquery has run.
+pub type SubquerySlot = OnceLock<SubqueryResult>;
+
+fn missing_result() -> SqlError {
+    SqlError::internal("the result of a subquery is not available")
+}
+
+impl SubqueryResult {
+    pub(crate) fn value(&self) -> SqlResult<&Datum> {
+        match self {
+            SubqueryResult::Value(value) => Ok(value),
+            SubqueryResult::Failed(error) => Err(SqlError::clone(error)),
+            SubqueryResult::List(_) => Err(missing_result()),
+        }
+    }
+}
+
+impl<'a> EvalCx<'a> {
+    /// Returns the result of the uncorrelated subquery number `n`, and waits for it at the first use.
+    pub(crate) fn subquery(&self, n: usize, entry: &mut impl Entry) -> Step<&'a SubqueryResult> {
+        // The call leaves its result in the slot, from which it can be borrowed.
+        entry.result();
+        match self.subquery_results.get(n).ok_or_else(missing_result)?.get() {
+            Some(result) => Ok(result),
+            None => wait(move |host| host.run_subquery(n)),
+        }
+    }
+
+    /// Returns the value set of the uncorrelated IN subquery number `n`, which must have run.
+    pub fn subquery_values(&self, n: usize) -> SqlResult<&'a SubqueryValueSet> {
+        match self.subquery_results.get(n).and_then(OnceLock::get) {
+            Some(SubqueryResult::List(list)) => Ok(list),
+            Some(SubqueryResult::Failed(error)) => Err(SqlError::clone(error)),
+            _ => Err(missing_result()),
+        }
+    }
+}
+
+impl Expr {
+    /// Whether the expression has an uncorrelated subquery that has not run yet.
+    pub fn has_pending_subquery(&self, results: &[SubquerySlot]) -> bool {
+        !results.is_empty()
+            && self.any_subexpr(&mut |part| match part {
+                Expr::Subquery(n) | Expr::InSubquery(_, n, ..) => {
+                    results.get(*n).is_some_and(|slot| slot.get().is_none())
+                }
+                _ => false,
+            })
+    }
+}
+
+impl SubPlan {
+    #[inline(never)]
+    pub(crate) fn run(
+        &self,
+        field: Option<usize>,
+        row: &[Datum],
+        cx: &EvalCx<'_>,
+        entry: &mut impl Entry,
+    ) -> Step<Datum> {
+        with_operands(&self.outer_refs, row, cx, entry, |args, entry| {
+            if let Some(known) = entry.result().or_else(|| cx.subplan_cache?.answer(&self.query, args, field))
+            {
+                return Ok(known);
+            }
+            let (query, args) = (self.query.clone(), args.to_vec());
+            wait(move |host| host.run_subplan(query, args, field))
+        })
+    }
 }
 
 /// A builder that collects the values of `IN (SELECT ...)`.

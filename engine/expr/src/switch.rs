@@ -1,10 +1,10 @@
 //! `CASE x WHEN ...` and NULLIF for a volatile `x`, which must be evaluated only once. With any other `x` they are bound as plain
 //! conditions, which the planner can analyze.
 
-use std::borrow::Cow;
+use sextant_values::{Datum, SqlType, compare};
 
-use sextant_values::{Datum, SqlResult, SqlType, compare};
-
+use super::eval::{Value, first_operand};
+use super::suspend::{Entry, Step};
 use super::{EvalCx, Expr};
 
 /// A CASE or NULLIF expression that evaluates its operand exactly once.
@@ -26,16 +26,32 @@ pub struct Arm {
     pub then: Expr,
 }
 
+impl Arm {
+    fn matches(&self, operand: &Datum, row: &[Datum], cx: &EvalCx<'_>, entry: &mut impl Entry) -> Step<bool> {
+        let (_, converted) = first_operand(&self.converted, std::slice::from_ref(operand), cx, entry)?;
+        let when = self.when.run(row, cx, entry).map_err(|stop| stop.holding(0, &converted))?;
+        Ok(compare(&converted, &when, self.ty).is_some_and(|order| order.is_eq()))
+    }
+}
+
 impl SimpleCase {
-    pub(super) fn eval<'a>(&'a self, row: &'a [Datum], cx: &'a EvalCx<'_>) -> SqlResult<Cow<'a, Datum>> {
-        let operand = self.operand.eval(row, cx)?;
-        for arm in &self.arms {
-            let converted = arm.converted.eval(std::slice::from_ref(&*operand), cx)?;
-            if compare(&converted, &*arm.when.eval(row, cx)?, arm.ty).is_some_and(|order| order.is_eq()) {
-                return arm.then.eval(row, cx);
+    /// Evaluates the expression. Position `2n` is the test of arm `n`, and `2n + 1` is its result.
+    pub(super) fn run<'a>(
+        &'a self,
+        row: &'a [Datum],
+        cx: &EvalCx<'a>,
+        entry: &mut impl Entry,
+    ) -> Step<Value<'a>> {
+        let (position, operand) = first_operand(&self.operand, row, cx, entry)?;
+        for (n, arm) in self.arms.iter().enumerate().skip(position / 2) {
+            if position == 2 * n + 1
+                || arm.matches(&operand, row, cx, entry).map_err(|stop| stop.holding(2 * n, &operand))?
+            {
+                return arm.then.run(row, cx, entry).map_err(|stop| stop.holding(2 * n + 1, &operand));
             }
         }
-        self.else_result.as_ref().map_or(Ok(operand), |otherwise| otherwise.eval(row, cx))
+        let Some(otherwise) = &self.else_result else { return Ok(operand) };
+        otherwise.run(row, cx, entry).map_err(|stop| stop.holding(2 * self.arms.len(), &operand))
     }
 
     /// Returns the subexpressions that are evaluated over the input row.

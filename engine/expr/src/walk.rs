@@ -5,36 +5,8 @@ use std::sync::Arc;
 use sextant_values::functions::Volatility;
 use sextant_values::{Datum, SqlType, TypeCategory, oids};
 
-use super::Expr;
+use super::{Expr, FunctionImpl};
 
-/// Built-in functions that suspend evaluation on every call.
-const SUSPENDING_FUNCTIONS: &[&str] = &[
-    "crypt",
-    "pg_sleep",
-    "pg_sleep_for",
-    "pg_sleep_until",
-    "_xmin_of_row",
-    "_cmin_of_row",
-    "pg_current_snapshot",
-    "txid_current_snapshot",
-    "pg_current_xact_id",
-    "pg_current_xact_id_if_assigned",
-    "txid_current",
-    "txid_current_if_assigned",
-    "pg_xact_status",
-    "txid_status",
-    "pg_relation_size",
-    "pg_table_size",
-    "pg_indexes_size",
-    "pg_total_relation_size",
-    "pg_database_size",
-    "pg_tablespace_size",
-    "lo_create",
-    "lo_from_bytea",
-    "lo_get",
-    "lo_put",
-    "lo_unlink",
-];
 /// Volatile functions that have no side effects.
 const VOLATILE_WITHOUT_EFFECTS: &[&str] = &["random", "clock_timestamp"];
 
@@ -220,16 +192,35 @@ impl Expr {
         self.for_each_child_mut(&mut |part| part.substitute_outer_refs(args));
     }
 
-    /// Whether evaluation may suspend to run a correlated subquery, a routine or a blocking function. Such an expression can only
-    /// be placed in an operator that can wait.
-    pub fn may_suspend(&self) -> bool {
+    /// Whether an evaluation can be suspended, and so needs a running statement.
+    pub fn can_wait(&self) -> bool {
+        self.any_subexpr(&mut |part| match part {
+            Expr::SubPlan(_) | Expr::Subquery(_) | Expr::InSubquery(..) | Expr::NextVal(_) => true,
+            Expr::Routine(call) => call.callee.can_wait(),
+            Expr::Call(call) => matches!(call.function.run, FunctionImpl::Waiting(_)),
+            _ => part.has_inner_test(&Expr::can_wait),
+        })
+    }
+
+    /// Whether each evaluation may cost as much as a query: it runs a correlated subquery, a routine that is not
+    /// inlined, or a built-in function that reads storage or sleeps.
+    pub fn is_costly(&self) -> bool {
         self.any_subexpr(&mut |part| match part {
             Expr::SubPlan(_) => true,
-            Expr::Routine(call) => call.callee.may_suspend,
-            Expr::Call(call) => SUSPENDING_FUNCTIONS.contains(&call.function.name),
-            Expr::Domain(_, rules) => rules.has_check(&Expr::may_suspend),
-            _ => false,
+            Expr::Routine(call) => call.callee.is_costly(),
+            Expr::Call(call) => matches!(call.function.run, FunctionImpl::Waiting(_)),
+            _ => part.has_inner_test(&Expr::is_costly),
         })
+    }
+
+    /// Whether `predicate` holds for an expression that this node evaluates over its operands instead of the row.
+    fn has_inner_test(&self, predicate: &dyn Fn(&Expr) -> bool) -> bool {
+        match self {
+            Expr::Domain(_, rules) => rules.has_check(predicate),
+            Expr::Quantified(of) => predicate(&of.comparison),
+            Expr::Switch(switch) => switch.arms.iter().any(|arm| predicate(&arm.converted)),
+            _ => false,
+        }
     }
 
     /// Whether the expression contains a correlated subquery.
@@ -242,10 +233,10 @@ impl Expr {
     pub fn is_runtime_constant(&self) -> bool {
         !self.any_subexpr(&mut |part| match part {
             Expr::SubPlan(_) => true,
-            Expr::Routine(call) => call.callee.may_suspend || call.volatility() == Volatility::Volatile,
+            Expr::Routine(call) => call.is_volatile(),
             Expr::Column(_) | Expr::Aggregate(_) | Expr::Window(_) | Expr::Grouping(_) => true,
             Expr::SetReturning(_) | Expr::NextVal(_) => true,
-            Expr::Domain(_, rules) => rules.has_check(&Expr::may_suspend),
+            Expr::Domain(_, rules) => rules.has_check(&Expr::can_see_earlier_row_changes),
             Expr::Call(call) => call.function.volatility == Volatility::Volatile,
             Expr::Quantified(of) => of.comparison.calls_volatile_function(),
             _ => false,
@@ -268,7 +259,7 @@ impl Expr {
     /// earlier rows, so each row must be finished before the expression is evaluated for the next.
     pub fn can_see_earlier_row_changes(&self) -> bool {
         self.any_subexpr(&mut |part| match part {
-            Expr::Routine(call) => call.callee.may_suspend && call.volatility() == Volatility::Volatile,
+            Expr::Routine(call) => call.callee.is_costly() && call.is_volatile(),
             Expr::SubPlan(plan) => plan.query.is_volatile,
             Expr::Domain(_, rules) => rules.has_check(&Expr::can_see_earlier_row_changes),
             _ => false,
@@ -286,7 +277,7 @@ impl Expr {
         self.any_subexpr(&mut |part| match part {
             Expr::NextVal(_) => true,
             Expr::SubPlan(plan) => plan.query.is_volatile,
-            Expr::Routine(call) => call.volatility() == Volatility::Volatile,
+            Expr::Routine(call) => call.is_volatile(),
             Expr::Call(call) => {
                 call.function.volatility == Volatility::Volatile && !functions.contains(&call.function.name)
             }
@@ -325,7 +316,7 @@ impl Expr {
     fn calls_volatile_function(&self) -> bool {
         self.any_subexpr(&mut |part| match part {
             Expr::Call(call) => call.function.volatility == Volatility::Volatile,
-            Expr::Routine(call) => call.volatility() == Volatility::Volatile,
+            Expr::Routine(call) => call.is_volatile(),
             _ => false,
         })
     }

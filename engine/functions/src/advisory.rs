@@ -1,16 +1,14 @@
 //! Advisory lock functions, such as `pg_advisory_lock`.
-//!
-//! Evaluation is synchronous, so a function cannot block. If the lock is held, the function records a pending call and fails. The
-//! executor (`sextant_executor`) then waits for the lock and evaluates the row again.
 
-use sextant_expr::{EvalCx, PendingCall};
+use sextant_expr::{EvalCx, Statement, Step, wait};
+use sextant_session::SessionContext;
 use sextant_tables::txn::{AdvisoryLockRequest, Scope, SessionLocks};
 use sextant_values::{Datum, SqlError, SqlResult, function};
 
-use super::SessionFunction;
+use super::{SessionFunction, WaitingFunction};
 
-fn locks<'a>(cx: &'a EvalCx<'_>) -> SqlResult<&'a SessionLocks> {
-    cx.ctx.advisory_locks().ok_or_else(|| SqlError::internal("cannot use advisory locks outside a session"))
+fn locks(ctx: &SessionContext) -> SqlResult<&SessionLocks> {
+    ctx.advisory_locks().ok_or_else(|| SqlError::internal("cannot use advisory locks outside a session"))
 }
 
 /// Builds a lock request from the arguments: either one `bigint` or two `integer`s.
@@ -21,24 +19,30 @@ fn lock_request(args: &[Datum], shared: bool, scope: Scope) -> AdvisoryLockReque
     AdvisoryLockRequest { number, is_pair, shared, scope }
 }
 
-fn lock(cx: &EvalCx<'_>, request: AdvisoryLockRequest) -> SqlResult<Datum> {
-    if locks(cx)?.try_lock(request) {
+fn lock(cx: &EvalCx<'_>, request: AdvisoryLockRequest) -> Step<Datum> {
+    if locks(cx.ctx)?.try_lock(request) {
         return Ok(Datum::text(""));
     }
-    *cx.pending_call.borrow_mut() = Some(PendingCall::Lock(request));
-    Err(SqlError::unsupported("waiting for an advisory lock in this context"))
+    wait(move |host| {
+        let Statement { ctx, txn, .. } = host.statement();
+        let timeout = txn.lock_timeout();
+        Box::pin(async move {
+            locks(ctx)?.wait(request, timeout).await?;
+            Ok(Datum::text(""))
+        })
+    })
 }
 
 fn try_lock(cx: &EvalCx<'_>, request: AdvisoryLockRequest) -> SqlResult<Datum> {
-    Ok(Datum::Bool(locks(cx)?.try_lock(request)))
+    Ok(Datum::Bool(locks(cx.ctx)?.try_lock(request)))
 }
 
 fn unlock(cx: &EvalCx<'_>, request: AdvisoryLockRequest) -> SqlResult<Datum> {
-    Ok(Datum::Bool(locks(cx)?.unlock(request)))
+    Ok(Datum::Bool(locks(cx.ctx)?.unlock(request)))
 }
 
 fn unlock_all(cx: &EvalCx<'_>) -> SqlResult<Datum> {
-    locks(cx)?.unlock_all();
+    locks(cx.ctx)?.unlock_all();
     Ok(Datum::text(""))
 }
 
@@ -52,11 +56,14 @@ macro_rules! both {
     };
 }
 
-pub(super) static ALL: &[[SessionFunction; 2]] = &[
+pub(super) static WAITING: &[[WaitingFunction; 2]] = &[
     both!("pg_advisory_lock" -> VOID, lock, false, Session),
     both!("pg_advisory_lock_shared" -> VOID, lock, true, Session),
     both!("pg_advisory_xact_lock" -> VOID, lock, false, Transaction),
     both!("pg_advisory_xact_lock_shared" -> VOID, lock, true, Transaction),
+];
+
+pub(super) static ALL: &[[SessionFunction; 2]] = &[
     both!("pg_try_advisory_lock" -> BOOL, try_lock, false, Session),
     both!("pg_try_advisory_lock_shared" -> BOOL, try_lock, true, Session),
     both!("pg_try_advisory_xact_lock" -> BOOL, try_lock, false, Transaction),

@@ -1,12 +1,12 @@
 //! Functions that depend on the clock or on random numbers.
 
-use sextant_expr::{EvalCx, volatile_memo};
+use sextant_expr::{EvalCx, Step, wait};
 use sextant_values::{
     Datum, SqlError, SqlResult, SqlType, TimeTz, TimeZone, USECS_PER_DAY, age, crypt, function, now_micros,
     pgp, sqlstate,
 };
 
-use super::SessionFunction;
+use super::{SessionFunction, WaitingFunction};
 
 fn zone<'a>(cx: &'a EvalCx<'_>) -> &'a TimeZone {
     &cx.ctx.session().styles.timezone
@@ -31,12 +31,23 @@ pub(super) fn random(bytes: &mut [u8]) -> SqlResult<&[u8]> {
 
 /// Implements `pgp_sym_encrypt`. The arguments are the text or bytes, a password and, optionally, a string of options.
 fn encrypted(cx: &sextant_expr::EvalCx<'_>, a: &[Datum]) -> SqlResult<Datum> {
-    volatile_memo::memoize_volatile(cx, "pgp_sym_encrypt", || {
-        let mut chance = [0; pgp::RANDOM_BYTES];
-        random(&mut chance)?;
-        sextant_expr::pure_part("pgp_sym_encrypt", cx, a, move |a| {
-            let text = |n: usize| a.get(n).and_then(Datum::as_str).unwrap_or_default();
-            pgp::encrypt(&a[0], text(1), text(2), &chance)
+    let mut chance = [0; pgp::RANDOM_BYTES];
+    random(&mut chance)?;
+    sextant_expr::pure_part("pgp_sym_encrypt", cx, a, move |a| {
+        let text = |n: usize| a.get(n).and_then(Datum::as_str).unwrap_or_default();
+        pgp::encrypt(&a[0], text(1), text(2), &chance)
+    })
+}
+
+/// Implements `crypt`, which may take seconds and therefore runs on another thread.
+fn hash_password(a: &[Datum]) -> Step<Datum> {
+    let [password, salt] = [0, 1].map(|n| a[n].as_str().unwrap_or_default().to_owned());
+    wait(move |_| {
+        let work = tokio::task::spawn_blocking(move || crypt::crypt(&password, &salt));
+        Box::pin(async move {
+            let hash =
+                work.await.map_err(|_| SqlError::internal("the task running crypt() did not finish"))?;
+            hash.map(Datum::text)
         })
     })
 }
@@ -61,10 +72,8 @@ pub(super) static ALL: &[SessionFunction] = &[
     function!(stable "now", [] -> TIMESTAMPTZ, |cx, _| Ok(Datum::TimestampTz(cx.ctx.transaction_start))),
     function!(stable "transaction_timestamp", [] -> TIMESTAMPTZ, |cx, _| Ok(Datum::TimestampTz(cx.ctx.transaction_start))),
     function!(stable "statement_timestamp", [] -> TIMESTAMPTZ, |cx, _| Ok(Datum::TimestampTz(cx.ctx.statement_start))),
-    function!(volatile "clock_timestamp", [] -> TIMESTAMPTZ, |cx, _| {
-        volatile_memo::memoize_volatile(cx, "clock_timestamp", || Ok(Datum::TimestampTz(now_micros())))
-    }),
-    function!(volatile "timeofday", [] -> TEXT, |cx, _| volatile_memo::memoize_volatile(cx, "timeofday", || time_of_day(cx))),
+    function!(volatile "clock_timestamp", [] -> TIMESTAMPTZ, |_, _| Ok(Datum::TimestampTz(now_micros()))),
+    function!(volatile "timeofday", [] -> TEXT, |cx, _| time_of_day(cx)),
     function!(stable "localtimestamp", [] -> TIMESTAMP, |cx, _| {
         Ok(Datum::Timestamp(zone(cx).to_local(cx.ctx.transaction_start)))
     }),
@@ -82,21 +91,17 @@ pub(super) static ALL: &[SessionFunction] = &[
     }),
     function!(stable "age", [TIMESTAMP] -> INTERVAL, |cx, a| Ok(until_today(cx, &a[0]))),
     function!(stable "age", [TIMESTAMPTZ] -> INTERVAL, |cx, a| Ok(until_today(cx, &a[0]))),
-    function!(volatile "gen_random_bytes", [INT4] -> BYTEA, |cx, a| match a[0].as_i64() {
-        Some(count @ 1..=1024) => volatile_memo::memoize_volatile(cx, "gen_random_bytes", || {
-            Ok(Datum::Bytea(random(&mut vec![0; count as usize])?.into()))
-        }),
+    function!(volatile "gen_random_bytes", [INT4] -> BYTEA, |_, a| match a[0].as_i64() {
+        Some(count @ 1..=1024) => Ok(Datum::Bytea(random(&mut vec![0; count as usize])?.into())),
         _ => Err(SqlError::new(sqlstate::INVALID_PARAMETER_VALUE, "Length not in range")),
     }),
     function!(volatile "pgp_sym_encrypt", [TEXT, TEXT] -> BYTEA, encrypted),
     function!(volatile "pgp_sym_encrypt", [TEXT, TEXT, TEXT] -> BYTEA, encrypted),
     function!(volatile "pgp_sym_encrypt_bytea", [BYTEA, TEXT] -> BYTEA, encrypted),
     function!(volatile "pgp_sym_encrypt_bytea", [BYTEA, TEXT, TEXT] -> BYTEA, encrypted),
-    function!(volatile "gen_salt", [TEXT] -> TEXT, |cx, a| volatile_memo::memoize_volatile(cx, "gen_salt", || salt(&a[0], None))),
-    function!(volatile "gen_salt", [TEXT, INT4] -> TEXT, |cx, a| {
-        volatile_memo::memoize_volatile(cx, "gen_salt", || salt(&a[0], a[1].as_i64()))
-    }),
-    function!(volatile "crypt", [TEXT, TEXT] -> TEXT, |cx, a| {
-        volatile_memo::crypt(cx, a[0].as_str().unwrap_or_default(), a[1].as_str().unwrap_or_default())
-    }),
+    function!(volatile "gen_salt", [TEXT] -> TEXT, |_, a| salt(&a[0], None)),
+    function!(volatile "gen_salt", [TEXT, INT4] -> TEXT, |_, a| salt(&a[0], a[1].as_i64())),
 ];
+
+pub(super) static WAITING: &[WaitingFunction] =
+    &[function!(volatile "crypt", [TEXT, TEXT] -> TEXT, |_, a| hash_password(a))];

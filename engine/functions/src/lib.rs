@@ -49,7 +49,7 @@ pub use privileges::{DEFAULT_TABLESPACE, TABLESPACES, check_may_signal_session, 
 pub use routines::{format_sql_body as routine_body, is_routine_visible};
 pub use sequences::{IS_CALLED, LAST_VALUE};
 pub use sextant_expr::{Function, FunctionImpl};
-use sextant_expr::{SessionBody, of_values, resolve_overload};
+use sextant_expr::{SessionBody, WaitingBody, of_values, resolve_overload};
 use sextant_resources::Lazy;
 use sextant_values::functions::SetReturningFunction;
 use sextant_values::functions::resolve::{OverloadError, ResolvedBuiltin, resolve};
@@ -59,6 +59,7 @@ pub use triggers::{ALL as SYSTEM_TRIGGERS, SystemTrigger};
 pub use trigrams::similarity_threshold;
 
 type SessionFunction = functions::Function<SessionBody>;
+type WaitingFunction = functions::Function<WaitingBody>;
 
 /// The overloads of each function name, in declaration order.
 static BY_NAME: Lazy<HashMap<&'static str, Vec<Function>>> = Lazy::new(|| {
@@ -84,8 +85,12 @@ static BY_NAME: Lazy<HashMap<&'static str, Vec<Function>>> = Lazy::new(|| {
         .chain(routines::ALL);
     let session =
         session.chain(session::ALL).chain(advisory::ALL.iter().flatten()).chain(advisory::UNLOCK_ALL);
+    let waiting =
+        [sequences::WAITING, clock::WAITING, large_objects::WAITING, transactions::WAITING, session::WAITING];
+    let waiting = waiting.into_iter().flatten().chain(advisory::WAITING.iter().flatten());
+    let waiting = waiting.map(|f| f.with_body(FunctionImpl::Waiting(f.run)));
     let mut by_name: HashMap<_, Vec<Function>> = HashMap::new();
-    for f in values.chain(session.map(|f| f.with_body(FunctionImpl::Session(f.run)))) {
+    for f in values.chain(session.map(|f| f.with_body(FunctionImpl::Session(f.run)))).chain(waiting) {
         by_name.entry(f.name).or_default().push(f);
     }
     by_name

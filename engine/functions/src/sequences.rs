@@ -3,10 +3,10 @@
 use std::sync::Arc;
 
 use sextant_catalog::{ObjectAddress, PrivilegeSet, Relation, SequenceInfo, quote_if_needed};
-use sextant_expr::{EvalCx, Function, FunctionImpl, next_value, sequence_position, set_value};
+use sextant_expr::{EvalCx, Function, FunctionImpl, Statement, Step, next_value, wait};
 use sextant_values::{Datum, SqlError, SqlResult, function, sqlstate};
 
-use super::SessionFunction;
+use super::{SessionFunction, WaitingFunction};
 
 fn oid(d: &Datum) -> u32 {
     d.as_i64().and_then(|n| u32::try_from(n).ok()).unwrap_or_default()
@@ -39,16 +39,42 @@ fn allowed(cx: &EvalCx<'_>, oid: u32, any_of: PrivilegeSet) -> SqlResult<Arc<Seq
     }
 }
 
-fn set(cx: &EvalCx<'_>, of: &Datum, value: &Datum, is_called: bool) -> SqlResult<Datum> {
+fn set(cx: &EvalCx<'_>, of: &Datum, value: &Datum, is_called: bool) -> Step<Datum> {
     let sequence = allowed(cx, oid(of), PrivilegeSet::UPDATE)?;
     let value = value.as_i64().unwrap_or_default();
     let SequenceInfo { name, min, max, .. } = &*sequence;
     if value < *min || value > *max {
         let message =
             format!("setval: value {value} is out of bounds for sequence \"{name}\" ({min}..{max})");
-        return Err(SqlError::new(sqlstate::NUMERIC_OUT_OF_RANGE, message));
+        return Err(SqlError::new(sqlstate::NUMERIC_OUT_OF_RANGE, message).into());
     }
-    set_value(cx, &sequence, value, is_called).map(Datum::Int8)
+    cx.check_sequence_writable(&sequence, "setval()")?;
+    wait(move |host| {
+        let Statement { db, ctx, .. } = host.statement();
+        Box::pin(async move {
+            ctx.record_sequence_lsn(db.catalog.sequences.set_value(&sequence, value, is_called).await?);
+            if is_called {
+                ctx.record_setval(sequence.oid, value);
+            }
+            Ok(Datum::Int8(value))
+        })
+    })
+}
+
+/// Returns what `show` makes of a sequence's `last_value` and `is_called`. The value is the last one returned,
+/// or else the first one to be returned.
+fn position(sequence: Arc<SequenceInfo>, show: fn(i64, bool) -> Datum) -> Step<Datum> {
+    wait(move |host| {
+        let sequences = &host.statement().db.catalog.sequences;
+        Box::pin(async move {
+            loop {
+                if let Some((value, is_called)) = sequences.position(&sequence) {
+                    return Ok(show(value, is_called));
+                }
+                sequences.load_position(&sequence).await?;
+            }
+        })
+    })
 }
 
 fn last_value(cx: &EvalCx<'_>, sequence: Option<u32>) -> SqlResult<Datum> {
@@ -94,21 +120,16 @@ fn of_column(cx: &EvalCx<'_>, a: &[Datum]) -> SqlResult<Datum> {
 }
 
 /// The `last_value` column of a sequence that is read as a table.
-pub static LAST_VALUE: Function = function!(volatile "last_value", [OID] -> INT8, FunctionImpl::Session(|cx, a| {
-    Ok(Datum::Int8(sequence_position(cx, &sequence(cx, oid(&a[0]))?)?.0))
+pub static LAST_VALUE: Function = function!(volatile "last_value", [OID] -> INT8, FunctionImpl::Waiting(|cx, a| {
+    position(sequence(cx, oid(&a[0]))?, |value, _| Datum::Int8(value))
 }));
 
 /// The `is_called` column of a sequence that is read as a table.
-pub static IS_CALLED: Function = function!(volatile "is_called", [OID] -> BOOL, FunctionImpl::Session(|cx, a| {
-    Ok(Datum::Bool(sequence_position(cx, &sequence(cx, oid(&a[0]))?)?.1))
+pub static IS_CALLED: Function = function!(volatile "is_called", [OID] -> BOOL, FunctionImpl::Waiting(|cx, a| {
+    position(sequence(cx, oid(&a[0]))?, |_, is_called| Datum::Bool(is_called))
 }));
 
 pub(super) static ALL: &[SessionFunction] = &[
-    function!(volatile "nextval", [REGCLASS] -> INT8, |cx, a| {
-        next_value(cx, &allowed(cx, oid(&a[0]), PrivilegeSet::USAGE | PrivilegeSet::UPDATE)?).map(Datum::Int8)
-    }),
-    function!(volatile "setval", [REGCLASS, INT8] -> INT8, |cx, a| set(cx, &a[0], &a[1], true)),
-    function!(volatile "setval", [REGCLASS, INT8, BOOL] -> INT8, |cx, a| set(cx, &a[0], &a[1], a[2].is_true())),
     function!(volatile "currval", [REGCLASS] -> INT8, |cx, a| {
         last_value(cx, Some(allowed(cx, oid(&a[0]), PrivilegeSet::USAGE | PrivilegeSet::SELECT)?.oid))
     }),
@@ -118,11 +139,18 @@ pub(super) static ALL: &[SessionFunction] = &[
         allowed(cx, sequence.ok_or_else(|| undefined_value("lastval"))?, PrivilegeSet::USAGE | PrivilegeSet::SELECT)?;
         last_value(cx, None)
     }),
-    function!(volatile "pg_sequence_last_value", [REGCLASS] -> INT8, |cx, a| {
-        let sequence = allowed(cx, oid(&a[0]), PrivilegeSet::USAGE | PrivilegeSet::SELECT)?;
-        let (value, is_called) = sequence_position(cx, &sequence)?;
-        Ok(if is_called { Datum::Int8(value) } else { Datum::Null })
-    }),
     function!(stable "pg_get_serial_sequence", [TEXT, TEXT] -> TEXT, of_column),
     function!(stable "_identity_sequence", [OID, TEXT] -> OID, of_identity),
+];
+
+pub(super) static WAITING: &[WaitingFunction] = &[
+    function!(volatile "nextval", [REGCLASS] -> INT8, |cx, a| {
+        next_value(cx, &allowed(cx, oid(&a[0]), PrivilegeSet::USAGE | PrivilegeSet::UPDATE)?)
+    }),
+    function!(volatile "setval", [REGCLASS, INT8] -> INT8, |cx, a| set(cx, &a[0], &a[1], true)),
+    function!(volatile "setval", [REGCLASS, INT8, BOOL] -> INT8, |cx, a| set(cx, &a[0], &a[1], a[2].is_true())),
+    function!(volatile "pg_sequence_last_value", [REGCLASS] -> INT8, |cx, a| {
+        let sequence = allowed(cx, oid(&a[0]), PrivilegeSet::USAGE | PrivilegeSet::SELECT)?;
+        position(sequence, |value, is_called| if is_called { Datum::Int8(value) } else { Datum::Null })
+    }),
 ];

@@ -5,14 +5,15 @@ use std::time::Duration;
 use sextant_catalog::{
     FIRST_USER_OID, ObjectAddress, PrivilegeSet, Relation, fold_int8_for_hash, hash_bytes_extended,
 };
-use sextant_expr::{EvalCx, volatile_memo};
+use sextant_expr::{EvalCx, Statement, Step, wait};
 use sextant_pages::btree::Tree;
 use sextant_session::database::sessions::undefined_database;
+use sextant_tables::table::RowId;
 use sextant_tables::txn::LockOwner;
 use sextant_values::functions::Function;
 use sextant_values::{Array, Datum, SqlError, SqlResult, SqlType, function, now_micros, sqlstate};
 
-use super::SessionFunction;
+use super::{SessionFunction, WaitingFunction};
 
 /// The maximum sleep time in seconds, which is about three centuries.
 const SLEEP_MAX_S: f64 = 1e10;
@@ -46,10 +47,14 @@ fn notify(cx: &EvalCx<'_>, channel: &Datum, payload: &Datum) -> SqlResult<Datum>
     nothing()
 }
 
-fn sleep(cx: &EvalCx<'_>, seconds: f64) -> SqlResult<Datum> {
+fn sleep(seconds: f64) -> Step<Datum> {
     let seconds = if seconds.is_nan() { 0.0 } else { seconds.clamp(0.0, SLEEP_MAX_S) };
-    volatile_memo::sleep(cx, Duration::from_secs_f64(seconds))?;
-    nothing()
+    wait(move |_| {
+        Box::pin(async move {
+            tokio::time::sleep(Duration::from_secs_f64(seconds)).await;
+            nothing()
+        })
+    })
 }
 
 fn set_seed(cx: &EvalCx<'_>, seed: &Datum) -> SqlResult<Datum> {
@@ -73,7 +78,7 @@ enum Part {
     All,
 }
 
-fn size(cx: &EvalCx<'_>, relation: u32, part: Part) -> SqlResult<Datum> {
+fn size(cx: &EvalCx<'_>, relation: u32, part: Part) -> Step<Datum> {
     let view = cx.catalog_snapshot()?;
     let trees: Vec<Tree> = match view.relation(relation) {
         None if relation >= FIRST_USER_OID => return Ok(Datum::Null),
@@ -88,15 +93,45 @@ fn size(cx: &EvalCx<'_>, relation: u32, part: Part) -> SqlResult<Datum> {
     if trees.is_empty() {
         return Ok(Datum::Int8(0));
     }
-    // One row may request several sizes of the same table, so the memo key includes `part`.
-    volatile_memo::size(cx, relation.wrapping_mul(4).wrapping_add(part as u32 + 1), trees).map(Datum::Int8)
+    wait(move |host| {
+        let db = host.statement().db;
+        Box::pin(async move {
+            let mut bytes = 0;
+            for tree in trees {
+                bytes += db.txns.tree_size_bytes(tree).await?;
+            }
+            Ok(Datum::Int8(bytes as i64))
+        })
+    })
 }
 
-fn writer(cx: &EvalCx<'_>, a: &[Datum]) -> SqlResult<(u32, u32)> {
-    match cx.catalog_snapshot()?.table(oid(&a[0])) {
-        Some(table) => volatile_memo::row_writer(cx, table, a[1].as_i64().unwrap_or_default()),
-        None => Ok((0, 0)),
-    }
+/// Returns what `pick` selects from the transaction and command that wrote a row, or 0 if the row is gone.
+fn writer(cx: &EvalCx<'_>, a: &[Datum], pick: fn(u32, u32) -> u32) -> Step<Datum> {
+    let Some(table) = cx.catalog_snapshot()?.table(oid(&a[0])).cloned() else { return Ok(Datum::Oid(0)) };
+    let row = RowId(a[1].as_i64().unwrap_or_default() as u64);
+    wait(move |host| {
+        let Statement { txn, snapshot, .. } = host.statement();
+        Box::pin(async move {
+            let writer = table.store.version_writer(txn, snapshot, row).await?;
+            Ok(Datum::Oid(writer.map_or(0, |(id, command)| pick(id.0 as u32, command))))
+        })
+    })
+}
+
+/// Returns the transaction ID under which rows are currently written.
+fn write_id() -> Step<Datum> {
+    wait(|host| {
+        let txn = host.statement().txn;
+        Box::pin(async move { Ok(Datum::Oid(txn.id_for_write().await?.0 as u32)) })
+    })
+}
+
+fn export_snapshot() -> Step<Datum> {
+    wait(|host| {
+        let Statement { db, txn, .. } = host.statement();
+        let name = Datum::text(db.catalog.export_snapshot(txn));
+        Box::pin(async move { Ok(name) })
+    })
 }
 
 /// Returns the OID of the leaf partition that a row belongs to.
@@ -107,25 +142,34 @@ fn table_of_row(cx: &EvalCx<'_>, a: &[Datum]) -> SqlResult<Datum> {
 }
 
 /// Implements `pg_database_size`. Fails with 42501 unless the role has CONNECT on the database or is in `pg_read_all_stats`.
-fn database_size(cx: &EvalCx<'_>, database: u32) -> SqlResult<Datum> {
+fn database_size(cx: &EvalCx<'_>, database: u32) -> Step<Datum> {
     const READ_ALL_STATS: u32 = 3375;
     let (view, role) = (cx.catalog_snapshot()?, cx.ctx.role());
     let may_look =
         view.privileges_on(role, ObjectAddress::Database(database)).contains(PrivilegeSet::CONNECT);
     if !may_look && !view.inherits_privileges(role, READ_ALL_STATS) {
-        return Err(cx.ctx.database_permission_error(&view, database));
+        return Err(cx.ctx.database_permission_error(&view, database).into());
     }
-    volatile_memo::database_size(cx, database).map(Datum::Int8)
+    total_size(vec![database])
+}
+
+fn total_size(databases: Vec<u32>) -> Step<Datum> {
+    wait(move |host| {
+        let db = host.statement().db;
+        Box::pin(async move {
+            let mut bytes = 0;
+            for database in databases {
+                bytes += db.database_size(database).await?;
+            }
+            Ok(Datum::Int8(bytes as i64))
+        })
+    })
 }
 
 /// Returns the size of a tablespace. All databases are in the default one.
-fn tablespace_size(cx: &EvalCx<'_>, tablespace: &Datum) -> SqlResult<Datum> {
+fn tablespace_size(cx: &EvalCx<'_>, tablespace: &Datum) -> Step<Datum> {
     match super::privileges::tablespace_oid(tablespace)? {
-        Some(crate::DEFAULT_TABLESPACE) => {
-            let view = cx.catalog_snapshot()?;
-            let sizes = view.database_oids().map(|database| volatile_memo::database_size(cx, database));
-            sizes.sum::<SqlResult<i64>>().map(Datum::Int8)
-        }
+        Some(crate::DEFAULT_TABLESPACE) => total_size(cx.catalog_snapshot()?.database_oids().collect()),
         Some(_) => Ok(Datum::Int8(0)),
         None => Ok(Datum::Null),
     }
@@ -181,22 +225,8 @@ pub(super) static ALL: &[SessionFunction] = &[
         result: TEXT_ARRAY,
         ..function!(stable "pg_listening_channels", [] -> TEXT, |cx, _| listening(cx))
     },
-    function!(volatile "pg_sleep", [FLOAT8] -> VOID, |cx, a| {
-        sleep(cx, if let Datum::Float8(seconds) = a[0] { seconds } else { 0.0 })
-    }),
-    function!(volatile "pg_sleep_for", [INTERVAL] -> VOID, |cx, a| {
-        let Datum::Interval(time) = &a[0] else { return nothing() };
-        let days = f64::from(time.months) * 30.0 + f64::from(time.days);
-        sleep(cx, days * 86_400.0 + time.micros as f64 / USECS_PER_S)
-    }),
-    function!(volatile "pg_sleep_until", [TIMESTAMPTZ] -> VOID, |cx, a| {
-        let Datum::TimestampTz(end) = a[0] else { return nothing() };
-        sleep(cx, (end as f64 - now_micros() as f64) / USECS_PER_S)
-    }),
     function!(volatile "setseed", [FLOAT8] -> VOID, |cx, a| set_seed(cx, &a[0])),
-    function!(volatile "random", [] -> FLOAT8, |cx, _| {
-        volatile_memo::memoize_volatile(cx, "random", || Ok(Datum::Float8(cx.ctx.random())))
-    }),
+    function!(volatile "random", [] -> FLOAT8, |cx, _| Ok(Datum::Float8(cx.ctx.random()))),
     // TABLESAMPLE ... REPEATABLE calls this with a row ID and the seed.
     function!("_chance_of_row", [INT8, FLOAT8] -> FLOAT8, |_, a| {
         let Datum::Float8(seed) = a[1] else { return Ok(Datum::Null) };
@@ -222,11 +252,6 @@ pub(super) static ALL: &[SessionFunction] = &[
         let message = "encoding conversion from UTF8 to ASCII not supported";
         Err(SqlError::new(sqlstate::FEATURE_NOT_SUPPORTED, message))
     }),
-    // The binder rewrites system columns such as `xmin` to these calls. The arguments are the table and the row ID.
-    function!(stable "_xmin_of_row", [OID, INT8] -> XID, |cx, a| writer(cx, a).map(|of| Datum::Oid(of.0))),
-    function!(stable "_cmin_of_row", [OID, INT8] -> CID, |cx, a| writer(cx, a).map(|of| Datum::Oid(of.1))),
-    // The `xmin` of a row that the current statement writes.
-    function!(volatile "_xmin_of_new_row", [] -> XID, |cx, _| volatile_memo::write_id(cx).map(Datum::Oid)),
     // The `tableoid` of a new row. The arguments are the partitioned table and the row's values.
     function!(stable "_table_of_new_row", variadic [OID, ANY] -> OID, |cx, a| table_of_row(cx, a)),
     // The `ctid` of a new row is not available, because an INSERT assigns row IDs only after it has collected its rows.
@@ -236,17 +261,52 @@ pub(super) static ALL: &[SessionFunction] = &[
     // The `xmax` of a new row is 0 if INSERT ... ON CONFLICT inserts it. For a row that is updated instead, the executor replaces
     // the call.
     function!(volatile "_xmax_of_new_row", [] -> XID, |_, _| Ok(Datum::Oid(0))),
-    function!(volatile "pg_export_snapshot", [] -> TEXT, |cx, _| volatile_memo::export_snapshot(cx)),
     function!(stable "pg_relation_filenode", [REGCLASS] -> OID, |cx, a| {
         let there = cx.catalog_snapshot()?.relation(oid(&a[0])).is_some();
         Ok(if there { Datum::Oid(oid(&a[0])) } else { Datum::Null })
     }),
+    Function {
+        result: INT4_ARRAY,
+        ..function!(volatile "pg_blocking_pids", [INT4] -> INT4, |cx, a| blocking(cx, a[0].as_i64().unwrap_or_default()))
+    },
+    Function {
+        args: &[SqlType::INT4, INT4_ARRAY],
+        ..function!(volatile "pg_isolation_test_session_is_blocked", [] -> BOOL, |cx, a| {
+            is_blocked_by(cx, a[0].as_i64().unwrap_or_default(), &a[1])
+        })
+    },
+    function!(volatile "pg_stat_statements_reset", [] -> VOID, |cx, _| {
+        super::privileges::require_execute(cx, "pg_stat_statements_reset")?;
+        cx.db()?.statements.reset();
+        nothing()
+    }),
+];
+
+pub(super) static WAITING: &[WaitingFunction] = &[
+    function!(volatile "pg_sleep", [FLOAT8] -> VOID, |_, a| {
+        sleep(if let Datum::Float8(seconds) = a[0] { seconds } else { 0.0 })
+    }),
+    function!(volatile "pg_sleep_for", [INTERVAL] -> VOID, |_, a| {
+        let Datum::Interval(time) = &a[0] else { return Ok(Datum::Null) };
+        let days = f64::from(time.months) * 30.0 + f64::from(time.days);
+        sleep(days * 86_400.0 + time.micros as f64 / USECS_PER_S)
+    }),
+    function!(volatile "pg_sleep_until", [TIMESTAMPTZ] -> VOID, |_, a| {
+        let Datum::TimestampTz(end) = a[0] else { return Ok(Datum::Null) };
+        sleep((end as f64 - now_micros() as f64) / USECS_PER_S)
+    }),
+    // The binder rewrites system columns such as `xmin` to these calls. The arguments are the table and the row ID.
+    function!(stable "_xmin_of_row", [OID, INT8] -> XID, |cx, a| writer(cx, a, |id, _| id)),
+    function!(stable "_cmin_of_row", [OID, INT8] -> CID, |cx, a| writer(cx, a, |_, command| command)),
+    // The `xmin` of a row that the current statement writes.
+    function!(volatile "_xmin_of_new_row", [] -> XID, |_, _| write_id()),
+    function!(volatile "pg_export_snapshot", [] -> TEXT, |_, _| export_snapshot()),
     function!(volatile "pg_relation_size", [REGCLASS] -> INT8, |cx, a| size(cx, oid(&a[0]), Part::Own)),
     function!(volatile "pg_relation_size", [REGCLASS, TEXT] -> INT8, |cx, a| match text(&a[1]) {
         "main" => size(cx, oid(&a[0]), Part::Own),
         "fsm" | "vm" | "init" => Ok(Datum::Int8(0)),
         _ => Err(SqlError::new(sqlstate::INVALID_PARAMETER_VALUE, "invalid fork name")
-            .hint("Valid fork names are \"main\", \"fsm\", \"vm\", and \"init\".")),
+            .hint("Valid fork names are \"main\", \"fsm\", \"vm\", and \"init\".").into()),
     }),
     function!(volatile "pg_table_size", [REGCLASS] -> INT8, |cx, a| size(cx, oid(&a[0]), Part::Own)),
     function!(volatile "pg_indexes_size", [REGCLASS] -> INT8, |cx, a| size(cx, oid(&a[0]), Part::Indexes)),
@@ -264,19 +324,4 @@ pub(super) static ALL: &[SessionFunction] = &[
     }),
     function!(volatile "pg_tablespace_size", [OID] -> INT8, |cx, a| tablespace_size(cx, &a[0])),
     function!(volatile "pg_tablespace_size", [NAME] -> INT8, |cx, a| tablespace_size(cx, &a[0])),
-    Function {
-        result: INT4_ARRAY,
-        ..function!(volatile "pg_blocking_pids", [INT4] -> INT4, |cx, a| blocking(cx, a[0].as_i64().unwrap_or_default()))
-    },
-    Function {
-        args: &[SqlType::INT4, INT4_ARRAY],
-        ..function!(volatile "pg_isolation_test_session_is_blocked", [] -> BOOL, |cx, a| {
-            is_blocked_by(cx, a[0].as_i64().unwrap_or_default(), &a[1])
-        })
-    },
-    function!(volatile "pg_stat_statements_reset", [] -> VOID, |cx, _| {
-        super::privileges::require_execute(cx, "pg_stat_statements_reset")?;
-        cx.db()?.statements.reset();
-        nothing()
-    }),
 ];

@@ -1,10 +1,12 @@
 //! Transaction ID and snapshot functions.
 
-use sextant_expr::{EvalCx, volatile_memo};
-use sextant_values::xid::{xid8_from_stored, xid8_to_datum};
-use sextant_values::{Datum, SqlError, SqlResult, function};
+use sextant_expr::{EvalCx, Statement, Step, wait};
+use sextant_session::OpenDatabase;
+use sextant_tables::txn::{Outcome, RunningTransactions, Transaction};
+use sextant_values::xid::{PgSnapshot, xid8_from_stored, xid8_to_datum};
+use sextant_values::{Datum, SqlError, SqlResult, function, sqlstate};
 
-use super::SessionFunction;
+use super::{SessionFunction, WaitingFunction};
 
 /// The first normal transaction ID. PostgreSQL reserves the lower IDs and gives them the maximum age.
 const FIRST_ID: u32 = 3;
@@ -23,33 +25,80 @@ fn age(id: &Datum, first: u32, newest: u32) -> Datum {
     Datum::Int4(if id < first { i32::MAX } else { newest.wrapping_sub(id).cast_signed() })
 }
 
-/// Converts an `xid8` transaction ID to `bigint`.
-fn as_integer(id: &Datum) -> Datum {
-    id.as_i64().map_or(Datum::Null, |id| Datum::Int8(xid8_from_stored(id) as i64))
+fn as_integer(id: u64) -> Datum {
+    Datum::Int8(id.cast_signed())
 }
 
-fn running(cx: &EvalCx<'_>) -> SqlResult<Datum> {
+/// Returns the transaction's ID, assigning one if necessary.
+fn current_id(show: fn(u64) -> Datum) -> Step<Datum> {
+    wait(move |host| {
+        let txn = host.statement().txn;
+        Box::pin(async move { Ok(show(txn.assign_id().await?.0)) })
+    })
+}
+
+fn id_if_assigned(show: fn(u64) -> Datum) -> Step<Datum> {
+    wait(move |host| {
+        let id = host.statement().txn.id().map_or(Datum::Null, |id| show(id.0));
+        Box::pin(async move { Ok(id) })
+    })
+}
+
+fn running(cx: &EvalCx<'_>) -> Step<Datum> {
     if cx.db()?.is_replica() {
-        return Err(SqlError::unsupported("pg_current_snapshot() or txid_current_snapshot() on a replica"));
+        return Err(
+            SqlError::unsupported("pg_current_snapshot() or txid_current_snapshot() on a replica").into()
+        );
     }
-    volatile_memo::current_snapshot(cx)
+    wait(|host| {
+        let Statement { db, snapshot, .. } = host.statement();
+        Box::pin(async move {
+            let RunningTransactions { xmin, xmax, others } = db.txns.running_transactions(snapshot).await?;
+            Ok(Datum::text(PgSnapshot { xmin, xmax, running: others }.to_string()))
+        })
+    })
+}
+
+/// Implements `pg_xact_status`, with which a client resolves a commit whose outcome it did not learn.
+fn status(id: u64) -> Step<Datum> {
+    wait(move |host| {
+        let Statement { db, txn, .. } = host.statement();
+        Box::pin(transaction_status(id, db, txn))
+    })
+}
+
+/// Returns the status of a transaction. A replica returns NULL unless it has seen the commit, because aborts are not logged.
+async fn transaction_status(id: u64, db: &OpenDatabase, txn: &mut Transaction) -> SqlResult<Datum> {
+    Ok(match db.txns.read_status(id).await? {
+        Some(Outcome::Committed(lsn)) => {
+            // Delay the reply until the commit is durable, so that a crash cannot undo a reported commit.
+            txn.record_read_dependency(lsn);
+            Datum::text("committed")
+        }
+        Some(_) if db.is_replica() => Datum::Null,
+        Some(Outcome::Aborted) => Datum::text("aborted"),
+        Some(Outcome::InProgress) => Datum::text("in progress"),
+        None => {
+            let message = format!("transaction ID {id} is in the future");
+            return Err(SqlError::new(sqlstate::INVALID_PARAMETER_VALUE, message));
+        }
+    })
 }
 
 pub(super) static ALL: &[SessionFunction] = &[
-    function!(stable "pg_current_xact_id", [] -> XID8, |cx, _| {
-        volatile_memo::transaction_id(cx).map(|id| xid8_to_datum(id as u64))
-    }),
-    function!(stable "pg_current_xact_id_if_assigned", [] -> XID8, |cx, _| volatile_memo::transaction_id_if_assigned(cx)),
-    function!(stable "pg_current_snapshot", [] -> PG_SNAPSHOT, |cx, _| running(cx)),
-    function!(volatile "pg_xact_status", [XID8] -> TEXT, |cx, a| {
-        volatile_memo::transaction_status(cx, xid8_from_stored(a[0].as_i64().unwrap_or_default()))
-    }),
     function!(stable "age", [XID] -> INT4, |cx, a| Ok(age(&a[0], FIRST_ID, frozen_id(cx)?))),
     function!(stable "mxid_age", [XID] -> INT4, |_, a| Ok(age(&a[0], FIRST_MULTIXACT_ID, FIRST_MULTIXACT_ID))),
-    function!(stable "txid_current", [] -> INT8, |cx, _| volatile_memo::transaction_id(cx).map(Datum::Int8)),
-    function!(stable "txid_current_if_assigned", [] -> INT8, |cx, _| Ok(as_integer(&volatile_memo::transaction_id_if_assigned(cx)?))),
-    function!(stable "txid_current_snapshot", [] -> TXID_SNAPSHOT, |cx, _| running(cx)),
-    function!(volatile "txid_status", [INT8] -> TEXT, |cx, a| {
-        volatile_memo::transaction_status(cx, a[0].as_i64().unwrap_or_default() as u64)
+];
+
+pub(super) static WAITING: &[WaitingFunction] = &[
+    function!(stable "pg_current_xact_id", [] -> XID8, |_, _| current_id(xid8_to_datum)),
+    function!(stable "pg_current_xact_id_if_assigned", [] -> XID8, |_, _| id_if_assigned(xid8_to_datum)),
+    function!(stable "pg_current_snapshot", [] -> PG_SNAPSHOT, |cx, _| running(cx)),
+    function!(volatile "pg_xact_status", [XID8] -> TEXT, |_, a| {
+        status(xid8_from_stored(a[0].as_i64().unwrap_or_default()))
     }),
+    function!(stable "txid_current", [] -> INT8, |_, _| current_id(as_integer)),
+    function!(stable "txid_current_if_assigned", [] -> INT8, |_, _| id_if_assigned(as_integer)),
+    function!(stable "txid_current_snapshot", [] -> TXID_SNAPSHOT, |cx, _| running(cx)),
+    function!(volatile "txid_status", [INT8] -> TEXT, |_, a| status(a[0].as_i64().unwrap_or(0) as u64)),
 ];

@@ -2,7 +2,7 @@
 
 use std::sync::atomic::{AtomicI64, Ordering};
 
-use sextant_expr::{EvalCx, volatile_memo};
+use sextant_expr::EvalCx;
 use sextant_values::{
     Datum, SqlError, SqlResult, SqlType, function, now_micros, sqlstate, unix_to_pg_micros,
 };
@@ -84,14 +84,14 @@ fn extract_timestamp(value: &Datum) -> Datum {
 }
 
 pub(super) static ALL: &[SessionFunction] = &[
-    function!(volatile "uuidv4", [] -> UUID, |cx, _| volatile_memo::memoize_volatile(cx, "uuidv4", random_uuid)),
-    function!(volatile "uuidv7", [] -> UUID, |cx, _| volatile_memo::memoize_volatile(cx, "uuidv7", || ordered_uuid(cx, None))),
-    function!(volatile "uuidv7", [INTERVAL] -> UUID, |cx, a| volatile_memo::memoize_volatile(cx, "uuidv7", || ordered_uuid(cx, a.first()))),
+    function!(volatile "uuidv4", [] -> UUID, |_, _| random_uuid()),
+    function!(volatile "uuidv7", [] -> UUID, |cx, _| ordered_uuid(cx, None)),
+    function!(volatile "uuidv7", [INTERVAL] -> UUID, |cx, a| ordered_uuid(cx, a.first())),
     function!("uuid_extract_version", [UUID] -> INT2, |_, a| Ok(versioned(&a[0]).map_or(Datum::Null, |(_, version)| Datum::Int2(version.into())))),
     function!("uuid_extract_timestamp", [UUID] -> TIMESTAMPTZ, |_, a| Ok(extract_timestamp(&a[0]))),
-    function!(volatile "gen_random_uuid", [] -> UUID, |cx, _| volatile_memo::memoize_volatile(cx, "gen_random_uuid", random_uuid)),
+    function!(volatile "gen_random_uuid", [] -> UUID, |_, _| random_uuid()),
     // These functions belong to the uuid-ossp and pgcrypto extensions, which frameworks expect to be available.
-    function!(volatile "uuid_generate_v4", [] -> UUID, |cx, _| volatile_memo::memoize_volatile(cx, "uuid_generate_v4", random_uuid)),
-    function!(volatile "uuid_generate_v1", [] -> UUID, |cx, _| volatile_memo::memoize_volatile(cx, "uuid_generate_v1", time_uuid)),
-    function!(volatile "uuid_generate_v1mc", [] -> UUID, |cx, _| volatile_memo::memoize_volatile(cx, "uuid_generate_v1mc", time_uuid)),
+    function!(volatile "uuid_generate_v4", [] -> UUID, |_, _| random_uuid()),
+    function!(volatile "uuid_generate_v1", [] -> UUID, |_, _| time_uuid()),
+    function!(volatile "uuid_generate_v1mc", [] -> UUID, |_, _| time_uuid()),
 ];

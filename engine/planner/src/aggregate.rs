@@ -15,15 +15,13 @@ use super::{Aggregation, Plan, Request, build_remapped, filtered, min_max, preco
 pub(super) fn build(input: Rel, mut of: Aggregation, mut request: Request) -> Plan {
     let filters = request.keep_filters(of.group_keys.len() + of.calls.len());
     let columns = drop_unread(&mut of, &request);
-    let of_calls = of.calls.iter_mut().flat_map(AggregateCall::exprs_mut);
-    let input = precompute_in_projection(input, of.group_keys.iter_mut().map(|(key, _)| key).chain(of_calls));
+    let input = precompute_in_projection(input, of.group_keys.iter_mut().map(|(key, _)| key));
     // Push no condition down if the aggregation returns a group even for empty input, as an empty grouping set does. Filtering
     // the input would not remove that group.
     let key_type =
         |n: usize| of.group_keys.get(n).map(|(_, ty)| *ty).filter(|_| of.empty_input_groups.is_empty());
-    let (mut below, above): (Vec<Expr>, Vec<Expr>) = filters
-        .into_iter()
-        .partition(|filter| !filter.may_suspend() && keeps_groups_whole(filter, &key_type));
+    let (mut below, above): (Vec<Expr>, Vec<Expr>) =
+        filters.into_iter().partition(|filter| !filter.is_costly() && keeps_groups_whole(filter, &key_type));
     if !below.is_empty() {
         let keys: Vec<Expr> = of.group_keys.iter().map(|(key, _)| key.clone()).collect();
         below.iter_mut().for_each(|filter| filter.substitute_columns(&keys));

@@ -40,7 +40,7 @@ pub(super) fn as_grouped_join(condition: &Expr, width: usize) -> Option<GroupedJ
     let bound = &plan.query.bound_subquery;
     if bound.kind != SubqueryKind::Scalar
         || plan.query.is_volatile
-        || plan.outer_refs.iter().any(Expr::may_suspend)
+        || plan.outer_refs.iter().any(Expr::is_costly)
     {
         return None;
     }
@@ -55,7 +55,7 @@ pub(super) fn as_grouped_join(condition: &Expr, width: usize) -> Option<GroupedJ
         || !calls.iter().all(is_known)
         || calls.iter().flat_map(AggregateCall::exprs).any(looks_out)
         || looks_out(result)
-        || result.may_suspend()
+        || result.is_costly()
     {
         return None;
     }

@@ -98,7 +98,7 @@ pub(crate) fn estimate(plan: &Plan) -> Estimate {
                 _ => selectivity::combined_selectivity(std::slice::from_ref(filter), &|n| origin(input, n)),
             };
             let input = estimate(input);
-            let each = if filter.may_suspend() { input.rows * LOOKUP } else { input.rows * COMPARE };
+            let each = if filter.is_costly() { input.rows * LOOKUP } else { input.rows * COMPARE };
             Estimate::new(input.rows * share, input.startup, input.total + each)
         }
         Plan::Project(input, _) => estimate(input).plus_per_row(COMPARE),

@@ -26,7 +26,7 @@ pub(super) fn move_left_of_lateral(input: Rel, conditions: &mut Vec<Expr>) -> Re
         return input;
     };
     let is_left = |condition: &Expr| side(condition, left.width()) == Side::Left;
-    if conditions.iter().any(|one| is_left(one) && (one.may_suspend() || one.is_volatile()))
+    if conditions.iter().any(|one| is_left(one) && (one.has_subquery() || one.is_volatile()))
         && let Some(condition) = Expr::from_conjuncts(conditions.extract_if(.., |one| is_left(one)).collect())
     {
         left = Box::new(Rel::Filter(left, condition));

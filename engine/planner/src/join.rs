@@ -7,6 +7,7 @@ use sextant_expr::rel::{JoinKind, Rel};
 use sextant_values::{Comparison, SqlType};
 
 use super::apply::Lateral;
+use super::placement::runs_last;
 use super::pushdown::{implied, implied_by_coalesce, implied_by_constant};
 use super::remapped::RemappedPlan;
 use super::system_scan::tested_column;
@@ -74,9 +75,8 @@ pub(super) fn build(
     if kind == JoinKind::Left && system_join::is_catalog(&right) && request.filters.iter().any(tests_right) {
         return order::build(left, right, on, request);
     }
-    if on.as_ref().is_some_and(Expr::may_suspend) {
-        // A join condition with a subquery or routine may suspend evaluation, so it must be evaluated in the right side of a
-        // nested loop.
+    if kind != JoinKind::Full && on.as_ref().is_some_and(runs_last) {
+        // In the right side of a nested loop, the other conditions can use indexes and a subquery can become a join.
         let args = right.outer_arguments();
         let plan = apply::build(Lateral { kind, left, right, args, on }, request);
         return RemappedPlan::whole(plan, if kind.outputs_left_only() { left_width } else { width });

@@ -27,7 +27,8 @@ mod min_max;
 mod nullable_side;
 mod order;
 mod ordering;
-mod postpone_volatile;
+mod placement;
+mod postpone;
 mod prune;
 mod pushdown;
 mod remapped;
@@ -46,6 +47,7 @@ mod system_scan;
 mod table_scan;
 mod term;
 mod unoptimized;
+mod waiting_keys;
 mod window;
 
 use std::sync::Arc;
@@ -445,11 +447,11 @@ fn build(rel: Rel, mut request: Request) -> Plan {
             filtered(plan, request.filters)
         }
         Rel::WorkTableScan(table) => filtered(Plan::WorkTableScan(table), request.filters),
-        Rel::Sort(input, keys) => match postpone_volatile::above_sort(*input, keys) {
+        Rel::Sort(input, keys) => match postpone::above_sort(*input, keys) {
             Rel::Sort(input, keys) => ordering::sort(*input, keys, request),
             rel => build(rel, request),
         },
-        Rel::Limit { input, limit, offset } => match postpone_volatile::above_limit(*input, limit, offset) {
+        Rel::Limit { input, limit, offset } => match postpone::above_limit(*input, limit, offset) {
             Rel::Limit { input, limit, offset } => {
                 if limit.is_some() {
                     Cte::mark_limited(&input);
@@ -511,7 +513,7 @@ fn build(rel: Rel, mut request: Request) -> Plan {
         Rel::Partitions { of, inputs, width } => partitions(&of, inputs, width, request),
         Rel::SetOp { operation, all, left, right, types } => {
             let is_for_inputs = |filter: &Expr| {
-                !filter.may_suspend() && pushdown::keeps_groups_whole(filter, &|n| types.get(n).copied())
+                !filter.is_costly() && pushdown::keeps_groups_whole(filter, &|n| types.get(n).copied())
             };
             let (below, above): (Vec<Expr>, _) = request.filters.into_iter().partition(is_for_inputs);
             let [left, right] = [left, right].map(|input| {
@@ -567,7 +569,7 @@ fn filter(input: Rel, condition: Expr, mut request: Request) -> RemappedPlan {
         return RemappedPlan::whole(Plan::nothing(width), width);
     }
     // A scan marks the columns of its conditions itself, unless its index enforces them.
-    if !matches!(input, Rel::Table { .. }) || condition.may_suspend() {
+    if !matches!(input, Rel::Table { .. }) || condition.has_subquery() {
         request.mark(width, &condition);
     }
     let mut conditions = Vec::new();
@@ -582,7 +584,7 @@ fn filter(input: Rel, condition: Expr, mut request: Request) -> RemappedPlan {
             continue;
         }
         match Rewrite::JoinSubquery.is_enabled().then(|| subplan::as_join(&condition, width)).flatten() {
-            None if !condition.may_suspend() => plain.push(condition),
+            None if !condition.has_subquery() => plain.push(condition),
             Some(AsJoin { kind, right, on }) => {
                 rel = Rel::Join { kind, left: Box::new(rel), right: Box::new(right), on: Some(on) };
             }
@@ -622,23 +624,12 @@ fn secured(input: Rel, condition: Expr, mut request: Request) -> Plan {
     if !is_barrier {
         condition.collect_conjuncts(&mut request.filters);
     }
-    // A policy with a subquery is evaluated above the scan, so the query's own conditions must be evaluated there too. Only plain
-    // comparisons, which leak nothing, are pushed down.
-    let is_late = is_barrier || request.filters.iter().any(Expr::may_suspend);
-    let is_plain = |part: &Expr| matches!(part, Expr::Column(_)) || part.is_runtime_constant();
-    let is_silent = |filter: &Expr| match filter {
-        Expr::Compare(_, _, pair) => is_plain(&pair.0) && is_plain(&pair.1),
-        Expr::In(needle, list, ..) => is_plain(needle) && list.iter().all(Expr::is_runtime_constant),
-        Expr::Quantified(of) => {
-            of.membership_test_type().is_some()
-                && is_plain(&of.left_operand)
-                && of.array.is_runtime_constant()
-        }
-        Expr::IsNull(_, of) => is_plain(of),
-        _ => false,
-    };
-    let (below, above): (Vec<Expr>, Vec<Expr>) =
-        asked.into_iter().partition(|filter| !is_late || is_silent(filter));
+    // A policy that is costly or has side effects follows the other conditions of the scan, so only leakproof
+    // ones may join those.
+    let is_late = is_barrier || request.filters.iter().any(|one| one.is_costly() || one.has_side_effects());
+    let (below, above): (Vec<Expr>, Vec<Expr>) = asked
+        .into_iter()
+        .partition(|filter| placement::is_leakproof(filter) || !is_late && (is_table || !filter.is_costly()));
     request.filters.extend(below);
     filtered(build(input, request), above)
 }
@@ -739,12 +730,12 @@ fn has_only_columns(expr: &Expr) -> bool {
     !expr.is_volatile() && !expr.any_subexpr(&mut |part| matches!(part, Expr::Aggregate(_)))
 }
 
-/// Moves the expressions that are volatile, or may suspend evaluation to run a subquery or routine, into a projection over
-/// `input`, and replaces them with column references.
+/// Moves the expressions that are volatile or costly into a projection over `input`, and replaces them with
+/// column references, for an operator that may evaluate them more than once for a row.
 fn precompute_in_projection<'e>(input: Rel, exprs: impl Iterator<Item = &'e mut Expr>) -> Rel {
     let width = input.width();
     let mut columns: Vec<Expr> = (0..width).map(Expr::Column).collect();
-    for expr in exprs.filter(|expr| expr.may_suspend() || expr.is_volatile()) {
+    for expr in exprs.filter(|expr| expr.is_costly() || expr.is_volatile()) {
         let n = columns.len();
         columns.push(std::mem::replace(expr, Expr::Column(n)));
     }

@@ -44,7 +44,7 @@ pub(super) fn join_below_projection(
 }
 
 fn is_movable(expr: &Expr) -> bool {
-    may_fail(expr) && is_strict(expr) && !expr.may_suspend()
+    may_fail(expr) && is_strict(expr) && !expr.is_costly()
 }
 
 /// Whether the expression is NULL for a row of NULLs, without calling any function on that row.

@@ -78,7 +78,7 @@ fn is_indexable(expr: &Expr) -> bool {
         Some(operands) => {
             operands.iter().all(|operand| operand.is_runtime_constant() || is_indexable(operand))
         }
-        None => expr.has_immutable_value() && !expr.may_suspend(),
+        None => expr.has_immutable_value(),
     }
 }
 

@@ -5,7 +5,7 @@ use std::cmp::Ordering;
 use std::sync::Arc;
 
 use sextant_catalog::{PartitionBound, PartitionEntry, Partitions, RangeLimit, compare_to_range_bound};
-use sextant_expr::{EvalCx, Expr};
+use sextant_expr::{Expr, KeyCx, WaitingKeys};
 use sextant_values::{Comparison, Datum, SqlResult, compare};
 
 use super::access::{Bound, Bounds};
@@ -82,10 +82,22 @@ impl PartitionPruning {
         })
     }
 
+    /// Returns the values that the executor must compute for [`PartitionPruning::prune_at_run_time`].
+    pub fn waiting_keys(&self) -> WaitingKeys<'_> {
+        let mut keys = WaitingKeys::default();
+        for restriction in self.restrictions.iter().flatten() {
+            match restriction {
+                Restriction::OneOf(values) => values.iter().for_each(|value| keys.add(value)),
+                Restriction::Within(ranges) => ranges.iter().for_each(|range| range.add_keys(&mut keys)),
+            }
+        }
+        keys
+    }
+
     /// Prunes at run time. Returns whether each planned partition, in plan order, may contain matching rows.
-    pub fn prune_at_run_time(&self, cx: &EvalCx<'_>) -> SqlResult<Vec<bool>> {
+    pub fn prune_at_run_time(&self, cx: &KeyCx<'_>) -> SqlResult<Vec<bool>> {
         // An evaluation error is ignored here. It is raised later, if the expression is evaluated for a row.
-        let known = |expr: &Expr| expr.eval(&[], cx).ok().map(std::borrow::Cow::into_owned);
+        let known = |expr: &Expr| cx.value(expr).ok().map(std::borrow::Cow::into_owned);
         Ok(self.planned.iter().map(|n| self.may_have(&self.of.children[*n], &known)).collect())
     }
 

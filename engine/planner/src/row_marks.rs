@@ -36,7 +36,7 @@ impl RowMarks {
 /// Whether a query can lock rows as it scans them, because the scan evaluates all conditions. `tested` are the output columns that
 /// conditions above `rel` read.
 pub fn can_lock_in_scan(rel: &Rel, tested: &[usize]) -> bool {
-    let is_plain = |expr: &Expr| !expr.may_suspend() && !has_semi_join(expr);
+    let is_plain = |expr: &Expr| !expr.is_costly() && !expr.has_side_effects() && !has_semi_join(expr);
     match rel {
         Rel::Table { table, .. } => !tested.contains(&table.columns.len()),
         Rel::Partitions { inputs, .. } => inputs.iter().all(|input| can_lock_in_scan(input, tested)),

@@ -7,8 +7,8 @@
 use std::sync::Arc;
 
 use sextant_expr::rel::{CorrelatedSubquery, Rel, SubPlan, Subquery, SubqueryKind};
-use sextant_expr::{EvalCx, Expr, InListId, Quantified};
-use sextant_values::{Comparison, Datum, RowShape, SqlResult, SqlType};
+use sextant_expr::{Expr, InListId, Quantified};
+use sextant_values::{Comparison, Datum, RowShape, SqlType};
 
 /// The conditions under which two versions of a row match the same rows of its subqueries.
 #[derive(Debug, Default)]
@@ -19,7 +19,7 @@ pub struct SemiJoinRecheck {
 
 impl SemiJoinRecheck {
     /// Adds the semi joins among the conjuncts of `condition`. Returns what the new version must satisfy by itself. `position` maps
-    /// a column of the condition to its position in the rows given to [`Self::holds`].
+    /// a column of the condition to its position in the rows given to [`Self::conditions_for`].
     pub fn add(&mut self, condition: Option<Expr>, position: &mut dyn FnMut(usize) -> usize) -> Option<Expr> {
         let mut conjuncts = Vec::new();
         condition?.collect_conjuncts(&mut conjuncts);
@@ -38,14 +38,11 @@ impl SemiJoinRecheck {
         columns.into_iter().map(|n| n / 2)
     }
 
-    /// Whether each subquery has a row that both versions match.
-    pub fn holds(&self, new: &[Datum], old: &[Datum], cx: &EvalCx<'_>) -> SqlResult<bool> {
-        if self.conditions.is_empty() {
-            return Ok(true);
-        }
-        let both: Vec<Datum> =
-            new.iter().zip(old).flat_map(|(new, old)| [new.clone(), old.clone()]).collect();
-        self.conditions.iter().try_fold(true, |holds, condition| Ok(holds && condition.is_true(&both, cx)?))
+    /// Returns the conditions under which each subquery has a row that both versions match, and the row over
+    /// which to evaluate them.
+    pub fn conditions_for(&self, new: &[Datum], old: &[Datum]) -> (&[Expr], Vec<Datum>) {
+        let pairs = new.iter().zip(old).filter(|_| !self.conditions.is_empty());
+        (&self.conditions, pairs.flat_map(|(new, old)| [new.clone(), old.clone()]).collect())
     }
 }
 

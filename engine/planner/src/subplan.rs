@@ -30,7 +30,7 @@ pub(super) fn as_join(condition: &Expr, width: usize) -> Option<AsJoin> {
         },
         // `x = ANY (SELECT ...)` can be a semi join, because a filter treats NULL like FALSE.
         Expr::Quantified(of)
-            if !of.requires_all && !of.left_operand.may_suspend() && !of.left_operand.is_volatile() =>
+            if !of.requires_all && !of.left_operand.is_costly() && !of.left_operand.is_volatile() =>
         {
             match &of.array {
                 Expr::SubPlan(plan) => (JoinKind::Semi, plan, Some((&of.left_operand, &of.comparison))),
@@ -41,7 +41,7 @@ pub(super) fn as_join(condition: &Expr, width: usize) -> Option<AsJoin> {
     };
     let wanted = if equal.is_some() { SubqueryKind::Elements } else { SubqueryKind::Exists };
     let bound = &plan.query.bound_subquery;
-    if bound.kind != wanted || plan.query.is_volatile || plan.outer_refs.iter().any(Expr::may_suspend) {
+    if bound.kind != wanted || plan.query.is_volatile || plan.outer_refs.iter().any(Expr::is_costly) {
         return None;
     }
     let (rel, first) = stripped(bound.rel.clone(), equal.is_some())?;
@@ -107,7 +107,7 @@ pub(super) fn without_outer(mut rel: Rel) -> Option<(Rel, Vec<Expr>)> {
         rel = *input;
     }
     let mut looks_out = |expr: &Expr| expr.any_subexpr(&mut |part| matches!(part, Expr::Outer(_)));
-    if rel.locks_rows() || rel.any_expr(&mut looks_out) || conditions.iter().any(Expr::may_suspend) {
+    if rel.locks_rows() || rel.any_expr(&mut looks_out) || conditions.iter().any(Expr::is_costly) {
         return None;
     }
     Some((rel, conditions))

@@ -1,9 +1,7 @@
 //! Planned subqueries in expressions.
 //!
-//! An uncorrelated subquery runs once, before its statement (`InitPlans` in the executor); an error in its values is raised only
-//! when the result is used. A correlated subquery is a `SubPlan`: its outer references are its arguments, and it runs on demand
-//! for their values ([`PendingCall::Subquery`](sextant_expr::PendingCall::Subquery)). A volatile subquery in CASE or COALESCE is
-//! also a subplan, because it may never be evaluated.
+//! An uncorrelated subquery runs once, when its result is first needed. A correlated subquery is a `SubPlan`: its
+//! outer references are its arguments, and it runs for their values.
 
 use std::sync::OnceLock;
 

@@ -8,7 +8,7 @@ use std::sync::Arc;
 
 use sextant_catalog::CatalogSnapshot;
 use sextant_expr::rel::{KeyValue, NamePattern, SystemKey, SystemRelationSize, SystemSource};
-use sextant_expr::{EvalCx, Expr, LIKE, MATCH};
+use sextant_expr::{Expr, KeyCx, LIKE, MATCH, WaitingKeys};
 use sextant_values::{Comparison, Datum, SqlResult, SqlType, oids};
 
 use super::term::{is_integer, literal_start};
@@ -136,7 +136,7 @@ pub(super) fn tested_column(filter: &Expr) -> Option<usize> {
 }
 
 fn test_of(filter: &Expr) -> Option<(usize, Test)> {
-    let is_known = |value: &Expr| value.is_runtime_constant() && !value.may_suspend();
+    let is_known = Expr::is_runtime_constant;
     let (tested, values, ty) = match filter {
         Expr::Compare(Comparison::Eq, ty, pair) => {
             let (tested, value) = if is_known(&pair.1) { (&pair.0, &pair.1) } else { (&pair.1, &pair.0) };
@@ -213,35 +213,35 @@ impl Test {
     }
 
     /// Evaluates the test's values. Returns `None` if one of them fails or is not a valid key.
-    fn key_values(&self, cx: &EvalCx<'_>) -> Option<Vec<KeyValue>> {
+    fn key_values(&self, cx: &KeyCx<'_>) -> Option<Vec<KeyValue>> {
         let values = match self {
             Test::Oids(values) => return Some(oids_of(values, cx)?.into_iter().map(KeyValue::Oid).collect()),
             Test::Names(values) => evaluate(values, cx)?,
-            Test::Like(pattern) | Test::Regex(pattern) => vec![pattern.eval(&[], cx).ok()?.into_owned()],
+            Test::Like(pattern) | Test::Regex(pattern) => vec![cx.value(pattern).ok()?.into_owned()],
         };
         let given = values.iter().filter(|value| !value.is_null());
         given.map(|value| self.pattern(value.as_str()?).map(KeyValue::Name)).collect()
     }
 }
 
-fn evaluate(values: &KeyValues, cx: &EvalCx<'_>) -> Option<Vec<Datum>> {
+fn evaluate(values: &KeyValues, cx: &KeyCx<'_>) -> Option<Vec<Datum>> {
     match values {
-        KeyValues::Values(all) => all.iter().map(|one| one.eval(&[], cx).ok().map(Cow::into_owned)).collect(),
+        KeyValues::Values(all) => all.iter().map(|one| cx.value(one).ok().map(Cow::into_owned)).collect(),
         KeyValues::Elements(array) => {
-            Some(array.eval(&[], cx).ok()?.as_array().map_or_else(Vec::new, |array| array.items.to_vec()))
+            Some(cx.value(array).ok()?.as_array().map_or_else(Vec::new, |array| array.items.to_vec()))
         }
-        KeyValues::Subquery(n) => Some(cx.subquery_values(*n).ok()?.retained_values()?.to_vec()),
+        KeyValues::Subquery(n) => Some(cx.eval.subquery_values(*n).ok()?.retained_values()?.to_vec()),
         KeyValues::Null | KeyValues::Each => None,
     }
 }
 
-fn oids_of(values: &KeyValues, cx: &EvalCx<'_>) -> Option<Vec<u32>> {
+fn oids_of(values: &KeyValues, cx: &KeyCx<'_>) -> Option<Vec<u32>> {
     let values = evaluate(values, cx)?;
     values.iter().filter(|value| !value.is_null()).map(|value| u32::try_from(value.as_i64()?).ok()).collect()
 }
 
 /// Returns the objects that the first usable condition finds, or `None` if no condition narrows the scan.
-fn find(conditions: &[KeyCondition], view: &CatalogSnapshot, cx: &EvalCx<'_>) -> Option<Vec<u32>> {
+fn find(conditions: &[KeyCondition], view: &CatalogSnapshot, cx: &KeyCx<'_>) -> Option<Vec<u32>> {
     conditions.iter().find_map(|condition| {
         let mut sources = Vec::new();
         match &condition.search {
@@ -280,12 +280,34 @@ fn key_columns(conditions: &[KeyCondition], columns: &mut Vec<usize>) {
     }
 }
 
+fn add_keys<'p>(conditions: &'p [KeyCondition], keys: &mut WaitingKeys<'p>) {
+    for condition in conditions {
+        match &condition.search {
+            Search::Key(_, test, scope) => {
+                scope.iter().for_each(|values| values.add_keys(keys));
+                match test {
+                    Test::Oids(values) | Test::Names(values) => values.add_keys(keys),
+                    Test::Like(pattern) | Test::Regex(pattern) => keys.add(pattern),
+                }
+            }
+            Search::AnyOf(ways) => ways.iter().for_each(|way| add_keys(way, keys)),
+        }
+    }
+}
+
 impl SystemScan {
+    /// Returns the values that the executor must compute for [`SystemScan::compute_rows`].
+    pub fn waiting_keys(&self) -> WaitingKeys<'_> {
+        let mut keys = WaitingKeys::default();
+        add_keys(&self.conditions, &mut keys);
+        keys
+    }
+
     /// Computes the rows that may pass the scan's conditions.
-    pub fn compute_rows(&self, cx: &EvalCx<'_>) -> SqlResult<Vec<Vec<Datum>>> {
-        let view = cx.visible_catalog()?;
+    pub fn compute_rows(&self, cx: &KeyCx<'_>) -> SqlResult<Vec<Vec<Datum>>> {
+        let view = cx.eval.visible_catalog()?;
         let sources = find(&self.conditions, &view, cx);
-        self.relation.compute_rows(view, cx, sources.as_deref(), &self.wanted)
+        self.relation.compute_rows(view, &cx.eval, sources.as_deref(), &self.wanted)
     }
 
     /// Returns the names of the key columns that the scan prefers, for EXPLAIN.

@@ -7,6 +7,7 @@ use sextant_expr::Expr;
 use sextant_expr::rel::RowLocking;
 
 use super::access::{self, Output};
+use super::placement::runs_last;
 use super::{Plan, Request, Scan, filtered};
 
 pub(super) fn build(
@@ -19,10 +20,15 @@ pub(super) fn build(
     // The scan's filter runs before the row ID is appended, so conditions on the ID stay above.
     let names_id = |filter: &Expr| with_id && filter.any_subexpr(&mut |part| *part == Expr::Column(width));
     let is_above = |filter: &Expr| {
-        filter.may_suspend() || names_id(filter) || locking.is_none() && filter.has_side_effects()
+        filter.is_costly() || names_id(filter) || locking.is_none() && filter.has_side_effects()
     };
-    let (above, filters): (Vec<Expr>, Vec<Expr>) =
-        std::mem::take(&mut request.filters).into_iter().partition(is_above);
+    // Costly conditions stay above the scan, whose filter can then be vectorized, unless an index may answer one.
+    let is_stable_call = |filter: &Expr| filter.is_costly() && !runs_last(filter) && !names_id(filter);
+    let has_key = request.filters.iter().any(|one| is_stable_call(one) && access::may_use_index(&table, one));
+    let (above, mut filters): (Vec<Expr>, Vec<Expr>) = std::mem::take(&mut request.filters)
+        .into_iter()
+        .partition(|filter| is_above(filter) && !(has_key && is_stable_call(filter)));
+    filters.sort_by_key(Expr::is_costly);
     above.iter().for_each(|filter| request.mark(width + usize::from(with_id), filter));
     let mut needed = request.needed_flags(width);
     let of_id: Vec<Expr> = above.iter().filter(|filter| names_id(filter)).cloned().collect();

@@ -4,11 +4,11 @@
 use std::sync::Arc;
 
 use sextant_expr::Expr;
-use sextant_expr::rel::{AggregateCall, JoinKind, Rel, WindowGroup};
+use sextant_expr::rel::{JoinKind, Rel, WindowGroup};
 
 use super::{
     Aggregation, Apply, Join, Plan, RecursiveUnion, Request, WithTiesParams, apply, filtered, is_never_true,
-    join, postpone_volatile, precompute_in_projection,
+    join, postpone, precompute_in_projection,
 };
 
 pub(super) fn build(rel: Rel) -> Plan {
@@ -40,21 +40,20 @@ pub(super) fn build(rel: Rel) -> Plan {
             Arc::new(build(*step)),
             Arc::new(RecursiveUnion { working_table: working, distinct_types: distinct }),
         ),
-        Rel::Aggregate { input, mut keys, mut calls, always } => {
-            let of_calls = calls.iter_mut().flat_map(AggregateCall::exprs_mut);
-            let input = precompute_in_projection(*input, keys.iter_mut().map(|(key, _)| key).chain(of_calls));
+        Rel::Aggregate { input, mut keys, calls, always } => {
+            let input = precompute_in_projection(*input, keys.iter_mut().map(|(key, _)| key));
             Plan::Aggregate(
                 Box::new(build(input)),
                 Arc::new(Aggregation { group_keys: keys, calls, empty_input_groups: always }),
             )
         }
         Rel::Window { input, windowing } => window(*input, windowing),
-        // SQL defines when volatile columns are computed, so the rewrites in `postpone_volatile` are not optional.
-        Rel::Sort(input, keys) => match postpone_volatile::above_sort(*input, keys) {
+        // SQL defines when volatile and costly columns are computed, so the rewrites in `postpone` are not optional.
+        Rel::Sort(input, keys) => match postpone::above_sort(*input, keys) {
             Rel::Sort(input, keys) => Plan::Sort(boxed(input), Arc::new(keys)),
             rel => build(rel),
         },
-        Rel::Limit { input, limit, offset } => match postpone_volatile::above_limit(*input, limit, offset) {
+        Rel::Limit { input, limit, offset } => match postpone::above_limit(*input, limit, offset) {
             Rel::Limit { input, limit, offset } => {
                 Plan::Limit(boxed(input), limit.map(Arc::new), offset.map(Arc::new))
             }
@@ -76,7 +75,7 @@ pub(super) fn build(rel: Rel) -> Plan {
 
 /// Plans a join in the written order, using the equalities of its own ON clause as hash keys.
 fn joined(kind: JoinKind, left: Rel, right: Rel, on: Option<Expr>) -> Plan {
-    if on.as_ref().is_some_and(Expr::may_suspend) {
+    if kind != JoinKind::Full && on.as_ref().is_some_and(super::placement::runs_last) {
         if kind == JoinKind::Inner {
             return filtered(joined(kind, left, right, None), on.into_iter().collect());
         }
@@ -112,8 +111,7 @@ fn lateral(kind: JoinKind, left: Rel, right: Rel, mut args: Vec<Expr>, mut on: O
 
 fn window(input: Rel, mut windowing: WindowGroup) -> Plan {
     let width = input.width();
-    let input =
-        precompute_in_projection(input, windowing.calls.iter_mut().flat_map(|(call, _)| call.exprs_mut()));
+    let input = super::window::precompute_arguments(input, &mut windowing);
     let results = input.width()..input.width() + windowing.calls.len();
     let columns = (0..width).chain(results).map(Expr::Column).collect();
     Plan::Project(Box::new(Plan::Window(Box::new(build(input)), Arc::new(windowing))), Arc::new(columns))

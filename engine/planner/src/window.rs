@@ -3,11 +3,25 @@
 use std::sync::Arc;
 
 use sextant_expr::Expr;
-use sextant_expr::rel::{Rel, WindowGroup};
+use sextant_expr::rel::{Rel, WindowCall, WindowGroup};
 use sextant_values::Datum;
 
 use super::pushdown::keeps_groups_whole;
 use super::{Plan, Request, filtered};
+
+/// Computes the volatile and costly arguments once for each row that passes their FILTER, because a row can be in
+/// many frames.
+pub(super) fn precompute_arguments(mut input: Rel, windowing: &mut WindowGroup) -> Rel {
+    for (call, _) in &mut windowing.calls {
+        let WindowCall::Aggregate(call) = call else { continue };
+        input = super::precompute_in_projection(input, call.filter.iter_mut());
+        let Some(filter) = call.filter.clone() else { continue };
+        for arg in call.args.iter_mut().filter(|arg| arg.is_costly() || arg.is_volatile()) {
+            *arg = Expr::Case(vec![(filter.clone(), arg.clone())], Box::new(Expr::Const(Datum::Null)));
+        }
+    }
+    super::precompute_in_projection(input, windowing.calls.iter_mut().flat_map(|(call, _)| call.exprs_mut()))
+}
 
 pub(super) fn build(input: Rel, mut windowing: WindowGroup, request: Request) -> Plan {
     let width = input.width();
@@ -15,8 +29,7 @@ pub(super) fn build(input: Rel, mut windowing: WindowGroup, request: Request) ->
         let nulls = std::iter::repeat_n(Expr::Const(Datum::Null), windowing.calls.len());
         return super::project(input, (0..width).map(Expr::Column).chain(nulls).collect(), request);
     }
-    let exprs = windowing.calls.iter_mut().flat_map(|(call, _)| call.exprs_mut());
-    let input = super::precompute_in_projection(input, exprs);
+    let input = precompute_arguments(input, &mut windowing);
     if input.width() > width {
         // The precomputed columns follow the input's, so project them away to put the window results in their expected positions.
         let columns = (0..width).chain((0..windowing.calls.len()).map(|n| input.width() + n));

@@ -100,7 +100,7 @@ impl QueryLayer for BuiltinQueryLayer {
             &Scope::of_columns(columns, table, 0),
         )?;
         let ty = binder.with_default_collation(ty)?;
-        if expr.may_suspend() {
+        if expr.is_costly() {
             return Err(SqlError::unsupported(
                 "an index on a function whose body is not a single expression",
             )

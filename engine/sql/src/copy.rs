@@ -11,7 +11,7 @@ use sextant_executor::modify::foreign_keys::AfterEventQueue;
 use sextant_executor::modify::leaves::{LeafTable, TargetLeafTables};
 use sextant_executor::modify::statement::end_statement;
 use sextant_executor::{EnforceConstraints, FireTriggers};
-use sextant_expr::{EvalCx, Expr};
+use sextant_expr::Expr;
 use sextant_query::bind::{Binder, ForeignKeyGraph, RowConstraints, Scope, resolve_column_positions};
 use sextant_resources::interruptible;
 use sextant_session::statement::CopyFilter;
@@ -413,13 +413,13 @@ impl CopyIn {
             }
         }
         self.error_location = CopyErrorLocation::Row;
-        let mut asked = |eval: &EvalCx<'_>| {
-            for (n, default) in &self.defaults {
-                row[*n] = default.eval(&[], eval)?.into_owned();
-            }
-            self.filter.as_ref().map_or(Ok(true), |filter| filter.is_true(&row, eval))
-        };
-        if !cx.eval_with_retry(&mut asked).await? {
+        sextant_tables::yielding::yield_if_due_amortized().await;
+        for (n, default) in &self.defaults {
+            row[*n] = cx.value(default, &[]).await?;
+        }
+        if let Some(filter) = &self.filter
+            && !cx.is_true(filter, &row).await?
+        {
             return Ok(None);
         }
         let mut at = self.leaves.route_row(&row)?;

@@ -22,10 +22,11 @@ use sextant_values::{Datum, SqlError, SqlResult, key};
 
 use self::folded::VectorizedGroups;
 use self::slot::{DistinctCheck, OVERHEAD, Slot, is_sorted, put_sort_key};
-pub(super) use self::slot::{state_cx, with_args};
+pub(super) use self::slot::{accepts, compute_args, plain_args, state_cx, with_args};
 use self::user_defined::RunAggregate;
 use super::ExecCx;
-use super::node::{BATCH, Node, values_of};
+use super::eval::{evaluate, yield_between_rows};
+use super::node::{BATCH, Node};
 use super::spill::{LEVELS, Partitions, Row, SpilledRowReader, SpilledRun, hash_budget_at, row_size};
 use super::vectorized::{Cutoff, tree};
 
@@ -61,6 +62,10 @@ impl AggregateNode {
 
     pub(super) fn plan(&self) -> &Aggregation {
         &self.plan
+    }
+
+    pub(super) fn is_exhausted(&self) -> bool {
+        self.input.is_none() && self.vectorized.is_none() && self.groups.len() == 0 && self.stored.is_empty()
     }
 
     /// Hints that the consumer discards the groups that sort after `cutoff`.
@@ -138,7 +143,7 @@ async fn finish_user_defined(
         let Some(made) = &call.user_defined else { continue };
         for group in groups.iter_mut().take(BATCH) {
             let keys = &group.keys;
-            let direct = cx.eval_with_retry(&mut |eval| values_of(&call.direct_args, keys, eval)).await?;
+            let direct = cx.values(&call.direct_args, keys).await?;
             if let Some(folded) = group.slots[n].state.folded() {
                 folded.finish(made.active_functions(), (&direct, call.arg_types.len()), cx).await?;
             }
@@ -147,12 +152,12 @@ async fn finish_user_defined(
     Ok(())
 }
 
-/// An asynchronous step that must run before the next row is aggregated.
-enum Need {
-    Flush(usize),
-    Room,
-    /// The time slice has ended, so the task must yield.
-    Turn,
+/// The work that remains for the arguments of one call.
+enum Remaining {
+    Nothing,
+    /// The transition function of a user-defined aggregate must run.
+    Transition,
+    Sort,
 }
 
 /// One pass of hash aggregation, which adds rows to in-memory groups and spills the rows of groups that do not fit.
@@ -169,9 +174,6 @@ struct Pass {
     partitions: Option<Partitions>,
     /// Sorts aggregate arguments by group, call and sort key.
     sorter: Sorter<Row>,
-    /// Pending arguments of user-defined aggregates, with their group and call indexes. The transition functions run at the end of
-    /// each batch.
-    waiting: Vec<(usize, usize, Vec<Datum>)>,
 }
 
 impl Pass {
@@ -188,85 +190,80 @@ impl Pass {
             groups.push(Group::new(keys.clone(), &plan.calls));
         }
         let sorter = Sorter::new(budget.empty_with_same_limit(), usize::MAX);
-        let (keys, key, partitions, waiting) = (Vec::new(), Vec::new(), None, Vec::new());
-        Pass { plan, budget, level: 0, groups, by_key, keys, key, partitions, sorter, waiting }
+        let (keys, key, partitions) = (Vec::new(), Vec::new(), None);
+        Pass { plan, budget, level: 0, groups, by_key, keys, key, partitions, sorter }
     }
 
     async fn take(&mut self, batch: &RowBatch, cx: &mut ExecCx<'_>) -> SqlResult<()> {
-        let mut at = 0;
-        while let Some(need) = self.take_some(batch, &mut at, cx)? {
-            match (need, &mut self.partitions) {
-                (Need::Flush(n), Some(partitions)) => partitions.flush(n).await?,
-                (Need::Flush(_), None) => {}
-                (Need::Turn, _) => yielding::yield_if_due().await,
-                (Need::Room, _) => self.sorter.prune_or_spill().await?,
+        let (plan, eval) = (self.plan.clone(), cx.eval_context());
+        let (mut pace, mut buffer) = (YieldCheck::default(), Vec::new());
+        for row in batch.rows() {
+            yield_between_rows!(pace);
+            self.keys.clear();
+            self.key.clear();
+            for (expr, ty) in &plan.group_keys {
+                let value = evaluate!(cx, &eval, expr, row);
+                key::encode(&value, *ty, KeyOrder::default(), &mut self.key);
+                self.keys.push(value.into_owned());
             }
-        }
-        match self.waiting.is_empty() {
-            true => Ok(()),
-            false => Box::pin(self.take_waiting(cx)).await,
-        }
-    }
-
-    /// Runs the transition functions of user-defined aggregates on their pending arguments.
-    async fn take_waiting(&mut self, cx: &mut ExecCx<'_>) -> SqlResult<()> {
-        let plan = self.plan.clone();
-        for (group, n, args) in self.waiting.drain(..) {
-            let slot = &mut self.groups[group].slots[n];
-            if let (Some(made), Some(folded)) = (&plan.calls[n].user_defined, slot.state.folded()) {
-                self.budget.charge(folded.take(made.active_functions(), &args, cx).await?);
+            let Some(group) = self.current_group() else {
+                self.spill(row).await?;
+                continue;
+            };
+            for (n, call) in plan.calls.iter().enumerate() {
+                let args = match plain_args(call, row) {
+                    None => compute_args(call, row, &eval, cx, &mut buffer).await?,
+                    plain => plain,
+                };
+                let Some(args) = args.filter(|args| accepts(call, args)) else { continue };
+                let remaining = with_args(args, || self.add((group, n), call, args, &eval))?;
+                match remaining {
+                    Remaining::Nothing => {}
+                    Remaining::Transition => {
+                        let state = self.groups[group].slots[n].state.folded();
+                        if let (Some(made), Some(folded)) = (&call.user_defined, state) {
+                            self.budget.charge(folded.take(made.active_functions(), args, cx).await?);
+                        }
+                    }
+                    Remaining::Sort => {
+                        let mut key = place(group, n);
+                        put_sort_key(call, args, row, &eval, cx, &mut key).await?;
+                        if self.sorter.push(key, Row(args.to_vec())) {
+                            self.sorter.prune_or_spill().await?;
+                        }
+                    }
+                }
             }
         }
         Ok(())
     }
 
-    /// Aggregates rows from index `at` until the batch ends or an asynchronous step is needed.
-    fn take_some(&mut self, batch: &RowBatch, at: &mut usize, cx: &ExecCx<'_>) -> SqlResult<Option<Need>> {
-        let (eval, mut pace) = (cx.eval_context(), YieldCheck::default());
-        while *at < batch.len() {
-            if pace.should_yield() {
-                return Ok(Some(Need::Turn));
-            }
-            let row = batch.row(*at);
-            *at += 1;
-            let need = match self.group_of(row, &eval)? {
-                Some(n) => self.add(n, row, &eval)?.then_some(Need::Room),
-                None => {
-                    let partitions = match &mut self.partitions {
-                        Some(partitions) => partitions,
-                        None => self.partitions.insert(Partitions::new(&self.budget, self.level)?),
-                    };
-                    partitions.push(&self.key, row).map(Need::Flush)
-                }
-            };
-            if need.is_some() {
-                return Ok(need);
-            }
+    /// Writes the current row to the partition of its key.
+    async fn spill(&mut self, row: &[Datum]) -> SqlResult<()> {
+        let partitions = match &mut self.partitions {
+            Some(partitions) => partitions,
+            None => self.partitions.insert(Partitions::new(&self.budget, self.level)?),
+        };
+        if let Some(full) = partitions.push(&self.key, row) {
+            partitions.flush(full).await?;
         }
-        Ok(None)
+        Ok(())
     }
 
-    /// Returns the index of the row's group, or `None` if the group is new and does not fit in memory.
-    fn group_of(&mut self, row: &[Datum], eval: &EvalCx<'_>) -> SqlResult<Option<usize>> {
+    /// Returns the index of the current row's group, or `None` if the group is new and does not fit in memory.
+    fn current_group(&mut self) -> Option<usize> {
         let Pass { plan, keys, key, .. } = self;
         if plan.group_keys.is_empty() {
-            return Ok(Some(0));
-        }
-        keys.clear();
-        key.clear();
-        for (expr, ty) in &plan.group_keys {
-            let value = expr.eval(row, eval)?;
-            key::encode(&value, *ty, KeyOrder::default(), key);
-            keys.push(value.into_owned());
+            return Some(0);
         }
         if let Some(n) = self.by_key.get(key) {
-            return Ok(Some(*n));
+            return Some(*n);
         }
         if self.budget.is_full() && self.level < LEVELS && !self.groups.is_empty() {
-            return Ok(None);
+            return None;
         }
         let (key, keys) = (key.clone(), keys.split_off(0));
-        Ok(Some(self.add_group(key, keys)))
+        Some(self.add_group(key, keys))
     }
 
     /// Adds a group, charges it to the memory budget and returns its number. `key` is the encoding of `keys`.
@@ -279,37 +276,29 @@ impl Pass {
         self.groups.len() - 1
     }
 
-    /// Adds a row to its group. Returns true if the argument sorter is full and must spill.
-    fn add(&mut self, group: usize, row: &[Datum], eval: &EvalCx<'_>) -> SqlResult<bool> {
-        let plan = &*self.plan;
-        let (budget, sorter, waiting) = (&mut self.budget, &mut self.sorter, &mut self.waiting);
-        let mut is_full = false;
-        for (n, (call, slot)) in plan.calls.iter().zip(&mut self.groups[group].slots).enumerate() {
-            with_args(call, row, eval, |args| {
-                let mut key = if is_sorted(call) {
-                    slot.sorted += 1;
-                    place(group, n)
-                } else {
-                    match slot.check_distinct(call, args, !budget.is_full()) {
-                        DistinctCheck::Accepted(_) if call.user_defined.is_some() => {
-                            waiting.push((group, n, args.to_vec()));
-                            return Ok(());
-                        }
-                        DistinctCheck::Accepted(taken) => {
-                            let kept = slot.state.add(args, &state_cx(call, eval))?;
-                            budget.charge(taken + kept);
-                            return Ok(());
-                        }
-                        DistinctCheck::Seen => return Ok(()),
-                        DistinctCheck::Deferred => place(group, n),
-                    }
-                };
-                put_sort_key(call, args, row, eval, &mut key)?;
-                is_full |= sorter.push(key, Row(args.to_vec()));
-                Ok(())
-            })?;
+    /// Adds the arguments of call `n` to a group, as far as that needs no waiting.
+    #[inline]
+    fn add(
+        &mut self,
+        (group, n): (usize, usize),
+        call: &AggregateCall,
+        args: &[Datum],
+        eval: &EvalCx<'_>,
+    ) -> SqlResult<Remaining> {
+        let slot = &mut self.groups[group].slots[n];
+        if is_sorted(call) {
+            slot.sorted += 1;
+            return Ok(Remaining::Sort);
         }
-        Ok(is_full)
+        Ok(match slot.check_distinct(call, args, !self.budget.is_full()) {
+            DistinctCheck::Accepted(_) if call.user_defined.is_some() => Remaining::Transition,
+            DistinctCheck::Accepted(taken) => {
+                self.budget.charge(taken + slot.state.add(args, &state_cx(call, eval))?);
+                Remaining::Nothing
+            }
+            DistinctCheck::Seen => Remaining::Nothing,
+            DistinctCheck::Deferred => Remaining::Sort,
+        })
     }
 
     /// Passes each ordered-set aggregate its direct arguments and the number of sorted rows that will follow.
@@ -322,7 +311,7 @@ impl Pass {
                 if !call.is_ordered_set() {
                     continue;
                 }
-                let direct = cx.eval_with_retry(&mut |eval| values_of(&call.direct_args, keys, eval)).await?;
+                let direct = cx.values(&call.direct_args, keys).await?;
                 slot.state.expect(&direct, slot.sorted, &state_cx(call, &cx.eval_context()))?;
             }
         }

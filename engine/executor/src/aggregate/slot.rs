@@ -1,14 +1,16 @@
 //! The state of one aggregate call in one group, and the evaluation of the call's arguments.
 
-use std::borrow::Cow;
 use std::collections::HashSet;
 
-use sextant_expr::EvalCx;
 use sextant_expr::aggregates::{AggregateContext, InputOrder, TransitionState};
 use sextant_expr::rel::AggregateCall;
+use sextant_expr::{EvalCx, Expr};
 use sextant_values::functions::CallContext;
 use sextant_values::key::KeyOrder;
 use sextant_values::{Datum, SqlResult, key};
+
+use crate::ExecCx;
+use crate::eval::{evaluate, satisfies};
 
 /// The memory overhead of a hash table entry, in bytes.
 pub(super) const OVERHEAD: usize = 48;
@@ -65,15 +67,21 @@ pub(super) fn is_sorted(call: &AggregateCall) -> bool {
 }
 
 /// Appends the sort key for an input row of an aggregate call. With DISTINCT, equal keys imply equal arguments.
-pub(super) fn put_sort_key(
+pub(super) async fn put_sort_key(
     call: &AggregateCall,
     args: &[Datum],
     row: &[Datum],
     eval: &EvalCx<'_>,
+    cx: &mut ExecCx<'_>,
     out: &mut Vec<u8>,
 ) -> SqlResult<()> {
     for by in &call.sort_keys {
-        key::encode(&*by.expr.eval(row, eval)?, by.ty, by.order, out);
+        if let Some(n) = call.args.iter().position(|arg| *arg == by.expr) {
+            key::encode(&args[n], by.ty, by.order, out);
+            continue;
+        }
+        let value = evaluate!(cx, eval, &by.expr, row);
+        key::encode(&value, by.ty, by.order, out);
     }
     if call.distinct {
         put_args(call, args, out);
@@ -95,39 +103,48 @@ pub(crate) fn state_cx<'a>(call: &'a AggregateCall, eval: &'a EvalCx<'_>) -> Agg
     AggregateContext { call: call_cx, sort_keys: &call.sort_keys }
 }
 
-/// Evaluates the aggregate's arguments for a row and calls `f` with them. Returns `None` if FILTER rejects the row, or if the
-/// aggregate is strict and an argument is NULL.
-pub(crate) fn with_args<T>(
+/// Returns the arguments of a call without FILTER if they need no evaluation.
+#[inline]
+pub(crate) fn plain_args<'r>(call: &AggregateCall, row: &'r [Datum]) -> Option<&'r [Datum]> {
+    match (&call.filter, &call.args[..]) {
+        (None, []) => Some(&[]),
+        (None, [Expr::Column(n)]) => Some(std::slice::from_ref(&row[*n])),
+        _ => None,
+    }
+}
+
+/// Evaluates the arguments of a call into `buffer`. Returns `None` if FILTER rejects the row.
+#[inline]
+pub(crate) async fn compute_args<'b>(
     call: &AggregateCall,
     row: &[Datum],
     eval: &EvalCx<'_>,
-    f: impl FnOnce(&[Datum]) -> SqlResult<T>,
-) -> SqlResult<Option<T>> {
+    cx: &mut ExecCx<'_>,
+    buffer: &'b mut Vec<Datum>,
+) -> SqlResult<Option<&'b [Datum]>> {
     if let Some(filter) = &call.filter
-        && !filter.is_true(row, eval)?
+        && !satisfies!(cx, eval, filter, row)
     {
         return Ok(None);
     }
-    let (one, several);
-    let args = match &call.args[..] {
-        [] => &[],
-        [arg] => {
-            one = arg.eval(row, eval)?;
-            std::slice::from_ref(&*one)
-        }
-        args => {
-            several = args
-                .iter()
-                .map(|arg| arg.eval(row, eval).map(Cow::into_owned))
-                .collect::<SqlResult<Vec<_>>>()?;
-            several.as_slice()
-        }
-    };
-    if call.aggregate.strict && args.iter().any(Datum::is_null) {
-        return Ok(None);
+    buffer.clear();
+    for arg in &call.args {
+        buffer.push(evaluate!(cx, eval, arg, row).into_owned());
     }
+    Ok(Some(buffer.as_slice()))
+}
+
+/// Whether an aggregate takes these arguments. A strict one skips rows with a NULL.
+#[inline]
+pub(crate) fn accepts(call: &AggregateCall, args: &[Datum]) -> bool {
+    !(call.aggregate.strict && args.iter().any(Datum::is_null))
+}
+
+/// Runs `step` for the arguments of an aggregate, so that it can be interrupted if they are large.
+#[inline]
+pub(crate) fn with_args<T>(args: &[Datum], step: impl FnOnce() -> SqlResult<T>) -> SqlResult<T> {
     match sextant_resources::is_large(args.iter().map(Datum::estimated_bytes)) {
-        Some(_) => sextant_resources::interruptible(|| f(args))?.map(Some),
-        None => f(args).map(Some),
+        Some(_) => sextant_resources::interruptible(step)?,
+        None => step(),
     }
 }

@@ -1,6 +1,5 @@
 //! Runs the transition and final functions of user-defined aggregates.
 
-use std::borrow::Cow;
 use std::sync::Arc;
 
 use sextant_expr::Expr;
@@ -11,7 +10,7 @@ use sextant_values::{Datum, SqlError, SqlResult, sqlstate};
 use crate::ExecCx;
 
 async fn call(step: &AggregateSupportCall, row: &[Datum], cx: &mut ExecCx<'_>) -> SqlResult<Datum> {
-    cx.eval_with_retry(&mut |eval| step.expr.eval(row, eval).map(Cow::into_owned)).await
+    cx.value(&step.expr, row).await
 }
 
 /// Applies an `array_append` transition function in place, which avoids copying the whole array for each row. Returns the
@@ -77,7 +76,7 @@ impl RunAggregate for UserAggregateState {
             self.state = Some(match &steps.first_arg_as_state {
                 Some(first) if begins => {
                     self.row_count = 1;
-                    cx.eval_with_retry(&mut |eval| first.eval(args, eval).map(Cow::into_owned)).await?
+                    cx.value(first, args).await?
                 }
                 _ => before,
             });

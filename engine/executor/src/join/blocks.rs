@@ -11,7 +11,7 @@ use sextant_tables::yielding;
 use sextant_tables::yielding::YieldCheck;
 use sextant_values::{Datum, SqlResult};
 
-use super::rows::JoinRows;
+use super::rows::{InputRow, JoinRows, join_key, meet};
 use super::table::Table;
 use crate::ExecCx;
 use crate::node::BATCH;
@@ -107,7 +107,7 @@ impl BlockNestedLoop {
                 }
                 Phase::Pass(passing) => {
                     let marks = (&mut self.matched[..], &mut self.found[..]);
-                    if passing.fill(&self.join, &self.table, marks, cx, &mut out)? {
+                    if passing.fill(&self.join, &self.table, marks, cx, &mut out).await? {
                         if out.len() < BATCH {
                             yielding::yield_if_due().await;
                         }
@@ -154,7 +154,7 @@ impl BlockNestedLoop {
         self.matched.clear();
         self.table = Table::new(self.table.budget.empty_with_same_limit());
         loop {
-            self.load_rest(cx)?;
+            self.load_rest(cx).await?;
             if self.is_full() {
                 return Ok(());
             }
@@ -170,13 +170,13 @@ impl BlockNestedLoop {
     }
 
     /// Moves pending left rows into the block until it is full.
-    fn load_rest(&mut self, cx: &ExecCx<'_>) -> SqlResult<()> {
+    async fn load_rest(&mut self, cx: &mut ExecCx<'_>) -> SqlResult<()> {
         let eval = cx.eval_context();
         while !self.is_full()
             && let Some(row) = self.rest.pop()
         {
             let mut key = Vec::with_capacity(16);
-            let has_key = self.join.left_key(&row, &eval, &mut key)?;
+            let has_key = join_key(&self.join, InputRow::Left(&row), &eval, cx, &mut key).await?;
             self.table.push(has_key.then_some(key), row);
         }
         Ok(())
@@ -186,12 +186,12 @@ impl BlockNestedLoop {
 impl Passing {
     /// Joins the current batch of right rows with the block. Returns false when that batch is used up, and true when the output is
     /// full or the time slice has ended.
-    fn fill(
+    async fn fill(
         &mut self,
         join: &Join,
         table: &Table,
         (matched, found): (&mut [bool], &mut [bool]),
-        cx: &ExecCx<'_>,
+        cx: &mut ExecCx<'_>,
         out: &mut RowBatch,
     ) -> SqlResult<bool> {
         let (eval, mut pace) = (cx.eval_context(), YieldCheck::default());
@@ -204,13 +204,15 @@ impl Passing {
                 Some(candidate) => candidate,
                 None => {
                     self.key.clear();
-                    let has_key = join.right_key(right, &eval, &mut self.key)?;
+                    let has_key = join_key(join, InputRow::Right(right), &eval, cx, &mut self.key).await?;
                     if has_key { table.first(&self.key) } else { None }
                 }
             };
             while let Some(n) = candidate {
                 let is_done = matched[n] && join.kind.outputs_left_only();
-                if !is_done && join.meet((table.row(n), right), &eval, &mut self.scratch, out)? {
+                if !is_done
+                    && meet(join, (table.row(n), right), &eval, cx, (&mut self.scratch, &mut *out)).await?
+                {
                     matched[n] = true;
                     if let Some(mark) = found.get_mut(self.first + self.row) {
                         *mark = true;

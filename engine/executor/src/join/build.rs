@@ -12,7 +12,7 @@ use sextant_tables::yielding::YieldCheck;
 use sextant_values::{Datum, SqlResult};
 
 use super::key_filter::SpilledKeyFilter;
-use super::rows::JoinRows;
+use super::rows::{InputRow, join_key};
 use super::table::Table;
 use crate::ExecCx;
 use crate::spill::{LEVELS, PARTITIONS, Partitions, Source, SpilledRun, Spool, hash_of, partition};
@@ -66,9 +66,9 @@ impl Build {
         Build { join, table: Table::new(budget), level, rows: 0, dividing: None, rest: Vec::new() }
     }
 
-    pub(super) async fn take(&mut self, batch: RowBatch, cx: &ExecCx<'_>) -> SqlResult<Fit> {
+    pub(super) async fn take(&mut self, batch: RowBatch, cx: &mut ExecCx<'_>) -> SqlResult<Fit> {
         let mut rows = batch.into_rows();
-        while let Some(need) = self.take_some(&mut rows, cx)? {
+        while let Some(need) = self.take_some(&mut rows, cx).await? {
             match need {
                 Need::Flush(n) => {
                     if let Some(dividing) = &mut self.dividing {
@@ -87,10 +87,10 @@ impl Build {
     }
 
     /// Adds rows until none is left or an asynchronous step is needed.
-    fn take_some(
+    async fn take_some(
         &mut self,
         rows: &mut impl Iterator<Item = Vec<Datum>>,
-        cx: &ExecCx<'_>,
+        cx: &mut ExecCx<'_>,
     ) -> SqlResult<Option<Need>> {
         let (eval, mut pace) = (cx.eval_context(), YieldCheck::default());
         loop {
@@ -99,7 +99,7 @@ impl Build {
             }
             let Some(row) = rows.next() else { return Ok(None) };
             let mut key = Vec::with_capacity(16);
-            if !self.join.right_key(&row, &eval, &mut key)? {
+            if !join_key(&self.join, InputRow::Right(&row), &eval, cx, &mut key).await? {
                 if self.join.kind != JoinKind::Full {
                     continue;
                 }

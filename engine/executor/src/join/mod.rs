@@ -42,7 +42,6 @@ use sextant_values::SqlResult;
 use self::blocks::BlockNestedLoop;
 use self::build::{Build, Fit};
 use self::probe::Probe;
-pub(crate) use self::rows::join_key;
 use super::ExecCx;
 use super::apply::ApplyNode;
 use super::node::Node;

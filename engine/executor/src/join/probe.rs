@@ -11,7 +11,7 @@ use sextant_tables::yielding::YieldCheck;
 use sextant_values::SqlResult;
 
 use super::build::SpilledBuild;
-use super::rows::JoinRows;
+use super::rows::{InputRow, JoinRows, join_key, meet};
 use super::table::Table;
 use super::{Pair, Side};
 use crate::ExecCx;
@@ -83,7 +83,7 @@ impl Probe {
     ) -> SqlResult<Option<RowBatch>> {
         let mut out = RowBatch::new(self.join.width());
         loop {
-            match self.fill(cx, &mut out)? {
+            match self.fill(cx, &mut out).await? {
                 Stop::Full if out.len() >= BATCH => return Ok(Some(out)),
                 Stop::Full => yielding::yield_if_due().await,
                 Stop::Flush(n) => {
@@ -116,7 +116,7 @@ impl Probe {
         }
     }
 
-    fn fill(&mut self, cx: &ExecCx<'_>, out: &mut RowBatch) -> SqlResult<Stop> {
+    async fn fill(&mut self, cx: &mut ExecCx<'_>, out: &mut RowBatch) -> SqlResult<Stop> {
         let (eval, mut pace) = (cx.eval_context(), YieldCheck::default());
         while self.row < self.batch.len() {
             if pace.should_yield() {
@@ -127,7 +127,8 @@ impl Probe {
                 Some(looking) => looking,
                 None => {
                     self.key.clear();
-                    let has_key = self.join.left_key(left, &eval, &mut self.key)?;
+                    let has_key =
+                        join_key(&self.join, InputRow::Left(left), &eval, cx, &mut self.key).await?;
                     if has_key
                         && let Some(divided) = &self.divided
                         && let Some(n) = divided.on_disk(&self.key)
@@ -150,7 +151,7 @@ impl Probe {
             };
             while let Some(n) = looking.candidate {
                 let pair = (left, self.table.row(n));
-                let found = self.join.meet(pair, &eval, &mut self.scratch, out)?;
+                let found = meet(&self.join, pair, &eval, cx, (&mut self.scratch, &mut *out)).await?;
                 looking.matched |= found;
                 if found && let Some(mark) = self.found.get_mut(n) {
                     *mark = true;

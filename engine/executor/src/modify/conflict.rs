@@ -141,7 +141,7 @@ impl ModifyTable {
         changed: &mut ModifyProgress,
     ) -> SqlResult<()> {
         if let Some(filter) = filter
-            && !cx.eval_with_retry(&mut |eval| filter.is_true(&there, eval)).await?
+            && !cx.is_true(filter, &there).await?
         {
             return Ok(());
         }

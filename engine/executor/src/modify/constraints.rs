@@ -37,17 +37,10 @@ pub trait EnforceConstraints {
 
 impl EnforceConstraints for RowConstraints {
     async fn compute_generated_columns(&self, row: &mut [Datum], cx: &mut ExecCx<'_>) -> SqlResult<()> {
-        if self.generated_columns.is_empty() {
-            return Ok(());
+        for (column, value) in &self.generated_columns {
+            row[*column] = cx.value(value, row).await?;
         }
-        cx.eval_with_retry(&mut |eval| {
-            for (column, value) in &self.generated_columns {
-                let value = value.eval(row, eval)?.into_owned();
-                row[*column] = value;
-            }
-            Ok(())
-        })
-        .await
+        Ok(())
     }
 
     async fn compute_generated_columns_for_batch(
@@ -72,14 +65,12 @@ impl EnforceConstraints for RowConstraints {
         row: &[Datum],
         cx: &mut ExecCx<'_>,
     ) -> SqlResult<()> {
-        if self.domain_columns.is_empty() {
-            return Ok(());
+        for (n, rules) in &self.domain_columns {
+            if columns.contains(n) {
+                cx.check_domain(rules, &row[*n]).await?;
+            }
         }
-        cx.eval_with_retry(&mut |eval| {
-            let mut asked = self.domain_columns.iter().filter(|(n, _)| columns.contains(n));
-            asked.try_for_each(|(n, rules)| rules.check(&row[*n], eval))
-        })
-        .await
+        Ok(())
     }
 
     async fn validate_row(&self, table: &TableInfo, row: &[Datum], cx: &mut ExecCx<'_>) -> SqlResult<()> {
@@ -135,18 +126,12 @@ pub async fn enforce_check_constraints(
     row: &[Datum],
     cx: &mut ExecCx<'_>,
 ) -> SqlResult<()> {
-    if checks.is_empty() {
-        return Ok(());
-    }
-    cx.eval_with_retry(&mut |eval| {
-        for check in checks {
-            if matches!(*check.condition.eval(row, eval)?, Datum::Bool(false)) {
-                return Err(forbidden(table, &check.name, row));
-            }
+    for check in checks {
+        if matches!(cx.value(&check.condition, row).await?, Datum::Bool(false)) {
+            return Err(forbidden(table, &check.name, row));
         }
-        Ok(())
-    })
-    .await
+    }
+    Ok(())
 }
 
 /// Enforces WITH CHECK OPTION. Fails with `44000` if a new row is not visible through the view by which it was written.
@@ -167,7 +152,7 @@ pub(super) async fn violated_check_option(
     cx: &mut ExecCx<'_>,
 ) -> SqlResult<Option<SqlError>> {
     for BoundCheck { name, condition } in checks {
-        if !cx.eval_with_retry(&mut |eval| condition.is_true(row, eval)).await? {
+        if !cx.is_true(condition, row).await? {
             let message = format!("new row violates check option for view \"{name}\"");
             return Ok(Some(SqlError::new(sqlstate::CHECK_OPTION_VIOLATION, message)));
         }

@@ -461,7 +461,9 @@ impl ModifyTable {
         changed: &mut ModifyProgress,
     ) -> SqlResult<()> {
         let one_by_one = self.has_before_insert_triggers();
-        while let Some(batch) = node.next_boxed(cx).await? {
+        while !node.is_exhausted()
+            && let Some(batch) = node.next_boxed(cx).await?
+        {
             if !one_by_one && (batch.len() == 1 || !self.sees_earlier_rows()) {
                 self.insert_rows(batch, cx, changed).await?;
                 continue;
@@ -622,14 +624,9 @@ impl ModifyTable {
         cx: &mut ExecCx<'_>,
     ) -> SqlResult<Vec<Datum>> {
         let mut new = old[..self.table.columns.len()].to_vec();
-        cx.eval_with_retry(&mut |eval| {
-            for (column, value) in &sets.assignments {
-                new[*column] = value.eval(old, eval)?.into_owned();
-            }
-            eval.finish_row();
-            Ok(())
-        })
-        .await?;
+        for (column, value) in &sets.assignments {
+            new[*column] = cx.value(value, old).await?;
+        }
         Ok(new)
     }
 }

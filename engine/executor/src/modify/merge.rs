@@ -108,7 +108,7 @@ impl Merge {
         let Some(source) = self.source_presence.as_ref().filter(|_| self.has_source(newest)) else {
             return Ok(false);
         };
-        let joins = cx.eval_with_retry(&mut |eval| source.condition.is_true(newest, eval)).await?;
+        let joins = cx.is_true(&source.condition, newest).await?;
         if !joins {
             newest[source.first_column..].fill(Datum::Null);
         }
@@ -125,7 +125,7 @@ impl Merge {
         };
         for (_, condition, action) in self.whens.iter().filter(|(of, ..)| *of == sides) {
             let applies = match condition {
-                Some(condition) => cx.eval_with_retry(&mut |eval| condition.is_true(row, eval)).await?,
+                Some(condition) => cx.is_true(condition, row).await?,
                 None => true,
             };
             if applies {
@@ -288,11 +288,7 @@ impl ModifyTable {
         cx: &mut ExecCx<'_>,
         changed: &mut ModifyProgress,
     ) -> SqlResult<()> {
-        let row: Vec<Datum> = cx
-            .eval_with_retry(&mut |eval| {
-                values.iter().map(|value| Ok(value.eval(beside, eval)?.into_owned())).collect()
-            })
-            .await?;
+        let row = cx.values(values, beside).await?;
         let mut one = RowBatch::new(row.len());
         one.push(row);
         let Some(row) = self.before_insert(one, cx).await?.into_rows().next() else { return Ok(()) };

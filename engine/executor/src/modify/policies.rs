@@ -25,7 +25,7 @@ pub(crate) async fn check_policies(
     cx: &mut ExecCx<'_>,
 ) -> SqlResult<()> {
     for check in checks {
-        if cx.eval_with_retry(&mut |eval| check.condition.is_true(row, eval)).await? {
+        if cx.is_true(&check.condition, row).await? {
             continue;
         }
         let which = if asked == PolicyRowKind::Target { "target" } else { "new" };

@@ -16,7 +16,7 @@ use super::self_modified::check_own_change;
 use crate::ExecCx;
 use crate::instrument::measured;
 use crate::node::Node;
-use crate::scan::{DecodeRows, Scanner};
+use crate::scan::{Scanner, decode};
 
 /// The plan that finds the target rows of UPDATE, DELETE or MERGE.
 #[derive(Debug)]
@@ -124,7 +124,7 @@ impl TargetRows {
         let (TargetRows::Scan(_, semi_joins) | TargetRows::Joined(.., semi_joins)) = self else {
             return Ok(Some(row));
         };
-        let holds = cx.eval_with_retry(&mut |eval| semi_joins.holds(&row, seen, eval)).await?;
+        let holds = cx.matches_same_rows(semi_joins, &row, seen).await?;
         Ok(holds.then_some(row))
     }
 
@@ -139,7 +139,7 @@ impl TargetRows {
         let condition = match self {
             TargetRows::Scan(scan, _) => {
                 let mut newest = RowBatch::new(seen.len());
-                let is_meant = scan.decode_newest(id, bytes, cx, &mut newest).await?;
+                let is_meant = decode::decode_newest(scan, id, bytes, cx, &mut newest).await?;
                 return Ok(is_meant.then(|| newest.row(0).to_vec()));
             }
             TargetRows::Joined(_, condition, ..) | TargetRows::Current(_, _, condition) => condition,
@@ -157,7 +157,7 @@ async fn if_meets(
     cx: &mut ExecCx<'_>,
 ) -> SqlResult<Option<Vec<Datum>>> {
     let is_meant = match condition {
-        Some(condition) => cx.eval_with_retry(&mut |eval| condition.is_true(&row, eval)).await?,
+        Some(condition) => cx.is_true(condition, &row).await?,
         None => true,
     };
     Ok(is_meant.then_some(row))

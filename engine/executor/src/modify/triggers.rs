@@ -166,9 +166,9 @@ async fn passes_when(
     cx: &mut ExecCx<'_>,
 ) -> SqlResult<bool> {
     let Some(condition) = &one.condition else { return Ok(true) };
-    let nulls = vec![Datum::Null; triggers.column_count];
+    let nulls = vec![Datum::Null; if old.and(new).is_some() { 0 } else { triggers.column_count }];
     let row = [old.unwrap_or(&nulls), new.unwrap_or(&nulls)].concat();
-    cx.eval_with_retry(&mut |eval| condition.is_true(&row, eval)).await
+    cx.is_true(condition, &row).await
 }
 
 async fn call(
@@ -186,7 +186,7 @@ async fn call(
         }
         (TriggerAction::CheckExclusion, None) => return Ok(None),
         (TriggerAction::Set(column, value), Some(new)) => {
-            let value = cx.eval_with_retry(&mut |eval| value.eval(new, eval).map(Cow::into_owned)).await?;
+            let value = cx.value(value, new).await?;
             let mut row = new.to_vec();
             row[*column] = value;
             return Ok(Some(triggers.without_dropped_columns(&row)));
@@ -200,10 +200,7 @@ async fn call(
             return Ok(row.or(old).map(|row| triggers.without_dropped_columns(row)));
         }
     };
-    let (old, new) = (
-        old.map(|row| triggers.without_dropped_columns(row)),
-        new.map(|row| triggers.without_dropped_columns(row)),
-    );
+    let (old, new) = (old.map(|row| visible_row(triggers, row)), new.map(|row| visible_row(triggers, row)));
     let fired = TriggerCall {
         trigger: &one.info,
         routine,
@@ -215,6 +212,14 @@ async fn call(
         new_row: new.as_deref(),
     };
     cx.routines.fire(fired, cx).await
+}
+
+/// Returns a row as trigger functions see it, which is a copy only if the table has dropped columns.
+fn visible_row<'r>(triggers: &Triggers, row: &'r [Datum]) -> Cow<'r, [Datum]> {
+    match row.len() == triggers.row_shape.fields.len() {
+        true => Cow::Borrowed(row),
+        false => Cow::Owned(triggers.without_dropped_columns(row)),
+    }
 }
 
 /// Checks an EXCLUDE constraint for a new row, unless the constraint has been dropped.

@@ -10,11 +10,13 @@ use sextant_tables::table::{EntryValues, IndexScan, RowId};
 use sextant_values::row::has_large_values;
 use sextant_values::{Datum, SqlResult};
 
+use super::decode::{decode_any, decode_large};
 use super::prefetch::prefetch_ranges;
 use super::range::KeyRange;
 use super::skip::SkipScan;
-use super::{DecodeRows, FETCH_MAX, FIRST_ROWS, ROWS_MAX, decode_any, direction, index};
+use super::{FETCH_MAX, FIRST_ROWS, ROWS_MAX, direction, index};
 use crate::ExecCx;
+use crate::eval::keep_last_if;
 
 /// In scattered row lookups, the first CPU prefetch for a row is issued this many rows ahead.
 const FAR: usize = 6;
@@ -82,7 +84,7 @@ impl IndexState {
     pub(super) async fn fill(
         &mut self,
         scan: &Scan,
-        cx: &ExecCx<'_>,
+        cx: &mut ExecCx<'_>,
         bytes: &mut Vec<u8>,
         (ids, out): (&mut Vec<RowId>, &mut RowBatch),
     ) -> SqlResult<bool> {
@@ -93,7 +95,7 @@ impl IndexState {
             out.reserve((self.entries.len() - self.at).min(self.rows.saturating_sub(out.len())));
             while self.at < self.entries.len() {
                 let is_decoded = match index_only {
-                    Some(decoder) => self.decode_entries(scan, decoder, cx, (ids, out))?,
+                    Some(decoder) => self.decode_entries(scan, decoder, cx, (ids, out)).await?,
                     None => false,
                 };
                 if !is_decoded {
@@ -134,11 +136,11 @@ impl IndexState {
     }
 
     /// Produces rows from the next entries, up to one whose row must be fetched. Returns false if that is the first.
-    fn decode_entries(
+    async fn decode_entries(
         &mut self,
         scan: &Scan,
         decoder: &EntryDecoder,
-        cx: &ExecCx<'_>,
+        cx: &mut ExecCx<'_>,
         (ids, out): (&mut Vec<RowId>, &mut RowBatch),
     ) -> SqlResult<bool> {
         let (first, eval, width) = (self.at, cx.eval_context(), scan.table.columns.len());
@@ -148,18 +150,16 @@ impl IndexState {
             let Some(value) = value else { break };
             let (id, key) = self.entries.get(n);
             self.at += 1;
-            let passes = out.push_with(|data| {
+            out.push_with(|data| {
                 let start = data.len();
                 data.resize_with(start + width, Datum::default);
                 decoder.decode(key, value, &mut data[start..])?;
                 if scan.outputs_row_id {
                     data.push(Datum::Int8(id.0.cast_signed()));
                 }
-                scan.remaining_filter
-                    .as_ref()
-                    .map_or(Ok(true), |filter| filter.is_true(&data[start..], &eval))
+                SqlResult::Ok(true)
             })?;
-            if passes {
+            if keep_last_if!(cx, &eval, &scan.remaining_filter, out) {
                 ids.push(id);
             }
         }
@@ -172,7 +172,7 @@ impl IndexState {
         &mut self,
         scan: &Scan,
         access: &IndexAccess,
-        cx: &ExecCx<'_>,
+        cx: &mut ExecCx<'_>,
         bytes: &mut Vec<u8>,
         out: &mut RowBatch,
     ) -> SqlResult<Option<(RowId, usize)>> {
@@ -198,7 +198,10 @@ impl IndexState {
             SqlResult::Ok(access.index.encode_key(row, row_key)?.is_some() && row_key == entry_key)
         };
         if has_large_values(bytes) {
-            let Some(len) = Box::pin(scan.decode_large(id, bytes, cx, out)).await? else { return Ok(None) };
+            let Some(len) = Box::pin(decode_large(scan, scan.filter.as_ref(), id, bytes, cx, out)).await?
+            else {
+                return Ok(None);
+            };
             if has_key(out.row(out.len() - 1))? {
                 return Ok(Some((id, len)));
             }
@@ -207,16 +210,13 @@ impl IndexState {
         }
         let is_fallback = matches!(scan.access, AccessPath::Adaptive(..)) && !self.few;
         let filter = if is_fallback { &scan.filter } else { &scan.remaining_filter };
-        let passes = out.push_with(|data| {
+        let is_current = out.push_with(|data| {
             let start = data.len();
             decode_any(scan, id, bytes, data)?;
-            let row = &data[start..];
-            // The conditions that the key enforces may guard the others against errors, so the key is checked first.
-            SqlResult::Ok(
-                has_key(row)?
-                    && filter.as_ref().map_or(Ok(true), |filter| filter.is_true(row, &cx.eval_context()))?,
-            )
+            has_key(&data[start..])
         })?;
+        // The conditions that the key enforces may guard the others against errors, so the key is checked first.
+        let passes = is_current && keep_last_if!(cx, &cx.eval_context(), filter, out);
         Ok(passes.then_some((id, 0)))
     }
 

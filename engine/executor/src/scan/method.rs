@@ -5,7 +5,7 @@ use std::cmp::Reverse;
 use std::collections::{BinaryHeap, HashSet};
 
 use sextant_catalog::RowBatch;
-use sextant_expr::{EvalCx, Expr, SortKey};
+use sextant_expr::{Expr, KeyCx, SortKey};
 use sextant_functions::similarity_threshold;
 use sextant_pages::btree::PositionHint;
 use sextant_pages::buffer::PrefetchWindow;
@@ -54,15 +54,15 @@ struct Nearest {
     least_rows: usize,
 }
 
-fn evaluate(operation: &IndexOperation<Expr>, cx: &EvalCx<'_>) -> SqlResult<IndexOperation<Datum>> {
+fn evaluate(operation: &IndexOperation<Expr>, cx: &KeyCx<'_>) -> SqlResult<IndexOperation<Datum>> {
     Ok(IndexOperation {
         column: operation.column,
         operator: operation.operator,
-        operand: operation.operand.eval(&[], cx)?.into_owned(),
+        operand: cx.value(&operation.operand)?.into_owned(),
     })
 }
 
-fn evaluate_condition(condition: &IndexCondition<Expr>, cx: &EvalCx<'_>) -> SqlResult<IndexCondition<Datum>> {
+fn evaluate_condition(condition: &IndexCondition<Expr>, cx: &KeyCx<'_>) -> SqlResult<IndexCondition<Datum>> {
     let each = |parts: &[_]| parts.iter().map(|part| evaluate_condition(part, cx)).collect::<SqlResult<_>>();
     Ok(match condition {
         IndexCondition::One(operation) => IndexCondition::One(evaluate(operation, cx)?),
@@ -81,16 +81,16 @@ impl MethodScan {
         scan: &Scan,
         access: &MethodAccess,
         (first_rows, row_limit): (Option<usize>, usize),
+        keys: &KeyCx<'_>,
         cx: &ExecCx<'_>,
     ) -> SqlResult<Option<MethodScan>> {
         let (at, ctx, wanted_rows) = (storage(scan, access), cx.ctx, first_rows.unwrap_or(1).max(row_limit));
         let Some(method) = at.index.method() else { return Ok(None) };
         let (condition, order) = {
-            let eval = cx.eval_context();
-            let parts = access.conditions.iter().map(|(_, condition)| evaluate_condition(condition, &eval));
+            let parts = access.conditions.iter().map(|(_, condition)| evaluate_condition(condition, keys));
             (
                 IndexCondition::All(parts.collect::<SqlResult<_>>()?),
-                access.order.as_ref().map(|(_, by)| evaluate(by, &eval)).transpose()?,
+                access.order.as_ref().map(|(_, by)| evaluate(by, keys)).transpose()?,
             )
         };
         let (setting, threshold) =
@@ -171,7 +171,7 @@ impl MethodScan {
         &mut self,
         scan: &Scan,
         access: &MethodAccess,
-        cx: &ExecCx<'_>,
+        cx: &mut ExecCx<'_>,
         bytes: &mut Vec<u8>,
         (ids, out): (&mut Vec<RowId>, &mut RowBatch),
     ) -> SqlResult<bool> {
@@ -194,12 +194,10 @@ impl MethodScan {
             {
                 fetched += len;
                 match &access.order {
-                    Some((key, _)) => self.nearest.take_last_row(
-                        out,
-                        id,
-                        (key, self.source.accuracy()),
-                        &cx.eval_context(),
-                    )?,
+                    Some((key, _)) => {
+                        let distance = cx.value(&key.expr, out.row(out.len() - 1)).await?;
+                        self.nearest.take_last_row(out, id, (key, self.source.accuracy()), &distance);
+                    }
                     None => ids.push(id),
                 }
             }
@@ -216,17 +214,16 @@ impl Nearest {
         out: &mut RowBatch,
         id: RowId,
         (by, accuracy): (&SortKey, Accuracy),
-        cx: &EvalCx<'_>,
-    ) -> SqlResult<()> {
+        distance: &Datum,
+    ) {
         let row = out.rows().last().unwrap_or_default().to_vec();
         out.pop();
-        let (distance, mut sort_key) = (by.expr.eval(&row, cx)?, Vec::new());
-        key::encode(&distance, by.ty, by.order, &mut sort_key);
+        let mut sort_key = Vec::new();
+        key::encode(distance, by.ty, by.order, &mut sort_key);
         if accuracy != Accuracy::Approximate || sort_key >= self.last {
             self.queue.push(Reverse((sort_key, self.rows.len())));
             self.rows.push((id, distance.magnitude(), (distance.magnitude() < f64::INFINITY).then_some(row)));
         }
-        Ok(())
     }
 
     fn pop(&mut self) -> Option<(RowId, Option<Vec<Datum>>)> {

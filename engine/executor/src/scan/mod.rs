@@ -1,6 +1,7 @@
 //! Sequential scans and index scans of a table, optionally with row locking.
 
 mod btree;
+pub(crate) mod decode;
 mod method;
 pub(crate) mod prefetch;
 pub(crate) mod range;
@@ -10,12 +11,13 @@ mod skip;
 use std::sync::Arc;
 
 use btree::IndexState;
+use decode::{decode, decode_any, decode_large, decode_newest};
 use method::MethodScan;
 use range::ranges;
 use row_ids::RowIdScan;
-use sextant_catalog::{RowBatch, stored};
+use sextant_catalog::RowBatch;
 use sextant_expr::rel::RowLocking;
-use sextant_expr::{EvalCx, Expr};
+use sextant_expr::{Expr, KeyCx};
 use sextant_pages::btree::{Direction, PositionHint};
 use sextant_planner::{AccessPath, IndexAccess, KeyValues, Scan};
 use sextant_session::session::debug_switches::ExecutionPathSwitch;
@@ -28,6 +30,7 @@ use sextant_values::{Datum, SqlError, SqlResult, sqlstate};
 
 use super::lock::lock_row;
 use super::{EpqTuple, ExecCx};
+use crate::eval::keep_last_if;
 use crate::vectorized::{ROWS, VectorFilter, storage_pushdown};
 
 /// The number of rows in an index scan's first batch. Batches then grow up to `ROWS_MAX`, so little is wasted when few rows are
@@ -173,7 +176,10 @@ impl Scanner {
                         self.state = State::Done;
                         continue;
                     }
-                    let rows = take(&self.scan, reading, &mut self.batch_row_ids, cx).await?;
+                    // The filter is not evaluated beyond the rows that the consumer needs.
+                    let most = self.first_rows.filter(|rows| *rows > 0).unwrap_or(usize::MAX);
+                    let rows = take(&self.scan, reading, (&mut self.batch_row_ids, most), cx).await?;
+                    self.first_rows = self.first_rows.map(|wanted| wanted.saturating_sub(rows.len()));
                     if !rows.is_empty() {
                         return Ok(Some(rows));
                     }
@@ -229,29 +235,37 @@ impl Scanner {
 async fn start(
     scan: &Scan,
     (first_rows, row_limit): (Option<usize>, usize),
-    cx: &ExecCx<'_>,
+    cx: &mut ExecCx<'_>,
 ) -> SqlResult<State> {
     if scan.table.materialized.as_ref().is_some_and(|of| !of.populated) {
         let message = format!("materialized view \"{}\" has not been populated", scan.table.name);
         return Err(SqlError::new(sqlstate::OBJECT_NOT_IN_STATE, message)
             .hint("Use the REFRESH MATERIALIZED VIEW command."));
     }
+    let waiting = scan.access.waiting_keys();
+    let keys = match waiting.is_empty() {
+        true => KeyCx::new(cx.eval_context()),
+        false if Box::pin(is_ruled_out(scan, cx)).await? => return Ok(State::Done),
+        false => cx.scan_keys(waiting).await?,
+    };
     if let AccessPath::Method(access) = &scan.access
-        && let Some(finder) = Box::pin(MethodScan::start(scan, access, (first_rows, row_limit), cx)).await?
+        && let Some(finder) =
+            Box::pin(MethodScan::start(scan, access, (first_rows, row_limit), &keys, cx)).await?
     {
         return Ok(State::Method(Box::new(finder)));
     }
     if matches!(scan.access, AccessPath::Union { .. } | AccessPath::RowIds(_))
-        && let Some(listed) = Box::pin(RowIdScan::start(scan, cx)).await?
+        && let Some(listed) = Box::pin(RowIdScan::start(scan, &keys, cx)).await?
     {
         return Ok(State::RowIds(Box::new(listed)));
     }
-    let few = matches!(scan.access, AccessPath::Adaptive(..)) && Box::pin(prefers_lookups(scan, cx)).await?;
+    let few =
+        matches!(scan.access, AccessPath::Adaptive(..)) && Box::pin(prefers_lookups(scan, &keys)).await?;
     let Some(access) = index(scan, few) else {
         return Ok(State::Table(Box::new(Reading::new(TableScan::new(cx.snapshot.clone())))));
     };
-    let ranges = match ranges(access, &cx.eval_context()) {
-        Err(_) if is_ruled_out(scan, cx) => return Ok(State::Done),
+    let ranges = match ranges(access, &keys) {
+        Err(_) if Box::pin(is_ruled_out(scan, cx)).await? => return Ok(State::Done),
         ranges => ranges?,
     };
     Ok(State::Index(Box::new(IndexState::new(access, few, ranges, first_rows))))
@@ -259,25 +273,24 @@ async fn start(
 
 /// Whether a row-independent condition is false, so that no row can match. Such a condition may guard the lookup value, as in `$1
 /// ~ '^\d+$' AND id = $1::int`.
-#[cold]
-fn is_ruled_out(scan: &Scan, cx: &ExecCx<'_>) -> bool {
-    let mut conditions = Vec::new();
-    scan.filter.iter().for_each(|filter| filter.clone().collect_conjuncts(&mut conditions));
-    conditions
-        .iter()
-        .any(|one| one.is_runtime_constant() && matches!(one.is_true(&[], &cx.eval_context()), Ok(false)))
+async fn is_ruled_out(scan: &Scan, cx: &mut ExecCx<'_>) -> SqlResult<bool> {
+    let Some(Expr::And(conditions)) = &scan.filter else { return Ok(false) };
+    for condition in conditions {
+        if condition.is_runtime_constant() && !cx.is_true(condition, &[]).await? {
+            return Ok(true);
+        }
+    }
+    Ok(false)
 }
 
 /// Whether a list of lookup values is short enough for index lookups to beat the alternative access path.
-async fn prefers_lookups(scan: &Scan, cx: &ExecCx<'_>) -> SqlResult<bool> {
+async fn prefers_lookups(scan: &Scan, keys: &KeyCx<'_>) -> SqlResult<bool> {
     let AccessPath::Adaptive(access, _) = &scan.access else { return Ok(false) };
     let few = match access.many_values() {
-        Some(KeyValues::Subquery(n)) => {
-            cx.eval_context().subquery_values(*n)?.retained_values().map(<[Datum]>::len)
-        }
+        Some(KeyValues::Subquery(n)) => keys.eval.subquery_values(*n)?.retained_values().map(<[Datum]>::len),
         Some(KeyValues::Values(values)) => Some(values.len()),
         Some(KeyValues::Elements(array)) => {
-            let count = array.eval(&[], &cx.eval_context())?.as_array().map_or(0, |array| array.items.len());
+            let count = keys.value(array)?.as_array().map_or(0, |array| array.items.len());
             if count <= ALWAYS_FEW {
                 return Ok(true);
             }
@@ -288,91 +301,6 @@ async fn prefers_lookups(scan: &Scan, cx: &ExecCx<'_>) -> SqlResult<bool> {
     let Some(few) = few else { return Ok(false) };
     let rows = scan.table.store.row_count_upper_bound().await?;
     Ok((few as u64).saturating_mul(ROWS_PER_LOOKUP) <= rows)
-}
-
-/// Decodes stored rows for a scan and applies its filter.
-pub(crate) trait DecodeRows {
-    /// Decodes a row and appends it to `out` if it passes the filter.
-    async fn decode(&self, id: RowId, bytes: &[u8], cx: &ExecCx<'_>, out: &mut RowBatch) -> SqlResult<bool>;
-
-    fn decode_whole(&self, id: RowId, bytes: &[u8], cx: &ExecCx<'_>, out: &mut RowBatch) -> SqlResult<bool>;
-
-    /// Decodes a row with out-of-line values and appends it to `out` if it passes the filter. Values that the filter does not read
-    /// are fetched only if the row passes. Returns the length of a passing row, including fetched values.
-    async fn decode_large(
-        &self,
-        id: RowId,
-        bytes: &[u8],
-        cx: &ExecCx<'_>,
-        out: &mut RowBatch,
-    ) -> SqlResult<Option<usize>>;
-
-    /// Like [`Scan::decode`], for a row version that may be newer than the statement's type definitions.
-    async fn decode_newest(
-        &self,
-        id: RowId,
-        bytes: &[u8],
-        cx: &ExecCx<'_>,
-        out: &mut RowBatch,
-    ) -> SqlResult<bool>;
-}
-
-impl DecodeRows for Scan {
-    async fn decode(&self, id: RowId, bytes: &[u8], cx: &ExecCx<'_>, out: &mut RowBatch) -> SqlResult<bool> {
-        if has_large_values(bytes) {
-            return Ok(Box::pin(self.decode_large(id, bytes, cx, out)).await?.is_some());
-        }
-        self.decode_whole(id, bytes, cx, out)
-    }
-
-    fn decode_whole(&self, id: RowId, bytes: &[u8], cx: &ExecCx<'_>, out: &mut RowBatch) -> SqlResult<bool> {
-        let eval = cx.eval_context();
-        out.push_with(|data| decode_to(self, id, bytes, &eval, data))
-    }
-
-    async fn decode_large(
-        &self,
-        id: RowId,
-        bytes: &[u8],
-        cx: &ExecCx<'_>,
-        out: &mut RowBatch,
-    ) -> SqlResult<Option<usize>> {
-        let table = &self.table.store;
-        let mut asked = Vec::new();
-        if let Some(filter) = &self.filter {
-            filter.collect_columns(&mut asked);
-        }
-        let row = table.inline_large_values(id, bytes, |n| asked.contains(&n)).await?;
-        if !self.decode_whole(id, &row, cx, out)? {
-            return Ok(None);
-        }
-        out.pop();
-        let fetched = |n: usize| self.detoasted_columns.get(n).copied().unwrap_or(false);
-        let row = table.inline_large_values(id, &row, fetched).await?;
-        self.decode_whole(id, &row, cx, out)?;
-        Ok(Some(row.len()))
-    }
-
-    async fn decode_newest(
-        &self,
-        id: RowId,
-        bytes: &[u8],
-        cx: &ExecCx<'_>,
-        out: &mut RowBatch,
-    ) -> SqlResult<bool> {
-        let Some(table) = cx.db.catalog.table_with_latest_types(cx.txn, &self.table) else {
-            return self.decode(id, bytes, cx, out).await;
-        };
-        let mut row = stored::decode(&table, id, bytes, |_| true).await?;
-        row.extend(self.outputs_row_id.then_some(Datum::Int8(id.0.cast_signed())));
-        if let Some(filter) = &self.filter
-            && !filter.is_true(&row, &cx.eval_context())?
-        {
-            return Ok(false);
-        }
-        out.push(row);
-        Ok(true)
-    }
 }
 
 /// Returns the index access to use, or `None` for a sequential scan.
@@ -395,7 +323,7 @@ fn direction(access: &IndexAccess) -> Direction {
 /// Appends a row to `out` if it is visible and passes the filter. Returns the number of bytes fetched for its out-of-line values.
 async fn fetch_row(
     scan: &Scan,
-    cx: &ExecCx<'_>,
+    cx: &mut ExecCx<'_>,
     (id, near): (RowId, &mut PositionHint),
     bytes: &mut Vec<u8>,
     out: &mut RowBatch,
@@ -404,38 +332,11 @@ async fn fetch_row(
         return Ok(None);
     }
     scan.table.store.stats.table.add(RelationCounter::RowsFetched, 1);
-    match has_large_values(bytes) {
-        true => scan.decode_large(id, bytes, cx, out).await,
-        false => Ok(scan.decode_whole(id, bytes, cx, out)?.then_some(0)),
-    }
-}
-
-fn decode_to(
-    scan: &Scan,
-    id: RowId,
-    bytes: &[u8],
-    eval: &EvalCx<'_>,
-    data: &mut Vec<Datum>,
-) -> SqlResult<bool> {
-    let start = data.len();
-    decode_any(scan, id, bytes, data)?;
-    match &scan.filter {
-        Some(filter) => filter.is_true(&data[start..], eval),
-        None => Ok(true),
-    }
-}
-
-/// Decodes a row without applying the filter.
-fn decode_any(scan: &Scan, id: RowId, bytes: &[u8], data: &mut Vec<Datum>) -> SqlResult<bool> {
-    scan.table.layout.decode_into(bytes, &scan.needed_columns, data)?;
-    if scan.outputs_row_id {
-        data.push(Datum::Int8(id.0 as i64));
-    }
-    Ok(true)
+    decode(scan, scan.filter.as_ref(), id, bytes, cx, out).await
 }
 
 /// Returns the row that replaces this table during an EvalPlanQual recheck.
-async fn epq_row(scan: &Scan, cx: &ExecCx<'_>) -> SqlResult<Option<RowBatch>> {
+async fn epq_row(scan: &Scan, cx: &mut ExecCx<'_>) -> SqlResult<Option<RowBatch>> {
     let stands_in = cx.epq_rows.iter().find(|instead| instead.alias == scan.alias);
     // Partitions and child tables share an alias, so also check that the row belongs to this table.
     let Some(EpqTuple::Version(Some((table, id, bytes)))) = stands_in.map(|instead| &instead.row) else {
@@ -445,35 +346,60 @@ async fn epq_row(scan: &Scan, cx: &ExecCx<'_>) -> SqlResult<Option<RowBatch>> {
         return Ok(None);
     }
     let mut out = RowBatch::new(scan.width());
-    Ok(scan.decode_newest(*id, bytes, cx, &mut out).await?.then_some(out))
+    Ok(decode_newest(scan, *id, bytes, cx, &mut out).await?.then_some(out))
 }
 
-/// Decodes buffered rows until they run out, the limit for out-of-line values is reached or the time slice ends.
+/// Decodes buffered rows until they run out, `most` have passed, the limit for out-of-line values is reached or
+/// the time slice ends.
 async fn take(
     scan: &Scan,
     reading: &mut Reading,
-    ids: &mut Vec<RowId>,
-    cx: &ExecCx<'_>,
+    (ids, most): (&mut Vec<RowId>, usize),
+    cx: &mut ExecCx<'_>,
 ) -> SqlResult<RowBatch> {
     let mut out = RowBatch::new(scan.width());
     ids.clear();
     if take_sifted(scan, reading, ids, &mut out)? {
         return Ok(out);
     }
-    let (batch, taken) = (&reading.batch, &mut reading.taken);
-    let mut fetched = 0;
-    loop {
-        let is_over = take_whole(scan, batch, taken, ids, &mut out, cx)?;
-        if is_over || *taken == batch.len() || fetched >= FETCH_MAX {
-            return Ok(out);
-        }
-        let (id, bytes) = batch.get(*taken);
-        *taken += 1;
-        if let Some(len) = Box::pin(scan.decode_large(id, bytes, cx, &mut out)).await? {
+    let (eval, mut pace, mut fetched) = (cx.eval_context(), YieldCheck::default(), 0);
+    while reading.taken < reading.batch.len()
+        && out.len() < most
+        && fetched < FETCH_MAX
+        && !pace.should_yield()
+    {
+        let (id, bytes) = reading.batch.get(reading.taken);
+        reading.taken += 1;
+        let passes = if has_large_values(bytes) {
+            let len = Box::pin(decode_large(scan, scan.filter.as_ref(), id, bytes, cx, &mut out)).await?;
+            fetched += len.unwrap_or(0);
+            len.is_some()
+        } else {
+            out.push_with(|data| decode_any(scan, id, bytes, data))?;
+            keep_last_if!(cx, &eval, &scan.filter, out)
+        };
+        if passes {
             ids.push(id);
-            fetched += len;
         }
     }
+    Ok(out)
+}
+
+/// Tests the first rows of a sequential scan, which runs the subqueries that they need. Returns whether any of
+/// them passes.
+pub(crate) async fn test_first_rows(scan: &Scan, cx: &mut ExecCx<'_>) -> SqlResult<bool> {
+    let (mut reading, mut ids) = (Reading::new(TableScan::new(cx.snapshot.clone())), Vec::new());
+    reading.scan.next_rows(&scan.table.store, &mut reading.batch, ROWS).await?;
+    let mut has_passed = false;
+    while reading.taken < reading.batch.len() && (!has_passed || has_pending_subquery(scan, cx)) {
+        yielding::yield_if_due().await;
+        has_passed |= !take(scan, &mut reading, (&mut ids, FIRST_ROWS), cx).await?.is_empty();
+    }
+    Ok(has_passed)
+}
+
+fn has_pending_subquery(scan: &Scan, cx: &ExecCx<'_>) -> bool {
+    scan.filter.as_ref().is_some_and(|filter| filter.has_pending_subquery(cx.subquery_results))
 }
 
 /// Applies the vectorized filter to the next rows and decodes those that pass. Returns false if the rows must be filtered one at a
@@ -501,32 +427,6 @@ fn take_sifted(
     Ok(true)
 }
 
-/// Decodes and filters rows up to the next one with out-of-line values. Returns true if the time slice ended first.
-fn take_whole(
-    scan: &Scan,
-    batch: &table::RowBatch,
-    taken: &mut usize,
-    ids: &mut Vec<RowId>,
-    out: &mut RowBatch,
-    cx: &ExecCx<'_>,
-) -> SqlResult<bool> {
-    let (eval, mut pace) = (cx.eval_context(), YieldCheck::default());
-    while *taken < batch.len() {
-        if pace.should_yield() {
-            return Ok(true);
-        }
-        let (id, bytes) = batch.get(*taken);
-        if has_large_values(bytes) {
-            break;
-        }
-        *taken += 1;
-        if out.push_with(|data| decode_to(scan, id, bytes, &eval, data))? {
-            ids.push(id);
-        }
-    }
-    Ok(false)
-}
-
 /// Locks a row and decodes its newest version, if it still passes the filter.
 async fn lock(
     scan: &Scan,
@@ -537,8 +437,9 @@ async fn lock(
     out: &mut RowBatch,
 ) -> SqlResult<bool> {
     match lock_row(cx, &scan.table, locking, id, bytes).await? {
-        Some(true) => Box::pin(scan.decode_newest(id, bytes, cx, out)).await,
-        Some(false) => scan.decode(id, bytes, cx, out).await,
+        Some(true) => Box::pin(decode_newest(scan, id, bytes, cx, out)).await,
+        // This version has passed the filter.
+        Some(false) => Ok(decode(scan, None, id, bytes, cx, out).await?.is_some()),
         None => Ok(false),
     }
 }
@@ -563,11 +464,15 @@ impl Reading {
             ExecutionPathSwitch::Force => true,
             ExecutionPathSwitch::Off => false,
         };
-        if is_worth_it && matches!(self.sieve, VectorFilterState::Later) {
+        // A filter can be compiled once a row has needed its subqueries.
+        let is_pending = has_pending_subquery(scan, cx);
+        if is_worth_it && !is_pending && matches!(self.sieve, VectorFilterState::Later) {
             let sieve = VectorFilter::new(scan, wanted, &cx.eval_context());
             self.sieve = sieve.map_or(VectorFilterState::No, |sieve| VectorFilterState::Yes(Box::new(sieve)));
         }
-        self.select(scan, cx);
+        if !(is_pending && self.batch.is_empty()) {
+            self.select(scan, cx);
+        }
         let enough = if matches!(self.sieve, VectorFilterState::Yes(_)) { ROWS } else { 1 };
         while !self.scan.next_rows(&scan.table.store, &mut self.batch, enough).await? {
             let Some((from, end)) = self.parts.next() else { return Ok(false) };

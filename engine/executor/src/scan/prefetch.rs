@@ -3,7 +3,7 @@
 use std::ops::{Bound, Range};
 
 use sextant_catalog::RowBatch;
-use sextant_expr::{EvalCx, Expr};
+use sextant_expr::{EvalCx, Expr, KeyCx};
 use sextant_planner::{AccessPath, IndexAccess, Plan, Scan};
 use sextant_values::{Datum, SqlResult};
 
@@ -36,12 +36,15 @@ pub(crate) async fn prefetch_inner_side(
     cx: &ExecCx<'_>,
 ) -> SqlResult<()> {
     let Some((scan, access)) = leading_index_scan(inner) else { return Ok(()) };
+    if scan.access.waiting_keys().exprs.into_iter().any(Expr::is_costly) {
+        return Ok(());
+    }
     let mut all = Vec::with_capacity(rows.len());
     for row in rows {
         let Some(values) = outer_values(outer_refs, outer.row(row), cx) else { return Ok(()) };
         // A key that cannot be computed is left to the scan, which decides whether that is an error.
-        let found =
-            ranges(access, &EvalCx { outer_values: &values, ..cx.eval_context() }).unwrap_or_default();
+        let keys = KeyCx::new(EvalCx { outer_values: &values, ..cx.eval_context() });
+        let found = ranges(access, &keys).unwrap_or_default();
         all.extend(found.into_iter().take(RANGES_PER_ROW));
     }
     prefetch_ranges(scan, access, &all).await

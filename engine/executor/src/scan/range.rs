@@ -4,7 +4,7 @@ use std::borrow::Cow;
 use std::ops::Bound;
 
 use sextant_catalog::IndexColumn;
-use sextant_expr::{EvalCx, Expr};
+use sextant_expr::{Expr, KeyCx};
 use sextant_planner::{Bounds, IndexAccess, KeyValues};
 use sextant_values::{Datum, SqlResult, SqlType, key, oids};
 
@@ -48,7 +48,7 @@ fn to_key(datum: &Datum, ty: SqlType) -> Key {
 
 /// Returns the key ranges to read, in scan order. The list is empty if no row can match. The ranges of a skip scan start at the
 /// index's second column.
-pub(crate) fn ranges(access: &IndexAccess, cx: &EvalCx<'_>) -> SqlResult<Vec<KeyRange>> {
+pub(crate) fn ranges(access: &IndexAccess, cx: &KeyCx<'_>) -> SqlResult<Vec<KeyRange>> {
     let mut own = forward_ranges(access, cx)?;
     if !access.alternatives.is_empty() {
         // A branch may fail for a value that another of its conditions excludes. The scan's filter then decides alone.
@@ -65,7 +65,7 @@ pub(crate) fn ranges(access: &IndexAccess, cx: &EvalCx<'_>) -> SqlResult<Vec<Key
 }
 
 /// Returns the ranges of a scan in index order, without regard to its alternatives.
-fn forward_ranges(access: &IndexAccess, cx: &EvalCx<'_>) -> SqlResult<Vec<KeyRange>> {
+fn forward_ranges(access: &IndexAccess, cx: &KeyCx<'_>) -> SqlResult<Vec<KeyRange>> {
     let mut prefixes: Vec<Vec<u8>> = vec![Vec::with_capacity(16)];
     for (alternatives, part) in access.equality_prefix.iter().zip(&access.index.columns) {
         match alternatives {
@@ -76,7 +76,7 @@ fn forward_ranges(access: &IndexAccess, cx: &EvalCx<'_>) -> SqlResult<Vec<KeyRan
             }
             // A single value extends the prefixes in place.
             KeyValues::Values(one) if one.len() == 1 => {
-                match to_key(&*one[0].eval(&[], cx)?, part.ty) {
+                match to_key(&*cx.value(&one[0])?, part.ty) {
                     Key::Exact(value) => prefixes
                         .iter_mut()
                         .for_each(|prefix| key::encode(&value, part.ty, part.order, prefix)),
@@ -124,15 +124,15 @@ fn forward_ranges(access: &IndexAccess, cx: &EvalCx<'_>) -> SqlResult<Vec<KeyRan
 }
 
 /// Evaluates the listed values of a key column.
-pub(super) fn values<'c>(alternatives: &'c KeyValues, cx: &'c EvalCx<'_>) -> SqlResult<Vec<Cow<'c, Datum>>> {
+pub(super) fn values<'c>(alternatives: &'c KeyValues, cx: &'c KeyCx<'_>) -> SqlResult<Vec<Cow<'c, Datum>>> {
     match alternatives {
-        KeyValues::Values(values) => values.iter().map(|value| value.eval(&[], cx)).collect(),
-        KeyValues::Elements(array) => Ok(match array.eval(&[], cx)?.into_owned() {
+        KeyValues::Values(values) => values.iter().map(|value| cx.value(value)).collect(),
+        KeyValues::Elements(array) => Ok(match cx.value(array)?.into_owned() {
             Datum::Array(array) => array.items.iter().cloned().map(Cow::Owned).collect(),
             _ => Vec::new(),
         }),
         KeyValues::Subquery(n) => {
-            let few = cx.subquery_values(*n)?.retained_values().unwrap_or_default();
+            let few = cx.eval.subquery_values(*n)?.retained_values().unwrap_or_default();
             Ok(few.iter().map(Cow::Borrowed).collect())
         }
         KeyValues::Null | KeyValues::Each => Ok(Vec::new()),
@@ -205,7 +205,7 @@ fn bounded(
     bounds: &Bounds,
     part: &IndexColumn,
     prefix: &[u8],
-    cx: &EvalCx<'_>,
+    cx: &KeyCx<'_>,
 ) -> SqlResult<Option<KeyRange>> {
     let ty = part.ty;
     // This prefix covers all non-NULL values.
@@ -213,7 +213,7 @@ fn bounded(
     all.push(VALUE);
     let end = |bound: &Option<(Expr, bool)>, beyond: fn(&Key) -> bool| -> SqlResult<Option<Bound<Vec<u8>>>> {
         let Some((value, included)) = bound else { return Ok(Some(Bound::Included(all.clone()))) };
-        let value = value.eval(&[], cx)?;
+        let value = cx.value(value)?;
         Ok(match to_key(&value, ty) {
             Key::Null => None,
             Key::Exact(value) => {

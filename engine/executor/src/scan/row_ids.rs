@@ -2,6 +2,7 @@
 //! against all conditions, so the list may include rows that do not match.
 
 use sextant_catalog::RowBatch;
+use sextant_expr::KeyCx;
 use sextant_pages::btree::{Direction, PositionHint};
 use sextant_pages::buffer::PrefetchWindow;
 use sextant_planner::{AccessPath, IndexAccess, KeyValues, Scan};
@@ -31,10 +32,14 @@ pub(super) struct RowIdScan {
 impl RowIdScan {
     /// Collects the row ids. Returns `None` if the table must be scanned instead, because there are too many of them or a key
     /// cannot be computed. The scan then raises the error only if it evaluates that key.
-    pub(super) async fn start(scan: &Scan, cx: &ExecCx<'_>) -> SqlResult<Option<RowIdScan>> {
+    pub(super) async fn start(
+        scan: &Scan,
+        keys: &KeyCx<'_>,
+        cx: &ExecCx<'_>,
+    ) -> SqlResult<Option<RowIdScan>> {
         let ids = match &scan.access {
-            AccessPath::RowIds(listed) => listed_ids(listed, cx),
-            AccessPath::Union { scans, .. } => union(scan, scans, cx).await?,
+            AccessPath::RowIds(listed) => listed_ids(listed, keys),
+            AccessPath::Union { scans, .. } => union(scan, scans, keys, cx).await?,
             _ => None,
         };
         Ok(ids.map(|mut ids| {
@@ -53,7 +58,7 @@ impl RowIdScan {
     pub(super) async fn fill(
         &mut self,
         scan: &Scan,
-        cx: &ExecCx<'_>,
+        cx: &mut ExecCx<'_>,
         bytes: &mut Vec<u8>,
         (ids, out): (&mut Vec<RowId>, &mut RowBatch),
     ) -> SqlResult<bool> {
@@ -75,22 +80,26 @@ impl RowIdScan {
     }
 }
 
-fn listed_ids(listed: &KeyValues, cx: &ExecCx<'_>) -> Option<Vec<RowId>> {
-    let eval = cx.eval_context();
+fn listed_ids(listed: &KeyValues, keys: &KeyCx<'_>) -> Option<Vec<RowId>> {
     if let KeyValues::Subquery(n) = listed {
-        eval.subquery_values(*n).ok()?.retained_values()?;
+        keys.eval.subquery_values(*n).ok()?.retained_values()?;
     }
-    let values = values(listed, &eval).ok()?;
+    let values = values(listed, keys).ok()?;
     let ids = values.iter().filter(|value| !value.is_null());
     ids.map(|value| u64::try_from(value.as_i64()?).ok().map(RowId)).collect()
 }
 
-async fn union(scan: &Scan, scans: &[IndexAccess], cx: &ExecCx<'_>) -> SqlResult<Option<Vec<RowId>>> {
+async fn union(
+    scan: &Scan,
+    scans: &[IndexAccess],
+    keys: &KeyCx<'_>,
+    cx: &ExecCx<'_>,
+) -> SqlResult<Option<Vec<RowId>>> {
     let table = &scan.table.store;
     let most = (table.row_count_upper_bound().await? / 3).clamp(ALWAYS_FEW, UNION_ROWS_MAX);
     let (mut ids, mut entries) = (Vec::new(), table::RowBatch::new());
     for access in scans {
-        let Ok(ranges) = ranges(access, &cx.eval_context()) else { return Ok(None) };
+        let Ok(ranges) = ranges(access, keys) else { return Ok(None) };
         for (lower, upper) in ranges {
             let mut index =
                 IndexScan::new(cx.snapshot, &access.index.store, lower, upper, Direction::Forward);

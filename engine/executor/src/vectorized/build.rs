@@ -89,6 +89,7 @@ fn run_ahead<'a>(node: &'a mut Node, cx: &'a mut ExecCx<'_>) -> BoxFuture<'a, Sq
         if !tree::is_worthwhile(node, cx).await? {
             return Ok(());
         }
+        super::run_needed_subqueries(node, None, cx).await?;
         let Some((pipeline, given)) = tree::pipeline(node, cx) else { return Ok(()) };
         let Some(outputs) = outputs(&pipeline, &given, &cx.eval_context()) else { return Ok(()) };
         let is_parallel = Parallelism::of(pipeline.scan.table.store.row_count_upper_bound().await?, cx)

@@ -130,6 +130,7 @@ impl Compiler<'_> {
             Expr::Case(whens, otherwise) => self.case(whens, otherwise),
             Expr::Cast(cast) if !expr.is_runtime_constant() => self.cast(cast),
             Expr::Call(call) if !expr.is_runtime_constant() => self.call(call),
+            Expr::Routine(call) if !expr.is_runtime_constant() => self.compile(&call.expanded(self.eval)?),
             Expr::Coalesce(args) if let [column @ Expr::Column(_), other] = &args[..] => {
                 self.case(&[(Expr::IsNull(true, column.clone().into()), column.clone())], other)
             }
@@ -162,7 +163,7 @@ impl Compiler<'_> {
     /// Evaluates a row-independent expression. Returns `None` if it fails or needs an asynchronous call, which is left to the row
     /// executor.
     pub(super) fn fixed(&self, expr: &Expr) -> Option<Datum> {
-        if !expr.is_runtime_constant() || expr.may_suspend() {
+        if !expr.is_runtime_constant() || expr.is_costly() {
             return None;
         }
         expr.eval(&[], self.eval).ok().map(std::borrow::Cow::into_owned)

@@ -24,6 +24,7 @@
 //! | `join_table`, `build`, `probe` | the hash table of a join, filling it, and probing it |
 //! | `pipeline` | a scan with joins |
 //! | `tree` | converting a tree of executor nodes to a pipeline |
+//! | `subqueries` | running the subqueries whose results a pipeline needs |
 //! | `parallel`, `drive` | parallel workers, and running a pipeline on them |
 //! | `aggregate`, `merge` | aggregation by each worker, and merging their groups |
 //! | `gather` | a pipeline's output as rows |
@@ -60,6 +61,7 @@ mod probe;
 mod pushdown;
 mod scalar;
 mod semantics;
+mod subqueries;
 mod sums;
 mod top_n;
 mod totals;
@@ -73,6 +75,7 @@ pub(super) use merge::MergedGroups;
 pub use parallel::set_max_processors;
 pub(super) use pipeline::Pipeline;
 pub(super) use pushdown::storage_pushdown;
+pub(super) use subqueries::run_needed_subqueries;
 pub(super) use top_n::{Cutoff, preselect_top_rows};
 
 /// The number of rows processed at a time, chosen so that their vectors fit in the CPU cache.

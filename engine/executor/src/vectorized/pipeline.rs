@@ -82,7 +82,10 @@ impl Pipeline {
             JoinKind::Left | JoinKind::Semi | JoinKind::Anti => join.filter.is_none(),
             JoinKind::Full => false,
         };
-        if !is_known || join.hash_keys.is_empty() {
+        if !is_known
+            || join.hash_keys.is_empty()
+            || join.hash_keys.iter().any(|(_, key, _)| key.is_costly() || key.is_volatile())
+        {
             return None;
         }
         let below = |expr: &Expr, columns: &[Expr]| {

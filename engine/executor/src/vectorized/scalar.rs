@@ -42,7 +42,7 @@ enum Body {
 impl Compiler<'_> {
     /// Compiles an expression of type `ty` whose results are held as `kind`.
     pub(super) fn scalar(&self, expr: &Expr, ty: SqlType, kind: VectorKind) -> Option<VectorExpr> {
-        if !self.is_exhaustive || expr.is_volatile() || expr.may_suspend() {
+        if !self.is_exhaustive || expr.is_volatile() || expr.is_costly() {
             return None;
         }
         let (mut tree, mut columns) = (expr.clone(), Vec::new());
@@ -93,7 +93,7 @@ impl Compiler<'_> {
 /// Whether an expression needs the database, or state of the running statement.
 fn needs_statement(expr: &Expr) -> bool {
     expr.any_subexpr(&mut |part| match part {
-        Expr::Call(call) => matches!(call.function.run, FunctionImpl::Session(_)),
+        Expr::Call(call) => call.function.run.needs_session(),
         Expr::Quantified(of) => needs_statement(&of.comparison),
         Expr::Const(_) | Expr::Column(_) | Expr::Unary(..) | Expr::Binary(..) | Expr::Cast(_) => false,
         Expr::Compare(..) | Expr::Distinct(..) | Expr::IsNull(..) | Expr::IsBool(..) | Expr::In(..) => false,

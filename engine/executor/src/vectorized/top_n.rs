@@ -71,7 +71,7 @@ pub(crate) async fn preselect_top_rows(
     input: &mut Node,
     keys: &[SortKey],
     keep: usize,
-    cx: &ExecCx<'_>,
+    cx: &mut ExecCx<'_>,
 ) -> SqlResult<()> {
     let Some(table) = input.scanner().map(|scanner| scanner.scan().table.clone()) else { return Ok(()) };
     let rows = table.store.row_count_upper_bound().await?;
@@ -80,6 +80,7 @@ pub(crate) async fn preselect_top_rows(
     if parallelism == Parallelism::NONE || !(1..=rows / ROWS_PER_KEPT).contains(&(keep as u64)) {
         return Ok(());
     }
+    super::run_needed_subqueries(input, None, cx).await?;
     let Some((pipeline, given)) =
         tree::pipeline(input, cx).filter(|(pipeline, _)| pipeline.join_count() == 0)
     else {

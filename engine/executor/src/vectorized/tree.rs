@@ -154,7 +154,7 @@ pub(crate) async fn is_worthwhile(node: &mut Node, cx: &ExecCx<'_>) -> SqlResult
 }
 
 /// Iterates over a node and its leftmost descendants.
-fn spine(node: &Node) -> impl Iterator<Item = &Node> {
+pub(super) fn spine(node: &Node) -> impl Iterator<Item = &Node> {
     std::iter::successors(Some(node.bare()), |node| below(node).map(Node::bare))
 }
 

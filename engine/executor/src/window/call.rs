@@ -3,7 +3,6 @@
 //! An aggregate is updated incrementally from the previous row's frame: it adds the rows that entered and removes those that left.
 //! If it cannot remove rows exactly, it restarts from the beginning of the frame.
 
-use std::borrow::Cow;
 use std::ops::Range;
 
 use sextant_expr::Expr;
@@ -17,7 +16,8 @@ use super::frame::FrameBounds;
 use super::partition::Partition;
 use crate::ExecCx;
 use crate::aggregate::user_defined::RunAggregate;
-use crate::aggregate::{state_cx, with_args};
+use crate::aggregate::{accepts, compute_args, plain_args, state_cx, with_args};
+use crate::eval::evaluate;
 
 /// The state of one window call within the current partition.
 #[derive(Default)]
@@ -32,11 +32,18 @@ struct Running {
     state: Box<dyn TransitionState>,
     rows: Range<usize>,
     result: Option<Datum>,
+    /// The buffer for the arguments of a row.
+    args: Vec<Datum>,
 }
 
 impl Running {
     fn new(call: &AggregateCall, start: usize) -> Running {
-        Running { state: (call.aggregate.run.init_state)(), rows: start..start, result: None }
+        Running {
+            state: (call.aggregate.run.init_state)(),
+            rows: start..start,
+            result: None,
+            args: Vec::new(),
+        }
     }
 
     /// Adds a range of rows to the aggregate, or removes them if `is_back` is set. Returns false if they cannot be removed.
@@ -51,15 +58,20 @@ impl Running {
         if let Some(made) = &call.user_defined {
             return Box::pin(self.take_made(call, made, taken, is_back, rows, cx)).await;
         }
+        let eval = cx.eval_context();
         for n in taken {
             yielding::yield_if_due_amortized().await;
             let row = rows.row(n).await?;
-            let eval = cx.eval_context();
-            let done = with_args(call, row, &eval, |args| match is_back {
+            let args = match plain_args(call, row) {
+                None => compute_args(call, row, &eval, cx, &mut self.args).await?,
+                plain => plain,
+            };
+            let Some(args) = args.filter(|args| accepts(call, args)) else { continue };
+            let is_done = with_args(args, || match is_back {
                 true => self.state.remove(args, &state_cx(call, &eval)),
                 false => self.state.add(args, &state_cx(call, &eval)).map(|_| true),
             })?;
-            if done == Some(false) {
+            if !is_done {
                 return Ok(false);
             }
         }
@@ -78,11 +90,11 @@ impl Running {
     ) -> SqlResult<bool> {
         let Some(folded) = self.state.folded() else { return Ok(false) };
         for n in taken {
-            let args = with_args(call, rows.row(n).await?, &cx.eval_context(), |args| Ok(args.to_vec()))?;
-            let Some(args) = args else { continue };
+            let args = compute_args(call, rows.row(n).await?, &cx.eval_context(), cx, &mut self.args).await?;
+            let Some(args) = args.filter(|args| accepts(call, args)) else { continue };
             if !is_back {
-                folded.take(made.active_functions(), &args, cx).await?;
-            } else if !folded.give_back(made.active_functions(), &args, cx).await? {
+                folded.take(made.active_functions(), args, cx).await?;
+            } else if !folded.give_back(made.active_functions(), args, cx).await? {
                 return Ok(false);
             }
         }
@@ -271,9 +283,9 @@ fn not_positive(function: &str, code: &'static str) -> SqlError {
 }
 
 /// Evaluates an expression for a row of the partition.
-async fn value(expr: &Expr, row: usize, rows: &mut Partition, cx: &ExecCx<'_>) -> SqlResult<Datum> {
+async fn value(expr: &Expr, row: usize, rows: &mut Partition, cx: &mut ExecCx<'_>) -> SqlResult<Datum> {
     let row = rows.row(row).await?;
-    expr.eval(row, &cx.eval_context()).map(Cow::into_owned)
+    Ok(evaluate!(cx, &cx.eval_context(), expr, row).into_owned())
 }
 
 /// Returns the position of the frame's `n`-th row, counting from 1.

@@ -3,7 +3,6 @@
 
 use std::borrow::Cow;
 
-use sextant_expr::EvalCx;
 use sextant_expr::rel::{Frame, FrameEdge, FrameOffset, RangeOffsetExprs};
 use sextant_parser::ast::{FrameExclusion, FrameUnits};
 use sextant_values::{Datum, SqlError, SqlResult, USECS_PER_DAY, sqlstate};
@@ -15,31 +14,33 @@ use crate::ExecCx;
 pub(super) struct Offsets([Datum; 2]);
 
 impl Offsets {
-    pub(super) fn of(frame: &Frame, eval: &EvalCx<'_>) -> SqlResult<Offsets> {
-        let offset = |edge: &FrameEdge, which: &str| {
-            let FrameEdge::Offset(offset) = edge else { return Ok(Datum::Null) };
-            let value = offset.offset.eval(&[], eval)?.into_owned();
-            if value.is_null() {
-                let message = format!("frame {which} offset must not be null");
-                return Err(SqlError::new(sqlstate::NULL_NOT_ALLOWED, message));
+    pub(super) async fn of(frame: &Frame, cx: &mut ExecCx<'_>) -> SqlResult<Offsets> {
+        let start = Offsets::of_edge(&frame.start, "starting", cx).await?;
+        Ok(Offsets([start, Offsets::of_edge(&frame.end, "ending", cx).await?]))
+    }
+
+    async fn of_edge(edge: &FrameEdge, which: &str, cx: &mut ExecCx<'_>) -> SqlResult<Datum> {
+        let FrameEdge::Offset(offset) = edge else { return Ok(Datum::Null) };
+        let value = cx.value(&offset.offset, &[]).await?;
+        if value.is_null() {
+            let message = format!("frame {which} offset must not be null");
+            return Err(SqlError::new(sqlstate::NULL_NOT_ALLOWED, message));
+        }
+        let is_negative = match &offset.range_exprs {
+            Some(distance) => {
+                cx.is_true(&distance.negative_offset_test, std::slice::from_ref(&value)).await?
+                    || is_nan(&value)
             }
-            let is_negative = match &offset.range_exprs {
-                Some(distance) => {
-                    distance.negative_offset_test.is_true(std::slice::from_ref(&value), eval)?
-                        || is_nan(&value)
-                }
-                None => value.as_i64().is_some_and(|n| n < 0),
-            };
-            if is_negative {
-                let message = match offset.range_exprs {
-                    Some(_) => "invalid preceding or following size in window function".to_owned(),
-                    None => format!("frame {which} offset must not be negative"),
-                };
-                return Err(SqlError::new("22013", message));
-            }
-            Ok(value)
+            None => value.as_i64().is_some_and(|n| n < 0),
         };
-        Ok(Offsets([offset(&frame.start, "starting")?, offset(&frame.end, "ending")?]))
+        if is_negative {
+            let message = match offset.range_exprs {
+                Some(_) => "invalid preceding or following size in window function".to_owned(),
+                None => format!("frame {which} offset must not be negative"),
+            };
+            return Err(SqlError::new("22013", message));
+        }
+        Ok(value)
     }
 }
 

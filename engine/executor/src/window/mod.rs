@@ -51,10 +51,10 @@ impl WindowNode {
 
     pub(super) async fn next(&mut self, cx: &mut ExecCx<'_>) -> SqlResult<Option<RowBatch>> {
         if self.offsets.is_none() {
-            let frames = &self.plan.frames;
-            let offsets = cx
-                .eval_with_retry(&mut |eval| frames.iter().map(|frame| Offsets::of(frame, eval)).collect())
-                .await?;
+            let mut offsets = Vec::new();
+            for frame in &self.plan.frames {
+                offsets.push(Offsets::of(frame, cx).await?);
+            }
             self.offsets = Some(offsets);
         }
         let (mut out, mut bytes) = (None, 0);

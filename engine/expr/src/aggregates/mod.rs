@@ -198,7 +198,7 @@ fn operate(
     match find_pure_operator(symbol, &types) {
         Ok(ResolvedBuiltin { function, types, result }) => match function.run {
             FunctionImpl::Values(body) => body(&CallContext { types: &types, result, ..cx.call }, &args),
-            FunctionImpl::Session(_) => {
+            FunctionImpl::Session(_) | FunctionImpl::Waiting(_) => {
                 Err(SqlError::internal("an aggregate's operator depends on session state"))
             }
         },

@@ -157,6 +157,13 @@ pub(super) fn choose(table: &TableInfo, filters: &[Expr], output: Output<'_>) ->
     others.fold(path, |best, other| if cost(&other) < cost(&best) { other } else { best })
 }
 
+/// Whether each column of a condition is read by the keys or the predicate of an index.
+pub(super) fn may_use_index(table: &TableInfo, condition: &Expr) -> bool {
+    let mut columns = Vec::new();
+    condition.collect_columns(&mut columns);
+    !columns.is_empty() && columns.iter().all(|n| table.indexes.iter().any(|index| index.inputs.contains(n)))
+}
+
 /// Whether at most one row satisfies `filters`, because they fix all columns of a unique index.
 pub(super) fn finds_at_most_one_row(table: &TableInfo, filters: &[Expr]) -> bool {
     let mut equalities: Vec<Term<'_>> = filters.iter().flat_map(terms).collect();
@@ -187,6 +194,7 @@ fn is_unselective(table: &TableInfo, filters: &[Expr], access: &IndexAccess) -> 
     let is_open = |part: &Expr| match part {
         Expr::Param(_) | Expr::Outer(_) | Expr::Subquery(_) | Expr::InSubquery(..) => true,
         Expr::Call(call) => call.function.volatility != Volatility::Immutable,
+        Expr::Routine(_) => part.is_costly() && part.is_runtime_constant(),
         _ => false,
     };
     let mut led = filters.iter().filter(|filter| access.constrains_key_columns(filter)).peekable();

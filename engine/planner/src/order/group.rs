@@ -108,10 +108,10 @@ fn can_flatten(rel: &Rel) -> bool {
 
 /// Whether a condition may be applied above a join. A volatile one must be evaluated once for each row of its own relation.
 fn is_movable_condition(condition: &Expr) -> bool {
-    !condition.may_suspend() && !condition.is_volatile()
+    !condition.has_subquery() && !condition.is_volatile()
 }
 
 /// Whether an expression can be inlined, and thus evaluated elsewhere and more than once.
 fn can_inline(expr: &Expr) -> bool {
-    !expr.is_volatile() && !expr.may_suspend() && expr.depth() <= DEPTH_MAX
+    !expr.is_volatile() && !expr.is_costly() && expr.depth() <= DEPTH_MAX
 }

@@ -65,8 +65,8 @@ pub(super) fn build(left: Rel, right: Rel, on: Option<Expr>, mut request: Reques
     }
     let shared: Vec<Expr> = conditions.iter().flat_map(shared).collect();
     conditions.extend(shared);
-    // Conditions that may suspend evaluation to run a subquery or routine are evaluated last, above the joins.
-    let (above, conditions): (Vec<Expr>, Vec<Expr>) = conditions.into_iter().partition(Expr::may_suspend);
+    let (above, conditions): (Vec<Expr>, Vec<Expr>) =
+        conditions.into_iter().partition(crate::placement::runs_last);
     let order = request.order.if_required().below_projection(&outputs);
     let outputs: Vec<Option<Expr>> =
         outputs.into_iter().enumerate().map(|(n, expr)| request.needs(n).then_some(expr)).collect();

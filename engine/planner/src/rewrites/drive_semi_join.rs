@@ -29,7 +29,7 @@ pub(super) fn rewrite(join: Rel, request: &Request) -> Rewritten {
 
 fn as_inner_join(left: &Rel, right: &Rel, on: &Expr, filters: &[Expr]) -> Option<Rel> {
     if on.is_volatile()
-        || on.may_suspend()
+        || on.has_subquery()
         || !can_plan_join_input_again(left)
         || !can_plan_join_input_again(right)
     {

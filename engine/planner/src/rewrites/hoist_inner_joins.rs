@@ -55,7 +55,10 @@ fn has_left_join(rel: &Rel) -> bool {
 /// Whether the join condition reads columns of the left side, and only those marked in `is_early`.
 fn joins_early_columns(step: &Step, is_early: &[bool]) -> bool {
     let mut columns = Vec::new();
-    step.on.iter().filter(|on| !on.may_suspend()).for_each(|on| on.collect_columns(&mut columns));
+    step.on
+        .iter()
+        .filter(|on| !crate::placement::runs_last(on))
+        .for_each(|on| on.collect_columns(&mut columns));
     columns.retain(|n| *n < is_early.len());
     !columns.is_empty() && columns.iter().all(|n| is_early[*n])
 }

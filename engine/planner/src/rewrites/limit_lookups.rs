@@ -70,7 +70,7 @@ fn below_sort(rel: &Rel, keys: &[SortKey], rows: i64) -> Option<Rel> {
     };
     if !has_index_for_order(&sorted, leading - first)
         || keys.iter().any(|key| reads(&key.expr, false))
-        || conditions.iter().any(Expr::may_suspend)
+        || conditions.iter().any(Expr::is_costly)
     {
         return None;
     }

@@ -1,4 +1,4 @@
-//! Computes a join key with a subquery or routine in the input that it reads, as in `a JOIN b ON b.id = (SELECT ... a.id)`. Such
+//! Computes a join key with a subquery in the input that it reads, as in `a JOIN b ON b.id = (SELECT ... a.id)`. Such
 //! a key can then be hashed or looked up. Only joins without another key are rewritten, because they would compare all pairs.
 
 use sextant_expr::Expr;
@@ -21,7 +21,7 @@ pub(super) fn rewrite(join: &mut Rel, filters: &mut Vec<Expr>) {
     };
     let all = || on.iter().chain(filters.iter());
     if kind == JoinKind::Full
-        || !all().any(Expr::may_suspend)
+        || !all().any(Expr::has_subquery)
         || all().any(Expr::is_volatile)
         || left.locks_rows()
         || right.locks_rows()
@@ -30,7 +30,7 @@ pub(super) fn rewrite(join: &mut Rel, filters: &mut Vec<Expr>) {
     }
     let (left_width, mut conditions) = (left.width(), Vec::new());
     all().for_each(|condition| condition.clone().collect_conjuncts(&mut conditions));
-    let Some((position, key_side)) = suspending_key(kind, &conditions, left_width) else { return };
+    let Some((position, key_side)) = key_with_subquery(kind, &conditions, left_width) else { return };
     let (input, first) = if key_side == Side::Left { (left, 0) } else { (right, left_width) };
     let column = first + input.width();
     let Some(mut key) = take_key(&mut conditions, (position, key_side), left_width, column) else { return };
@@ -45,12 +45,12 @@ fn project(rel: &mut Rel, exprs: Vec<Expr>) {
     *rel = Rel::Project(Box::new(std::mem::replace(rel, Rel::SingleRow)), exprs);
 }
 
-/// Returns the position of the equality to use, and the side whose operand may suspend.
-fn suspending_key(kind: JoinKind, conditions: &[Expr], left_width: usize) -> Option<(usize, Side)> {
+/// Returns the position of the equality to use, and the side whose operand has the subquery.
+fn key_with_subquery(kind: JoinKind, conditions: &[Expr], left_width: usize) -> Option<(usize, Side)> {
     let mut found = None;
     for (position, condition) in conditions.iter().enumerate() {
         match hash_key(condition, left_width)
-            .map(|(left, right, _)| (left.may_suspend(), right.may_suspend()))
+            .map(|(left, right, _)| (left.has_subquery(), right.has_subquery()))
         {
             Some((false, false)) => return None,
             Some((true, false)) => found = found.or(Some((position, Side::Left))),
@@ -73,7 +73,7 @@ fn take_key(
     let guard = Expr::from_conjuncts(conditions[..position].iter().filter(is_guard).cloned().collect());
     conditions.iter_mut().for_each(|condition| condition.shift_columns(&|n| n + usize::from(n >= column)));
     let Expr::Compare(_, _, pair) = &mut conditions[position] else { return None };
-    let operand = if pair.0.may_suspend() { &mut pair.0 } else { &mut pair.1 };
+    let operand = if pair.0.has_subquery() { &mut pair.0 } else { &mut pair.1 };
     let key = std::mem::replace(operand, Expr::Column(column));
     Some(match guard {
         Some(guard) => Expr::Case(vec![(guard, key)], Box::new(Expr::Const(Datum::Null))),

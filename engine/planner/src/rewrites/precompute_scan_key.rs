@@ -1,5 +1,5 @@
-//! Computes an index key with a subquery or routine before the scan, as in `LATERAL (... WHERE b.id = (SELECT ... a.id))`. A scan
-//! cannot evaluate such a key itself, and would read the whole table for each outer row.
+//! Computes an index key with a subquery before the scan, as in `LATERAL (... WHERE b.id = (SELECT ... a.id))`. A scan
+//! does not treat a correlated subquery as a key, and would read the whole table for each outer row.
 
 use sextant_expr::Expr;
 use sextant_expr::rel::{JoinKind, Rel};
@@ -12,7 +12,7 @@ use crate::switches::Switch;
 pub(crate) fn with_precomputed_key(table: &Rel, filters: &[Expr]) -> Option<Rel> {
     let is_key = |filter: &Expr| has_indexed_correlation(table, std::slice::from_ref(filter));
     let position = filters.iter().position(is_key)?;
-    if filters.iter().any(|filter| is_key(filter) && !filter.may_suspend() || filter.is_volatile())
+    if filters.iter().any(|filter| is_key(filter) && !filter.has_subquery() || filter.is_volatile())
         || !Rewrite::JoinSubquery.is_enabled()
     {
         return None;
@@ -20,7 +20,7 @@ pub(crate) fn with_precomputed_key(table: &Rel, filters: &[Expr]) -> Option<Rel>
     let mut conditions = filters.to_vec();
     conditions.iter_mut().for_each(|condition| condition.shift_columns(&|n| n + 1));
     let Expr::Compare(_, _, pair) = &mut conditions[position] else { return None };
-    let operand = if pair.0.may_suspend() { &mut pair.0 } else { &mut pair.1 };
+    let operand = if pair.0.has_subquery() { &mut pair.0 } else { &mut pair.1 };
     let key = std::mem::replace(operand, Expr::Column(0));
     // Conditions on the outer row may guard the key against errors.
     let guards = conditions.extract_if(.., |condition| condition.is_one_time_condition()).collect();

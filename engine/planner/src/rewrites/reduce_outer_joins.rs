@@ -26,7 +26,9 @@ impl Use {
         };
         Use {
             rejects_nulls: conditions.iter().any(|condition| rejects_nulls(condition, columns)),
-            may_fail: conditions.iter().any(|one| !one.may_suspend() && reads(one) && may_fail(one)),
+            may_fail: conditions
+                .iter()
+                .any(|one| !crate::placement::runs_last(one) && reads(one) && may_fail(one)),
         }
     }
 

@@ -86,15 +86,6 @@ impl Binder<'_> {
         assignments: &[Assignment],
         target: &dyn AssignmentTarget,
         dml_scope: &DmlScope,
-    ) -> SqlResult<Vec<(usize, Expr)>> {
-        self.in_target_list(true, |binder| binder.set_list(assignments, target, dml_scope))
-    }
-
-    fn set_list(
-        &mut self,
-        assignments: &[Assignment],
-        target: &dyn AssignmentTarget,
-        dml_scope: &DmlScope,
     ) -> SqlResult<NewValues> {
         let mut sets: Vec<(usize, Expr)> = Vec::new();
         // The columns in which only elements or fields are assigned.

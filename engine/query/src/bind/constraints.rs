@@ -167,7 +167,7 @@ impl Binder<'_> {
         let is_user_defined = test.any_subexpr(&mut |part| matches!(part, Expr::Routine(_)));
         let hint = if is_user_defined && !self.catalog_snapshot.is_superuser(self.ctx.role()) {
             "Use a built-in operator. Only a superuser may use a user-defined one."
-        } else if test.may_suspend() {
+        } else if test.is_costly() {
             "Its function must be a single IMMUTABLE expression."
         } else {
             return Ok(());
@@ -333,7 +333,7 @@ fn formula(view: &Arc<CatalogSnapshot>, table: &TableInfo, text: &str, bound: &E
     let formula = IndexExpr::from_text(text, &table.name, &table.columns, view);
     // A function with `SET search_path` is inlined in an index expression, although ordinary statements do
     // not inline it.
-    if bound.may_suspend() && !formula.as_ref().is_ok_and(IndexExpr::routines_set_only_search_path) {
+    if bound.is_costly() && !formula.as_ref().is_ok_and(IndexExpr::routines_set_only_search_path) {
         return Err(SqlError::unsupported("an index on a function whose body is not a single expression")
             .hint(
                 "Write the function as a single SELECT, or in PL/pgSQL with only IF and RETURN, without row parameters \
@@ -341,7 +341,7 @@ fn formula(view: &Arc<CatalogSnapshot>, table: &TableInfo, text: &str, bound: &E
             ));
     }
     let formula = formula?;
-    if !bound.may_suspend() && index_expr_tree(&formula) != bound {
+    if !bound.is_costly() && index_expr_tree(&formula) != bound {
         let is_collated = |part: &Expr| matches!(part, Expr::Routine(call) if call.callee.input_collation.0.is_some_and(|own| !own.is_default()));
         if bound.any_subexpr(&mut |part| is_collated(part)) {
             return Err(SqlError::unsupported(

@@ -206,7 +206,7 @@ impl Binder<'_> {
         let rel = match others {
             None if target.parts.is_none()
                 && !self.uses_system_columns
-                && !filter.as_ref().is_some_and(Expr::may_suspend) =>
+                && !filter.as_ref().is_some_and(|filter| filter.is_costly() || filter.has_side_effects()) =>
             {
                 let (alias, has_hidden_rows) = (target.alias.clone(), target.barrier_condition().is_some());
                 return Ok(TargetRowSource::SingleTable { alias, filter, semi_joins, has_hidden_rows });

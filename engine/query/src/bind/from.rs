@@ -274,8 +274,6 @@ impl Binder<'_> {
         };
         let rel = if !args.is_empty() {
             Rel::Apply { kind, left: left_rel, right: right_rel, args, on }
-        } else if kind == JoinKind::Full && on.as_ref().is_some_and(Expr::may_suspend) {
-            return Err(SqlError::unsupported("FULL JOIN with a correlated subquery in its join condition"));
         } else if !swap {
             Rel::Join { kind, left: left_rel, right: right_rel, on }
         } else {

@@ -299,10 +299,8 @@ pub struct Binder<'a> {
     within_expressions: usize,
     /// Whether the current expression is inside CASE or COALESCE, and so may never be evaluated.
     is_conditional: bool,
-    /// Whether the current expression is in the select list or SET list of its own query level.
-    is_in_target_list: bool,
-    /// The data-modifying CTEs in order, each with the number of subqueries that precede it.
-    pub modifying_ctes: Vec<(Arc<Cte>, BoundModifyingCte, usize)>,
+    /// The data-modifying CTEs in order, each with its reader.
+    pub modifying_ctes: Vec<(Arc<Cte>, BoundModifyingCte)>,
     /// The CTEs in scope, innermost last.
     common: Vec<with::CteBinding>,
     /// The aggregate calls of the current query, or `None` where aggregates are not allowed.
@@ -443,7 +441,6 @@ impl<'a> Binder<'a> {
             column_origins: Vec::new(),
             within_expressions: 0,
             is_conditional: false,
-            is_in_target_list: false,
             modifying_ctes: Vec::new(),
             common: Vec::new(),
             aggregates: None,

@@ -7,7 +7,7 @@ use std::sync::Arc;
 
 use sextant_catalog::{CatalogSnapshot, FIRST_USER_OID, PolicyCondition, TableInfo};
 use sextant_expr::rel::Rel;
-use sextant_expr::{Expr, FunctionImpl, has_alike_functions, is_printed_as_name};
+use sextant_expr::{Expr, has_alike_functions, is_printed_as_name};
 use sextant_values::functions::Volatility;
 use sextant_values::{SqlError, SqlResult, SqlType, sqlstate};
 
@@ -53,7 +53,7 @@ impl Binder<'_> {
         let subqueries = self.subqueries.len();
         let expr = self.bind_policy_condition(table, condition)?;
         let is_other_relation = |oid: u32| oid != table.oid && past.relation(oid).is_some();
-        if expr.may_suspend()
+        if expr.is_costly()
             || reads_catalog(&expr)
             || self.subqueries[subqueries..].iter().any(|subquery| reads_relation(&subquery.rel))
             || condition.definition.references().iter().any(|used| is_other_relation(used.oid))
@@ -123,7 +123,7 @@ fn reads_relation(rel: &Rel) -> bool {
     match rel {
         Rel::SingleRow => false,
         Rel::Project(input, exprs) => {
-            reads_relation(input) || exprs.iter().any(|expr| expr.may_suspend() || reads_catalog(expr))
+            reads_relation(input) || exprs.iter().any(|expr| expr.is_costly() || reads_catalog(expr))
         }
         _ => true,
     }
@@ -134,7 +134,7 @@ fn reads_catalog(expr: &Expr) -> bool {
     expr.any_subexpr(&mut |part| match part {
         Expr::Routine(call) => call.callee.inlined_body.as_ref().is_some_and(reads_catalog),
         Expr::Call(call) => {
-            matches!(call.function.run, FunctionImpl::Session(_))
+            call.function.run.needs_session()
                 && call.function.volatility != Volatility::Immutable
                 && !SESSION_FUNCTIONS.iter().any(|known| call.function.name.starts_with(known))
         }

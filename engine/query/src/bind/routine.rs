@@ -363,8 +363,7 @@ impl Binder<'_> {
                 Binder::detached(self.ctx, self.catalog_snapshot.clone()).direct(routine, &types, result)
             })
             .flatten();
-        let may_suspend = direct.as_ref().is_none_or(Expr::may_suspend);
-        if may_suspend {
+        if direct.as_ref().is_none_or(Expr::is_costly) {
             let outputs = shape.iter().flat_map(|shape| &shape.fields).map(|field| field.ty);
             self.use_signature(routine, types.iter().copied().chain([result]).chain(outputs));
         }
@@ -377,7 +376,8 @@ impl Binder<'_> {
             inlined_body: direct,
             body_in_index,
             settings: self.ctx.session().styles.clone(),
-            may_suspend,
+            compiled: Default::default(),
+            execute_privilege: Default::default(),
             for_each_element: false,
             is_aggregate_support: self.is_aggregate_support,
         }))

@@ -88,11 +88,10 @@ impl Binder<'_> {
                 .to_mut()
                 .retain(|target| !matches!(&target.value.kind, ExprKind::Star(of) if of.is_empty()));
         }
-        let mut outputs =
-            self.in_target_list(true, |binder| match tail.open && select.distinct.is_none() {
-                true => binder.open_outputs(&targets, &scope),
-                false => binder.outputs(&targets, &scope),
-            })?;
+        let mut outputs = match tail.open && select.distinct.is_none() {
+            true => self.open_outputs(&targets, &scope)?,
+            false => self.outputs(&targets, &scope)?,
+        };
         let mut having = match &select.having {
             Some(condition) => {
                 let typed =

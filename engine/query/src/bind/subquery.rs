@@ -21,9 +21,7 @@ impl Binder<'_> {
         scope: &Scope,
     ) -> SqlResult<(BoundQuery, Vec<Expr>)> {
         self.within_expressions += 1;
-        let bound = self.in_target_list(false, |binder| {
-            binder.with_outer_scope(scope, |binder| binder.nested(|binder| binder.bind_query(query)))
-        });
+        let bound = self.with_outer_scope(scope, |binder| binder.nested(|binder| binder.bind_query(query)));
         self.within_expressions -= 1;
         if let Ok((bound, _)) = &bound {
             self.note_in(|notes| {
@@ -33,15 +31,10 @@ impl Binder<'_> {
         bound
     }
 
-    /// Returns the expression that evaluates a subquery. An uncorrelated subquery normally runs once, before the statement.
+    /// Returns the expression that evaluates a subquery. An uncorrelated subquery runs at most once.
     pub(super) fn subquery_expr(&mut self, subquery: Subquery, args: Vec<Expr>) -> Expr {
         let is_list = subquery.kind == SubqueryKind::List;
-        let waits = || {
-            !subquery.rel.working_tables().is_empty()
-                || self.is_conditional && subquery.rel.is_volatile()
-                || self.is_in_target_list && (subquery.rel.is_volatile() || subquery.rel.locks_rows())
-        };
-        if args.is_empty() && (is_list || !waits()) {
+        if args.is_empty() && (is_list || subquery.rel.working_tables().is_empty()) {
             self.subqueries.push(subquery);
             return Expr::Subquery(self.subqueries.len() - 1);
         }
@@ -54,14 +47,6 @@ impl Binder<'_> {
         let before = std::mem::replace(&mut self.is_conditional, true);
         let bound = bind(self);
         self.is_conditional = before;
-        bound
-    }
-
-    /// Runs `bind` inside or outside a select list or SET list, which is never evaluated if there are no rows.
-    pub(super) fn in_target_list<T>(&mut self, is_inside: bool, bind: impl FnOnce(&mut Self) -> T) -> T {
-        let before = std::mem::replace(&mut self.is_in_target_list, is_inside);
-        let bound = bind(self);
-        self.is_in_target_list = before;
         bound
     }
 
@@ -162,7 +147,7 @@ impl Binder<'_> {
         for conjunct in conjuncts.iter_mut().rev() {
             let Expr::InSubquery(needle, n, ty, false) = conjunct else { continue };
             let (n, list) = (*n, &mut self.subqueries[*n]);
-            if needle.is_runtime_constant() || needle.may_suspend() || needle.is_volatile() {
+            if needle.is_runtime_constant() || needle.is_costly() || needle.is_volatile() {
                 continue;
             }
             let mut rel = list.rel.clone();

@@ -134,6 +134,9 @@ impl Triggers {
 
     /// Converts a row returned by a trigger function to the table's layout, with NULL in dropped columns.
     pub fn with_dropped_columns(&self, shown: Vec<Datum>) -> Vec<Datum> {
+        if shown.len() == self.column_count && self.live.len() == self.column_count {
+            return shown;
+        }
         let mut row = vec![Datum::Null; self.column_count];
         self.live.iter().zip(shown).for_each(|(n, value)| row[*n] = value);
         row

@@ -108,9 +108,9 @@ impl Binder<'_> {
         let before: Vec<usize> = self.common[first..].iter().map(|cte| cte.other_references).collect();
         let changes = self.modifying_ctes.len();
         let mut new = self.common_table(table, is_recursive)?;
-        // Record no `inputs` for a CTE with uncorrelated subqueries or nested data-modifying CTEs, because
+        // Record no `inputs` for a CTE with nested data-modifying CTEs, because
         // those may read other CTEs before the main statement runs.
-        if new.subqueries.is_empty() && self.modifying_ctes.len() <= changes + 1 {
+        if self.modifying_ctes.len() <= changes + 1 {
             for (n, (cte, before)) in self.common[first..].iter_mut().zip(before).enumerate() {
                 if std::mem::replace(&mut cte.other_references, before) > before {
                     new.inputs.push(n);
@@ -150,7 +150,7 @@ impl Binder<'_> {
         let query = Arc::new(query);
         let is_silent = change.is_some() && columns.is_empty();
         if let Some(change) = change {
-            self.modifying_ctes.push((query.clone(), change, self.subqueries.len()));
+            self.modifying_ctes.push((query.clone(), change));
         }
         let source = if is_silent { Source::Nothing(query) } else { Source::Query { query, args, level } };
         Ok(CteBinding {

@@ -333,8 +333,7 @@ impl CheckedTable {
         for (n, expr) in &self.rules.generated_columns {
             let (column, stored) = (&self.table.columns[*n], &row.values[*n]);
             let (name, text) = (quote_if_needed(&column.name), |value: &Datum| shown(value, column));
-            let computed =
-                cx.eval_with_retry(&mut |eval| Ok(expr.eval(row.values, eval)?.into_owned())).await;
+            let computed = cx.value(expr, row.values).await;
             match violation(computed)? {
                 Ok(computed) if text(&computed) == text(stored) => {}
                 Ok(computed) => {

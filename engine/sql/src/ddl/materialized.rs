@@ -110,7 +110,7 @@ impl Ddl<'_> {
         let remembered = SubplanCache::default();
         let plain = plain_cx(self.db, self.ctx, self.txn, &snapshot);
         let mut cx = ExecCx { subplan_cache: Some(&remembered), ..plain };
-        let (answers, pending) = source.before.run_deferring_events(&mut cx, None).await?;
+        let (answers, pending) = source.before.start(&mut cx).await?;
         let mut cx = ExecCx { subquery_results: &answers, ..cx.reborrow() };
         refresh_concurrently(table, key, &plan, &mut cx).await?;
         pending.run_queued(&mut cx).await

@@ -6,7 +6,7 @@ use std::time::{Duration, Instant};
 
 use sextant_catalog::{RowBatch, recovery_conflict};
 use sextant_executor::{ExecCx, Node, PendingCteEvents, ReturnedRows, ReturnedRowsBuilder, SubplanCache};
-use sextant_expr::SubqueryResult;
+use sextant_expr::SubquerySlot;
 use sextant_session::{Notice, OpenDatabase, SessionContext, StatementKind};
 use sextant_tables::txn::{LockWait, Snapshot, SuspendedStatement, TableLock, Transaction, TxnError};
 use sextant_values::{Datum, FormatContext, SqlError, SqlResult, sqlstate};
@@ -29,7 +29,7 @@ pub struct Execution {
     prepared: Arc<PreparedPlan>,
     params: Vec<Datum>,
     snapshot: Option<Snapshot>,
-    subqueries: Vec<SubqueryResult>,
+    subqueries: Vec<SubquerySlot>,
     remembered: SubplanCache,
     state: State,
     rows: u64,
@@ -44,6 +44,8 @@ pub struct Execution {
     /// of that statement.
     opened_in: Option<SuspendedStatement>,
     plan_log: Option<Box<PlanLog>>,
+    /// See [`Execution::expect_rows`].
+    expected_rows: Option<usize>,
 }
 
 enum State {
@@ -81,6 +83,7 @@ pub fn execute(
         seen: None,
         opened_in: None,
         plan_log: None,
+        expected_rows: None,
     }
 }
 
@@ -92,6 +95,12 @@ impl Execution {
         txn: &'a mut Transaction,
     ) -> BoxFuture<'a, SqlResult<Option<RowBatch>>> {
         Box::pin(self.counted(txn))
+    }
+
+    /// Announces that the caller will probably read only `count` rows of a query. Later rows then have no side
+    /// effects and raise no errors unless they are read.
+    pub fn expect_rows(&mut self, count: usize) {
+        self.expected_rows = Some(count);
     }
 
     /// Computes the remaining rows of a cursor as the role of `fetcher`.
@@ -161,6 +170,9 @@ impl Execution {
         let (State::Query(node), Some(snapshot)) = (&mut self.state, &self.snapshot) else {
             return Ok(None);
         };
+        if let Some(count) = self.expected_rows.take() {
+            node.expect_rows(count);
+        }
         let current = self.opened_in.clone().map(|opened_in| {
             let current = txn.suspend();
             txn.resume(opened_in);
@@ -243,7 +255,8 @@ impl Execution {
             self.plan_log = PlanLog::begin(&self.db, &self.ctx);
         }
         match &prepared.task {
-            Task::Query(plan) if prepared.before.is_empty() && self.plan_log.is_none() => {
+            Task::Query(plan) if !prepared.has_modifying_cte() && self.plan_log.is_none() => {
+                self.subqueries = prepared.before.register_subqueries(&self.remembered);
                 self.snapshot = Some(self.seen.take().unwrap_or_else(|| txn.snapshot()));
                 self.state = State::Query(Node::new(plan));
                 Ok(None)
@@ -331,7 +344,7 @@ impl Execution {
         cx.subplan_cache = Some(&self.remembered);
         let mut made = PendingCteEvents::default();
         if !prepared.before.is_empty() {
-            (self.subqueries, made) = Box::pin(prepared.before.run_deferring_events(&mut cx, watch)).await?;
+            (self.subqueries, made) = Box::pin(prepared.before.start(&mut cx)).await?;
         }
         match &prepared.task {
             // Run the query to completion before the CTEs' queued triggers and checks. Functions in the query
@@ -382,7 +395,7 @@ impl Execution {
             Task::Call(call) => {
                 let mut cx = ExecCx { subquery_results: &self.subqueries, ..cx.reborrow() };
                 Box::pin(async {
-                    let args = cx.eval_with_retry(&mut |eval| call.eval_args(&[], eval)).await?;
+                    let args = cx.values(&call.args, &[]).await?;
                     let mut rows = cx.routines.rows(&call.callee, args, None, &mut cx).await?;
                     if call.callee.result_shape.is_some() { rows.next_batch().await } else { Ok(None) }
                 })

@@ -356,7 +356,7 @@ impl PreparedPlan {
             columns,
             kind: statement.kind.clone(),
             task,
-            before: InitPlans { subqueries: Vec::new(), modifying_ctes: Vec::new() },
+            before: InitPlans::default(),
             source_row_locations: Vec::new(),
             tables: Vec::new(),
             watched_row_types: Vec::new(),

@@ -105,6 +105,6 @@ impl Runner<'_> {
     pub(super) async fn check_value(&mut self, rules: &DomainConstraints, value: &Datum) -> SqlResult<()> {
         let snapshot = self.txn.snapshot();
         let mut cx = plain_cx(self.db, &self.ctx, self.txn, &snapshot);
-        Box::pin(cx.eval_with_retry(&mut |eval| rules.check(value, eval))).await
+        Box::pin(cx.check_domain(&Arc::new(DomainConstraints::clone(rules)), value)).await
     }
 }

@@ -2,7 +2,6 @@
 //!
 //! An expression that references only variables is evaluated directly. Any other expression runs as a single-row query.
 
-use std::borrow::Cow;
 use std::sync::Arc;
 
 use sextant_catalog::{CatalogSnapshot, DeclaredType, LookupRecorder, PlanValidity, RowBatch};
@@ -90,7 +89,7 @@ impl Runner<'_> {
             None => self.txn.snapshot(),
         };
         let mut cx = ExecCx { params: &params, ..plain_cx(self.db, &self.ctx, self.txn, &snapshot) };
-        cx.eval_with_retry(&mut |eval| expr.eval(row, eval).map(Cow::into_owned)).await
+        cx.value(expr, row).await
     }
 
     /// Returns the cached plan of a routine's statement, expression or declaration, if it is still valid.

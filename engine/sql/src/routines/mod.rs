@@ -80,6 +80,14 @@ impl Routines for Interpreter {
         Box::pin(async move { Ok(runner::run(callee, args.to_vec(), None, cx).await?.value) })
     }
 
+    fn resume<'a>(
+        &self,
+        _paused: Box<dyn std::any::Any + Send + Sync>,
+        _cx: &'a mut ExecCx<'_>,
+    ) -> BoxFuture<'a, SqlResult<Datum>> {
+        Box::pin(async { Err(SqlError::internal("a routine that had not paused was resumed")) })
+    }
+
     fn rows<'a>(
         &self,
         callee: &'a Arc<Callee>,

@@ -235,12 +235,7 @@ async fn follow(
     cx: &mut ExecCx<'_>,
 ) -> SqlResult<()> {
     let key: Vec<Datum> = match (action, new) {
-        (ForeignAction::SetDefault, _) => {
-            cx.eval_with_retry(&mut |eval| {
-                link.column_defaults.iter().map(|value| Ok(value.eval(&[], eval)?.into_owned())).collect()
-            })
-            .await?
-        }
+        (ForeignAction::SetDefault, _) => cx.values(&link.column_defaults, &[]).await?,
         (ForeignAction::Cascade, Some(new)) => new.to_vec(),
         _ => vec![Datum::Null; link.foreign_key.columns.len()],
     };

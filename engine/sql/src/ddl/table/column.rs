@@ -229,7 +229,7 @@ impl Ddl<'_> {
             self.binder()?.require_calls(&value)?;
             let snapshot = self.txn.snapshot();
             let mut cx = plain_cx(self.db, self.ctx, self.txn, &snapshot);
-            column.missing = cx.eval_with_retry(&mut |eval| Ok(value.eval(&[], eval)?.into_owned())).await?;
+            column.missing = cx.value(&value, &[]).await?;
         }
         if column.not_null && column.missing.is_null() && has_rows {
             let mut changed = (*table).clone();

@@ -190,7 +190,7 @@ impl Ddl<'_> {
         let plain = plain_cx(self.db, self.ctx, self.txn, &snapshot);
         let mut cx = ExecCx { params: self.params.values, subplan_cache: Some(&remembered), ..plain };
         cx.has_modifying_cte = !source.before.modifying_ctes.is_empty();
-        let (answers, pending) = source.before.run_deferring_events(&mut cx, watch).await?;
+        let (answers, pending) = source.before.start(&mut cx).await?;
         let mut cx = ExecCx { subquery_results: &answers, ..cx.reborrow() };
         let (mut node, mut count) = (Node::instrumented(&plan, watch), 0);
         while let Some(batch) = node.next_batch(&mut cx).await? {

@@ -142,8 +142,7 @@ impl Ddl<'_> {
         let mut cx = plain_cx(self.db, self.ctx, self.txn, &snapshot);
         let missing: Vec<Datum> = table.columns.iter().map(|column| column.missing.clone()).collect();
         for (n, value) in values {
-            changed.columns[*n].missing =
-                cx.eval_with_retry(&mut |eval| Ok(value.eval(&missing, eval)?.into_owned())).await?;
+            changed.columns[*n].missing = cx.value(value, &missing).await?;
         }
         changed.layout = TableInfo::row_layout_for(&changed.columns);
         for index in &mut changed.indexes {

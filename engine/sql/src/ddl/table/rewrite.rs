@@ -125,13 +125,9 @@ impl Ddl<'_> {
         let mut cx = plain_cx(self.db, self.ctx, self.txn, &snapshot);
         let mut new = old.to_vec();
         new.resize(changed.columns.len(), Datum::Null);
-        cx.eval_with_retry(&mut |eval| {
-            for (n, value) in values {
-                new[*n] = value.eval(old, eval)?.into_owned();
-            }
-            Ok(())
-        })
-        .await?;
+        for (n, value) in values {
+            new[*n] = cx.value(value, old).await?;
+        }
         Ok(new)
     }
 

@@ -244,10 +244,7 @@ impl Ddl<'_> {
                     let broken = match condition {
                         Some(condition) => {
                             let value = std::slice::from_ref(&row[*n]);
-                            cx.eval_with_retry(&mut |eval| {
-                                Ok(matches!(*condition.eval(value, eval)?, Datum::Bool(false)))
-                            })
-                            .await?
+                            matches!(cx.value(condition, value).await?, Datum::Bool(false))
                         }
                         None => row[*n].is_null(),
                     };

@@ -1,0 +1,28 @@
+//! The properties of a condition that limit where it is evaluated, besides its [fallibility](super::fallibility).
+
+use sextant_expr::Expr;
+
+/// Whether a condition is evaluated after the joins and the other conditions, for as few rows as possible: it has
+/// a correlated subquery, or a costly call that is volatile.
+pub(super) fn runs_last(condition: &Expr) -> bool {
+    condition.has_subquery() || condition.is_costly() && condition.is_volatile()
+}
+
+/// Whether a condition reveals nothing about a row, by an error or otherwise, except through its result.
+pub(super) fn is_leakproof(condition: &Expr) -> bool {
+    let is_plain = |part: &Expr| matches!(part, Expr::Column(_)) || is_fixed(part);
+    match condition {
+        Expr::Compare(_, _, pair) => is_plain(&pair.0) && is_plain(&pair.1),
+        Expr::In(needle, list, ..) => is_plain(needle) && list.iter().all(is_fixed),
+        Expr::Quantified(of) => {
+            of.membership_test_type().is_some() && is_plain(&of.left_operand) && is_fixed(&of.array)
+        }
+        Expr::IsNull(_, of) => is_plain(of),
+        _ => false,
+    }
+}
+
+/// Whether a value is the same for all rows. A routine does not qualify, because it could report each call.
+fn is_fixed(value: &Expr) -> bool {
+    value.is_runtime_constant() && !value.is_costly()
+}

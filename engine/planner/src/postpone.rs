@@ -1,0 +1,167 @@
+//! Postpones select list expressions until after the sort, as PostgreSQL does: volatile ones always, so that they
+//! run in the order of the result, and expensive ones under a LIMIT, so that they run only for its rows.
+
+use sextant_expr::rel::Rel;
+use sextant_expr::{Expr, SortKey};
+use sextant_values::Datum;
+
+/// PostgreSQL postpones a column that costs more than this many operators.
+const CHEAP_COST_MAX: f32 = 10.0;
+/// The cost of a subquery, and of the built-in functions that PostgreSQL declares as expensive.
+const HIGH_COST: f32 = 100.0;
+const EXPENSIVE_FUNCTIONS: [&str; 8] = [
+    "to_tsvector",
+    "json_to_tsvector",
+    "jsonb_to_tsvector",
+    "to_tsquery",
+    "plainto_tsquery",
+    "phraseto_tsquery",
+    "websearch_to_tsquery",
+    "ts_headline",
+];
+
+/// Estimates the cost of one evaluation, in operators. A routine counts with its COST.
+fn cost(expr: &Expr) -> f32 {
+    let mut total = match expr {
+        Expr::SubPlan(_) => HIGH_COST,
+        Expr::Routine(call) => call.callee.inlined_body.as_ref().map_or(call.callee.routine.cost, cost),
+        Expr::Call(call) if EXPENSIVE_FUNCTIONS.contains(&call.function.name) => HIGH_COST,
+        Expr::Call(_) | Expr::Unary(..) | Expr::Binary(..) | Expr::Compare(..) | Expr::Cast(_) => 1.0,
+        _ => 0.0,
+    };
+    expr.for_each_child(&mut |part| total += cost(part));
+    total
+}
+
+fn is_late_under_limit(expr: &Expr) -> bool {
+    expr.is_volatile() || cost(expr) > CHEAP_COST_MAX
+}
+
+/// Builds a sort, moving the input's volatile columns above it unless they are sort keys.
+pub(super) fn above_sort(input: Rel, keys: Vec<SortKey>) -> Rel {
+    sorted(input, keys, Expr::is_volatile)
+}
+
+fn sorted(input: Rel, keys: Vec<SortKey>, is_late: fn(&Expr) -> bool) -> Rel {
+    let Rel::Project(inner, mut exprs) = input else { return Rel::Sort(Box::new(input), keys) };
+    let mut inner = match sort_below(inner, &exprs, &keys) {
+        Ok(sorted) => return Rel::Project(sorted, exprs),
+        Err(inner) => inner,
+    };
+    let (mut sorted_by, width) = (Vec::new(), exprs.len());
+    keys.iter().for_each(|key| key.expr.collect_columns(&mut sorted_by));
+    let late = take_late(&mut inner, &mut exprs, &sorted_by, is_late);
+    let sorted = Rel::Sort(Box::new(Rel::Project(inner, exprs)), keys);
+    if late.is_empty() {
+        return sorted;
+    }
+    let mut all: Vec<Expr> = (0..width).map(Expr::Column).collect();
+    late.into_iter().for_each(|(n, expr)| all[n] = expr);
+    Rel::Project(Box::new(sorted), all)
+}
+
+/// Replaces the late columns of a projection by NULL, except those in `early`, and appends the columns that they
+/// read. Returns the position of each, with its expression over the projection's new output.
+fn take_late(
+    input: &mut Rel,
+    exprs: &mut Vec<Expr>,
+    early: &[usize],
+    is_late: fn(&Expr) -> bool,
+) -> Vec<(usize, Expr)> {
+    let mut read = Vec::new();
+    for (n, expr) in exprs.iter().enumerate() {
+        if early.contains(&n) || !matches!(expr, Expr::Column(_)) {
+            expr.collect_columns(&mut read);
+        }
+    }
+    for (column, late) in take_late_of_subquery(input, read, is_late) {
+        exprs
+            .iter_mut()
+            .filter(|expr| **expr == Expr::Column(column))
+            .for_each(|expr| expr.clone_from(&late));
+    }
+    let (mut late, mut looked_at, width) = (Vec::new(), Vec::new(), exprs.len());
+    for (n, expr) in exprs.iter_mut().enumerate() {
+        if !early.contains(&n) && is_late(expr) {
+            expr.collect_columns(&mut looked_at);
+            late.push((n, std::mem::replace(expr, Expr::Const(Datum::Null))));
+        }
+    }
+    looked_at.sort_unstable();
+    looked_at.dedup();
+    exprs.extend(looked_at.iter().copied().map(Expr::Column));
+    for (_, expr) in &mut late {
+        expr.shift_columns(&|column| width + looked_at.partition_point(|known| *known < column));
+    }
+    late
+}
+
+/// Like [`take_late`], for a view or a subquery in FROM, which PostgreSQL merges into the query unless it has
+/// volatile columns.
+fn take_late_of_subquery(
+    rel: &mut Rel,
+    mut early: Vec<usize>,
+    is_late: fn(&Expr) -> bool,
+) -> Vec<(usize, Expr)> {
+    match rel {
+        Rel::Filter(input, condition) => {
+            condition.collect_columns(&mut early);
+            take_late_of_subquery(input, early, is_late)
+        }
+        Rel::Project(input, exprs) if !exprs.iter().any(Expr::is_volatile) => {
+            take_late(input, exprs, &early, is_late)
+        }
+        _ => Vec::new(),
+    }
+}
+
+/// Moves the sort below set-returning functions if its keys do not use their results.
+fn sort_below(inner: Box<Rel>, exprs: &[Expr], keys: &[SortKey]) -> Result<Box<Rel>, Box<Rel>> {
+    let Rel::ProjectSet(input, sets) = *inner else { return Err(inner) };
+    let width = input.width();
+    let mut below = keys.to_vec();
+    below.iter_mut().for_each(|key| key.expr.substitute_columns(exprs));
+    let is_below = |key: &SortKey| {
+        let mut columns = Vec::new();
+        key.expr.collect_columns(&mut columns);
+        columns.iter().all(|n| *n < width) && !key.expr.is_volatile() && !key.expr.is_costly()
+    };
+    match below.iter().all(is_below) {
+        true => Ok(Box::new(Rel::ProjectSet(Box::new(Rel::Sort(input, below)), sets))),
+        false => Err(Box::new(Rel::ProjectSet(input, sets))),
+    }
+}
+
+/// Builds a LIMIT below a projection with volatile or expensive expressions.
+pub(super) fn above_limit(input: Rel, limit: Option<Expr>, offset: Option<Expr>) -> Rel {
+    let is_sorted_and_limited = limit.is_some() && matches!(input, Rel::Sort(..));
+    let is_late: fn(&Expr) -> bool =
+        if is_sorted_and_limited { is_late_under_limit } else { Expr::is_volatile };
+    let input = match input {
+        Rel::Sort(inner, keys) => sorted(*inner, keys, is_late),
+        other => other,
+    };
+    let known = |count: &Option<Expr>| match count {
+        Some(Expr::Const(Datum::Int8(count))) => Some(*count),
+        _ => None,
+    };
+    if let (Some(count), Some(skipped)) = (known(&limit), known(&offset)) {
+        return match input {
+            // The expressions are still evaluated for the rows that OFFSET skips.
+            Rel::Project(inner, exprs)
+                if exprs.iter().any(is_late) && !matches!(*inner, Rel::Limit { .. }) =>
+            {
+                let most = Some(Expr::Const(Datum::Int8(count.saturating_add(skipped))));
+                let inner = Box::new(Rel::Limit { input: inner, limit: most, offset: None });
+                Rel::Limit { input: Box::new(Rel::Project(inner, exprs)), limit, offset }
+            }
+            input => Rel::Limit { input: Box::new(input), limit, offset },
+        };
+    }
+    match input {
+        Rel::Project(inner, exprs) if offset.is_none() && exprs.iter().any(is_late) => {
+            Rel::Project(Box::new(Rel::Limit { input: inner, limit, offset }), exprs)
+        }
+        input => Rel::Limit { input: Box::new(input), limit, offset },
+    }
+}
