@@ -3,8 +3,10 @@
 use std::path::{Path, PathBuf};
 
 use sextant_client::{Connection, ConnectionMode, ConnectionOptions};
-use sextant_testkit::cluster::{Cluster, StandaloneProcess};
-use sextant_testkit::{by_tier, installed, output, signal, tool_command, wait_gone, wait_until};
+use sextant_testkit::cluster::{Cluster, StandaloneProcess, Volume};
+use sextant_testkit::{
+    by_tier, eventually, eventually_ok, installed, output, signal, tool_command, wait_gone, wait_until,
+};
 
 use crate::routing::{sextant, switch_over};
 
@@ -200,4 +202,34 @@ async fn one_port_serves_all_volumes_and_refuses_with_reasons() {
     );
     drop(engines);
     cluster.stop();
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn a_router_accepts_engines_whose_certificate_was_renewed_at_another_time() {
+    let volume = Volume::without_engine();
+    let mut params = rcgen::CertificateParams::default();
+    params.is_ca = rcgen::IsCa::Ca(rcgen::BasicConstraints::Unconstrained);
+    let (key, authority) = (rcgen::KeyPair::generate().expect("a key"), volume.folder().join("ca.crt"));
+    std::fs::write(&authority, params.self_signed(&key).expect("an authority").pem()).expect("written");
+    let issuer = rcgen::Issuer::new(params, key);
+    let issue = |holder: &str, name: &str| {
+        let (key, file) = (rcgen::KeyPair::generate().expect("a key"), volume.folder().join(holder));
+        let issued =
+            rcgen::CertificateParams::new([name.to_owned()]).and_then(|new| new.signed_by(&key, &issuer));
+        std::fs::write(&file, issued.expect("a certificate").pem() + &key.serialize_pem()).expect("written");
+        ["cert", "key"].map(|part| format!("--ssl-{part}-file={}", file.display()))
+    };
+    let [certificate, key] = issue("engine.pem", "db.test");
+    let flags = ["--proxy-protocol-networks=127.0.0.1", &certificate, &key];
+    let _engine = volume.engine_for(volume.name(), "writer", 0, &flags);
+    let ([certificate, key], trusted) =
+        (issue("router.pem", "db.test"), format!("--ssl-engine-ca-file={}", authority.display()));
+    let flags = ["router", "--proxy-protocol", "--volume", volume.name(), &certificate, &key, &trusted];
+    let _router =
+        volume.start_process("router", &flags, &[("--listen", 5), ("--listen-reader", 6), ("--http", 7)]);
+    let options = format!("port={} sslmode=require", volume.port() + 5);
+    eventually_ok("a session", async || open(&options).await.map(drop)).await;
+    issue("engine.pem", "other.test");
+    let refusal = eventually("another name is refused", async || open(&options).await.err()).await;
+    assert!(refusal.contains("cannot encrypt"), "{refusal}");
 }

@@ -1,0 +1,177 @@
+//! Tests a cluster whose disks fill up, hang or lose data, with the commands of the manual.
+
+use std::fs::File;
+use std::os::unix::fs::{FileExt, symlink};
+use std::path::Path;
+
+use sextant_testkit::cluster::Cluster;
+use sextant_testkit::faults::{SmallDisk, copy_folder};
+use sextant_testkit::manual::Procedure;
+use sextant_testkit::{
+    DEADLINE, eventually, eventually_ok, installed, skip_unsupported, wait_for_ok, wait_until,
+};
+use tokio_postgres::Client;
+use tokio_postgres::error::SqlState;
+
+/// Adds about 2 MiB to the table `big`.
+const LOAD: &str = "INSERT INTO big SELECT repeat(md5(n::text), 31) FROM generate_series(1, 2000) n";
+
+fn mount(path: &Path, mib: u64) -> Option<SmallDisk> {
+    SmallDisk::mount(path, mib << 20).inspect_err(|why| skip_unsupported(&why.to_string())).ok()
+}
+
+/// Starts a new cluster, in which each list of processes shares a disk of `mib` MiB.
+fn start_on_disks(
+    cluster: &mut Cluster,
+    disks: &[&[&str]],
+    mib: u64,
+    options: &[&str],
+) -> Option<Vec<SmallDisk>> {
+    let paths: Vec<_> = (0..disks.len()).map(|n| cluster.folder().join(format!("disk-{n}"))).collect();
+    let mounted = paths.iter().map(|path| mount(path, mib)).collect::<Option<Vec<_>>>()?;
+    cluster.start(&[]);
+    cluster.stop();
+    for (path, names) in paths.iter().zip(disks) {
+        for name in *names {
+            let folder = cluster.data().join(name);
+            copy_folder(&folder, &path.join(name));
+            std::fs::remove_dir_all(&folder)
+                .and_then(|()| symlink(path.join(name), &folder))
+                .expect("a link");
+            // The log files must own their space, as they did before they were copied.
+            for file in std::fs::read_dir(&folder).expect("a folder").flatten().map(|file| file.path()) {
+                if file.extension().is_some_and(|extension| extension == "sxl") {
+                    std::fs::read(&file).and_then(|bytes| std::fs::write(&file, bytes)).expect("rewritten");
+                }
+            }
+        }
+    }
+    cluster.start(options);
+    Some(mounted)
+}
+
+const NODES: [&str; 6] = ["segment-1", "segment-2", "segment-3", "segment-4", "segment-5", "segment-6"];
+
+async fn count(client: &Client) -> i64 {
+    client.query_one("SELECT count(*) FROM big", &[]).await.expect("read").get(0)
+}
+
+/// Loads rows until the volume is full, and returns their number.
+async fn load_until_full(client: &Client) -> i64 {
+    for _ in 0..200 {
+        if let Err(error) = client.batch_execute(LOAD).await {
+            assert_eq!(error.code(), Some(&SqlState::DISK_FULL), "{error:?}");
+            return count(client).await;
+        }
+    }
+    panic!("the volume has outgrown its disks");
+}
+
+fn findings(cluster: &Cluster, kind: &str) -> usize {
+    let report = cluster.json(&["health"]);
+    report["problems"].as_array().into_iter().flatten().filter(|problem| problem["kind"] == kind).count()
+}
+
+#[tokio::test(flavor = "multi_thread")]
+#[ignore = "ci tier"]
+async fn a_full_volume_is_opened_and_read_and_takes_writes_after_a_drop() {
+    if !installed("psql") {
+        return;
+    }
+    let mut cluster = Cluster::new();
+    let each: Vec<&[&str]> = NODES.chunks(1).collect();
+    let Some(_disks) = start_on_disks(&mut cluster, &each, 56, &[]) else { return };
+    let client = cluster.connect().await;
+    client.batch_execute("CREATE TABLE big (t text)").await.expect("a table");
+    let rows = load_until_full(&client).await;
+    assert!(rows >= 10_000, "{rows}");
+    cluster.kill_all();
+    cluster.start(&[]);
+    let client = cluster.connect().await;
+    assert_eq!(count(&client).await, rows);
+    Procedure::of("Disks are full").set("URL", cluster.file().postgres_url).set("TABLE", "big").run_next();
+    eventually_ok("a new table", async || client.batch_execute("CREATE TABLE big (t text)").await).await;
+    while count(&client).await < rows * 3 / 4 {
+        eventually_ok("the freed pages", async || client.batch_execute(LOAD).await).await;
+    }
+    cluster.stop();
+}
+
+#[tokio::test(flavor = "multi_thread")]
+#[ignore = "ci tier"]
+async fn a_cluster_outlives_another_program_that_fills_its_disk() {
+    let mut cluster = Cluster::new();
+    let all = [&NODES[..], &["meta-1", "meta-2", "meta-3"]].concat();
+    let Some(disks) = start_on_disks(&mut cluster, &[&all], 560, &["--no-restart"]) else { return };
+    let client = cluster.connect().await;
+    client.batch_execute(&format!("CREATE TABLE big (t text); {LOAD}; {LOAD}")).await.expect("a table");
+    disks[0].fill().expect("full");
+    let rows = load_until_full(&client).await;
+    client.batch_execute("TRUNCATE big").await.expect("the reserve");
+    eventually_ok("the freed pages", async || client.batch_execute(LOAD).await).await;
+    disks[0].remove_ballast().expect("space");
+    while count(&client).await <= rows + 2000 {
+        eventually_ok("growth", async || client.batch_execute(LOAD).await).await;
+    }
+    wait_for_ok("health", || cluster.sextant(&["health"]));
+    cluster.stop();
+}
+
+#[tokio::test(flavor = "multi_thread")]
+#[ignore = "long tier"]
+async fn idle_processes_whose_disk_hangs_count_as_failed_until_it_returns() {
+    let mut cluster = Cluster::new();
+    let hung: [&[&str]; 4] = [&["segment-1"], &["meta-1"], &["meta-2"], &["meta-3"]];
+    let Some(disks) = start_on_disks(&mut cluster, &hung, 200, &["--nodes-per-az", "3"]) else { return };
+    let client = cluster.connect().await;
+    let meta = sextant_meta::MetaClient::new(cluster.meta_addresses());
+    let (address, leader) =
+        (cluster.role("segment")[0].address, cluster.status()["leader"].as_u64().expect("a leader"));
+    let view = meta.cluster().await.expect("the cluster");
+    let node = view.nodes.iter().find(|node| node.addr == address).expect("the node").id;
+    for member in cluster.role("meta") {
+        cluster.sextant(&["config", "set", "replace_after_s=10", &member.http.to_string()]).expect("set");
+    }
+    for disk in [&disks[0], &disks[leader as usize]] {
+        disk.hang().expect("frozen");
+    }
+    wait_until("another leader", || cluster.status()["leader"].as_u64().is_some_and(|now| now != leader));
+    wait_until("health names the disks", || findings(&cluster, "disk_hung") == 2);
+    // A node cannot be removed while a metadata member is silent.
+    disks[leader as usize].resume().expect("thawed");
+    let mut procedure = Procedure::of("A disk hangs").on(&cluster).set("NODE", node.0.to_string());
+    wait_for_ok("the node's copies are replaced", || procedure.try_next());
+    client.batch_execute("CREATE TABLE big (t text)").await.expect("a commit");
+    disks.iter().for_each(|disk| disk.resume().expect("thawed"));
+    wait_for_ok("health", || cluster.sextant(&["health"]));
+}
+
+#[tokio::test(flavor = "multi_thread")]
+#[ignore = "ci tier"]
+async fn damage_that_a_read_finds_in_the_active_log_file_is_repaired() {
+    let mut cluster = Cluster::new();
+    cluster.start(&["--no-restart", "--no-archive"]);
+    let client = cluster.connect().await;
+    let node = cluster.role("segment").remove(0);
+    node.kill();
+    let small = ["--memory-bytes=4194304", "--page-cache-bytes=0"];
+    let process = cluster.start_node(&node, &small);
+    client.batch_execute(&format!("CREATE TABLE big (t text); {LOAD}; {LOAD}")).await.expect("a table");
+    let path = node.data.join("log-000001.sxl");
+    let file = File::options().read(true).write(true).open(&path).expect("the log");
+    wait_until("the node has the log", || {
+        let mut bytes = [0; 8192];
+        file.read_exact_at(&mut bytes, 4_000_000).is_ok() && bytes.iter().any(|byte| *byte != 0)
+    });
+    file.write_all_at(&[0x5a; 20_000], 2_000_000).and_then(|()| file.sync_all()).expect("damaged");
+    let mut procedure = Procedure::of("Stored data is damaged").on(&cluster);
+    wait_for_ok("the copies are equal", || procedure.try_next());
+    eventually("the damaged file is freed", async || {
+        let health = sextant_node::http_get::health(&node.http.to_string(), DEADLINE).await.ok()?;
+        (health["detail"]["log_first_file"].as_u64()? > 1).then_some(())
+    })
+    .await;
+    drop(process);
+    let _process = cluster.start_node(&node, &small);
+    wait_for_ok("the node starts again", || cluster.sextant(&["health"]));
+}
