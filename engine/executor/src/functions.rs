@@ -162,11 +162,20 @@ pub struct ProjectSetNode {
     /// The index in `batch` of the row for which the functions are running.
     row: usize,
     running: Option<Running>,
+    /// Whether the rows of one input row are returned before the functions run for the next.
+    is_stepwise: bool,
 }
 
 impl ProjectSetNode {
     pub(super) fn new(input: Node, sets: Arc<Vec<FunctionScanItem>>) -> ProjectSetNode {
-        ProjectSetNode { input, sets, batch: RowBatch::new(0), row: 0, running: None }
+        let is_stepwise = sets.iter().any(|set| set.source.is_volatile());
+        ProjectSetNode { input, sets, batch: RowBatch::new(0), row: 0, running: None, is_stepwise }
+    }
+
+    /// Hints that the consumer will stop early; see [`Node::hint_early_stop`].
+    pub(super) fn hint_early_stop(&mut self) {
+        self.is_stepwise = true;
+        self.input.hint_early_stop(false);
     }
 
     pub(super) async fn next(&mut self, cx: &mut ExecCx<'_>) -> SqlResult<Option<RowBatch>> {
@@ -201,6 +210,9 @@ impl ProjectSetNode {
             if !has_row {
                 self.running = None;
                 self.row += 1;
+                if self.is_stepwise && !out.is_empty() {
+                    break;
+                }
             }
         }
         Ok(())

@@ -248,6 +248,7 @@ impl Node {
                 projection.input.hint_early_stop(is_one);
             }
             Node::CteScan(scan) => scan.hint_early_stop(),
+            Node::ProjectSet(sets) => sets.hint_early_stop(),
             Node::Recursive(recursive) => recursive.hint_early_stop(),
             Node::Join(join) => join.hint_early_stop(),
             Node::Distinct(distinct) => distinct.hint_early_stop(),

@@ -240,7 +240,7 @@ pub(crate) fn first_operand<'a>(
 ///
 /// The values stay in the results that hold them. Copying a value that has just been written stalls the processor.
 #[inline(always)]
-pub(crate) fn with_pair<T>(
+fn with_pair<T>(
     (left, right): (&Expr, &Expr),
     row: &[Datum],
     cx: &EvalCx<'_>,

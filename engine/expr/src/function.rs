@@ -5,8 +5,9 @@ use std::borrow::Cow;
 use sextant_values::functions::ScalarBody;
 use sextant_values::{Datum, SqlError, SqlResult, SqlType, functions, sqlstate};
 
-use super::eval::{Value, with_operands, with_pair};
+use super::eval::{Value, with_operands};
 use super::pure_call::{self, Signature};
+use super::subscripts::Subscripting;
 use super::suspend::{Entry, Interrupt, Step};
 use super::{Call, EvalCx};
 
@@ -63,15 +64,8 @@ impl Call {
         cx: &EvalCx<'a>,
         entry: &mut impl Entry,
     ) -> Step<Value<'a>> {
-        if let ([array, index], FunctionImpl::Values(run)) = (&self.args[..], self.function.run)
-            && std::ptr::fn_addr_eq(run, functions::SUBSCRIPT.run)
-        {
-            return with_pair((array, index), row, cx, entry, |array, index| {
-                Ok(Cow::Owned(match (array, index) {
-                    (Datum::Array(array), Datum::Int4(n)) => array.get(&[*n]).cloned().unwrap_or_default(),
-                    _ => self.apply(&self.arg_types, &[array.clone(), index.clone()], cx)?,
-                }))
-            });
+        if let Some(subscripting) = Subscripting::of(self) {
+            return subscripting.run(self, row, cx, entry).map(Cow::Owned);
         }
         with_operands(&self.args, row, cx, entry, |args, entry| {
             Ok(Cow::Owned(match entry.result() {
@@ -97,7 +91,7 @@ impl Call {
         self.apply(&types, &values, cx)
     }
 
-    fn apply(&self, types: &[SqlType], args: &[Datum], cx: &EvalCx<'_>) -> Step<Datum> {
+    pub(crate) fn apply(&self, types: &[SqlType], args: &[Datum], cx: &EvalCx<'_>) -> Step<Datum> {
         let (function, result) = (self.function, self.result_type);
         if function.strict && args.iter().any(Datum::is_null) {
             return Ok(Datum::Null);

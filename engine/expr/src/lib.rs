@@ -10,7 +10,7 @@
 //! | `suspend` | waiting in the middle of an evaluation |
 //! | `routine`, `sequence`, `large_object`, `subquery_result` | calls that may wait |
 //! | `scan_keys` | the values that a scan computes before it starts |
-//! | `domain`, `in_list`, `quantified`, `switch` | the evaluation of single constructs |
+//! | `domain`, `in_list`, `quantified`, `subscripts`, `switch` | the evaluation of single constructs |
 //! | `walk`, `clone`, `implies`, `index_meaning`, `show` | traversal, analysis and printing |
 //! | `immutable` | evaluation without a session |
 //! | `row_codec`, `sort_key` | the encoding and order of rows |
@@ -40,6 +40,7 @@ mod set_returning;
 mod show;
 mod sort_key;
 mod subquery_result;
+mod subscripts;
 mod suspend;
 mod switch;
 mod walk;

@@ -1,4 +1,4 @@
-//! `CASE x WHEN ...` and NULLIF for a volatile `x`, which must be evaluated only once. With any other `x` they are bound as plain
+//! `CASE x WHEN ...` and NULLIF for a volatile or costly `x`, which must be evaluated only once. With any other `x` they are bound as plain
 //! conditions, which the planner can analyze.
 
 use sextant_values::{Datum, SqlType, compare};

@@ -276,7 +276,7 @@ impl Binder<'_> {
         let (compared, b, ty) = self.coerce_for_comparison("=", a, b)?;
         let value = if keeps_type { given } else { TypedExpr::new(compared.clone(), ty) };
         let null = Expr::Const(Datum::Null);
-        let expr = if compared.is_volatile() {
+        let expr = if compared.is_volatile() || compared.is_costly() {
             let converted = convert(TypedExpr::new(Expr::Column(0), value.ty), ty, false).expr;
             let arms = vec![Arm { converted, ty, when: b, then: null }];
             Expr::Switch(Box::new(SimpleCase { operand: value.expr, arms, else_result: None }))

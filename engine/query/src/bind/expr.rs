@@ -338,7 +338,11 @@ impl Binder<'_> {
                 Some(operand) if self.implied_operator("=", [operand.ty, when.ty]).is_some() => {
                     whens.push(self.implied_comparison("=", operand.clone(), when)?.expr);
                 }
-                Some(operand) if operand.expr.is_volatile() && operand.ty.is_comparable() => {
+                Some(operand)
+                    if (operand.expr.is_volatile()
+                        || operand.expr.is_costly() && !self.has_user_equality())
+                        && operand.ty.is_comparable() =>
+                {
                     let value = TypedExpr { expr: Expr::Column(0), ..operand.clone() };
                     arms.push(self.coerce_for_comparison("=", value, when)?);
                 }

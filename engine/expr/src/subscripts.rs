@@ -1,0 +1,87 @@
+//! Evaluates the operands of subscripts in PostgreSQL's order: the container, the upper bounds, the lower bounds,
+//! and then the value that is assigned. Reading from a NULL array evaluates no subscript.
+
+use sextant_values::Datum;
+
+use crate::eval::first_operand;
+use crate::suspend::{Entry, Step};
+use crate::{Call, EvalCx};
+
+/// The form of a call that stands for subscripts. Its arguments are the container, the value of an assignment,
+/// and then the subscripts. A slice has a lower and an upper bound for each dimension.
+#[derive(Clone, Copy)]
+pub(crate) struct Subscripting {
+    assigns: bool,
+    is_slice: bool,
+}
+
+impl Subscripting {
+    #[inline]
+    pub(crate) fn of(call: &Call) -> Option<Subscripting> {
+        let (assigns, is_slice) = match call.function.name {
+            _ if !call.function.variadic => return None,
+            "subscript" => (false, false),
+            "slice" => (false, true),
+            "array_set_element" | "jsonb_set_element" => (true, false),
+            "array_set_slice" => (true, true),
+            _ => return None,
+        };
+        Some(Subscripting { assigns, is_slice })
+    }
+
+    /// Returns the positions of all arguments but the container, in the order of their evaluation.
+    fn order(self, count: usize) -> impl Iterator<Item = usize> {
+        let (first, slice) = (1 + usize::from(self.assigns), usize::from(self.is_slice));
+        let upper = (first + slice..count).step_by(1 + slice);
+        let lower = (first..count * slice).step_by(2);
+        upper.chain(lower).chain(self.assigns.then_some(1))
+    }
+
+    #[inline(never)]
+    pub(crate) fn run(
+        self,
+        call: &Call,
+        row: &[Datum],
+        cx: &EvalCx<'_>,
+        entry: &mut impl Entry,
+    ) -> Step<Datum> {
+        let (_, container) = first_operand(&call.args[0], row, cx, entry)?;
+        match (&*container, &call.args[1..]) {
+            (Datum::Null, _) if !self.assigns => Ok(Datum::Null),
+            (Datum::Array(array), [index]) if !self.assigns => match index.run(row, cx, entry) {
+                Ok(ref index) => {
+                    let index = index.as_i64().and_then(|n| i32::try_from(n).ok());
+                    Ok(index.and_then(|n| array.get(&[n])).cloned().unwrap_or_default())
+                }
+                Err(stop) => Err(stop.holding(0, &container)),
+            },
+            _ => {
+                let mut args =
+                    self.operands(call, row, cx, entry).map_err(|stop| stop.holding(0, &container))?;
+                args[0] = container.into_owned();
+                call.apply(&call.arg_types, &args, cx)
+            }
+        }
+    }
+
+    /// Returns the arguments of the call, with NULL in place of the container.
+    fn operands(
+        self,
+        call: &Call,
+        row: &[Datum],
+        cx: &EvalCx<'_>,
+        entry: &mut impl Entry,
+    ) -> Step<Vec<Datum>> {
+        let (done, mut args) = match entry.restore() {
+            Some(frame) => (frame.position, frame.values),
+            None => (0, vec![Datum::Null; call.args.len()]),
+        };
+        for (position, n) in self.order(args.len()).enumerate().skip(done) {
+            match call.args[n].run(row, cx, entry) {
+                Ok(value) => args[n] = value.into_owned(),
+                Err(stop) => return Err(stop.saving(position, args)),
+            }
+        }
+        Ok(args)
+    }
+}
