@@ -6,6 +6,33 @@
 groups:
   - name: sextant
     rules:
+      # Fires for every problem of `sextant health`, with its severity, unless an alert below is already about it. Those alerts
+      # read the processes' own metrics, so most of them also work without a metadata leader.
+      - alert: SextantFinding
+        expr: |
+          max by (kind, severity, runbook) (sextant_health_findings{severity!="notice"}) > 0
+          unless on (kind) label_replace(ALERTS{alertname="SextantCommitsWait"}, "kind", "no_write_quorum", "", "")
+          unless on (kind) label_replace(ALERTS{alertname="SextantNoSql"}, "kind", "no_sql", "", "")
+          unless on (kind) label_replace(ALERTS{alertname="SextantNoMetadataLeader"}, "kind", "no_metadata_leader", "", "")
+          unless on (kind) label_replace(ALERTS{alertname="SextantLeaseNotRenewed"}, "kind", "lease_not_renewed", "", "")
+          unless on (kind) label_replace(ALERTS{alertname="SextantRegionLags"}, "kind", "region_lags", "", "")
+          unless on (kind) label_replace(ALERTS{alertname="SextantStorageNodeDown"}, "kind", "node_silent", "", "")
+          unless on (kind) label_replace(ALERTS{alertname="SextantMetadataMemberDown"}, "kind", "member_silent", "", "")
+          unless on (kind) label_replace(ALERTS{alertname="SextantDiskFull"}, "kind", "disk_full", "", "")
+          unless on (kind) label_replace(ALERTS{alertname="SextantDiskFillsUp"}, "kind", "disk_low", "", "")
+          unless on (kind) label_replace(ALERTS{alertname="SextantLogHeldBack"}, "kind", "log_held_back", "", "")
+          unless on (kind) label_replace(ALERTS{alertname="SextantArchiveBehind"}, "kind", "archive_behind", "", "")
+          unless on (kind) label_replace(ALERTS{alertname="SextantArchiveAway"}, "kind", "archive_away", "", "")
+          unless on (kind) label_replace(ALERTS{alertname="SextantArchiveDamaged"}, "kind", "archive_damaged", "", "")
+          unless on (kind) label_replace(ALERTS{alertname="SextantFailoversRepeat"}, "kind", "failovers_repeat", "", "")
+          unless on (kind) label_replace(ALERTS{alertname="SextantIdleTransaction"}, "kind", "old_transaction", "", "")
+          unless on (kind) label_replace(ALERTS{alertname="SextantDamageNotRepaired"}, "kind", "damage", "", "")
+          unless on (kind) label_replace(ALERTS{alertname="SextantCertificateEnds"}, "kind", "certificate", "", "")
+        for: 15s
+        annotations:
+          summary: "`sextant health` reports {{ $labels.kind }}: see {{ $labels.runbook }}"
+          runbook: docs/operations.md#health-has-a-finding
+
       - alert: SextantCommitsWait
         expr: sextant_volume_group_writable == 0
         for: 10s
@@ -15,13 +42,15 @@ groups:
           runbook: docs/operations.md#commits-wait
 
       # Ignores volumes that were never opened, that a rewind left behind, or that only the metadata leader opened (for repair) in
-      # the last week. The last clause uses the engines' own metrics, for when there is no leader or an engine cannot open its volume.
+      # the last week. The `or` clause uses the engines' own metrics, for when there is no leader or an engine cannot open its volume.
+      # While the leader checks health, its findings decide, because they know which volumes rest on purpose.
       - alert: SextantNoSql
         expr: |
-          max by (volume) (sextant_meta_volume_epoch{volume!~".+[.]before-rewind-.+"} > 0)
+          (max by (volume) (sextant_meta_volume_epoch{volume!~".+[.]before-rewind-.+"} > 0)
           and max by (volume) (present_over_time(sextant_meta_writer_up{engine!~"caretaker-[0-9]+"}[7d]))
           unless max by (volume) (sextant_meta_writer_up) > 0
-          or on () (count(up{job="sextant-engine"}) > 0 unless sum(sextant_engine_writer) > 0)
+          or on () (count(up{job="sextant-engine"}) > 0 unless sum(sextant_engine_writer) > 0))
+          unless on () (max(sextant_health_checked) == 1 and sum(sextant_health_findings{kind=~"no_sql|no_metadata_leader"}) == 0)
         for: 10s
         labels: {severity: critical}
         annotations:

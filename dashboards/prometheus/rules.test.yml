@@ -279,3 +279,24 @@ tests:
             exp_annotations:
               summary: A replication slot on engine-1 is lost, so its consumer misses changes
               runbook: docs/operations.md#a-replication-slot-is-behind-or-lost
+
+  - name: a finding fires once, and a notice or a paused engine not at all
+    interval: 5s
+    input_series:
+      - {series: sextant_health_checked, values: 1x20}
+      - {series: 'sextant_health_findings{kind="disk_hung", severity="warning", runbook="docs/operations.md#a-disk-hangs"}', values: 1x20}
+      - {series: 'sextant_health_findings{kind="no_backups", severity="notice"}', values: 1x20}
+      - {series: 'sextant_health_findings{kind="no_sql", severity="critical"}', values: 0x20}
+      - {series: 'sextant_health_findings{kind="member_silent", severity="warning"}', values: 1x20}
+      - {series: 'sextant_meta_member_up{member="2"}', values: 0x20}
+      - {series: 'up{job="sextant-engine"}', values: 1x20}
+      - {series: sextant_engine_writer, values: 0x20}
+    alert_rule_test:
+      - {alertname: SextantNoSql, eval_time: 1m, exp_alerts: []}
+      - alertname: SextantFinding
+        eval_time: 1m
+        exp_alerts:
+          - exp_labels: {kind: disk_hung, severity: warning, runbook: "docs/operations.md#a-disk-hangs"}
+            exp_annotations:
+              summary: "`sextant health` reports disk_hung: see docs/operations.md#a-disk-hangs"
+              runbook: docs/operations.md#health-has-a-finding

@@ -90,7 +90,10 @@ fn for_console(verdict: &Verdict) -> Value {
     let findings = [summarise(&verdict.problems), summarise(&verdict.notices)].concat();
     let shown = first_that_fit(findings.iter().map(|finding| json!(finding)));
     let restorable = first_that_fit(verdict.restorable.iter().map(|span| json!(span)));
-    json!({ "omitted": findings.len() - shown.len(), "findings": shown, "restorable": restorable })
+    json!({
+        "omitted": findings.len() - shown.len(), "findings": shown, "restorable": restorable,
+        "backups_impaired": verdict.problems.iter().any(|problem| problem.kind.concerns_backups()),
+    })
 }
 
 fn first_that_fit(items: impl Iterator<Item = Value>) -> Vec<Value> {

@@ -76,9 +76,9 @@ function copiesByNode(state) {
   return copies;
 }
 
-function showNode(node, copies, health) {
+function showNode(node, copies, health, worst) {
   const state = !node.alive ? ["bad", `silent for ${time(node.silent_ms / 1000)}`]
-    : health?.problem ? ["busy", health.problem]
+    : worst ? worst
     : node.draining ? ["busy", copies.length ? "being drained" : "drained"]
     : node.maintenance_s != null ? ["busy", "under maintenance"] : ["good", "up"];
   const lag = Math.max(0, ...copies.map((copy) => copy.lag));
@@ -101,19 +101,33 @@ function showZones(state) {
   const zones = [...new Set(state.view.nodes.map((node) => node.az))].sort();
   byId("zones").replaceChildren(...zones.map((zone) => element("div", "zone", element("h3", "", `Zone ${zone}`),
     ...state.view.nodes.filter((node) => node.az === zone)
-      .map((node) => showNode(node, copies.get(node.id) ?? [], state.nodes[node.id])))));
+      .map((node) => showNode(node, copies.get(node.id) ?? [], state.nodes[node.id], worstAbout(state, `storage node ${node.id} `))))));
 }
 
-// Returns the archive problems that storage nodes report, with one message per kind.
-function archiveProblems(state) {
-  const problems = Object.values(state.nodes).flatMap((health) => health?.archive?.problems ?? []);
-  return new Map(problems.map(({ kind, what }) => [kind, what]));
+// The metadata leader's health check decides what is wrong. The page has no rules of its own.
+const findings = (state) => state.health?.findings ?? [];
+const colours = { critical: "bad", warning: "busy", notice: "soft" };
+
+// Returns the colour and the text of the most severe finding whose subject starts with `who`.
+function worstAbout(state, who) {
+  const found = findings(state).find((finding) => finding.who.startsWith(who));
+  return found && [colours[found.severity], found.what];
+}
+
+function showFindings(state) {
+  const cards = findings(state).map(({ severity, who, for_s, what, writes, data, todo, runbook }) => element("div", "card",
+    element("strong", colours[severity], severity.toUpperCase()), ` ${who}${for_s ? ` for ${time(for_s)}` : ""}: ${what}`,
+    element("div", "", `${writes}. ${data}. ${todo}.`), element("div", "soft", "Runbook: ", element("code", "", runbook))));
+  if (!state.health) cards.push(element("p", "busy", "The metadata leader has no recent findings. Run sextant health."));
+  else if (state.health.omitted) cards.push(element("p", "soft", `sextant health lists ${state.health.omitted} more.`));
+  else if (findings(state).every(({ severity }) => severity === "notice")) cards.unshift(element("p", "good", "The cluster is healthy."));
+  byId("findings").replaceChildren(...cards);
 }
 
 function archiveFigure(state) {
-  const kinds = [...archiveProblems(state).keys()];
-  if (kinds.length) return figure("Archive", kinds.join(", "), "bad");
-  return Object.values(state.nodes).some((health) => health?.archive) ? figure("Archive", "up to date", "good") : figure("Archive", "none", "");
+  if (!Object.values(state.nodes).some((health) => health?.archive)) return figure("Archive", "none", "");
+  if (!state.health) return figure("Archive", "not checked", "");
+  return state.health.backups_impaired ? figure("Archive", "has problems", "bad") : figure("Archive", "up to date", "good");
 }
 
 function showFigures(state) {
@@ -144,19 +158,21 @@ function showFigures(state) {
 }
 
 function showTables(state) {
-  table("volumes", ["Name", "Engine", "Standbys", "Epoch", "Groups", "Durable to", "State"], state.view.volumes.map((volume) => {
+  table("volumes", ["Name", "Engine", "Standbys", "Epoch", "Groups", "Durable to", "Restorable (UTC)", "State"], state.view.volumes.map((volume) => {
     const health = state.writers[volume.id]?.health;
-    const silent = state.view.writers_silent_ms[volume.id] >= 3000;
     const isUnopened = volume.pgs.every((group) => group.members.every((member) => !member.created));
-    const verdict = volume.paused ? ["good", "paused until a client connects"]
-      : !volume.writer && isUnopened ? ["good", "not opened yet"] : !volume.writer ? ["busy", "no engine has it open"] : silent ? ["bad", "its engine is not responding"]
-      : health?.problem ? ["bad", "commits wait"] : ["good", "can be written"];
+    const worst = worstAbout(state, `volume "${volume.name}"`);
+    const verdict = worst?.[0] === "bad" ? worst : volume.paused ? ["good", "paused until a client connects"]
+      : !volume.writer ? ["soft", isUnopened ? "not opened yet" : "no engine has it open"]
+      : state.health ? ["good", "can be written"] : ["soft", "not checked"];
+    const span = state.health?.restorable.find(([name]) => name === volume.name)?.[1];
     const writer = volume.writer ? `${volume.writer.instance} at ${volume.writer.advertise}` : "";
     const standbys = state.view.standbys.filter((standby) => standby.volume === volume.id).map(({ instance, advertise }) => {
       const replica = health?.replicas?.find((replica) => replica.instance === instance);
       return `${instance} at ${advertise}${replica ? `, ${time(replica.lag_ms / 1000)} behind` : ""}`;
     });
-    return [volume.name, writer, standbys.join("; "), volume.epoch, volume.pgs.length, health?.vdl ?? "", element("td", verdict[0], verdict[1])];
+    return [volume.name, writer, standbys.join("; "), volume.epoch, volume.pgs.length, health?.vdl ?? "",
+      span ? `${span.from} to ${span.to}` : "", element("td", verdict[0], verdict[1])];
   }), "There is no volume.");
   const sessions = Object.values(state.writers).flatMap((writer) => writer.sessions ?? []);
   const refused = Object.values(state.writers).map((writer) => writer.sessions_error).find(Boolean);
@@ -172,12 +188,8 @@ function showTables(state) {
 
 function show(state) {
   byId("cluster").textContent = `cluster ${state.view.cluster}, led by metadata member ${state.view.leader}, term ${state.view.term}`;
-  const problems = Object.values(state.writers).map((writer) => writer.health?.problem).filter(Boolean);
-  for (const [kind, what] of archiveProblems(state)) problems.push(`The archive is ${kind}: ${what}`);
-  for (const [volume, count] of Object.entries(state.repeated_failovers ?? {})) {
-    problems.push(`Volume "${volume}" has had ${count} failovers in the last ten minutes.`);
-  }
-  trouble(problems.join("\n"));
+  trouble("");
+  showFindings(state);
   showFigures(state);
   showZones(state);
   showTables(state);
