@@ -7,6 +7,7 @@
 //! | [`dropping`] | dropping a volume frees its storage and stops its engine |
 //! | [`dev`] | starting, stopping and restarting with `sextant dev` |
 //! | [`status`] | the output of `sextant status` |
+//! | [`health`], [`disasters`] | findings while every process runs; the commands of the manual's page on disasters |
 //! | [`faults`] | SIGKILL of a zone, of the engine, of everything; a paused engine is fenced |
 //! | [`failover`] | the choice of the next writer: tiers, switchover, promotion |
 //! | [`backups`] | restoring to exact times, volume names across rewinds, backups under faults |
@@ -66,6 +67,7 @@ mod configuration_page;
 mod copied_folders;
 mod dashboards;
 mod dev;
+mod disasters;
 mod disk_faults;
 mod dropping;
 mod encrypted;
@@ -74,6 +76,7 @@ mod failover;
 mod faults;
 mod fire;
 mod healing;
+mod health;
 mod kept_data;
 mod kubernetes_runner;
 mod large_calls;

@@ -130,7 +130,8 @@ async fn a_region_is_lost_and_comes_back_as_a_follower() {
     let refused = region(&second, &["promote", "main"]).expect_err("it was not confirmed");
     assert!(refused.contains("--yes") && refused.contains("Promotion loses the commits"), "{refused}");
     first.kill_all();
-    println!("{}", region(&second, &["promote", "main", "--yes"]).expect("promoted"));
+    crate::health::until_problem(&second, "region_lags");
+    sextant_testkit::manual::Procedure::of("The writing region is lost").on(&second).run_next();
     let writer = connect_to(second.port()).await;
     assert_eq!(count(&writer).await, "1002 502503");
     run(&writer, "insert into t values (2000)").await;

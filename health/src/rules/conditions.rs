@@ -5,18 +5,20 @@ use sextant_node::conditions::{Condition, Kind as Raised};
 use crate::Severity::{Critical, Notice, Warning};
 use crate::{Kind, Problem, Severity};
 
+/// Lost times cannot be brought back, so their loss becomes a notice after this many seconds.
+const LOSS_WARNED_S: u64 = 3600;
 const CONTINUE: &str = "Writes continue";
 const INTACT: &str = "Nothing is lost";
 
 pub(super) fn explain(who: &str, condition: &Condition) -> Problem {
-    let (kind, severity) = classify(condition.kind);
+    let (kind, severity) = classify(condition);
     let (writes, data) = effects(condition.kind);
     let texts = [writes, data, remedy(condition.kind)];
     Problem { severity, ..kind.warning(who, &condition.what, texts) }.lasting(Some(condition.for_s))
 }
 
-fn classify(raised: Raised) -> (Kind, Severity) {
-    match raised {
+fn classify(condition: &Condition) -> (Kind, Severity) {
+    match condition.kind {
         Raised::DiskHung => (Kind::DISK_HUNG, Warning),
         Raised::DiskFull => (Kind::DISK_FULL, Warning),
         Raised::ReserveInUse => (Kind::RESERVE_IN_USE, Warning),
@@ -30,7 +32,8 @@ fn classify(raised: Raised) -> (Kind, Severity) {
         Raised::NewTimeline => (Kind::NEW_TIMELINE, Notice),
         Raised::Diverged => (Kind::DIVERGED, Warning),
         Raised::ArchiveGap => (Kind::ARCHIVE_GAP, Warning),
-        Raised::PastArchiveGap => (Kind::PAST_ARCHIVE_GAP, Warning),
+        Raised::PastArchiveGap if condition.for_s < LOSS_WARNED_S => (Kind::PAST_ARCHIVE_GAP, Warning),
+        Raised::PastArchiveGap => (Kind::PAST_ARCHIVE_GAP, Notice),
         Raised::QuorumRepair => (Kind::NO_WRITE_QUORUM, Critical),
         Raised::RunnerFailing => (Kind::RUNNER_FAILING, Warning),
         Raised::Certificate => (Kind::CERTIFICATE, Warning),
@@ -85,8 +88,11 @@ fn remedy(raised: Raised) -> &'static str {
         Raised::MetadataBackup => "Check that this process can write to its disk and to the archive",
         Raised::Quarantine => "No action is needed",
         Raised::QuorumRepair => "Keep the remaining storage nodes running, and a spare node in each zone",
-        Raised::NewTimeline => "If you need those commits, restore them within the retention period",
-        Raised::Diverged | Raised::ArchiveGap => {
+        Raised::NewTimeline => "If you need those commits, run `sextant restore --timeline`",
+        Raised::Diverged => {
+            "Stop the copy of this cluster that uses the same archive, and restart the engine"
+        }
+        Raised::ArchiveGap => {
             "Keep the archive available, so that the storage nodes can archive all pages again"
         }
         Raised::PastArchiveGap => {

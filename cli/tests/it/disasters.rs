@@ -1,0 +1,85 @@
+//! Runs the procedures of `docs/operations/disasters.md` that no other module runs, and checks that each has a test.
+
+use std::fs::{read_dir, read_to_string};
+
+use sextant_testkit::cluster::Cluster;
+use sextant_testkit::connect_to;
+use sextant_testkit::manual::{Procedure, command_blocks};
+
+use crate::health::{until_healthy, until_problem};
+use crate::replicas::{run, text};
+
+/// A `Procedure` fails its test unless all blocks of its section have run.
+#[test]
+fn every_command_block_has_a_test() {
+    let files = read_dir(concat!(env!("CARGO_MANIFEST_DIR"), "/tests/it")).expect("the tests").flatten();
+    let sources: String = files.filter_map(|file| read_to_string(file.path()).ok()).collect();
+    let blocks = command_blocks();
+    assert!(!blocks.is_empty());
+    for (heading, block) in blocks {
+        assert!(sources.contains(&format!("Procedure::of(\"{heading}\")")), "no test runs:\n{block}");
+    }
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn a_volume_without_an_engine_is_reported_and_served_again() {
+    let mut cluster = Cluster::new();
+    cluster.start(&["--no-restart", "--no-archive"]);
+    run(&cluster.connect().await, "create table t as select 7 a").await;
+    assert_eq!(until_healthy(&cluster)["notices"][0]["kind"], "no_backups");
+    sextant_testkit::signal(cluster.engine().pid.expect("it runs"), libc::SIGTERM);
+    assert_eq!(until_problem(&cluster, "no_sql")["runbook"], "docs/operations.md#no-sql");
+    let _engine = Procedure::of("All engines are lost")
+        .on(&cluster)
+        .set("LISTEN", cluster.address(1).to_string())
+        .set("HTTP", cluster.address(51).to_string())
+        .start_next(&cluster.log("spare"));
+    assert_eq!(text(&connect_to(cluster.port() + 1).await, "table t").await, "7");
+    until_healthy(&cluster);
+}
+
+#[tokio::test(flavor = "multi_thread")]
+#[ignore = "ci tier"]
+async fn a_mistake_is_undone_and_a_lost_cluster_is_restored() {
+    let mut cluster = Cluster::started();
+    let client = cluster.connect().await;
+    run(&client, "create table t as select 7 a").await;
+    let before = text(&client, "select clock_timestamp()").await;
+    run(&client, "drop table t").await;
+    Procedure::of("Data is deleted by mistake").on(&cluster).set("TIME", before).run_next();
+    sextant_testkit::eventually("the table is back", async || {
+        cluster.connect().await.batch_execute("update t set a = 8").await.ok()
+    })
+    .await;
+    until_healthy(&cluster);
+    // This archives the newest log at once.
+    cluster.sextant(&["history", "keep", "main", "--name", "last"]).expect("archived");
+    cluster.kill_all();
+
+    let new = Cluster::started();
+    Procedure::of("The whole cluster is lost")
+        .on(&new)
+        .set("ARCHIVE", cluster.data().join("archive"))
+        .set("NAME", "restored")
+        .run_next();
+    let (_engine, port) = new.engine_for("restored", "restored", 1, &["--must-exist"]);
+    assert_eq!(text(&connect_to(port).await, "table t").await, "8");
+}
+
+#[tokio::test(flavor = "multi_thread")]
+#[ignore = "ci tier"]
+async fn a_lost_archive_is_begun_again() {
+    let cluster = Cluster::started();
+    run(&cluster.connect().await, "create table t as select 7 a").await;
+    cluster.sextant(&["history", "keep", "main", "--name", "first"]).expect("archived");
+    let archive = cluster.data().join("archive");
+    std::fs::rename(&archive, cluster.folder().join("lost")).expect("moved");
+    std::fs::create_dir_all(&archive).expect("an empty archive");
+    until_problem(&cluster, "archive_away");
+    Procedure::of("The archive is lost").on(&cluster).run_next();
+    sextant_testkit::wait_for_ok("backups work again", || {
+        cluster.sextant(&["clone", "main", "--to", "copy"])
+    });
+    let (_engine, port) = cluster.engine_for("copy", "copy", 1, &[]);
+    assert_eq!(text(&connect_to(port).await, "table t").await, "7");
+}

@@ -1,0 +1,119 @@
+//! Tests that health reports a lack of progress while every process runs, and that all its users agree.
+
+use serde_json::Value;
+use sextant_node::http_get;
+use sextant_testkit::cluster::Cluster;
+use sextant_testkit::faults::WrongClock;
+use sextant_testkit::{DEADLINE, connect_to, eventually, wait_for_ok};
+
+use crate::replicas::run;
+
+fn health(cluster: &Cluster) -> Value {
+    cluster.json(&["health", "--disk-free", "0"])
+}
+
+fn of_kind(findings: &Value, kind: &str) -> Option<Value> {
+    findings.as_array()?.iter().find(|finding| finding["kind"] == kind).cloned()
+}
+
+/// Waits until `sextant health` reports a problem of this kind, and returns it.
+pub(crate) fn until_problem(cluster: &Cluster, kind: &str) -> Value {
+    wait_for_ok(kind, || {
+        let health = health(cluster);
+        of_kind(&health["problems"], kind).ok_or(health)
+    })
+}
+
+/// Waits until `sextant health` reports no problem, and returns its report.
+pub(crate) fn until_healthy(cluster: &Cluster) -> Value {
+    wait_for_ok("the cluster is healthy", || {
+        let health = health(cluster);
+        if health["healthy"] == true { Ok(health) } else { Err(health) }
+    })
+}
+
+#[tokio::test(flavor = "multi_thread")]
+#[ignore = "ci tier"]
+async fn commands_metrics_and_console_show_the_same_finding() {
+    let Some(clock) = WrongClock::new() else { return };
+    let mut cluster = Cluster::new();
+    cluster.start(&["--no-restart"]);
+    let node = cluster.role("segment").remove(0);
+    node.kill();
+    clock.set(-600);
+    let _node = cluster.start_node_with_env(&node, &[], &clock.env());
+    let who = until_problem(&cluster, "clock_skew")["who"].clone();
+    assert!(who.to_string().contains(&node.address.to_string()), "{who}");
+    let names_it = |findings: &Value| of_kind(findings, "clock_skew").filter(|found| found["who"] == who);
+    eventually("status shows it", async || names_it(&cluster.status()["problems"])).await;
+    let members: Vec<String> = cluster.role("meta").iter().map(|member| member.http.to_string()).collect();
+    for member in &members {
+        eventually("the console shows it", async || {
+            names_it(
+                &http_get::get_json(member, "/console/state", DEADLINE).await.ok()?["health"]["findings"],
+            )
+        })
+        .await;
+    }
+    let series = "sextant_health_findings{kind=\"clock_skew\",runbook=\"docs/operations.md#a-clock-is-wrong\",\
+                  severity=\"warning\"}";
+    eventually("the leader exports it", async || {
+        let leader = &members[cluster.status()["leader"].as_u64()? as usize - 1];
+        http_get::metric(leader, series, DEADLINE).await.ok()?.filter(|count| *count == 1.0)
+    })
+    .await;
+    clock.set(0);
+    until_healthy(&cluster);
+}
+
+#[tokio::test(flavor = "multi_thread")]
+#[ignore = "ci tier"]
+async fn commits_that_wait_for_another_region_are_critical() {
+    let cluster = Cluster::started();
+    let client = cluster.connect().await;
+    run(&client, "create table t (a int)").await;
+    cluster.sextant(&["region", "bound", "main", "0s"]).expect("bound");
+    let load =
+        tokio::spawn(async move { while client.batch_execute("insert into t values (1)").await.is_ok() {} });
+    sextant_testkit::wait_until("commits wait", || {
+        until_problem(&cluster, "region_bound")["severity"] == "critical"
+    });
+    assert_eq!(cluster.run(&["status"]).0.code(), Some(1));
+    load.abort();
+    sextant_testkit::manual::Procedure::of("The following region is lost").on(&cluster).run_next();
+    run(&cluster.connect().await, "insert into t values (2)").await;
+    until_healthy(&cluster);
+}
+
+#[tokio::test(flavor = "multi_thread")]
+#[ignore = "ci tier"]
+async fn an_idle_volume_that_cannot_be_read_is_reported_and_a_resting_clone_is_not() {
+    let mut cluster = Cluster::new();
+    cluster.start(&["--no-restart"]);
+    run(&cluster.connect().await, "create table t (a int)").await;
+    cluster.sextant(&["clone", "main", "--to", "test", "--no-endpoint"]).expect("cloned");
+    let (engine, port) = cluster.engine_for("test", "test", 1, &[]);
+    run(&connect_to(port).await, "insert into t values (1)").await;
+    engine.stop();
+    sextant_testkit::wait_until("times can be restored", || {
+        until_healthy(&cluster)["restorable"]["main"].is_object()
+    });
+    cluster.role("segment").iter().for_each(|node| node.kill());
+    assert_eq!(until_problem(&cluster, "reads_fail")["severity"], "critical");
+}
+
+#[tokio::test(flavor = "multi_thread")]
+#[ignore = "ci tier"]
+async fn a_runner_that_cannot_start_an_engine_is_reported() {
+    let cluster = Cluster::started();
+    // The runner cannot open the engine's log file.
+    let obstacle = cluster.data().join("logs/endpoint-test-1.log");
+    std::fs::create_dir(&obstacle).expect("a folder");
+    cluster.sextant(&["branch", "create", "test"]).expect("a branch");
+    until_healthy(&cluster);
+    sextant_meta::MetaClient::new(cluster.meta_addresses()).wake_endpoint("test").await.expect("asked for");
+    until_problem(&cluster, "runner_failing");
+    assert_eq!(until_problem(&cluster, "no_sql")["who"], "volume \"test\"");
+    std::fs::remove_dir(&obstacle).expect("removed");
+    until_healthy(&cluster);
+}
