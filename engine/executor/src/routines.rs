@@ -6,6 +6,7 @@ use std::sync::Arc;
 use sextant_catalog::{RoutineInfo, TriggerEventSet, TriggerInfo};
 use sextant_expr::Callee;
 use sextant_session::{CursorInfo, TransitionTable};
+use sextant_tables::table::RowId;
 use sextant_tables::txn::Transaction;
 use sextant_values::{Datum, RowShape, SqlResult};
 use sextant_volume_interface::BoxFuture;
@@ -62,4 +63,6 @@ pub struct TriggerCall<'a> {
     pub row_shape: &'a Arc<RowShape>,
     pub old_row: Option<&'a [Datum]>,
     pub new_row: Option<&'a [Datum]>,
+    /// The id of the row, if it is stored.
+    pub row_id: Option<RowId>,
 }

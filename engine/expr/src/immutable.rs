@@ -3,7 +3,7 @@
 use std::any::Any;
 
 use sextant_catalog::query_layer::RowExpr;
-use sextant_catalog::{CatalogSnapshot, FIRST_USER_OID, IndexExpr};
+use sextant_catalog::{CatalogSnapshot, FIRST_USER_OID, IndexExpr, IndexInfo};
 use sextant_resources::Lazy;
 use sextant_session::SessionContext;
 use sextant_values::{Datum, SqlResult, SqlType, oids};
@@ -60,15 +60,29 @@ pub fn may_use_user_text_search(expr: &Expr) -> bool {
     };
     expr.any_subexpr(&mut |part| match part {
         Expr::Call(call) => call.args.iter().zip(&call.arg_types).any(may_be_users),
-        Expr::Routine(call) => call.callee.inlined_body.as_ref().is_some_and(may_use_user_text_search),
+        Expr::Routine(call) => call.callee.known_body().is_some_and(may_use_user_text_search),
         _ => false,
     })
 }
 
+static NULL: Expr = Expr::Const(Datum::Null);
+
+/// Whether each row of an index has the same key whenever that is computed. If not, a scan would skip rows.
+pub fn has_repeatable_keys(index: &IndexInfo) -> bool {
+    let mut expressions =
+        index.columns.iter().filter_map(|column| column.expression()).chain(&index.predicate);
+    expressions
+        .all(|expr| expr.routines().is_empty() || crate::index_meaning::is_repeatable(index_expr_tree(expr)))
+}
+
 /// Returns the tree of an index expression. An expression that could not be bound counts as NULL.
 pub fn index_expr_tree(index_expr: &IndexExpr) -> &Expr {
-    static NULL: Expr = Expr::Const(Datum::Null);
-    let Some(bound) = index_expr.bound_expr().map(|expr| expr as &dyn Any) else { return &NULL };
+    index_expr.bound_expr().map_or(&NULL, row_expr_tree)
+}
+
+/// Returns the tree of an expression that the binder gave to the catalog.
+pub fn row_expr_tree(bound: &dyn RowExpr) -> &Expr {
+    let bound: &dyn Any = bound;
     let inner = || bound.downcast_ref::<WithTextSearch>().map(|outer| &outer.expr);
     bound.downcast_ref().or_else(inner).unwrap_or(&NULL)
 }

@@ -4,18 +4,94 @@
 //! depends on the session's search path or settings, and the index then holds other values than the session's queries compute.
 
 use sextant_values::functions::Volatility;
-use sextant_values::{FormatSettings, SqlType, TypeCategory, oids};
+use sextant_values::{Datum, FormatSettings, SqlType, TypeCategory, oids};
 
-use super::{Callee, Expr, is_printed_as_name};
+use super::{Call, Callee, Expr, is_printed_as_name};
 
 /// The functions that depend on the time zone, but are known not to use the text form of their arguments.
 const WITHOUT_TEXT_FORM: [&str; 8] =
     ["+", "-", "date_part", "date_trunc", "extract", "to_char", "to_date", "to_timestamp"];
 
+/// The functions that read the clock or random numbers, and nothing else of the session.
+const UNREPEATABLE: [&str; 13] = [
+    "age",
+    "clock_timestamp",
+    "current_date",
+    "current_time",
+    "gen_random_uuid",
+    "localtime",
+    "localtimestamp",
+    "now",
+    "random",
+    "statement_timestamp",
+    "timeofday",
+    "transaction_timestamp",
+    "uuid_generate_v4",
+];
+
+/// Whether `test` holds for anything that evaluating `expr` runs, including inlined bodies and domain checks.
+pub fn any_evaluated(expr: &Expr, test: &mut dyn FnMut(&Expr) -> bool) -> bool {
+    expr.any_subexpr(&mut |part| {
+        test(part)
+            || match part {
+                Expr::Routine(call) => {
+                    call.callee.inlined_body.as_ref().is_some_and(|body| any_evaluated(body, test))
+                }
+                Expr::Quantified(of) => any_evaluated(&of.comparison, test),
+                Expr::Switch(switch) => switch.arms.iter().any(|arm| any_evaluated(&arm.converted, test)),
+                Expr::Domain(_, rules) => {
+                    let mut is_found = false;
+                    rules.for_each_check(&mut |check| is_found = is_found || any_evaluated(check, test));
+                    is_found
+                }
+                _ => false,
+            }
+    })
+}
+
+/// Like [`any_evaluated`], but includes the bodies of the functions that the interpreter runs for a key.
+pub fn any_in_key(expr: &Expr, test: &mut dyn FnMut(&Expr) -> bool) -> bool {
+    any_evaluated(expr, &mut |part| {
+        let body = if let Expr::Routine(call) = part { call.callee.body_in_index.as_ref() } else { None };
+        test(part) || body.is_some_and(|body| any_in_key(body, test))
+    })
+}
+
+fn is_unrepeatable(call: &Call) -> bool {
+    call.function.run.needs_session() && UNREPEATABLE.contains(&call.function.name)
+}
+
+/// Whether a key has the same value whenever it is computed, whatever its functions claim.
+pub(crate) fn is_repeatable(key: &Expr) -> bool {
+    let mut varies = |part: &Expr| matches!(part, Expr::Call(call) if is_unrepeatable(call));
+    !key.any_subexpr(&mut |part| matches!(part, Expr::Routine(_)) && any_in_key(part, &mut varies))
+}
+
+/// Whether the body of a function needs the interpreter in a key, because it reads the clock, a setting or a
+/// type's definition, or calls a function that needs it.
+pub fn needs_interpreter(body: &Expr) -> bool {
+    any_evaluated(body, &mut |part| match part {
+        Expr::Routine(call) => call.callee.inlined_body.is_none(),
+        Expr::Call(call) => {
+            call.function.run.needs_session() && call.function.volatility != Volatility::Immutable
+        }
+        Expr::Cast(cast) => {
+            let [source, target] = [cast.source_type, cast.target_type].map(|ty| ty.element().unwrap_or(ty));
+            source.is_string() && (target.is_composite() || target.is_enum() && cast.enum_type.is_none())
+        }
+        _ => false,
+    })
+}
+
 /// Whether the index expression `stored` means what it means in the session's expressions `asked`.
 pub fn means_the_same(stored: &Expr, asked: &[Expr]) -> bool {
+    !depends_on_settings(stored, asked) && is_repeatable(stored)
+}
+
+/// Whether the session's settings give `asked` another meaning than the index expression `stored` has.
+pub fn depends_on_settings(stored: &Expr, asked: &[Expr]) -> bool {
     // Release 0.2.0 accepted a few built-in functions in indexes that depend on the session.
-    stored.has_immutable_value() && has_alike_functions(stored, asked)
+    !stored.has_immutable_value() || !has_alike_functions(stored, asked)
 }
 
 /// Whether each function that `stored` calls has the same body, with the same meaning, wherever `asked` calls it.
@@ -31,31 +107,42 @@ pub fn has_alike_functions(stored: &Expr, asked: &[Expr]) -> bool {
 }
 
 fn is_alike(stored: &Callee, asked: &Callee) -> bool {
-    let Some(body) = &stored.inlined_body else { return true };
-    // The bound bodies show what their names and literals mean.
-    let is_same = |other: &Expr| body == other && has_alike_functions(body, std::slice::from_ref(other));
+    let Some(body) = stored.known_body() else { return true };
+    let (a, b) = (&stored.settings, &asked.settings);
     stored.routine.strict == asked.routine.strict
-        && asked.inlined_body.as_ref().or(asked.body_in_index.as_ref()).is_none_or(is_same)
-        && !may_differ(body, &stored.settings, &asked.settings)
+        && !may_differ(stored, a, b)
+        && match asked.known_body() {
+            // The bound bodies show what their names and literals mean.
+            Some(other) => body == other && has_alike_functions(body, std::slice::from_ref(other)),
+            None => !any_in_key(
+                body,
+                &mut |part| matches!(part, Expr::Routine(call) if may_differ(&call.callee, a, b)),
+            ),
+        }
 }
 
-/// Whether `body` may have another value without a session and with the settings `a` than in a session with the settings `b`.
-fn may_differ(body: &Expr, a: &FormatSettings, b: &FormatSettings) -> bool {
+impl Callee {
+    /// Returns the inlined body, or else [`Callee::body_in_index`].
+    pub fn known_body(&self) -> Option<&Expr> {
+        self.inlined_body.as_ref().or(self.body_in_index.as_ref())
+    }
+}
+
+/// Whether a function's own body may have another value without a session and with the settings `a` than in a
+/// session with the settings `b`.
+fn may_differ(callee: &Callee, a: &FormatSettings, b: &FormatSettings) -> bool {
+    let Some(body) = callee.known_body() else { return false };
     let differs_for = |types: &[SqlType], has_text_form: bool| {
         let mut types = types.iter().map(|ty| ty.element().unwrap_or(*ty));
         types.any(|ty| zone_differs(ty, a, b) || has_text_form && text_form_differs(ty, a, b))
     };
     body.any_subexpr(&mut |part| match part {
-        Expr::Routine(call) => call.callee.inlined_body.iter().any(|body| may_differ(body, a, b)),
+        // The planner never uses a key with such a call.
+        Expr::Call(call) if is_unrepeatable(call) => false,
         Expr::Cast(cast) => {
             let types = [cast.source_type, cast.target_type];
             let has_text_form = types.iter().any(|ty| ty.element().unwrap_or(*ty).is_string());
-            // Without a session, only the definition of a scalar enum type is known.
-            let target = cast.target_type.element().unwrap_or(cast.target_type);
-            let needs_catalog =
-                has_text_form && (target.is_composite() || target.is_enum() && cast.enum_type.is_none());
-            needs_catalog
-                || (has_text_form || cast.depends_on_session()) && differs_for(&types, has_text_form)
+            (has_text_form || cast.depends_on_session()) && differs_for(&types, has_text_form)
         }
         Expr::Call(call) if call.function.volatility != Volatility::Immutable => {
             let types = [&call.arg_types[..], &[call.result_type]].concat();
@@ -63,13 +150,20 @@ fn may_differ(body: &Expr, a: &FormatSettings, b: &FormatSettings) -> bool {
             let is_text_search = name == "@@"
                 || name.starts_with("ts_")
                 || types.iter().any(|ty| matches!(ty.oid, oids::TSVECTOR | oids::TSQUERY | oids::REGCONFIG));
-            call.function.run.needs_session()
+            call.function.run.needs_session() && !reads_own_setting(callee, call)
                 || differs_for(&types, !WITHOUT_TEXT_FORM.contains(&name))
                 || name.ends_with("_tz") && !a.timezone.has_offsets_of(&b.timezone)
                 || is_text_search && a.search_configuration != b.search_configuration
         }
         _ => false,
     })
+}
+
+/// Whether a call reads a setting that a SET clause of its function fixes.
+fn reads_own_setting(callee: &Callee, call: &Call) -> bool {
+    let [Expr::Const(Datum::Text(read)), ..] = &call.args[..] else { return false };
+    call.function.name == "current_setting"
+        && callee.routine.set_clauses().any(|(own, _)| own.eq_ignore_ascii_case(read))
 }
 
 /// Whether the type is a row or range, which may contain values of any type.

@@ -52,7 +52,10 @@ pub use domain::DomainConstraints;
 pub use function::{Function, FunctionImpl, SESSION_ARGUMENT_BYTES, SessionBody, WaitingBody};
 pub use implies::implies;
 pub use in_list::{HashedInListCache, InListId, InListItems};
-pub use index_meaning::{has_alike_functions, is_printed_with_floats, means_the_same};
+pub use index_meaning::{
+    any_evaluated, any_in_key, depends_on_settings, has_alike_functions, is_printed_with_floats,
+    means_the_same, needs_interpreter,
+};
 pub use large_object::LargeObjectOp;
 pub use overloads::{has_extension_type, of_extensions, of_values, resolve_overload};
 pub use patterns::{ILIKE, LIKE, MATCH, MATCH_ANY_CASE};

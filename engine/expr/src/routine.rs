@@ -75,7 +75,8 @@ pub struct Callee {
     pub result_shape: Option<Arc<RowShape>>,
     /// The inlined body, if it is a single expression over the arguments.
     pub inlined_body: Option<Expr>,
-    /// For a function that only index expressions inline, its body with the literals as the session reads them.
+    /// For a function that a key may call and that is not inlined, its bound body or a summary of it. It
+    /// shows how the binding session reads the names and literals, and is never evaluated.
     pub body_in_index: Option<Expr>,
     /// The settings of the session that bound the call.
     pub settings: FormatSettings,

@@ -263,11 +263,12 @@ pub(super) fn is_value_of(part: &IndexColumn, expr: &Expr) -> bool {
 
 /// Whether an index has an entry for every row that passes `filters`.
 pub(super) fn has_all_rows(index: &IndexInfo, filters: &[Expr]) -> bool {
-    index
-        .predicate
-        .iter()
-        .map(|predicate| index_expr_tree(predicate))
-        .all(|stored| implies(filters, stored) && means_the_same(stored, filters))
+    sextant_expr::immutable::has_repeatable_keys(index)
+        && index
+            .predicate
+            .iter()
+            .map(|predicate| index_expr_tree(predicate))
+            .all(|stored| implies(filters, stored) && means_the_same(stored, filters))
 }
 
 pub(super) fn is_integer(ty: SqlType) -> bool {

@@ -11,7 +11,7 @@ use sextant_catalog::{
     Catalog, CatalogSnapshot, ColumnInfo, RoutineBody, RoutineInfo, RuleInfo, quote_if_needed, stored_expr,
 };
 use sextant_expr::immutable::{DETACHED_SESSION, WithTextSearch, may_use_user_text_search};
-use sextant_expr::{EvalCx, Expr};
+use sextant_expr::{EvalCx, Expr, any_in_key};
 use sextant_functions::{DeparseScope, SystemTrigger, procedures};
 use sextant_parser::ast::Query;
 use sextant_redo::Lsn;
@@ -65,7 +65,7 @@ impl Calls {
                     self.routines.push(routine.clone());
                     self.named_schemas
                         .extend((is_string_body && !routine.is_builtin()).then_some(routine.namespace));
-                    if let Some(body) = &call.callee.inlined_body {
+                    if let Some(body) = call.callee.known_body() {
                         self.collect(body, matches!(routine.body, RoutineBody::Text(_)));
                     }
                 }
@@ -73,12 +73,31 @@ impl Calls {
                     self.extension_functions
                         .extend(extension_function_oid(call.function.name, call.function.args));
                 }
+                Expr::Quantified(of) => self.collect(&of.comparison, is_string_body),
                 Expr::Domain(_, rules) => rules.for_each_check(&mut |check| self.collect(check, false)),
                 _ => {}
             }
             false
         });
     }
+}
+
+/// Fails with 0A000 if a key calls a function that cannot run without a session.
+pub(crate) fn require_computable(key: &Expr) -> SqlResult<()> {
+    let mut refused = None;
+    any_in_key(key, &mut |part| {
+        if let Expr::Routine(call) = part
+            && call.callee.known_body().is_none()
+        {
+            refused = Some(call.callee.routine.name.clone());
+        }
+        refused.is_some()
+    });
+    let Some(name) = refused else { return Ok(()) };
+    let message = format!("function \"{name}\" cannot be used in an index or partition key");
+    Err(SqlError::new(sextant_values::sqlstate::FEATURE_NOT_SUPPORTED, message)
+.detail("Its body uses a table, runs a statement that is no query, or names something that was not found.")
+.hint("Qualify its names, or give it a SET search_path. For a table, index a generated column instead."))
 }
 
 /// This crate's binder and built-in objects, as the catalog uses them.
@@ -100,14 +119,7 @@ impl QueryLayer for BuiltinQueryLayer {
             &Scope::of_columns(columns, table, 0),
         )?;
         let ty = binder.with_default_collation(ty)?;
-        if expr.is_costly() {
-            return Err(SqlError::unsupported(
-                "an index on a function whose body is not a single expression",
-            )
-            .hint(
-                "If it is one, qualify its names with their schemas, or give the function a SET search_path.",
-            ));
-        }
+        require_computable(&expr)?;
         let mut calls = Calls::default();
         calls.collect(&expr, false);
         let mut inputs = Vec::new();

@@ -92,10 +92,13 @@ pub fn parse_body(routine: &RoutineInfo) -> SqlResult<Arc<ParsedBody>> {
     }
 }
 
+/// Parses a PL/pgSQL body. The position of an error refers to `text`.
 pub fn parse_plpgsql_block(text: &str) -> SqlResult<Arc<ParsedBody>> {
     refuse_reserved_names(text, false)?;
-    // Omit the error position, because it refers to the body and not to the client's statement.
-    let refused = |error: sextant_parser::SyntaxError| SqlError::new(error.code.sqlstate(), error.message);
+    let refused = |error: sextant_parser::SyntaxError| {
+        let position = error.at.and_then(|at| crate::parse::char_position(text, at));
+        position.into_iter().fold(SqlError::new(error.code.sqlstate(), error.message), SqlError::position)
+    };
     plpgsql::parse(text).map(|function| Arc::new(ParsedBody::new(BodyKind::Block(function)))).map_err(refused)
 }
 

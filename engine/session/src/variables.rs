@@ -60,23 +60,34 @@ pub struct VariableUse {
 impl Variables {
     /// Resolves a dotted name to a variable's index and the remaining name parts.
     pub fn find<'n>(&self, names: &'n [String]) -> Option<(usize, &'n [String])> {
-        find_variable(&self.scopes, names)
+        let is_row = |place: usize| !matches!(self.types.get(place), Some(VariableType::Value(_)));
+        find_variable(&self.scopes, names, is_row).filter(|(_, fields)| fields.len() <= 1)
     }
 }
 
 /// Resolves a dotted name, which may start with a block label, to a variable's index and the remaining name parts.
-pub fn find_variable<'n>(scopes: &[VariableScope], names: &'n [String]) -> Option<(usize, &'n [String])> {
+/// As in PostgreSQL, a variable matches a name with further parts only if it `is_row`.
+pub fn find_variable<'n>(
+    scopes: &[VariableScope],
+    names: &'n [String],
+    is_row: impl Fn(usize) -> bool,
+) -> Option<(usize, &'n [String])> {
     let (first, rest) = names.split_first()?;
-    let named = |scope: &VariableScope, name: &String| {
-        scope.variables.iter().rfind(|(own, _)| own == name).map(|one| one.1)
+    let named = |scope: &VariableScope, name: &String, rest: &[String]| {
+        scope
+            .variables
+            .iter()
+            .rfind(|(own, _)| own == name)
+            .map(|one| one.1)
+            .filter(|place| rest.is_empty() || is_row(*place))
     };
     for scope in scopes.iter().rev() {
-        if let Some(place) = named(scope, first) {
+        if let Some(place) = named(scope, first, rest) {
             return Some((place, rest));
         }
         if let (Some(label), [second, rest @ ..]) = (&scope.label, rest)
             && label == first
-            && let Some(place) = named(scope, second)
+            && let Some(place) = named(scope, second, rest)
         {
             return Some((place, rest));
         }

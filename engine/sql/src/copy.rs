@@ -462,6 +462,7 @@ impl CopyIn {
                 );
                 return Err(error);
             }
+            let mut ids = txn.just_inserted_rows(&leaf.table.store.tree, rows.len());
             self.db.capture().inserted(txn, &leaf.table, rows.rows()).await?;
             if self.foreign_key_graph.tables.is_empty() && self.foreign_key_graph.triggers.is_empty() {
                 continue;
@@ -471,6 +472,7 @@ impl CopyIn {
             let mut cx = plain_cx(&self.db, &self.ctx, txn, &snapshot);
             for row in rows.rows() {
                 let triggers = self.foreign_key_graph.triggers.get(&self.table_name.oid);
+                self.keys.row_id = ids.next().map(sextant_tables::table::RowId);
                 self.keys.record_transition_row(triggers, &self.leaves, None, Some((n, row)));
                 self.keys
                     .record_row_change(&self.foreign_key_graph, leaf.table.oid, None, Some(row), &mut cx)

@@ -13,9 +13,9 @@ use parking_lot::Mutex;
 use sextant_executor::{CursorRetention, CursorRows};
 use sextant_parser::ast::FetchDirection as To;
 use sextant_redo::Lsn;
-use sextant_session::{CursorInfo, CursorOptions, OpenDatabase, RowLocation, SessionContext};
+use sextant_session::{CursorInfo, CursorOptions, OpenDatabase, RowLocation, SessionContext, StatementKind};
 use sextant_tables::txn::{Transaction, TransactionAttachment};
-use sextant_values::{Datum, SqlError, SqlResult, now_micros, sqlstate};
+use sextant_values::{Datum, RowShape, SqlError, SqlResult, now_micros, sqlstate};
 
 use crate::PreparedPlan;
 use crate::prepare::Execution;
@@ -33,6 +33,8 @@ pub struct RoutineCursor {
     pub is_held: bool,
     /// Whether a FOR loop is reading the cursor.
     pub(crate) is_pinned: bool,
+    /// The record type of the rows, once a routine has needed it.
+    pub(crate) shape: Option<Arc<RowShape>>,
     /// Whether the session has lent the cursor to the transaction.
     is_lent: bool,
     /// The time the cursor was opened, in microseconds since 2000-01-01 UTC.
@@ -103,6 +105,7 @@ impl RoutineCursor {
             options,
             is_held: false,
             is_pinned: false,
+            shape: None,
             is_lent: false,
             created: now_micros(),
             rows: CursorRows::new(db, ctx, keeping),
@@ -115,6 +118,23 @@ impl RoutineCursor {
 
     pub(crate) fn opened_through(self, variable: &str) -> RoutineCursor {
         RoutineCursor { variable: variable.into(), ..self }
+    }
+
+    pub(crate) fn row_shape(&mut self) -> &Arc<RowShape> {
+        self.shape.get_or_insert_with(|| crate::routines::shape_of(&self.prepared.columns))
+    }
+
+    /// Whether the cursor holds the row after its current one.
+    pub(crate) fn has_computed_row(&self) -> bool {
+        (self.rows.discarded_count()..self.rows.count()).contains(&self.at)
+    }
+
+    /// Moves to the next row if the query has already computed it. WHERE CURRENT OF needs `tracks_source`.
+    pub(crate) async fn next_computed_row(&mut self, tracks_source: bool) -> SqlResult<Option<Vec<Datum>>> {
+        let Some(row) = self.rows.get(self.at).await? else { return Ok(None) };
+        self.at += 1;
+        self.places = (tracks_source && !self.is_held).then(|| self.prepared.source_row_locations(row));
+        Ok(Some(row[..self.prepared.columns.len()].to_vec()))
     }
 
     /// Fetches until `count` rows have been read. Returns false if the query has fewer.
@@ -304,6 +324,51 @@ pub fn has_cursor(txn: &Transaction, name: &str) -> bool {
 #[must_use]
 pub fn cursor_query(txn: &Transaction, name: &str) -> Option<Arc<PreparedPlan>> {
     txn.attached::<OpenCursors>()?.all.lock().get(name).map(|cursor| cursor.prepared.clone())
+}
+
+pub(crate) fn find<'t>(txn: &'t mut Transaction, name: &str) -> Option<&'t mut RoutineCursor> {
+    txn.attached_mut::<OpenCursors>()?.all.get_mut().get_mut(name)
+}
+
+/// Applies [`RoutineCursor::move_to`] to a cursor of the transaction. A cursor that fails is closed.
+pub(crate) async fn move_cursor(
+    txn: &mut Transaction,
+    name: &str,
+    to: To,
+    fetcher: &SessionContext,
+) -> SqlResult<(u64, Option<Vec<Datum>>)> {
+    let mut cursor = take_cursor(txn, name).ok_or_else(|| undefined_cursor(name))?;
+    let moved = cursor.move_to(to, fetcher, txn).await?;
+    put_back(txn, name, cursor);
+    Ok(moved)
+}
+
+/// Runs a cursor's query up to the row after the current one. Returns false if there is none.
+pub(crate) async fn compute_row(
+    txn: &mut Transaction,
+    name: &str,
+    fetcher: &SessionContext,
+) -> SqlResult<bool> {
+    let mut cursor = take_cursor(txn, name).ok_or_else(|| undefined_cursor(name))?;
+    cursor.execution.iter_mut().for_each(|execution| execution.continue_as(fetcher));
+    let exists = cursor.reach(cursor.at + 1, txn).await?;
+    if exists && !cursor.has_computed_row() {
+        return Err(forward_only_error());
+    }
+    put_back(txn, name, cursor);
+    Ok(exists)
+}
+
+/// Whether a FOR loop reads the RETURNING rows of changes that are not committed yet.
+pub(crate) fn has_loop_over_changes(txn: &Transaction) -> bool {
+    let changes = |cursor: &RoutineCursor| {
+        let is_change = matches!(
+            cursor.prepared.kind,
+            StatementKind::Insert | StatementKind::Update | StatementKind::Delete | StatementKind::Merge
+        );
+        cursor.is_pinned && !cursor.is_held && (is_change || cursor.prepared.has_modifying_cte())
+    };
+    txn.attached::<OpenCursors>().is_some_and(|open| open.all.lock().values().any(changes))
 }
 
 /// Removes a routine cursor from the transaction and returns it.

@@ -6,7 +6,6 @@ use std::sync::Arc;
 
 use sextant_executor::analyze;
 use sextant_pages::buffer::BufferPool;
-use sextant_query::BuiltinQueryLayer;
 use sextant_redo::{FeatureLevel, Lsn};
 use sextant_session::{OpenDatabase, SessionSlot};
 use sextant_tables::txn::TxnError;
@@ -14,6 +13,7 @@ use sextant_values::SqlResult;
 use sextant_volume_interface::{BoxFuture, LogStore};
 
 use crate::ddl::{bind_old_definitions, drop_orphaned_temp_schemas};
+use crate::routines::SqlLayer;
 
 /// How long the work at the start of a writer waits for a lock, which only a prepared transaction can hold then.
 pub(crate) const STARTUP_LOCK_TIMEOUT: std::time::Duration = std::time::Duration::from_millis(1);
@@ -89,7 +89,7 @@ impl Database {
     ) -> BoxFuture<'static, SqlResult<Arc<Database>>> {
         Box::pin(async move {
             Ok(Arc::new(Database(
-                OpenDatabase::open_writer(pool, temp_dir, level, &BuiltinQueryLayer, on_open).await?,
+                OpenDatabase::open_writer(pool, temp_dir, level, &SqlLayer, on_open).await?,
             )))
         })
     }
@@ -101,9 +101,7 @@ impl Database {
         at: Lsn,
     ) -> BoxFuture<'static, SqlResult<Arc<Database>>> {
         Box::pin(async move {
-            Ok(Arc::new(Database(
-                OpenDatabase::open_replica(pool, temp_dir, at, &BuiltinQueryLayer, on_open).await?,
-            )))
+            Ok(Arc::new(Database(OpenDatabase::open_replica(pool, temp_dir, at, &SqlLayer, on_open).await?)))
         })
     }
 

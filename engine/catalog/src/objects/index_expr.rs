@@ -201,6 +201,7 @@ impl IndexExpr {
 
     /// Whether the expression calls a routine with `SET search_path`, and no routine with another SET clause
     /// or SECURITY DEFINER.
+    #[deprecated(since = "0.4.0", note = "a function in a key may have any SET clause")]
     pub fn routines_set_only_search_path(&self) -> bool {
         let mut settings = self.routines.iter().flat_map(|routine| &routine.settings).peekable();
         settings.peek().is_some()
@@ -249,6 +250,12 @@ fn reachable_types(mut pending: Vec<u32>, view: &CatalogSnapshot) -> Vec<Arc<Typ
 }
 
 impl CatalogSnapshot {
+    /// Whether an index or partition key calls a routine, directly or through others.
+    #[must_use]
+    pub fn is_called_by_key(&self, routine: u32) -> bool {
+        self.links.targets(crate::snapshot::LinkKind::BoundWith, routine).next().is_some()
+    }
+
     /// Applies [`TableInfo::require_key_privileges`] to the partitioned tables above and below a table, and to itself if it is one.
     pub fn require_routing_privileges(&self, table: &TableInfo, writer: u32) -> SqlResult<()> {
         let below = table.partitioning.as_ref().map(|_| self.table_and_descendants(table.oid));

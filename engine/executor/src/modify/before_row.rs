@@ -8,7 +8,7 @@ use sextant_values::{Datum, SqlResult};
 
 use super::dml::{ModifyKind, ModifyProgress, ModifyTable, RoutedRow, SetClause};
 use super::target::Target;
-use super::triggers::FireTriggers;
+use super::triggers::fire_before;
 use crate::ExecCx;
 
 impl ModifyTable {
@@ -43,7 +43,10 @@ impl ModifyTable {
             .leaf
             .to_leaf_layout_with_stored_columns(target.id, &old[..self.table.columns.len()], cx)
             .await?;
-        if triggers.fire_before_row(TriggerEventSet::DELETE, Some(&own), None, None, cx).await?.is_none() {
+        if fire_before(triggers, TriggerEventSet::DELETE, (Some(target.id), Some(&own)), None, None, cx)
+            .await?
+            .is_none()
+        {
             return Ok(());
         }
         drop(own);
@@ -116,6 +119,7 @@ impl ModifyTable {
             leaf.to_leaf_layout_with_stored_columns(from.1, &old[..self.table.columns.len()], cx).await?;
         let set = leaf.to_leaf_columns(&self.set_columns());
         let new = leaf.to_leaf_layout_with_stored_columns(from.1, &new, cx).await?.into_owned();
-        triggers.fire_before_row(TriggerEventSet::UPDATE, Some(&own), Some(new), Some(&set), cx).await
+        fire_before(triggers, TriggerEventSet::UPDATE, (Some(from.1), Some(&own)), Some(new), Some(&set), cx)
+            .await
     }
 }

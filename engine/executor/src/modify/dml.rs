@@ -341,6 +341,7 @@ impl ModifyTable {
             if !self.foreign_key_graph.triggers.is_empty() {
                 changed.keys.assigned_columns = Some(leaf.to_leaf_columns(&self.set_columns()));
             }
+            changed.keys.row_id = Some(id);
             self.note(from, changed, Some(&old), Some(&new), cx).await?;
         } else {
             let there = self.leaf_tables.get(to);
@@ -400,6 +401,7 @@ impl ModifyTable {
         let own = leaf.to_leaf_layout_with_stored_columns(id, &old[..self.table.columns.len()], cx).await?;
         capture::delete(&leaf.table, id, cx).await?;
         changed.count += 1;
+        changed.keys.row_id = Some(id);
         self.note(from, changed, Some(&own), None, cx).await?;
         drop(own);
         returned_one(&self.returning, self.with_versions(RowAction::Delete, &[], old), cx, changed).await
@@ -514,8 +516,10 @@ impl ModifyTable {
         changed: &mut ModifyProgress,
     ) -> SqlResult<()> {
         changed.count += rows.len() as u64;
+        let mut ids = cx.txn.just_inserted_rows(&self.leaf_tables.get(leaf).table.store.tree, rows.len());
         capture::inserted(&self.leaf_tables.get(leaf).table, rows.rows(), cx).await?;
         for row in rows.rows() {
+            changed.keys.row_id = ids.next().map(RowId);
             self.note(leaf, changed, None, Some(row), cx).await?;
         }
         changed.keys.spill_if_needed(cx.db, cx.ctx).await?;

@@ -10,7 +10,7 @@ use super::constraints::{EnforceConstraints, outside_bound};
 use super::foreign_keys::AfterEventQueue;
 use super::leaves::TargetLeafTables;
 use super::self_modified::check_unchanged;
-use super::triggers::FireTriggers;
+use super::triggers::{FireTriggers, fire_before};
 use crate::ExecCx;
 
 /// Moves a locked row to another partition, and returns its new id and values. As in PostgreSQL, triggers see a DELETE and an
@@ -34,13 +34,17 @@ pub(crate) async fn move_row(
             .filter(|triggers| triggers.has_before_row_triggers(event, None))
     };
     if let Some(triggers) = before(from, TriggerEventSet::DELETE) {
-        if triggers.fire_before_row(TriggerEventSet::DELETE, Some(old), None, None, cx).await?.is_none() {
+        if fire_before(triggers, TriggerEventSet::DELETE, (Some(id), Some(old)), None, None, cx)
+            .await?
+            .is_none()
+        {
             return Ok(None);
         }
         check_unchanged(from, id, "deleted", cx).await?;
     }
     refuse_leaving_referenced_table(foreign_key_graph, from, to, cx)?;
     capture::delete_moved(from, id, cx).await?;
+    made.row_id = Some(id);
     if let Some(triggers) = before(to, TriggerEventSet::INSERT) {
         let seen = triggers.fire_before_row(TriggerEventSet::INSERT, None, Some(new), None, cx).await?;
         let Some(seen) = seen else {
@@ -61,7 +65,7 @@ pub(crate) async fn move_row(
     rules.validate_row(to, &new, cx).await.map_err(of_source)?;
     let id = relation::insert(cx.txn, to, &new).await.map_err(of_source)?;
     capture::inserted(to, std::iter::once(&new[..]), cx).await?;
-    made.record_row_move(foreign_key_graph, (from.oid, old), (to.oid, &new), cx).await?;
+    made.record_row_move(foreign_key_graph, (from.oid, old), (to.oid, id, &new), cx).await?;
     Ok(Some((id, new)))
 }
 

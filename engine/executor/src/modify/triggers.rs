@@ -10,6 +10,7 @@ use sextant_catalog::deferred::DeferredChecks;
 use sextant_catalog::{TriggerEventSet, TriggerFiringTime, TriggerInfo, check_exclusion};
 use sextant_query::bind::{BoundTrigger, TriggerAction, Triggers};
 use sextant_session::TransitionTable;
+use sextant_tables::table::RowId;
 use sextant_values::{Datum, SqlResult};
 
 use super::bulk_insert;
@@ -80,24 +81,7 @@ impl FireTriggers for Triggers {
         set: AssignedColumns<'_>,
         cx: &mut ExecCx<'_>,
     ) -> SqlResult<Option<Vec<Datum>>> {
-        let mut row = new.or_else(|| old.map(<[Datum]>::to_vec)).unwrap_or_default();
-        for one in self.matching_triggers(TriggerFiringTime::Before, true, event, set) {
-            let new = (event != TriggerEventSet::DELETE).then_some(&row[..]);
-            if !passes_when(self, one, old, new, cx).await? {
-                continue;
-            }
-            if event == TriggerEventSet::UPDATE && matches!(one.action, TriggerAction::Call(_)) {
-                // Set generated columns to NULL: they are computed after the triggers, which must not see
-                // stale values.
-                self.generated_columns.iter().for_each(|n| row[*n] = Datum::Null);
-            }
-            let new = (event != TriggerEventSet::DELETE).then_some(&row[..]);
-            let Some(given) = call(self, one, event, (old, new), None, cx).await? else { return Ok(None) };
-            if event != TriggerEventSet::DELETE {
-                row = self.with_dropped_columns(given);
-            }
-        }
-        Ok(Some(row))
+        fire_before(self, event, (None, old), new, set, cx).await
     }
 
     async fn fire_instead_of_row(
@@ -110,7 +94,9 @@ impl FireTriggers for Triggers {
         let mut row = new.or(old).map(<[Datum]>::to_vec).unwrap_or_default();
         for one in self.matching_triggers(TriggerFiringTime::Instead, true, event, None) {
             let new = (event != TriggerEventSet::DELETE).then_some(&row[..]);
-            let Some(given) = call(self, one, event, (old, new), None, cx).await? else { return Ok(None) };
+            let Some(given) = call(self, one, event, (old, new, None), None, cx).await? else {
+                return Ok(None);
+            };
             if event != TriggerEventSet::DELETE {
                 row = self.with_dropped_columns(given);
             }
@@ -140,6 +126,37 @@ impl FireTriggers for Triggers {
     }
 }
 
+/// Like [`FireTriggers::fire_before_row`], with the id of the old row.
+pub(super) async fn fire_before(
+    triggers: &Triggers,
+    event: TriggerEventSet,
+    (id, old): (Option<RowId>, Option<&[Datum]>),
+    new: Option<Vec<Datum>>,
+    set: AssignedColumns<'_>,
+    cx: &mut ExecCx<'_>,
+) -> SqlResult<Option<Vec<Datum>>> {
+    let mut row = new.or_else(|| old.map(<[Datum]>::to_vec)).unwrap_or_default();
+    for one in triggers.matching_triggers(TriggerFiringTime::Before, true, event, set) {
+        let new = (event != TriggerEventSet::DELETE).then_some(&row[..]);
+        if !passes_when(triggers, one, old, new, cx).await? {
+            continue;
+        }
+        if event == TriggerEventSet::UPDATE && matches!(one.action, TriggerAction::Call(_)) {
+            // Set generated columns to NULL: they are computed after the triggers, which must not see
+            // stale values.
+            triggers.generated_columns.iter().for_each(|n| row[*n] = Datum::Null);
+        }
+        let new = (event != TriggerEventSet::DELETE).then_some(&row[..]);
+        let Some(given) = call(triggers, one, event, (old, new, id), None, cx).await? else {
+            return Ok(None);
+        };
+        if event != TriggerEventSet::DELETE {
+            row = triggers.with_dropped_columns(given);
+        }
+    }
+    Ok(Some(row))
+}
+
 /// Fires statement-level triggers. Their WHEN conditions run with `condition_ctx`.
 pub(super) async fn fire_for_statement(
     triggers: &Triggers,
@@ -151,7 +168,7 @@ pub(super) async fn fire_for_statement(
     for one in triggers.matching_triggers(time, false, event, set) {
         if passes_when(triggers, one, None, None, &mut ExecCx { ctx: condition_ctx, ..cx.reborrow() }).await?
         {
-            call(triggers, one, event, (None, None), moved, cx).await?;
+            call(triggers, one, event, (None, None, None), moved, cx).await?;
         }
     }
     Ok(())
@@ -175,7 +192,7 @@ async fn call(
     triggers: &Triggers,
     one: &BoundTrigger,
     event: TriggerEventSet,
-    (old, new): (Option<&[Datum]>, Option<&[Datum]>),
+    (old, new, row_id): (Option<&[Datum]>, Option<&[Datum]>, Option<RowId>),
     moved: Option<&TransitionTables>,
     cx: &mut ExecCx<'_>,
 ) -> SqlResult<Option<Vec<Datum>>> {
@@ -202,6 +219,7 @@ async fn call(
     };
     let (old, new) = (old.map(|row| visible_row(triggers, row)), new.map(|row| visible_row(triggers, row)));
     let fired = TriggerCall {
+        row_id,
         trigger: &one.info,
         routine,
         event,
@@ -316,6 +334,7 @@ pub struct AfterRowEvent {
     pub new_row: Option<Vec<Datum>>,
     /// The triggers to fire, as indexes into `triggers`.
     pub(crate) places: Vec<usize>,
+    pub(crate) row_id: Option<RowId>,
 }
 
 /// Whether a trigger fires before the foreign key checks. PostgreSQL runs those checks as triggers named
@@ -342,6 +361,7 @@ impl AfterRowEvent {
             }
         }
         Ok((!places.is_empty()).then(|| AfterRowEvent {
+            row_id: None,
             triggers: triggers.clone(),
             event,
             old_row: old.map(<[Datum]>::to_vec),
@@ -352,7 +372,7 @@ impl AfterRowEvent {
 
     /// Fires the row's AFTER triggers, and queues the deferred ones for COMMIT.
     pub async fn fire(self, moved: Option<&TransitionTables>, cx: &mut ExecCx<'_>) -> SqlResult<()> {
-        let (rows, mut later) = ((self.old_row.as_deref(), self.new_row.as_deref()), Vec::new());
+        let (rows, mut later) = ((self.old_row.as_deref(), self.new_row.as_deref(), self.row_id), Vec::new());
         for place in &self.places {
             let one = &self.triggers.in_firing_order[*place];
             if is_deferred(one, cx) {
@@ -372,7 +392,7 @@ impl AfterRowEvent {
 
     /// Fires a deferred trigger, unless it has been dropped.
     pub(crate) async fn fire_deferred(&self, place: usize, cx: &mut ExecCx<'_>) -> SqlResult<()> {
-        let rows = (self.old_row.as_deref(), self.new_row.as_deref());
+        let rows = (self.old_row.as_deref(), self.new_row.as_deref(), self.row_id);
         let one = &self.triggers.in_firing_order[place];
         let view = cx.db.catalog.view(Some(cx.txn));
         let is_it = |there: &Arc<TriggerInfo>| there.oid == one.info.oid;

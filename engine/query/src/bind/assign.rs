@@ -326,7 +326,7 @@ impl Binder<'_> {
                 let args = [vec![base.expr.clone()], at.clone()].concat();
                 let of = [vec![array], types.clone()].concat();
                 let inner = call(&sextant_functions::SUBSCRIPT, args, of, element);
-                self.assign_at_path(TypedExpr::new(inner, element), rest, value, name, seen)?
+                self.assign_at_path(TypedExpr::new(inner, wanted), rest, value, name, seen)?
             }
         };
         let function =

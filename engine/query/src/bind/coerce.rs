@@ -34,7 +34,7 @@ impl TypedExpr {
 }
 
 /// Returns `converted`, a value of type `to` that is built from the fields of `row`, or NULL if `row` itself is NULL.
-fn unless_null(row: &TypedExpr, converted: Expr, to: SqlType) -> TypedExpr {
+pub(super) fn unless_null(row: &TypedExpr, converted: Expr, to: SqlType) -> TypedExpr {
     let null = || Expr::Const(Datum::Null);
     let is_there = Expr::Distinct(false, row.ty, Box::new((row.expr.clone(), null())));
     TypedExpr::new(Expr::Case(vec![(is_there, converted)], Box::new(null())), to)

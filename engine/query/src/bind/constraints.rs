@@ -6,7 +6,7 @@ use sextant_catalog::{
     CatalogSnapshot, CheckInfo, ColumnInfo, IndexExpr, Partitions, TableInfo, limits, stored_expr,
 };
 use sextant_expr::immutable::{DETACHED_SESSION, index_expr_tree};
-use sextant_expr::{DomainConstraints, Expr, means_the_same};
+use sextant_expr::{DomainConstraints, Expr, depends_on_settings};
 use sextant_parser::ast;
 use sextant_values::{SqlError, SqlResult, SqlType, sqlstate};
 
@@ -163,12 +163,14 @@ impl Binder<'_> {
         let written = self.bind_aggregate_support_call(&call, &[ty, ty])?.0.expr;
         // The constraint stores only the symbol, which is bound with the default search path.
         let mut stored = Binder::detached(&DETACHED_SESSION, self.catalog_snapshot.clone());
-        let test = Expr::And(vec![written, stored.bind_exclusion_operator(symbol, ty)?]);
+        let stored = stored.bind_exclusion_operator(symbol, ty)?;
+        let is_computable = crate::bound_catalog::require_computable(&stored).is_ok();
+        let test = Expr::And(vec![written, stored]);
         let is_user_defined = test.any_subexpr(&mut |part| matches!(part, Expr::Routine(_)));
         let hint = if is_user_defined && !self.catalog_snapshot.is_superuser(self.ctx.role()) {
             "Use a built-in operator. Only a superuser may use a user-defined one."
-        } else if test.is_costly() {
-            "Its function must be a single IMMUTABLE expression."
+        } else if !is_computable || test.is_costly() && !test.has_immutable_value() {
+            "Its function must be IMMUTABLE, and must not use tables."
         } else {
             return Ok(());
         };
@@ -234,6 +236,7 @@ impl Binder<'_> {
     /// Binds and validates an index expression.
     pub fn bind_index_expression(&mut self, table: &TableInfo, expr: &ast::Expr) -> SqlResult<IndexExpr> {
         self.no_aggregate = "aggregate functions are not allowed in index expressions";
+        self.defines_key = true;
         let subqueries = self.subqueries.len();
         let (bound, _) = self.bind_row_expression(expr, &Scope::for_table(table, &table.name))?;
         self.reject_subqueries_and_params(subqueries, &bound, "index expression")?;
@@ -244,6 +247,7 @@ impl Binder<'_> {
     /// Binds and validates the predicate of a partial index.
     pub fn bind_index_predicate(&mut self, table: &TableInfo, expr: &ast::Expr) -> SqlResult<IndexExpr> {
         self.no_aggregate = "aggregate functions are not allowed in index predicates";
+        self.defines_key = true;
         let subqueries = self.subqueries.len();
         let typed = self.expr(expr, &Scope::for_table(table, &table.name))?;
         let bound = self.condition(typed, "WHERE")?;
@@ -330,18 +334,8 @@ fn formula(view: &Arc<CatalogSnapshot>, table: &TableInfo, text: &str, bound: &E
         limits::INDEX_EXPRESSION_DEPTH_MAX,
         "index expression is nested too deeply",
     )?;
-    let formula = IndexExpr::from_text(text, &table.name, &table.columns, view);
-    // A function with `SET search_path` is inlined in an index expression, although ordinary statements do
-    // not inline it.
-    if bound.is_costly() && !formula.as_ref().is_ok_and(IndexExpr::routines_set_only_search_path) {
-        return Err(SqlError::unsupported("an index on a function whose body is not a single expression")
-            .hint(
-                "Write the function as a single SELECT, or in PL/pgSQL with only IF and RETURN, without row parameters \
-                 and without SET clauses other than search_path. Otherwise, index a generated column.",
-            ));
-    }
-    let formula = formula?;
-    if !bound.is_costly() && index_expr_tree(&formula) != bound {
+    let formula = IndexExpr::from_text(text, &table.name, &table.columns, view)?;
+    if index_expr_tree(&formula) != bound {
         let is_collated = |part: &Expr| matches!(part, Expr::Routine(call) if call.callee.input_collation.0.is_some_and(|own| !own.is_default()));
         if bound.any_subexpr(&mut |part| is_collated(part)) {
             return Err(SqlError::unsupported(
@@ -352,10 +346,10 @@ fn formula(view: &Arc<CatalogSnapshot>, table: &TableInfo, text: &str, bound: &E
         return Err(SqlError::unsupported("an index on a literal or cast that depends on the session's settings")
             .hint("Write times with their offset from UTC, and use the default bytea_output and extra_float_digits."));
     }
-    if !means_the_same(index_expr_tree(&formula), std::slice::from_ref(bound)) {
+    if depends_on_settings(index_expr_tree(&formula), std::slice::from_ref(bound)) {
         return Err(SqlError::unsupported("an index or partition key on a function that depends on the session's settings")
             .detail("There, the body runs in UTC with the default styles, and looks names up in public and then in the function's schema.")
-            .hint("Write AT TIME ZONE, the format or the text search configuration in the body, and qualify its names with their schemas."));
+            .hint("Give the function a SET clause for each setting that it depends on, such as timezone."));
     }
     Ok(formula)
 }

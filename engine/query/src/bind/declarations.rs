@@ -4,9 +4,8 @@ use std::sync::Arc;
 
 use sextant_expr::{DomainConstraints, Expr};
 use sextant_parser::ast;
-use sextant_parser::ast::{ColumnTarget, IndirectionStep, ObjectName};
+use sextant_parser::ast::ObjectName;
 use sextant_parser::plpgsql::DataType;
-use sextant_session::{VariableScope, find_variable};
 use sextant_values::cast::Context;
 use sextant_values::{SqlError, SqlResult, SqlType, sqlstate};
 
@@ -37,7 +36,7 @@ impl Binder<'_> {
     /// Coerces a value for assignment to a PL/pgSQL variable: by an assignment cast if there is one, and otherwise through text.
     pub fn coerce_for_variable(&mut self, value: TypedExpr, ty: SqlType) -> SqlResult<Expr> {
         match self.coerce(value.clone(), ty, Context::Assignment) {
-            Err(error) if error.sqlstate == sqlstate::CANNOT_COERCE && !value.ty.is_row() => {
+            Err(error) if error.sqlstate == sqlstate::CANNOT_COERCE => {
                 let text = self.coerce(value, SqlType::TEXT, Context::Explicit)?;
                 Ok(self.coerce(text, ty, Context::Explicit)?.expr)
             }
@@ -47,6 +46,12 @@ impl Binder<'_> {
 
     /// Resolves the declared type of a PL/pgSQL variable, and returns its domain constraints if it has any.
     pub fn variable_type(&mut self, ty: &DataType) -> SqlResult<(SqlType, Option<Arc<DomainConstraints>>)> {
+        let declared = self.resolve_variable_type(ty)?;
+        Ok((declared.ty, self.variable_domain_constraints(declared.ty, declared.user_type.as_deref())?))
+    }
+
+    pub(super) fn resolve_variable_type(&self, ty: &DataType) -> SqlResult<ResolvedType> {
+        let plain = |ty| ResolvedType { ty, user_type: None };
         let relation = |binder: &Self, names: &[String]| {
             let name = ObjectName { parts: names.to_vec(), at: ast::SourcePosition(0) };
             let found = binder.find_relation(&name)?.filter(|found| found.has_row_type());
@@ -59,19 +64,19 @@ impl Binder<'_> {
                 .builtin_row_type(name.schema(), name.name())
                 .filter(|ty| ty.is_composite())
         };
-        let declared = match ty {
-            DataType::Record => return Ok((SqlType::RECORD, None)),
+        Ok(match ty {
+            DataType::Record => plain(SqlType::RECORD),
             DataType::Collated(ty, collation) => {
-                let (ty, rules) = self.variable_type(ty)?;
-                return Ok((self.apply_variable_collation(ty, collation)?, rules));
+                let inner = self.resolve_variable_type(ty)?;
+                ResolvedType { ty: self.apply_variable_collation(inner.ty, collation)?, ..inner }
             }
             DataType::Named(name) => self.resolve_type_or_row_type(name)?,
             DataType::RowOf(names) => {
                 if let Some(row) = builtin_row(self, names) {
-                    return Ok((row, None));
+                    return Ok(plain(row));
                 }
                 let row = relation(self, names)?.oid() + sextant_values::types::ROW_TYPE_OID_OFFSET;
-                return Ok((SqlType::from_oid_unchecked(row), None));
+                plain(SqlType::from_oid_unchecked(row))
             }
             DataType::Of(names) => {
                 let Some((column, of)) = names.split_last().filter(|(_, of)| !of.is_empty()) else {
@@ -97,8 +102,7 @@ impl Binder<'_> {
                     SqlError::new(sqlstate::UNDEFINED_COLUMN, message)
                 })?
             }
-        };
-        Ok((declared.ty, self.variable_domain_constraints(declared.ty, declared.user_type.as_deref())?))
+        })
     }
 
     /// Applies the COLLATE clause of a variable declaration to its type.
@@ -108,40 +112,4 @@ impl Binder<'_> {
         }
         Ok(ty.with_collation(super::collation::find_collation(&self.catalog_snapshot, self.ctx, collation)?))
     }
-
-    /// Builds the new value of a variable when one of its elements or fields is assigned.
-    pub fn assign_variable_path(
-        &mut self,
-        variable: &[String],
-        path: &[IndirectionStep],
-        value: TypedExpr,
-    ) -> SqlResult<Expr> {
-        let name = variable.last().cloned().unwrap_or_default();
-        let base = self.variable(variable).unwrap_or_else(|| Err(unknown_variable_error(&name)))?;
-        self.assign_at_path(base, path, value, &name, None)
-    }
-}
-
-/// Returns the error `"x" is not a known variable`.
-pub fn unknown_variable_error(name: &str) -> SqlError {
-    SqlError::syntax(format!("\"{name}\" is not a known variable"))
-}
-
-/// Resolves an assignment target, which may be qualified by a block label. Returns the variable's index, its name parts and the
-/// remaining subscripts and fields.
-pub fn resolve_assignment_target<'t>(
-    scopes: &[VariableScope],
-    target: &'t ColumnTarget,
-) -> SqlResult<(usize, Vec<String>, &'t [IndirectionStep])> {
-    let mut names = vec![target.name.clone()];
-    if let Some((place, _)) = find_variable(scopes, &names) {
-        return Ok((place, names, &target.path));
-    }
-    if let Some(IndirectionStep::Field(second)) = target.path.first() {
-        names.push(second.clone());
-        if let Some((place, [])) = find_variable(scopes, &names) {
-            return Ok((place, names, &target.path[1..]));
-        }
-    }
-    Err(unknown_variable_error(&target.name))
 }

@@ -225,8 +225,10 @@ impl Binder<'_> {
         if let Some(argument) = self.argument(number) {
             return Ok(argument);
         }
-        let n =
-            usize::try_from(number).ok().filter(|n| (1..=PARAMETERS_MAX).contains(n)).ok_or_else(|| {
+        let n = usize::try_from(number)
+            .ok()
+            .filter(|n| (1..=PARAMETERS_MAX).contains(n) && !self.has_only_arguments())
+            .ok_or_else(|| {
                 SqlError::new(sqlstate::UNDEFINED_PARAMETER, format!("there is no parameter ${number}"))
             })?;
         if self.param_types.len() < n {

@@ -1,16 +1,12 @@
-//! Converts the body of a function to a query that the binder can inline. A PL/pgSQL block that consists only of IF and RETURN
-//! becomes a CASE expression. Such a function can then be evaluated where no statement can run, as in an index expression.
+//! The bodies of SQL functions that the binder reads together with the calling statement.
 
-use std::fmt::Write;
 use std::sync::Arc;
 
 use sextant_catalog::{Language, NameResolver, RoutineInfo};
 use sextant_expr::Callee;
 use sextant_parser::ast;
-use sextant_parser::plpgsql::{Block, Statement, StatementKind as K};
 use sextant_session::routine_body::{BodyKind, parsed_body};
-use sextant_session::{ParsedStatement, Variables, is_polymorphic};
-use sextant_values::SqlType;
+use sextant_session::{ParsedStatement, Variables};
 use sextant_values::functions::Volatility;
 
 use super::Binder;
@@ -48,7 +44,7 @@ impl Binder<'_> {
     }
 }
 
-/// Returns a function's body as a single query, if it is one SQL query or an immutable PL/pgSQL block of only IF and RETURN.
+/// Returns a function's body as a single query, if it is one SQL query.
 pub(super) fn body_as_query(routine: &RoutineInfo) -> Option<ast::Query> {
     match &parsed_body(routine).ok()?.kind {
         BodyKind::Sql(_) if routine.language != Language::Sql => None,
@@ -59,43 +55,6 @@ pub(super) fn body_as_query(routine: &RoutineInfo) -> Option<ast::Query> {
             },
             _ => None,
         },
-        BodyKind::Block(_) if routine.volatility != Volatility::Immutable => None,
-        BodyKind::Block(function) => {
-            let text = block_as_query(&function.block, routine.result.ty)?;
-            sextant_session::parse::refuse_reserved_names(&text, false).ok()?;
-            sextant_parser::parse_query(&text).ok()
-        }
+        BodyKind::Block(_) => None,
     }
-}
-
-/// Returns the text of a query that computes the block's return value as type `result`, or `None` if the block uses more than IF
-/// and RETURN.
-fn block_as_query(block: &Block, result: SqlType) -> Option<String> {
-    // Cast each branch separately, so that the values do not pass through a common type.
-    let cast = match SqlType::from_oid(result.oid).filter(|ty| !is_polymorphic(*ty)) {
-        Some(ty) => format!("::pg_catalog.\"{}\"", ty.catalog_name()),
-        None => String::new(),
-    };
-    let is_plain = block.declarations.is_empty() && block.handlers.is_empty() && block.label.is_none();
-    Some(format!("SELECT {}", returned(&block.body, &cast).filter(|_| is_plain)?))
-}
-
-/// Returns an expression for the value that the statements return, if every path ends in a RETURN.
-fn returned(mut statements: &[Statement], cast: &str) -> Option<String> {
-    let mut whens = String::new();
-    // An expression's text may end in a comment, so a newline precedes each closing parenthesis.
-    let last = loop {
-        let (first, rest) = statements.split_first()?;
-        match &first.kind {
-            K::Return(Some(value)) => break format!("({}\n){cast}", value.text),
-            K::If { branches, otherwise } => {
-                for (condition, body) in branches {
-                    write!(whens, " WHEN ({}\n) THEN {}", condition.text, returned(body, cast)?).ok()?;
-                }
-                statements = if otherwise.is_empty() { rest } else { otherwise };
-            }
-            _ => return None,
-        }
-    };
-    Some(if whens.is_empty() { last } else { format!("CASE{whens} ELSE {last} END") })
 }

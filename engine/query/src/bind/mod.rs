@@ -13,6 +13,7 @@
 //! | `presence` | whole-row references on the nullable side of outer joins |
 //! | `set_returning` | set-returning functions |
 //! | `routine`, `arguments`, `inline_body`, `declarations`, `variables` | calls of user-defined routines, and the variables inside them |
+//! | `routine_code`, `routine_step`, `key_body` | compiled routines, their instructions, and their use in index and partition keys |
 //! | `overload` | the choice between built-in and user-defined functions of one name |
 //! | `body` | SQL-standard function bodies |
 //! | `aggregate`, `grouping`, `window`, `frame` | aggregates, GROUP BY and window functions |
@@ -71,6 +72,7 @@ mod implied_operator;
 mod inline_body;
 mod insert;
 mod instead_of;
+mod key_body;
 mod key_text;
 mod later_columns;
 mod locking;
@@ -95,6 +97,8 @@ mod renamed;
 mod returning;
 mod retype;
 mod routine;
+mod routine_code;
+mod routine_step;
 mod row_fields;
 mod row_type_uses;
 mod rule;
@@ -131,7 +135,6 @@ pub(crate) use below_views::RULE_BASE_ALIAS;
 pub use collation::find_collation;
 pub use conflict::{OnConflict, deferrable_arbiter_error, no_arbiter_error};
 pub use constraints::{BoundCheck, PartitionAncestor, PartitionConstraint, RowConstraints};
-pub use declarations::{resolve_assignment_target, unknown_variable_error};
 pub(crate) use deparse_notes::{DeparseNotes, from_item_position, type_key};
 pub use dml::{BoundDelete, BoundUpdate, TargetRowSource};
 pub use foreign_keys::{ForeignKeyGraph, ForeignKeyLink, TableForeignKeys, are_key_compatible};
@@ -143,6 +146,8 @@ pub use policy::{PolicyCheck, RowSecurityChecks};
 pub(crate) use predicate::mixes_bpchar_and_citext;
 pub(crate) use privileges::extension_function_oid;
 pub use redefine::{DefinitionEdit, DefinitionEditor};
+pub use routine_code::{body_text, call_types, guards, variables_in_frame};
+pub use routine_step::needs_no_conversion;
 pub use rule::rule_variables;
 pub(crate) use rule::{ASSIGNMENT_CAST, RULE_AUTHOR_PREFIX, RULE_RETURNING_ALIAS, RULE_ROWS_ALIAS};
 use sextant_catalog::{
@@ -158,6 +163,7 @@ use sextant_expr::{EvalCx, Expr, FunctionScanItem};
 pub use sextant_functions::SystemTrigger;
 use sextant_parser::ast;
 use sextant_parser::ast::SourcePosition;
+pub use sextant_plpgsql::unassigned_record_error;
 pub use sextant_session::parse::{bound_column_name, char_position, implied_column_name};
 use sextant_session::{Column, OpenDatabase, SessionContext};
 pub use sextant_session::{
@@ -171,7 +177,7 @@ pub use system_columns::{is_system_column, may_mention_system_columns};
 pub use trigger::{BoundTrigger, TriggerAction, Triggers};
 pub use types::{ResolvedType, find_type, undefined_type};
 pub(crate) use used_columns::{expression_uses, rule_uses};
-pub use variables::unassigned_record_error;
+pub use variables::is_record_error;
 pub use view_rows::view_columns;
 pub(crate) use view_stack::ViewStack;
 pub use with::BoundModifyingCte;
@@ -360,10 +366,10 @@ pub struct Binder<'a> {
     untyped_json_aggregate: Option<sextant_parser::ast::SourcePosition>,
     /// The number of calls that have been inlined below the outermost call.
     inlined_calls: usize,
-    /// The OID of the PL/pgSQL function whose body is being bound as an expression.
-    inlined_block: Option<u32>,
-    /// Whether a call in that body has resolved to the function itself.
-    is_block_recursive: bool,
+    /// The functions whose bodies are being bound, outermost first.
+    open_routines: Vec<u32>,
+    /// Whether the expression is that of a new index or partition key.
+    defines_key: bool,
     /// The number of stored definitions that are being bound, one inside another.
     stored_depth: usize,
     /// The number of stored definitions that have been bound below the outermost definition or inlined call.
@@ -473,8 +479,8 @@ impl<'a> Binder<'a> {
             has_rule_text: false,
             untyped_json_aggregate: None,
             inlined_calls: 0,
-            inlined_block: None,
-            is_block_recursive: false,
+            open_routines: Vec::new(),
+            defines_key: false,
             stored_depth: 0,
             nested_definitions: 0,
             ctes_outside_rule: 0,
@@ -504,6 +510,11 @@ impl<'a> Binder<'a> {
     /// [`may_mention_system_columns`].
     pub fn with_scanned_source(self, source: &'a str, uses_system_columns: bool) -> Binder<'a> {
         Binder { source: Some(source), uses_system_columns, ..self }
+    }
+
+    /// Returns the text that the positions of errors refer to, which may be empty.
+    pub fn source_text(&self) -> &'a str {
+        self.source.unwrap_or_default()
     }
 
     /// Adds a position to an error, unless it already has one.

@@ -105,15 +105,25 @@ impl Binder<'_> {
         })
     }
 
-    /// Evaluates one value of a partition bound.
+    /// Evaluates one value of a partition bound, unless it calls a function that runs statements.
+    #[deprecated(since = "0.4.0", note = "use `bind_partition_bound_value`")]
     pub fn eval_partition_bound_value(&mut self, value: &ast::Expr, ty: SqlType) -> SqlResult<Datum> {
+        let bound = self.bind_partition_bound_value(value, ty)?;
+        Ok(bound.eval(&[], &self.eval_cx())?.into_owned())
+    }
+
+    /// Binds one value of a partition bound.
+    pub fn bind_partition_bound_value(
+        &mut self,
+        value: &ast::Expr,
+        ty: SqlType,
+    ) -> SqlResult<sextant_expr::Expr> {
         let subqueries = self.subqueries.len();
         let typed = self.expr(value, &Scope::default())?;
         self.reject_subqueries_and_params(subqueries, &typed.expr, "partition bound")?;
         let typed = self.coerce(typed, ty, Context::Assignment)?;
         self.require_calls(&typed.expr)?;
-        let cx = self.eval_cx();
-        Ok(typed.expr.eval(&[], &cx)?.into_owned())
+        Ok(typed.expr)
     }
 }
 

@@ -2,21 +2,17 @@
 
 use std::sync::Arc;
 
-use sextant_catalog::{
-    DefinitionId, Language, NameResolver, PG_CATALOG, RoutineInfo, signature, stored_expr,
-};
+use sextant_catalog::{DefinitionId, NameResolver, PG_CATALOG, RoutineInfo, signature, stored_expr};
 use sextant_expr::rel::UserAggregate;
 use sextant_expr::{
     Callee, ColumnMapping, Expr, FunctionScanItem, InputCollation, RoutineCall, RowsSource, aggregates,
 };
 use sextant_parser::ast;
 use sextant_parser::ast::{FunctionCall, ObjectName, QueryBody};
-use sextant_session::session::changed_settings::apply_routine_search_path;
 use sextant_session::{VariableUse, Variables, is_polymorphic};
 use sextant_values::cast::Context;
-use sextant_values::functions::Volatility;
 use sextant_values::functions::resolve::{Callable, OverloadError, PolymorphicTypes, resolve};
-use sextant_values::{FormatSettings, RowField, RowShape, SqlError, SqlResult, SqlType, oids, sqlstate};
+use sextant_values::{RowField, RowShape, SqlError, SqlResult, SqlType, oids, sqlstate};
 
 use super::arguments::PlacedArguments;
 use super::collation::DerivedCollation;
@@ -352,43 +348,36 @@ impl Binder<'_> {
             };
             Arc::new(RowShape { ty: shape.ty, fields: shape.fields.iter().map(settled).collect() })
         });
+        self.inlined_calls = if self.direct == 0 { 0 } else { self.inlined_calls + 1 };
         let direct = match routine.gives_rows || routine.is_procedure || shape.is_some() {
             true => None,
             false => self.direct(routine, &types, result),
         };
-        let has_own_styles = self.db.is_some() && self.ctx.session().styles != FormatSettings::default();
-        let is_inlined_in_index = routine.volatility == Volatility::Immutable && !routine.settings.is_empty();
-        let body_in_index = (has_own_styles && is_inlined_in_index)
-            .then(|| {
-                Binder::detached(self.ctx, self.catalog_snapshot.clone()).direct(routine, &types, result)
-            })
-            .flatten();
         if direct.as_ref().is_none_or(Expr::is_costly) {
             let outputs = shape.iter().flat_map(|shape| &shape.fields).map(|field| field.ty);
             self.use_signature(routine, types.iter().copied().chain([result]).chain(outputs));
         }
-        Ok(Arc::new(Callee {
+        let mut callee = Callee {
             routine: routine.clone(),
             arg_types: types,
             input_collation,
             result_type: result,
             result_shape: shape,
             inlined_body: direct,
-            body_in_index,
+            body_in_index: None,
             settings: self.ctx.session().styles.clone(),
             compiled: Default::default(),
             execute_privilege: Default::default(),
             for_each_element: false,
             is_aggregate_support: self.is_aggregate_support,
-        }))
+        };
+        self.describe_for_keys(&mut callee);
+        Ok(Arc::new(callee))
     }
 
     /// Binds a function's body as a single expression over its arguments, if possible.
     fn direct(&mut self, routine: &Arc<RoutineInfo>, types: &[SqlType], result: SqlType) -> Option<Expr> {
-        self.inlined_calls = if self.direct == 0 { 0 } else { self.inlined_calls + 1 };
-        // A recursive block is not inlined, because its body would be expanded repeatedly.
-        self.is_block_recursive |= self.inlined_block == Some(routine.oid);
-        if self.is_block_recursive
+        if self.open_routines.contains(&routine.oid)
             || self.direct >= INLINE_DEPTH_MAX
             || self.inlined_calls > INLINED_CALLS_MAX
             || types.iter().any(|ty| ty.is_row())
@@ -402,9 +391,7 @@ impl Binder<'_> {
         }
         let own_path = self.db.is_none().then(|| {
             let mut ctx = self.ctx.clone();
-            let schema = self.catalog_snapshot.namespace_name(routine.namespace).map(str::to_owned);
-            ctx.update_session_info(|session| session.search_path.extend(schema));
-            apply_routine_search_path(&mut ctx, routine);
+            ctx.enter_routine_in_key(routine, &self.catalog_snapshot);
             ctx
         });
         let query = body_as_query(routine)?;
@@ -415,13 +402,14 @@ impl Binder<'_> {
         inner.db = self.db;
         inner.variables = Some(Arc::new(variables));
         inner.direct = self.direct + 1;
-        inner.inlined_block = (routine.language == Language::PlPgSql).then_some(routine.oid);
+        inner.open_routines = [&self.open_routines[..], &[routine.oid]].concat();
+        inner.defines_key = self.defines_key;
         inner.session = self.session;
         let nested = if self.stored_depth + self.direct == 0 { 0 } else { self.nested_definitions };
         (inner.inlined_calls, inner.nested_definitions) = (self.inlined_calls, nested);
         let typed = inner.query_as_expression(&query);
         (self.inlined_calls, self.nested_definitions) = (inner.inlined_calls, inner.nested_definitions);
-        let typed = typed.ok()?.filter(|_| !inner.is_block_recursive)?;
+        let typed = typed.ok()??;
         let typed = inner.coerce(typed, result, Context::Assignment).ok()?;
         let info = self.catalog_snapshot.type_info(routine.result.defining_oid()).cloned();
         let typed = inner.coerce_to_domain(typed, info.as_deref()).ok()?;
@@ -601,7 +589,10 @@ impl Binder<'_> {
         let procedures = routines.iter().filter(|routine| routine.is_procedure);
         inner.args = procedures.filter_map(kept).next().unwrap_or_else(|| call.args.clone());
         match self.routine_or_args(&inner, &routines, &Scope::default(), true)? {
-            RoutineResolution::Routine(callee, args, _) => Ok(RoutineCall { callee, args }),
+            RoutineResolution::Routine(callee, args, _) => {
+                self.check_polymorphic_outputs(call, &callee)?;
+                Ok(RoutineCall { callee, args })
+            }
             RoutineResolution::Other(args) => {
                 let types: Vec<String> = args.iter().map(|arg| self.type_display_name(arg.ty)).collect();
                 if sextant_functions::exists(&name) || !aggregates::overloads(&name).is_empty() {
@@ -609,12 +600,34 @@ impl Binder<'_> {
                     return Err(SqlError::new(sqlstate::WRONG_OBJECT_TYPE, message)
                         .hint("To call a function, use SELECT."));
                 }
-                let message = format!("procedure {name}({}) does not exist", types.join(", "));
-                Err(SqlError::new(sqlstate::UNDEFINED_FUNCTION, message).hint(
-                    "No procedure matches the given name and argument types. You might need to add explicit type casts.",
-                ))
+                Err(self.with_position(undefined_procedure(&name, &types), call.name.at))
             }
         }
+    }
+
+    /// Checks that the arguments for polymorphic OUT parameters have the types that the inputs give them.
+    fn check_polymorphic_outputs(&mut self, call: &FunctionCall, callee: &Callee) -> SqlResult<()> {
+        let routine = &callee.routine;
+        if !routine.outputs().any(|output| is_polymorphic(output.of.ty)) {
+            return Ok(());
+        }
+        let given = self.given_arguments(call, &Scope::default())?;
+        let fits = call.args.iter().zip(&given).enumerate().all(|(n, (written, given))| {
+            let by_name =
+                routine.parameters.iter().find(|one| written.name.is_some() && one.name == written.name);
+            let output = by_name
+                .or(routine.parameters.get(n))
+                .filter(|one| !one.way.is_input() && is_polymorphic(one.of.ty));
+            output.is_none_or(|one| {
+                [oids::UNKNOWN, resolve_polymorphic(one.of.ty, routine, &callee.arg_types).oid]
+                    .contains(&given.ty.oid)
+            })
+        });
+        if fits {
+            return Ok(());
+        }
+        let types: Vec<String> = given.iter().map(|arg| self.type_display_name(arg.ty)).collect();
+        Err(self.with_position(undefined_procedure(&ast_name(&call.name), &types), call.name.at))
     }
 
     /// Returns the OID under which a call is stored in the catalog, or `None` if the call must be stored by name.
@@ -651,6 +664,16 @@ const AT_TOP: &str = "set-returning functions must appear at top level of FROM";
 /// An internal error message, which signals to `query_as_expression` that the expression needs a full query.
 const ONLY_QUERY: &str = "this expression can only be evaluated as part of a query";
 
+fn undefined_procedure(name: &str, types: &[String]) -> SqlError {
+    SqlError::new(
+        sqlstate::UNDEFINED_FUNCTION,
+        format!("procedure {name}({}) does not exist", types.join(", ")),
+    )
+    .hint(
+        "No procedure matches the given name and argument types. You might need to add explicit type casts.",
+    )
+}
+
 fn ast_name(name: &ObjectName) -> String {
     sextant_catalog::identifiers::display_name(name)
 }
@@ -668,7 +691,11 @@ pub(super) fn resolve_polymorphic(ty: SqlType, routine: &RoutineInfo, types: &[S
 /// Replaces each parameter reference with the corresponding column of the argument row.
 pub(super) fn params_to_columns(expr: &mut Expr, used: &[VariableUse]) {
     if let Expr::Param(n) = expr {
-        *expr = Expr::Column(used[*n].variable_index);
+        let VariableUse { variable_index, field_index } = used[*n];
+        *expr = match field_index {
+            Some(field) => Expr::Field(Box::new(Expr::Column(variable_index)), field),
+            None => Expr::Column(variable_index),
+        };
         return;
     }
     expr.for_each_child_mut(&mut |part| params_to_columns(part, used));

@@ -8,11 +8,12 @@ use std::sync::Arc;
 use sextant_expr::Expr;
 use sextant_expr::rel::Rel;
 use sextant_parser::plpgsql::VariableConflict;
+use sextant_plpgsql::RECORD_ERROR_ROUTINE;
 use sextant_session::{ROUTINE_LABEL, ValueDomain, VariableType, VariableUse, Variables};
 use sextant_values::{Datum, RowShape, SqlError, SqlResult, SqlType, sqlstate};
 
 use super::notation::Notation;
-use super::{Binder, Scope, ScopeColumn, TypedExpr};
+use super::{Binder, Scope, ScopeColumn, TypedExpr, unassigned_record_error};
 
 impl Binder<'_> {
     /// Returns the variables in scope. There are none inside a view or another stored definition.
@@ -21,12 +22,13 @@ impl Binder<'_> {
     }
 
     /// Rejects a column reference that also matches a variable, unless the conflict setting chooses between them.
-    pub(super) fn refuse_ambiguous(&self, names: &[String]) -> SqlResult<()> {
+    pub(super) fn refuse_ambiguous(&mut self, names: &[String]) -> SqlResult<()> {
         match self.variables_here() {
             Some(variables)
                 if variables.conflict_resolution == VariableConflict::Error
                     && variables.find(names).is_some() =>
             {
+                self.variable(names).transpose()?;
                 let message = format!("column reference \"{}\" is ambiguous", names.join("."));
                 Err(SqlError::new(sqlstate::AMBIGUOUS_COLUMN, message)
                     .detail("It could refer to either a PL/pgSQL variable or a table column."))
@@ -55,19 +57,30 @@ impl Binder<'_> {
             (VariableType::Value(ty), []) => of(place, None, *ty),
             (VariableType::Row(shape), []) => of(place, None, shape.ty),
             (VariableType::Row(shape), [field]) => {
-                let Some(n) = shape.fields.iter().position(|known| known.name == *field) else {
-                    let message = format!("record \"{}\" has no field \"{field}\"", name());
-                    return Some(Err(SqlError::new(sqlstate::UNDEFINED_COLUMN, message)));
+                let n = match field_of_record(&name(), shape, field) {
+                    Ok(n) => n,
+                    // The system columns of NEW and OLD are variables of their own.
+                    Err(error) => {
+                        return self.variable(&[format!("{}.{field}", name())]).or(Some(Err(error)));
+                    }
                 };
                 self.note_fields(self.known_fields(shape.ty, shape).iter().flat_map(|known| known.get(n)));
                 let number = variables.argument_indexes.iter().position(|argument| *argument == place);
                 self.notation = number.map(|n| Notation::ArgumentField(n as u32 + 1));
                 of(place, Some(n), shape.fields[n].ty)
             }
+            (VariableType::Unassigned, []) => of(place, None, SqlType::RECORD),
             (VariableType::Unassigned, _) => return Some(Err(unassigned_record_error(&name()))),
             _ => return None,
         };
         Some(Ok(self.used(used, ty)))
+    }
+
+    /// Whether the statement is part of a routine, in which `$n` can only be an argument.
+    pub(super) fn has_only_arguments(&self) -> bool {
+        // Every PL/pgSQL routine has FOUND.
+        self.variables_here()
+            .is_some_and(|all| !all.argument_indexes.is_empty() || all.find(&["found".to_owned()]).is_some())
     }
 
     /// Binds a positional reference to a routine argument, such as `$1`.
@@ -78,12 +91,16 @@ impl Binder<'_> {
             // A polymorphic PL/pgSQL function has a variable of its result type.
             None => variables.find(&["$0".to_owned()])?.0,
         };
-        let ty = match &variables.types[variable] {
-            VariableType::Value(ty) => *ty,
-            VariableType::Row(shape) => shape.ty,
-            VariableType::Unassigned => return None,
+        Some(self.whole_variable(variable))
+    }
+
+    pub(super) fn whole_variable(&mut self, variable: usize) -> TypedExpr {
+        let ty = match self.variables.as_ref().map(|all| &all.types[variable]) {
+            Some(VariableType::Value(ty)) => *ty,
+            Some(VariableType::Row(shape)) => shape.ty,
+            _ => SqlType::RECORD,
         };
-        Some(self.used(VariableUse { variable_index: variable, field_index: None }, ty))
+        self.used(VariableUse { variable_index: variable, field_index: None }, ty)
     }
 
     /// Binds a reference to a transition table.
@@ -109,7 +126,7 @@ impl Binder<'_> {
     }
 
     /// Returns the parameter that passes a variable's value, adding it if necessary.
-    fn used(&mut self, one: VariableUse, ty: SqlType) -> TypedExpr {
+    pub(super) fn used(&mut self, one: VariableUse, ty: SqlType) -> TypedExpr {
         let known = self.used_variables.iter().position(|other| *other == one);
         let n = known.unwrap_or_else(|| {
             self.used_variables.push(one);
@@ -134,7 +151,15 @@ impl Binder<'_> {
     }
 }
 
-pub fn unassigned_record_error(name: &str) -> SqlError {
-    SqlError::new(sqlstate::OBJECT_NOT_IN_STATE, format!("record \"{name}\" is not assigned yet"))
-        .detail("The tuple structure of a not-yet-assigned record is indeterminate.")
+/// Returns the position of a field in the row variable `name`.
+pub(super) fn field_of_record(name: &str, shape: &RowShape, field: &str) -> SqlResult<usize> {
+    shape.fields.iter().position(|known| known.name == field).ok_or_else(|| {
+        SqlError::new(sqlstate::UNDEFINED_COLUMN, format!("record \"{name}\" has no field \"{field}\""))
+            .routine(RECORD_ERROR_ROUTINE)
+    })
+}
+
+/// Whether an error is about the columns of a row variable. PostgreSQL reports no position for those.
+pub fn is_record_error(error: &SqlError) -> bool {
+    error.routine.as_deref() == Some(RECORD_ERROR_ROUTINE)
 }

@@ -22,8 +22,24 @@ pub(super) struct NoticeQueue {
 }
 
 impl SessionContext {
+    /// Whether `client_min_messages`, which a routine may have changed, admits a severity.
+    #[must_use]
+    pub fn wants_notice(&self, severity: &str) -> bool {
+        let least = self.setting("client_min_messages").unwrap_or_default();
+        match severity {
+            "DEBUG" => least.starts_with("debug"),
+            "LOG" => least.starts_with("debug") || least == "log",
+            "NOTICE" => least != "warning" && least != "error",
+            "WARNING" => least != "error",
+            _ => true,
+        }
+    }
+
     /// Queues a notice, which is sent to the client when the statement next yields.
     pub fn queue_notice(&self, notice: Notice) {
+        if !self.wants_notice(notice.severity) {
+            return;
+        }
         let (queue, fields) = (&self.own.notices, &notice.fields);
         let texts =
             [&fields.detail, &fields.hint].into_iter().flatten().map(|text| text.len()).sum::<usize>();

@@ -6,6 +6,7 @@ use std::ops::Bound;
 
 use sextant_catalog::{IndexInfo, TableInfo, find_excluding_row, quote_if_needed, relation, stored};
 use sextant_executor::ExecCx;
+use sextant_expr::immutable::has_repeatable_keys;
 use sextant_pages::btree::Direction;
 use sextant_tables::table::method::IndexStorage;
 use sextant_tables::table::{IndexScan, RowBatch, RowId};
@@ -23,7 +24,10 @@ pub(super) async fn check(
     cx: &mut ExecCx<'_>,
 ) -> SqlResult<()> {
     let table = &of.table;
-    for index in table.indexes.iter().filter(|index| index.valid && !index.has_collation_version_mismatch()) {
+    let is_checked = |index: &IndexInfo| {
+        index.valid && !index.has_collation_version_mismatch() && has_repeatable_keys(index)
+    };
+    for index in table.indexes.iter().filter(|index| is_checked(index)) {
         let name = || format!("{}.{}", quote_if_needed(&table.schema), quote_if_needed(&index.name));
         let mut key = Vec::new();
         let keys = index

@@ -225,7 +225,10 @@ impl Execution {
         if matches!(self.prepared.task, Task::Fetch) {
             return Box::pin(self.fetch(txn)).await.map(|()| None);
         }
-        self.db.txns.ensure_current_writer().await?;
+        // A key reads no stored data, and its computation cannot wait.
+        if !self.ctx.computes_key() {
+            self.db.txns.ensure_current_writer().await?;
+        }
         match self.db.is_replica() {
             true => Box::pin(self.begin_on_replica(txn)).await?,
             false => self.begin_on_writer(txn).await?,

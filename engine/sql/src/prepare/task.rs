@@ -1,6 +1,5 @@
 //! Builds the executable plan for each kind of statement.
 
-use std::sync::Arc;
 use std::time::Instant;
 
 use sextant_catalog::{CatalogSnapshot, Language, ObjectAddress, PrivilegeSet};
@@ -11,13 +10,12 @@ use sextant_parser::ast;
 use sextant_planner::Plan;
 use sextant_query::bind::{Binder, BoundInsteadOfDml};
 use sextant_session::parse::explain::ExplainOptions;
-use sextant_session::routine_body::ParsedBody;
 use sextant_session::session::debug_switches::RewriteMode;
 use sextant_session::{Column, SessionContext};
 use sextant_values::{SqlError, SqlResult, sqlstate};
 
 use super::rule_steps::RuleSteps;
-use crate::routines::checked_block;
+use crate::routines::DoBlock;
 
 /// The work that executing a prepared statement performs.
 pub(super) enum Task {
@@ -28,7 +26,7 @@ pub(super) enum Task {
     Rules(RuleSteps),
     Explain(Box<Explain>),
     Call(RoutineCall),
-    Do(Arc<ParsedBody>),
+    Do(DoBlock),
     Ddl,
     Lock,
     /// FETCH or MOVE inside a routine.
@@ -108,7 +106,7 @@ pub(super) fn task(binder: &mut Binder<'_>, tree: &ast::Statement) -> SqlResult<
             match Language::from_name(language) {
                 Some(Language::PlPgSql) => {
                     check_language_usage(&binder.catalog_snapshot, binder.ctx, Language::PlPgSql)?;
-                    (Task::Do(checked_block(&block.body)?), Vec::new())
+                    (Task::Do(DoBlock::parse(&block.body, binder.source_text())?), Vec::new())
                 }
                 Some(_) => {
                     let message = format!("language \"{language}\" does not support inline code execution");

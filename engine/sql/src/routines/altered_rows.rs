@@ -3,13 +3,11 @@
 use std::sync::Arc;
 
 use sextant_catalog::{CatalogSnapshot, NameResolver};
-use sextant_session::{ParsedStatement, Variables};
+use sextant_plpgsql::Frame;
+use sextant_plpgsql::code::{Code, Destination, Evaluation, Source, VariableKind};
 use sextant_values::{Datum, RowShape, SqlResult, SqlType, TypeCatalog};
 
-use super::frame::{Slot, SlotType};
-use super::runner::Runner;
 use crate::PreparedPlan;
-use crate::prepare::prepare_again;
 use crate::row_layouts::{RowConverter, changed_row_type, has_current_columns};
 
 /// The number of former catalog snapshots that a call keeps.
@@ -76,54 +74,69 @@ impl RowCatalogs {
         converted.find_map(Result::transpose).transpose()
     }
 
-    /// Converts the columns of a query's row for a variable of the row type `to`, if they are the type's former columns.
-    pub(super) fn convert_former_columns(
+    /// Whether a row type has changed during the call, so that every step must be checked for old rows.
+    pub(super) fn has_altered_rows(&self) -> bool {
+        self.has_stale_row || !self.former.is_empty()
+    }
+
+    /// Converts the temporary that an instruction reads. A query's row is converted for a row variable if it
+    /// has the former columns of the variable's type.
+    pub(super) fn convert_source(
         &self,
-        from: &RowShape,
-        values: &[Datum],
-        to: &RowShape,
-    ) -> SqlResult<Option<Datum>> {
-        if self.former.is_empty() {
-            return Ok(None);
+        evaluation: &Evaluation,
+        code: &Code,
+        frame: &mut Frame,
+    ) -> SqlResult<()> {
+        let (Source::Value(slot) | Source::Row(slot) | Source::Column(slot, _)) = evaluation.source else {
+            return Ok(());
+        };
+        let mut converted = None;
+        if !self.former.is_empty()
+            && let (Source::Row(_), Destination::Variable(target)) =
+                (&evaluation.source, &evaluation.destination)
+            && let (VariableKind::Row(to), Datum::Record(row)) =
+                (&code.variables[target.slot].kind, &frame.slots[slot])
+        {
+            let shape = Arc::new(RowShape { ty: to.ty, fields: row.shape.fields.clone() });
+            converted = self.convert_former(&Datum::record(shape, row.values.clone()))?;
         }
-        let shape = Arc::new(RowShape { ty: to.ty, fields: from.fields.clone() });
-        self.convert_former(&Datum::record(shape, values.to_vec()))
+        if let Some(value) = converted.or(self.convert_former(&frame.slots[slot])?) {
+            frame.slots[slot] = value;
+        }
+        Ok(())
     }
 
-    /// Returns the columns with which a variable that holds `declared` receives a new row.
-    pub(super) fn columns_for_assignment(&self, declared: &Arc<RowShape>) -> Arc<RowShape> {
-        let view = self.current.as_deref().filter(|_| self.has_stale_row);
-        NameResolver::new(view, &[]).row_shape(declared.ty.oid).unwrap_or_else(|| declared.clone())
-    }
-
-    /// Converts a variable to the columns of `now`, and returns whether it changed.
-    fn convert_slot(
-        &mut self,
-        slot: &mut Slot,
-        converter: &mut RowConverter<'_>,
-        now: &CatalogSnapshot,
-    ) -> SqlResult<bool> {
-        let mut is_changed = false;
-        let ty = if let SlotType::Value(ty, _) = slot.holds { ty } else { SqlType::RECORD };
-        if let Some(converted) = converter.convert(&slot.value, ty)? {
-            let earlier =
-                self.earlier_value(&slot.value, now).filter(|_| !has_current_columns(&slot.value, now));
-            let after = earlier.unwrap_or(converted);
-            let before = std::mem::replace(&mut slot.value, after.clone());
-            self.conversions.drain(..self.conversions.len().saturating_sub(CONVERSIONS_MAX - 1));
-            self.conversions.push(Conversion { before, after });
+    /// Gives the variables the columns that their row types have in `now`. Returns whether any type changed.
+    pub(super) fn adopt(&mut self, now: &Arc<CatalogSnapshot>, code: &Code, frame: &mut Frame) -> bool {
+        let Some(before) = self.current.replace(now.clone()) else { return false };
+        let (mut converter, mut is_changed) = (RowConverter::new(&before, now), false);
+        for (variable, value) in code.variables.iter().zip(&mut frame.slots) {
+            if let VariableKind::Row(declared) = &variable.kind
+                && let Some(shape) = NameResolver::new(Some(&before), &[]).row_shape(declared.ty.oid)
+            {
+                is_changed |= converter.shape(&shape).is_some();
+            }
+            let ty = if let VariableKind::Scalar(ty) = variable.kind { ty } else { SqlType::RECORD };
+            match converter.convert(value, ty) {
+                Ok(None) => continue,
+                Ok(Some(converted)) => self.replace_value(value, converted, now),
+                Err(_) => self.has_stale_row = true,
+            }
             is_changed = true;
         }
-        let shape = match &mut slot.holds {
-            SlotType::Row(shape) => Some(shape),
-            _ => slot.shape.as_mut(),
-        };
-        if let Some(shape) = shape
-            && let Some(new) = converter.shape(shape)
-        {
-            (*shape, is_changed) = (new, true);
+        if is_changed {
+            self.former.drain(..self.former.len().saturating_sub(FORMER_MAX - 1));
+            self.former.push(before);
         }
-        Ok(is_changed)
+        is_changed
+    }
+
+    fn replace_value(&mut self, value: &mut Datum, converted: Datum, now: &CatalogSnapshot) {
+        let after =
+            self.earlier_value(value, now).filter(|_| !has_current_columns(value, now)).unwrap_or(converted);
+        let before = std::mem::replace(value, after.clone());
+        self.conversions.drain(..self.conversions.len().saturating_sub(CONVERSIONS_MAX - 1));
+        self.conversions.push(Conversion { before, after });
     }
 
     /// Returns the value from which `value` was converted, if it has the columns of `now`.
@@ -138,53 +151,11 @@ impl RowCatalogs {
         }
         None
     }
-}
-
-impl Runner<'_> {
-    /// Gives the variables the columns that their row types have now. Returns whether any of them changed.
-    pub(super) fn adopt_row_types(&mut self) -> bool {
-        let version = self.db.catalog.version(Some(self.txn));
-        if self.row_catalogs.current.as_ref().is_some_and(|view| view.version == version) {
-            return false;
-        }
-        let (now, catalogs) = (self.db.catalog.view(Some(self.txn)), &mut self.row_catalogs);
-        let Some(before) = catalogs.current.replace(now.clone()) else { return false };
-        let (mut converter, mut is_changed) = (RowConverter::new(&before, &now), false);
-        for slot in &mut self.frame.slots {
-            match catalogs.convert_slot(slot, &mut converter, &now) {
-                Ok(changed) => is_changed |= changed,
-                Err(_) => catalogs.has_stale_row = true,
-            }
-        }
-        if is_changed {
-            catalogs.former.drain(..catalogs.former.len().saturating_sub(FORMER_MAX - 1));
-            catalogs.former.push(before);
-        }
-        is_changed
-    }
-
-    /// Plans a statement over `variables`. It is planned again if they change while it waits for a lock.
-    pub(super) async fn prepare_with_variables(
-        &mut self,
-        mut statement: ParsedStatement,
-        variables: Variables,
-        first_catalog: Option<Arc<CatalogSnapshot>>,
-    ) -> SqlResult<Arc<PreparedPlan>> {
-        loop {
-            let types = self.frame.slots.iter().map(Slot::of_type).collect();
-            statement.variables = Some(Arc::new(Variables { types, ..variables.clone() }));
-            let first = first_catalog.clone();
-            let prepared = prepare_again(self.db, &self.ctx, Some(self.txn), &statement, &[], first).await;
-            if !self.adopt_row_types() {
-                return prepared;
-            }
-        }
-    }
 
     /// Converts the values of a USING clause, which were computed before their statement waited for its locks.
     pub(super) fn convert_arguments(&self, values: &mut [Datum], prepared: &PreparedPlan) -> SqlResult<()> {
         let now = prepared.catalog_snapshot();
-        match self.row_catalogs.current.as_ref().filter(|before| before.version != now.version) {
+        match self.current.as_ref().filter(|before| before.version != now.version) {
             Some(before) => RowConverter::new(before, &now)
                 .convert_all(values, prepared.parameters.iter().copied())
                 .map(drop),

@@ -1,20 +1,23 @@
-//! PL/pgSQL cursor statements. A cursor variable holds only a name; the open cursor belongs to the transaction (`crate::cursors`).
+//! The cursors of PL/pgSQL statements and FOR loops. A cursor variable holds only a name; the open cursor
+//! belongs to the transaction (`crate::cursors`).
 
-use std::sync::Arc;
-
-use sextant_parser::ast::{self, ColumnTarget, FetchDirection, SourcePosition};
-use sextant_parser::plpgsql::{CursorSource, Direction, SqlFragment, Statement};
+use sextant_parser::ast::{self, FetchDirection};
+use sextant_plpgsql::code::{Query, Slot};
+use sextant_plpgsql::{RowLoop, checked_row};
 use sextant_session::CursorOptions;
-use sextant_values::{Datum, SqlError, SqlResult, SqlType, sqlstate};
+use sextant_values::{Datum, SqlError, SqlResult, SqlType, Text, sqlstate};
 
-use super::frame::{BoundCursor, Slot, SlotType};
-use super::loops::Prefetch;
-use super::plans::FragmentPlan;
-use super::queries::{shape_of, within_statement};
+use super::plans::PlannedQuery;
+use super::queries::within_statement;
 use super::runner::Runner;
-use super::statement::Flow;
 use crate::cursors::{RoutineCursor, undefined_cursor};
 use crate::{PreparedPlan, cursors, has_cursor, take_cursor};
+
+/// The number of rows that a FOR loop reads before its first iteration, as in PostgreSQL. With FOR UPDATE,
+/// prefetching decides whether a row is read before or after the loop's body changes it.
+const FIRST_PREFETCH: usize = 10;
+/// The number of rows that a FOR loop reads in each later fetch.
+const PREFETCH: usize = 50;
 
 /// Returns the name in a statement's WHERE CURRENT OF.
 pub(super) fn current_of(prepared: &PreparedPlan) -> Option<&str> {
@@ -30,115 +33,48 @@ pub(super) fn current_of(prepared: &PreparedPlan) -> Option<&str> {
 }
 
 impl Runner<'_> {
-    /// Returns the slot and the declaration of a bound cursor's variable.
-    fn bound_cursor(&self, variable: &str) -> Option<(usize, Arc<BoundCursor>)> {
-        let place = self.frame.find(variable)?;
-        Some((place, self.frame.slots[place].cursor.clone()?))
-    }
-
-    /// Plans the query of a bound cursor. Returns the plan, its parameter values and its text.
-    pub(super) async fn bound_query(
-        &mut self,
-        name: &str,
-        args: &[SqlFragment],
-    ) -> SqlResult<(Arc<PreparedPlan>, Vec<Datum>, String)> {
-        let unbound = || SqlError::syntax("cursor FOR loop must use a bound cursor variable");
-        let (place, bound) = self.bound_cursor(name).ok_or_else(unbound)?;
-        if args.len() != bound.parameters.len() {
-            let which = if args.len() < bound.parameters.len() { "not enough" } else { "too many" };
-            return Err(SqlError::syntax(format!("{which} arguments for cursor \"{name}\"")));
-        }
-        let mut given = Vec::with_capacity(args.len());
-        for (arg, (own, ty)) in args.iter().zip(&bound.parameters) {
-            // Set the high bit so that this cache key cannot collide with a fragment ID.
-            let holds = self.variable_type(arg.id | 1 << 31, ty)?;
-            let (value, from) = self.value(arg).await?;
-            let value = match &holds {
-                SlotType::Value(ty, _) => self.coerce(value, from, *ty).await?,
-                _ => value,
-            };
-            given.push(Slot::new(own, holds, value));
-        }
-        let inner_scopes = self.frame.scopes.split_off(bound.scopes);
-        let before = self.frame.open(Some(name));
-        for (slot, place) in given.into_iter().zip(place + 1..) {
-            self.frame.name(&slot.name, place);
-            self.frame.slots[place] = slot;
-        }
-        let planned = self.cursor_planned(&bound.query).await;
-        self.frame.close(before);
-        self.frame.scopes.extend(inner_scopes);
-        let planned = planned.map_err(|error| within_statement(error, &bound.query.text))?;
-        let Ok(planned) = planned else { return Err(unbound()) };
-        let FragmentPlan::Query(prepared) = &planned.what else { return Err(unbound()) };
-        Ok((prepared.clone(), self.frame.values(&planned.used), bound.query.text.clone()))
-    }
-
+    /// Opens the cursor of a variable, of a FOR loop, or of both.
     pub(super) async fn open_cursor(
         &mut self,
-        variable: &str,
+        variable: Option<Slot>,
         scroll: Option<bool>,
-        query: &CursorSource,
+        query: &Query,
+        row_loop: Option<usize>,
     ) -> SqlResult<()> {
-        let name = self.free_name(variable)?;
-        let (prepared, params) = match query {
-            CursorSource::Bound(args) => {
-                let (prepared, params, _) = self.bound_query(variable, args).await?;
-                (prepared, params)
+        let code = self.code;
+        let given = variable.and_then(|slot| self.frame().slots[slot].as_str().map(str::to_owned));
+        match (&given, variable) {
+            (Some(name), _) if has_cursor(self.txn, name) => {
+                return Err(SqlError::new("42P03", format!("cursor \"{name}\" already in use")));
             }
-            CursorSource::Query(query) => {
-                let planned = self.cursor_planned(query).await;
-                let planned = planned.map_err(|error| within_statement(error, &query.text))?;
-                let Ok(planned) = planned else { return Err(SqlError::syntax("OPEN without a query")) };
-                let FragmentPlan::Query(prepared) = &planned.what else {
-                    return Err(SqlError::internal("expected a query, but found an expression"));
-                };
-                (prepared.clone(), self.frame.values(&planned.used))
-            }
-            CursorSource::Dynamic(query, using) => {
-                let text = self.dynamic_text(query).await?;
-                let (values, types) = self.arguments(using).await?;
-                let prepared = self.prepared_text(&text, (&values, &types)).await;
-                prepared.map_err(|error| within_statement(error, &text))?
-            }
-        };
-        self.start_cursor((variable, &name), scroll, prepared, params).await
-    }
-
-    async fn start_cursor(
-        &mut self,
-        (variable, name): (&str, &str),
-        scroll: Option<bool>,
-        prepared: Arc<PreparedPlan>,
-        params: Vec<Datum>,
-    ) -> SqlResult<()> {
-        let scroll = scroll.or_else(|| self.bound_cursor(variable)?.1.scroll);
-        let mut execution = self.execution(&prepared, params)?;
-        execution.open(self.txn).await?;
-        let (options, text) = (CursorOptions { scroll, ..CursorOptions::default() }, prepared.text().clone());
-        let cursor = RoutineCursor::new((self.db, &self.ctx), (prepared, execution), options, text);
-        cursors::open(self.txn, name, cursor.opened_through(variable));
-        if let Some(place) = self.frame.find(variable) {
-            self.frame.slots[place].value = Datum::text(name);
+            (None, Some(slot)) => code.variables[slot].require_assignable()?,
+            _ => {}
+        }
+        let (query, values) = self.rows_query(query, variable.is_some()).await?;
+        let (prepared, text) = (query.prepared.clone(), query.prepared.text());
+        let mut execution =
+            self.execution(&prepared, values).map_err(|error| within_statement(error, text))?;
+        execution.open(self.txn).await.map_err(|error| within_statement(error, text))?;
+        let options = CursorOptions { scroll, ..CursorOptions::default() };
+        let mut cursor =
+            RoutineCursor::new((self.db, &self.ctx), (prepared, execution), options, text.clone());
+        (cursor.is_pinned, cursor.shape) = (row_loop.is_some(), Some(query.shape.clone()));
+        let (was_unnamed, name) = (given.is_none(), given.unwrap_or_else(|| self.generated_cursor_name()));
+        if let Some(slot) = variable {
+            cursor = cursor.opened_through(&code.variables[slot].name);
+            self.frame().slots[slot] = Datum::text(name.as_str());
+        }
+        cursors::open(self.txn, &name, cursor);
+        if let Some(number) = row_loop {
+            let shape = Some(query.shape.clone());
+            self.frame().row_loops[number] =
+                RowLoop { cursor: name, variable, was_unnamed, shape, ..RowLoop::default() };
         }
         Ok(())
     }
 
-    /// Returns the name for a cursor being opened: the variable's value, or a generated name if that is NULL. Fails with 42P03 if
-    /// the name is in use.
-    fn free_name(&self, variable: &str) -> SqlResult<String> {
-        let place = self.frame.find(variable).ok_or_else(|| undefined_cursor(variable))?;
-        let Some(name) = self.frame.slots[place].value.as_str() else {
-            return Ok(self.generated_cursor_name());
-        };
-        if has_cursor(self.txn, name) {
-            return Err(SqlError::new("42P03", format!("cursor \"{name}\" already in use")));
-        }
-        Ok(name.to_owned())
-    }
-
     /// Returns a name such as `<unnamed portal 1>` that no open cursor has.
-    pub(super) fn generated_cursor_name(&self) -> String {
+    fn generated_cursor_name(&self) -> String {
         loop {
             let name = self.ctx.next_cursor_name();
             if !has_cursor(self.txn, &name) {
@@ -147,89 +83,90 @@ impl Runner<'_> {
         }
     }
 
-    /// Returns the cursor name that a variable holds.
-    fn cursor_of(&self, variable: &str) -> SqlResult<String> {
-        let place = self.frame.find(variable).ok_or_else(|| undefined_cursor(variable))?;
-        let name = self.frame.slots[place].value.as_str();
-        name.map(str::to_owned).ok_or_else(|| {
-            let message = format!("cursor variable \"{variable}\" is null");
-            SqlError::new(sqlstate::NULL_NOT_ALLOWED, message)
-        })
+    fn cursor_name(&self, variable: Slot) -> SqlResult<Text> {
+        if let Datum::Text(name) = &self.call.machine.frame.slots[variable] {
+            return Ok(name.clone());
+        }
+        let message = format!("cursor variable \"{}\" is null", self.code.variables[variable].name);
+        Err(SqlError::new(sqlstate::NULL_NOT_ALLOWED, message))
     }
 
     /// Makes the variable in a statement's WHERE CURRENT OF refer to the cursor whose name it holds.
-    pub(super) fn resolve_current_of(&mut self, prepared: &PreparedPlan) {
-        if let Some(variable) = current_of(prepared)
-            && let Ok(name) = self.cursor_of(variable)
+    pub(super) fn resolve_current_of(&mut self, query: &PlannedQuery) {
+        if let Some(Ok(name)) = query.cursor_variable.map(|slot| self.cursor_name(slot))
+            && let Some(variable) = current_of(&query.prepared)
         {
             cursors::assign_variable(self.txn, variable, &name);
         }
     }
 
-    pub(super) fn close_cursor(&mut self, variable: &str) -> SqlResult<()> {
-        let name = self.cursor_of(variable)?;
+    pub(super) fn close_cursor(&mut self, variable: Slot) -> SqlResult<()> {
+        let name = self.cursor_name(variable)?;
         cursors::close(self.txn, Some(&name))
     }
 
+    /// Runs FETCH, or MOVE if there is no slot for the row.
     pub(super) async fn fetch(
         &mut self,
-        variable: &str,
-        direction: &Direction,
-        is_move: bool,
-        targets: &[ColumnTarget],
+        variable: Slot,
+        to: FetchDirection,
+        into: Option<Slot>,
     ) -> SqlResult<()> {
-        let name = self.cursor_of(variable)?;
-        let to = match direction {
-            Direction::Next => FetchDirection::Forward(Some(1)),
-            Direction::Prior => FetchDirection::Backward(Some(1)),
-            Direction::First => FetchDirection::Absolute(1),
-            Direction::Last => FetchDirection::Absolute(-1),
-            Direction::Absolute(row) => FetchDirection::Absolute(self.row_count(row).await?),
-            Direction::Relative(count) => FetchDirection::Relative(self.row_count(count).await?),
-            Direction::Forward(None) => FetchDirection::Forward(None),
-            Direction::Forward(Some(count)) => FetchDirection::Forward(Some(self.row_count(count).await?)),
-            Direction::Backward(None) => FetchDirection::Backward(None),
-            Direction::Backward(Some(count)) => FetchDirection::Backward(Some(self.row_count(count).await?)),
+        let name = self.cursor_name(variable)?;
+        let cursor = cursors::find(self.txn, &name).ok_or_else(|| undefined_cursor(&name))?;
+        let shape = cursor.row_shape().clone();
+        let (count, row) = match to {
+            FetchDirection::Forward(Some(1)) if cursor.has_computed_row() => {
+                (1, cursor.next_computed_row(true).await?)
+            }
+            _ => Box::pin(cursors::move_cursor(self.txn, &name, to, &self.ctx)).await?,
         };
-        let mut cursor = take_cursor(self.txn, &name).ok_or_else(|| undefined_cursor(&name))?;
-        let (count, row) = cursor.move_to(to, &self.ctx, self.txn).await?;
-        let shape = shape_of(&cursor.prepared.columns);
-        cursors::put_back(self.txn, &name, cursor);
-        self.count = if is_move { count } else { u64::from(row.is_some()) };
-        if !is_move {
-            self.assign_targets(targets, &shape, row).await?;
+        let count = if into.is_some() { u64::from(row.is_some()) } else { count };
+        self.frame().row_count = count;
+        self.set_found(count > 0);
+        if let Some(slot) = into {
+            let values = row.unwrap_or_else(|| vec![Datum::Null; shape.fields.len()]);
+            self.frame().set_temporary(slot, checked_row(shape, values)?, SqlType::RECORD);
         }
-        self.set_found(self.count > 0);
         Ok(())
     }
 
-    async fn row_count(&mut self, count: &SqlFragment) -> SqlResult<i64> {
-        self.value_as(count, SqlType::INT8).await?.as_i64().ok_or_else(|| {
-            SqlError::new(sqlstate::NULL_NOT_ALLOWED, "relative or absolute cursor position is null")
-        })
+    /// Reads the next rows of a FOR loop.
+    pub(super) async fn fetch_for_loop(&mut self, number: usize) -> SqlResult<()> {
+        let state = &mut self.call.machine.frame.row_loops[number];
+        let (least, most) = match state {
+            RowLoop { variable: Some(_), .. } => (1, 1),
+            // PostgreSQL computes no row in advance where a procedure could commit.
+            _ if self.ctx.may_end_transaction() => (1, PREFETCH),
+            RowLoop { has_had_rows: false, .. } => (FIRST_PREFETCH, FIRST_PREFETCH),
+            _ => (PREFETCH, PREFETCH),
+        };
+        loop {
+            let cursor =
+                cursors::find(self.txn, &state.cursor).ok_or_else(|| undefined_cursor(&state.cursor))?;
+            let shape = cursor.row_shape().clone();
+            while state.rows.len() < most
+                && let Some(row) = cursor.next_computed_row(state.variable.is_some()).await?
+            {
+                state.rows.push_back(checked_row(shape.clone(), row)?);
+            }
+            if state.rows.len() >= least {
+                return Ok(());
+            }
+            if !cursors::compute_row(self.txn, &state.cursor, &self.ctx).await? {
+                state.is_exhausted = true;
+                return Ok(());
+            }
+        }
     }
 
-    /// Runs a FOR loop over a bound cursor. The cursor is open during the loop, so WHERE CURRENT OF refers to the loop's current
-    /// row.
-    pub(super) async fn over_cursor(
-        &mut self,
-        label: Option<&String>,
-        (variable, cursor, args): (&str, &str, &[SqlFragment]),
-        body: &[Statement],
-    ) -> SqlResult<Flow> {
-        let name = self.free_name(cursor)?;
-        let (prepared, params, text) = self.bound_query(cursor, args).await?;
-        let unnamed = self.frame.find(cursor).filter(|place| self.frame.slots[*place].value.is_null());
-        let shape = shape_of(&prepared.columns);
-        self.start_cursor((cursor, &name), None, prepared, params).await?;
-        let before = self.frame.open(label.map(String::as_str));
-        self.frame.declare(Slot::new(variable, SlotType::Record, Datum::Null));
-        let target = ColumnTarget { name: variable.to_owned(), path: Vec::new(), at: SourcePosition(0) };
-        let flow = self.iterate(label, (&[target], &shape), (&name, &text), Prefetch::Nothing, body).await?;
-        self.frame.close(before);
-        if let Some(place) = unnamed {
-            self.frame.slots[place].value = Datum::Null;
+    /// Ends a FOR loop. After an error, the rollback closes the loop's cursor instead.
+    pub(super) fn close_loop(&mut self, number: usize) {
+        let state = std::mem::take(&mut self.frame().row_loops[number]);
+        take_cursor(self.txn, &state.cursor);
+        if let Some(variable) = state.variable.filter(|_| state.was_unnamed) {
+            self.frame().slots[variable] = Datum::Null;
         }
-        Ok(flow)
+        self.set_found(state.has_had_rows);
     }
 }

@@ -33,7 +33,8 @@ impl Runner<'_> {
                 "trigger functions can only be called as triggers",
             )),
             _ => {
-                self.value = cron::call(name, args, self.db, &self.ctx, self.txn).await?;
+                let value = cron::call(name, args, self.db, &self.ctx, self.txn).await?;
+                self.call.machine.frame.slots[self.code.result] = value;
                 Ok(())
             }
         }

@@ -1,64 +1,59 @@
-//! The interpreter for SQL and PL/pgSQL functions, procedures, triggers and DO blocks.
+//! Runs SQL and PL/pgSQL functions, procedures, triggers and DO blocks, by driving the machine of
+//! `sextant_plpgsql`.
 //!
-//! An expression that calls a routine requests the call, and is evaluated again once the result is available
-//! ([`sextant_query::expr::Callee`]). A routine runs its statements as a session does, in the surrounding transaction: each is
-//! planned once per session and sees the effects of earlier ones. A non-volatile routine uses the snapshot of the calling
-//! statement.
+//! A call starts inside the calling expression, without a transaction. It pauses when it needs one, and then
+//! runs its statements as a session does: each sees the effects of earlier ones, but those of a non-volatile
+//! routine use the snapshot of the calling statement.
 //!
-//! Invariants: the calling statement is suspended before a routine runs ([`sextant_tables::txn::Transaction::suspend`]), so that
-//! it resumes where it was. A routine yields regularly, like all long-running work.
+//! Invariant: the calling statement is suspended before a routine uses the transaction
+//! ([`sextant_tables::txn::Transaction::suspend`]), so that it resumes where it was.
 //!
 //! | module | job |
 //! | --- | --- |
-//! | `runner` | calls, their results, and error context |
-//! | `sql` | SQL-language functions |
-//! | `trigger` | calls of trigger and event trigger functions |
-//! | `internal`, `tablefunc` | the functions of extensions that are implemented in Rust |
-//! | `check` | static checks of PL/pgSQL code |
-//! | `plans` | the per-session plan cache |
-//! | `frame` | variables and scopes |
-//! | `altered_rows` | variables whose row type is altered during the call |
-//! | `evaluate`, `parts` | expressions, and assignment to variables and their elements |
-//! | `domains` | domain constraints of parameters, row variables and results |
-//! | `block`, `statement`, `loops` | PL/pgSQL blocks and control flow |
-//! | `queries`, `cursor` | SQL statements and cursors in PL/pgSQL |
-//! | `session_objects` | the session's prepared statements and cursors |
-//! | `procedure` | the OUT parameters of CALL |
-//! | `raise`, `conditions` | raising and catching errors |
-//! | `settings` | settings changed while a routine runs |
+//! | `cache` | a session's compiled routines, and calls without a transaction |
+//! | `call`, `trigger`, `keys` | calls from statements, from triggers, and for index and partition keys |
+//! | `check` | the checks of new code |
+//! | `runner` | the exits of the machine, and savepoints |
+//! | `plans`, `evaluate` | the plans of instructions; the steps that need the transaction |
+//! | `queries`, `dynamic`, `procedure`, `utility` | SQL statements, EXECUTE, CALL, and statements without a plan |
+//! | `cursor`, `session_objects` | cursors; the session's prepared statements and cursors |
+//! | `results`, `sql` | returned rows; SQL-language functions |
+//! | `notices` | notices and the call stack |
+//! | `altered_rows`, `settings` | row types and settings that change during the call |
 //! | `transaction_control` | COMMIT, ROLLBACK and SET TRANSACTION |
+//! | `internal`, `tablefunc` | the functions of extensions that are implemented in Rust |
 
 mod altered_rows;
-mod block;
+mod cache;
+mod call;
 mod check;
-mod conditions;
 mod cursor;
-mod domains;
+mod dynamic;
 mod evaluate;
-mod frame;
 mod internal;
-mod loops;
-mod parts;
+mod keys;
+mod notices;
 mod plans;
 mod procedure;
 mod queries;
-mod raise;
+mod results;
 mod runner;
 mod session_objects;
 mod settings;
 mod sql;
-mod statement;
 mod tablefunc;
 mod transaction_control;
 mod trigger;
+mod utility;
 
 use std::sync::Arc;
 
-pub(crate) use check::{check_body, checked_block};
+pub(crate) use check::{DoBlock, check_body};
+pub(crate) use keys::SqlLayer;
+pub(crate) use queries::shape_of;
 use sextant_executor::routines::{Routines, TriggerCall};
 use sextant_executor::{ExecCx, ReturnedRows};
 use sextant_expr::Callee;
-use sextant_session::routine_body::ParsedBody;
 pub(crate) use sextant_session::session::changed_settings::apply_routine_search_path;
 use sextant_session::{CursorInfo, OpenDatabase, SessionContext};
 use sextant_tables::txn::{Snapshot, Transaction};
@@ -77,15 +72,15 @@ impl Routines for Interpreter {
         args: &'a [Datum],
         cx: &'a mut ExecCx<'_>,
     ) -> BoxFuture<'a, SqlResult<Datum>> {
-        Box::pin(async move { Ok(runner::run(callee, args.to_vec(), None, cx).await?.value) })
+        Box::pin(async move { Ok(call::call(callee, args.to_vec(), None, cx).await?.value) })
     }
 
     fn resume<'a>(
         &self,
-        _paused: Box<dyn std::any::Any + Send + Sync>,
-        _cx: &'a mut ExecCx<'_>,
+        paused: Box<dyn std::any::Any + Send + Sync>,
+        cx: &'a mut ExecCx<'_>,
     ) -> BoxFuture<'a, SqlResult<Datum>> {
-        Box::pin(async { Err(SqlError::internal("a routine that had not paused was resumed")) })
+        Box::pin(call::resume(paused, cx))
     }
 
     fn rows<'a>(
@@ -96,7 +91,7 @@ impl Routines for Interpreter {
         cx: &'a mut ExecCx<'_>,
     ) -> BoxFuture<'a, SqlResult<ReturnedRows>> {
         Box::pin(async move {
-            let outcome = runner::run(callee, args, Some(declared), cx).await?;
+            let outcome = call::call(callee, args, Some(declared), cx).await?;
             outcome.rows.ok_or_else(|| SqlError::internal("a set-returning function produced no result set"))
         })
     }
@@ -129,9 +124,9 @@ pub(crate) fn run_block<'a>(
     db: &'a Arc<OpenDatabase>,
     ctx: &'a SessionContext,
     txn: &'a mut Transaction,
-    code: &'a Arc<ParsedBody>,
+    code: &'a DoBlock,
 ) -> BoxFuture<'a, SqlResult<()>> {
-    Box::pin(runner::run_block(db, ctx, txn, code))
+    Box::pin(call::run_block(db, ctx, txn, code))
 }
 
 /// Returns the error for a statement that is not supported inside a function.

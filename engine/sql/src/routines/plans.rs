@@ -1,66 +1,383 @@
-//! The per-session cache of plans for routine statements. A plan stays valid while the catalog objects that it uses and the
-//! session's settings are unchanged.
+//! Binds and plans an instruction when it first runs. The plan serves again while the catalog objects that it
+//! uses, the session's settings and the columns of its records are unchanged.
 
-use std::collections::HashMap;
-use std::sync::Arc;
+use std::sync::{Arc, OnceLock};
 
-use parking_lot::Mutex;
-use sextant_catalog::{CatalogSnapshot, PlanValidity};
-use sextant_expr::Expr;
-use sextant_session::{SessionContext, SessionInfo, VariableType, VariableUse};
-use sextant_values::SqlType;
+use sextant_catalog::{CatalogSnapshot, LookupRecorder, PlanValidity};
+use sextant_expr::{Expr, any_evaluated};
+use sextant_parser::ast::Statement;
+use sextant_plpgsql::code::{Command, Destination, Evaluation, Expression, Op, Slot, Source};
+use sextant_plpgsql::{Guard, Step};
+use sextant_query::bind::{Binder, TypedExpr, guards, is_record_error, variables_in_frame};
+use sextant_session::{ParsedStatement, SessionInfo, VariableUse, Variables, parse};
+use sextant_values::functions::Volatility;
+use sextant_values::{Datum, RowShape, SqlError, SqlResult};
 
-use super::frame::SlotType;
+use super::cache::is_same;
+use super::cursor::current_of;
+use super::queries::{shape_of, within_statement};
+use super::results::ResultConversion;
+use super::runner::Runner;
+use super::utility::{as_query, disallowed_statement_error};
 use crate::PreparedPlan;
+use crate::prepare::prepare_again;
 
-/// The maximum number of cached plans. The cache is cleared when it is full.
-const PLANS_MAX: usize = 4000;
+/// The number of plans that an instruction keeps for different records or settings.
+const VARIANTS_MAX: usize = 8;
+/// What turns an expression into a query.
+const SELECT: &str = "SELECT ";
+/// The volatile functions whose effects no rollback undoes.
+const WITHOUT_ROLLBACK: [&str; 8] = [
+    "random",
+    "clock_timestamp",
+    "timeofday",
+    "gen_random_uuid",
+    "uuid_generate_v4",
+    "nextval",
+    "currval",
+    "lastval",
+];
 
-/// A cache key: the number that identifies a routine's compiled code, and the ID of a statement, expression or declaration in that
-/// code.
-pub(super) type PlanKey = (u64, u32);
-
-/// A session's cache of plans for routine statements and expressions.
-#[derive(Default)]
-pub(crate) struct Plans(Mutex<HashMap<PlanKey, Arc<CachedFragment>>>);
-
-/// The plan of one statement, expression or declaration in a routine.
-pub(super) struct CachedFragment {
-    pub(super) validity: Arc<PlanValidity>,
-    /// The catalog snapshot of the fragment's first plan in this session.
-    pub(super) first_catalog: Arc<CatalogSnapshot>,
-    /// The settings at planning time.
-    pub(super) session: Arc<SessionInfo>,
-    /// The variables that the plan uses.
-    pub(super) used: Vec<VariableUse>,
-    /// The types of the variables in `used` at planning time.
-    pub(super) types: Vec<VariableType>,
-    pub(super) what: FragmentPlan,
+pub(super) struct Plan {
+    validities: Vec<Arc<PlanValidity>>,
+    session: Arc<SessionInfo>,
+    guards: Vec<Guard>,
+    /// The variables that the plan reads.
+    pub(super) uses: Vec<VariableUse>,
+    pub(super) work: Work,
+    pub(super) step: Option<Arc<Step>>,
+    /// Whether the step calls a STABLE routine, which must see what has been written so far.
+    pub(super) needs_new_snapshot: bool,
+    /// Whether the step may change a setting, a lock or something else that a rollback undoes.
+    has_effects: bool,
 }
 
-pub(super) enum FragmentPlan {
-    /// An expression that references only variables.
-    Value(Expr, SqlType),
-    Query(Arc<PreparedPlan>),
-    /// The resolved type of a declared variable.
-    Declared(SlotType),
+/// The statement that an instruction runs.
+pub(super) enum Work {
+    None,
+    Query(Arc<PlannedQuery>),
+    Utility(Box<ParsedStatement>),
 }
 
-impl Plans {
-    /// Returns the plan cache of a session.
-    pub(super) fn of(ctx: &SessionContext) -> &Plans {
-        ctx.routine_plan_cache().get_or_init(Plans::default)
-    }
+pub(super) struct PlannedQuery {
+    pub(super) prepared: Arc<PreparedPlan>,
+    /// The record type of the query's rows.
+    pub(super) shape: Arc<RowShape>,
+    /// The cursor variable in WHERE CURRENT OF.
+    pub(super) cursor_variable: Option<Slot>,
+    /// How the rows become the routine's result, if they do.
+    pub(super) conversion: OnceLock<ResultConversion>,
+}
 
-    pub(super) fn get(&self, place: PlanKey) -> Option<Arc<CachedFragment>> {
-        self.0.lock().get(&place).cloned()
+impl PlannedQuery {
+    pub(super) fn new(prepared: Arc<PreparedPlan>) -> Arc<PlannedQuery> {
+        let find = |name: &str| {
+            prepared.statement().variables.as_ref()?.find(&[name.to_owned()]).map(|(slot, _)| slot)
+        };
+        let cursor_variable = current_of(&prepared).and_then(find);
+        Arc::new(PlannedQuery {
+            shape: shape_of(&prepared.columns),
+            prepared,
+            cursor_variable,
+            conversion: OnceLock::new(),
+        })
     }
+}
 
-    pub(super) fn put(&self, place: PlanKey, planned: Arc<CachedFragment>) {
-        let mut kept = self.0.lock();
-        if kept.len() >= PLANS_MAX {
-            kept.clear();
+/// Returns the text of an expression as errors show it, and the kind of that text.
+pub(super) fn shown(expression: &Expression) -> (&str, &'static str) {
+    match &expression.assignment {
+        Some(assignment) => (assignment, "PL/pgSQL assignment"),
+        None => (&expression.text, "SQL expression"),
+    }
+}
+
+/// Adds an expression to an error whose position refers to the equivalent query.
+pub(super) fn within_expression(
+    error: SqlError,
+    expression: &Expression,
+    destination: &Destination,
+) -> SqlError {
+    if let Destination::Discard = destination {
+        return within_statement(error, &format!("{SELECT}{}", expression.text));
+    }
+    let (text, kind) = shown(expression);
+    match error.position.filter(|_| !is_record_error(&error)) {
+        Some(position) => {
+            let before = text.chars().count().saturating_sub(expression.text.chars().count());
+            error.position((before + position).saturating_sub(SELECT.len()).max(1)).in_internal_query(text)
         }
-        kept.insert(place, planned);
+        None => error.without_position().with_context_line(format!("{kind} \"{text}\"")),
     }
+}
+
+fn parse_one(text: &str) -> SqlResult<ParsedStatement> {
+    parse(text)?.pop().ok_or_else(|| SqlError::syntax("missing SQL statement"))
+}
+
+fn calls_stable_routine(expr: &Expr) -> bool {
+    any_evaluated(expr, &mut |part| match part {
+        Expr::Routine(call) => call.callee.inlined_body.is_none() && call.volatility() == Volatility::Stable,
+        _ => false,
+    })
+}
+
+fn has_effects(expr: &Expr) -> bool {
+    any_evaluated(expr, &mut |part| match part {
+        Expr::Call(call) => {
+            call.function.volatility == Volatility::Volatile
+                && !WITHOUT_ROLLBACK.contains(&call.function.name)
+        }
+        _ => false,
+    })
+}
+
+impl Runner<'_> {
+    /// Returns the plan of the current instruction, with the tables of its query locked.
+    pub(super) async fn plan(&mut self) -> SqlResult<Arc<Plan>> {
+        let address = self.address();
+        loop {
+            let plan = match self.call.plans[address].clone().filter(|_| self.call.machine.passes_guards()) {
+                Some(plan) => plan,
+                None => Box::pin(self.install_plan()).await?,
+            };
+            let Work::Query(query) = &plan.work else { return Ok(plan) };
+            // Under another replication role other rules fire, and the statement may read other variables.
+            let is_current = !query.prepared.has_other_replication_role(&self.ctx)
+                && query.prepared.lock(self.db, self.txn).await?;
+            if !self.follow_catalog() && is_current {
+                return Ok(plan);
+            }
+            self.call.plans[address] = None;
+        }
+    }
+
+    async fn install_plan(&mut self) -> SqlResult<Arc<Plan>> {
+        let plan = loop {
+            self.follow_catalog();
+            if let Some(shared) = self.shared_plan() {
+                break shared;
+            }
+            if let Some(new) = self.new_plan().await? {
+                break new;
+            }
+        };
+        let runs_alone =
+            matches!(plan.work, Work::None) && !plan.has_effects && !self.row_catalogs.has_altered_rows();
+        self.call.machine.install(plan.guards.clone(), plan.step.clone().filter(|_| runs_alone));
+        let address = self.address();
+        self.call.plans[address] = Some(plan.clone());
+        Ok(plan)
+    }
+
+    fn shared_plan(&self) -> Option<Arc<Plan>> {
+        let mut all = self.call.program.plans.lock();
+        let variants = all.get_mut(&self.address())?;
+        variants.retain(|plan| {
+            plan.validities.iter().all(|one| one.is_current(&self.db.catalog, Some(&*self.txn)))
+        });
+        let fits = |plan: &&Arc<Plan>| {
+            let is_for_others = matches!(&plan.work, Work::Query(query)
+                if !self.transition_tables.is_empty()
+                    || query.prepared.has_other_replication_role(&self.ctx));
+            !is_for_others
+                && is_same(&plan.session, self.ctx.session_info_arc())
+                && self.call.machine.frame.passes(&mut plan.guards.clone())
+        };
+        variants.iter().rfind(fits).cloned()
+    }
+
+    pub(super) fn catalog(&self) -> Arc<CatalogSnapshot> {
+        self.ctx.catalog_snapshot().cloned().unwrap_or_else(|| self.db.catalog.snapshot_for(Some(&*self.txn)))
+    }
+
+    pub(super) fn binder(&self) -> SqlResult<Binder<'_>> {
+        let mut binder = Binder::new(self.db, &self.ctx, self.catalog(), &[])?;
+        binder.first_catalog = self.instance.first_catalog(Some(self.address()));
+        Ok(binder)
+    }
+
+    /// Returns the variables that the current instruction sees.
+    pub(super) fn variables(&self) -> Variables {
+        let own = variables_in_frame(self.code, &self.call.machine.frame, &self.catalog());
+        match self.sql_function() {
+            Some((routine, _)) => {
+                let arguments =
+                    Variables::from_arguments(routine, &self.code.types.arguments, &self.ctx.name_resolver());
+                Variables { types: own.types, ..arguments }
+            }
+            None => Variables { transition_tables: self.transition_tables.clone(), ..own },
+        }
+    }
+
+    /// Returns the values of a statement's parameters.
+    pub(super) fn values(&self, uses: &[VariableUse]) -> Vec<Datum> {
+        let slots = &self.call.machine.frame.slots;
+        let value = |used: &VariableUse| match (&slots[used.variable_index], used.field_index) {
+            (value, None) => value.clone(),
+            (row, Some(n)) => row.as_record().and_then(|row| row.values.get(n)).cloned().unwrap_or_default(),
+        };
+        uses.iter().map(value).collect()
+    }
+
+    /// Plans the current instruction. Returns `None` if a variable got other columns during a wait for a
+    /// lock.
+    async fn new_plan(&mut self) -> SqlResult<Option<Arc<Plan>>> {
+        let (code, address, view) = (self.code, self.address(), self.catalog());
+        let (variables, validity) = {
+            let recorder = LookupRecorder::start();
+            (Arc::new(self.variables()), Arc::new(recorder.finish(view.clone())))
+        };
+        let mut plan = Plan {
+            validities: vec![validity],
+            session: self.ctx.session_info_arc().clone(),
+            guards: Vec::new(),
+            uses: Vec::new(),
+            work: Work::None,
+            step: None,
+            needs_new_snapshot: false,
+            has_effects: false,
+        };
+        let planned = match &code.instructions[address].op {
+            Op::Evaluate(evaluation) => self.plan_evaluation(evaluation, &variables, &mut plan).await,
+            Op::Command(command) => self.plan_command(command, &variables, &mut plan).await,
+            _ => Err(SqlError::internal("an instruction without SQL was planned")),
+        };
+        if self.follow_catalog() && self.variables().types != variables.types {
+            return Ok(None);
+        }
+        planned?;
+        self.instance.record_binding(Some(address), &view);
+        plan.guards = guards(code, &self.call.machine.frame, &variables, &plan.uses);
+        let plan = Arc::new(plan);
+        // A query holds the rows of the transition tables.
+        if self.transition_tables.is_empty() || !matches!(plan.work, Work::Query(_)) {
+            let mut all = self.call.program.plans.lock();
+            let variants = all.entry(address).or_default();
+            variants.drain(..variants.len().saturating_sub(VARIANTS_MAX - 1));
+            variants.push(plan.clone());
+        }
+        Ok(Some(plan))
+    }
+
+    async fn plan_query(
+        &mut self,
+        mut statement: ParsedStatement,
+        variables: &Arc<Variables>,
+        plan: &mut Plan,
+    ) -> SqlResult<Arc<PreparedPlan>> {
+        statement.variables = Some(variables.clone());
+        let first =
+            self.instance.first_catalog(Some(self.address())).filter(|_| self.sql_function().is_none());
+        let prepared = prepare_again(self.db, &self.ctx, Some(self.txn), &statement, &[], first).await?;
+        plan.validities.push(prepared.validity.clone());
+        plan.uses.extend(&prepared.used);
+        plan.work = Work::Query(PlannedQuery::new(prepared.clone()));
+        Ok(prepared)
+    }
+
+    async fn plan_command(
+        &mut self,
+        command: &Command,
+        variables: &Arc<Variables>,
+        plan: &mut Plan,
+    ) -> SqlResult<()> {
+        if let (Command::SqlFunction(number), Some((_, statements))) = (command, self.sql_function()) {
+            return self.plan_query(statements[*number].clone(), variables, plan).await.map(drop);
+        }
+        let text = command.static_text().unwrap_or_default();
+        let within = |error| within_statement(error, text);
+        let mut statement = parse_one(text).and_then(as_query).map_err(within)?;
+        if let Some(error) =
+            disallowed_statement_error(&statement.kind, "unsupported transaction command in PL/pgSQL")
+        {
+            return Err(error);
+        }
+        if !statement.kind.needs_executor() {
+            plan.work = Work::Utility(Box::new(statement));
+            return Ok(());
+        }
+        statement.returns_row_ids = matches!(command, Command::Open { .. });
+        self.plan_query(statement, variables, plan).await.map(drop).map_err(within)
+    }
+
+    async fn plan_evaluation(
+        &mut self,
+        evaluation: &Evaluation,
+        variables: &Arc<Variables>,
+        plan: &mut Plan,
+    ) -> SqlResult<()> {
+        let Source::Expression(expression) = &evaluation.source else {
+            return self.bind_step(evaluation, variables, Value::Given(None), plan);
+        };
+        let within = |error| within_expression(error, expression, &evaluation.destination);
+        let statement = parse_one(&format!("{SELECT}{}", expression.text)).map_err(within)?;
+        self.bind_step(evaluation, variables, Value::Simple(expression, &statement), plan)?;
+        if plan.step.is_some() {
+            return Ok(());
+        }
+        let prepared = self.plan_query(statement, variables, plan).await.map_err(within)?;
+        match (&prepared.columns[..], &evaluation.destination) {
+            (_, Destination::Discard) => Ok(()),
+            ([only], _) => {
+                let value = TypedExpr::new(Expr::Column(self.code.query_value), only.ty);
+                self.bind_step(evaluation, variables, Value::Given(Some(Box::new(value))), plan)
+            }
+            (columns, _) if expression.assignment.is_some() => {
+                Err(within(SqlError::syntax(format!("assignment source returned {} columns", columns.len()))))
+            }
+            (columns, _) => Err(SqlError::syntax(format!("query returned {} columns", columns.len()))
+                .with_context_line(format!("query: {}", expression.text))),
+        }
+    }
+
+    /// Gives `plan` its step, unless the value turns out to need a query.
+    fn bind_step(
+        &self,
+        evaluation: &Evaluation,
+        variables: &Arc<Variables>,
+        value: Value<'_>,
+        plan: &mut Plan,
+    ) -> SqlResult<()> {
+        let (recorder, mut binder) = (LookupRecorder::start(), self.binder()?);
+        binder.variables = Some(variables.clone());
+        let value = match value {
+            Value::Given(value) => value.map(|value| *value),
+            Value::Simple(expression, statement) => {
+                let Some(Statement::Query(query)) = statement.tree.as_deref() else { return Ok(()) };
+                binder = binder.with_statement(statement);
+                let bound = sextant_resources::interruptible(|| binder.bind_simple_value(query))?;
+                match bound.map_err(|error| within_expression(error, expression, &evaluation.destination))? {
+                    // On a replica, only a statement can take a snapshot.
+                    Some(value) if !(self.db.is_replica() && calls_stable_routine(&value.expr)) => {
+                        Some(value)
+                    }
+                    _ => return Ok(()),
+                }
+            }
+        };
+        let step =
+            binder.bind_step(self.code, evaluation, value).map_err(|error| match &evaluation.source {
+                Source::Expression(expression) if is_record_error(&error) => {
+                    within_expression(error, expression, &evaluation.destination)
+                }
+                Source::Expression(expression) => error.in_internal_query(shown(expression).0),
+                _ => error,
+            })?;
+        binder.check_privileges()?;
+        plan.uses.extend(&binder.used_variables);
+        plan.validities.push(Arc::new(recorder.finish(binder.catalog_snapshot.clone())));
+        plan.needs_new_snapshot = !self.db.is_replica() && step.operands().any(calls_stable_routine);
+        plan.has_effects = step.operands().any(has_effects);
+        plan.step = Some(Arc::new(step));
+        Ok(())
+    }
+}
+
+/// Where the value of a step comes from.
+enum Value<'v> {
+    /// An expression, with its parsed query.
+    Simple(&'v Expression, &'v ParsedStatement),
+    /// The result of a query, or `None` for a source in the frame.
+    Given(Option<Box<TypedExpr>>),
 }

@@ -1,397 +1,260 @@
-//! Runs one routine call: sets up its variables, collects its result, and adds context to errors.
+//! Drives a routine's machine within a transaction: serves its exits, keeps its savepoints, and follows
+//! changes of the catalog and the settings.
 
 use std::sync::Arc;
+use std::sync::atomic::Ordering::Relaxed;
 
-use sextant_catalog::{
-    DeclaredType, NameResolver, ObjectAddress, ReplicationFunction, RoutineInfo, RowBatch, signature,
-};
-use sextant_executor::modify::bulk_insert;
-use sextant_executor::{ExecCx, ReturnedRows, ReturnedRowsBuilder};
-use sextant_expr::{Callee, InputCollation};
-use sextant_parser::plpgsql::VariableConflict;
-use sextant_session::routine_body::{BodyKind, ParsedBody, parsed_body};
-use sextant_session::session::changed_settings::{SavedSettings, apply_routine_settings};
-use sextant_session::{OpenDatabase, SessionContext};
+use sextant_executor::ReturnedRowsBuilder;
+use sextant_expr::EvalCx;
+use sextant_plpgsql::code::{Address, Code, Command, Op};
+use sextant_plpgsql::{Exit, Frame};
+use sextant_session::session::changed_settings::SettingsSavepoint;
+use sextant_session::{NotifyChannels, OpenDatabase, SessionContext, TransitionTable};
 use sextant_tables::txn::{Snapshot, Transaction};
-use sextant_values::functions::Volatility;
-use sextant_values::{Datum, RowShape, SqlError, SqlResult, SqlType, TypeCatalog, oids, sqlstate};
+use sextant_tables::yielding;
+use sextant_values::{Datum, SqlError, SqlResult, SqlType, sqlstate};
+use sextant_volume_interface::BoxFuture;
 
 use super::altered_rows::RowCatalogs;
-use super::evaluate::coerce_value;
-use super::frame::{Frame, Slot, SlotType};
-use super::statement::Flow;
-use crate::routines::plain_cx;
-use crate::{check, replication_functions};
+use super::cache::{Activation, Instance};
+use super::call::Outcome;
 
-/// The result of a routine call.
-#[derive(Default)]
-pub(super) struct Outcome {
-    pub(super) value: Datum,
-    pub(super) rows: Option<ReturnedRows>,
-}
-
-/// The type and form of the result that a call must return.
-pub(super) struct ResultSpec {
-    pub(super) ty: SqlType,
-    /// The result columns, if the result is a row.
-    pub(super) columns: Option<Arc<RowShape>>,
-    pub(super) gives_rows: bool,
-    /// The slot indexes of the OUT parameters, which form the result.
-    pub(super) outputs: Vec<usize>,
-    pub(super) is_trigger: bool,
-    /// The declared type of each OUT parameter, or else of the single result.
-    pub(super) declared: Vec<DeclaredType>,
-}
-
-/// The state of one running routine call.
+/// One running call with its transaction.
 pub(super) struct Runner<'a> {
     pub(super) db: &'a Arc<OpenDatabase>,
     pub(super) ctx: SessionContext,
     pub(super) txn: &'a mut Transaction,
+    pub(super) instance: &'a Instance,
+    pub(super) code: &'a Code,
+    pub(super) call: &'a mut Activation,
     /// The calling statement's snapshot, if the routine is not volatile.
     pub(super) caller_snapshot: Option<Snapshot>,
-    pub(super) code: Arc<ParsedBody>,
-    pub(super) frame: Frame,
+    pub(super) transition_tables: Vec<TransitionTable>,
     pub(super) row_catalogs: RowCatalogs,
-    pub(super) result_spec: ResultSpec,
-    pub(super) value: Datum,
-    pub(super) rows: Option<ReturnedRowsBuilder>,
-    /// The number of rows that the last statement processed (ROW_COUNT).
-    pub(super) count: u64,
-    /// The errors that exception handlers are currently handling, innermost last.
-    pub(super) caught: Vec<SqlError>,
-    /// Whether the propagating error already has this routine's context line.
-    pub(super) has_error_context: bool,
-    /// Whether the routine has just started a new transaction and has done nothing in it except, possibly, SET TRANSACTION.
-    pub(super) has_just_begun: bool,
-    /// The routine's name as shown in error context.
-    pub(super) name: String,
-    pub(super) input_collation: InputCollation,
+    pub(super) rows: Option<Box<ReturnedRowsBuilder>>,
+    /// The instruction at which the routine's new transaction has done nothing yet except SET.
+    pub(super) unused_transaction_at: Option<Address>,
+    savepoints: Vec<Savepoint>,
 }
 
-impl ResultSpec {
-    /// Returns the expected result of a call to `callee`.
-    fn of(callee: &Callee, declared: Option<&Arc<RowShape>>, names: &NameResolver<'_>) -> ResultSpec {
-        let ty = callee.result_type;
-        let of_type = || if ty.is_composite() { names.row_shape(ty.oid) } else { None };
-        ResultSpec {
-            ty,
-            columns: callee.result_shape.clone().or_else(|| declared.cloned()).or_else(of_type),
-            gives_rows: callee.routine.gives_rows,
-            outputs: Vec::new(),
-            is_trigger: false,
-            declared: match callee.result_shape {
-                Some(_) => callee.routine.outputs().map(|output| output.of).collect(),
-                None => vec![callee.routine.result],
-            },
-        }
-    }
-
-    /// Returns the expected result of a DO block or a trigger function.
-    pub(super) fn untyped(ty: SqlType, is_trigger: bool) -> ResultSpec {
-        ResultSpec {
-            ty,
-            columns: None,
-            gives_rows: false,
-            outputs: Vec::new(),
-            is_trigger,
-            declared: Vec::new(),
-        }
-    }
-
-    /// Returns the number of result columns.
-    pub(super) fn width(&self) -> usize {
-        self.columns.as_ref().map_or(1, |shape| shape.fields.len())
-    }
-}
-
-/// Calls a routine. If `rows` is `Some`, the result is returned as rows, and the inner option holds the calling statement's column
-/// definition list, if any.
-pub(super) async fn run(
-    callee: &Arc<Callee>,
-    args: Vec<Datum>,
-    rows: Option<Option<&Arc<RowShape>>>,
-    cx: &mut ExecCx<'_>,
-) -> SqlResult<Outcome> {
-    let routine = &callee.routine;
-    // Finish any pending bulk load, because the routine may read rows that the statement has inserted.
-    bulk_insert::flush_pending_keys(cx.txn).await?;
-    if check::implements(routine) {
-        let rows = Box::pin(check::run(routine, &args, cx)).await?;
-        return Ok(Outcome { value: Datum::Null, rows: Some(rows) });
-    }
-    if let Some(function) = ReplicationFunction::of(routine) {
-        let result = Box::pin(replication_functions::run(function, &args, cx)).await?;
-        return Box::pin(result.into_outcome(callee.result_shape.as_ref(), rows.is_some(), cx))
-            .await
-            .map(|(value, rows)| Outcome { value, rows });
-    }
-    let code = parsed_body(routine)?;
-    let mut ctx = cx.ctx.for_nested_call()?;
-    if !routine.is_procedure || routine.definer || !routine.settings.is_empty() {
-        ctx.set_may_end_transaction(false);
-    }
-    let before = apply_role_and_settings(&mut ctx, routine, cx)?;
-    let seen = (routine.volatility != Volatility::Volatile).then(|| cx.snapshot.clone());
-    let suspended = cx.txn.suspend();
-    let wanted = ResultSpec::of(callee, rows.flatten(), &cx.ctx.name_resolver());
-    let width = wanted.width();
-    let outcome = {
-        let mut runner = Runner::new(cx.db, ctx, cx.txn, code.clone(), wanted);
-        runner.caller_snapshot = seen;
-        runner.name = signature(&cx.ctx.name_resolver(), routine);
-        if callee.routine.gives_rows || rows.is_some() {
-            runner.rows = Some(ReturnedRowsBuilder::new(width));
-        }
-        let result = match &code.kind {
-            _ if let Some(name) = super::internal::implementation(routine) => {
-                Box::pin(runner.run_internal(name, &args)).await
-            }
-            BodyKind::Sql(statements) => Box::pin(runner.run_statements(statements, callee, args)).await,
-            BodyKind::Block(function) => {
-                runner.frame.conflict = function.conflict;
-                match runner.enter(callee, args) {
-                    Ok(()) => Box::pin(runner.run_function(function)).await,
-                    Err(error) => Err(error),
-                }
-            }
-        };
-        match result {
-            Ok(()) => runner.finish(rows.is_some()).await,
-            Err(error) => Err(error),
-        }
-    };
-    cx.txn.resume(suspended);
-    before.restore(cx.ctx);
-    outcome.map_err(SqlError::without_position)
-}
-
-/// Runs a DO block.
-pub(super) async fn run_block(
-    db: &Arc<OpenDatabase>,
-    ctx: &SessionContext,
-    txn: &mut Transaction,
-    code: &Arc<ParsedBody>,
-) -> SqlResult<()> {
-    let wanted = ResultSpec::untyped(SqlType::VOID, false);
-    let mut runner = Runner::new(db, ctx.for_nested_call()?, txn, code.clone(), wanted);
-    runner.name = "inline_code_block".to_owned();
-    let BodyKind::Block(function) = &code.kind else {
-        return Err(SqlError::internal("DO has no code block"));
-    };
-    runner.frame.conflict = function.conflict;
-    runner.frame.open(None);
-    runner.declare_found();
-    Box::pin(runner.run_function(function)).await.map_err(SqlError::without_position)
+/// The state to which a block with an EXCEPTION clause returns.
+struct Savepoint {
+    transaction: usize,
+    settings: SettingsSavepoint,
+    notifications: usize,
 }
 
 impl<'a> Runner<'a> {
     pub(super) fn new(
-        db: &'a Arc<OpenDatabase>,
-        ctx: SessionContext,
-        txn: &'a mut Transaction,
-        code: Arc<ParsedBody>,
-        wanted: ResultSpec,
+        (db, ctx, txn): (&'a Arc<OpenDatabase>, SessionContext, &'a mut Transaction),
+        instance: &'a Instance,
+        code: &'a Code,
+        call: &'a mut Activation,
     ) -> Runner<'a> {
         Runner {
             db,
             row_catalogs: RowCatalogs::new(ctx.catalog_snapshot().cloned()),
             ctx,
             txn,
-            caller_snapshot: None,
+            instance,
             code,
-            frame: Frame { conflict: VariableConflict::Error, ..Frame::default() },
-            result_spec: wanted,
-            value: Datum::Null,
+            call,
+            caller_snapshot: None,
+            transition_tables: Vec::new(),
             rows: None,
-            count: 0,
-            caught: Vec::new(),
-            has_error_context: false,
-            has_just_begun: false,
-            name: String::new(),
-            input_collation: InputCollation::default(),
+            unused_transaction_at: None,
+            savepoints: Vec::new(),
         }
     }
 
-    /// Declares the parameters as variables, initialized with the arguments.
-    fn enter(&mut self, callee: &Callee, args: Vec<Datum>) -> SqlResult<()> {
-        let routine = &callee.routine;
-        self.frame.open(Some(&routine.name));
-        self.input_collation = callee.input_collation;
-        let mut given = args.into_iter().zip(&callee.arg_types);
-        let mut columns = callee.result_shape.iter().flat_map(|shape| shape.fields.iter());
-        for (n, parameter) in routine.parameters.iter().enumerate() {
-            let column = if parameter.way.is_output() { columns.next() } else { None };
-            let (value, ty) = match parameter.way.is_input() {
-                true => given.next().map_or((Datum::Null, parameter.of.ty), |(value, ty)| (value, *ty)),
-                false => {
-                    let alone = if routine.outputs().count() == 1 { Some(callee.result_type) } else { None };
-                    (Datum::Null, column.map(|column| column.ty).or(alone).unwrap_or(parameter.of.ty))
+    pub(super) fn frame(&mut self) -> &mut Frame {
+        &mut self.call.machine.frame
+    }
+
+    pub(super) fn address(&self) -> Address {
+        self.call.machine.frame.address
+    }
+
+    pub(super) fn set_found(&mut self, is_found: bool) {
+        self.call.machine.frame.set_found(self.code, is_found);
+    }
+
+    /// Ends the call, and drops the plans that apply to no other.
+    pub(super) fn into_context(self) -> SessionContext {
+        if !self.transition_tables.is_empty() || self.row_catalogs.has_altered_rows() {
+            self.call.forget_plans();
+        }
+        self.ctx
+    }
+
+    /// Runs the routine to its end.
+    pub(super) async fn run(&mut self, wants_rows: bool) -> SqlResult<Outcome> {
+        let instance = self.instance;
+        let _entry = instance.progress.call_stack.enter(&self.call.position);
+        if wants_rows {
+            self.rows = Some(Box::new(ReturnedRowsBuilder::new(self.result_width())));
+        }
+        if let Some(name) = instance.routine.as_deref().and_then(super::internal::implementation) {
+            let args = self.call.machine.frame.slots[..self.code.inputs.len()].to_vec();
+            Box::pin(self.run_internal(name, &args)).await?;
+        }
+        loop {
+            let exit = self.call.pending.take().unwrap_or_else(|| self.run_machine());
+            let address = self.address();
+            self.call.position.set(address);
+            let served = match exit {
+                Exit::Returned => break,
+                Exit::Failed(error) => {
+                    self.catch(error)?;
+                    continue;
                 }
+                Exit::ReleaseSavepoint => {
+                    self.release_savepoints(self.savepoints.len().saturating_sub(1));
+                    continue;
+                }
+                exit if self.call.machine.catching_block(sqlstate::QUERY_CANCELED).is_some() => {
+                    let trap = self.ctx.cancel_trap().clone();
+                    Box::pin(trap.catch(self.serve(exit))).await
+                }
+                exit => self.serve(exit).await,
             };
-            let holds = match self.slot_type_for(ty) {
-                SlotType::Value(ty, _) => SlotType::Value(ty, self.type_rules(parameter.of)?),
-                row => row,
-            };
-            let name = parameter.name.clone().unwrap_or_else(|| format!("${}", n + 1));
-            let place = self.frame.declare(Slot::new(&name, self.with_input_collation(holds), value));
-            if parameter.name.is_some() {
-                self.frame.name(&format!("${}", n + 1), place);
-            }
-            self.frame.arguments.push(place);
-            if parameter.way.is_output() {
-                self.result_spec.outputs.push(place);
+            if let Err(error) = served {
+                self.catch(error.without_position().with_context_line(self.code.context_line(address)))?;
             }
         }
-        if sextant_session::is_polymorphic(routine.result.ty) && routine.outputs().count() == 0 {
-            let holds = self.with_input_collation(self.slot_type_for(callee.result_type));
-            self.frame.declare(Slot::new("$0", holds, Datum::Null));
+        match wants_rows {
+            true => Ok(Outcome { value: Datum::Null, rows: Box::pin(self.finish_rows()).await? }),
+            false => Ok(Outcome { value: self.call.machine.take_result()?, rows: None }),
         }
-        self.declare_found();
+    }
+
+    fn run_machine(&mut self) -> Exit {
+        if let Err(error) = self.follow_settings() {
+            return Exit::Failed(error);
+        }
+        self.follow_catalog();
+        if self.ctx.may_end_transaction() {
+            // A procedure that this one has called may have begun another transaction.
+            let latest = self.instance.progress.transaction_start.load(Relaxed);
+            self.ctx.transaction_start = self.ctx.transaction_start.max(latest);
+        }
+        self.call.machine.run(&EvalCx::new(self.db, &self.ctx, &[]))
+    }
+
+    /// Moves the call to the catalog that its transaction sees now. Returns whether its plans were dropped.
+    pub(super) fn follow_catalog(&mut self) -> bool {
+        let mut version = self.db.catalog.version(Some(self.txn));
+        if self.ctx.catalog_snapshot().is_none_or(|view| view.version != version) {
+            let view = self.db.catalog.view(Some(self.txn));
+            version = view.version;
+            if self.row_catalogs.adopt(&view, self.code, &mut self.call.machine.frame) {
+                self.call.forget_plans();
+            }
+            self.ctx.set_catalog_snapshot(view);
+        }
+        self.instance.progress.catalog_version.store(version, Relaxed);
+        let is_new = std::mem::replace(&mut self.call.catalog_version, version) != version;
+        if is_new {
+            self.call.forget_plans();
+        }
+        is_new
+    }
+
+    fn serve(&mut self, exit: Exit) -> BoxFuture<'_, SqlResult<()>> {
+        match exit {
+            Exit::Notice(notice) => {
+                self.call.position.set(self.address() - 1);
+                return Box::pin(self.report(notice));
+            }
+            Exit::OutputFull => return Box::pin(self.flush_output()),
+            Exit::Yield => {
+                return Box::pin(async {
+                    yielding::yield_if_due().await;
+                    Ok(())
+                });
+            }
+            _ => self.set_savepoints(),
+        }
+        let code = self.code;
+        match (exit, &code.instructions[self.address()].op) {
+            (Exit::Waiting(suspended), _) => Box::pin(self.continue_step(suspended)),
+            (Exit::NoRows(row_loop), _) => Box::pin(self.fetch_for_loop(row_loop)),
+            (_, Op::Evaluate(evaluation)) => Box::pin(self.evaluate(evaluation)),
+            (_, Op::Command(command)) => Box::pin(async move {
+                yielding::yield_if_due_amortized().await;
+                self.command(command).await?;
+                self.frame().address += 1;
+                Ok(())
+            }),
+            _ => Box::pin(async { Err(SqlError::internal("a routine stopped for no known reason")) }),
+        }
+    }
+
+    fn command<'s>(&'s mut self, command: &'s Command) -> BoxFuture<'s, SqlResult<()>> {
+        let done = match command {
+            Command::Sql { text, into } => return Box::pin(self.sql(text, *into)),
+            Command::Call { text, arguments } => return Box::pin(self.call_procedure(text, arguments)),
+            Command::Execute { query, into } => return Box::pin(self.execute_dynamic(query, *into)),
+            Command::ReturnQuery(query) => return Box::pin(self.return_query(query)),
+            Command::Open { cursor, scroll, query, row_loop } => {
+                return Box::pin(self.open_cursor(Some(*cursor), *scroll, query, *row_loop));
+            }
+            Command::OpenLoop { row_loop, query } => {
+                return Box::pin(self.open_cursor(None, Some(false), query, Some(*row_loop)));
+            }
+            Command::Fetch { cursor, direction, count, into } => {
+                let count = count.and_then(|slot| self.frame().slots[slot].as_i64()).unwrap_or(1);
+                return Box::pin(self.fetch(*cursor, direction(count), *into));
+            }
+            Command::EndTransaction { commits, chains } => {
+                return Box::pin(self.end_transaction(*commits, *chains));
+            }
+            Command::SqlFunction(number) => return Box::pin(self.sql_function_statement(*number)),
+            Command::Close(cursor) => self.close_cursor(*cursor),
+            Command::CloseLoop(row_loop) => {
+                self.close_loop(*row_loop);
+                Ok(())
+            }
+            Command::CallStack(slot) => {
+                let stack = Datum::text(self.instance.progress.call_stack.describe());
+                self.frame().set_temporary(*slot, stack, SqlType::TEXT);
+                Ok(())
+            }
+        };
+        Box::pin(std::future::ready(done))
+    }
+
+    /// Gives each open block its savepoint, before the first thing that a rollback would undo.
+    fn set_savepoints(&mut self) {
+        while self.savepoints.len() < self.call.machine.frame.block_count() {
+            self.savepoints.push(Savepoint {
+                transaction: self.txn.set_savepoint(),
+                settings: SettingsSavepoint::new(&self.ctx),
+                notifications: self.ctx.channels().map_or(0, NotifyChannels::mark),
+            });
+        }
+        self.call.machine.frame.savepoint_count = self.savepoints.len();
+    }
+
+    /// Releases all but the outermost `kept` savepoints.
+    fn release_savepoints(&mut self, kept: usize) {
+        if let Some(first) = self.savepoints.get(kept) {
+            self.txn.release_savepoint(first.transaction);
+        }
+        self.savepoints.truncate(kept);
+        self.call.machine.frame.savepoint_count = self.savepoints.len();
+    }
+
+    /// Rolls back and continues in the handler for an error, or returns the error if there is none.
+    fn catch(&mut self, error: SqlError) -> SqlResult<()> {
+        let Some(block) = self.call.machine.catching_block(error.sqlstate) else { return Err(error) };
+        if let Some(savepoint) = self.savepoints.get(block) {
+            savepoint.settings.rollback(&self.ctx);
+            self.txn.rollback_to_savepoint(savepoint.transaction);
+            self.ctx.channels().inspect(|channels| channels.rollback_to(savepoint.notifications));
+        }
+        self.release_savepoints(block);
+        self.call.machine.enter_handler(block, error);
         Ok(())
     }
-
-    /// Gives a variable that is declared without a collation that of the call.
-    pub(super) fn with_input_collation(&self, holds: SlotType) -> SlotType {
-        match holds {
-            SlotType::Value(ty, rules) => SlotType::Value(self.input_collation.apply_to(ty), rules),
-            holds => holds,
-        }
-    }
-
-    pub(super) fn declare_found(&mut self) {
-        let holds = SlotType::Value(SqlType::BOOL, None);
-        self.frame.declare(Slot::new("found", holds, Datum::Bool(false)));
-    }
-
-    /// Returns the kind of variable that holds values of type `ty`.
-    pub(super) fn slot_type_for(&self, ty: SqlType) -> SlotType {
-        match ty.oid {
-            oids::RECORD => SlotType::Record,
-            _ if ty.is_composite() => {
-                let view = self.db.catalog.view(None);
-                let shape = self.ctx.name_resolver().row_shape(ty.oid);
-                let shape = shape.or_else(|| NameResolver::new(Some(&view), &[]).row_shape(ty.oid));
-                shape.map_or(SlotType::Value(ty, None), SlotType::Row)
-            }
-            _ => SlotType::Value(ty, None),
-        }
-    }
-
-    pub(super) async fn run_function(
-        &mut self,
-        function: &sextant_parser::plpgsql::Function,
-    ) -> SqlResult<()> {
-        let flow = match self.block(&function.block).await {
-            Ok(flow) => flow,
-            Err(error) => return Err(self.with_error_context(error, "")),
-        };
-        let is_done = !matches!(flow, Flow::Next)
-            || self.result_spec.ty.oid == oids::VOID
-            || self.rows.is_some() && self.result_spec.gives_rows
-            || !self.result_spec.outputs.is_empty();
-        if is_done {
-            return Ok(());
-        }
-        let what = if self.result_spec.is_trigger { "trigger procedure" } else { "function" };
-        let message = format!("control reached end of {what} without RETURN");
-        Err(self.with_error_context(SqlError::new(sqlstate::NO_RETURN_STATEMENT, message), ""))
-    }
-
-    /// Adds a location such as ` line 3 at RAISE` to an error's context, unless it already has one for this call.
-    pub(super) fn with_error_context(&mut self, error: SqlError, place: &str) -> SqlError {
-        if std::mem::replace(&mut self.has_error_context, true) {
-            return error;
-        }
-        error.with_context_line(format!("PL/pgSQL function {}{place}", self.name))
-    }
-
-    /// Returns the current values of the OUT parameters as a result row.
-    pub(super) fn output_row(&self) -> Vec<Datum> {
-        self.result_spec.outputs.iter().map(|place| self.frame.slots[*place].value.clone()).collect()
-    }
-
-    /// Appends one row to the result.
-    pub(super) async fn append_result_row(&mut self, row: Vec<Datum>) -> SqlResult<()> {
-        let Some(rows) = &mut self.rows else { return Ok(()) };
-        let mut one = RowBatch::new(row.len());
-        one.push(row);
-        let snapshot = self.txn.snapshot();
-        rows.push_batch(one, &plain_cx(self.db, &self.ctx, self.txn, &snapshot)).await
-    }
-
-    /// Builds the result of the call.
-    async fn finish(mut self, as_rows: bool) -> SqlResult<Outcome> {
-        if self.result_spec.ty.oid == oids::VOID && matches!(self.code.kind, BodyKind::Block(_)) {
-            // A void result is an empty string, not NULL.
-            self.value = Datum::text("");
-        }
-        if !self.result_spec.outputs.is_empty() && !self.result_spec.gives_rows {
-            let row = self.output_row();
-            self.value = match &self.result_spec.columns {
-                Some(shape) if self.result_spec.ty.oid == oids::RECORD => {
-                    Datum::record(shape.clone(), row).checked_size()?
-                }
-                _ => row.into_iter().next().unwrap_or_default(),
-            };
-        }
-        if as_rows && !self.result_spec.gives_rows {
-            let row = match (&self.value, &self.result_spec.columns) {
-                (Datum::Record(record), Some(shape)) => {
-                    self.as_row(&record.shape.clone(), &record.values.clone(), &shape.clone())?
-                }
-                (Datum::Null, Some(shape)) => vec![Datum::Null; shape.fields.len()],
-                (value, _) => vec![value.clone()],
-            };
-            self.append_result_row(row).await?;
-        }
-        let rows = match self.rows {
-            Some(rows) => Some(rows.finish().await?),
-            None => None,
-        };
-        Ok(Outcome { value: self.value, rows })
-    }
-
-    /// Converts a row from one row type to another. Fails with 42804 if the columns do not match.
-    pub(super) fn as_row(&self, from: &RowShape, values: &[Datum], to: &RowShape) -> SqlResult<Vec<Datum>> {
-        let wrong = |detail: String| {
-            let message = "returned record type does not match expected record type";
-            SqlError::new(sqlstate::DATATYPE_MISMATCH, message).detail(detail)
-        };
-        if from.fields.len() != to.fields.len() {
-            return Err(wrong(format!(
-                "Number of returned columns ({}) does not match expected column count ({}).",
-                from.fields.len(),
-                to.fields.len()
-            )));
-        }
-        let mut row = Vec::with_capacity(values.len());
-        for (n, (value, (own, wanted))) in values.iter().zip(from.fields.iter().zip(&to.fields)).enumerate() {
-            if own.ty.oid != wanted.ty.oid && own.ty.oid != oids::UNKNOWN {
-                return Err(wrong(format!(
-                    "Returned type {} does not match expected type {} in column {}.",
-                    own.ty.name(),
-                    wanted.ty.name(),
-                    n + 1
-                )));
-            }
-            row.push(coerce_value(value.clone(), own.ty, wanted.ty, &self.ctx)?);
-        }
-        Ok(row)
-    }
-}
-
-/// Applies a routine's SECURITY DEFINER role and SET clauses. Returns the state to restore afterwards.
-pub(super) fn apply_role_and_settings(
-    ctx: &mut SessionContext,
-    routine: &RoutineInfo,
-    cx: &mut ExecCx<'_>,
-) -> SqlResult<SavedSettings> {
-    if routine.definer {
-        ctx.become_owner_of(&cx.db.catalog.view(Some(cx.txn)), ObjectAddress::Routine(routine.oid))?;
-    }
-    if routine.settings.is_empty() {
-        return Ok(SavedSettings::default());
-    }
-    apply_routine_settings(ctx, routine, &cx.db.catalog.view(Some(cx.txn)))
 }

@@ -1,5 +1,7 @@
 //! Tracks changes of settings while a routine runs.
 
+use std::sync::Arc;
+
 use sextant_session::SessionSettings;
 use sextant_session::session::changed_settings::{apply_setting_changes, tracked_settings};
 use sextant_values::SqlResult;
@@ -9,10 +11,16 @@ use super::runner::Runner;
 impl Runner<'_> {
     /// Applies any settings that have changed since the last call. Call this before each statement.
     pub(super) fn follow_settings(&mut self) -> SqlResult<()> {
-        if self.ctx.applied_setting_changes == self.ctx.changed_settings().change_count() {
-            return Ok(());
+        if self.ctx.applied_setting_changes != self.ctx.changed_settings().change_count() {
+            apply_setting_changes(&mut self.ctx, &self.db.catalog.view(Some(self.txn)))?;
         }
-        apply_setting_changes(&mut self.ctx, &self.db.catalog.view(Some(self.txn)))
+        let session = self.ctx.session_info_arc();
+        if !Arc::ptr_eq(session, &self.call.session)
+            && std::mem::replace(&mut self.call.session, session.clone()) != *session
+        {
+            self.call.forget_plans();
+        }
+        Ok(())
     }
 
     /// Reverts transaction-local settings at the end of a transaction.

@@ -92,7 +92,7 @@ impl Runner<'_> {
     }
 
     fn result_columns(&self) -> SqlResult<Arc<RowShape>> {
-        self.result_spec.columns.clone().ok_or_else(|| {
+        self.code.types.columns.clone().ok_or_else(|| {
             let message = "function returning record called in context that cannot accept type record";
             SqlError::new(sqlstate::FEATURE_NOT_SUPPORTED, message)
         })

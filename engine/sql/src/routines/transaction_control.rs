@@ -3,8 +3,10 @@
 //! The session's transaction ends, and the statement continues in a new one. This is allowed only in a standalone statement, not
 //! inside a transaction block, a function, or a block with an EXCEPTION clause.
 
+use std::sync::atomic::Ordering::Relaxed;
+
 use sextant_session::TransactionModes;
-use sextant_values::{SqlError, SqlResult, sqlstate};
+use sextant_values::{SqlError, SqlResult, now_micros, sqlstate};
 
 use super::runner::Runner;
 use crate::{cursors, run_pre_commit};
@@ -18,6 +20,10 @@ impl Runner<'_> {
         if self.txn.has_savepoint() {
             let what = if commit { "commit" } else { "roll back" };
             return refused(&format!("cannot {what} while a subtransaction is active"));
+        }
+        if !commit && cursors::has_loop_over_changes(self.txn) {
+            let message = "cannot perform transaction commands inside a cursor loop that is not read-only";
+            return Err(SqlError::new(sqlstate::OBJECT_NOT_IN_STATE, message));
         }
         cursors::materialize(&self.ctx, self.txn, |cursor| cursor.is_pinned).await?;
         if commit {
@@ -52,16 +58,14 @@ impl Runner<'_> {
         }
         cursors::mark_held(self.txn);
         self.end_settings(commit);
-        self.ctx.record_transaction_start_time();
+        self.ctx.transaction_start = now_micros();
+        self.instance.progress.transaction_start.store(self.ctx.transaction_start, Relaxed);
         self.ctx.transaction_timer.iter().for_each(|timer| timer.restart());
         self.restart_with_modes(chained.or(self.modes("default_")))
     }
 
     /// Executes SET TRANSACTION, or SET SESSION CHARACTERISTICS if `session` is set.
     pub(super) fn set_transaction(&mut self, session: bool, modes: TransactionModes) -> SqlResult<()> {
-        if self.has_just_begun && !session {
-            return self.restart_with_modes(modes.or(self.modes("")));
-        }
         let view = self.db.catalog.view(Some(self.txn));
         let prefix = if session { "default_" } else { "" };
         let set = |(name, value)| {
@@ -71,12 +75,12 @@ impl Runner<'_> {
     }
 
     /// Reads the transaction modes from the settings whose names start with `prefix`.
-    fn modes(&self, prefix: &str) -> TransactionModes {
+    pub(super) fn modes(&self, prefix: &str) -> TransactionModes {
         TransactionModes::from_settings(|name| self.ctx.setting(&format!("{prefix}{name}")))
     }
 
     /// Replaces the current transaction, which must not have done anything yet, with one that has these modes.
-    fn restart_with_modes(&mut self, mut modes: TransactionModes) -> SqlResult<()> {
+    pub(super) fn restart_with_modes(&mut self, mut modes: TransactionModes) -> SqlResult<()> {
         if self.db.is_replica() {
             modes.read_only = Some(true);
         }
@@ -88,7 +92,7 @@ impl Runner<'_> {
             self.ctx.settings().map(|settings| settings.set(name, Some(value), true)).transpose()?;
             self.ctx.changed_settings().record_change(name, value);
         }
-        self.has_just_begun = true;
+        self.unused_transaction_at = Some(self.address() + 1);
         self.txn.begin_statement();
         Ok(())
     }

@@ -533,6 +533,17 @@ impl Transaction {
         }
     }
 
+    /// Returns the ids of the `count` rows that this transaction has just inserted together into a table.
+    #[must_use]
+    pub fn just_inserted_rows(&self, tree: &Tree, count: usize) -> Range<u64> {
+        match &self.fresh {
+            Some((fresh, rows)) if fresh == tree && rows.end - rows.start >= count as u64 => {
+                rows.end - count as u64..rows.end
+            }
+            _ => 0..0,
+        }
+    }
+
     /// Returns a number for a new large value that is unique within this transaction.
     pub(crate) fn next_large_value_number(&mut self) -> u32 {
         self.values += 1;

@@ -17,7 +17,7 @@ use crate::modify::constraints::EnforceConstraints;
 use crate::modify::moving::move_row;
 use crate::modify::self_modified::{check_unchanged, triggered_change};
 use crate::modify::target::{decode_newest, lock_for};
-use crate::modify::triggers::FireTriggers;
+use crate::modify::triggers::{FireTriggers, fire_before};
 
 /// Returns the referencing columns that an action assigns after the referenced key was deleted or updated.
 pub(super) fn assigned_columns(link: &ForeignKeyLink, is_deleted: bool) -> &[usize] {
@@ -53,8 +53,7 @@ pub(super) async fn apply_action(
             if let Some(triggers) =
                 before.filter(|triggers| triggers.has_before_row_triggers(TriggerEventSet::DELETE, None))
             {
-                if triggers
-                    .fire_before_row(TriggerEventSet::DELETE, Some(&row), None, None, cx)
+                if fire_before(triggers, TriggerEventSet::DELETE, (Some(id), Some(&row)), None, None, cx)
                     .await?
                     .is_none()
                 {
@@ -63,6 +62,7 @@ pub(super) async fn apply_action(
                 check_unchanged(child, id, "deleted", cx).await?;
             }
             capture::delete(child, id, cx).await?;
+            made.row_id = Some(id);
             made.record_row_change(foreign_key_graph, child.oid, Some(&row), None, cx).await?;
             continue;
         }
@@ -72,9 +72,15 @@ pub(super) async fn apply_action(
         if let Some(triggers) =
             before.filter(|triggers| triggers.has_before_row_triggers(TriggerEventSet::UPDATE, Some(set)))
         {
-            let seen = triggers
-                .fire_before_row(TriggerEventSet::UPDATE, Some(&row), Some(changed), Some(set), cx)
-                .await?;
+            let seen = fire_before(
+                triggers,
+                TriggerEventSet::UPDATE,
+                (Some(id), Some(&row)),
+                Some(changed),
+                Some(set),
+                cx,
+            )
+            .await?;
             let Some(seen) = seen else { continue };
             check_unchanged(child, id, "updated", cx).await?;
             changed = seen;
@@ -90,6 +96,7 @@ pub(super) async fn apply_action(
             continue;
         }
         capture::update(child, id, &row, &changed, cx).await?;
+        made.row_id = Some(id);
         made.record_row_change(foreign_key_graph, child.oid, Some(&row), Some(&changed), cx).await?;
     }
     Ok(())

@@ -33,6 +33,7 @@ use rows::{encoded, same_key, same_text};
 pub(crate) use run::run_queues;
 use sextant_catalog::{ForeignAction, TableInfo};
 use sextant_query::bind::{ForeignKeyGraph, ForeignKeyLink, TableForeignKeys, Triggers};
+use sextant_tables::table::RowId;
 use sextant_values::{Datum, SqlResult};
 pub(crate) use statement_triggers::TriggeringStatement;
 use trigger_spill::TriggerSpill;
@@ -73,6 +74,8 @@ pub struct AfterEventQueue {
     asked: BTreeSet<(u32, Vec<u8>)>,
     /// The columns that the current UPDATE assigns. They apply to the row changes that are recorded from now on.
     pub assigned_columns: Option<Arc<[usize]>>,
+    /// The id of the row whose change is recorded next.
+    pub row_id: Option<RowId>,
     /// The statement's transition tables, if a trigger uses them.
     pub transition_tables: Option<Arc<TransitionTables>>,
     /// Whether the target has partitions or child tables. If so, transition tables are filled by [`AfterEventQueue::record_transition_row`].
@@ -129,7 +132,9 @@ impl AfterEventQueue {
         let set = self.assigned_columns.as_deref();
         let fired = Box::pin(AfterRowEvent::for_row(triggers, (old, new), set, before_keys, cx)).await?;
         self.waiting.count(fired.as_ref());
-        self.todo.extend(fired.map(|fired| AfterEvent::Fire(Box::new(fired))));
+        self.todo.extend(
+            fired.map(|fired| AfterEvent::Fire(Box::new(AfterRowEvent { row_id: self.row_id, ..fired }))),
+        );
         Ok(())
     }
 
@@ -182,7 +187,7 @@ impl AfterEventQueue {
         &mut self,
         foreign_key_graph: &ForeignKeyGraph,
         (from, old): (u32, &[Datum]),
-        (to, new): (u32, &[Datum]),
+        (to, new_id, new): (u32, RowId, &[Datum]),
         cx: &mut ExecCx<'_>,
     ) -> SqlResult<()> {
         self.note_for_owner(foreign_key_graph, Some((from, old)), Some((to, new)));
@@ -191,6 +196,7 @@ impl AfterEventQueue {
             self.queue_triggers(foreign_key_graph.triggers.get(&from), Some(old), None, before_keys, cx)
                 .await?;
         }
+        self.row_id = Some(new_id);
         self.queue_triggers(foreign_key_graph.triggers.get(&to), None, Some(new), true, cx).await?;
         there.map_or(Ok(()), |linked| self.note_new(linked, None, new))?;
         self.queue_triggers(foreign_key_graph.triggers.get(&to), None, Some(new), false, cx).await?;

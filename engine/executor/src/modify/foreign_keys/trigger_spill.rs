@@ -4,6 +4,7 @@
 use sextant_catalog::TriggerEventSet;
 use sextant_query::bind::ForeignKeyGraph;
 use sextant_session::{OpenDatabase, SessionContext};
+use sextant_tables::table::RowId;
 use sextant_values::{Array, Datum, SqlError, SqlResult, SqlType};
 
 use super::{AfterEvent, AfterEventQueue};
@@ -65,7 +66,8 @@ impl AfterEventQueue {
     }
 }
 
-/// Encodes a trigger event as one row: table OID, event, width of the old row, trigger positions, old values, new values.
+/// Encodes a trigger event as one row: table OID, event, width of the old row, trigger positions, row id, old
+/// values, new values.
 fn record(row: AfterRowEvent) -> Vec<Datum> {
     let old = row.old_row.as_ref().map_or(-1, |old| old.len() as i32);
     let places = row.places.iter().map(|n| Datum::Int4(*n as i32)).collect();
@@ -74,6 +76,7 @@ fn record(row: AfterRowEvent) -> Vec<Datum> {
         Datum::Int2(row.event.0),
         Datum::Int4(old),
         Datum::array(Array::from_items(SqlType::INT4, places)),
+        row.row_id.map_or(Datum::Null, |id| Datum::Int8(id.0 as i64)),
     ];
     all.extend(row.old_row.into_iter().flatten());
     all.extend(row.new_row.into_iter().flatten());
@@ -101,10 +104,11 @@ impl TriggerSpillReader {
             .iter()
             .filter_map(|n| Some(n.as_i64()? as usize))
             .collect();
-        let mut values = row.split_off(4);
+        let mut values = row.split_off(5);
         let new = values.split_off(usize::try_from(old).unwrap_or(0));
         let event = TriggerEventSet(event);
         Ok(AfterRowEvent {
+            row_id: row[4].as_i64().map(|id| RowId(id as u64)),
             triggers,
             event,
             old_row: (old >= 0).then_some(values),

@@ -28,7 +28,7 @@ use sextant_values::{SqlError, SqlResult, SqlType, oids, sqlstate};
 use super::Ddl;
 use super::drop::DropTarget;
 use crate::prepare::{check_language_usage, undefined_language};
-use crate::routines::check_body;
+use crate::routines::{apply_routine_search_path, check_body};
 
 /// Returns an invalid-function-definition error (42P13).
 pub(super) fn invalid(message: impl Into<String>) -> SqlError {
@@ -548,7 +548,6 @@ impl Ddl<'_> {
     async fn check_routine(&mut self, oid: u32) -> SqlResult<()> {
         let view = self.view();
         let Some(routine) = view.routine(oid).cloned() else { return Ok(()) };
-        let shown = format!("compilation of PL/pgSQL function \"{}\"", routine.name);
         match (&routine.body, routine.language) {
             (
                 RoutineBody::Aggregate(_)
@@ -558,7 +557,13 @@ impl Ddl<'_> {
                 _,
             ) => Ok(()),
             (_, Language::Internal) => Ok(()),
-            (_, Language::PlPgSql) => check_body(&routine).map_err(|error| error.with_context_line(shown)),
+            (_, Language::PlPgSql) => {
+                let mut ctx = self.ctx.clone();
+                apply_routine_search_path(&mut ctx, &routine);
+                let binder = sextant_query::bind::Binder::new(self.db, &ctx, view, &[])?;
+                self.notices.extend(check_body(&binder, &routine, self.source)?);
+                Ok(())
+            }
             (_, Language::Sql) => {
                 let checked = check_sql_body(self.db, self.ctx, self.txn, &routine).await;
                 checked.map_err(|error| {

@@ -121,7 +121,7 @@ impl Ddl<'_> {
     }
 
     /// Resolves a FOR VALUES clause to a bound with the types of the partition key.
-    pub(crate) fn bound(
+    pub(crate) async fn bound(
         &mut self,
         by: &Partitioning,
         bound: &ast::PartitionBound,
@@ -143,14 +143,17 @@ impl Ddl<'_> {
             (ast::PartitionBound::Default, _) => Ok(PartitionBound::Default),
             (ast::PartitionBound::In(values), Strategy::List) => {
                 let ty = by.keys[0].ty;
-                let values = values.iter().map(|value| self.binder()?.eval_partition_bound_value(value, ty));
-                let (mut all, mut seen) = (values.collect::<SqlResult<Vec<Datum>>>()?, HashSet::new());
+                let (mut all, mut seen) = (Vec::with_capacity(values.len()), HashSet::new());
+                for value in values {
+                    all.push(self.bound_value(value, ty).await?);
+                }
                 all.retain(|value| seen.insert(equality_key(value, ty)));
                 Ok(PartitionBound::In(all))
             }
-            (ast::PartitionBound::Range(from, to), Strategy::Range) => {
-                Ok(PartitionBound::Range(self.limits(by, from, "FROM")?, self.limits(by, to, "TO")?))
-            }
+            (ast::PartitionBound::Range(from, to), Strategy::Range) => Ok(PartitionBound::Range(
+                self.limits(by, from, "FROM").await?,
+                self.limits(by, to, "TO").await?,
+            )),
             (ast::PartitionBound::Hash { modulus, remainder }, Strategy::Hash) => {
                 let (Ok(modulus), Ok(remainder)) = (u32::try_from(*modulus), u32::try_from(*remainder))
                 else {
@@ -167,28 +170,42 @@ impl Ddl<'_> {
         }
     }
 
-    fn limits(&mut self, by: &Partitioning, values: &[ast::Expr], word: &str) -> SqlResult<Vec<RangeLimit>> {
+    async fn limits(
+        &mut self,
+        by: &Partitioning,
+        values: &[ast::Expr],
+        word: &str,
+    ) -> SqlResult<Vec<RangeLimit>> {
         if values.len() != by.keys.len() {
             let message = format!("{word} must specify exactly one value per partitioning column");
             return Err(SqlError::new(sqlstate::INVALID_TABLE_DEFINITION, message));
         }
-        let limits = values.iter().zip(&by.keys).map(|(value, key)| {
-            if let ExprKind::Column(names) = &value.kind {
-                match names.iter().map(String::as_str).collect::<Vec<_>>()[..] {
-                    ["minvalue"] => return Ok(RangeLimit::Least),
-                    ["maxvalue"] => return Ok(RangeLimit::Greatest),
-                    _ => {}
-                }
-            }
-            match self.binder()?.eval_partition_bound_value(value, key.ty)? {
-                Datum::Null => {
-                    let message = "cannot specify NULL in range bound";
-                    Err(SqlError::new(sqlstate::INVALID_TABLE_DEFINITION, message))
-                }
-                value => Ok(RangeLimit::At(value)),
-            }
-        });
-        limits.collect()
+        let mut limits = Vec::with_capacity(values.len());
+        for (value, key) in values.iter().zip(&by.keys) {
+            limits.push(match &value.kind {
+                ExprKind::Column(names) if *names == ["minvalue"] => RangeLimit::Least,
+                ExprKind::Column(names) if *names == ["maxvalue"] => RangeLimit::Greatest,
+                _ => match self.bound_value(value, key.ty).await? {
+                    Datum::Null => {
+                        let message = "cannot specify NULL in range bound";
+                        return Err(SqlError::new(sqlstate::INVALID_TABLE_DEFINITION, message));
+                    }
+                    value => RangeLimit::At(value),
+                },
+            });
+        }
+        Ok(limits)
+    }
+
+    async fn bound_value(&mut self, value: &ast::Expr, ty: sextant_values::SqlType) -> SqlResult<Datum> {
+        let bound = self.binder()?.bind_partition_bound_value(value, ty)?;
+        let mut ctx = self.ctx.with_catalog(self.view());
+        // The statement has already read the definitions of its tables, which a function must not change.
+        if bound.is_costly() {
+            ctx.update_session_info(|session| session.read_only = true);
+        }
+        let snapshot = self.txn.snapshot();
+        crate::routines::plain_cx(self.db, &ctx, self.txn, &snapshot).value(&bound, &[]).await
     }
 
     /// Rejects a partition bound that is empty or overlaps another partition.
@@ -256,7 +273,7 @@ impl Ddl<'_> {
         table: Arc<TableInfo>,
         bound: &ast::PartitionBound,
     ) -> SqlResult<Arc<TableInfo>> {
-        let bound = self.bound(by, bound)?;
+        let bound = self.bound(by, bound).await?;
         self.refuse_overlap(parent, by, &table.name, &bound)?;
         if bound != PartitionBound::Default {
             self.check_default_partition(parent, by, &bound).await?;
@@ -463,7 +480,7 @@ impl Ddl<'_> {
         self.refuse_duplicate_triggers(&parent, &table)?;
         self.refuse_transitions(&table, ("a partition", "on partitions"))?;
         self.refuse_mixed_persistence(&parent.name, (table.namespace, parent.namespace), "attach")?;
-        let meant = self.bound(&by, bound)?;
+        let meant = self.bound(&by, bound).await?;
         let others = self.view().partitions(&parent);
         let fits = |key: &[Datum]| match (&meant, &others) {
             (PartitionBound::Default, Some(others)) => others.partition_for_key(key).is_none(),

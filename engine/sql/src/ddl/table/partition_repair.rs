@@ -27,7 +27,7 @@ impl Ddl<'_> {
         table: &Arc<TableInfo>,
         bound: &ast::PartitionBound,
     ) -> SqlResult<()> {
-        let bound = self.bound(by, bound)?;
+        let bound = self.bound(by, bound).await?;
         self.refuse_overlap(parent, by, &table.name, &bound)?;
         let mut is_misplaced = false;
         for part in self.view().direct_partitions(parent.oid) {

@@ -4,7 +4,7 @@ use std::collections::BTreeSet;
 use std::sync::LazyLock;
 
 use parking_lot::Mutex;
-use sextant_parser::plpgsql::{Condition, Handler};
+use sextant_parser::plpgsql::Condition;
 use sextant_values::{SqlError, SqlResult, sqlstate};
 
 /// The maximum number of distinct user-defined SQLSTATEs. Further ones are reported as P0001.
@@ -16,11 +16,17 @@ const CONDITIONS: &[(&str, &str)] = &[
     ("connection_exception", "08000"),
     ("connection_does_not_exist", "08003"),
     ("connection_failure", "08006"),
+    ("sqlclient_unable_to_establish_sqlconnection", "08001"),
+    ("sqlserver_rejected_establishment_of_sqlconnection", "08004"),
+    ("transaction_resolution_unknown", "08007"),
+    ("protocol_violation", "08P01"),
     ("triggered_action_exception", "09000"),
     ("feature_not_supported", "0A000"),
     ("invalid_transaction_initiation", "0B000"),
     ("locator_exception", "0F000"),
+    ("invalid_locator_specification", "0F001"),
     ("invalid_grantor", "0L000"),
+    ("invalid_grant_operation", "0LP01"),
     ("invalid_role_specification", "0P000"),
     ("diagnostics_exception", "0Z000"),
     ("stacked_diagnostics_accessed_without_active_handler", "0Z002"),
@@ -84,6 +90,16 @@ const CONDITIONS: &[(&str, &str)] = &[
     ("sql_json_number_not_found", "2203B"),
     ("sql_json_object_not_found", "2203C"),
     ("sql_json_scalar_required", "2203F"),
+    ("invalid_xml_content", "2200N"),
+    ("invalid_xml_comment", "2200S"),
+    ("invalid_xml_processing_instruction", "2200T"),
+    ("duplicate_json_object_key_value", "22030"),
+    ("invalid_argument_for_sql_json_datetime_function", "22031"),
+    ("non_unique_keys_in_a_json_object", "22037"),
+    ("singleton_sql_json_item_required", "22038"),
+    ("too_many_json_array_elements", "2203D"),
+    ("too_many_json_object_members", "2203E"),
+    ("sql_json_item_cannot_be_cast_to_target_type", "2203G"),
     ("integrity_constraint_violation", "23000"),
     ("restrict_violation", "23001"),
     ("not_null_violation", "23502"),
@@ -97,6 +113,13 @@ const CONDITIONS: &[(&str, &str)] = &[
     ("read_only_sql_transaction", "25006"),
     ("no_active_sql_transaction", "25P01"),
     ("in_failed_sql_transaction", "25P02"),
+    ("branch_transaction_already_active", "25002"),
+    ("held_cursor_requires_same_isolation_level", "25008"),
+    ("inappropriate_access_mode_for_branch_transaction", "25003"),
+    ("inappropriate_isolation_level_for_branch_transaction", "25004"),
+    ("no_active_sql_transaction_for_branch_transaction", "25005"),
+    ("schema_and_data_statement_mixing_not_supported", "25007"),
+    ("idle_in_transaction_session_timeout", "25P03"),
     ("invalid_sql_statement_name", "26000"),
     ("triggered_data_change_violation", "27000"),
     ("invalid_authorization_specification", "28000"),
@@ -111,10 +134,12 @@ const CONDITIONS: &[(&str, &str)] = &[
     ("reading_sql_data_not_permitted", "2F004"),
     ("invalid_cursor_name", "34000"),
     ("external_routine_exception", "38000"),
+    ("containing_sql_not_permitted", "38001"),
     ("external_routine_invocation_exception", "39000"),
     ("invalid_sqlstate_returned", "39001"),
     ("trigger_protocol_violated", "39P01"),
     ("srf_protocol_violated", "39P02"),
+    ("event_trigger_protocol_violated", "39P03"),
     ("savepoint_exception", "3B000"),
     ("invalid_savepoint_specification", "3B001"),
     ("invalid_catalog_name", "3D000"),
@@ -194,9 +219,36 @@ const CONDITIONS: &[(&str, &str)] = &[
     ("io_error", "58030"),
     ("undefined_file", "58P01"),
     ("duplicate_file", "58P02"),
+    ("snapshot_too_old", "72000"),
     ("config_file_error", "F0000"),
     ("lock_file_exists", "F0001"),
     ("fdw_error", "HV000"),
+    ("fdw_column_name_not_found", "HV005"),
+    ("fdw_dynamic_parameter_value_needed", "HV002"),
+    ("fdw_function_sequence_error", "HV010"),
+    ("fdw_inconsistent_descriptor_information", "HV021"),
+    ("fdw_invalid_attribute_value", "HV024"),
+    ("fdw_invalid_column_name", "HV007"),
+    ("fdw_invalid_column_number", "HV008"),
+    ("fdw_invalid_data_type", "HV004"),
+    ("fdw_invalid_data_type_descriptors", "HV006"),
+    ("fdw_invalid_descriptor_field_identifier", "HV091"),
+    ("fdw_invalid_handle", "HV00B"),
+    ("fdw_invalid_option_index", "HV00C"),
+    ("fdw_invalid_option_name", "HV00D"),
+    ("fdw_invalid_string_length_or_buffer_length", "HV090"),
+    ("fdw_invalid_string_format", "HV00A"),
+    ("fdw_invalid_use_of_null_pointer", "HV009"),
+    ("fdw_too_many_handles", "HV014"),
+    ("fdw_out_of_memory", "HV001"),
+    ("fdw_no_schemas", "HV00P"),
+    ("fdw_option_name_not_found", "HV00J"),
+    ("fdw_reply_handle", "HV00K"),
+    ("fdw_schema_not_found", "HV00Q"),
+    ("fdw_table_not_found", "HV00R"),
+    ("fdw_unable_to_create_execution", "HV00L"),
+    ("fdw_unable_to_create_reply", "HV00M"),
+    ("fdw_unable_to_establish_connection", "HV00N"),
     ("plpgsql_error", "P0000"),
     ("raise_exception", "P0001"),
     ("no_data_found", "P0002"),
@@ -228,7 +280,7 @@ fn known_code(code: &str) -> &'static str {
 }
 
 /// Returns the SQLSTATE of a condition.
-pub(super) fn code_of(condition: &Condition) -> SqlResult<&'static str> {
+pub(crate) fn code_of(condition: &Condition) -> SqlResult<&'static str> {
     match condition {
         Condition::Code(code) => Ok(known_code(code)),
         Condition::Name(name) => {
@@ -241,13 +293,11 @@ pub(super) fn code_of(condition: &Condition) -> SqlResult<&'static str> {
     }
 }
 
-/// Whether a handler catches an error. OTHERS does not catch query cancellation or assertion failures.
-pub(super) fn catches(handler: &Handler, error: &SqlError) -> bool {
-    let ends = [sqlstate::QUERY_CANCELED, sqlstate::ASSERT_FAILURE];
-    handler.conditions.iter().any(|condition| match condition {
-        Condition::Name(name) if name == "others" => !ends.contains(&error.sqlstate),
-        condition => code_of(condition).is_ok_and(|code| {
-            code == error.sqlstate || code.ends_with("000") && error.sqlstate.get(..2) == code.get(..2)
-        }),
-    })
+/// Whether the condition of a handler covers a SQLSTATE. OTHERS (`None`) leaves out cancellations and
+/// assertions.
+pub(crate) fn catches(condition: Option<&str>, raised: &str) -> bool {
+    match condition {
+        None => ![sqlstate::QUERY_CANCELED, sqlstate::ASSERT_FAILURE].contains(&raised),
+        Some(code) => code == raised || code.ends_with("000") && raised.get(..2) == code.get(..2),
+    }
 }

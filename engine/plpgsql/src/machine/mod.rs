@@ -1,0 +1,243 @@
+//! Runs the code of one call. A machine is used again for later calls, and keeps its bound steps.
+//!
+//! Invariant: a block with an EXCEPTION clause has no savepoint until the driver does something inside it.
+//! The driver therefore installs only steps whose effects a rollback would not undo.
+//!
+//! | module | job |
+//! | --- | --- |
+//! | `frame` | the variables, and how steps change them |
+//! | `loops` | the instructions of loops |
+//! | `errors` | RAISE, exception handlers and GET DIAGNOSTICS |
+
+mod errors;
+mod frame;
+mod loops;
+
+use std::sync::Arc;
+
+pub use frame::{Frame, Guard, RECORD_ERROR_ROUTINE, checked_row, unassigned_record_error};
+pub use loops::RowLoop;
+use sextant_expr::{EvalCx, Expr, Interrupt, Suspended};
+use sextant_session::Notice;
+use sextant_values::{Datum, SqlError, SqlResult, SqlType, oids};
+
+use crate::code::{Code, Op};
+use crate::step::{Action, Step};
+
+/// Why a machine has stopped. Unless the variant says otherwise, the current instruction has yet to finish.
+pub enum Exit {
+    Returned,
+    /// An error that has its CONTEXT. If a handler catches it, the driver must roll back first.
+    Failed(SqlError),
+    /// The time slice has ended between two instructions.
+    Yield,
+    /// The previous instruction has raised a notice.
+    Notice(Notice),
+    /// The previous instruction has filled the buffer of RETURN NEXT.
+    OutputFull,
+    /// The previous instruction has left a block that has a savepoint.
+    ReleaseSavepoint,
+    /// No step is installed for the instruction and the present types of its variables.
+    NoStep,
+    /// The next operand of the instruction's step must wait.
+    Waiting(Box<Suspended>),
+    /// The loop with this number needs more rows.
+    NoRows(usize),
+    Command,
+}
+
+/// What a machine knows about the bound form of one instruction.
+#[derive(Default)]
+struct Binding {
+    step: Option<Arc<Step>>,
+    guards: Vec<Guard>,
+}
+
+pub struct Machine {
+    code: Arc<Code>,
+    bindings: Vec<Binding>,
+    pub frame: Frame,
+}
+
+impl Machine {
+    #[must_use]
+    pub fn new(code: Arc<Code>) -> Machine {
+        let bindings = code.instructions.iter().map(|_| Binding::default()).collect();
+        Machine { frame: Frame::new(&code), code, bindings }
+    }
+
+    /// Passes the values for [`Code::inputs`].
+    #[inline]
+    pub fn start(&mut self, inputs: impl IntoIterator<Item = Datum>) {
+        for (slot, value) in self.code.inputs.iter().zip(inputs) {
+            self.frame.slots[*slot] = value;
+        }
+    }
+
+    /// Like [`Machine::start`], for the arguments of a function.
+    pub fn start_with(&mut self, arguments: &[Datum]) {
+        self.start(arguments.iter().cloned());
+    }
+
+    /// Frees the values of the finished call.
+    pub fn reset(&mut self) {
+        self.frame.reset(&self.code);
+    }
+
+    /// Sets the conditions under which the current instruction's plan applies, and the step with which the
+    /// machine runs the instruction by itself.
+    pub fn install(&mut self, guards: Vec<Guard>, step: Option<Arc<Step>>) {
+        self.bindings[self.frame.address] = Binding { step, guards };
+    }
+
+    pub fn uninstall_all(&mut self) {
+        self.bindings.fill_with(Binding::default);
+    }
+
+    /// Whether the guards that were installed for the current instruction hold.
+    pub fn passes_guards(&mut self) -> bool {
+        self.frame.passes(&mut self.bindings[self.frame.address].guards)
+    }
+
+    /// Returns the operand of the current instruction's step that is evaluated next.
+    #[must_use]
+    pub fn next_operand<'s>(&self, step: &'s Step) -> &'s Expr {
+        step.subscripts.get(self.frame.subscripts.len()).unwrap_or(&step.value)
+    }
+
+    /// Takes the value of [`Machine::next_operand`]. Returns whether the instruction has finished.
+    pub fn deliver(&mut self, step: &Step, value: Datum) -> SqlResult<bool> {
+        if self.frame.subscripts.len() < step.subscripts.len() {
+            self.frame.subscripts.push(frame::subscript(&value)?);
+            return Ok(false);
+        }
+        self.frame.apply(&self.code, &step.action, value).map(|()| true)
+    }
+
+    /// Returns the result of a routine that does not return a set.
+    pub fn take_result(&mut self) -> SqlResult<Datum> {
+        self.frame.take_result(&self.code)
+    }
+
+    /// Runs instructions until the routine ends or needs its driver.
+    pub fn run(&mut self, cx: &EvalCx<'_>) -> Exit {
+        // Recursive calls can take long without any loop.
+        if self.frame.should_yield() {
+            return Exit::Yield;
+        }
+        loop {
+            let error = match self.run_instructions(cx) {
+                Ok(Exit::Failed(error)) => error,
+                Ok(exit) => return exit,
+                Err(Interrupt::Waiting(suspended)) => return Exit::Waiting(suspended),
+                Err(Interrupt::Failed(error)) => self.with_context(error),
+            };
+            match self.catching_block(error.sqlstate) {
+                Some(block) if block >= self.frame.savepoint_count => self.enter_handler(block, error),
+                _ => return Exit::Failed(error),
+            }
+        }
+    }
+
+    fn run_instructions(&mut self, cx: &EvalCx<'_>) -> Result<Exit, Interrupt> {
+        let (code, bindings, frame) = (&*self.code, &mut self.bindings[..], &mut self.frame);
+        loop {
+            let address = frame.address;
+            let Binding { step, guards } = &mut bindings[address];
+            if let Some(step) = step {
+                if !guards.is_empty() && !frame.passes(guards) {
+                    return Ok(Exit::NoStep);
+                }
+                frame.run_step(code, step, cx)?;
+                continue;
+            }
+            let jump = match &code.instructions[address].op {
+                Op::Evaluate(_) => return Ok(Exit::NoStep),
+                Op::Command(_) => return Ok(Exit::Command),
+                Op::Return => return Ok(Exit::Returned),
+                Op::Jump(to) => Some(to),
+                Op::StartRange(range, end) => (!frame.start_range(code, range)?).then_some(end),
+                Op::NextInRange(range, body) => frame.advance_range(range).then_some(body),
+                Op::NextElement(elements, end) => (!frame.next_element(code, elements)?).then_some(end),
+                Op::NextRow { row_loop, .. } if frame.row_loops[*row_loop].needs_rows() => {
+                    return Ok(Exit::NoRows(*row_loop));
+                }
+                Op::NextRow { row_loop, into, end } => (!frame.next_row(*row_loop, *into)).then_some(end),
+                Op::JumpIfNoRows(row_loop, to) => (!frame.row_loops[*row_loop].has_had_rows).then_some(to),
+                Op::JumpUnlessReturned(slot, to) => (frame.types[*slot].oid == oids::VOID).then_some(to),
+                Op::JumpUnlessAsserting(to) => (!frame.options(cx.ctx).checks_asserts).then_some(to),
+                op => {
+                    if let Some(exit) = frame.run_straight(code, op, cx)? {
+                        frame.address += 1;
+                        return Ok(exit);
+                    }
+                    None
+                }
+            };
+            frame.address = jump.map_or(address + 1, |to| *to);
+            if frame.address <= address && frame.should_yield() {
+                return Ok(Exit::Yield);
+            }
+        }
+    }
+}
+
+impl Frame {
+    #[inline]
+    fn run_step(&mut self, code: &Code, step: &Step, cx: &EvalCx<'_>) -> Result<(), Interrupt> {
+        let value = match &step.action {
+            Action::Branch { when, to } => {
+                let is_true = match &step.value {
+                    // A test would stop at a NULL operand, and skip the effects of the others.
+                    all @ Expr::And(_) => all.start(&self.slots, cx)?.is_true(),
+                    test => test.start_test(&self.slots, cx)?,
+                };
+                self.address = if is_true == *when { *to } else { self.address + 1 };
+                return Ok(());
+            }
+            Action::Move { .. } => Datum::Null,
+            _ => {
+                for subscript in &step.subscripts {
+                    let subscript = frame::subscript(&*subscript.start(&self.slots, cx)?)?;
+                    self.subscripts.push(subscript);
+                }
+                step.value.start(&self.slots, cx)?.into_owned()
+            }
+        };
+        Ok(self.apply(code, &step.action, value)?)
+    }
+
+    /// Runs an instruction that does not jump.
+    fn run_straight(&mut self, code: &Code, op: &Op, cx: &EvalCx<'_>) -> SqlResult<Option<Exit>> {
+        match op {
+            Op::Set(slot, value) => self.slots[*slot] = value.clone(),
+            Op::StartElements(elements) => self.start_elements(elements)?,
+            Op::CheckWidth(row, width) => {
+                return Ok(self.check_width(*row, *width, cx.ctx)?.map(Exit::Notice));
+            }
+            Op::RequireAssigned(slot) if self.slots[*slot].is_null() => {
+                return Err(unassigned_record_error(&code.variables[*slot].name));
+            }
+            Op::Try(_) => self.blocks.push((self.address, self.caught.len())),
+            Op::EndTry => {
+                self.blocks.pop();
+                return Ok((self.blocks.len() < self.savepoint_count).then_some(Exit::ReleaseSavepoint));
+            }
+            Op::EndHandler => _ = self.caught.pop(),
+            Op::Raise(raise) => return self.raise(raise, cx).map(|notice| Some(Exit::Notice(notice))),
+            Op::Reraise => return Ok(Some(Exit::Failed(self.handled("RAISE without parameters")?.clone()))),
+            Op::FailAssertion(message) => return Err(self.failed_assertion(*message, cx)),
+            Op::Fail(error) => return Err(error.clone()),
+            Op::Diagnostic(item, slot) if &**item == "row_count" => {
+                let count = i64::try_from(self.row_count).unwrap_or(i64::MAX);
+                self.set_temporary(*slot, Datum::Int8(count), SqlType::INT8);
+            }
+            Op::Diagnostic(item, slot) => {
+                self.set_temporary(*slot, self.stacked_diagnostic(item)?, SqlType::TEXT)
+            }
+            Op::ReturnNext => return Ok(self.return_next(code)?.then_some(Exit::OutputFull)),
+            _ => {}
+        }
+        Ok(None)
+    }
+}

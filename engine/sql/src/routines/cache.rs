@@ -1,0 +1,314 @@
+//! A session's compiled routines, and the calls that run without a transaction.
+//!
+//! An [`Instance`] is a routine with the types of its call, a [`Program`] is its code while the declared
+//! types are unchanged, and an [`Activation`] is one running call. Finished activations are kept with their
+//! plans, so a later call only compares the catalog version and the session's attributes.
+
+use std::collections::HashMap;
+use std::sync::atomic::Ordering::Relaxed;
+use std::sync::atomic::{AtomicI64, AtomicU64};
+use std::sync::{Arc, Weak};
+
+use parking_lot::Mutex;
+use sextant_catalog::{CatalogSnapshot, LookupRecorder, PlanValidity, RoutineInfo};
+use sextant_expr::{CallOutcome, Callee, CompiledRoutine, EvalCx};
+use sextant_plpgsql::code::{Address, Code};
+use sextant_plpgsql::{CallTypes, Exit, Machine};
+use sextant_query::bind::{Binder, body_text, may_mention_system_columns};
+use sextant_session::routine_body::{ParsedBody, parsed_body};
+use sextant_session::session::routine_context::RoutineIdentity;
+use sextant_session::{OpenDatabase, SessionContext, SessionInfo};
+use sextant_tables::txn::Transaction;
+use sextant_values::{Datum, SqlResult};
+
+use super::check::compilation_error;
+use super::dynamic::DynamicPlan;
+use super::notices::{CallStack, Position};
+use super::plans::Plan;
+
+/// A session drops its plans whenever it has compiled this many more routines.
+const INSTANCES_MAX: usize = 1000;
+
+/// What all routines of a session share.
+#[derive(Default)]
+pub(super) struct Progress {
+    /// The catalog version that a routine saw last. It differs from a calling statement's after DDL.
+    pub(super) catalog_version: AtomicU64,
+    /// The start time of the last transaction that a procedure began.
+    pub(super) transaction_start: AtomicI64,
+    pub(super) call_stack: CallStack,
+}
+
+#[derive(Default)]
+pub(super) struct SessionRoutines {
+    instances: Mutex<Instances>,
+    pub(super) progress: Arc<Progress>,
+}
+
+#[derive(Default)]
+struct Instances {
+    /// The instances by the ID of their body and the OID of their trigger.
+    by_body: foldhash::HashMap<(u64, u32), Vec<Arc<Instance>>>,
+    added: usize,
+}
+
+pub(super) struct Instance {
+    /// The routine, or `None` for a DO block.
+    pub(super) routine: Option<Arc<RoutineInfo>>,
+    pub(super) body: Arc<ParsedBody>,
+    pub(super) types: CallTypes,
+    pub(super) progress: Arc<Progress>,
+    pub(super) reads_system_columns: bool,
+    /// Whether the routine has a role or settings of its own.
+    has_own_context: bool,
+    state: Mutex<Compiled>,
+    /// The catalog with which each instruction was first bound, and with `None` that of the declarations.
+    first_catalogs: Mutex<HashMap<Option<Address>, Arc<CatalogSnapshot>>>,
+    /// The identity that the routine last entered, with its caller's attributes and catalog version.
+    pub(super) identity: Mutex<Option<(Arc<SessionInfo>, u64, RoutineIdentity)>>,
+}
+
+#[derive(Default)]
+struct Compiled {
+    program: Option<Arc<Program>>,
+    #[expect(clippy::vec_box, reason = "a call takes its activation without copying it")]
+    idle: Vec<Box<Activation>>,
+}
+
+pub(super) struct Program {
+    pub(super) code: Arc<Code>,
+    validity: PlanValidity,
+    session: Arc<SessionInfo>,
+    /// The plans of each instruction, which differ in their guards or settings.
+    pub(super) plans: Mutex<HashMap<Address, Vec<Arc<Plan>>>>,
+}
+
+pub(super) struct Activation {
+    pub(super) machine: Machine,
+    pub(super) instance: Weak<Instance>,
+    pub(super) program: Arc<Program>,
+    /// The plan of each instruction that is known to be valid for `catalog_version` and `session`.
+    pub(super) plans: Vec<Option<Arc<Plan>>>,
+    pub(super) dynamic_plans: Vec<DynamicPlan>,
+    pub(super) catalog_version: u64,
+    pub(super) session: Arc<SessionInfo>,
+    pub(super) position: Arc<Position>,
+    /// Why the machine stopped, if it began without a transaction.
+    pub(super) pending: Option<Exit>,
+}
+
+/// Whether two sets of session attributes are equal.
+pub(super) fn is_same(one: &Arc<SessionInfo>, other: &Arc<SessionInfo>) -> bool {
+    Arc::ptr_eq(one, other) || one == other
+}
+
+impl SessionRoutines {
+    pub(super) fn of(ctx: &SessionContext) -> &SessionRoutines {
+        ctx.routine_plan_cache().get_or_init(SessionRoutines::default)
+    }
+
+    /// Returns the instance of a routine for these types. `trigger` is the OID of its trigger, or 0.
+    pub(super) fn instance(
+        &self,
+        routine: &Arc<RoutineInfo>,
+        trigger: u32,
+        types: CallTypes,
+    ) -> SqlResult<Arc<Instance>> {
+        let body = parsed_body(routine).map_err(|error| compilation_error(error, routine))?;
+        let (key, mut all) = ((body.plan_cache_id, trigger), self.instances.lock());
+        if let Some(known) = all.by_body.get(&key).into_iter().flatten().find(|known| known.types == types) {
+            return Ok(known.clone());
+        }
+        all.added += 1;
+        if all.added.is_multiple_of(INSTANCES_MAX) {
+            all.drop_plans();
+        }
+        let instance = self.new_instance(Some(routine.clone()), body, types);
+        all.by_body.entry(key).or_default().push(instance.clone());
+        Ok(instance)
+    }
+
+    pub(super) fn new_instance(
+        &self,
+        routine: Option<Arc<RoutineInfo>>,
+        body: Arc<ParsedBody>,
+        types: CallTypes,
+    ) -> Arc<Instance> {
+        let info = routine.as_deref();
+        Arc::new(Instance {
+            reads_system_columns: types.trigger_row.is_some()
+                && info.map(body_text).is_some_and(may_mention_system_columns),
+            has_own_context: info.is_some_and(|routine| routine.definer || !routine.settings.is_empty()),
+            routine,
+            body,
+            types,
+            progress: self.progress.clone(),
+            state: Mutex::default(),
+            first_catalogs: Mutex::default(),
+            identity: Mutex::default(),
+        })
+    }
+}
+
+impl Instances {
+    /// Drops all plans, and the instances that no call site uses. The plans of a recursive routine refer to
+    /// its own instance, so nothing else would free them.
+    fn drop_plans(&mut self) {
+        for instance in self.by_body.values().flatten() {
+            let _plans = std::mem::take(&mut *instance.state.lock());
+        }
+        self.by_body.retain(|_, instances| {
+            instances.retain(|instance| Arc::strong_count(instance) > 1);
+            !instances.is_empty()
+        });
+    }
+}
+
+impl Drop for Instances {
+    fn drop(&mut self) {
+        self.drop_plans();
+    }
+}
+
+impl Program {
+    fn is_current(&self, db: &OpenDatabase, ctx: &SessionContext, txn: &Transaction) -> bool {
+        let session = ctx.session_info_arc();
+        self.validity.is_current(&db.catalog, Some(txn))
+            && (Arc::ptr_eq(&self.session, session) || self.session.search_path == session.search_path)
+    }
+}
+
+impl Activation {
+    pub(super) fn forget_plans(&mut self) {
+        self.machine.uninstall_all();
+        self.plans.fill(None);
+        self.dynamic_plans.clear();
+    }
+}
+
+impl Instance {
+    /// Returns the catalog of an earlier binding, in which renamed objects still have their former names.
+    pub(super) fn first_catalog(&self, of: Option<Address>) -> Option<Arc<CatalogSnapshot>> {
+        self.first_catalogs.lock().get(&of).cloned()
+    }
+
+    pub(super) fn record_binding(&self, of: Option<Address>, view: &Arc<CatalogSnapshot>) {
+        self.first_catalogs.lock().entry(of).or_insert_with(|| view.clone());
+    }
+
+    /// Returns an activation for a new call, and compiles the body `text` if necessary.
+    pub(super) fn activate(
+        self: &Arc<Self>,
+        text: &str,
+        (db, ctx, txn): (&OpenDatabase, &SessionContext, &Transaction),
+    ) -> SqlResult<Box<Activation>> {
+        let mut state = self.state.lock();
+        let known = state.program.clone().filter(|program| program.is_current(db, ctx, txn));
+        if let Some(idle) = known.as_ref().and_then(|_| state.idle.pop()) {
+            return Ok(idle);
+        }
+        drop(state);
+        let program = match known {
+            Some(program) => program,
+            None => self.compile(text, db, ctx, db.catalog.snapshot_for(Some(txn)))?,
+        };
+        Ok(Box::new(Activation {
+            machine: Machine::new(program.code.clone()),
+            instance: Arc::downgrade(self),
+            plans: vec![None; program.code.instructions.len()],
+            dynamic_plans: Vec::new(),
+            catalog_version: program.validity.catalog_version(),
+            session: ctx.session_info_arc().clone(),
+            position: Arc::new(Position::new(program.code.clone())),
+            pending: None,
+            program,
+        }))
+    }
+
+    fn compile(
+        &self,
+        text: &str,
+        db: &OpenDatabase,
+        ctx: &SessionContext,
+        view: Arc<CatalogSnapshot>,
+    ) -> SqlResult<Arc<Program>> {
+        let (recorder, mut binder) = (LookupRecorder::start(), Binder::new(db, ctx, view.clone(), &[])?);
+        binder.first_catalog = self.first_catalog(None);
+        let compile = || binder.compile_routine(self.routine.as_deref(), (text, &self.body), &self.types);
+        let code = Arc::new(sextant_resources::interruptible(compile)??);
+        self.record_binding(None, &view);
+        let (validity, session) = (recorder.finish(view), ctx.session_info_arc().clone());
+        let program = Arc::new(Program { code, validity, session, plans: Mutex::default() });
+        let compiled = Compiled { program: Some(program.clone()), idle: Vec::new() };
+        let _former = std::mem::replace(&mut *self.state.lock(), compiled);
+        Ok(program)
+    }
+
+    /// Keeps a finished activation for a later call, unless its code has become stale while it ran.
+    pub(super) fn keep_if_current(
+        &self,
+        call: Box<Activation>,
+        db: &OpenDatabase,
+        ctx: &SessionContext,
+        txn: &Transaction,
+    ) {
+        if call.program.is_current(db, ctx, txn) {
+            self.keep(call);
+        }
+    }
+
+    fn keep(&self, mut call: Box<Activation>) {
+        call.machine.reset();
+        let mut state = self.state.lock();
+        if state.program.as_ref().is_some_and(|program| Arc::ptr_eq(program, &call.program)) {
+            state.idle.push(call);
+        }
+    }
+
+    /// Returns an activation that can start in its caller's context without any check against the catalog.
+    #[inline]
+    pub(super) fn ready(&self, ctx: &SessionContext) -> Option<Box<Activation>> {
+        let version = ctx.catalog_snapshot()?.version;
+        if self.has_own_context || version != self.progress.catalog_version.load(Relaxed) {
+            return None;
+        }
+        let session = ctx.session_info_arc();
+        self.state
+            .lock()
+            .idle
+            .pop_if(|idle| idle.catalog_version == version && Arc::ptr_eq(&idle.session, session))
+    }
+
+    /// Runs a call that has its inputs. Returns the activation instead of a result if it needs a transaction.
+    #[inline]
+    pub(super) fn run_alone(
+        &self,
+        mut call: Box<Activation>,
+        cx: &EvalCx<'_>,
+    ) -> Result<SqlResult<Datum>, Box<Activation>> {
+        let result = match call.machine.run(cx) {
+            Exit::Returned => call.machine.take_result(),
+            Exit::Failed(error) => Err(error),
+            exit => {
+                call.pending = Some(exit);
+                return Err(call);
+            }
+        };
+        self.keep(call);
+        Ok(result)
+    }
+}
+
+impl CompiledRoutine for Instance {
+    fn call(&self, _: &Callee, args: &[Datum], cx: &EvalCx<'_>) -> CallOutcome {
+        if let Err(stop) = sextant_resources::check_stack_for_call() {
+            return CallOutcome::Done(Err(stop.into()));
+        }
+        let Some(mut call) = cx.db.and_then(|_| self.ready(cx.ctx)) else { return CallOutcome::NotStarted };
+        call.machine.start_with(args);
+        match self.run_alone(call, cx) {
+            Ok(result) => CallOutcome::Done(result),
+            Err(paused) => CallOutcome::Paused(paused),
+        }
+    }
+}

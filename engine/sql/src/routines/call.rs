@@ -1,0 +1,181 @@
+//! Enters and leaves a routine within a transaction: its role and settings, its snapshot and its result.
+
+use std::any::Any;
+use std::sync::Arc;
+
+use sextant_catalog::{ObjectAddress, ReplicationFunction, RoutineInfo};
+use sextant_executor::modify::bulk_insert;
+use sextant_executor::{ExecCx, ReturnedRows};
+use sextant_expr::Callee;
+use sextant_plpgsql::CallTypes;
+use sextant_query::bind::{body_text, call_types};
+use sextant_session::routine_body::BodyKind;
+use sextant_session::session::changed_settings::{SavedSettings, apply_routine_settings};
+use sextant_session::{OpenDatabase, SessionContext, TransitionTable};
+use sextant_tables::txn::Transaction;
+use sextant_values::functions::Volatility;
+use sextant_values::{Datum, RowShape, SqlError, SqlResult, SqlType};
+
+use super::cache::{Activation, Instance, SessionRoutines};
+use super::check::{DoBlock, compilation_error, in_statement};
+use super::runner::Runner;
+use crate::{check, replication_functions};
+
+/// The result of a routine call.
+#[derive(Default)]
+pub(super) struct Outcome {
+    pub(super) value: Datum,
+    pub(super) rows: Option<ReturnedRows>,
+}
+
+/// The state from which a call runs.
+pub(super) enum Start {
+    Inputs(Vec<Datum>),
+    Paused(Box<Activation>),
+}
+
+pub(super) struct Request {
+    pub(super) start: Start,
+    /// The routine's context, before its own role and settings apply.
+    pub(super) ctx: SessionContext,
+    pub(super) wants_rows: bool,
+    pub(super) transition_tables: Vec<TransitionTable>,
+}
+
+impl Request {
+    pub(super) fn new(start: Start, ctx: SessionContext) -> Request {
+        Request { start, ctx, wants_rows: false, transition_tables: Vec::new() }
+    }
+}
+
+/// Calls a routine. If `rows` is `Some`, the result is returned as rows, and the inner option holds the
+/// calling statement's column definition list, if any.
+pub(super) async fn call(
+    callee: &Callee,
+    args: Vec<Datum>,
+    rows: Option<Option<&Arc<RowShape>>>,
+    cx: &mut ExecCx<'_>,
+) -> SqlResult<Outcome> {
+    let routine = &callee.routine;
+    if check::implements(routine) {
+        bulk_insert::flush_pending_keys(cx.txn).await?;
+        let rows = Box::pin(check::run(routine, &args, cx)).await?;
+        return Ok(Outcome { value: Datum::Null, rows: Some(rows) });
+    }
+    if let Some(function) = ReplicationFunction::of(routine) {
+        bulk_insert::flush_pending_keys(cx.txn).await?;
+        let result = Box::pin(replication_functions::run(function, &args, cx)).await?;
+        let outcome = Box::pin(result.into_outcome(callee.result_shape.as_ref(), rows.is_some(), cx));
+        return outcome.await.map(|(value, rows)| Outcome { value, rows });
+    }
+    let view = cx.ctx.catalog_snapshot().cloned().unwrap_or_else(|| cx.db.catalog.view(Some(cx.txn)));
+    let instance =
+        SessionRoutines::of(cx.ctx).instance(routine, 0, call_types(callee, rows.flatten(), &view))?;
+    if rows.is_none() && callee.compiled.get().is_none() && matches!(instance.body.kind, BodyKind::Block(_)) {
+        callee.compiled.set(instance.clone());
+    }
+    let request = Request::new(Start::Inputs(args), cx.ctx.for_nested_call()?);
+    run(&instance, Request { wants_rows: rows.is_some() || routine.gives_rows, ..request }, cx).await
+}
+
+/// Continues a call that began without a transaction.
+pub(super) async fn resume(paused: Box<dyn Any + Send + Sync>, cx: &mut ExecCx<'_>) -> SqlResult<Datum> {
+    let lost = || SqlError::internal("a paused routine has lost its code");
+    let call = paused.downcast::<Activation>().map_err(|_| lost())?;
+    let instance = call.instance.upgrade().ok_or_else(lost)?;
+    Ok(run(&instance, Request::new(Start::Paused(call), cx.ctx.for_nested_call()?), cx).await?.value)
+}
+
+pub(super) async fn run(
+    instance: &Arc<Instance>,
+    request: Request,
+    cx: &mut ExecCx<'_>,
+) -> SqlResult<Outcome> {
+    let Request { start, mut ctx, wants_rows, transition_tables } = request;
+    let routine = instance.routine.as_deref().ok_or_else(|| SqlError::internal("a DO block was called"))?;
+    // The routine may read rows that a bulk load of the calling statement has inserted.
+    bulk_insert::flush_pending_keys(cx.txn).await?;
+    let is_block = matches!(instance.body.kind, BodyKind::Block(_));
+    if !routine.is_procedure || routine.definer || !routine.settings.is_empty() || !is_block {
+        ctx.set_may_end_transaction(false);
+    }
+    let saved = enter_context(instance, routine, &mut ctx, cx)?;
+    let mut call = match start {
+        Start::Paused(call) => call,
+        Start::Inputs(inputs) => match instance.activate(body_text(routine), (cx.db, &ctx, cx.txn)) {
+            Ok(mut call) => {
+                call.machine.start(inputs);
+                call
+            }
+            Err(error) => {
+                saved.restore(cx.ctx);
+                return Err(compilation_error(error, routine));
+            }
+        },
+    };
+    let (suspended, code) = (cx.txn.suspend(), call.program.code.clone());
+    let mut runner = Runner::new((cx.db, ctx, cx.txn), instance, &code, &mut call);
+    let is_trigger = routine.is_trigger_function() || routine.is_event_trigger_function();
+    if routine.volatility != Volatility::Volatile && !is_trigger {
+        runner.caller_snapshot = Some(cx.snapshot.clone());
+    }
+    runner.transition_tables = transition_tables;
+    let outcome = runner.run(wants_rows).await;
+    let ctx = runner.into_context();
+    instance.keep_if_current(call, cx.db, &ctx, cx.txn);
+    cx.txn.resume(suspended);
+    saved.restore(cx.ctx);
+    outcome.map_err(SqlError::without_position)
+}
+
+/// Runs a DO block.
+pub(super) async fn run_block(
+    db: &Arc<OpenDatabase>,
+    ctx: &SessionContext,
+    txn: &mut Transaction,
+    block: &DoBlock,
+) -> SqlResult<()> {
+    let ctx = ctx.for_nested_call()?;
+    let instance =
+        SessionRoutines::of(&ctx).new_instance(None, block.body.clone(), CallTypes::returning(SqlType::VOID));
+    let call = instance.activate(&block.text, (db, &ctx, txn));
+    let mut call = call.map_err(|error| in_statement(error, &block.text, block.offset))?;
+    let code = call.program.code.clone();
+    let mut runner = Runner::new((db, ctx, txn), &instance, &code, &mut call);
+    runner.run(false).await.map(drop).map_err(SqlError::without_position)
+}
+
+/// Applies a routine's SECURITY DEFINER role and SET clauses. Returns the settings to restore afterwards.
+fn enter_context(
+    instance: &Instance,
+    routine: &RoutineInfo,
+    ctx: &mut SessionContext,
+    cx: &mut ExecCx<'_>,
+) -> SqlResult<SavedSettings> {
+    let sets_nothing = routine.settings.is_empty() || ctx.computes_key();
+    if sets_nothing && !routine.definer && !ctx.computes_key() {
+        return Ok(SavedSettings::default());
+    }
+    let (caller, version) = (ctx.session_info_arc().clone(), cx.db.catalog.version(Some(cx.txn)));
+    if let Some((known, at, identity)) = &*instance.identity.lock()
+        && Arc::ptr_eq(known, &caller)
+        && *at == version
+    {
+        let saved = if sets_nothing { SavedSettings::default() } else { SavedSettings::of_search_path(ctx) };
+        ctx.assume_identity(identity);
+        return Ok(saved);
+    }
+    let view = cx.db.catalog.view(Some(cx.txn));
+    if ctx.computes_key() {
+        ctx.enter_routine_in_key(routine, &view);
+    } else if routine.definer {
+        ctx.become_owner_of(&view, ObjectAddress::Routine(routine.oid))?;
+    }
+    let saved =
+        if sets_nothing { SavedSettings::default() } else { apply_routine_settings(ctx, routine, &view)? };
+    // Any other clause also changes the session's own settings.
+    if sets_nothing || routine.set_clauses().all(|(name, _)| name == "search_path") {
+        *instance.identity.lock() = Some((caller, view.version, ctx.routine_identity()));
+    }
+    Ok(saved)
+}

@@ -1,0 +1,191 @@
+//! EXECUTE, and the dynamic queries of cursors, loops and RETURN QUERY.
+
+use std::sync::Arc;
+
+use sextant_expr::EvalCx;
+use sextant_plpgsql::code::{Address, DynamicQuery, IntoRow};
+use sextant_session::{ParsedStatement, StatementKind, Variables, parse};
+use sextant_values::{Datum, SqlError, SqlResult, sqlstate};
+
+use super::plans::PlannedQuery;
+use super::queries::{Ran, into_without_rows, too_many_rows, within_statement};
+use super::runner::Runner;
+use super::utility::{as_query, disallowed_statement_error};
+use crate::prepare::prepare;
+
+/// The number of dynamic statements whose plans a call keeps, and the longest text of one.
+const PLANS_MAX: usize = 8;
+const PLANNED_BYTES_MAX: usize = 4096;
+
+/// A plan with its parameters, or else the first keyword of a statement that has no plan.
+pub(super) type Planned = Result<(Arc<PlannedQuery>, Vec<Datum>), String>;
+
+/// A recent plan of a dynamic statement.
+pub(super) struct DynamicPlan {
+    address: Address,
+    types: Vec<u32>,
+    /// A literal such as `'now'` has another value in a later transaction.
+    transaction_start: i64,
+    query: Arc<PlannedQuery>,
+}
+
+/// A command string with the values and type OIDs of USING.
+struct Dynamic {
+    text: String,
+    values: Vec<Datum>,
+    types: Vec<u32>,
+}
+
+impl Runner<'_> {
+    fn take_operands(&mut self, query: &DynamicQuery) -> SqlResult<Dynamic> {
+        let frame = &mut self.call.machine.frame;
+        let null = || SqlError::new(sqlstate::NULL_NOT_ALLOWED, "query string argument of EXECUTE is null");
+        Ok(Dynamic {
+            text: frame.take_text(query.text, &EvalCx::new(self.db, &self.ctx, &[])).ok_or_else(null)?,
+            values: query.using.iter().map(|slot| std::mem::take(&mut frame.slots[*slot])).collect(),
+            types: query.using.iter().map(|slot| frame.types[*slot].oid).collect(),
+        })
+    }
+
+    /// Returns the plan that a new planning of the command would give, if the call still has it.
+    async fn recent_plan(&mut self, command: &Dynamic) -> SqlResult<Option<Arc<PlannedQuery>>> {
+        let now = (self.address(), self.ctx.transaction_start);
+        let known = self.call.dynamic_plans.iter().rfind(|plan| {
+            (plan.address, plan.transaction_start) == now
+                && plan.types == command.types
+                && *plan.query.prepared.statement().source == *command.text
+        });
+        let Some(query) = known.map(|plan| plan.query.clone()) else { return Ok(None) };
+        let is_current = query.prepared.lock(self.db, self.txn).await?
+            && !query.prepared.is_stale(self.db, Some(self.txn));
+        Ok(is_current.then_some(query))
+    }
+
+    pub(super) async fn plan_utility_query(&mut self, statement: &ParsedStatement) -> SqlResult<Planned> {
+        let planned = self.plan_session_query(statement).await?;
+        Ok(planned
+            .map(|(plan, values)| (PlannedQuery::new(plan), values))
+            .ok_or_else(|| statement.first_keyword()))
+    }
+
+    /// Plans one statement of a command string, and keeps the plan if that statement `is_whole` of it.
+    async fn plan_dynamic(
+        &mut self,
+        statement: &mut ParsedStatement,
+        command: &Dynamic,
+        is_whole: bool,
+    ) -> SqlResult<Planned> {
+        use StatementKind as K;
+        if !statement.kind.needs_executor() {
+            return self.plan_utility_query(statement).await;
+        }
+        if !self.transition_tables.is_empty() {
+            let transition_tables = self.transition_tables.clone();
+            statement.variables = Some(Arc::new(Variables { transition_tables, ..Variables::default() }));
+        }
+        let query =
+            PlannedQuery::new(prepare(self.db, &self.ctx, Some(self.txn), statement, &command.types).await?);
+        if is_whole
+            && command.text.len() <= PLANNED_BYTES_MAX
+            && matches!(statement.kind, K::Query | K::Insert | K::Update | K::Delete)
+        {
+            let (address, transaction_start) = (self.address(), self.ctx.transaction_start);
+            let plans = &mut self.call.dynamic_plans;
+            plans.drain(..plans.len().saturating_sub(PLANS_MAX - 1));
+            plans.push(DynamicPlan {
+                address,
+                types: command.types.clone(),
+                transaction_start,
+                query: query.clone(),
+            });
+        }
+        Ok(Ok((query, command.values.clone())))
+    }
+
+    pub(super) async fn dynamic_rows_query(
+        &mut self,
+        query: &DynamicQuery,
+        for_cursor: bool,
+    ) -> SqlResult<Planned> {
+        let command = self.take_operands(query)?;
+        if let Some(query) = self.recent_plan(&command).await? {
+            return Ok(Ok((query, command.values)));
+        }
+        let within = |error| within_statement(error, &command.text);
+        let Ok([statement]) = <[ParsedStatement; 1]>::try_from(parse(&command.text).map_err(within)?) else {
+            return Err(SqlError::new("42P11", "cannot open multi-query plan as cursor"));
+        };
+        let mut statement = ParsedStatement { returns_row_ids: for_cursor, ..as_query(statement)? };
+        self.plan_dynamic(&mut statement, &command, true).await.map_err(within)
+    }
+
+    /// Runs EXECUTE. Its statements run to their end, and INTO takes the first row of the last one.
+    pub(super) async fn execute_dynamic(
+        &mut self,
+        query: &DynamicQuery,
+        into: Option<IntoRow>,
+    ) -> SqlResult<()> {
+        let command = self.take_operands(query)?;
+        let last = match self.recent_plan(&command).await? {
+            Some(query) => {
+                let ran = self.run_query(&query.prepared, command.values.clone(), None).await;
+                Some((query, ran.map_err(|error| within_statement(error, &command.text))?))
+            }
+            None => Box::pin(self.run_command(&command)).await?,
+        };
+        self.frame().row_count = last.as_ref().map_or(0, |(_, ran)| ran.count);
+        let Some(into) = into else { return Ok(()) };
+        let (query, ran) = last.ok_or_else(into_without_rows)?;
+        if into.is_strict && ran.count > 1 && ran.first.is_some() {
+            return Err(self.with_parameters(too_many_rows(), &query.prepared, Some(&command.values)));
+        }
+        self.store_row(&query, ran.first, into, Some(&command.values))
+    }
+
+    async fn run_command(&mut self, command: &Dynamic) -> SqlResult<Option<(Arc<PlannedQuery>, Ran)>> {
+        let within = |error| within_statement(error, &command.text);
+        let statements = parse(&command.text).map_err(within)?;
+        let (is_single, mut last) = (statements.len() == 1, None);
+        for statement in statements {
+            self.follow_settings()?;
+            if let Some(error) = disallowed_statement_error(
+                &statement.kind,
+                "EXECUTE of transaction commands is not implemented",
+            ) {
+                return Err(error);
+            }
+            last = self.run_dynamic(as_query(statement)?, command, is_single).await.map_err(within)?;
+        }
+        Ok(last)
+    }
+
+    async fn run_dynamic(
+        &mut self,
+        mut statement: ParsedStatement,
+        command: &Dynamic,
+        is_whole: bool,
+    ) -> SqlResult<Option<(Arc<PlannedQuery>, Ran)>> {
+        if let StatementKind::Declare { name, options, query } = &statement.kind {
+            if let Ok((query, values)) =
+                self.plan_dynamic(&mut ParsedStatement::clone(query), command, false).await?
+            {
+                let query = (query.prepared.clone(), values);
+                Box::pin(self.declare_cursor((name, *options), statement.text.clone(), query)).await?;
+            }
+            return Ok(None);
+        }
+        let Ok((query, values)) = self.plan_dynamic(&mut statement, command, is_whole).await? else {
+            return Box::pin(self.run_utility(&statement)).await.map(|()| None);
+        };
+        let mut ran = self.run_query(&query.prepared, values, None).await?;
+        // As in PostgreSQL, EXECUTE and MOVE have a row count only if they return rows.
+        let is_utility = matches!(
+            statement.kind,
+            StatementKind::Execute { within: None, .. } | StatementKind::Fetch { .. }
+        );
+        if is_utility && query.prepared.columns.is_empty() {
+            ran.count = 0;
+        }
+        Ok(Some((query, ran)))
+    }
+}

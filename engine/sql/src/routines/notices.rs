@@ -1,0 +1,86 @@
+//! Sends the notices of RAISE to the client and the log, with the stack of calls as their CONTEXT.
+
+use std::sync::Arc;
+use std::sync::atomic::AtomicUsize;
+use std::sync::atomic::Ordering::Relaxed;
+
+use parking_lot::Mutex;
+use sextant_plpgsql::code::{Address, Code};
+use sextant_session::Notice;
+use sextant_values::SqlResult;
+
+use super::runner::Runner;
+
+/// The levels of `log_min_messages` after those for debugging, in ascending order.
+const LOG_LEVELS: [&str; 7] = ["info", "notice", "warning", "error", "log", "fatal", "panic"];
+/// A message is cut off at this length in the log.
+const LOGGED_BYTES_MAX: usize = 16 << 10;
+
+/// The instruction at which a call last needed its transaction.
+pub(super) struct Position {
+    code: Arc<Code>,
+    address: AtomicUsize,
+}
+
+impl Position {
+    pub(super) fn new(code: Arc<Code>) -> Position {
+        Position { code, address: AtomicUsize::new(0) }
+    }
+
+    pub(super) fn set(&self, address: Address) {
+        self.address.store(address, Relaxed);
+    }
+}
+
+/// The calls that use the session's transaction, innermost last. They include every caller of such a call.
+#[derive(Default)]
+pub(super) struct CallStack(Mutex<Vec<Arc<Position>>>);
+
+/// Removes a call from the stack when it is dropped.
+pub(super) struct StackEntry<'a>(&'a CallStack);
+
+impl Drop for StackEntry<'_> {
+    fn drop(&mut self) {
+        self.0.0.lock().pop();
+    }
+}
+
+impl CallStack {
+    pub(super) fn enter(&self, position: &Arc<Position>) -> StackEntry<'_> {
+        position.set(0);
+        self.0.lock().push(position.clone());
+        StackEntry(self)
+    }
+
+    /// Returns the value of PG_CONTEXT.
+    pub(super) fn describe(&self) -> String {
+        let mut lines = Vec::new();
+        for call in self.0.lock().iter().rev() {
+            let address = call.address.load(Relaxed);
+            let statement = call.code.statement_at(address).filter(|_| !lines.is_empty());
+            lines.extend(statement.map(|text| format!("SQL statement \"{text}\"")));
+            lines.push(call.code.context_line(address));
+        }
+        lines.join("\n")
+    }
+}
+
+impl Runner<'_> {
+    pub(super) async fn report(&mut self, Notice { severity, fields }: Notice) -> SqlResult<()> {
+        // A key is also computed by readers and by vacuum, so its notices would come at random.
+        if self.ctx.computes_key() {
+            return Ok(());
+        }
+        let rank = |level: &str| LOG_LEVELS.iter().position(|known| known.eq_ignore_ascii_case(level));
+        if rank(severity) >= rank(self.ctx.setting("log_min_messages").as_deref().unwrap_or("warning")) {
+            let text = &fields.message[..fields.message.floor_char_boundary(LOGGED_BYTES_MAX)];
+            tracing::info!(severity, routine = ?self.code.name, text = ?text, "a routine raised a message");
+        }
+        if self.ctx.wants_notice(severity) {
+            let fields = fields.context(self.instance.progress.call_stack.describe());
+            self.ctx.queue_notice(Notice { severity, fields });
+            self.ctx.wait_for_notice_room().await;
+        }
+        Ok(())
+    }
+}
