@@ -31,12 +31,13 @@ macro_rules! evaluate {
 
 /// Like `evaluate`, for the question whether a condition is TRUE.
 macro_rules! satisfies {
-    ($cx:expr, $eval:expr, $condition:expr, $row:expr) => {
-        match sextant_expr::Expr::start_test($condition, $row, $eval) {
+    ($cx:expr, $eval:expr, $condition:expr, $row:expr) => {{
+        let started = sextant_expr::Expr::start_test($condition, $row, $eval);
+        match started {
             Ok(is_true) => is_true,
             Err(stop) => $cx.complete($condition, $row, stop).await?.is_true(),
         }
-    };
+    }};
 }
 
 /// Tests the last row of a batch against an optional condition, and removes the row unless it passes.
@@ -122,11 +123,7 @@ impl<'a> ExecCx<'a> {
     /// Whether a condition is TRUE for a row.
     pub async fn is_true(&mut self, condition: &Expr, row: &[Datum]) -> SqlResult<bool> {
         yielding::yield_if_due_amortized().await;
-        let started = condition.start_test(row, &self.eval_context());
-        match started {
-            Ok(is_true) => Ok(is_true),
-            Err(stop) => Ok(self.complete(condition, row, stop).await?.is_true()),
-        }
+        Ok(satisfies!(self, &self.eval_context(), condition, row))
     }
 
     /// Evaluates a list of expressions for a row, in order.

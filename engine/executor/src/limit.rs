@@ -23,6 +23,10 @@ impl Limit {
         Limit { input, limit, offset, left: None }
     }
 
+    pub(super) fn is_exhausted(&self) -> bool {
+        matches!(self.left, Some((_, 0)))
+    }
+
     pub(super) async fn next(&mut self, cx: &mut ExecCx<'_>) -> SqlResult<Option<RowBatch>> {
         let (mut skip, mut give) = match self.left {
             Some(left) => left,

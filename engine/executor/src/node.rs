@@ -195,6 +195,7 @@ impl Node {
             Node::Values { rows, at, .. } => *at == rows.len(),
             Node::Scan(scanner) => scanner.is_exhausted(),
             Node::Aggregate(aggregate) => aggregate.is_exhausted(),
+            Node::Limit(limit) => limit.is_exhausted(),
             Node::Project(projection) => {
                 projection.done == projection.batch.len() && projection.input.is_exhausted()
             }
@@ -342,6 +343,16 @@ impl Node {
             Node::Scan(scanner) => scanner.next_batch(cx).await,
             Node::Project(projection) => projection.next(cx, None).await,
             other => other.next_boxed(cx).await,
+        }
+    }
+
+    /// Like [`Node::next_batch`], for a caller in another crate, which would otherwise compile the nodes' code again.
+    #[inline(never)]
+    pub fn fetch<'a>(&'a mut self, cx: &'a mut ExecCx<'_>) -> BoxFuture<'a, SqlResult<Option<RowBatch>>> {
+        match self {
+            Node::Scan(scanner) => Box::pin(scanner.next_batch(cx)),
+            Node::Project(projection) => Box::pin(projection.next(cx, None)),
+            other => other.next_boxed(cx),
         }
     }
 

@@ -229,7 +229,7 @@ impl Pass {
                         let mut key = place(group, n);
                         put_sort_key(call, args, row, &eval, cx, &mut key).await?;
                         if self.sorter.push(key, Row(args.to_vec())) {
-                            self.sorter.prune_or_spill().await?;
+                            Box::pin(self.sorter.prune_or_spill()).await?;
                         }
                     }
                 }
@@ -245,7 +245,7 @@ impl Pass {
             None => self.partitions.insert(Partitions::new(&self.budget, self.level)?),
         };
         if let Some(full) = partitions.push(&self.key, row) {
-            partitions.flush(full).await?;
+            Box::pin(partitions.flush(full)).await?;
         }
         Ok(())
     }
@@ -322,7 +322,7 @@ impl Pass {
     async fn finish(mut self, cx: &mut ExecCx<'_>) -> SqlResult<(Vec<Group>, Vec<SpilledRun>)> {
         self.announce(cx).await?;
         if !self.sorter.is_empty() {
-            let (mut sorted, mut last) = (self.sorter.finish().await?, Vec::new());
+            let (mut sorted, mut last) = (Box::pin(self.sorter.finish()).await?, Vec::new());
             while let Some((key, Row(args))) = sorted.next().await? {
                 yielding::yield_if_due_amortized().await;
                 let damaged =
@@ -347,7 +347,7 @@ impl Pass {
             }
         }
         let stored = match self.partitions {
-            Some(partitions) => partitions.finish().await?,
+            Some(partitions) => Box::pin(partitions.finish()).await?,
             None => Vec::new(),
         };
         Ok((self.groups, stored))

@@ -15,6 +15,7 @@ use sextant_tables::table::RowId;
 use sextant_tables::txn::RowLock;
 use sextant_tables::yielding;
 use sextant_values::{Datum, SqlResult};
+use sextant_volume_interface::BoxFuture;
 
 use super::constraints::check_views;
 use super::foreign_keys::{AfterEventQueue, TriggeringStatement};
@@ -141,6 +142,7 @@ impl ModifyTable {
             changed.keys.transition_tables = Some(earlier.transition_tables(self.table.oid));
             Box::pin(self.fire_before_statement(triggers, earlier, cx)).await?;
         }
+        self.check_replica_identity(cx)?;
         self.change_rows(cx, watch, &mut changed).await?;
         if !matches!(self.kind, ModifyKind::Insert(..)) {
             // Spread the count evenly over the partitions; the statistics need not be exact.
@@ -237,24 +239,33 @@ impl ModifyTable {
         Ok(changed)
     }
 
-    async fn change_rows(
+    fn change_rows<'a>(
+        &'a self,
+        cx: &'a mut ExecCx<'_>,
+        watch: Option<&'a Instrumentation>,
+        changed: &'a mut ModifyProgress,
+    ) -> BoxFuture<'a, SqlResult<()>> {
+        match &self.kind {
+            ModifyKind::Insert(source, None) => {
+                Box::pin(self.run_insert(Node::instrumented(source, watch), cx, changed))
+            }
+            ModifyKind::Insert(source, Some(conflict)) => {
+                Box::pin(self.run_insert_or(Node::instrumented(source, watch), conflict, cx, changed))
+            }
+            ModifyKind::Update(rows, _) | ModifyKind::Delete(rows) => {
+                Box::pin(self.change_found_rows(rows, cx, watch, changed))
+            }
+            ModifyKind::Merge(merge) => Box::pin(self.run_merge(merge, cx, watch, changed)),
+        }
+    }
+
+    async fn change_found_rows(
         &self,
+        rows: &TargetRows,
         cx: &mut ExecCx<'_>,
         watch: Option<&Instrumentation>,
         changed: &mut ModifyProgress,
     ) -> SqlResult<()> {
-        self.check_replica_identity(cx)?;
-        let rows = match &self.kind {
-            ModifyKind::Insert(source, conflict) => {
-                let source = Node::instrumented(source, watch);
-                return match conflict {
-                    None => self.run_insert(source, cx, changed).await,
-                    Some(conflict) => Box::pin(self.run_insert_or(source, conflict, cx, changed)).await,
-                };
-            }
-            ModifyKind::Update(rows, _) | ModifyKind::Delete(rows) => rows,
-            ModifyKind::Merge(merge) => return Box::pin(self.run_merge(merge, cx, watch, changed)).await,
-        };
         let (event, verb) = (self.trigger_events()[0], self.verb());
         let mut finder = rows.open_reader(&self.table, watch);
         let (mut ids, mut bytes) = (Vec::new(), Vec::new());
@@ -467,7 +478,7 @@ impl ModifyTable {
             && let Some(batch) = node.next_boxed(cx).await?
         {
             if !one_by_one && (batch.len() == 1 || !self.sees_earlier_rows()) {
-                self.insert_rows(batch, cx, changed).await?;
+                Box::pin(self.insert_rows(batch, cx, changed)).await?;
                 continue;
             }
             let width = batch.width();
@@ -475,8 +486,8 @@ impl ModifyTable {
                 yielding::yield_if_due_amortized().await;
                 let mut one = RowBatch::new(width);
                 one.push(row);
-                let one = self.before_insert(one, cx).await?;
-                self.insert_rows(one, cx, changed).await?;
+                let one = Box::pin(self.before_insert(one, cx)).await?;
+                Box::pin(self.insert_rows(one, cx, changed)).await?;
             }
         }
         Ok(())

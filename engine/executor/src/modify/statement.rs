@@ -7,6 +7,7 @@ use sextant_catalog::{TriggerEventSet, TriggerFiringTime};
 use sextant_planner::Instrumentation;
 use sextant_query::bind::{ForeignKeyGraph, Triggers};
 use sextant_values::SqlResult;
+use sextant_volume_interface::BoxFuture;
 
 use super::deferred;
 use super::dml::{ModifyKind, ModifyResult, ModifyTable, OnConflictPlan};
@@ -66,20 +67,24 @@ impl<'c> PendingCteEvents<'c> {
 impl ModifyTable {
     /// Modifies the rows, then runs the constraint checks and AFTER triggers, starting with those of the data-modifying CTEs in
     /// `before`.
-    pub async fn run(
-        &self,
-        cx: &mut ExecCx<'_>,
-        watch: Option<&Instrumentation>,
-        before: PendingCteEvents<'_>,
-    ) -> SqlResult<ModifyResult> {
-        let (changed, keys) = self.modify_rows(cx, watch, &before).await?;
-        // The futures of these rare paths are boxed, so that the future of a common statement is cheap to move.
-        if before.has_queued_events() || !keys.is_empty() || deferred::has_checks(cx.txn) {
-            let mut parts: PendingCteEvents<'_> = before;
-            parts.finished.push((self, keys));
-            Box::pin(parts.run_queued(cx)).await?;
-        }
-        Ok(changed)
+    ///
+    /// An awaited future is copied into its parent's, so the large ones are boxed here and where rows are written.
+    #[inline(never)]
+    pub fn run<'a>(
+        &'a self,
+        cx: &'a mut ExecCx<'_>,
+        watch: Option<&'a Instrumentation>,
+        before: PendingCteEvents<'a>,
+    ) -> BoxFuture<'a, SqlResult<ModifyResult>> {
+        Box::pin(async move {
+            let (changed, keys) = self.modify_rows(cx, watch, &before).await?;
+            if before.has_queued_events() || !keys.is_empty() || deferred::has_checks(cx.txn) {
+                let mut parts: PendingCteEvents<'_> = before;
+                parts.finished.push((self, keys));
+                Box::pin(parts.run_queued(cx)).await?;
+            }
+            Ok(changed)
+        })
     }
 
     /// Returns the trigger events that this statement can cause.

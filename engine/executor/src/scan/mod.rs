@@ -167,7 +167,12 @@ impl Scanner {
                     self.state = State::Done;
                     return Box::pin(epq_row(&self.scan, cx)).await;
                 }
-                State::Start => self.state = start(&self.scan, (self.first_rows, self.row_limit), cx).await?,
+                State::Start if let Some(state) = start_plain(&self.scan, self.first_rows, cx) => {
+                    self.state = state
+                }
+                State::Start => {
+                    self.state = Box::pin(start(&self.scan, (self.first_rows, self.row_limit), cx)).await?
+                }
                 State::Table(reading) => {
                     yielding::yield_if_due().await;
                     if reading.taken == reading.batch.len()
@@ -229,6 +234,19 @@ impl Scanner {
             self.unlocked.clear();
             self.unlocked.extend(self.batch_row_ids.iter().rev());
         }
+    }
+}
+
+/// Starts the commonest scans without a future. Returns `None` if [`start`] has more to do, or an error to raise.
+fn start_plain(scan: &Scan, first_rows: Option<usize>, cx: &ExecCx<'_>) -> Option<State> {
+    match &scan.access {
+        _ if scan.table.materialized.is_some() => None,
+        AccessPath::Table => Some(State::Table(Box::new(Reading::new(TableScan::new(cx.snapshot.clone()))))),
+        AccessPath::Index(access) if scan.access.waiting_keys().is_empty() => {
+            let ranges = ranges(access, &KeyCx::new(cx.eval_context())).ok()?;
+            Some(State::Index(Box::new(IndexState::new(access, false, ranges, first_rows))))
+        }
+        _ => None,
     }
 }
 

@@ -23,6 +23,8 @@ use super::{BindInput, PreparedPlan, bind};
 const TRIALS: u32 = 5;
 /// While the generic plan is used, one in this many executions gets a custom plan.
 const SAMPLE_INTERVAL: u32 = 32;
+/// After this many executions with the generic shape, only one in as many is sampled.
+const SETTLED_SAMPLE_INTERVAL: u32 = 256;
 /// A custom plan is not kept for a longer text parameter.
 const KEPT_TEXT_BYTES_MAX: usize = 256;
 /// The input values of dates and times whose meaning is fixed when a statement is bound.
@@ -54,7 +56,9 @@ impl PreparedPlan {
             Task::Query(_) | Task::Change(_) if mode == PlanCacheMode::Custom => true,
             Task::Query(_) | Task::Change(_) if self.generic_signature()?.is_some() => {
                 let count = self.custom_plans.executions.fetch_add(1, Ordering::Relaxed);
-                count < TRIALS || count.is_multiple_of(SAMPLE_INTERVAL)
+                let interval =
+                    if count < SETTLED_SAMPLE_INTERVAL { SAMPLE_INTERVAL } else { SETTLED_SAMPLE_INTERVAL };
+                count < TRIALS || count.is_multiple_of(interval)
             }
             _ => false,
         };

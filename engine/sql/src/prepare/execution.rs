@@ -5,7 +5,9 @@ use std::sync::Arc;
 use std::time::{Duration, Instant};
 
 use sextant_catalog::{RowBatch, recovery_conflict};
-use sextant_executor::{ExecCx, Node, PendingCteEvents, ReturnedRows, ReturnedRowsBuilder, SubplanCache};
+use sextant_executor::{
+    ExecCx, ModifyTable, Node, PendingCteEvents, ReturnedRows, ReturnedRowsBuilder, SubplanCache,
+};
 use sextant_expr::SubquerySlot;
 use sextant_session::{Notice, OpenDatabase, SessionContext, StatementKind};
 use sextant_tables::txn::{LockWait, Snapshot, SuspendedStatement, TableLock, Transaction, TxnError};
@@ -117,7 +119,22 @@ impl Execution {
     /// Fetches the next batch and records the time for `pg_stat_statements`.
     async fn counted(&mut self, txn: &mut Transaction) -> SqlResult<Option<RowBatch>> {
         let began = Instant::now();
-        let mut batch = self.work(txn).await;
+        let snapshot = self.snapshot.as_ref().map(|snapshot| snapshot.lsn);
+        let (is_replica, mut batch) = (self.db.is_replica(), Ok(None));
+        if matches!(self.state, State::Start) {
+            self.state = State::Done;
+            batch = self.begin(txn).await;
+        }
+        if matches!(batch, Ok(None)) && !self.is_exhausted() {
+            batch = self.advance(txn).await;
+        }
+        if is_replica
+            && snapshot
+                .or(txn.current_snapshot_lsn())
+                .is_some_and(|at| self.db.txns.is_snapshot_invalidated(at))
+        {
+            batch = Err(recovery_conflict());
+        }
         if batch.is_ok() && !self.prepared.watched_row_types.is_empty() {
             batch = self.prepared.check_row_types(&self.db, txn).and(batch);
         }
@@ -141,25 +158,7 @@ impl Execution {
         batch
     }
 
-    async fn work(&mut self, txn: &mut Transaction) -> SqlResult<Option<RowBatch>> {
-        if !self.db.is_replica() {
-            return self.advance(txn).await;
-        }
-        let before = self.snapshot.as_ref().map(|snapshot| snapshot.lsn);
-        let batch = self.advance(txn).await;
-        match before.or(txn.current_snapshot_lsn()) {
-            Some(snapshot) if self.db.txns.is_snapshot_invalidated(snapshot) => Err(recovery_conflict()),
-            _ => batch,
-        }
-    }
-
     async fn advance(&mut self, txn: &mut Transaction) -> SqlResult<Option<RowBatch>> {
-        if matches!(self.state, State::Start) {
-            self.state = State::Done;
-            if let Some(batch) = self.begin(txn).await? {
-                return Ok(Some(batch));
-            }
-        }
         if let State::Returned(rows) = &mut self.state {
             let batch = rows.next_batch().await?;
             if batch.is_none() {
@@ -184,7 +183,7 @@ impl Execution {
             subplan_cache: Some(&self.remembered),
             ..plain_cx(&self.db, &self.ctx, txn, snapshot)
         };
-        let batch = node.next_batch(&mut cx).await;
+        let batch = node.fetch(&mut cx).await;
         if let Some(current) = current {
             txn.resume(current);
         }
@@ -220,7 +219,7 @@ impl Execution {
         })
     }
 
-    /// Starts the statement. Simple queries start inline, and everything else in a boxed future, to keep this future small.
+    /// Starts the statement. Queries and data changes start inline, and the rest in a boxed future, to keep this future small.
     async fn begin(&mut self, txn: &mut Transaction) -> SqlResult<Option<RowBatch>> {
         if matches!(self.prepared.task, Task::Fetch) {
             return Box::pin(self.fetch(txn)).await.map(|()| None);
@@ -265,9 +264,12 @@ impl Execution {
                 Ok(None)
             }
             task => {
-                let batch = Box::pin(self.run_task(&prepared, txn))
-                    .await
-                    .map_err(|error| reveal_to_session(&self.db, &self.ctx, Some(txn), error))?;
+                let batch = match task {
+                    Task::Change(change) => self.run_change(change, txn).await.map(|()| None),
+                    _ => Box::pin(self.run_task(&prepared, txn)).await,
+                };
+                let batch =
+                    batch.map_err(|error| reveal_to_session(&self.db, &self.ctx, Some(txn), error))?;
                 if matches!(task, Task::Change(_)) || prepared.has_modifying_cte() {
                     let written = prepared.tables.iter().filter(|(_, lock)| *lock >= TableLock::RowExclusive);
                     self.db.catalog.check_not_altered_in_use(
@@ -302,6 +304,34 @@ impl Execution {
             self.state = State::Returned(fetched.finish().await?);
         }
         cursors::put_back(txn, name, cursor);
+        Ok(())
+    }
+
+    async fn run_change(&mut self, change: &ModifyTable, txn: &mut Transaction) -> SqlResult<()> {
+        let snapshot = self.seen.take().unwrap_or_else(|| txn.snapshot());
+        let watch = self.plan_log.as_ref().and_then(|log| log.watch.as_ref());
+        if let Some(watch) = watch {
+            self.remembered = SubplanCache::instrumented(watch);
+        }
+        let mut cx = ExecCx {
+            params: &self.params,
+            subplan_cache: Some(&self.remembered),
+            has_modifying_cte: self.prepared.has_modifying_cte(),
+            ..plain_cx(&self.db, &self.ctx, txn, &snapshot)
+        };
+        let mut made = PendingCteEvents::default();
+        if !self.prepared.before.is_empty() {
+            (self.subqueries, made) = Box::pin(self.prepared.before.start(&mut cx)).await?;
+            cx.subquery_results = &self.subqueries;
+        }
+        let changed = match watch {
+            Some(watch) => Box::pin(change.run_instrumented(&mut cx, watch, made)).await?,
+            None => change.run(&mut cx, None, made).await?,
+        };
+        self.rows = changed.row_count;
+        if !change.returning.is_empty() {
+            self.state = State::Returned(changed.returned_rows);
+        }
         Ok(())
     }
 
@@ -356,7 +386,7 @@ impl Execution {
                 let mut cx = ExecCx { subquery_results: &self.subqueries, ..cx.reborrow() };
                 let returned = Box::pin(async {
                     let (mut node, mut returned) = (Node::instrumented(plan, watch), None);
-                    while let Some(batch) = node.next_batch(&mut cx).await? {
+                    while let Some(batch) = node.fetch(&mut cx).await? {
                         self.rows += batch.len() as u64;
                         returned
                             .get_or_insert_with(|| ReturnedRowsBuilder::new(batch.width()))
@@ -377,16 +407,6 @@ impl Execution {
                 self.snapshot = Some(snapshot);
                 Ok(None)
             }
-            Task::Change(change) => {
-                let mut cx = ExecCx { subquery_results: &self.subqueries, ..cx.reborrow() };
-                let changed = match watch {
-                    Some(watch) => Box::pin(change.run_instrumented(&mut cx, watch, made)).await?,
-                    None => change.run(&mut cx, None, made).await?,
-                };
-                self.rows = changed.row_count;
-                self.state = State::Returned(changed.returned_rows);
-                Ok(None)
-            }
             Task::Instead(change) => {
                 let mut cx = ExecCx { subquery_results: &self.subqueries, ..cx.reborrow() };
                 let changed = Box::pin(change.run(&mut cx)).await?;
@@ -404,9 +424,13 @@ impl Execution {
                 })
                 .await
             }
-            Task::Ddl | Task::Lock | Task::Explain(_) | Task::Do(_) | Task::Rules(_) | Task::Fetch => {
-                Ok(None)
-            }
+            Task::Change(_)
+            | Task::Ddl
+            | Task::Lock
+            | Task::Explain(_)
+            | Task::Do(_)
+            | Task::Rules(_)
+            | Task::Fetch => Ok(None),
         }
     }
 
@@ -465,7 +489,9 @@ impl Execution {
     /// Whether the plan was made for another role, `row_security` or `session_replication_role`, which affect privileges and
     /// triggers.
     fn is_planned_for_other_role(&self) -> bool {
-        (self.prepared.role, self.prepared.secured) != (self.ctx.role(), self.ctx.row_security_enabled())
+        !Arc::ptr_eq(&self.prepared.session, self.ctx.session_info_arc())
+            && (self.prepared.role, self.prepared.secured)
+                != (self.ctx.role(), self.ctx.row_security_enabled())
             || self.prepared.has_other_replication_role(&self.ctx)
     }
 
