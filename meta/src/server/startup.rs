@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 use std::time::Duration;
 
 use sextant_node::identity::DataDir;
-use sextant_redo::NodeId;
+use sextant_redo::{ClusterId, NodeId};
 use tokio::task::JoinSet;
 use tokio::time::timeout;
 
@@ -17,6 +17,8 @@ use crate::{MetaError, Result};
 const ASK_AGAIN: Duration = Duration::from_millis(100);
 /// The number of rounds between log messages about what the member is waiting for.
 const SAY_EVERY: u32 = 50;
+/// The interval at which a running member looks for a rebuilt group.
+const LOOK_EVERY: Duration = Duration::from_secs(5);
 
 /// Checks that the data folder and its contents belong together, to this member, and to one cluster.
 pub(super) fn check_folder(dir: &mut DataDir, store: &Store, id: u64) -> Result<()> {
@@ -41,7 +43,10 @@ pub(super) async fn run_member(member: &Member, dir: &mut DataDir) -> Result<()>
         close_gap(member, purged).await?;
     }
     let forms = if member.store.has_history() { false } else { first_start(member, dir).await? };
-    let committed = committed_elsewhere(member, dir).await?;
+    let committed = committed_elsewhere(member, dir.identity().cluster).await?;
+    if committed > member.store.committed().index {
+        tracing::info!(committed, "this member's log is behind that of the others; catching up");
+    }
     let group = Group::start(member.config.id, member.config.peers.clone(), member.store.clone()).await?;
     group.require_log_up_to(committed);
     member.record_peer_contact();
@@ -53,6 +58,7 @@ pub(super) async fn run_member(member: &Member, dir: &mut DataDir) -> Result<()>
     tokio::select! {
         fatal = group.stopped() => Err(fatal),
         removed = member.wait_until_removed() => Err(removed),
+        replaced = wait_until_superseded(member) => Err(replaced),
         () = duties::follow_leadership(member, group) => Ok(()),
         () = group.run_timers(|| member.now()) => Ok(()),
         joined = join_cluster(member, dir) => joined,
@@ -61,8 +67,8 @@ pub(super) async fn run_member(member: &Member, dir: &mut DataDir) -> Result<()>
 
 /// Returns the highest log index that a running peer knows to be committed. Fails if a rebuilt group has
 /// replaced this member's.
-async fn committed_elsewhere(member: &Member, dir: &DataDir) -> Result<u64> {
-    let Some(cluster) = dir.identity().cluster else { return Ok(0) };
+async fn committed_elsewhere(member: &Member, cluster: Option<ClusterId>) -> Result<u64> {
+    let Some(cluster) = cluster else { return Ok(0) };
     let mut asking = JoinSet::new();
     for addr in member.config.peers.values().copied().filter(|addr| *addr != member.own_address()) {
         let client = member.client.clone();
@@ -72,11 +78,18 @@ async fn committed_elsewhere(member: &Member, dir: &DataDir) -> Result<u64> {
     let newest = answers.into_iter().flatten().map(|theirs| (theirs.generation(), theirs.index)).max();
     match newest {
         Some((generation, _)) if generation > ours.generation() => Err(superseded()),
-        Some((generation, index)) if generation == ours.generation() && index > ours.index => {
-            tracing::info!(ours = ours.index, theirs = index, "this member's log is behind; catching up");
-            Ok(index)
-        }
+        Some((generation, index)) if generation == ours.generation() => Ok(index),
         _ => Ok(0),
+    }
+}
+
+/// Waits until a member of a rebuilt group answers at a peer's address. That group may never call this one.
+async fn wait_until_superseded(member: &Member) -> MetaError {
+    loop {
+        tokio::time::sleep(LOOK_EVERY).await;
+        if let Err(error) = committed_elsewhere(member, member.store.read(|state| state.cluster)).await {
+            return error;
+        }
     }
 }
 
