@@ -11,7 +11,7 @@ mod small;
 use std::borrow::Cow;
 use std::cmp::Ordering;
 use std::fmt;
-use std::sync::Arc;
+use std::sync::{Arc, LazyLock};
 
 use num_bigint::{BigInt, Sign};
 
@@ -64,7 +64,9 @@ impl Rounding {
 }
 
 fn pow10(n: u32) -> BigInt {
-    10u64.checked_pow(n).map_or_else(|| BigInt::from(10u8).pow(n), BigInt::from)
+    static FIRST: LazyLock<Vec<BigInt>> =
+        LazyLock::new(|| (0..256).map(|n| BigInt::from(10u8).pow(n)).collect());
+    FIRST.get(n as usize).cloned().unwrap_or_else(|| BigInt::from(10u8).pow(n))
 }
 
 /// Multiplies `n` by 10 to the power of `zeros`.

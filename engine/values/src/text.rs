@@ -71,10 +71,7 @@ pub fn to_text(datum: &Datum, ty: SqlType, f: &FormatContext<'_>) -> String {
         Datum::Bytea(b) if f.styles.bytea_escape => s = escaped_bytes(b),
         Datum::Bytea(b) => {
             s.push_str("\\x");
-            for byte in b.iter() {
-                // Writing to a String cannot fail.
-                let _ = write!(s, "{byte:02x}");
-            }
+            write_hex(b, &mut s);
         }
         Datum::Date(d) => datetime::write_date(*d, f.styles, &mut s),
         Datum::Timestamp(t) => datetime::write_timestamp(*t, None, f.styles, &mut s),
@@ -99,6 +96,16 @@ pub fn to_text(datum: &Datum, ty: SqlType, f: &FormatContext<'_>) -> String {
         Datum::Large(_) => s.push_str("..."),
     }
     s
+}
+
+/// Appends two lowercase hexadecimal digits for each byte.
+pub(crate) fn write_hex(bytes: &[u8], out: &mut String) {
+    out.reserve(2 * bytes.len());
+    for byte in bytes {
+        for digit in [byte >> 4, byte & 15] {
+            out.push(char::from(b"0123456789abcdef"[usize::from(digit)]));
+        }
+    }
 }
 
 /// Formats an OID: as the object's name for reg* types, and as a number otherwise.

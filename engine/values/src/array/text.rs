@@ -1,6 +1,7 @@
 //! Arrays as text: `{1,2}`, `{{a,"b c"},{NULL,""}}`, `[0:1]={1,2}`.
 
 use super::{Array, DIMENSIONS_MAX, Dimension, check_dimensions};
+use crate::text::output;
 use crate::{Datum, FormatContext, SqlError, SqlResult, SqlType, decode_text, sqlstate, to_text};
 
 /// Appends the text form of an array, like `array_out`.
@@ -26,7 +27,7 @@ fn level(
     let Some((dim, inner)) = dims.split_first() else {
         return match items.next() {
             Some(Datum::Null) | None => out.push_str("NULL"),
-            Some(item) => quote(&to_text(item, element, f), element.array_delimiter(), out),
+            Some(item) => quote(&output(item, element, f), element.array_delimiter(), out),
         };
     };
     out.push('{');

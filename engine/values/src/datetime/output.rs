@@ -40,15 +40,40 @@ pub(crate) fn write_date(date: i32, styles: &FormatSettings, out: &mut String) {
 fn write_day(date: i64, styles: &FormatSettings, dashes: bool, out: &mut String) {
     let (year, month, day) = civil_from_days(date + EPOCH_DAYS);
     let year = if year > 0 { year } else { 1 - year };
+    // This leaves room for a time and a zone.
+    out.reserve(32);
     let day_first = styles.date_order == DateOrder::Dmy;
     let sign = if dashes { '-' } else { '/' };
-    // Writing to a String cannot fail.
-    let _ = match styles.date_style {
-        DateStyle::Iso => write!(out, "{year:04}-{month:02}-{day:02}"),
-        DateStyle::German => write!(out, "{day:02}.{month:02}.{year:04}"),
-        _ if day_first => write!(out, "{day:02}{sign}{month:02}{sign}{year:04}"),
-        _ => write!(out, "{month:02}{sign}{day:02}{sign}{year:04}"),
-    };
+    let (year, month, day) = ((year, 4), (i64::from(month), 2), (i64::from(day), 2));
+    match styles.date_style {
+        DateStyle::Iso => write_fields([year, month, day], '-', out),
+        DateStyle::German => write_fields([day, month, year], '.', out),
+        _ if day_first => write_fields([day, month, year], sign, out),
+        _ => write_fields([month, day, year], sign, out),
+    }
+}
+
+/// Writes numbers with their widths, and a separator between them.
+fn write_fields(fields: [(i64, usize); 3], separator: char, out: &mut String) {
+    for (at, (n, width)) in fields.into_iter().enumerate() {
+        if at > 0 {
+            out.push(separator);
+        }
+        write_padded(n, width, out);
+    }
+}
+
+/// Writes a number like `{n:0width$}`, in a fraction of the time.
+pub(crate) fn write_padded(n: i64, width: usize, out: &mut String) {
+    let mut buffer = itoa::Buffer::new();
+    let digits = buffer.format(n.unsigned_abs());
+    if n < 0 {
+        out.push('-');
+    }
+    for _ in digits.len() + usize::from(n < 0)..width {
+        out.push('0');
+    }
+    out.push_str(digits);
 }
 
 fn write_era(date: i64, out: &mut String) {
@@ -95,7 +120,7 @@ pub(crate) fn write_timestamp(us: i64, zone: Option<&TimeZone>, styles: &FormatS
 /// Writes a time of day as `21:34:00.5`.
 pub(crate) fn write_time(time: i64, out: &mut String) {
     let seconds = time / 1_000_000;
-    let _ = write!(out, "{:02}:{:02}:{:02}", seconds / 3600, seconds / 60 % 60, seconds % 60);
+    write_fields([(seconds / 3600, 2), (seconds / 60 % 60, 2), (seconds % 60, 2)], ':', out);
     write_fraction(time % 1_000_000, out);
 }
 
@@ -108,16 +133,18 @@ pub(crate) fn write_timetz(time: TimeTz, out: &mut String) {
 /// Writes microseconds as a decimal fraction without trailing zeros. Writes nothing for zero.
 pub(super) fn write_fraction(micros: i64, out: &mut String) {
     if micros != 0 {
-        let digits = format!("{micros:06}");
         out.push('.');
-        out.push_str(digits.trim_end_matches('0'));
+        write_padded(micros, 6, out);
+        let len = out.trim_end_matches('0').len();
+        out.truncate(len);
     }
 }
 
 fn write_offset(offset: i32, out: &mut String) {
     let sign = if offset < 0 { '-' } else { '+' };
     let o = offset.unsigned_abs();
-    let _ = write!(out, "{sign}{:02}", o / 3600);
+    out.push(sign);
+    write_padded(i64::from(o / 3600), 2, out);
     if !o.is_multiple_of(3600) {
         let _ = write!(out, ":{:02}", o / 60 % 60);
     }

@@ -1,7 +1,8 @@
 //! The units of dates, times and intervals, with all the spellings that PostgreSQL accepts.
 
-use std::collections::BTreeMap;
 use std::sync::LazyLock;
+
+use foldhash::HashMap;
 
 use crate::{SqlError, SqlResult, sqlstate};
 
@@ -62,23 +63,19 @@ const PARTS: &[(Unit, &str)] = &[
     (Unit::Julian, "julian jd j"),
 ];
 
-fn find(table: &[(Unit, &str)], word: &str) -> Option<Unit> {
-    let named = |names: &&(Unit, &str)| names.1.split(' ').any(|name| name == word);
-    table.iter().find(named).map(|(unit, _)| *unit)
-}
+static UNITS: LazyLock<HashMap<&str, Unit>> = LazyLock::new(|| {
+    let all = LENGTHS.iter().chain(PARTS);
+    all.flat_map(|(unit, names)| names.split(' ').map(|name| (name, *unit))).collect()
+});
 
 impl Unit {
     /// Looks up a duration unit by its lowercase name.
     pub(super) fn duration_unit(word: &str) -> Option<Unit> {
-        find(LENGTHS, word)
+        UNITS.get(word).copied().filter(|unit| LENGTHS.iter().any(|(length, _)| length == unit))
     }
 
     /// Parses the field argument of EXTRACT or date_trunc().
     pub(crate) fn from_name(word: &str, type_name: &str) -> SqlResult<Unit> {
-        static UNITS: LazyLock<BTreeMap<&str, Unit>> = LazyLock::new(|| {
-            let all = LENGTHS.iter().chain(PARTS);
-            all.flat_map(|(unit, names)| names.split(' ').map(|name| (name, *unit))).collect()
-        });
         if let Some(unit) = UNITS.get(word) {
             return Ok(*unit);
         }

@@ -4,8 +4,9 @@ use smallvec::SmallVec;
 
 use super::{CallContext, Function, Rows, ScalarBody, SetReturningFunction, one_column};
 use crate::array::Dimension;
+use crate::text::output;
 use crate::{
-    Array, Datum, SqlError, SqlResult, SqlType, compare, compare_nulls_last, function, sqlstate, to_text,
+    Array, Datum, SqlError, SqlResult, SqlType, Text, compare, compare_nulls_last, function, sqlstate,
 };
 
 /// The `ARRAY[a, b]` constructor. The arguments are scalars, or arrays of the same shape.
@@ -226,8 +227,8 @@ fn to_string(cx: &CallContext<'_>, a: &[Datum]) -> SqlResult<Datum> {
     let (Some(array), Some(separator)) = (a[0].as_array(), a[1].as_str()) else { return Ok(Datum::Null) };
     let null = a.get(2).and_then(Datum::as_str);
     let shown = |item: &Datum| match item {
-        Datum::Null => null.map(str::to_owned),
-        item => Some(to_text(item, array.element, cx)),
+        Datum::Null => null.map(Text::from),
+        item => Some(output(item, array.element, cx)),
     };
     let shown = |item| shown(item).inspect(|_| sextant_resources::checkpoint());
     super::strings::joined(&array.items.iter().filter_map(shown).collect::<Vec<_>>(), separator)

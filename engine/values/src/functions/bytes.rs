@@ -20,7 +20,9 @@ fn refused(message: String) -> SqlError {
 }
 
 fn hex(bytes: &[u8]) -> String {
-    bytes.iter().map(|byte| format!("{byte:02x}")).collect()
+    let mut digits = String::new();
+    crate::text::write_hex(bytes, &mut digits);
+    digits
 }
 
 fn substring(of: &[u8], start: i64, len: Option<i64>) -> SqlResult<Datum> {

@@ -1,8 +1,14 @@
 //! format(), parse_ident() and the quoting functions.
 
+use std::iter::repeat_n;
+use std::sync::LazyLock;
+
+use foldhash::HashSet;
+
 use super::args::text;
 use super::{CallContext, Function, ScalarBody};
-use crate::{Array, Datum, SqlError, SqlResult, SqlType, function, sqlstate, to_text};
+use crate::text::output;
+use crate::{Array, Datum, SqlError, SqlResult, SqlType, Text, function, sqlstate, to_text};
 
 /// The keywords that must be quoted when used as identifiers, in at least some positions.
 const KEYWORDS: &str = "all analyse analyze and any array as asc asymmetric authorization between bigint binary bit boolean both case \
@@ -18,10 +24,11 @@ const KEYWORDS: &str = "all analyse analyze and any array as asc asymmetric auth
 
 /// Quotes an identifier if necessary, like `quote_ident`.
 fn identifier(s: &str) -> String {
+    static RESERVED: LazyLock<HashSet<&str>> = LazyLock::new(|| KEYWORDS.split_ascii_whitespace().collect());
     let is_plain =
         |(n, c): (usize, char)| c == '_' || c.is_ascii_lowercase() || (n > 0 && c.is_ascii_digit());
     let plain = !s.is_empty() && s.chars().enumerate().all(is_plain);
-    if plain && !KEYWORDS.split_ascii_whitespace().any(|word| word == s) {
+    if plain && !RESERVED.contains(s) {
         return s.to_owned();
     }
     format!("\"{}\"", s.replace('"', "\"\""))
@@ -29,6 +36,9 @@ fn identifier(s: &str) -> String {
 
 /// Quotes a string as a SQL literal, like `quote_literal`.
 fn literal(s: &str) -> String {
+    if !s.contains(['\\', '\'']) {
+        return ["'", s, "'"].concat();
+    }
     let prefix = if s.contains('\\') { "E" } else { "" };
     format!("{prefix}'{}'", s.replace('\\', "\\\\").replace('\'', "''"))
 }
@@ -52,11 +62,11 @@ impl Arguments<'_, '_> {
         self.values.get(self.last).ok_or_else(|| refused("too few arguments for format()"))
     }
 
-    fn shown(&mut self, n: Option<usize>) -> SqlResult<Option<String>> {
+    fn shown(&mut self, n: Option<usize>) -> SqlResult<Option<Text>> {
         let cx = self.cx;
         let value = self.take(n)?.clone();
         let ty = cx.types.get(self.last).copied().unwrap_or(SqlType::TEXT);
-        Ok((!value.is_null()).then(|| to_text(&value, ty, cx)))
+        Ok((!value.is_null()).then(|| output(&value, ty, cx)))
     }
 }
 
@@ -91,7 +101,7 @@ fn format(cx: &CallContext<'_>, a: &[Datum]) -> SqlResult<Datum> {
     let unterminated =
         || refused("unterminated format() type specifier").hint("For a single \"%\" use \"%%\".");
     let mut args = Arguments { cx, values: a, last: 0 };
-    let (mut out, mut rest) = (String::new(), text(&a[0]));
+    let (mut out, mut rest) = (String::with_capacity(64), text(&a[0]));
     while let Some(at) = rest.find('%') {
         out.push_str(&rest[..at]);
         rest = &rest[at + 1..];
@@ -121,8 +131,8 @@ fn format(cx: &CallContext<'_>, a: &[Datum]) -> SqlResult<Datum> {
         }
         let shown = match (kind, args.shown(argument)?) {
             ('s', value) => value.unwrap_or_default(),
-            ('L', value) => value.map_or_else(|| "NULL".to_owned(), |value| literal(&value)),
-            (_, Some(value)) => identifier(&value),
+            ('L', value) => value.map_or_else(|| Text::from("NULL"), |value| Text::from(literal(&value))),
+            (_, Some(value)) => Text::from(identifier(&value)),
             (_, None) => {
                 let message = "null values cannot be formatted as an SQL identifier";
                 return Err(SqlError::new(sqlstate::NULL_NOT_ALLOWED, message));
@@ -131,8 +141,10 @@ fn format(cx: &CallContext<'_>, a: &[Datum]) -> SqlResult<Datum> {
         let missing = (width as usize).saturating_sub(shown.chars().count());
         sextant_resources::checkpoint();
         super::strings::bounded(out.len().saturating_add(missing))?;
-        let blanks = " ".repeat(missing);
-        out.push_str(&if at_left { shown + &blanks } else { blanks + &shown });
+        let (before, after) = if at_left { (0, missing) } else { (missing, 0) };
+        out.extend(repeat_n(' ', before));
+        out.push_str(&shown);
+        out.extend(repeat_n(' ', after));
     }
     out.push_str(rest);
     Ok(Datum::text(out))

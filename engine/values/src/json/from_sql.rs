@@ -31,6 +31,7 @@ pub(crate) fn append_json_with_newlines(
         Datum::Text(text) if ty.oid == oids::HSTORE => {
             out.push_str(&hstore::json(&hstore::parse(text)?, false))
         }
+        Datum::Text(text) if ty.oid != oids::XML => quote(text, out),
         Datum::Array(array) => append_array(array, &array.items, 0, f, comma, out)?,
         Datum::Record(record) => append_record(record, f, comma, out)?,
         _ => {
@@ -93,7 +94,7 @@ fn scalar_text(datum: &Datum, ty: SqlType, f: &FormatContext<'_>) -> String {
     let zone = time.rfind(['+', '-']).filter(|_| ty.oid == oids::TIMESTAMPTZ);
     let minutes = if zone.is_some_and(|at| !time[at..].contains(':')) { ":00" } else { "" };
     let blank = if era.is_empty() { "" } else { " " };
-    format!("{date}T{time}{minutes}{blank}{era}")
+    [date, "T", time, minutes, blank, era].concat()
 }
 
 /// Converts a SQL value to a jsonb tree node, like to_jsonb().

@@ -2,11 +2,12 @@
 
 use std::borrow::Cow;
 
-use bytes::BytesMut;
+use smallvec::SmallVec;
 
 use super::encoded::{ARRAY, CONTAINER_HEADER_BYTES, FALSE, INTEGER, NULL, NUMERIC, OBJECT, STRING, TRUE};
 use super::{Event, Json, Jsonb, Number, Scanner, check_depth};
-use crate::{Datum, Numeric, SqlError, SqlResult, SqlType, encode_binary, large, sqlstate};
+use crate::binary::encode_numeric;
+use crate::{Numeric, SqlError, SqlResult, large, sqlstate};
 
 /// A node of a jsonb value under construction. It may borrow parts of existing values.
 #[derive(Debug, Clone)]
@@ -80,7 +81,7 @@ impl<'a> Node<'a> {
 
     /// Encodes the tree as a jsonb value.
     pub(crate) fn encode(&self) -> SqlResult<Jsonb> {
-        let mut bytes = Vec::new();
+        let mut bytes = Vec::with_capacity(256);
         self.put(&mut bytes)?;
         Ok(Jsonb::new(bytes))
     }
@@ -95,9 +96,8 @@ impl<'a> Node<'a> {
             Node::Number(n) => match n.to_unscaled_and_scale() {
                 Some((n, 0)) => put_integer(n, out),
                 _ => {
-                    let mut bytes = BytesMut::new();
-                    encode_binary(&Datum::numeric(n.clone()), SqlType::NUMERIC, &mut bytes);
-                    put_bytes(NUMERIC, &bytes, out);
+                    out.push(NUMERIC);
+                    encode_numeric(n, out);
                 }
             },
             Node::String(text) => put_bytes(STRING, text.as_bytes(), out),
@@ -148,7 +148,7 @@ fn put_integer(n: i64, out: &mut Vec<u8>) {
 
 fn put_object(members: &[(Cow<'_, str>, Node<'_>)], out: &mut Vec<u8>) -> SqlResult<usize> {
     let by_key = |n: &usize| (members[*n].0.len(), members[*n].0.as_bytes());
-    let mut order: Vec<usize> = (0..members.len()).collect();
+    let mut order: SmallVec<[usize; 32]> = (0..members.len()).collect();
     // Sort in descending order so that deduplication keeps the last of equal keys.
     order.sort_by(|a, b| by_key(b).cmp(&by_key(a)).then(b.cmp(a)));
     order.dedup_by(|a, b| members[*a].0 == members[*b].0);

@@ -257,9 +257,10 @@ impl Numeric {
         let (mut power, mut power_scale) = (BigInt::from(1), 0i64);
         let shorten = |n: &mut BigInt, scale: &mut i64| {
             let digits = (n.bits() as i64) * 3 / 10;
-            if digits > keep + 20 {
+            // A division costs more than multiplying a few more words.
+            if digits > keep + 100 {
                 let drop = digits - keep;
-                *n = divide_rounded(n, &pow10(drop as u32));
+                *n /= pow10(drop as u32);
                 *scale -= drop;
             }
         };

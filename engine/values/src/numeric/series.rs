@@ -1,5 +1,7 @@
 //! Arbitrary-precision `ln` and `exp` in binary fixed point, where the integer n represents n / 2^bits.
 
+use std::sync::OnceLock;
+
 use num_bigint::{BigInt, Sign};
 
 /// Computes 2 * artanh(z), which equals ln((1 + z) / (1 - z)), for a small fraction `z`.
@@ -21,7 +23,14 @@ fn twice_artanh(z: &BigInt, bits: u64) -> BigInt {
 
 /// Computes the natural logarithm of 2.
 fn ln_2(bits: u64) -> BigInt {
-    twice_artanh(&((BigInt::from(1) << bits) / 3), bits)
+    // This precision is computed once. It suffices for results of about 250 digits.
+    const KEPT_BITS: u64 = 1024;
+    static KEPT: OnceLock<BigInt> = OnceLock::new();
+    let computed = |bits: u64| twice_artanh(&((BigInt::from(1) << bits) / 3), bits);
+    match KEPT_BITS.checked_sub(bits) {
+        Some(extra) => KEPT.get_or_init(|| computed(KEPT_BITS)) >> extra,
+        None => computed(bits),
+    }
 }
 
 /// Computes the natural logarithm of `n / d`. Both must be positive.

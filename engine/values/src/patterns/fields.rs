@@ -1,6 +1,7 @@
 //! The template patterns for date/time formatting, such as `YYYY`, `Month` and `HH24`.
 
 use super::Node;
+use crate::Text;
 
 /// The date/time field that a template pattern denotes.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -71,7 +72,7 @@ pub(super) enum Case {
 pub(super) struct Field {
     pub(super) part: DateTimeField,
     /// The pattern as it is spelled in the template.
-    pub(super) name: String,
+    pub(super) name: Text,
     pub(super) case: Case,
     /// The `FM` (fill mode) prefix, which suppresses padding spaces and leading zeros.
     pub(super) fill_mode: bool,
@@ -216,7 +217,8 @@ fn keyword(text: &str) -> Option<(Field, usize)> {
     let named = |(name, part): &(&str, DateTimeField)| {
         case_of(text, name, *part).map(|case| (name.len(), *part, case))
     };
-    let (len, part, case) = NAMES.iter().find_map(named)?;
+    let first = text.bytes().next().filter(u8::is_ascii_alphabetic)?.to_ascii_uppercase();
+    let (len, part, case) = NAMES.iter().filter(|(name, _)| name.as_bytes()[0] == first).find_map(named)?;
     let behind = &text[len..];
     let ordinal = match has(behind, "TH", "th") {
         true => Some(behind.starts_with('T')),
@@ -225,7 +227,7 @@ fn keyword(text: &str) -> Option<(Field, usize)> {
     let suffix = if ordinal.is_some() || has(behind, "SP", "SP") { 2 } else { 0 };
     let field = Field {
         part,
-        name: text[..len].to_owned(),
+        name: Text::from(&text[..len]),
         case,
         fill_mode: unfilled,
         translation_mode: local,

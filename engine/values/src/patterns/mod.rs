@@ -37,7 +37,7 @@ enum Node<Key> {
 
 /// Splits a template into nodes. `keyword` recognizes a pattern at the start of a string and returns it with its length.
 fn read<Key>(pattern: &str, keyword: impl Fn(&str) -> Option<(Key, usize)>) -> Vec<Node<Key>> {
-    let (mut nodes, mut rest) = (Vec::new(), pattern);
+    let (mut nodes, mut rest) = (Vec::with_capacity(pattern.len().min(32)), pattern);
     while let Some(c) = rest.chars().next() {
         sextant_resources::checkpoint();
         if let Some((key, len)) = keyword(rest) {

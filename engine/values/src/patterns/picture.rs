@@ -62,15 +62,16 @@ const NAMES: &[(&str, Key)] = &[
 ];
 
 fn keyword(text: &str) -> Option<(Key, usize)> {
-    NAMES.iter().find_map(|(name, key)| {
+    let first = text.bytes().next()?.to_ascii_uppercase();
+    NAMES.iter().filter(|(name, _)| name.as_bytes()[0] == first).find_map(|(name, key)| {
         let head = text.get(..name.len())?;
-        let lower = head == name.to_ascii_lowercase();
+        let lower = head.bytes().eq(name.bytes().map(|letter| letter.to_ascii_lowercase()));
         let key = match key {
             Key::Roman(_) => Key::Roman(!lower),
             Key::Ordinal(_) => Key::Ordinal(!lower),
             key => *key,
         };
-        (head == *name || lower).then_some((key, name.len()))
+        (lower || head == *name).then_some((key, name.len()))
     })
 }
 

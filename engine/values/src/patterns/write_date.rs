@@ -3,7 +3,7 @@
 use super::fields::{Case, DateTimeField, Field, read};
 use super::{Node, ordinal};
 use crate::datetime::iso_week;
-use crate::datetime::output::{DAYS, MONTHS};
+use crate::datetime::output::{DAYS, MONTHS, write_padded};
 use crate::{Interval, SqlError, SqlResult, TimeZone, USECS_PER_DAY, date_parts, make_date, sqlstate};
 
 /// The Roman numerals of the months, starting with January.
@@ -257,10 +257,11 @@ pub(crate) fn write_date(at: &BrokenDownTime, pattern: &str) -> SqlResult<String
                         | DateTimeField::Fraction { .. }
                 );
                 let width = if field.fill_mode && !keeps { 0 } else { width };
-                let digits = format!("{n:0width$}");
-                out.push_str(&digits);
+                let start = out.len();
+                write_padded(n, width, &mut out);
                 if let Some(upper) = field.ordinal {
-                    out.push_str(ordinal(&digits, upper));
+                    let suffix = ordinal(&out[start..], upper);
+                    out.push_str(suffix);
                 }
             }
             FieldValue::Word(word, width) => {
