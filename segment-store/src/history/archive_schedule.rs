@@ -38,6 +38,8 @@ const ARRIVALS_MAX: usize = 64;
 /// How often the archive's run list is reread while this node retains a lot of log that may already be
 /// archived.
 const PRESSED: Duration = Duration::from_secs(10);
+/// How often it is reread while this node needs the space of that log.
+const URGENT: Duration = Duration::from_millis(500);
 /// A list that was read within this time is assumed to be the newest.
 const FRESH: Duration = Duration::from_secs(15);
 /// The maximum backoff after failures.
@@ -76,6 +78,8 @@ pub(crate) struct Backlog {
     pub(crate) is_keeper_gone: bool,
     /// Whether this node retains much log only for the archive.
     pub(crate) holds_much_log: bool,
+    /// Whether appends may soon have to wait for a log file that is retained only for the archive.
+    pub(crate) needs_space: bool,
     /// Whether a client is waiting for the backlog to be archived.
     pub(crate) is_wanted: bool,
 }
@@ -241,7 +245,8 @@ impl ArchiveSchedule {
         if lag >= stands_still && since_asked < FRESH {
             return ArchiveStep::Claim { from: known.archived.max(copy.log_start) };
         }
-        let ask_again = if copy.holds_much_log { PRESSED } else { STALL_TIMEOUT };
+        let usual = if copy.holds_much_log { PRESSED } else { STALL_TIMEOUT };
+        let ask_again = if copy.needs_space { URGENT } else { usual };
         if lag >= ask_again && since_asked >= ask_again { ArchiveStep::ReadList } else { ArchiveStep::Idle }
     }
 
@@ -443,6 +448,12 @@ mod tests {
         assert_eq!(pauses, [1, 2, 4, 8, 10, 10, 10, 10, 10]);
         follower.on_newest(at(now), list(OTHER, 50));
         assert_eq!(first_step(&mut follower, now + 1, &log), (now + 181, ArchiveStep::ReadList));
+    }
+
+    #[test]
+    fn a_node_that_needs_the_space_rereads_the_list_within_a_second() {
+        let log = Backlog { needs_space: true, ..copy(40, 1) };
+        assert_eq!(first_step(&mut new_schedule(list(OTHER, 50)), 1, &log), (2, ArchiveStep::ReadList));
     }
 
     #[test]

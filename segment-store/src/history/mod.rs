@@ -490,6 +490,8 @@ impl Archiver {
         }
         let first = self.node.log.hot.borrow().first_file();
         let is_pressed = self.node.log.hold.holds_much_log(first, &self.node.context.options);
+        let released = self.node.log.hold.released();
+        let is_held = released > first;
         let is_wanted = self.node.log.hold.is_wanted(id);
         let is_keeper_gone = self.is_keeper_gone(id, schedule);
         Some(Backlog {
@@ -497,7 +499,8 @@ impl Archiver {
             bytes,
             end: archivable_lsn(segment),
             is_keeper_gone,
-            holds_much_log: is_pressed,
+            holds_much_log: is_pressed || is_held && self.node.log.damage.has_file_below(released),
+            needs_space: is_held && self.node.context.space.is_tight(),
             is_wanted,
         })
     }
