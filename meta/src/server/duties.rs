@@ -6,6 +6,7 @@ use std::io::Read;
 use std::sync::atomic::Ordering;
 use std::time::Duration;
 
+use futures_util::future::join_all;
 use sextant_node::conditions::{self, Kind};
 use sextant_redo::ClusterId;
 
@@ -121,16 +122,25 @@ async fn replace_lost(member: &Member, group: &Group, since: MonotonicTime) {
         after => Duration::from_secs(after),
     };
     let heard = member.without_maintenance(member.node_liveness(since));
-    for step in member.store.read(|state| replacement::plan_replacements(state, &heard, after)) {
-        let step = member.with_best_successor(step);
-        let what = step.to_string();
-        match group.propose(step.clone()).await {
-            Ok(_) => {
-                METRICS.replacements.with_label_values(&[what.as_str()]).inc();
-                tracing::warn!(what, step = ?step, "automatic replacement step applied to a protection group");
-            }
-            Err(error) => tracing::debug!(what, %error, "could not commit an automatic replacement step"),
+    let steps = member.store.read(|state| replacement::plan_replacements(state, &heard, after));
+    // The steps of one round share their flushes, but also their successors, so a plan takes several rounds.
+    for round in steps.chunks(steps.len().div_ceil(replacement::AUTOMATIC_REPLACEMENTS_MAX).max(1)) {
+        let mut proposals = Vec::new();
+        for step in round {
+            proposals.push(propose_step(group, member.with_best_successor(step.clone())));
         }
+        join_all(proposals).await;
+    }
+}
+
+async fn propose_step(group: &Group, step: Command) {
+    let what = step.to_string();
+    match group.propose(step.clone()).await {
+        Ok(_) => {
+            METRICS.replacements.with_label_values(&[what.as_str()]).inc();
+            tracing::warn!(what, step = ?step, "automatic replacement step applied to a protection group");
+        }
+        Err(error) => tracing::debug!(what, %error, "could not commit an automatic replacement step"),
     }
 }
 

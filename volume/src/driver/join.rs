@@ -194,6 +194,11 @@ impl Driver {
         after: Lsn,
         up_to: Lsn,
     ) -> Result<Lsn, CallError> {
+        let permits = {
+            let core = self.core.borrow();
+            Rc::clone(&core.nodes[core.node_of(to)].copy_permits)
+        };
+        let _permit = permits.acquire().await;
         let (node, request) = {
             let core = self.core.borrow();
             let epochs = core.epochs(from.group, self.epoch.get());

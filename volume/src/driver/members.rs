@@ -13,6 +13,7 @@
 use std::rc::Rc;
 use std::time::Duration;
 
+use futures_util::future::join_all;
 use sextant_meta::{MetaError, PgInfo, VolumeInfo};
 use sextant_redo::{MembershipEpoch, NodeId, PgId};
 
@@ -27,7 +28,11 @@ const REFRESH: Duration = Duration::from_secs(2);
 /// The metadata polling interval during a membership change.
 const CHANGING: Duration = Duration::from_millis(250);
 
+/// The number of concurrent metadata requests. The client keeps this many connections open.
+const STEPS_AT_ONCE: usize = 8;
+
 /// The next metadata request that a replacement needs.
+#[derive(Clone, Copy)]
 pub(super) enum Step {
     MarkHydrated { pg: PgId, new: NodeId },
     Finish { pg: PgId, membership: MembershipEpoch, pair: (NodeId, NodeId) },
@@ -50,7 +55,8 @@ impl Driver {
                 () = self.ask_members.notified() => {}
             }
             let steps = self.core.borrow().next_steps();
-            let asked = match self.take_steps(steps).await {
+            let asked = match self.take_steps(&steps).await {
+                Some(Ok(_)) if steps.len() > 1 => self.directory.volume(&self.setup.name).await,
                 // Refresh the membership before the next step, because a rejected step may be based on
                 // members that an operator has since changed. A step that the metadata leader's build does
                 // not support yet is retried.
@@ -80,12 +86,16 @@ impl Driver {
         self.lose(VolumeError::Dropped { volume: self.setup.volume });
     }
 
-    /// Takes the steps in order until one fails. Returns the last answer, if there was a step.
-    pub(super) async fn take_steps(&self, steps: Vec<Step>) -> Option<Result<VolumeInfo, MetaError>> {
+    /// Takes steps of different groups, several at a time, until one fails. Returns that failure or the last
+    /// answer, which may lack the effect of the other steps.
+    pub(super) async fn take_steps(&self, steps: &[Step]) -> Option<Result<VolumeInfo, MetaError>> {
         let mut last = None;
-        for step in steps {
-            if last.insert(self.take_step(step).await).is_err() {
-                break;
+        for some in steps.chunks(STEPS_AT_ONCE) {
+            for answer in join_all(some.iter().map(|step| self.take_step(*step))).await {
+                if answer.is_err() {
+                    return Some(answer);
+                }
+                last = Some(answer);
             }
         }
         last

@@ -119,13 +119,15 @@ impl Driver {
     /// Starts to serve after a completed recovery, unless some group first needs its new members.
     async fn conclude(self: &Rc<Self>, recovery: &Recovery, outcome: &Outcome) -> Attempt {
         let repairs = self.core.borrow().repair_steps(recovery);
-        let Some(steps) = repairs else {
+        let Some(rounds) = repairs else {
             self.begin_service(recovery, outcome);
             return Attempt::Done { vdl: outcome.points.vdl };
         };
         tracing::warn!("restoring write quorums with copies that were rebuilt from a read quorum");
-        if let Some(Err(error)) = self.take_steps(steps).await {
-            tracing::warn!(%error, "cannot finish a replacement; retrying");
+        for steps in &rounds {
+            if let Some(Err(error)) = self.take_steps(steps).await {
+                tracing::warn!(%error, "cannot finish a replacement; retrying");
+            }
         }
         Attempt::Again
     }

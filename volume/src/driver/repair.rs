@@ -31,19 +31,19 @@ impl Core {
     }
 
     /// Returns the steps that give a write quorum to the groups in which a completed recovery reached none,
-    /// or `None` if it reached one in every group.
-    pub(super) fn repair_steps(&self, recovery: &Recovery) -> Option<Vec<Step>> {
-        let mut steps: Option<Vec<Step>> = None;
+    /// or `None` if it reached one in every group. The steps come in two rounds.
+    pub(super) fn repair_steps(&self, recovery: &Recovery) -> Option<[Vec<Step>; 2]> {
+        let mut steps: Option<[Vec<Step>; 2]> = None;
         for (index, group) in self.groups.iter().enumerate() {
             let holders = recovery.holders_of(index);
             if group.membership.quorums().write.is_met_by(holders) {
                 continue;
             }
-            let steps = steps.get_or_insert_default();
+            let [first, second] = steps.get_or_insert_default();
             if let Some(ready) = group.membership.finishable_by(holders).next() {
                 let (pg, membership) = (group.segment.pg, group.membership.epoch());
-                steps.push(Step::MarkHydrated { pg, new: ready.new });
-                steps.push(Step::Finish { pg, membership, pair: (ready.old, ready.new) });
+                first.push(Step::MarkHydrated { pg, new: ready.new });
+                second.push(Step::Finish { pg, membership, pair: (ready.old, ready.new) });
             }
         }
         steps

@@ -13,7 +13,7 @@ use sextant_redo::wire::{Append, Epochs, Reply};
 use sextant_redo::{
     AzId, Feature, FeatureLevel, Lsn, MembershipEpoch, NodeId, SegmentId, SegmentKind, TruncationRange, frame,
 };
-use tokio::sync::{Notify, oneshot};
+use tokio::sync::{Notify, Semaphore, oneshot};
 
 use super::copies::HedgeBudget;
 use crate::group_commit::GroupCommit;
@@ -26,6 +26,9 @@ use crate::tracker::Tracker;
 
 /// The size of the frame header and request prefix before a batch. Both are the same for all six copies.
 pub(crate) const BATCH_HEAD: usize = frame::FRAME_HEADER_SIZE + Append::PREFIX_SIZE;
+
+/// The number of pieces of log that are copied to one node concurrently.
+const COPIES_AT_ONCE: usize = 32;
 
 /// A sealed batch, encoded once for all six copies.
 pub(crate) struct OutBatch {
@@ -122,6 +125,8 @@ pub(crate) struct Node {
     shared_latency: Option<Duration>,
     pub(crate) last_error: Option<String>,
     pub(crate) counters: NodeCounters,
+    /// Limits the log that is being copied to this node, which may need it for thousands of groups at once.
+    pub(crate) copy_permits: Rc<Semaphore>,
 }
 
 /// A node's metric counters, cached to avoid label lookups.
@@ -157,6 +162,7 @@ impl Node {
             shared_latency: None,
             last_error: None,
             counters,
+            copy_permits: Rc::new(Semaphore::new(COPIES_AT_ONCE)),
         }
     }
 
