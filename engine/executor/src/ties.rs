@@ -23,7 +23,8 @@ pub struct LimitWithTiesNode {
 }
 
 impl LimitWithTiesNode {
-    pub(super) fn new(input: Node, ties: Arc<WithTiesParams>) -> LimitWithTiesNode {
+    pub(super) fn new(mut input: Node, ties: Arc<WithTiesParams>) -> LimitWithTiesNode {
+        input.hint_early_stop(false);
         LimitWithTiesNode { input, ties, left: None, last: Vec::new(), is_done: false }
     }
 

@@ -479,7 +479,7 @@ fn build(rel: Rel, mut request: Request) -> Plan {
             keys.iter().for_each(|key| request.mark(input.width(), &key.expr));
             request.row_goal = ordering::row_goal(Some(&limit), offset.as_ref());
             let plan = Plan::Ties(
-                Box::new(build(*input, request)),
+                Box::new(build(postpone::below_ties(*input), request)),
                 Arc::new(WithTiesParams { keys, limit, offset }),
             );
             filtered(plan, filters)

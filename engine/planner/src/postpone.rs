@@ -132,13 +132,32 @@ fn sort_below(inner: Box<Rel>, exprs: &[Expr], keys: &[SortKey]) -> Result<Box<R
     }
 }
 
+/// Builds the locking of sorted rows, below their expensive columns. Volatile columns precede the lock, because
+/// PostgreSQL also computes them for the rows that it then skips.
+fn above_lock(input: Rel) -> Rel {
+    let Rel::Sort(inner, keys) = input else { return Rel::Lock(Box::new(input)) };
+    match sorted(*inner, keys, |expr| !expr.is_volatile() && cost(expr) > CHEAP_COST_MAX) {
+        Rel::Project(sort, exprs) => Rel::Project(Box::new(Rel::Lock(sort)), exprs),
+        sort => Rel::Lock(Box::new(sort)),
+    }
+}
+
+/// Returns the input of FETCH ... WITH TIES, with its volatile and expensive columns above the sort.
+pub(super) fn below_ties(input: Rel) -> Rel {
+    match input {
+        Rel::Sort(inner, keys) => sorted(*inner, keys, is_late_under_limit),
+        other => other,
+    }
+}
+
 /// Builds a LIMIT below a projection with volatile or expensive expressions.
 pub(super) fn above_limit(input: Rel, limit: Option<Expr>, offset: Option<Expr>) -> Rel {
-    let is_sorted_and_limited = limit.is_some() && matches!(input, Rel::Sort(..));
+    let is_sorted_and_limited = limit.is_some() && matches!(input, Rel::Sort(..) | Rel::Lock(_));
     let is_late: fn(&Expr) -> bool =
         if is_sorted_and_limited { is_late_under_limit } else { Expr::is_volatile };
     let input = match input {
         Rel::Sort(inner, keys) => sorted(*inner, keys, is_late),
+        Rel::Lock(inner) if limit.is_some() => above_lock(*inner),
         other => other,
     };
     let known = |count: &Option<Expr>| match count {

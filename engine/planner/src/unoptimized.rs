@@ -59,9 +59,10 @@ pub(super) fn build(rel: Rel) -> Plan {
             }
             rel => build(rel),
         },
-        Rel::LimitWithTies { input, keys, limit, offset } => {
-            Plan::Ties(boxed(input), Arc::new(WithTiesParams { keys, limit, offset }))
-        }
+        Rel::LimitWithTies { input, keys, limit, offset } => Plan::Ties(
+            Box::new(build(postpone::below_ties(*input))),
+            Arc::new(WithTiesParams { keys, limit, offset }),
+        ),
         Rel::Distinct(input, types) => Plan::Distinct(boxed(input), Arc::new(types)),
         Rel::DistinctOn(input, keys) => Plan::DistinctOn(boxed(input), Arc::new(keys)),
         Rel::Append(inputs) | Rel::Partitions { inputs, .. } => {

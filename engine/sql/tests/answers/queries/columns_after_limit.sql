@@ -38,6 +38,8 @@ select render(id) from posts order by score limit 1 for update;
 --> -1
 --. NOTICE: render 1
 
+select render(id) from posts order by score fetch first 1 row with ties;
+
 create view rendered as select id, score, render(id) as body from posts;
 --> CREATE VIEW
 
