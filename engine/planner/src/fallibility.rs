@@ -18,7 +18,8 @@ fn may_fail_as(expr: &Expr, ty: Option<SqlType>) -> bool {
     let is_numeric = ty.is_some_and(|ty| ty.oid == oids::NUMERIC);
     match expr {
         // A stable expression has the same result for all rows, so evaluating it for additional rows cannot cause a new error.
-        _ if expr.is_runtime_constant() => false,
+        // A routine is excepted, because raising an error may be its purpose in a branch that no row takes.
+        _ if expr.is_runtime_constant() => expr.is_costly(),
         Expr::Column(_) => false,
         Expr::Compare(_, ty, pair) | Expr::Distinct(_, ty, pair) => {
             may_fail_as(&pair.0, Some(*ty)) || may_fail_as(&pair.1, Some(*ty))

@@ -387,7 +387,8 @@ pub fn plan_target_scan(
     })
 }
 
-fn filtered(plan: Plan, filters: Vec<Expr>) -> Plan {
+fn filtered(plan: Plan, mut filters: Vec<Expr>) -> Plan {
+    placement::order_by_cost(&mut filters);
     match Expr::from_conjuncts(filters) {
         Some(filter) => Plan::Filter(Box::new(plan), Arc::new(filter)),
         None => plan,

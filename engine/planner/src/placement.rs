@@ -8,6 +8,13 @@ pub(super) fn runs_last(condition: &Expr) -> bool {
     condition.has_subquery() || condition.is_costly() && condition.is_volatile()
 }
 
+/// Moves the plain comparisons of a conjunction before its costly conditions, which then see fewer rows.
+pub(super) fn order_by_cost(conditions: &mut [Expr]) {
+    if conditions.iter().any(Expr::is_costly) {
+        conditions.sort_by_cached_key(|condition| !is_leakproof(condition) || condition.can_wait());
+    }
+}
+
 /// Whether a condition reveals nothing about a row, by an error or otherwise, except through its result.
 pub(super) fn is_leakproof(condition: &Expr) -> bool {
     let is_plain = |part: &Expr| matches!(part, Expr::Column(_)) || is_fixed(part);

@@ -18,12 +18,12 @@ pub(crate) async fn run_needed_subqueries(
     cx: &mut ExecCx<'_>,
 ) -> SqlResult<()> {
     let results = cx.subquery_results;
-    if results.iter().all(|slot| slot.get().is_some())
-        || cx.subplan_cache()?.uncorrelated().iter().any(|subquery| subquery.is_volatile)
-    {
+    if results.iter().all(|slot| slot.get().is_some()) {
         return Ok(());
     }
-    let mut needed = above_scan(node, aggregation);
+    // A join may discard every row, so only the scan's own rows may start a subquery that could have effects.
+    let has_effects = cx.subplan_cache()?.uncorrelated().iter().any(|subquery| subquery.is_volatile);
+    let mut needed = if has_effects { Vec::new() } else { above_scan(node, aggregation) };
     needed.retain(|n| results.get(*n).is_some_and(|slot| slot.get().is_none()));
     let Some(scan) = node.scanner().and_then(|scanner| scanner.vectorizable_scan(cx)) else { return Ok(()) };
     let filter = scan.filter.as_ref();
@@ -35,7 +35,7 @@ pub(crate) async fn run_needed_subqueries(
         return Ok(());
     }
     let has_rows = match Box::pin(test_first_rows(&scan, cx)).await {
-        Err(error) if can_defer_error(&error, cx) => false,
+        Err(error) if !has_effects && can_defer_error(&error, cx) => false,
         result => result?,
     };
     if has_rows {

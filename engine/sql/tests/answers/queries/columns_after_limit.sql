@@ -39,6 +39,9 @@ select render(id) from posts order by score limit 1 for update;
 --. NOTICE: render 1
 
 select render(id) from posts order by score fetch first 1 row with ties;
+--> -1
+--. NOTICE: render 1
+--. NOTICE: render 2
 
 create view rendered as select id, score, render(id) as body from posts;
 --> CREATE VIEW
