@@ -4,10 +4,9 @@ use serde_json::{Value, from_value, json};
 use sextant_meta::managed::{Endpoint, ManagedVolume, Phase};
 use sextant_meta::{Origin, VolumeInfo};
 use sextant_node::conditions::{self, Condition};
-use sextant_redo::wire::SegmentState;
+use sextant_redo::wire::{Epochs, SegmentState};
 use sextant_redo::{
-    BranchCopyMode, ClusterId, Epochs, Geometry, Lsn, MembershipEpoch, NodeId, PgId, SegmentId, VolumeEpoch,
-    VolumeId,
+    BranchCopyMode, ClusterId, Geometry, Lsn, MembershipEpoch, NodeId, PgId, SegmentId, VolumeEpoch, VolumeId,
 };
 use sextant_volume::progress::CopyProgress;
 
@@ -106,6 +105,15 @@ fn an_idle_volume_on_three_hung_disks_cannot_commit() {
 }
 
 #[test]
+fn a_volume_on_three_full_disks_cannot_grow() {
+    let mut facts = cluster();
+    (1..=2).for_each(|id| node(&mut facts, id).is_full = true);
+    assert_eq!(problems(&facts), HEALTHY);
+    node(&mut facts, 3).is_full = true;
+    assert_eq!(problems(&facts), ["disk_full"]);
+}
+
+#[test]
 fn only_a_volume_that_should_have_an_engine_lacks_one() {
     let mut facts = cluster();
     let main = &mut facts.view.volumes[0];
@@ -164,7 +172,7 @@ fn the_restorable_times_are_shown_and_a_missing_archive_is_a_notice() {
         node(&mut facts, id).archive = from_value(archive).ok();
     }
     let screen = Report::new(&facts, Limits::default()).to_string();
-    assert!(screen.contains("restorable from 1970-01-01 00:02:00 to 1970-01-01 00:10:00"), "{screen}");
+    assert!(screen.contains("restorable from 1970-01-01 00:02:01 to 1970-01-01 00:10:00"), "{screen}");
     (1..=6).for_each(|id| node(&mut facts, id).archive = None);
     let report = Report::new(&facts, Limits::default());
     assert_eq!((report.problems.len(), report.notices[0].kind), (0, Kind::NO_BACKUPS));

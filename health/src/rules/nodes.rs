@@ -1,9 +1,10 @@
 //! Finds the problems of storage nodes.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
 use sextant_node::units::Since;
 use sextant_redo::NodeId;
+use sextant_volume::quorum::MemberSet;
 
 use super::{Limits, processes};
 use crate::facts::Unanswered;
@@ -22,7 +23,27 @@ pub(super) fn find(report: &Report, limits: Limits) -> Vec<Problem> {
         let copies = held.get(&node.id).map_or(&[][..], Vec::as_slice);
         [out_of_service(node, copies), low_space(node, limits), damage(node)]
     };
-    report.nodes.iter().flat_map(of_node).flatten().collect()
+    report.nodes.iter().flat_map(of_node).flatten().chain(without_room(report)).collect()
+}
+
+/// Reports the volumes that still commit, but lack a write quorum of disks with room for new pages.
+fn without_room(report: &Report) -> Vec<Problem> {
+    let full: BTreeSet<NodeId> =
+        report.nodes.iter().filter(|node| node.is_full).map(|node| node.id).collect();
+    let lacks_room = |pg: &PgStatus| {
+        let with_room = pg.segments.iter().enumerate().filter(|(_, copy)| !full.contains(&copy.node));
+        pg.writable && !pg.quorums.write.is_met_by(with_room.map(|(at, _)| at).collect::<MemberSet>())
+    };
+    let what = "it cannot grow, because the disks of too many copies are full";
+    let texts = [
+        "Statements that need new pages fail. Reads, DROP and TRUNCATE work",
+        "Nothing is lost",
+        "Drop data that you no longer need, or enlarge the disks",
+    ];
+    let volumes = report.volumes.iter().filter(|volume| volume.pgs.iter().any(lacks_room));
+    volumes
+        .map(|volume| Kind::DISK_FULL.critical(format!("volume \"{}\"", volume.name), what, texts))
+        .collect()
 }
 
 /// Reports the most basic reason for which a node's copies do not take part in commits.
@@ -42,7 +63,7 @@ fn out_of_service(node: &Node, copies: &[Held<'_>]) -> Option<Problem> {
         return Some(problem.lasting(node.problem_s));
     }
     if let Some(why) = &node.error {
-        return Some(processes::unanswered(&node.name(), &Unanswered { why: why.clone(), is_timeout: true }));
+        return Some(processes::unanswered(&node.name(), &Unanswered { why: why.clone(), is_fault: true }));
     }
     let stalled = copies.iter().filter(|(_, copy)| copy.is_missing || copy.stalled_s.is_some()).count();
     (stalled > 0).then(|| {
@@ -96,7 +117,7 @@ fn restart_advice(node: &Node, copies: &[Held<'_>]) -> String {
 fn low_space(node: &Node, limits: Limits) -> Option<Problem> {
     let what = limits.low_space(node.disk).filter(|_| node.problem.is_none())?;
     let texts = [
-        "Writes continue. Once the disk is full, this node rejects new log, and writes rely on the other copies",
+        "Writes continue. Once the disk is full, the growth of volumes relies on the other copies",
         "Nothing is lost: a full node keeps and serves what it has",
         "Free disk space, or move the node to another disk: stop it, copy its data folder and start it there",
     ];
@@ -131,8 +152,9 @@ mod tests {
         assert_eq!(found(node(11 << 30)), []);
         let problems = found(node(9 << 30));
         assert!(problems[0].what.contains("9216 MiB of 100 GiB are free"), "{problems:?}");
-        let full = Node { problem: Some("the device is full".to_owned()), ..node(0) };
-        assert_eq!(found(full), [], "it says so itself");
+        let full = Node { problem: Some("the device is full".to_owned()), is_full: true, ..node(0) };
+        let kinds: Vec<Kind> = found(full).iter().map(|problem| problem.kind).collect();
+        assert_eq!(kinds, [Kind::DISK_FULL], "it says so itself");
         let damaged = Node { damaged_log_files: Some(2), ..samples::node() };
         assert!(found(damaged)[0].what.starts_with("2 log files are damaged"));
     }
