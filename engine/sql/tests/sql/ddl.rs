@@ -217,7 +217,7 @@ async fn indexes_made_at_the_same_time_are_all_the_tables() {
 }
 
 #[tokio::test]
-async fn an_indexed_function_must_stay_a_single_expression() {
+async fn an_indexed_function_cannot_come_to_read_a_table() {
     let mut c = open(&MemoryStore::new()).await;
     let function = |body: &str| {
         format!(
@@ -225,7 +225,7 @@ async fn an_indexed_function_must_stay_a_single_expression() {
         )
     };
     c.run(&[&function("return a;"), "create table t (a int)", "create unique index on t (f(a))"]).await;
-    let refused = c.err(&function("for i in 1..2 loop null; end loop; return i;")).await;
+    let refused = c.err(&function("return (select count(*) from t);")).await;
     assert_eq!(refused.sqlstate, sqlstate::FEATURE_NOT_SUPPORTED);
     assert_eq!(c.err("insert into t values (1), (1)").await.sqlstate, sqlstate::UNIQUE_VIOLATION);
     c.check(&[("select f(7)", "7")]).await;

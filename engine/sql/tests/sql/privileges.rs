@@ -138,6 +138,15 @@ async fn a_function_in_an_index_calls_only_what_its_owner_may_call() {
         assert_eq!(c.copy("copy t from stdin", &[&[Some("1"), None]]).await.unwrap_err().sqlstate, "42501");
     }
     assert_eq!(c.err("create index on t (by_path(a))").await.sqlstate, "42501");
+    c.txn = None;
+    c.run(&["create table u (a int)", "insert into u values (1)"]).await;
+    for query in ["revoked(1)", "closed.hidden(1)", "count(rolpassword) from pg_authid"] {
+        let body = format!("begin execute 'select {query}' into a; return a; end");
+        let head = "create or replace function dynamic(a int) returns int language plpgsql immutable";
+        c.sql(&format!("{head} as $${body}$$")).await;
+        assert_eq!(c.err("create index on u (dynamic(a))").await.sqlstate, "42501", "{query}");
+        c.txn = None;
+    }
 }
 
 #[tokio::test]
