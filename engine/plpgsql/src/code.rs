@@ -36,6 +36,8 @@ pub struct Code {
     pub result: Slot,
     /// The slot in which a query leaves the value of an expression.
     pub query_value: Slot,
+    /// The slots of [`crate::TRANSITION_VARIABLES`], in a trigger function.
+    pub transition_rows: Vec<Slot>,
     pub(crate) row_loop_count: usize,
     pub conflict: VariableConflict,
     pub prints_strict_params: Option<bool>,

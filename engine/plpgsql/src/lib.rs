@@ -19,7 +19,9 @@ mod machine;
 mod options;
 mod step;
 
-pub use compile::{CallTypes, SYSTEM_COLUMNS, TypeResolver, compile, compile_statements};
+pub use compile::{
+    CallTypes, SYSTEM_COLUMNS, TRANSITION_VARIABLES, TypeResolver, compile, compile_statements,
+};
 pub use machine::{
     Exit, Frame, Guard, Machine, RECORD_ERROR_ROUTINE, RowLoop, checked_row, unassigned_record_error,
 };

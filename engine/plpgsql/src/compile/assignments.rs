@@ -36,7 +36,7 @@ impl Compiler<'_> {
         Target { slot, name: self.code.variables[slot].name.clone(), path: Vec::new() }
     }
 
-    fn is_whole_row(&self, target: &Target) -> bool {
+    pub(super) fn is_whole_row(&self, target: &Target) -> bool {
         target.path.is_empty() && self.code.variables[target.slot].is_row()
     }
 
@@ -52,13 +52,11 @@ impl Compiler<'_> {
             source = Source::Value(value);
         }
         let outer = self.open_scope(None);
-        let mut steps = target.path.iter().skip_while(|step| matches!(step, IndirectionStep::Field(_)));
-        let is_read_too = steps.any(|step| matches!(step, IndirectionStep::Field(_)));
         for step in &mut target.path {
             match step {
-                IndirectionStep::Subscript(Subscript::Index(index)) => self.precompute(index, is_read_too),
+                IndirectionStep::Subscript(Subscript::Index(index)) => self.precompute(index),
                 IndirectionStep::Subscript(Subscript::Slice(low, high)) => {
-                    low.iter_mut().chain(high).for_each(|bound| self.precompute(bound, is_read_too));
+                    low.iter_mut().chain(high).for_each(|bound| self.precompute(bound));
                 }
                 IndirectionStep::Field(_) | IndirectionStep::AllFields => {}
             }
@@ -67,15 +65,15 @@ impl Compiler<'_> {
         self.close_scope(outer);
     }
 
-    /// Replaces a subscript by a hidden variable if it has a subquery, or if it has a call and also serves to
-    /// read the element's other fields.
-    fn precompute(&mut self, subscript: &mut Expr, is_read_too: bool) {
+    /// Replaces a subscript by a hidden variable if it has a subquery or a call, which must run once, and
+    /// before the value.
+    fn precompute(&mut self, subscript: &mut Expr) {
         let (mut has_call, mut has_query) = (false, false);
         subscript.walk(
             &mut |node| has_call |= matches!(node, Node::Expr(Expr { kind: ExprKind::Call(_), .. })),
             &mut |_| has_query = true,
         );
-        if has_query || has_call && is_read_too {
+        if has_query || has_call {
             let slot = self.temporary();
             self.evaluate(expression(&subscript.to_string()), Destination::Temporary(slot));
             let name = format!("__Subscript_{slot}__");

@@ -8,8 +8,8 @@ use sextant_values::{Datum, SqlError, SqlResult, SqlType, sqlstate};
 
 use super::{Compiler, expression, unknown_variable};
 use crate::code::{
-    Command, DynamicQuery, IntoRow, Location, Op, Query, Slot, Source, Target, Variable, VariableKind,
-    WritableArgument,
+    Command, Destination, DynamicQuery, IntoRow, Location, Op, Query, Slot, Source, Target, Variable,
+    VariableKind, WritableArgument,
 };
 
 /// A cursor that is declared with its query.
@@ -161,6 +161,10 @@ impl Compiler<'_> {
         }
         for (parameter, argument) in bound.parameters.iter().zip(arguments) {
             self.assign_slot(*parameter, expression(&argument.text));
+        }
+        if !arguments.is_empty() {
+            // PostgreSQL assigns the arguments with SELECT INTO, which sets FOUND and ROW_COUNT.
+            self.evaluate(expression("true"), Destination::Discard);
         }
         let query = Query::Static(bound.query.clone());
         let open = self.command(Command::Open { cursor, scroll: bound.scroll, query, row_loop });

@@ -28,7 +28,7 @@ use sextant_parser::plpgsql::{DataType, Function, SqlFragment, VariableConflict}
 use sextant_session::parse::char_position;
 use sextant_session::{VariableScope, find_variable};
 use sextant_values::{Collation, RowShape, SqlError, SqlResult, SqlType};
-pub use signature::SYSTEM_COLUMNS;
+pub use signature::{SYSTEM_COLUMNS, TRANSITION_VARIABLES};
 
 use self::blocks::{Construct, Enclosing};
 use self::commands::BoundCursor;
@@ -151,6 +151,7 @@ impl<'a> Compiler<'a> {
             found: 0,
             result: 0,
             query_value: 0,
+            transition_rows: Vec::new(),
             row_loop_count: 0,
             conflict: VariableConflict::Column,
             prints_strict_params: None,

@@ -12,6 +12,9 @@ use crate::code::{Destination, Location, Op, Source, Variable, VariableKind};
 pub const SYSTEM_COLUMNS: [(&str, SqlType); 4] =
     [("tableoid", SqlType::OID), ("ctid", SqlType::TID), ("xmin", SqlType::XID), ("xmax", SqlType::XID)];
 
+/// The hidden variables that pass the rows of a trigger's first and second transition table, as arrays.
+pub const TRANSITION_VARIABLES: [&str; 2] = ["transition.first", "transition.second"];
+
 /// The variables that follow NEW and OLD in the inputs of a trigger function.
 const TRIGGER_VARIABLES: [(&str, SqlType); 10] = [
     ("tg_name", SqlType::NAME),
@@ -77,6 +80,11 @@ impl Compiler<'_> {
         self.declare_input("old", row);
         for (name, ty) in TRIGGER_VARIABLES {
             self.declare_input(name, VariableKind::Scalar(ty));
+        }
+        for name in TRANSITION_VARIABLES {
+            let rows = VariableKind::Scalar(SqlType::RECORD.array().unwrap_or(SqlType::UNKNOWN));
+            let slot = self.declare(name, Variable::new(rows));
+            self.code.transition_rows.push(slot);
         }
         let uses_system_columns = sextant_parser::has_token(self.body, |token| {
             SYSTEM_COLUMNS.iter().any(|(name, _)| token.is_name(name))

@@ -160,12 +160,17 @@ impl Compiler<'_> {
 
     fn diagnostics(&mut self, items: &[(ColumnTarget, String)]) -> SqlResult<()> {
         let value = self.temporary();
-        for (target, item) in items {
+        for (written, item) in items {
+            let target = self.target(written)?;
+            if self.is_whole_row(&target) {
+                let error = SqlError::syntax(format!("\"{}\" is not a scalar variable", target.name));
+                return Err(self.at(error, written.at.0 as usize));
+            }
             match item.as_str() {
                 "pg_context" => self.command(Command::CallStack(value)),
                 item => self.emit(Op::Diagnostic(item.into(), value)),
             };
-            self.assign(self.target(target)?, Source::Value(value));
+            self.assign(target, Source::Value(value));
         }
         Ok(())
     }

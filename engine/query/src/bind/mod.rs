@@ -177,7 +177,7 @@ pub use system_columns::{is_system_column, may_mention_system_columns};
 pub use trigger::{BoundTrigger, TriggerAction, Triggers};
 pub use types::{ResolvedType, find_type, undefined_type};
 pub(crate) use used_columns::{expression_uses, rule_uses};
-pub use variables::is_record_error;
+pub use variables::{is_record_error, passes_transition_rows};
 pub use view_rows::view_columns;
 pub(crate) use view_stack::ViewStack;
 pub use with::BoundModifyingCte;

@@ -5,15 +5,19 @@
 
 use std::sync::Arc;
 
-use sextant_expr::Expr;
 use sextant_expr::rel::Rel;
+use sextant_expr::{ColumnMapping, Expr, FunctionScanItem, RowsSource, SetReturningCall};
+use sextant_parser::ast::ObjectName;
 use sextant_parser::plpgsql::VariableConflict;
-use sextant_plpgsql::RECORD_ERROR_ROUTINE;
-use sextant_session::{ROUTINE_LABEL, ValueDomain, VariableType, VariableUse, Variables};
+use sextant_plpgsql::{RECORD_ERROR_ROUTINE, TRANSITION_VARIABLES};
+use sextant_session::{ROUTINE_LABEL, TransitionTable, ValueDomain, VariableType, VariableUse, Variables};
 use sextant_values::{Datum, RowShape, SqlError, SqlResult, SqlType, sqlstate};
 
 use super::notation::Notation;
 use super::{Binder, Scope, ScopeColumn, TypedExpr, unassigned_record_error};
+
+/// The size up to which a transition table needs no plan of its own.
+const PASSED_ROWS_MAX: usize = 64;
 
 impl Binder<'_> {
     /// Returns the variables in scope. There are none inside a view or another stored definition.
@@ -104,11 +108,23 @@ impl Binder<'_> {
     }
 
     /// Binds a reference to a transition table.
-    pub(super) fn transition_table(&self, name: &str, shown: &str) -> Option<(Rel, Scope)> {
+    pub(super) fn transition_table(&mut self, name: &str, shown: &str) -> Option<(Rel, Scope)> {
         let variables = self.variables_here()?;
-        let table = variables.transition_tables.iter().find(|table| table.name == name)?;
-        let row = |row: &Vec<Datum>| row.iter().cloned().map(Expr::Const).collect();
-        let rows = table.rows.iter().map(row).collect();
+        let (table, variable) = variables
+            .transition_tables
+            .iter()
+            .zip(TRANSITION_VARIABLES)
+            .find(|(table, _)| table.name == name)?;
+        let width = table.shape.fields.len();
+        let rel = match variables.find(&[variable.to_owned()]) {
+            Some((slot, _)) if passes_transition_rows(&variables.transition_tables) => {
+                self.unnest_variable(slot, width)?
+            }
+            _ => {
+                let row = |row: &Vec<Datum>| row.iter().cloned().map(Expr::Const).collect();
+                Rel::Values { rows: table.rows.iter().map(row).collect(), width }
+            }
+        };
         let columns = table.shape.fields.iter().map(|field| ScopeColumn {
             table_alias: shown.to_owned(),
             name: field.name.clone(),
@@ -122,7 +138,32 @@ impl Binder<'_> {
             domain: ValueDomain::Unknown,
         });
         let scope = Scope { columns: columns.collect(), ..Scope::default() };
-        Some((Rel::Values { rows, width: table.shape.fields.len() }, scope))
+        Some((rel, scope))
+    }
+
+    /// Returns a scan of the records in an array variable.
+    fn unnest_variable(&mut self, variable: usize, width: usize) -> Option<Rel> {
+        let array = self.whole_variable(variable);
+        let call = SetReturningCall {
+            function: sextant_functions::find_set_returning("unnest", &[array.ty]).ok()?.function.run,
+            arg_types: vec![array.ty],
+            args: vec![array.expr],
+            result_type: SqlType::RECORD,
+            column_definitions: None,
+        };
+        let item = FunctionScanItem { source: RowsSource::Call(call), form: ColumnMapping::Fields(width) };
+        Some(Rel::Functions(vec![item], false))
+    }
+
+    /// Fails if the target of a statement names a transition table, which hides a table of that name.
+    pub(super) fn refuse_transition_target(&self, name: &ObjectName) -> SqlResult<()> {
+        let variables = self.variables_here().filter(|_| name.schema().is_none());
+        if variables.is_some_and(|all| all.transition_tables.iter().any(|table| table.name == name.name())) {
+            let message =
+                format!("relation \"{}\" cannot be the target of a modifying statement", name.name());
+            return Err(SqlError::new(sqlstate::FEATURE_NOT_SUPPORTED, message));
+        }
+        Ok(())
     }
 
     /// Returns the parameter that passes a variable's value, adding it if necessary.
@@ -162,4 +203,11 @@ pub(super) fn field_of_record(name: &str, shape: &RowShape, field: &str) -> SqlR
 /// Whether an error is about the columns of a row variable. PostgreSQL reports no position for those.
 pub fn is_record_error(error: &SqlError) -> bool {
     error.routine.as_deref() == Some(RECORD_ERROR_ROUTINE)
+}
+
+/// Whether static statements get the rows of these tables as parameters, so that their plans serve later
+/// calls. Otherwise a plan holds the rows, and is made for their number.
+#[must_use]
+pub fn passes_transition_rows(tables: &[TransitionTable]) -> bool {
+    tables.iter().all(|table| table.rows.len() <= PASSED_ROWS_MAX)
 }

@@ -395,6 +395,7 @@ impl Binder<'_> {
         verb: DmlKind,
         needs: PrivilegeSet,
     ) -> SqlResult<DmlTarget> {
+        self.refuse_transition_target(name)?;
         self.with_names_for(name, |binder| binder.resolve_target(name, alias, verb, needs))
     }
 

@@ -119,7 +119,7 @@ pub(super) async fn run(
     if routine.volatility != Volatility::Volatile && !is_trigger {
         runner.caller_snapshot = Some(cx.snapshot.clone());
     }
-    runner.transition_tables = transition_tables;
+    runner.set_transition_tables(transition_tables);
     let outcome = runner.run(wants_rows).await;
     let ctx = runner.into_context();
     instance.keep_if_current(call, cx.db, &ctx, cx.txn);

@@ -8,10 +8,12 @@ use sextant_expr::{Expr, any_evaluated};
 use sextant_parser::ast::Statement;
 use sextant_plpgsql::code::{Command, Destination, Evaluation, Expression, Op, Slot, Source};
 use sextant_plpgsql::{Guard, Step};
-use sextant_query::bind::{Binder, TypedExpr, guards, is_record_error, variables_in_frame};
-use sextant_session::{ParsedStatement, SessionInfo, VariableUse, Variables, parse};
+use sextant_query::bind::{
+    Binder, TypedExpr, guards, is_record_error, passes_transition_rows, variables_in_frame,
+};
+use sextant_session::{ParsedStatement, SessionInfo, TransitionTable, VariableUse, Variables, parse};
 use sextant_values::functions::Volatility;
-use sextant_values::{Datum, RowShape, SqlError, SqlResult};
+use sextant_values::{Array, Datum, RowShape, SqlError, SqlResult, SqlType};
 
 use super::cache::is_same;
 use super::cursor::current_of;
@@ -177,14 +179,31 @@ impl Runner<'_> {
             plan.validities.iter().all(|one| one.is_current(&self.db.catalog, Some(&*self.txn)))
         });
         let fits = |plan: &&Arc<Plan>| {
-            let is_for_others = matches!(&plan.work, Work::Query(query)
-                if !self.transition_tables.is_empty()
-                    || query.prepared.has_other_replication_role(&self.ctx));
-            !is_for_others
+            !matches!(&plan.work, Work::Query(query) if !self.can_share(&query.prepared))
                 && is_same(&plan.session, self.ctx.session_info_arc())
                 && self.call.machine.frame.passes(&mut plan.guards.clone())
         };
         variants.iter().rfind(fits).cloned()
+    }
+
+    /// Whether a query was planned for this call's transition tables and replication role.
+    fn can_share(&self, prepared: &PreparedPlan) -> bool {
+        let planned = prepared.statement().variables.iter().flat_map(|all| &all.transition_tables);
+        passes_transition_rows(&self.transition_tables)
+            && planned.map(|table| &table.name).eq(self.transition_tables.iter().map(|table| &table.name))
+            && !prepared.has_other_replication_role(&self.ctx)
+    }
+
+    /// Makes a trigger's transition tables visible to its statements.
+    pub(super) fn set_transition_tables(&mut self, tables: Vec<TransitionTable>) {
+        if passes_transition_rows(&tables) {
+            for (table, slot) in tables.iter().zip(&self.code.transition_rows) {
+                let rows = table.rows.iter().map(|row| Datum::record(table.shape.clone(), row.clone()));
+                self.call.machine.frame.slots[*slot] =
+                    Datum::array(Array::from_items(SqlType::RECORD, rows.collect()));
+            }
+        }
+        self.transition_tables = tables;
     }
 
     pub(super) fn catalog(&self) -> Arc<CatalogSnapshot> {
@@ -250,8 +269,7 @@ impl Runner<'_> {
         self.instance.record_binding(Some(address), &view);
         plan.guards = guards(code, &self.call.machine.frame, &variables, &plan.uses);
         let plan = Arc::new(plan);
-        // A query holds the rows of the transition tables.
-        if self.transition_tables.is_empty() || !matches!(plan.work, Work::Query(_)) {
+        if passes_transition_rows(&self.transition_tables) || !matches!(plan.work, Work::Query(_)) {
             let mut all = self.call.program.plans.lock();
             let variants = all.entry(address).or_default();
             variants.drain(..variants.len().saturating_sub(VARIANTS_MAX - 1));

@@ -221,6 +221,13 @@ impl Runner<'_> {
         let values = using.map_or_else(|| self.values(&prepared.used), <[Datum]>::to_vec);
         let mut parts = Vec::new();
         for (n, (value, ty)) in values.iter().zip(&prepared.parameters).enumerate() {
+            if prepared
+                .used
+                .get(n)
+                .is_some_and(|used| self.code.transition_rows.contains(&used.variable_index))
+            {
+                continue;
+            }
             let text = || to_text(value, *ty, &self.ctx.formatting(&self.ctx)).replace('\'', "''");
             let (order, name) = name(n);
             parts.push((
@@ -230,7 +237,7 @@ impl Runner<'_> {
         }
         parts.sort();
         let parts: Vec<String> = parts.into_iter().map(|(_, part)| part).collect();
-        error.detail(format!("parameters: {}", parts.join(", ")))
+        if parts.is_empty() { error } else { error.detail(format!("parameters: {}", parts.join(", "))) }
     }
 }
 

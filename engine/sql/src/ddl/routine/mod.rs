@@ -454,7 +454,7 @@ impl Ddl<'_> {
         Ok(())
     }
 
-    /// Warns if a signature has an array of an older domain, for which the catalog stores the array of the base type.
+    /// Warns if a signature has an array of a domain for which the catalog stores another type.
     fn warn_of_domain_arrays(&mut self, create: &CreateFunction) -> SqlResult<()> {
         let mut types: Vec<&TypeName> = create.parameters.iter().map(|one| &one.ty).collect();
         match &create.returns {
@@ -465,9 +465,12 @@ impl Ddl<'_> {
         for name in types.into_iter().filter(|name| !name.of_column) {
             let declared =
                 self.binder()?.resolve_type_or_row_type(&TypeName { set_of: false, ..name.clone() })?;
-            if let Some(domain) =
-                declared.user_type.filter(|user| self.is_untracked_domain_array(declared.ty, user))
-            {
+            let Some(domain) = declared.user_type else { continue };
+            if !name.array_bounds.is_empty() && domain.value_type().is_array() {
+                let message =
+                    format!("an array of domain \"{}\" is treated as the domain itself", domain.name);
+                self.notices.push(Notice::warning(message));
+            } else if self.is_untracked_domain_array(declared.ty, &domain) {
                 let message = format!(
                     "domain \"{}\" is not enforced in an array parameter or result; cast the value in the routine's body to check it",
                     domain.name
