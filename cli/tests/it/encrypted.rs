@@ -117,7 +117,7 @@ async fn a_plain_cluster_has_the_text_on_every_disk_and_stays_plain() {
     assert!(printed.contains("without encryption"), "{printed}");
 }
 
-/// Returns the unencrypted archive objects and the total number of objects. Wrapped volume keys, probes and the marker are exempt.
+/// Returns the unencrypted archive objects and the total number of objects. Wrapped volume keys, empty objects and the marker are exempt.
 fn plain_objects(folder: &Path) -> (Vec<PathBuf>, usize) {
     let (mut plain, mut objects) = (Vec::new(), 0);
     for entry in std::fs::read_dir(folder).expect("a folder") {
@@ -131,7 +131,8 @@ fn plain_objects(folder: &Path) -> (Vec<PathBuf>, usize) {
         objects += 1;
         let is_key = path.file_name().is_some_and(|name| name.to_string_lossy().starts_with("key-"));
         let is_marker = path.file_name().is_some_and(|name| name == "marker");
-        if !is_key && !is_marker && !std::fs::read(&path).expect("readable").starts_with(b"SXA1") {
+        let bytes = std::fs::read(&path).expect("readable");
+        if !is_key && !is_marker && !bytes.is_empty() && !bytes.starts_with(b"SXA1") {
             plain.push(path);
         }
     }

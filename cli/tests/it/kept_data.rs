@@ -11,6 +11,7 @@ use std::path::Path;
 use std::process::Command;
 
 use flate2::read::GzDecoder;
+use sextant_meta::backup::MetadataBackup;
 use sextant_testkit::cluster::{Cluster, LOG_FILE_BYTES};
 use sextant_testkit::{Ports, connect_to, output, wait_until};
 use tokio_postgres::{Client, NoTls, SimpleQueryMessage};
@@ -530,6 +531,29 @@ async fn a_data_folder_of_format_21_has_its_extensions_and_their_indexes() {
     ];
     check(&cluster.connect().await, &answers).await;
     cluster.stop();
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn a_data_folder_of_format_22_has_both_timelines_and_its_metadata_backups() {
+    let mut cluster = unpacked("format-22.tar.gz", 23700);
+    let list = |folder: &Path| std::fs::read_dir(folder).into_iter().flatten().flatten();
+    let folders = list(&cluster.data()).chain(list(&cluster.data().join("archive")));
+    let backups = folders
+        .flat_map(|folder| list(&folder.path()))
+        .filter(|file| file.file_name().to_string_lossy().starts_with("metadata-"));
+    let decoded = backups.map(|file| {
+        MetadataBackup::decode(&std::fs::read(file.path()).expect("readable")).expect("a backup")
+    });
+    let rebuilt = decoded.filter(|backup| backup.position.generation() == 1 && backup.group_count() == 1);
+    assert!(rebuilt.count() > 6, "each node and the archive have a backup");
+
+    cluster.start(&[]);
+    let (client, rows) = (cluster.connect().await, "select string_agg(w, ',' order by w) from t");
+    check(&client, &[("insert into t values ('today')", ""), (rows, "base,new,today")]).await;
+    let restore = ["restore", "main", "--timeline", "1", "--to", "old", "--no-endpoint"];
+    cluster.sextant(&restore).expect("the first timeline is restored");
+    let (_engine, port) = cluster.engine_for("old", "old", 1, &[]);
+    check(&connect_to(port).await, &[(rows, "abandoned,base")]).await;
 }
 
 pub(crate) async fn database(cluster: &Cluster, name: &str) -> Client {

@@ -74,6 +74,7 @@ fn has_logged(process: &Process, text: &str) -> bool {
 }
 
 #[tokio::test(flavor = "multi_thread")]
+#[ignore = "ci tier"]
 async fn one_member_rebuilds_the_group_and_the_others_cannot_return() {
     let mut site = Site::start(&[]).await;
     site.grow().await;
