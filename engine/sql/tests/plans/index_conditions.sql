@@ -127,3 +127,39 @@ explain (costs off) select id from orders where state = any ('{paid,new}') and p
 explain (costs off) select id from orders where state in ('paid', 'sent') and placed = 7;
 --> Seq Scan on orders
 -->   Filter: ((state IN ('paid', 'sent')) AND (placed = 7))
+
+-- A routine that is not inlined can supply a key, or be one.
+create table pages (id int primary key, title text);
+
+create function slug(title text) returns text immutable language plpgsql as 'begin return lower(title); end';
+
+create function last_page() returns int stable language sql as 'select max(id) from pages';
+
+create index on pages (slug(title));
+
+explain (costs off) select * from pages where id = last_page();
+--> Index Scan using pages_pkey on pages
+-->   Index Cond: (id = last_page())
+
+explain (costs off) select * from pages where slug(title) = slug('Home');
+--> Index Scan using pages_slug_idx on pages
+-->   Index Cond: (slug(title) = slug('Home'))
+
+explain (costs off) select * from pages order by slug(title) limit 1;
+--> Limit
+-->   ->  Index Scan using pages_slug_idx on pages
+
+explain (costs off) select * from pages a join pages b using (id) where slug(a.title) = 'home';
+--> Hash Join
+-->   Hash Cond: (a.id = b.id)
+-->   Adaptive: Nested Loop
+-->   ->  Index Scan using pages_slug_idx on pages a
+-->         Index Cond: (slug(title) = 'home')
+-->   ->  Index Scan using pages_pkey on pages b
+-->         Index Cond: (id = $outer1)
+-->   ->  Seq Scan on pages b
+
+explain (costs off) delete from pages where slug(title) = 'home';
+--> Delete on pages
+-->   ->  Index Scan using pages_slug_idx on pages
+-->         Index Cond: (slug(title) = 'home')

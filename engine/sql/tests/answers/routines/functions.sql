@@ -274,7 +274,7 @@ select e.name, (select max(plus(x.id, e.id)) from emp x) from emp e order by plu
 --> bob|4
 --> ann|3
 
--- A row that has to wait for a routine or a sub-query sees the same chance and time when it is evaluated again.
+-- A row that has to wait for a routine or a sub-query keeps the chance and time that it has read.
 create function same(x float8) returns float8 language plpgsql as $$ begin return x; end $$;
 --> CREATE FUNCTION
 
