@@ -59,7 +59,7 @@ impl MergeAppendNode {
 
     pub(super) async fn next(&mut self, cx: &mut ExecCx<'_>) -> SqlResult<Option<RowBatch>> {
         if let Some(pruning) = self.pruning.take() {
-            let kept = pruning.prune_at_run_time(&cx.scan_keys(pruning.waiting_keys()).await?)?;
+            let kept = pruning.prune_by_keys(&cx.scan_keys(pruning.waiting_keys()).await?)?;
             self.drained.retain(|n| kept.get(*n).copied().unwrap_or(true));
         }
         while let Some(n) = self.drained.pop() {

@@ -445,7 +445,7 @@ async fn appended(
 ) -> SqlResult<Option<RowBatch>> {
     if let Some(pruning) = pruning {
         let keys = cx.scan_keys(pruning.waiting_keys()).await?;
-        let mut kept = pruning.prune_at_run_time(&keys)?.into_iter().rev();
+        let mut kept = pruning.prune_by_keys(&keys)?.into_iter().rev();
         inputs.retain(|_| kept.next().unwrap_or(true));
     }
     while let Some(input) = inputs.last_mut() {
@@ -481,7 +481,7 @@ async fn system_rows(
         Some(rows) => rows,
         None => {
             let keys = cx.scan_keys(scan.waiting_keys()).await?;
-            rows.insert(scan.compute_rows(&keys)?.into_iter())
+            rows.insert(scan.rows_for_keys(&keys)?.into_iter())
         }
     };
     let mut out = RowBatch::new(scan.relation.columns.len());

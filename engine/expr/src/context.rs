@@ -10,6 +10,7 @@ use crate::rel::CorrelatedSubquery;
 use crate::{HashedInListCache, SubquerySlot};
 
 /// The context of expression evaluation: everything an expression can read besides its input row.
+#[derive(Clone)]
 pub struct EvalCx<'a> {
     pub db: Option<&'a OpenDatabase>,
     pub ctx: &'a SessionContext,

@@ -18,6 +18,7 @@
 pub mod aggregates;
 mod clone;
 mod context;
+mod deprecated;
 mod domain;
 mod eval;
 mod function;

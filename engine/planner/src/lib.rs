@@ -13,6 +13,7 @@ mod apply;
 mod correlated;
 mod cte;
 mod decorrelate_aggregate;
+mod deprecated;
 mod estimate;
 pub mod explain;
 mod fallibility;

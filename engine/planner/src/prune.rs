@@ -82,7 +82,7 @@ impl PartitionPruning {
         })
     }
 
-    /// Returns the values that the executor must compute for [`PartitionPruning::prune_at_run_time`].
+    /// Returns the values that the executor must compute for [`PartitionPruning::prune_by_keys`].
     pub fn waiting_keys(&self) -> WaitingKeys<'_> {
         let mut keys = WaitingKeys::default();
         for restriction in self.restrictions.iter().flatten() {
@@ -95,7 +95,7 @@ impl PartitionPruning {
     }
 
     /// Prunes at run time. Returns whether each planned partition, in plan order, may contain matching rows.
-    pub fn prune_at_run_time(&self, cx: &KeyCx<'_>) -> SqlResult<Vec<bool>> {
+    pub fn prune_by_keys(&self, cx: &KeyCx<'_>) -> SqlResult<Vec<bool>> {
         // An evaluation error is ignored here. It is raised later, if the expression is evaluated for a row.
         let known = |expr: &Expr| cx.value(expr).ok().map(std::borrow::Cow::into_owned);
         Ok(self.planned.iter().map(|n| self.may_have(&self.of.children[*n], &known)).collect())

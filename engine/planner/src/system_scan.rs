@@ -296,7 +296,7 @@ fn add_keys<'p>(conditions: &'p [KeyCondition], keys: &mut WaitingKeys<'p>) {
 }
 
 impl SystemScan {
-    /// Returns the values that the executor must compute for [`SystemScan::compute_rows`].
+    /// Returns the values that the executor must compute for [`SystemScan::rows_for_keys`].
     pub fn waiting_keys(&self) -> WaitingKeys<'_> {
         let mut keys = WaitingKeys::default();
         add_keys(&self.conditions, &mut keys);
@@ -304,7 +304,7 @@ impl SystemScan {
     }
 
     /// Computes the rows that may pass the scan's conditions.
-    pub fn compute_rows(&self, cx: &KeyCx<'_>) -> SqlResult<Vec<Vec<Datum>>> {
+    pub fn rows_for_keys(&self, cx: &KeyCx<'_>) -> SqlResult<Vec<Vec<Datum>>> {
         let view = cx.eval.visible_catalog()?;
         let sources = find(&self.conditions, &view, cx);
         self.relation.compute_rows(view, &cx.eval, sources.as_deref(), &self.wanted)
