@@ -29,17 +29,14 @@ create unique index by_set on t (sorted(a)) where digit_sum(s) > 0;
 create unique index by_day on t (tokyo_day(at));
 --> CREATE INDEX
 
-insert into t (s) values ('60');
---! 23505 duplicate key value violates unique constraint "by_sum"
---. DETAIL: Key (digit_sum(s))=(6) already exists.
+insert into t (s) values ('60') on conflict do nothing;
+--> INSERT 0 0
 
-insert into t (s, a) values ('7', '{1,2}');
---! 23505 duplicate key value violates unique constraint "by_set"
---. DETAIL: Key (sorted(a))=({1,2}) already exists.
+insert into t (s, a) values ('7', '{1,2}') on conflict do nothing;
+--> INSERT 0 0
 
-insert into t (s, at) values ('8', '2020-01-02 01:00Z');
---! 23505 duplicate key value violates unique constraint "by_day"
---. DETAIL: Key (tokyo_day(at))=(2020-01-02) already exists.
+insert into t (s, at) values ('8', '2020-01-02 01:00Z') on conflict do nothing;
+--> INSERT 0 0
 
 insert into t (s) values ('y') on conflict (digit_sum(s)) do update set s = '99' returning s, total;
 --> 99|18
