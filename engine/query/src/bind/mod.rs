@@ -13,6 +13,7 @@
 //! | `presence` | whole-row references on the nullable side of outer joins |
 //! | `set_returning` | set-returning functions |
 //! | `routine`, `arguments`, `inline_body`, `declarations`, `variables` | calls of user-defined routines, and the variables inside them |
+//! | `deprecated` | exports of earlier releases |
 //! | `routine_code`, `routine_step`, `key_body` | compiled routines, their instructions, and their use in index and partition keys |
 //! | `overload` | the choice between built-in and user-defined functions of one name |
 //! | `body` | SQL-standard function bodies |
@@ -59,6 +60,7 @@ mod conflict;
 mod constraints;
 mod declarations;
 mod deparse_notes;
+mod deprecated;
 mod depth;
 mod dml;
 mod domain;
@@ -136,6 +138,7 @@ pub use collation::find_collation;
 pub use conflict::{OnConflict, deferrable_arbiter_error, no_arbiter_error};
 pub use constraints::{BoundCheck, PartitionAncestor, PartitionConstraint, RowConstraints};
 pub(crate) use deparse_notes::{DeparseNotes, from_item_position, type_key};
+pub use deprecated::*;
 pub use dml::{BoundDelete, BoundUpdate, TargetRowSource};
 pub use foreign_keys::{ForeignKeyGraph, ForeignKeyLink, TableForeignKeys, are_key_compatible};
 pub use insert::{BoundInsert, InsertSource, resolve_column_positions};

@@ -267,13 +267,16 @@ async fn an_index_on_a_function_needs_a_session_that_reads_its_body_alike() {
         c.sql(&format!("set {setting} = {alike}")).await;
         c.sql(&format!("create index on t ({key})")).await;
     }
-    for body in ["length($1)::oid::regclass::text", "$1 || extract(year from now())", "current_setting($1)"] {
+    for body in ["length($1)::oid::regclass::text", "current_setting($1)"] {
         c.sql(&format!(
             "create or replace function f(text) returns text language sql immutable as 'select {body}'"
         ))
         .await;
         assert_eq!(c.err("create index on t (f(s))").await.sqlstate, "0A000", "{body}");
     }
+    c.sql("create function aged(text) returns text language sql immutable as 'select $1 || now()'").await;
+    c.run(&["create table u (s text)", "create index on u (aged(s))", "set enable_seqscan = off"]).await;
+    assert!(!c.sql("explain select from u where aged(s) = 'a'").await.contains("Index Cond"));
     c.run(&["create extension hstore", "create type pair as (d date)", "create table h (p pair, h hstore)"])
         .await;
     for key in ["(p #= h).d", "(populate_record(p, h)).d"] {

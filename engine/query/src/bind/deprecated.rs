@@ -1,0 +1,48 @@
+//! What release 0.3.0 exported for assignments in PL/pgSQL.
+#![allow(deprecated, reason = "these functions call each other")]
+
+use sextant_expr::Expr;
+use sextant_parser::ast::{ColumnTarget, IndirectionStep};
+use sextant_session::{VariableScope, find_variable};
+use sextant_values::{SqlError, SqlResult};
+
+use super::{Binder, TypedExpr};
+
+#[deprecated(note = "`sextant_plpgsql::compile` resolves targets")]
+pub fn unknown_variable_error(name: &str) -> SqlError {
+    SqlError::syntax(format!("\"{name}\" is not a known variable"))
+}
+
+/// Returns the index of a target's variable, its name parts, and the remaining subscripts and fields.
+#[deprecated(note = "`sextant_plpgsql::compile` resolves targets")]
+pub fn resolve_assignment_target<'t>(
+    scopes: &[VariableScope],
+    target: &'t ColumnTarget,
+) -> SqlResult<(usize, Vec<String>, &'t [IndirectionStep])> {
+    let mut names = vec![target.name.clone()];
+    if let Some((place, _)) = find_variable(scopes, &names, |_| true) {
+        return Ok((place, names, &target.path));
+    }
+    if let Some(IndirectionStep::Field(second)) = target.path.first() {
+        names.push(second.clone());
+        if let Some((place, [])) = find_variable(scopes, &names, |_| true) {
+            return Ok((place, names, &target.path[1..]));
+        }
+    }
+    Err(unknown_variable_error(&target.name))
+}
+
+impl Binder<'_> {
+    /// Builds the new value of a variable when one of its elements or fields is assigned.
+    #[deprecated(note = "use `Binder::bind_step`")]
+    pub fn assign_variable_path(
+        &mut self,
+        variable: &[String],
+        path: &[IndirectionStep],
+        value: TypedExpr,
+    ) -> SqlResult<Expr> {
+        let name = variable.last().cloned().unwrap_or_default();
+        let base = self.variable(variable).unwrap_or_else(|| Err(unknown_variable_error(&name)))?;
+        self.assign_at_path(base, path, value, &name, None)
+    }
+}
