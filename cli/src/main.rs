@@ -188,6 +188,7 @@ enum SegmentVerb {
 }
 
 fn main() -> ExitCode {
+    sextant_meta::set_runbooks(include_str!("../../docs/operations.md"));
     let program = Cli::command();
     let given = program.clone().get_matches();
     roles::settings::record_flags(&program, &given);

@@ -202,6 +202,7 @@ fn writer(volume: &VolumeInfo, info: &WriterInfo, told: &EngineFacts, facts: &Fa
         read_error: told.progress.read_error.clone(),
         lacks_follower: volume.region.rpo_ms.is_some() && told.is_serving && !told.has_follower,
         connections: told.connections,
+        admission: told.admission,
         open_to_all: told.open_to_all.clone(),
         broken_definitions: told.broken_definitions.clone(),
         oldest_transaction: told.oldest_transaction.clone(),

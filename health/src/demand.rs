@@ -1,14 +1,12 @@
 //! Decides whether a volume lacks an engine that it should have.
 
+use sextant_history::catalog::name_before_set_aside;
 use sextant_history::timeline::is_same_cluster;
 use sextant_meta::managed::Phase;
 use sextant_meta::{VolumeInfo, WriterInfo};
 
 use crate::report::Unserved;
 use crate::{Facts, STALLED_AFTER_S};
-
-/// An operation that replaces a volume, such as a rewind, sets it aside as `NAME.before-OPERATION-TIME`.
-const SET_ASIDE: &str = ".before-";
 
 /// Whether a lease belongs to an engine. A caretaker serves no SQL, so it advertises no port.
 pub(crate) fn is_engine(writer: &WriterInfo) -> bool {
@@ -18,7 +16,9 @@ pub(crate) fn is_engine(writer: &WriterInfo) -> bool {
 /// Returns why nobody serves a volume, unless it is served or rests on purpose.
 pub(crate) fn unserved(volume: &VolumeInfo, facts: &Facts) -> Option<Unserved> {
     let record = facts.managed.by_name.get(&volume.name);
-    if record.is_some_and(|record| record.phase != Phase::Ready) || volume.name.contains(SET_ASIDE) {
+    if record.is_some_and(|record| record.phase != Phase::Ready)
+        || name_before_set_aside(&volume.name).is_some()
+    {
         return None;
     }
     let engine = volume.writer.as_ref().filter(|writer| is_engine(writer));
@@ -43,7 +43,7 @@ pub(crate) fn unserved(volume: &VolumeInfo, facts: &Facts) -> Option<Unserved> {
 /// Whether a volume is a clone beside its source. A volume that has taken the place of its source, by a
 /// rewind or by a restore in a new cluster, is not.
 fn is_clone(volume: &VolumeInfo, facts: &Facts) -> bool {
-    let (view, replaced) = (&facts.view, format!("{}{SET_ASIDE}", volume.name));
+    let (view, name) = (&facts.view, Some(volume.name.as_str()));
     let mut descendant = volume;
     while let Some(origin) =
         descendant.origin.as_ref().filter(|origin| is_same_cluster(origin.cluster, view.cluster))
@@ -51,7 +51,7 @@ fn is_clone(volume: &VolumeInfo, facts: &Facts) -> bool {
         // IDs grow, so a source has a lower one.
         let source = view.volumes.iter().find(|other| other.id == origin.volume && other.id < descendant.id);
         match source {
-            Some(source) if source.name.starts_with(&replaced) => descendant = source,
+            Some(source) if name_before_set_aside(&source.name) == name => descendant = source,
             other => return other.is_some(),
         }
     }

@@ -14,7 +14,7 @@ use sextant_redo::{Lsn, NodeId, PgId, SegmentId, VolumeId};
 use sextant_volume::progress::Progress;
 use sextant_volume::status::VolumeStatus;
 
-use crate::report::{ArchiveProblem, BrokenDefinition, Disk, OldestTransaction, Space};
+use crate::report::{Admission, ArchiveProblem, BrokenDefinition, Disk, OldestTransaction, Space};
 
 /// Everything that is known about a cluster at one moment.
 #[derive(Debug, Clone)]
@@ -70,8 +70,8 @@ pub type Answer<T> = Result<T, Unanswered>;
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Unanswered {
     pub why: String,
-    /// Whether the request hung. A refused connection may only mean that the port is private to its host.
-    pub is_timeout: bool,
+    /// False for a refused HTTP connection, which may only mean that the port is private to its host.
+    pub is_fault: bool,
 }
 
 /// The facts that every role has.
@@ -182,6 +182,7 @@ pub struct EngineFacts {
     pub tier: Option<u64>,
     pub vdl: Option<Lsn>,
     pub connections: Option<u64>,
+    pub admission: Admission,
     pub open_to_all: Option<String>,
     pub broken_definitions: Vec<BrokenDefinition>,
     pub oldest_transaction: Option<OldestTransaction>,
@@ -213,6 +214,7 @@ impl EngineFacts {
             tier: detail["tier"].as_u64(),
             vdl: detail["vdl"].as_u64().map(Lsn),
             connections: detail["connections"].as_u64(),
+            admission: parse(&detail["admission"]).unwrap_or_default(),
             open_to_all: parse(&detail["open_to_all"]),
             broken_definitions: parse(&detail["broken_definitions"]).unwrap_or_default(),
             oldest_transaction: parse(&detail["oldest_transaction"]),

@@ -32,6 +32,8 @@ kinds! {
     COMMITS_STALLED "commits_stalled" "commits-wait",
     READS_FAIL "reads_fail" "reads-fail",
     NO_SQL "no_sql" "no-sql",
+    SLOTS_FULL "slots_full" "an-engine-takes-no-clients",
+    SESSIONS_STUCK "sessions_stuck" "an-engine-takes-no-clients",
     FEW_ZONES "few_zones" "a-volume-spans-too-few-zones",
     REGION_LAGS "region_lags" "a-region-lags",
     REGION_BOUND "region_bound" "commits-wait-for-another-region",

@@ -275,6 +275,7 @@ pub struct Writer {
     pub lacks_follower: bool,
     /// Number of SQL sessions; null if not reported.
     pub connections: Option<u64>,
+    pub admission: Admission,
     /// Why the engine accepts clients without authentication; null if it requires authentication.
     pub open_to_all: Option<String>,
     /// The first few stored definitions that the engine could not load.
@@ -290,6 +291,15 @@ pub struct Writer {
     pub region_lag_s: Option<u64>,
     /// The error from querying the writer, if any.
     pub error: Option<String>,
+}
+
+/// How long an engine has been unable to take on clients.
+#[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Serialize, Deserialize)]
+pub struct Admission {
+    /// Seconds for which ordinary users have had no free connection slot.
+    pub slots_full_s: u64,
+    /// Seconds for which a session thread has not run a new task.
+    pub thread_wait_s: u64,
 }
 
 /// A stored definition that an engine could not load.

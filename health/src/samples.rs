@@ -111,6 +111,7 @@ pub fn volume(pg: PgStatus) -> Volume {
             silent_s: Some(0),
             vdl: Some(Lsn(712)),
             connections: Some(3),
+            admission: Default::default(),
             open_to_all: None,
             broken_definitions: Vec::new(),
             oldest_transaction: None,

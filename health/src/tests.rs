@@ -71,9 +71,11 @@ fn a_writer_that_replies_but_makes_no_progress_is_reported() {
     assert_eq!(with(|engine| engine.progress.commit_wait_s = 20), ["commits_stalled"]);
     assert_eq!(with(|engine| engine.progress.region_wait_s = 20), ["region_bound"]);
     assert_eq!(with(|engine| engine.progress.read_error = Some("no copy".into())), ["reads_fail"]);
+    assert_eq!(with(|engine| engine.admission.thread_wait_s = 20), ["sessions_stuck"]);
+    assert_eq!(with(|engine| engine.admission.slots_full_s = 20), ["slots_full"]);
     assert_eq!(with(|engine| engine.is_serving = false), ["no_sql"]);
     let mut facts = cluster();
-    facts.engines.insert("e:2".to_owned(), Err(Unanswered { why: "it hangs".into(), is_timeout: true }));
+    facts.engines.insert("e:2".to_owned(), Err(Unanswered { why: "it hangs".into(), is_fault: true }));
     assert_eq!(problems(&facts), ["not_answering"]);
 }
 
@@ -126,6 +128,8 @@ fn only_a_volume_that_should_have_an_engine_lacks_one() {
     assert_eq!(problems(&facts), HEALTHY, "one is paused, and the other is a clone");
     facts.engines.clear();
     assert_eq!(problems(&facts), ["no_sql"], "the paused engine has died");
+    facts.view.volumes[0].name = "main.before-rewind-test".to_owned();
+    assert_eq!(problems(&facts), ["no_sql"], "a user chose that name");
     facts.view.volumes[0].name = "main.before-rewind-1".to_owned();
     assert_eq!(problems(&facts), HEALTHY);
     facts.view.volumes[1].name = "main".to_owned();

@@ -55,6 +55,11 @@ async fn commands_metrics_and_console_show_the_same_finding() {
         })
         .await;
     }
+    let mut page = std::net::TcpStream::connect(&members[0]).expect("the console");
+    std::io::Write::write_all(&mut page, b"GET /console/runbooks/a-clock-is-wrong HTTP/1.0\r\n\r\n")
+        .expect("sent");
+    let page = std::io::read_to_string(page).expect("the runbook");
+    assert!(page.contains("\r\n\r\nA clock is wrong\n"), "{page}");
     let series = "sextant_health_findings{kind=\"clock_skew\",runbook=\"docs/operations.md#a-clock-is-wrong\",\
                   severity=\"warning\"}";
     eventually("the leader exports it", async || {
@@ -115,5 +120,16 @@ async fn a_runner_that_cannot_start_an_engine_is_reported() {
     until_problem(&cluster, "runner_failing");
     assert_eq!(until_problem(&cluster, "no_sql")["who"], "volume \"test\"");
     std::fs::remove_dir(&obstacle).expect("removed");
+    until_healthy(&cluster);
+}
+
+#[tokio::test(flavor = "multi_thread")]
+#[ignore = "ci tier"]
+async fn a_writer_without_a_free_connection_slot_is_reported() {
+    let cluster = Cluster::started();
+    let (_engine, port) = cluster.engine_for("small", "small", 1, &["--connections-max", "1"]);
+    let client = connect_to(port).await;
+    until_problem(&cluster, "slots_full");
+    drop(client);
     until_healthy(&cluster);
 }

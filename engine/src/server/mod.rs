@@ -4,6 +4,7 @@
 //! so that a shutdown reaches it. A refused client gets the reason as a protocol error.
 
 pub mod activity;
+mod admission_watch;
 mod connection;
 mod gate;
 mod jobs;
@@ -94,6 +95,7 @@ pub struct Server {
     /// The number of connections accepted so far.
     came: AtomicU64,
     quiet: Mutex<Quiet>,
+    waits: Mutex<admission_watch::Waits>,
 }
 
 /// The start of the current period without connections, as of the last check.
@@ -127,6 +129,7 @@ impl Server {
             database,
             registry,
             hub: Arc::default(),
+            waits: Mutex::default(),
             authenticator,
             grant_secret: GrantSecret::default(),
             limits,

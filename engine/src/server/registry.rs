@@ -116,6 +116,16 @@ impl Registry {
         })
     }
 
+    /// Whether only the slots for superusers are left, if any.
+    pub(super) fn is_full(&self) -> bool {
+        self.limit.saturating_sub(self.inner.lock().sessions.len()) <= self.reserved_slots()
+    }
+
+    /// Always leaves at least one slot that is not reserved.
+    fn reserved_slots(&self) -> usize {
+        self.reserved.min(self.limit.saturating_sub(1))
+    }
+
     /// Registers a new session.
     ///
     /// # Errors
@@ -128,8 +138,7 @@ impl Registry {
             return refused("sorry, too many clients already".to_owned());
         }
         if !login.superuser {
-            // Always leave at least one slot that is not reserved.
-            if free <= self.reserved.min(self.limit - 1) {
+            if free <= self.reserved_slots() {
                 return refused(
                     "remaining connection slots are reserved for non-replication superuser connections"
                         .to_owned(),

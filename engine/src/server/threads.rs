@@ -102,6 +102,14 @@ impl Threads {
         Ok(())
     }
 
+    /// Resolves when every thread that takes new sessions has run a task.
+    pub(super) async fn visit_each(&self) {
+        for thread in &self.homes {
+            // An error only means that the engine is stopping.
+            let _ = thread.runtime.spawn(async {}).await;
+        }
+    }
+
     /// Runs `work` like a session, on the thread that has the fewest.
     pub(super) fn spawn_task(&self, work: impl Future<Output = ()> + Send + 'static) {
         let for_long_work = Arc::clone(&self.for_long_work);

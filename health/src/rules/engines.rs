@@ -1,14 +1,31 @@
 //! Finds the problems of an engine's databases and sessions.
 
 use super::Limits;
-use crate::report::{Report, Volume};
-use crate::{Kind, Problem};
+use crate::report::{Admission, Report, Volume};
+use crate::{Kind, Problem, STALLED_AFTER_S};
 
 pub(super) fn find(report: &Report, limits: Limits) -> Vec<Problem> {
     let open = report.volumes.iter().filter_map(open_to_all);
     let transactions = report.volumes.iter().filter_map(|volume| old_transaction(volume, limits));
     let definitions = report.volumes.iter().flat_map(broken_definitions);
-    open.chain(transactions).chain(definitions).collect()
+    open.chain(transactions).chain(definitions).chain(report.volumes.iter().filter_map(admission)).collect()
+}
+
+fn admission(volume: &Volume) -> Option<Problem> {
+    let writer = volume.writer.as_ref()?;
+    let (who, Admission { slots_full_s, thread_wait_s }) = (volume.name_of(writer), writer.admission);
+    if thread_wait_s >= STALLED_AFTER_S {
+        let texts = ["The sessions on that thread wait", "Nothing is lost", "Restart the engine"];
+        let problem = Kind::SESSIONS_STUCK.critical(who, "a session thread is stuck", texts);
+        return Some(problem.lasting(Some(thread_wait_s)));
+    }
+    let texts = [
+        "New clients are refused. Open sessions continue",
+        "Nothing is lost",
+        "End the sessions that are not needed, which `sextant top` shows, or raise the engine's limit",
+    ];
+    let problem = || Kind::SLOTS_FULL.critical(who, "all its connection slots are taken", texts);
+    (slots_full_s >= STALLED_AFTER_S).then(|| problem().lasting(Some(slots_full_s)))
 }
 
 fn open_to_all(volume: &Volume) -> Option<Problem> {

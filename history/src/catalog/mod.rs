@@ -15,6 +15,18 @@ use crate::timeline::is_same_cluster;
 /// substrings.
 const SET_ASIDE: [&str; 3] = [".before-rewind-", ".before-follow-", ".before-salvage-"];
 
+/// Returns the former name of a volume that was set aside, if `name` has the generated form: the former name,
+/// the operation, and a time in Unix seconds or ISO 8601.
+#[must_use]
+pub fn name_before_set_aside(name: &str) -> Option<&str> {
+    let is_time = |text: &str| {
+        text.parse::<u64>().is_ok()
+            || text.replace(|c: char| c.is_ascii_digit(), "0") == "0000-00-00T00:00:00Z"
+    };
+    let mut parts = SET_ASIDE.iter().filter_map(|operation| name.rsplit_once(*operation));
+    parts.find_map(|(former, time)| is_time(time).then_some(former))
+}
+
 /// A volume that has a description in the archive, with its past and present names.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Entry {
@@ -104,9 +116,9 @@ impl Catalog {
         if holders.iter().any(|entry| !is_same_cluster(entry.volume_key.0, holders[0].volume_key.0)) {
             return Err(ResolveError::Ambiguous(holders));
         }
-        // A name that contains a `SET_ASIDE` substring was generated for one replaced volume. It identifies
+        // The name of a volume that was set aside was generated for that one volume. It identifies
         // that volume even at times before the renaming, so ignore the time.
-        let at = at.filter(|_| !SET_ASIDE.iter().any(|part| text.contains(part))).unwrap_or(u64::MAX);
+        let at = at.filter(|_| name_before_set_aside(text).is_none()).unwrap_or(u64::MAX);
         let periods = || {
             let all =
                 holders.iter().flat_map(|entry| entry.name_periods().map(move |period| (*entry, period)));

@@ -114,10 +114,16 @@ function worstAbout(state, who) {
   return found && [colours[found.severity], found.what];
 }
 
+function runbookLink(address) {
+  const link = element("a", "", address);
+  link.href = `console/runbooks/${encodeURIComponent(address.split("#")[1])}`;
+  return link;
+}
+
 function showFindings(state) {
   const cards = findings(state).map(({ severity, who, for_s, what, writes, data, todo, runbook }) => element("div", "card",
     element("strong", colours[severity], severity.toUpperCase()), ` ${who}${for_s ? ` for ${time(for_s)}` : ""}: ${what}`,
-    element("div", "", `${writes}. ${data}. ${todo}.`), element("div", "soft", "Runbook: ", element("code", "", runbook))));
+    element("div", "", `${writes}. ${data}. ${todo}.`), element("div", "soft", "Runbook: ", runbookLink(runbook))));
   if (!state.health) cards.push(element("p", "busy", "The metadata leader has no recent findings. Run sextant health."));
   else if (state.health.omitted) cards.push(element("p", "soft", `sextant health lists ${state.health.omitted} more.`));
   else if (findings(state).every(({ severity }) => severity === "notice")) cards.unshift(element("p", "good", "The cluster is healthy."));

@@ -3,6 +3,7 @@
 //! | path | contents |
 //! | --- | --- |
 //! | `/` | the page, with `console.js` and `console.css`; these contain no cluster data |
+//! | `/console/runbooks/SECTION` | one runbook of this build, as text |
 //! | `/console/state` | the data as JSON, for callers that [`AccessPolicy`] admits |
 //!
 //! Invariants: user-supplied text reaches the page as JSON and is inserted as text; the page loads no external resources and runs
@@ -11,11 +12,11 @@
 
 mod gather;
 
-use std::sync::Arc;
+use std::sync::{Arc, OnceLock};
 use std::time::{Duration, Instant};
 
 use axum::Router;
-use axum::extract::{ConnectInfo, State};
+use axum::extract::{ConnectInfo, Path, State};
 use axum::http::{HeaderMap, StatusCode, header};
 use axum::response::{IntoResponse, Response};
 use axum::routing::get;
@@ -30,6 +31,14 @@ const FRESH: Duration = Duration::from_secs(1);
 
 const POLICY: &str = "default-src 'none'; script-src 'self'; style-src 'self'; connect-src 'self'; img-src data:; \
                       base-uri 'none'; form-action 'none'; frame-ancestors 'none'";
+
+static RUNBOOKS: OnceLock<&'static str> = OnceLock::new();
+
+/// Gives this process's consoles the manual's page of runbooks. The binary supplies it, so that an edit of the
+/// page does not rebuild this crate.
+pub fn set_runbooks(page: &'static str) {
+    RUNBOOKS.get_or_init(|| page);
+}
 
 struct Console {
     client: MetaClient,
@@ -57,7 +66,15 @@ pub fn routes(client: MetaClient, token: Option<String>) -> Router {
         .route("/console.js", file("text/javascript; charset=utf-8", include_str!("console.js")))
         .route("/console.css", file("text/css; charset=utf-8", include_str!("console.css")))
         .route("/console/state", get(state))
+        .route("/console/runbooks/{section}", get(runbook))
         .with_state(Arc::new(console))
+}
+
+async fn runbook(Path(wanted): Path<String>) -> Result<&'static str, StatusCode> {
+    let sections = RUNBOOKS.get().ok_or(StatusCode::NOT_FOUND)?.split("\n##");
+    let anchor = |section: &str| section.lines().next().unwrap_or_default().to_lowercase().replace(' ', "-");
+    let mut runbooks = sections.filter_map(|section| section.strip_prefix("# "));
+    runbooks.find(|section| anchor(section) == wanted).ok_or(StatusCode::NOT_FOUND)
 }
 
 async fn state(
