@@ -134,6 +134,8 @@ pub(crate) struct Layout {
     pub(crate) pages_per_pg: Option<u64>,
     /// The router's `pool_size`.
     pub(crate) pool_size: Option<u16>,
+    /// The router's `hold_ms`, if not the default.
+    pub(crate) hold_ms: Option<u64>,
     /// Processes in start order: metadata, storage nodes, writer, replicas, router. Processes added later are appended.
     pub(crate) children: Vec<ChildSpec>,
 }
@@ -176,6 +178,7 @@ impl Layout {
             log_file_bytes: None,
             pages_per_pg: None,
             pool_size: None,
+            hold_ms: None,
             children,
         };
         (1..=replicas + 1).for_each(|id| _ = layout.add_engine(id));
@@ -333,6 +336,7 @@ impl Layout {
                     option("--ssl-key-file", dir.join(cluster_transport::PRIVATE_KEY_FILE).into());
                     option("--ssl-engine-ca-file", dir.join(cluster_transport::CA_FILE).into());
                 }
+                self.hold_ms.iter().for_each(|ms| option("--hold-ms", ms.to_string().into()));
                 self.pool_size.iter().for_each(|size| option("--pool-size", size.to_string().into()));
                 out.extend(["--proxy-protocol", "--all-volumes"].map(OsString::from));
             }

@@ -87,6 +87,9 @@ struct Start {
     /// Size of each hot log file in bytes. Tests use small files, because a new node fills one with zeros
     #[arg(long, hide = true, value_name = "BYTES")]
     log_file_bytes: Option<u64>,
+    /// How long the router lets a client wait for an engine. Tests wait longer, because their host is busy
+    #[arg(long, hide = true, value_name = "MS")]
+    hold_ms: Option<u64>,
     /// Pages of 8 KiB per protection group; use a small value to watch a volume grow. Applies at the first start only. Default: 10
     /// GiB
     #[arg(long, value_name = "PAGES", value_parser = clap::value_parser!(u64).range(64..))]
@@ -250,6 +253,7 @@ async fn start(start: Start, logs: Logs) -> Result<(), DevError> {
     layout.storage_memory_bytes = start.storage_memory_bytes;
     layout.log_budget_bytes = start.log_budget_bytes;
     layout.log_file_bytes = start.log_file_bytes;
+    layout.hold_ms = start.hold_ms;
     (layout.pages_per_pg, layout.pool_size) = (start.pages_per_pg, start.pool_size);
     // Never regenerate a lost key: a new one could not decrypt the existing data.
     if let Some(path) = layout.encryption_key.as_ref().filter(|_| is_new) {

@@ -11,6 +11,8 @@ use crate::{Ports, signal, wait_gone, wait_until};
 
 /// The smallest size of a hot log file. Each storage node fills one with zeros at its first start.
 pub const LOG_FILE_BYTES: u64 = 8 << 20;
+/// On a busy host, an engine may need more time to start than a router waits by default.
+pub(super) const ROUTER_HOLD: &str = "--hold-ms=60000";
 
 /// A cluster that belongs to one test. Its processes are killed on drop.
 pub struct Cluster {
@@ -41,7 +43,11 @@ impl Cluster {
         let (data, port) = (self.data().display().to_string(), self.port().to_string());
         let log_file_bytes = LOG_FILE_BYTES.to_string();
         let own = ["dev", "--data", &data, "--base-port", &port, "--log-file-bytes", &log_file_bytes];
-        [&own[..], options, small_cache(options)].concat().into_iter().map(str::to_owned).collect()
+        [&own[..], &[ROUTER_HOLD], options, small_cache(options)]
+            .concat()
+            .into_iter()
+            .map(str::to_owned)
+            .collect()
     }
 
     /// Builds the `sextant dev` command for this cluster.

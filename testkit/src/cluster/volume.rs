@@ -107,7 +107,7 @@ impl Volume {
 
     /// Starts a router, 10 ports above the first engine for writers and 20 above it for readers.
     pub fn start_router(&mut self, options: &[&str]) {
-        let words = [&["router", "--volume", self.name()], options].concat();
+        let words = [&["router", "--volume", self.name(), super::supervised::ROUTER_HOLD], options].concat();
         let ports = [("--listen", 10), ("--listen-reader", 20), ("--http", 30)];
         self.router = Some(self.start_process("router", &words, &ports));
         wait_until("the router listens", || TcpStream::connect(self.address(30)).is_ok());
