@@ -57,6 +57,11 @@ async fn the_privileges_of_today_decide_in_the_past() {
         CREATE VIEW narrowed AS TABLE revoked; CREATE VIEW unchanged AS TABLE revoked;
         CREATE FUNCTION definer() RETURNS int LANGUAGE plpgsql SECURITY DEFINER AS 'BEGIN RETURN (TABLE revoked); END';
         CREATE FUNCTION lowest() RETURNS int LANGUAGE sql STABLE RETURN 6;
+        CREATE FUNCTION capped(n int) RETURNS int LANGUAGE plpgsql IMMUTABLE
+            AS 'BEGIN IF n > 9 THEN RETURN 9; END IF; RETURN n; END';
+        CREATE FUNCTION listed(n int) RETURNS bool LANGUAGE plpgsql IMMUTABLE
+            AS 'BEGIN RETURN n IN (TABLE members); END';
+        CREATE TABLE by_list AS TABLE secured; GRANT SELECT ON by_list TO tenant;
         CREATE FUNCTION highest(top int DEFAULT 6) RETURNS int IMMUTABLE RETURN top; CREATE TYPE state AS ENUM ('open', 'closed');
         CREATE TABLE by_default AS TABLE secured; CREATE TABLE by_label AS SELECT 'open'::state AS a; CREATE TABLE by_name AS TABLE secured;
         CREATE TYPE pair AS (a int, b int); GRANT SELECT ON by_default, by_label, by_name TO tenant;
@@ -77,9 +82,10 @@ async fn the_privileges_of_today_decide_in_the_past() {
         CREATE OR REPLACE FUNCTION step(int, int) RETURNS int RETURN 0;
         ALTER FUNCTION old_name RENAME TO new_name; CREATE FUNCTION overloaded(int) RETURNS int RETURN 0;
         ALTER ROLE demoted NOSUPERUSER; ALTER TABLE granted RENAME TO renamed; CREATE ROLE newcomer LOGIN IN ROLE team;
-        ALTER TABLE secured ENABLE ROW LEVEL SECURITY; CREATE POLICY p ON secured USING (a >= lowest() AND (SELECT current_user) = 'tenant');
+        ALTER TABLE secured ENABLE ROW LEVEL SECURITY; CREATE POLICY p ON secured USING (capped(a) >= lowest() AND (SELECT current_user) = 'tenant');
         CREATE OR REPLACE FUNCTION highest(top int DEFAULT 5) RETURNS int IMMUTABLE RETURN top;
         ALTER TABLE by_default ENABLE ROW LEVEL SECURITY; CREATE POLICY p ON by_default USING (a <= highest());
+        ALTER TABLE by_list ENABLE ROW LEVEL SECURITY; CREATE POLICY p ON by_list USING (listed(a));
         ALTER TABLE by_label ENABLE ROW LEVEL SECURITY; CREATE POLICY p ON by_label USING (a::text = 'open');
         ALTER TABLE by_name ENABLE ROW LEVEL SECURITY; CREATE POLICY p ON by_name USING (has_table_privilege('granted', 'select'));
         ALTER TABLE joined ENABLE ROW LEVEL SECURITY; CREATE POLICY p ON joined USING (a IN (TABLE members)); DELETE FROM members;
@@ -100,6 +106,7 @@ async fn the_privileges_of_today_decide_in_the_past() {
         "narrowed",
         "by_default",
         "by_name",
+        "by_list",
         "definer()",
         "lo_get(7)",
         "highest()",

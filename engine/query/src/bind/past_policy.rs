@@ -7,11 +7,18 @@ use std::sync::Arc;
 
 use sextant_catalog::{CatalogSnapshot, FIRST_USER_OID, PolicyCondition, TableInfo};
 use sextant_expr::rel::Rel;
-use sextant_expr::{Expr, has_alike_functions, is_printed_as_name};
+use sextant_expr::{Callee, Expr, has_alike_functions, is_printed_as_name};
+use sextant_plpgsql::Frame;
+use sextant_plpgsql::code::{Destination, Op, Source};
+use sextant_session::routine_body::{BodyKind, parsed_body};
 use sextant_values::functions::Volatility;
-use sextant_values::{SqlError, SqlResult, SqlType, sqlstate};
+use sextant_values::{Datum, SqlError, SqlResult, SqlType, sqlstate};
 
 use super::Binder;
+use super::routine_code::{body_text, call_types, variables_in_frame};
+
+/// The number of PL/pgSQL bodies that are examined for one expression. It also ends recursion.
+const BODIES_MAX: usize = 64;
 
 /// The beginnings of the names of the built-in functions that read the session, but no definitions of the past catalog.
 const SESSION_FUNCTIONS: [&str; 12] = [
@@ -53,9 +60,8 @@ impl Binder<'_> {
         let subqueries = self.subqueries.len();
         let expr = self.bind_policy_condition(table, condition)?;
         let is_other_relation = |oid: u32| oid != table.oid && past.relation(oid).is_some();
-        if expr.is_costly()
-            || reads_catalog(&expr)
-            || self.subqueries[subqueries..].iter().any(|subquery| reads_relation(&subquery.rel))
+        if self.reads_database(&expr)
+            || self.subqueries[subqueries..].iter().any(|subquery| self.reads_relation(&subquery.rel))
             || condition.definition.references().iter().any(|used| is_other_relation(used.oid))
         {
             return Err(refused("It reads a table or the catalog, or calls a function that may do so."));
@@ -84,8 +90,11 @@ impl Binder<'_> {
         // The subqueries then get the same numbers.
         binder.subqueries = self.subqueries[..bound.1].to_vec();
         let Ok(expr) = binder.bind_policy_condition(now, condition) else { return false };
-        let is_same =
-            |then: &Expr, now: &Expr| then == now && has_alike_functions(then, std::slice::from_ref(now));
+        let is_same = |then: &Expr, now: &Expr| {
+            then == now
+                && !binder.reads_database(now)
+                && has_alike_functions(&self.with_bodies(then), &[binder.with_bodies(now)])
+        };
         let mut columns = Vec::new();
         bound.0.collect_columns(&mut columns);
         // Enum labels and field names can be read from values of user-defined types, which a function may also make.
@@ -107,6 +116,81 @@ impl Binder<'_> {
             })
             && (!uses_named_values || past.has_present_value_names())
     }
+
+    /// Whether a subquery does more than compute values, as `(SELECT current_user)` does.
+    fn reads_relation(&self, rel: &Rel) -> bool {
+        match rel {
+            Rel::SingleRow => false,
+            Rel::Project(input, exprs) => {
+                self.reads_relation(input) || exprs.iter().any(|expr| self.reads_database(expr))
+            }
+            _ => true,
+        }
+    }
+
+    fn reads_database(&self, expr: &Expr) -> bool {
+        let whole = self.with_bodies(expr);
+        whole.is_costly() || reads_catalog(&whole)
+    }
+
+    /// Returns a copy in which the PL/pgSQL functions that only compute look inlined. It cannot be evaluated.
+    fn with_bodies(&self, expr: &Expr) -> Expr {
+        let mut copy = expr.clone();
+        self.add_bodies(&mut copy, &mut 0);
+        copy
+    }
+
+    fn add_bodies(&self, expr: &mut Expr, count: &mut usize) {
+        expr.for_each_child_mut(&mut |part| self.add_bodies(part, count));
+        let Expr::Routine(call) = expr else { return };
+        let mut callee = Callee::clone(&call.callee);
+        if callee.inlined_body.is_none() && *count < BODIES_MAX {
+            *count += 1;
+            callee.inlined_body = self.computations_of(&callee).map(Expr::And);
+        }
+        if let Some(body) = &mut callee.inlined_body {
+            self.add_bodies(body, count);
+        }
+        call.callee = Arc::new(callee);
+    }
+
+    /// Returns the text and all bound expressions of an IMMUTABLE function that only computes with scalars.
+    fn computations_of(&self, callee: &Callee) -> Option<Vec<Expr>> {
+        let (routine, view) = (&callee.routine, &self.catalog_snapshot);
+        if routine.volatility != Volatility::Immutable || routine.definer || !routine.settings.is_empty() {
+            return None;
+        }
+        let (text, body) = (body_text(routine), parsed_body(routine).ok()?);
+        let code =
+            self.compile_routine(Some(routine), (text, &body), &call_types(callee, None, view)).ok()?;
+        if !matches!(body.kind, BodyKind::Block(_)) || code.variables.iter().any(|variable| variable.is_row())
+        {
+            return None;
+        }
+        let (mut frame, mut all) = (Frame::new(&code), vec![Expr::Const(Datum::text(text))]);
+        for (address, instruction) in code.instructions.iter().enumerate() {
+            let evaluation = match &instruction.op {
+                Op::Evaluate(evaluation) => evaluation,
+                Op::Set(..) | Op::Jump(_) | Op::Fail(_) | Op::Return => continue,
+                _ => return None,
+            };
+            frame.address = address;
+            let mut binder = Binder::new(self.db?, self.ctx, view.clone(), &[]).ok()?;
+            binder.variables = Some(Arc::new(variables_in_frame(&code, &frame, view)));
+            let mut value = None;
+            if let Source::Expression(source) = &evaluation.source {
+                let query = sextant_parser::parse_query(&format!("SELECT {}", source.text)).ok()?;
+                let bound = binder.bind_simple_value(&query).ok()?.filter(|bound| !bound.ty.is_row())?;
+                if let Destination::Temporary(slot) | Destination::CaseOperand(slot) = &evaluation.destination
+                {
+                    frame.types[*slot] = bound.ty;
+                }
+                value = Some(bound);
+            }
+            all.extend(binder.bind_step(&code, evaluation, value).ok()?.operands().cloned());
+        }
+        Some(all)
+    }
 }
 
 fn expressions(rel: &Rel) -> Vec<Expr> {
@@ -116,17 +200,6 @@ fn expressions(rel: &Rel) -> Vec<Expr> {
         false
     });
     all
-}
-
-/// Whether a subquery does more than compute values, as `(SELECT current_user)` does.
-fn reads_relation(rel: &Rel) -> bool {
-    match rel {
-        Rel::SingleRow => false,
-        Rel::Project(input, exprs) => {
-            reads_relation(input) || exprs.iter().any(|expr| expr.is_costly() || reads_catalog(expr))
-        }
-        _ => true,
-    }
 }
 
 /// Whether an expression looks up names or definitions when it runs.
