@@ -7,7 +7,7 @@ use sextant_values::cast::Context;
 use sextant_values::{Collation, Datum, SqlResult, SqlType, oids};
 
 use super::collation::DerivedCollation;
-use super::routine::Candidate;
+use super::routine::{Candidate, resolve_polymorphic};
 use super::{Binder, Scope, TypedExpr};
 
 /// The arguments of a call, one for each input parameter.
@@ -61,8 +61,13 @@ impl Binder<'_> {
             *last = Some(self.coerce_to_parameter(array, inputs[inputs.len() - 1])?);
         }
         let (mut args, mut types) = (Vec::with_capacity(inputs.len()), Vec::with_capacity(inputs.len()));
+        let known: Vec<SqlType> =
+            placed.iter().map(|arg| arg.as_ref().map_or(SqlType::UNKNOWN, |arg| arg.ty)).collect();
         for (input, given) in inputs.iter().zip(placed) {
-            let typed = given.map_or_else(|| self.default_argument(input), Ok)?;
+            let typed = match given {
+                Some(given) => given,
+                None => self.default_argument(input, resolve_polymorphic(input.of.ty, routine, &known))?,
+            };
             types.push(typed.ty);
             args.push(typed.expr);
         }
@@ -125,13 +130,16 @@ impl Binder<'_> {
         })
     }
 
-    /// Binds the default of a parameter.
-    fn default_argument(&mut self, input: &Parameter) -> SqlResult<TypedExpr> {
+    /// Binds the default of a parameter, for which the call's other arguments imply the type `implied`.
+    fn default_argument(&mut self, input: &Parameter, implied: SqlType) -> SqlResult<TypedExpr> {
         let tree = stored_expr::parse_stored_expression(input.default.as_deref().unwrap_or("NULL"))?;
         let null = TypedExpr::new(Expr::Const(Datum::Null), input.of.ty);
         let typed = self.bind_stored_or(null, |binder| {
             let typed = binder.expr(&tree, &Scope::default())?;
             match is_polymorphic(input.of.ty) {
+                true if typed.ty.oid == oids::UNKNOWN && matches!(typed.expr, Expr::Const(Datum::Null)) => {
+                    Ok(TypedExpr::new(typed.expr, implied))
+                }
                 true => binder.unknown_to_text(typed),
                 false => binder.coerce(typed, input.of.ty, Context::Assignment),
             }

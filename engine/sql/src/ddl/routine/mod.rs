@@ -447,15 +447,16 @@ impl Ddl<'_> {
             None => new,
         };
         let oid = self.define_routine(new, create.or_replace).await?;
-        self.warn_of_domain_arrays(create)?;
+        self.check_domain_arrays(create, checks_bodies)?;
         if checks_bodies {
             self.check_routine(oid).await?;
         }
         Ok(())
     }
 
-    /// Warns if a signature has an array of a domain for which the catalog stores another type.
-    fn warn_of_domain_arrays(&mut self, create: &CreateFunction) -> SqlResult<()> {
+    /// Reports the arrays of domains in a signature for which the catalog stores another type. The restore of
+    /// a dump, which does not check bodies, gets only warnings.
+    fn check_domain_arrays(&mut self, create: &CreateFunction, checks_bodies: bool) -> SqlResult<()> {
         let mut types: Vec<&TypeName> = create.parameters.iter().map(|one| &one.ty).collect();
         match &create.returns {
             Some(FunctionResult::Type(ty)) => types.push(ty),
@@ -467,6 +468,10 @@ impl Ddl<'_> {
                 self.binder()?.resolve_type_or_row_type(&TypeName { set_of: false, ..name.clone() })?;
             let Some(domain) = declared.user_type else { continue };
             if !name.array_bounds.is_empty() && domain.value_type().is_array() {
+                if checks_bodies {
+                    return Err(SqlError::unsupported("an array of a domain over an array")
+                        .hint("Use a multidimensional array."));
+                }
                 let message =
                     format!("an array of domain \"{}\" is treated as the domain itself", domain.name);
                 self.notices.push(Notice::warning(message));

@@ -93,3 +93,9 @@ declare s text; begin get diagnostics s = pg_context; return replace(s, e'\n', '
 do $$ begin raise notice '%', stack(); end $$;
 --> DO
 --. NOTICE: PL/pgSQL function stack() line 2 at GET DIAGNOSTICS / PL/pgSQL function inline_code_block line 1 at RAISE
+
+create function or_else(a anyelement, b anyelement = null) returns anyelement language sql as 'select coalesce(b, a)';
+--> CREATE FUNCTION
+
+select or_else(1), or_else(1, 2), or_else('x'::text);
+--> 1|2|x
