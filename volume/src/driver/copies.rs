@@ -165,7 +165,8 @@ impl Driver {
                 continue;
             }
             let left = ROUND.saturating_sub(self.since(started));
-            let wait = if nodes.is_empty() { left } else { max_wait.min(left) };
+            // However slow a copy usually is, a second one must be asked before the round ends.
+            let wait = if nodes.is_empty() { left } else { max_wait.min(ROUND / 2).min(left) };
             match timeout(&*self.host, wait, next_reply(&mut flying)).await {
                 Some((node, reply)) => {
                     let answer = CopyResponse { node, reply, time: self.since(started) };
