@@ -98,7 +98,7 @@ mod tests {
         let before = cpu_time_used(&me);
         let started = std::time::Instant::now();
         let mut x = 1u64;
-        while started.elapsed().as_millis() < 120 {
+        while cpu_time_delta(&before, &cpu_time_used(&me))["me"] <= 0.05 && started.elapsed().as_secs() < 60 {
             x = std::hint::black_box(x.wrapping_mul(3));
         }
         let work = cpu_time_delta(&before, &cpu_time_used(&me));
