@@ -111,7 +111,7 @@ async fn whole_tables() {
 #[tokio::test]
 async fn reads_of_changes_joins_and_subqueries() {
     let reads = [
-        "update other set id = 1 where id in (select id from t where id = 100)",
+        "update t set n = 1 where id in (select id + 15001 from t where id = 100)",
         "select * from other join t on t.id = 200 where other.id = 0",
     ];
     collides(reads, ["insert into other values (0)", "update t set n = 0 where id = 100"]).await;
