@@ -401,6 +401,10 @@ impl Binder<'_> {
             && let Some(relation) = sextant_system_views::find(name.schema(), name.name())
         {
             locks.refuse(shown, "a system catalog")?;
+            if self.ctx.computes_key() {
+                let message = "a function in an index or partition key cannot read system catalogs";
+                return Err(SqlError::new(sqlstate::INSUFFICIENT_PRIVILEGE, message));
+            }
             self.use_relation(relation.oid, read_privileges(locks.lock_for(shown).is_some()));
             self.note_in(|notes| {
                 notes.relations.insert(name.at.0, relation.oid);

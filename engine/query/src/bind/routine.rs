@@ -339,6 +339,11 @@ impl Binder<'_> {
         result: SqlType,
     ) -> SqlResult<Arc<Callee>> {
         self.catalog_snapshot.require_loaded(DefinitionId::Routine(routine.oid))?;
+        if !self.ctx.allows_routine(routine.oid) {
+            let message = format!("permission denied for function {}", routine.name);
+            return Err(SqlError::new(sqlstate::INSUFFICIENT_PRIVILEGE, message)
+                .detail("A function in an index or partition key must name the functions that it calls."));
+        }
         // A result that is declared as a domain has the domain's length or precision.
         let result = SqlType { typmod: result.typmod.max(routine.result.ty.typmod), ..result };
         let shape = routine.result_columns().map(|shape| {

@@ -87,7 +87,8 @@ pub struct SessionContext {
     pub runs_extension_script: bool,
     /// Whether the running code is part of an [`owner::RestrictedOperation`].
     is_restricted: bool,
-    computes_key: bool,
+    /// The routines that may be called, if the running code computes a key.
+    key_routines: Option<Arc<[u32]>>,
     /// The nesting depth of routine calls.
     calls: u32,
     /// The nesting depth of trigger calls.
@@ -242,7 +243,7 @@ impl SessionContext {
             applies_subscription: false,
             runs_extension_script: false,
             is_restricted: false,
-            computes_key: false,
+            key_routines: None,
             calls: 0,
             triggers: 0,
             event: None,

@@ -23,9 +23,12 @@ pub struct RoutineIdentity {
 impl SessionContext {
     /// Creates the context in which functions compute keys. It has default settings and cannot write.
     #[must_use]
-    pub fn for_keys(view: Arc<CatalogSnapshot>) -> SessionContext {
-        let mut ctx =
-            SessionContext { computes_key: true, is_restricted: true, ..SessionContext::new("", "") };
+    pub fn for_keys(view: Arc<CatalogSnapshot>, routines: Arc<[u32]>) -> SessionContext {
+        let mut ctx = SessionContext {
+            key_routines: Some(routines),
+            is_restricted: true,
+            ..SessionContext::new("", "")
+        };
         ctx.set_catalog_snapshot(view);
         ctx.update_session_info(|session| {
             (session.login_role, session.session_role, session.role) = (KEY_ROLE, KEY_ROLE, KEY_ROLE);
@@ -39,7 +42,14 @@ impl SessionContext {
     /// Whether the running code computes an index or partition key, and so belongs to no client.
     #[must_use]
     pub fn computes_key(&self) -> bool {
-        self.computes_key
+        self.key_routines.is_some()
+    }
+
+    /// Whether the running code may call a routine. A key has no role, so it is limited to the routines that
+    /// its definition shows, for which the table's owner needs privileges.
+    #[must_use]
+    pub fn allows_routine(&self, oid: u32) -> bool {
+        self.key_routines.as_ref().is_none_or(|all| all.contains(&oid))
     }
 
     /// Applies the settings that a routine has in a key: its SET clauses, and its own schema at the end of

@@ -12,7 +12,7 @@ use sextant_catalog::query_layer::{
 };
 use sextant_catalog::{CatalogSnapshot, ColumnInfo, Extension, RuleInfo};
 use sextant_expr::immutable::row_expr_tree;
-use sextant_expr::{CallOutcome, Callee, CompiledRoutine, EvalCx, Expr, any_evaluated};
+use sextant_expr::{CallOutcome, Callee, CompiledRoutine, EvalCx, Expr, any_evaluated, any_in_key};
 use sextant_parser::ast::Query;
 use sextant_query::BuiltinQueryLayer;
 use sextant_session::{OpenDatabase, SessionContext};
@@ -25,6 +25,8 @@ use super::{call, plain_cx};
 /// A call site in a key. Any number of threads may use it at once.
 struct KeyFunction {
     view: Arc<CatalogSnapshot>,
+    /// The function and those that it is known to call.
+    routines: Arc<[u32]>,
     #[expect(clippy::vec_box, reason = "a call takes its worker without copying it")]
     idle: Mutex<Vec<Box<Worker>>>,
 }
@@ -39,7 +41,7 @@ struct Worker {
 impl CompiledRoutine for KeyFunction {
     fn call(&self, callee: &Callee, args: &[Datum], _: &EvalCx<'_>) -> CallOutcome {
         let idle = self.idle.lock().pop();
-        CallOutcome::Done(idle.map_or_else(|| Worker::new(callee, &self.view), Ok).and_then(|mut worker| {
+        CallOutcome::Done(idle.map_or_else(|| Worker::new(callee, self), Ok).and_then(|mut worker| {
             let value = worker.call(args);
             self.idle.lock().push(worker);
             value
@@ -48,9 +50,9 @@ impl CompiledRoutine for KeyFunction {
 }
 
 impl Worker {
-    fn new(callee: &Callee, view: &CatalogSnapshot) -> SqlResult<Box<Worker>> {
+    fn new(callee: &Callee, KeyFunction { view, routines, .. }: &KeyFunction) -> SqlResult<Box<Worker>> {
         let db = OpenDatabase::for_keys(view)?;
-        let mut ctx = SessionContext::for_keys(db.catalog.view(None));
+        let mut ctx = SessionContext::for_keys(db.catalog.view(None), routines.clone());
         ctx.enter_routine_in_key(&callee.routine, view);
         let callee = Callee { compiled: Default::default(), body_in_index: None, ..callee.clone() };
         Ok(Box::new(Worker { db, ctx, callee }))
@@ -83,14 +85,25 @@ impl Worker {
     }
 }
 
+fn called_routines(expr: &Expr) -> Arc<[u32]> {
+    let mut oids = Vec::new();
+    any_in_key(expr, &mut |part| {
+        if let Expr::Routine(call) = part {
+            oids.push(call.callee.routine.oid);
+        }
+        false
+    });
+    oids.into()
+}
+
 /// Lets the interpreter run the calls in a bound key that are not inlined.
 fn attach_interpreter(key: &dyn RowExpr, view: &CatalogSnapshot) {
     any_evaluated(row_expr_tree(key), &mut |part| {
         if let Expr::Routine(call) = part
             && call.callee.body_in_index.is_some()
         {
-            let view = Arc::new(view.without_relations());
-            call.callee.compiled.set(Arc::new(KeyFunction { view, idle: Mutex::default() }));
+            let (view, routines) = (Arc::new(view.without_relations()), called_routines(part));
+            call.callee.compiled.set(Arc::new(KeyFunction { view, routines, idle: Mutex::default() }));
         }
         false
     });
