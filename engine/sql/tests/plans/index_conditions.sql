@@ -137,6 +137,8 @@ create function last_page() returns int stable language sql as 'select max(id) f
 
 create index on pages (slug(title));
 
+insert into pages values (1, 'Home'), (2, 'About');
+
 explain (costs off) select * from pages where id = last_page();
 --> Index Scan using pages_pkey on pages
 -->   Index Cond: (id = last_page())
