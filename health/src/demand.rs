@@ -13,7 +13,7 @@ pub(crate) fn is_engine(writer: &WriterInfo) -> bool {
     writer.advertise.contains(':')
 }
 
-/// Returns why nobody serves a volume, unless it is served or rests on purpose.
+/// Returns why no engine serves a volume, unless it is served or deliberately idle.
 pub(crate) fn unserved(volume: &VolumeInfo, facts: &Facts) -> Option<Unserved> {
     let record = facts.managed.by_name.get(&volume.name);
     if record.is_some_and(|record| record.phase != Phase::Ready)

@@ -203,7 +203,7 @@ pub struct Volume {
     /// The last writer, if it is paused until a client connects.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub paused: Option<Paused>,
-    /// Why nobody serves the volume; null if it is served, or rests on purpose.
+    /// Why no engine serves the volume; null if it is served, or deliberately idle.
     pub unserved: Option<Unserved>,
     /// Null without an archive, or before the volume's first log is archived.
     pub restorable: Option<Restorable>,

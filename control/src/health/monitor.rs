@@ -68,7 +68,7 @@ async fn run(members: Vec<SocketAddr>, member: u64, gauges: &Gauges) {
     let (mut inspector, mut pause) = (Inspector::new(members, Limits::default()), PAUSE.0);
     loop {
         tokio::time::sleep(pause).await;
-        // A member whose disk hangs answers nobody, so this thread tells the leader why it is silent.
+        // A member whose disk hangs sends no replies, so this thread tells the leader why it is silent.
         let mut conditions = conditions::current();
         conditions.retain(|condition| condition.kind == conditions::Kind::DiskHung);
         let report = VitalsRequest::Report { name: format!("metadata member {member}"), conditions };

@@ -1,5 +1,5 @@
 //! A clock that follows a forward jump of the wall clock only slowly. Even if all clocks of a cluster jump
-//! together, little expires before somebody corrects them.
+//! together, little expires before an operator corrects them.
 
 #![deny(clippy::disallowed_methods, clippy::disallowed_types)]
 

@@ -1,6 +1,6 @@
 //! The cluster's agreed time, which no single wrong clock can change.
 //!
-//! Every metadata member tells its clock to whoever asks, and the caller compares the answers. No leader
+//! Every metadata member reports its clock on request, and the caller compares the answers. No leader
 //! and no log entry is involved.
 //!
 //! | module | contents |
@@ -39,7 +39,7 @@ pub struct ClusterTime {
 }
 
 impl ClusterTime {
-    /// Returns the time of this host's clock, which nobody has confirmed.
+    /// Returns the time of this host's clock, which no member has confirmed.
     #[must_use]
     pub fn local() -> ClusterTime {
         ClusterTime { micros: wall_micros(), at: Instant::now(), is_agreed: false }
