@@ -27,7 +27,7 @@ use grammar::cursor::{Parse, Parser, Sign};
 pub use lexer::keywords::Category as KeywordCategory;
 use lexer::keywords::Keyword;
 pub use lexer::stream::{SqlToken, TokenClass, has_token, tokens};
-pub use lexer::text::{double_backslashes, identifiers, identifiers_in};
+pub use lexer::text::{double_backslashes, identifiers, identifiers_in, mark_escape_strings};
 pub use lexer::truncate_identifier;
 pub use render::{Piece, Pieces, quote_identifier, quote_literal};
 pub use walk::{Clause, Node, Walk, walk_expression, walk_query, walk_statement};

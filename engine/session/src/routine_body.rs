@@ -1,16 +1,16 @@
 //! Parses routine bodies, once per definition, and caches the result with the definition.
 
-use std::sync::Arc;
 use std::sync::atomic::{AtomicU64, Ordering};
+use std::sync::{Arc, OnceLock};
 
 use sextant_catalog::stored_expr::{mark_as_stored, parse_stored_expression, split_body_statement};
 use sextant_catalog::{Language, NameResolver, RoutineBody, RoutineInfo, ViewReference};
-use sextant_parser::{build, plpgsql, walk_statement};
+use sextant_parser::{build, mark_escape_strings, plpgsql, walk_statement};
 use sextant_values::{SqlError, SqlResult, SqlType};
 
-use crate::ParsedStatement;
 use crate::parse::{parse, refuse_reserved_names};
 use crate::variables::{ROUTINE_LABEL, ValueDomain, VariableScope, VariableType, Variables, is_polymorphic};
+use crate::{ParsedStatement, SessionContext};
 
 /// The parsed body of a routine.
 pub struct ParsedBody {
@@ -22,6 +22,35 @@ pub struct ParsedBody {
     pub may_end_transaction: bool,
     /// The objects that the names in a SQL-standard body resolved to when the routine was created.
     references: Option<Arc<[ViewReference]>>,
+    /// The text that was parsed, if it is not the routine's own.
+    rewritten_text: Option<String>,
+}
+
+/// The parsed forms of one definition.
+struct Readings {
+    standard: SqlResult<Arc<ParsedBody>>,
+    /// The form for `standard_conforming_strings = off`, if that can differ.
+    with_escapes: Option<OnceLock<SqlResult<Arc<ParsedBody>>>>,
+}
+
+const CONFORMING_STRINGS: &str = "standard_conforming_strings";
+
+/// Whether a valid value of a boolean setting is false.
+fn is_off(value: &str) -> bool {
+    let value = value.to_ascii_lowercase();
+    value.starts_with(['f', 'n', '0']) || value.starts_with("of")
+}
+
+impl SessionContext {
+    /// Whether `standard_conforming_strings` is off.
+    pub fn has_backslash_escapes(&self) -> bool {
+        self.setting(CONFORMING_STRINGS).is_some_and(|value| is_off(&value))
+    }
+
+    /// Rewrites SQL that the session passes as a string, so that [`parse`] reads it as the session means it.
+    pub fn with_conforming_strings(&self, sql: String) -> String {
+        if sql.contains('\\') && self.has_backslash_escapes() { mark_escape_strings(&sql) } else { sql }
+    }
 }
 
 pub enum BodyKind {
@@ -36,7 +65,27 @@ impl ParsedBody {
         let number = NEXT_BODY_NUMBER.fetch_add(1, Ordering::Relaxed);
         let may_end_transaction = matches!(kind, BodyKind::Block(_));
         #[expect(deprecated, reason = "release 0.3.0 exported the field")]
-        ParsedBody { plan_cache_id: number, kind, may_end_transaction, references: None }
+        ParsedBody {
+            plan_cache_id: number,
+            kind,
+            may_end_transaction,
+            references: None,
+            rewritten_text: None,
+        }
+    }
+
+    /// Returns the text to which the positions in the tree refer, if it is not the routine's own.
+    pub fn rewritten_text(&self) -> Option<&str> {
+        self.rewritten_text.as_deref()
+    }
+
+    fn with_escapes(text: &str, language: Language) -> SqlResult<Arc<ParsedBody>> {
+        let text = mark_escape_strings(text);
+        let kind = match language {
+            Language::PlPgSql => BodyKind::Block(parse_block(&text)?),
+            _ => BodyKind::Sql(parse(&text)?),
+        };
+        Ok(Arc::new(ParsedBody { rewritten_text: Some(text), ..ParsedBody::new(kind) }))
     }
 
     /// Builds the body of an operator or cast from its stored call. Without a call, it returns its argument.
@@ -72,7 +121,30 @@ pub(crate) fn recorded_references(routine: &RoutineInfo) -> Option<Arc<[ViewRefe
 
 /// Returns the parsed body of a routine, parsing it on first use.
 pub fn parsed_body(routine: &RoutineInfo) -> SqlResult<Arc<ParsedBody>> {
-    routine.parsed_body.get_or_init(|| parse_body(routine)).clone()
+    readings(routine).standard.clone()
+}
+
+/// Like [`parsed_body`], but reads the strings in the body as a call from `ctx` does.
+pub fn parsed_body_for(routine: &RoutineInfo, ctx: &SessionContext) -> SqlResult<Arc<ParsedBody>> {
+    let has_escapes = || {
+        let own = routine.set_clauses().find(|(name, _)| name.eq_ignore_ascii_case(CONFORMING_STRINGS));
+        own.map_or_else(|| ctx.has_backslash_escapes(), |(_, value)| is_off(value))
+    };
+    let all = readings(routine);
+    match (&all.with_escapes, &routine.body) {
+        (Some(parsed), RoutineBody::Text(text)) if has_escapes() => {
+            parsed.get_or_init(|| ParsedBody::with_escapes(text, routine.language)).clone()
+        }
+        _ => all.standard.clone(),
+    }
+}
+
+fn readings(routine: &RoutineInfo) -> &Readings {
+    routine.parsed_body.get_or_init(|| {
+        let has_backslash = matches!(&routine.body, RoutineBody::Text(text) if text.contains('\\'));
+        let with_escapes = (has_backslash && !routine.is_builtin()).then(OnceLock::new);
+        Readings { standard: parse_body(routine), with_escapes }
+    })
 }
 
 pub fn parse_body(routine: &RoutineInfo) -> SqlResult<Arc<ParsedBody>> {
@@ -94,12 +166,16 @@ pub fn parse_body(routine: &RoutineInfo) -> SqlResult<Arc<ParsedBody>> {
 
 /// Parses a PL/pgSQL body. The position of an error refers to `text`.
 pub fn parse_plpgsql_block(text: &str) -> SqlResult<Arc<ParsedBody>> {
+    Ok(Arc::new(ParsedBody::new(BodyKind::Block(parse_block(text)?))))
+}
+
+fn parse_block(text: &str) -> SqlResult<plpgsql::Function> {
     refuse_reserved_names(text, false)?;
     let refused = |error: sextant_parser::SyntaxError| {
         let position = error.at.and_then(|at| crate::parse::char_position(text, at));
         position.into_iter().fold(SqlError::new(error.code.sqlstate(), error.message), SqlError::position)
     };
-    plpgsql::parse(text).map(|function| Arc::new(ParsedBody::new(BodyKind::Block(function)))).map_err(refused)
+    plpgsql::parse(text).map_err(refused)
 }
 
 impl Variables {

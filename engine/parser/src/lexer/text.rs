@@ -2,6 +2,7 @@
 
 use std::borrow::Cow;
 
+use super::stream::tokens;
 use super::{TokenKind, Tokens, fold_identifier};
 
 /// Rewrites `text` so that it keeps its meaning with `standard_conforming_strings = off`.
@@ -19,6 +20,20 @@ pub fn double_backslashes(text: &str) -> Cow<'_, str> {
         }
     }
     Cow::Owned(doubled + &text[copied..])
+}
+
+/// Rewrites `text` so that it always has the meaning that it has with `standard_conforming_strings = off`.
+pub fn mark_escape_strings(text: &str) -> String {
+    let (mut marked, mut copied) = (String::with_capacity(text.len() + 8), 0);
+    for range in tokens(text, true).map(|token| token.range) {
+        let (before, written) = (&text[copied..range.start], &text[range.start..range.end]);
+        // An invalid string is marked too, so that it stays invalid.
+        if written.starts_with('\'') && written.contains('\\') {
+            marked.extend([before, if before.ends_with([' ', '(']) { "E" } else { " E" }]);
+            copied = range.start;
+        }
+    }
+    marked + &text[copied..]
 }
 
 /// Returns the identifiers and keywords of `text`, folded as names are, up to its first lexical error.
@@ -49,6 +64,12 @@ mod tests {
     fn only_plain_strings_get_doubled_backslashes() {
         let text = r#"f('a\b''\', E'\n', $x$'\'$x$, "it's\", '\')"#;
         assert_eq!(double_backslashes(text), r#"f('a\\b''\\', E'\n', $x$'\'$x$, "it's\", '\\')"#);
+    }
+
+    #[test]
+    fn only_plain_strings_with_backslashes_become_escape_strings() {
+        let text = r"f('it\'s', 'a', text'\n', E'\n', $$'\'$$, 'open\')";
+        assert_eq!(mark_escape_strings(text), r"f(E'it\'s', 'a', text E'\n', E'\n', $$'\'$$, E'open\')");
     }
 
     #[test]

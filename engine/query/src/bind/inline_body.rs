@@ -5,8 +5,8 @@ use std::sync::Arc;
 use sextant_catalog::{Language, NameResolver, RoutineInfo};
 use sextant_expr::Callee;
 use sextant_parser::ast;
-use sextant_session::routine_body::{BodyKind, parsed_body};
-use sextant_session::{ParsedStatement, Variables};
+use sextant_session::routine_body::{BodyKind, parsed_body_for};
+use sextant_session::{ParsedStatement, SessionContext, Variables};
 use sextant_values::functions::Volatility;
 
 use super::Binder;
@@ -32,7 +32,7 @@ impl Binder<'_> {
         {
             return;
         }
-        let (Some(db), Some(query)) = (self.db, body_as_query(routine)) else { return };
+        let (Some(db), Some(query)) = (self.db, body_as_query(routine, self.ctx)) else { return };
         let Ok(mut inner) = Binder::new(db, self.ctx, self.catalog_snapshot.clone(), &[]) else { return };
         let names = NameResolver::new(Some(&self.catalog_snapshot), &[]);
         inner.variables = Some(Arc::new(Variables::from_arguments(routine, &callee.arg_types, &names)));
@@ -45,8 +45,8 @@ impl Binder<'_> {
 }
 
 /// Returns a function's body as a single query, if it is one SQL query.
-pub(super) fn body_as_query(routine: &RoutineInfo) -> Option<ast::Query> {
-    match &parsed_body(routine).ok()?.kind {
+pub(super) fn body_as_query(routine: &RoutineInfo, ctx: &SessionContext) -> Option<ast::Query> {
+    match &parsed_body_for(routine, ctx).ok()?.kind {
         BodyKind::Sql(_) if routine.language != Language::Sql => None,
         BodyKind::Sql(statements) => match &statements[..] {
             [ParsedStatement { tree: Some(tree), .. }] => match &**tree {

@@ -12,7 +12,7 @@ use sextant_parser::ast::{self, ExprKind};
 use sextant_parser::{Node, walk_query};
 use sextant_plpgsql::Frame;
 use sextant_plpgsql::code::{Code, Destination, Evaluation, Op, Source};
-use sextant_session::routine_body::{BodyKind, parsed_body};
+use sextant_session::routine_body::{BodyKind, parsed_body_for};
 use sextant_session::{VariableType, Variables};
 use sextant_values::functions::Volatility;
 use sextant_values::{Datum, FormatSettings, SqlType, sqlstate};
@@ -112,6 +112,7 @@ impl Binder<'_> {
         let view = &self.catalog_snapshot;
         self.ctx.session().styles == FormatSettings::default()
             && self.ctx.effective_search_path(view).eq(view.namespace("public"))
+            && !self.ctx.has_backslash_escapes()
     }
 
     /// Returns the summary of a function's body, or `None` if the function cannot run in a key: it uses a
@@ -124,7 +125,7 @@ impl Binder<'_> {
         if self.direct >= DEPTH_MAX || self.inlined_calls > INLINED_CALLS_MAX {
             return None;
         }
-        let (mut ctx, body) = (self.ctx.clone(), parsed_body(routine).ok()?);
+        let (mut ctx, body) = (self.ctx.clone(), parsed_body_for(routine, self.ctx).ok()?);
         ctx.enter_routine_in_key(routine, &self.catalog_snapshot);
         let mut inner = Binder::detached(&ctx, self.catalog_snapshot.clone());
         (inner.direct, inner.inlined_calls) = (self.direct + 1, self.inlined_calls);

@@ -10,7 +10,7 @@ use sextant_expr::rel::Rel;
 use sextant_expr::{Callee, Expr, has_alike_functions, is_printed_as_name};
 use sextant_plpgsql::Frame;
 use sextant_plpgsql::code::{Destination, Op, Source};
-use sextant_session::routine_body::{BodyKind, parsed_body};
+use sextant_session::routine_body::{BodyKind, parsed_body_for};
 use sextant_values::functions::Volatility;
 use sextant_values::{Datum, SqlError, SqlResult, SqlType, sqlstate};
 
@@ -160,7 +160,7 @@ impl Binder<'_> {
         if routine.volatility != Volatility::Immutable || routine.definer || !routine.settings.is_empty() {
             return None;
         }
-        let (text, body) = (body_text(routine), parsed_body(routine).ok()?);
+        let (text, body) = (body_text(routine), parsed_body_for(routine, self.ctx).ok()?);
         let code =
             self.compile_routine(Some(routine), (text, &body), &call_types(callee, None, view)).ok()?;
         if !matches!(body.kind, BodyKind::Block(_)) || code.variables.iter().any(|variable| variable.is_row())

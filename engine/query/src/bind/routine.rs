@@ -399,7 +399,7 @@ impl Binder<'_> {
             ctx.enter_routine_in_key(routine, &self.catalog_snapshot);
             ctx
         });
-        let query = body_as_query(routine)?;
+        let query = body_as_query(routine, self.ctx)?;
         let variables =
             Variables::from_arguments(routine, types, &NameResolver::new(Some(&self.catalog_snapshot), &[]));
         let mut inner =

@@ -65,6 +65,7 @@ impl Binder<'_> {
         };
         let name =
             routine.map_or_else(|| "inline_code_block".to_owned(), |routine| self.routine_signature(routine));
+        let text = body.rewritten_text().unwrap_or(text);
         let mut code = sextant_plpgsql::compile((name, routine), (text, function), types, self)?;
         if !function.states_conflict {
             code.conflict = match self

@@ -106,7 +106,8 @@ pub(super) fn task(binder: &mut Binder<'_>, tree: &ast::Statement) -> SqlResult<
             match Language::from_name(language) {
                 Some(Language::PlPgSql) => {
                     check_language_usage(&binder.catalog_snapshot, binder.ctx, Language::PlPgSql)?;
-                    (Task::Do(DoBlock::parse(&block.body, binder.source_text())?), Vec::new())
+                    let text = binder.ctx.with_conforming_strings(block.body.clone());
+                    (Task::Do(DoBlock::parse(&text, binder.source_text())?), Vec::new())
                 }
                 Some(_) => {
                     let message = format!("language \"{language}\" does not support inline code execution");

@@ -15,7 +15,7 @@ use sextant_expr::{CallOutcome, Callee, CompiledRoutine, EvalCx};
 use sextant_plpgsql::code::{Address, Code};
 use sextant_plpgsql::{CallTypes, Exit, Machine};
 use sextant_query::bind::{Binder, body_text, may_mention_system_columns};
-use sextant_session::routine_body::{ParsedBody, parsed_body};
+use sextant_session::routine_body::{ParsedBody, parsed_body_for};
 use sextant_session::session::routine_context::RoutineIdentity;
 use sextant_session::{OpenDatabase, SessionContext, SessionInfo};
 use sextant_tables::txn::Transaction;
@@ -113,8 +113,9 @@ impl SessionRoutines {
         routine: &Arc<RoutineInfo>,
         trigger: u32,
         types: CallTypes,
+        ctx: &SessionContext,
     ) -> SqlResult<Arc<Instance>> {
-        let body = parsed_body(routine).map_err(|error| compilation_error(error, routine))?;
+        let body = parsed_body_for(routine, ctx).map_err(|error| compilation_error(error, routine))?;
         let (key, mut all) = ((body.plan_cache_id, trigger), self.instances.lock());
         if let Some(known) = all.by_body.get(&key).into_iter().flatten().find(|known| known.types == types) {
             return Ok(known.clone());

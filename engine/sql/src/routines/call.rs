@@ -69,8 +69,12 @@ pub(super) async fn call(
         return outcome.await.map(|(value, rows)| Outcome { value, rows });
     }
     let view = cx.ctx.catalog_snapshot().cloned().unwrap_or_else(|| cx.db.catalog.view(Some(cx.txn)));
-    let instance =
-        SessionRoutines::of(cx.ctx).instance(routine, 0, call_types(callee, rows.flatten(), &view))?;
+    let instance = SessionRoutines::of(cx.ctx).instance(
+        routine,
+        0,
+        call_types(callee, rows.flatten(), &view),
+        cx.ctx,
+    )?;
     if rows.is_none() && callee.compiled.get().is_none() && matches!(instance.body.kind, BodyKind::Block(_)) {
         callee.compiled.set(instance.clone());
     }

@@ -6,7 +6,7 @@ use sextant_catalog::{Language, RoutineInfo};
 use sextant_plpgsql::{CallTypes, ExtraCheck};
 use sextant_query::bind::{Binder, body_text};
 use sextant_session::Notice;
-use sextant_session::routine_body::{ParsedBody, parse_plpgsql_block, parsed_body};
+use sextant_session::routine_body::{ParsedBody, parse_plpgsql_block, parsed_body_for};
 use sextant_values::{SqlError, SqlResult};
 
 /// The parsed block of a DO statement.
@@ -66,7 +66,7 @@ pub(crate) fn check_body(binder: &Binder<'_>, routine: &RoutineInfo, source: &st
         columns: routine.result_columns(),
         ..CallTypes::returning(routine.result.ty)
     };
-    let body = parsed_body(routine).map_err(placed)?;
+    let body = parsed_body_for(routine, binder.ctx).map_err(placed)?;
     let code =
         sextant_resources::interruptible(|| binder.compile_routine(Some(routine), (text, &body), &types))?;
     let check = ExtraCheck::read(binder.ctx, "shadowed_variables");

@@ -40,8 +40,9 @@ impl Runner<'_> {
     fn take_operands(&mut self, query: &DynamicQuery) -> SqlResult<Dynamic> {
         let frame = &mut self.call.machine.frame;
         let null = || SqlError::new(sqlstate::NULL_NOT_ALLOWED, "query string argument of EXECUTE is null");
+        let text = frame.take_text(query.text, &EvalCx::new(self.db, &self.ctx, &[])).ok_or_else(null)?;
         Ok(Dynamic {
-            text: frame.take_text(query.text, &EvalCx::new(self.db, &self.ctx, &[])).ok_or_else(null)?,
+            text: self.ctx.with_conforming_strings(text),
             values: query.using.iter().map(|slot| std::mem::take(&mut frame.slots[*slot])).collect(),
             types: query.using.iter().map(|slot| frame.types[*slot].oid).collect(),
         })

@@ -52,7 +52,7 @@ fn invalid_categories() -> SqlError {
 impl Runner<'_> {
     async fn open_source(&mut self, text: &str) -> SqlResult<Source> {
         let within = |error| within_statement(error, text);
-        let statements = parse(text).map_err(within)?;
+        let statements = parse(&self.ctx.with_conforming_strings(text.to_owned())).map_err(within)?;
         let [statement] = &statements[..] else {
             return Err(invalid_source("The provided SQL must be one query."));
         };

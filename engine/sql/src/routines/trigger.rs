@@ -24,7 +24,7 @@ pub(super) async fn run(fired: TriggerCall<'_>, cx: &mut ExecCx<'_>) -> SqlResul
         trigger_row: Some(fired.row_shape.clone()),
         ..CallTypes::returning(SqlType::TRIGGER)
     };
-    let instance = SessionRoutines::of(cx.ctx).instance(fired.routine, fired.trigger.oid, types)?;
+    let instance = SessionRoutines::of(cx.ctx).instance(fired.routine, fired.trigger.oid, types, cx.ctx)?;
     let system_columns = match instance.reads_system_columns {
         true => Box::pin(system_columns(&fired, cx)).await?,
         false => Vec::new(),
@@ -119,7 +119,7 @@ pub(crate) fn fire_event<'a>(
 ) -> BoxFuture<'a, SqlResult<()>> {
     Box::pin(async move {
         let instance =
-            SessionRoutines::of(cx.ctx).instance(routine, 0, CallTypes::returning(SqlType::VOID))?;
+            SessionRoutines::of(cx.ctx).instance(routine, 0, CallTypes::returning(SqlType::VOID), cx.ctx)?;
         let inputs = vec![Datum::text(event.name.as_str()), Datum::text(event.tag.as_str())];
         let request = Request::new(Start::Inputs(inputs), cx.ctx.for_event_trigger(event)?);
         call::run(&instance, request, cx).await.map(drop)

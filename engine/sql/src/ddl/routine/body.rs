@@ -5,8 +5,8 @@ use std::sync::Arc;
 use sextant_catalog::{CacheSlot, NameResolver, RoutineBody, RoutineInfo};
 use sextant_parser::ast::{FunctionBody, Statement};
 use sextant_parser::build::select_value;
-use sextant_session::routine_body::{BodyKind, parsed_body};
-use sextant_session::{Notice, OpenDatabase, SessionContext, Variables, parse};
+use sextant_session::routine_body::{BodyKind, parsed_body_for};
+use sextant_session::{Notice, OpenDatabase, SessionContext, Variables};
 use sextant_tables::txn::Transaction;
 use sextant_values::{SqlResult, SqlType, TypeCategory};
 
@@ -73,8 +73,7 @@ pub(crate) async fn check_sql_body(
         | RoutineBody::Operator(_)
         | RoutineBody::Cast(_)
         | RoutineBody::Rule(_) => Vec::new(),
-        RoutineBody::Text(text) => parse(text)?,
-        RoutineBody::Statements(..) => match &parsed_body(routine)?.kind {
+        RoutineBody::Text(_) | RoutineBody::Statements(..) => match &parsed_body_for(routine, ctx)?.kind {
             BodyKind::Sql(statements) => statements.clone(),
             BodyKind::Block(_) => Vec::new(),
         },
