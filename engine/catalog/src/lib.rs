@@ -264,13 +264,13 @@ impl Catalog {
         })
     }
 
-    /// Returns a catalog that always shows the types and routines of `view` and no relations, with the
+    /// Returns a catalog that always shows `view`, a result of [`CatalogSnapshot::for_keys`], with the
     /// transaction system of its database. Returns `None` once that database has no open table any more.
     #[must_use]
     pub fn frozen(view: &CatalogSnapshot) -> Option<(Catalog, Arc<TransactionSystem>)> {
         let system = view.system.upgrade()?;
         let catalog = Catalog {
-            state: State::new(Arc::new(view.without_relations()), &system),
+            state: State::new(Arc::new(view.clone()), &system),
             sequences: Sequences::none(system.shared_pool()),
             system: system.clone(),
             shared: SharedCatalog::new(None),

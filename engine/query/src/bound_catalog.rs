@@ -95,9 +95,9 @@ pub(crate) fn require_computable(key: &Expr) -> SqlResult<()> {
     });
     let Some(name) = refused else { return Ok(()) };
     let message = format!("function \"{name}\" cannot be used in an index or partition key");
-    Err(SqlError::new(sextant_values::sqlstate::FEATURE_NOT_SUPPORTED, message)
-.detail("Its body uses a table, runs a statement that is no query, or names something that was not found.")
-.hint("Qualify its names, or give it a SET search_path. For a table, index a generated column instead."))
+    let detail = "Its body reads a table, runs a statement that is no query, or names an unknown object.";
+    let hint = "Qualify its names, or give it a SET search_path. To read a table, index a generated column.";
+    Err(SqlError::new(sextant_values::sqlstate::FEATURE_NOT_SUPPORTED, message).detail(detail).hint(hint))
 }
 
 /// This crate's binder and built-in objects, as the catalog uses them.
@@ -112,16 +112,22 @@ impl QueryLayer for BuiltinQueryLayer {
         columns: &[ColumnInfo],
         view: &Arc<CatalogSnapshot>,
     ) -> SqlResult<BoundRowExpr> {
-        let types = Arc::new(view.without_relations());
-        let mut binder = Binder::detached(&DETACHED_SESSION, types.clone());
-        let (expr, ty) = binder.bind_row_expression(
-            &stored_expr::parse_stored_expression(text)?,
-            &Scope::of_columns(columns, table, 0),
-        )?;
-        let ty = binder.with_default_collation(ty)?;
+        let (tree, scope) =
+            (stored_expr::parse_stored_expression(text)?, Scope::of_columns(columns, table, 0));
+        let mut types = Arc::new(view.without_relations());
+        // Each binding shows further functions, whose bodies may need further row types.
+        let (expr, ty, calls) = loop {
+            let mut binder = Binder::detached(&DETACHED_SESSION, types.clone());
+            let (expr, ty) = binder.bind_row_expression(&tree, &scope)?;
+            let mut calls = Calls::default();
+            calls.collect(&expr, false);
+            let wider = view.for_keys(&calls.routines);
+            if wider.relation_and_schema_counts().0 <= types.relation_and_schema_counts().0 {
+                break (expr, binder.with_default_collation(ty)?, calls);
+            }
+            types = Arc::new(wider);
+        };
         require_computable(&expr)?;
-        let mut calls = Calls::default();
-        calls.collect(&expr, false);
         let mut inputs = Vec::new();
         expr.collect_columns(&mut inputs);
         inputs.sort_unstable();

@@ -37,7 +37,7 @@ impl Catalog {
                 let message = format!("cannot change function {name}, because an index or the partition key of table \"{}\" uses it", table.name);
                 SqlError::new(sqlstate::FEATURE_NOT_SUPPORTED, message)
                     .detail(format!("With the new definition: {}.", cause.message))
-                    .hint("Write the function as a single SELECT, or in PL/pgSQL with only IF and RETURN. Otherwise, drop the index first.")
+                    .hint("Keep the function IMMUTABLE and free of tables, or drop the index first.")
             })?;
         }
         Ok(())

@@ -236,12 +236,12 @@ fn build(loader: &Loader<'_>, pg_class: PageId, view: &mut CatalogSnapshot) -> S
         loader.apply(view, Change::PutTrigger(Arc::new(trigger)));
     }
     let mut columns = attributes.columns(loader, view)?;
-    let mut partitionings =
-        partitionings(loader, &columns, &Arc::new(CatalogSnapshot::clone(view)), &relations)?;
+    let for_keys = Arc::new(with_row_types(loader, &columns, view, &relations));
+    let mut partitionings = partitionings(loader, &columns, &for_keys, &relations)?;
     let mut partitions =
         partitions(loader, &partitionings, &value_types::ValueTypes { columns: &columns, view });
     let mut parents_by_child = inheritance_parents(loader);
-    let mut indexes = indexes(loader, &columns, &Arc::new(CatalogSnapshot::clone(view)), &relations)?;
+    let mut indexes = indexes(loader, &columns, &for_keys, &relations)?;
     let of_indexes = loader.rows(&system_tables::PG_CLASS).filter(|row| row.text("relkind") == "i");
     let mut index_options: HashMap<u32, Vec<String>> =
         of_indexes.map(|row| (row.oid("oid"), options(&row))).collect();
@@ -334,6 +334,27 @@ fn build(loader: &Loader<'_>, pg_class: PageId, view: &mut CatalogSnapshot) -> S
     }
     view.load_failures = Arc::new(loader.failures.take());
     Ok(last_oid)
+}
+
+/// Returns `view` with the row types of the loader's relations, which the functions in their keys may use.
+fn with_row_types(
+    loader: &Loader<'_>,
+    columns: &HashMap<u32, Vec<ColumnInfo>>,
+    view: &CatalogSnapshot,
+    names: &ShortNames,
+) -> CatalogSnapshot {
+    let mut view = view.clone();
+    if view.routines.is_empty() {
+        return view;
+    }
+    for row in loader.rows(&system_tables::PG_CLASS) {
+        if matches!(row.text("relkind").as_str(), "r" | "p" | "m" | "v") {
+            let (oid, namespace) = (row.oid("oid"), row.oid("relnamespace"));
+            let name = names.short(namespace, row.text("relname"));
+            view.put_stand_in(oid, (namespace, &name), columns.get(&oid).map_or(&[][..], Vec::as_slice));
+        }
+    }
+    view
 }
 
 /// Gives a name to each schema that was dropped with objects left in it, so that these can be moved or dropped. Returns the highest OID.

@@ -6,7 +6,7 @@ use std::sync::Arc;
 use sextant_parser::Node;
 use sextant_values::{Datum, SqlError, SqlResult, SqlType};
 
-use super::body_names::{BodyNames, stored_types};
+use super::body_names::{BodyNames, UsedColumn, stored_types};
 use super::text_search::{PG_TS_CONFIG, UserTextSearch};
 use crate::query_layer::{BoundRowExpr, RowExpr};
 use crate::{
@@ -38,6 +38,8 @@ pub struct IndexExpr {
     body_names: BodyNames,
     /// The types that `body_names` denoted at binding time.
     named_types: Vec<u32>,
+    /// The columns that the row types of `routines` had at binding time.
+    used_columns: Vec<UsedColumn>,
     /// The text search objects that `expr` holds, if it may use a user-defined one.
     text_search: Option<Arc<UserTextSearch>>,
 }
@@ -65,6 +67,8 @@ impl IndexExpr {
         let body_names = BodyNames::new(&routines);
         let named_types = body_names.types(view);
         let mut used = [numbers(text), named_types.clone()].concat();
+        let used_columns = body_names.columns(view);
+        used.extend(used_columns.iter().filter_map(|column| column.user_type));
         used.extend(inputs.iter().filter_map(|n| declared_oid(columns.get(*n)?)));
         for (declared, texts) in routines.iter().map(|routine| stored_types(routine)) {
             used.extend(declared.into_iter().chain(texts.into_iter().flat_map(numbers)));
@@ -76,6 +80,7 @@ impl IndexExpr {
             overloads: count_overloads(&routines, view),
             body_names,
             named_types,
+            used_columns,
             text_search: holds_text_search.then(|| view.text_search.clone()),
             text: text.to_owned(),
             expr: Ok(expr),
@@ -104,6 +109,7 @@ impl IndexExpr {
             types: Vec::new(),
             body_names: BodyNames::default(),
             named_types: Vec::new(),
+            used_columns: Vec::new(),
             text_search: None,
         }
     }
@@ -172,6 +178,7 @@ impl IndexExpr {
     /// Whether a routine, type or text search object that the expression uses has been altered since the expression was bound.
     fn is_stale(&self, view: &CatalogSnapshot) -> bool {
         if self.named_types != self.body_names.types(view)
+            || self.used_columns != self.body_names.columns(view)
             || self.overloads != count_overloads(&self.routines, view)
             || self.text_search.as_ref().is_some_and(|held| !Arc::ptr_eq(held, &view.text_search))
         {
@@ -186,15 +193,16 @@ impl IndexExpr {
                 .any(|bound| view.type_info(bound.oid).is_some_and(|now| !Arc::ptr_eq(bound, now)))
     }
 
-    /// Returns the OIDs of the routines and types whose change makes the expression stale. That of pg_ts_config stands for all
-    /// text search objects.
+    /// Returns the OIDs of the routines, types and relations whose change makes the expression stale. That of
+    /// pg_ts_config stands for all text search objects.
     pub(crate) fn bound_with(&self) -> impl Iterator<Item = u32> {
         let routines = self.routines.iter().map(|routine| routine.oid);
         let text_search = self.text_search.as_ref().map(|_| PG_TS_CONFIG);
-        self.types.iter().map(|info| info.oid).chain(routines).chain(text_search)
+        let relations = self.used_columns.iter().map(|column| column.relation);
+        self.types.iter().map(|info| info.oid).chain(routines).chain(relations).chain(text_search)
     }
 
-    /// Returns the names under which a new routine or type may make the expression stale.
+    /// Returns the names under which a new routine, type or relation may make the expression stale.
     pub(crate) fn bound_names(&self) -> impl Iterator<Item = &str> {
         self.body_names.iter()
     }
@@ -289,7 +297,7 @@ impl TableInfo {
 
     /// Whether an index or the partition key calls a function whose string body names something that has since been dropped or renamed.
     pub(crate) fn calls_broken_routine(&self, view: &CatalogSnapshot) -> bool {
-        let view = Arc::new(view.without_relations());
+        let view = Arc::new(view.clone());
         self.index_expressions().any(|expr| {
             !expr.routines.is_empty()
                 && IndexExpr::from_text(expr.text(), &self.name, &self.columns, &view).is_err()
@@ -312,7 +320,7 @@ impl TableInfo {
         if !has_stale_key && !self.indexes.iter().any(|index| is_stale_index(index)) {
             return Ok(None);
         }
-        let (mut table, routines) = (self.clone(), Arc::new(view.without_relations()));
+        let (mut table, routines) = (self.clone(), Arc::new(view.clone()));
         for index in table.indexes.iter_mut().filter(|index| is_stale_index(index)) {
             *index = index.rebind(&self.name, &self.columns, &routines, &|text| Ok(text.to_owned()))?;
         }

@@ -3,7 +3,7 @@
 pub(crate) mod access_method;
 pub(crate) mod activity;
 pub(crate) mod aggregate;
-mod body_names;
+pub(crate) mod body_names;
 pub(crate) mod builtin_routines;
 pub(crate) mod cast;
 pub(crate) mod collation;

@@ -137,6 +137,11 @@ impl ViewDefinition {
         Ok(ViewDefinition { text, query: Ok(again), references: meant })
     }
 
+    /// Creates a definition that fails every query with `error`.
+    pub(crate) fn unreadable(error: SqlError) -> ViewDefinition {
+        ViewDefinition { text: String::new(), query: Err(error), references: Vec::new() }
+    }
+
     /// Serializes the definition for `pg_rewrite.ev_action`.
     pub fn to_stored(&self) -> String {
         let meant: Vec<StoredReference> = self.references.iter().map(ViewReference::to_stored).collect();

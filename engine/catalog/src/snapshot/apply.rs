@@ -98,6 +98,10 @@ impl CatalogSnapshot {
                 self.put_relation(relation, &mut cascade);
                 // Another transaction may have altered a routine after this definition was bound.
                 self.rebind_expressions(relation.oid());
+                if relation.has_row_type() {
+                    self.rebind_tables_bound_with(relation.oid());
+                    self.rebind_tables_naming(relation.name().1);
+                }
             }
             Change::Remove(oid) => {
                 self.store_relation(*oid, None);
@@ -222,12 +226,12 @@ impl CatalogSnapshot {
 
     /// Returns the tables whose index expressions or partition key were bound with the definition of a routine or type.
     pub(crate) fn tables_bound_with(&self, oid: u32) -> Vec<u32> {
-        self.linked(LinkKind::BoundWith, oid).collect()
+        self.links.targets(LinkKind::BoundWith, oid).collect()
     }
 
-    /// Rebinds the expressions that call a function whose body may now mean the routine or type called `name`.
+    /// Rebinds the expressions that call a function whose body may now mean the object called `name`.
     fn rebind_tables_naming(&mut self, name: &str) {
-        let tables: Vec<u32> = self.linked(LinkKind::BoundName, name_hash(name)).collect();
+        let tables: Vec<u32> = self.links.targets(LinkKind::BoundName, name_hash(name)).collect();
         tables.into_iter().for_each(|table| self.rebind_expressions(table));
     }
 

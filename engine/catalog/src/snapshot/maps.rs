@@ -20,7 +20,7 @@ pub(crate) enum LinkKind {
     Partition,
     /// From a table to a child table that inherits from it.
     Child,
-    /// From a routine or type to a table whose index expressions or partition key were bound with its definition.
+    /// From a routine, type or relation to a table whose keys were bound with its definition.
     BoundWith,
     /// From the hash of a name to a table whose index expressions or partition key call a routine that has or uses that name.
     BoundName,

@@ -3,6 +3,7 @@
 //! | module | purpose |
 //! | --- | --- |
 //! | `apply` | applies one change to a snapshot |
+//! | `for_keys` | the snapshot that the functions in an index or partition key see |
 //! | `holders` | updates the definitions that hold a copy of a changed one |
 //! | `maps` | the persistent indexes that a snapshot consists of |
 //! | `overlay` | the snapshot that a transaction with uncommitted changes sees |
@@ -13,6 +14,7 @@
 //! that it touches.
 
 mod apply;
+mod for_keys;
 mod holders;
 mod maps;
 mod overlay;

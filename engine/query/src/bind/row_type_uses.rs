@@ -29,6 +29,10 @@ impl Binder<'_> {
 
     /// Records a call of a routine that runs statements, with the types that it is passed and returns.
     pub(super) fn use_signature(&mut self, routine: &RoutineInfo, types: impl Iterator<Item = SqlType>) {
+        // The catalog of a key never changes, and its caller may hold any lock.
+        if self.ctx.computes_key() {
+            return;
+        }
         self.row_type_uses.may_wait = true;
         let tables: Vec<u32> = types.flat_map(|ty| self.catalog_snapshot.tables_in_type(ty)).collect();
         if routine.volatility != Volatility::Volatile {

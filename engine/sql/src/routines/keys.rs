@@ -1,7 +1,7 @@
 //! Runs the functions in index expressions, index predicates and partition keys.
 //!
 //! Readers and vacuum compute a row's key again and must get the same one. A function therefore runs in a
-//! context and a database of its own, which have default settings and no relations, and it cannot wait.
+//! context and a database of its own, which have default settings and no rows, and it cannot wait.
 
 use std::any::Any;
 use std::sync::Arc;
@@ -10,7 +10,7 @@ use parking_lot::Mutex;
 use sextant_catalog::query_layer::{
     BoundRowExpr, BoundUses, ExpressionScope, QueryLayer, RowExpr, SystemView,
 };
-use sextant_catalog::{CatalogSnapshot, ColumnInfo, Extension, RuleInfo};
+use sextant_catalog::{CatalogSnapshot, ColumnInfo, Extension, RoutineInfo, RuleInfo};
 use sextant_expr::immutable::row_expr_tree;
 use sextant_expr::{CallOutcome, Callee, CompiledRoutine, EvalCx, Expr, any_evaluated, any_in_key};
 use sextant_parser::ast::Query;
@@ -85,15 +85,15 @@ impl Worker {
     }
 }
 
-fn called_routines(expr: &Expr) -> Arc<[u32]> {
-    let mut oids = Vec::new();
+fn called_routines(expr: &Expr) -> Vec<Arc<RoutineInfo>> {
+    let mut all = Vec::new();
     any_in_key(expr, &mut |part| {
         if let Expr::Routine(call) = part {
-            oids.push(call.callee.routine.oid);
+            all.push(call.callee.routine.clone());
         }
         false
     });
-    oids.into()
+    all
 }
 
 /// Lets the interpreter run the calls in a bound key that are not inlined.
@@ -102,7 +102,9 @@ fn attach_interpreter(key: &dyn RowExpr, view: &CatalogSnapshot) {
         if let Expr::Routine(call) = part
             && call.callee.body_in_index.is_some()
         {
-            let (view, routines) = (Arc::new(view.without_relations()), called_routines(part));
+            let called = called_routines(part);
+            let view = Arc::new(view.for_keys(&called));
+            let routines = called.iter().map(|routine| routine.oid).collect();
             call.callee.compiled.set(Arc::new(KeyFunction { view, routines, idle: Mutex::default() }));
         }
         false

@@ -121,10 +121,14 @@ impl Ddl<'_> {
     /// Binds the checks and indexes of `changed` to its new column types. Their literals keep the types that they have in `table`.
     fn retype_expressions(&mut self, table: &TableInfo, changed: &mut TableInfo) -> SqlResult<()> {
         let (view, new) = (self.view(), changed.clone());
+        // A function in an index may use the `%TYPE` of the column.
+        let mut for_keys = view.as_ref().clone();
+        for_keys.put_stand_in(new.oid, (new.namespace, &new.name), &new.columns);
+        let for_keys = Arc::new(for_keys);
         let binder = self.binder()?;
         for index in &mut changed.indexes {
             let (old, predicate) = (index.clone(), index.predicate.clone());
-            *index = index.rebind(&new.name, &new.columns, &view, &|text| {
+            *index = index.rebind(&new.name, &new.columns, &for_keys, &|text| {
                 let is_predicate = predicate.as_ref().is_some_and(|one| one.text() == text);
                 let what = if is_predicate { "index predicate" } else { "index expression" };
                 binder.rebind_index_expr(text, (table, &new), what)
