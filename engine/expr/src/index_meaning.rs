@@ -3,6 +3,7 @@
 //! An index expression is evaluated without a session. A function that is declared IMMUTABLE may still have a string body that
 //! depends on the session's search path or settings, and the index then holds other values than the session's queries compute.
 
+use sextant_catalog::RoutineInfo;
 use sextant_values::functions::Volatility;
 use sextant_values::{Datum, FormatSettings, SqlType, TypeCategory, oids};
 
@@ -150,7 +151,7 @@ fn may_differ(callee: &Callee, a: &FormatSettings, b: &FormatSettings) -> bool {
             let is_text_search = name == "@@"
                 || name.starts_with("ts_")
                 || types.iter().any(|ty| matches!(ty.oid, oids::TSVECTOR | oids::TSQUERY | oids::REGCONFIG));
-            call.function.run.needs_session() && !reads_own_setting(callee, call)
+            call.reads_session_in(&callee.routine)
                 || differs_for(&types, !WITHOUT_TEXT_FORM.contains(&name))
                 || name.ends_with("_tz") && !a.timezone.has_offsets_of(&b.timezone)
                 || is_text_search && a.search_configuration != b.search_configuration
@@ -159,11 +160,20 @@ fn may_differ(callee: &Callee, a: &FormatSettings, b: &FormatSettings) -> bool {
     })
 }
 
+impl Call {
+    /// Whether this call in the body of `routine` reads the clock, the catalog or the caller's session.
+    pub fn reads_session_in(&self, routine: &RoutineInfo) -> bool {
+        self.function.volatility != Volatility::Immutable
+            && self.function.run.needs_session()
+            && !reads_own_setting(routine, self)
+    }
+}
+
 /// Whether a call reads a setting that a SET clause of its function fixes.
-fn reads_own_setting(callee: &Callee, call: &Call) -> bool {
+fn reads_own_setting(routine: &RoutineInfo, call: &Call) -> bool {
     let [Expr::Const(Datum::Text(read)), ..] = &call.args[..] else { return false };
     call.function.name == "current_setting"
-        && callee.routine.set_clauses().any(|(own, _)| own.eq_ignore_ascii_case(read))
+        && routine.set_clauses().any(|(own, _)| own.eq_ignore_ascii_case(read))
 }
 
 /// Whether the type is a row or range, which may contain values of any type.

@@ -328,6 +328,18 @@ impl Variable {
 }
 
 impl Command {
+    /// Whether the text of the command's statement is computed.
+    #[must_use]
+    pub fn is_dynamic(&self) -> bool {
+        matches!(
+            self,
+            Command::Execute { .. }
+                | Command::ReturnQuery(Query::Dynamic(_))
+                | Command::Open { query: Query::Dynamic(_), .. }
+                | Command::OpenLoop { query: Query::Dynamic(_), .. }
+        )
+    }
+
     /// Returns the text of the command's statement, unless it is computed or there is none.
     #[must_use]
     pub fn static_text(&self) -> Option<&str> {

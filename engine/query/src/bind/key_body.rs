@@ -7,15 +7,15 @@ use std::sync::Arc;
 
 use sextant_catalog::{NameResolver, RoutineInfo};
 use sextant_expr::rel::{Cte, Rel};
-use sextant_expr::{Callee, Expr, InputCollation, RoutineCall, needs_interpreter};
+use sextant_expr::{Callee, Cast, Expr, InputCollation, RoutineCall, needs_interpreter};
 use sextant_parser::ast::{self, ExprKind};
-use sextant_parser::{Node, walk_query};
+use sextant_parser::{Node, SqlToken, TokenClass, tokens, walk_query};
 use sextant_plpgsql::Frame;
 use sextant_plpgsql::code::{Code, Destination, Evaluation, Op, Source};
 use sextant_session::routine_body::{BodyKind, parsed_body_for};
 use sextant_session::{VariableType, Variables};
 use sextant_values::functions::Volatility;
-use sextant_values::{Datum, FormatSettings, SqlType, sqlstate};
+use sextant_values::{Datum, FormatSettings, SqlError, SqlResult, SqlType, sqlstate};
 
 use super::routine::INLINED_CALLS_MAX;
 use super::routine_code::{body_text, call_types, variables_in_frame};
@@ -188,7 +188,84 @@ impl Binder<'_> {
                 step.operands().for_each(|operand| summary.add(operand));
             }
         }
+        if code.instructions.iter().any(|one| matches!(&one.op, Op::Command(command) if command.is_dynamic()))
+        {
+            self.summarize_dynamic_commands(summary);
+        }
         Some(())
+    }
+
+    /// Adds what a command that is built from the body's strings may depend on: any style, and the functions
+    /// and types that these strings name. [`Binder::check_dynamic_command_in_key`] refuses the rest.
+    fn summarize_dynamic_commands(&mut self, summary: &mut Summary) {
+        let string = |part: &Expr| match part {
+            Expr::Const(value) => value.as_str().map(str::to_owned),
+            _ => None,
+        };
+        let strings: Vec<String> = summary.parts.iter().filter_map(string).collect();
+        for (name, is_call) in strings.iter().flat_map(|text| names_in(text)) {
+            let view = &self.catalog_snapshot;
+            let ty =
+                self.ctx.effective_search_path(view).find_map(|schema| view.find_type(schema, name.name()));
+            let unqualified = ty.filter(|_| name.schema().is_none());
+            summary.parts.extend(unqualified.map(|info| Expr::Const(Datum::Oid(info.oid))));
+            for routine in
+                self.routines_by_name(&name).iter().filter(|one| is_call && one.aggregate().is_none())
+            {
+                let callee = self.declared_callee(routine).filter(|callee| callee.known_body().is_some());
+                callee.into_iter().for_each(|callee| summary.add_call(callee));
+            }
+        }
+        summary.parts.extend([
+            Expr::Const(Datum::Oid(self.ctx.session().styles.search_configuration)),
+            Expr::Const(Datum::Bool(self.ctx.has_backslash_escapes())),
+            // The text of a row depends on the time zone and on every style.
+            Expr::Cast(Box::new(Cast {
+                expr: Expr::Const(Datum::Null),
+                source_type: SqlType::RECORD,
+                target_type: SqlType::TEXT,
+                explicit: true,
+                is_compared: false,
+                has_session_format: false,
+                enum_type: None,
+            })),
+        ]);
+    }
+
+    /// Fails if a command that `routine` has built for a key could have another result in a session.
+    pub fn check_dynamic_command_in_key(
+        &mut self,
+        command: Option<&ast::Statement>,
+        routine: &RoutineInfo,
+    ) -> SqlResult<()> {
+        let refused = |detail: String| {
+            let message =
+                format!("function \"{}\" cannot be used in an index or partition key", routine.name);
+            Err(SqlError::new(sqlstate::FEATURE_NOT_SUPPORTED, message)
+                .detail(detail)
+                .hint("Index a generated column instead."))
+        };
+        let Some(ast::Statement::Query(query)) = command else {
+            return refused("It executes a statement that is no query.".to_owned());
+        };
+        let mut summary = Summary::default();
+        match self.bind_query(query) {
+            Ok(bound) => summary.add_query(&bound.rel),
+            Err(error)
+                if matches!(error.sqlstate, sqlstate::UNDEFINED_TABLE | sqlstate::INSUFFICIENT_PRIVILEGE) =>
+            {
+                return Err(error.without_position());
+            }
+            // A session gets the same error, which the function may handle.
+            Err(_) => return Ok(()),
+        }
+        self.subqueries.iter().for_each(|subquery| summary.add_query(&subquery.rel));
+        summary.parts.iter().try_for_each(|part| match part {
+            Expr::Call(call) if call.reads_session_in(routine) => {
+                refused(format!("It executes a call of {}, which is not immutable.", call.function.name))
+            }
+            _ => Ok(()),
+        })
     }
 
     fn with_fresh_binder<T>(&mut self, bind: impl FnOnce(&mut Binder<'_>) -> T) -> T {
@@ -256,4 +333,23 @@ impl Binder<'_> {
         let types = routine.inputs().map(|input| input.of.ty).collect();
         self.bind_callee(routine, (types, InputCollation::default()), routine.result.ty).ok()
     }
+}
+
+/// Returns the names in a piece of SQL, and whether a parenthesis follows each.
+fn names_in(text: &str) -> Vec<(ast::ObjectName, bool)> {
+    let all: Vec<SqlToken<'_>> = tokens(text, false).collect();
+    let (mut names, mut parts) = (Vec::new(), Vec::new());
+    for (n, token) in all.iter().enumerate() {
+        parts.push(match token.class {
+            TokenClass::Word => token.value.to_ascii_lowercase(),
+            TokenClass::QuotedName => token.value.to_string(),
+            _ => continue,
+        });
+        let next = all.get(n + 1).map(|next| &*next.value);
+        if next != Some(".") {
+            let name = ast::ObjectName { parts: std::mem::take(&mut parts), at: ast::SourcePosition(0) };
+            names.push((name, next == Some("(")));
+        }
+    }
+    names
 }

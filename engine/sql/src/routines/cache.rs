@@ -19,7 +19,7 @@ use sextant_session::routine_body::{ParsedBody, parsed_body_for};
 use sextant_session::session::routine_context::RoutineIdentity;
 use sextant_session::{OpenDatabase, SessionContext, SessionInfo};
 use sextant_tables::txn::Transaction;
-use sextant_values::{Datum, SqlResult};
+use sextant_values::{Datum, SqlError, SqlResult};
 
 use super::check::compilation_error;
 use super::dynamic::DynamicPlan;
@@ -37,6 +37,8 @@ pub(super) struct Progress {
     /// The start time of the last transaction that a procedure began.
     pub(super) transaction_start: AtomicI64,
     pub(super) call_stack: CallStack,
+    /// Why the key that is being computed is invalid, even if a handler has caught that error.
+    pub(super) key_refusal: Mutex<Option<SqlError>>,
 }
 
 #[derive(Default)]

@@ -77,6 +77,7 @@ impl Runner<'_> {
         is_whole: bool,
     ) -> SqlResult<Planned> {
         use StatementKind as K;
+        self.check_command_in_key(statement, &command.types)?;
         if !statement.kind.needs_executor() {
             return self.plan_utility_query(statement).await;
         }

@@ -15,11 +15,14 @@ use sextant_expr::immutable::row_expr_tree;
 use sextant_expr::{CallOutcome, Callee, CompiledRoutine, EvalCx, Expr, any_evaluated, any_in_key};
 use sextant_parser::ast::Query;
 use sextant_query::BuiltinQueryLayer;
-use sextant_session::{OpenDatabase, SessionContext};
+use sextant_query::bind::Binder;
+use sextant_session::{OpenDatabase, ParsedStatement, SessionContext};
 use sextant_tables::txn::Isolation;
 use sextant_tables::yielding::run_without_waiting;
 use sextant_values::{Datum, SqlError, SqlResult, SqlType};
 
+use super::cache::SessionRoutines;
+use super::runner::Runner;
 use super::{call, plain_cx};
 
 /// A call site in a key. Any number of threads may use it at once.
@@ -81,7 +84,20 @@ impl Worker {
             Ok(sextant_resources::count_call()?)
         });
         drop(ctx.take_notices());
+        SessionRoutines::of(ctx).progress.key_refusal.lock().take().map_or(Ok(()), Err)?;
         value?.ok_or_else(|| SqlError::unsupported("a function that waits, in an index or partition key,"))
+    }
+}
+
+impl Runner<'_> {
+    /// Checks a dynamic statement with parameters of these types, if the routine computes a key.
+    pub(super) fn check_command_in_key(&self, statement: &ParsedStatement, types: &[u32]) -> SqlResult<()> {
+        let Some(routine) = self.instance.routine.as_ref().filter(|_| self.ctx.computes_key()) else {
+            return Ok(());
+        };
+        Binder::new(self.db, &self.ctx, self.catalog(), types)?
+            .check_dynamic_command_in_key(statement.tree.as_deref(), routine)
+            .inspect_err(|error| *self.instance.progress.key_refusal.lock() = Some(error.clone()))
     }
 }
 
