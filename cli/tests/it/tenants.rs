@@ -65,6 +65,9 @@ async fn the_privileges_of_today_decide_in_the_past() {
         CREATE FUNCTION highest(top int DEFAULT 6) RETURNS int IMMUTABLE RETURN top; CREATE TYPE state AS ENUM ('open', 'closed');
         CREATE TABLE by_default AS TABLE secured; CREATE TABLE by_label AS SELECT 'open'::state AS a; CREATE TABLE by_name AS TABLE secured;
         CREATE TYPE pair AS (a int, b int); GRANT SELECT ON by_default, by_label, by_name TO tenant;
+        CREATE FUNCTION twice(n int) RETURNS pair LANGUAGE plpgsql IMMUTABLE AS 'BEGIN RETURN (n, n); END';
+        CREATE DOMAIN digit AS int CHECK (capped(VALUE) = VALUE);
+        CREATE TABLE by_row AS TABLE secured; GRANT SELECT ON by_row TO tenant;
         GRANT SELECT ON revoked, dropped, secured, joined, members, narrowed, unchanged TO tenant; GRANT SELECT ON of_team TO team;
         CREATE FUNCTION step(int, int) RETURNS int RETURN $2; CREATE AGGREGATE latest(int) (SFUNC = step, STYPE = int);
         CREATE FUNCTION lax(int) RETURNS int RETURN 1; CREATE FUNCTION relocated() RETURNS int RETURN 1;
@@ -86,6 +89,8 @@ async fn the_privileges_of_today_decide_in_the_past() {
         CREATE OR REPLACE FUNCTION highest(top int DEFAULT 5) RETURNS int IMMUTABLE RETURN top;
         ALTER TABLE by_default ENABLE ROW LEVEL SECURITY; CREATE POLICY p ON by_default USING (a <= highest());
         ALTER TABLE by_list ENABLE ROW LEVEL SECURITY; CREATE POLICY p ON by_list USING (listed(a));
+        ALTER TABLE by_row ENABLE ROW LEVEL SECURITY;
+        CREATE POLICY p ON by_row USING ((twice(a)).b::digit = 5);
         ALTER TABLE by_label ENABLE ROW LEVEL SECURITY; CREATE POLICY p ON by_label USING (a::text = 'open');
         ALTER TABLE by_name ENABLE ROW LEVEL SECURITY; CREATE POLICY p ON by_name USING (has_table_privilege('granted', 'select'));
         ALTER TABLE joined ENABLE ROW LEVEL SECURITY; CREATE POLICY p ON joined USING (a IN (TABLE members)); DELETE FROM members;
@@ -97,6 +102,7 @@ async fn the_privileges_of_today_decide_in_the_past() {
     let tenant = log_in(port, "tenant").await.0;
     expect(&tenant, &[(past, ""), ("TABLE granted", "2"), ("TABLE secured", "6"), ("TABLE unchanged", "1")])
         .await;
+    expect(&tenant, &[("TABLE by_row", "5")]).await;
     for refused in [
         "revoked",
         "dropped",

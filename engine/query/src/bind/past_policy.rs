@@ -7,15 +7,16 @@ use std::sync::Arc;
 
 use sextant_catalog::{CatalogSnapshot, FIRST_USER_OID, PolicyCondition, TableInfo};
 use sextant_expr::rel::Rel;
-use sextant_expr::{Callee, Expr, has_alike_functions, is_printed_as_name};
+use sextant_expr::{Callee, DomainConstraints, Expr, has_alike_functions, is_printed_as_name};
 use sextant_plpgsql::Frame;
-use sextant_plpgsql::code::{Destination, Op, Source};
+use sextant_plpgsql::code::{Destination, Op, Source, Variable, VariableKind};
 use sextant_session::routine_body::{BodyKind, parsed_body_for};
 use sextant_values::functions::Volatility;
-use sextant_values::{Datum, SqlError, SqlResult, SqlType, sqlstate};
+use sextant_values::{Datum, RowShape, SqlError, SqlResult, SqlType, sqlstate};
 
 use super::Binder;
 use super::routine_code::{body_text, call_types, variables_in_frame};
+use super::routine_step::portable;
 
 /// The number of PL/pgSQL bodies that are examined for one expression. It also ends recursion.
 const BODIES_MAX: usize = 64;
@@ -142,19 +143,29 @@ impl Binder<'_> {
 
     fn add_bodies(&self, expr: &mut Expr, count: &mut usize) {
         expr.for_each_child_mut(&mut |part| self.add_bodies(part, count));
-        let Expr::Routine(call) = expr else { return };
-        let mut callee = Callee::clone(&call.callee);
-        if callee.inlined_body.is_none() && *count < BODIES_MAX {
-            *count += 1;
-            callee.inlined_body = self.computations_of(&callee).map(Expr::And);
+        match expr {
+            Expr::Routine(call) => {
+                let callee: &mut Callee = Arc::make_mut(&mut call.callee);
+                if callee.inlined_body.is_none() && *count < BODIES_MAX {
+                    *count += 1;
+                    callee.inlined_body = self.computations_of(callee).map(Expr::And);
+                }
+                callee.inlined_body.iter_mut().for_each(|body| self.add_bodies(body, count));
+            }
+            Expr::Domain(_, rules) => self.add_bodies_to_checks(Arc::make_mut(rules), count),
+            _ => {}
         }
-        if let Some(body) = &mut callee.inlined_body {
-            self.add_bodies(body, count);
-        }
-        call.callee = Arc::new(callee);
     }
 
-    /// Returns the text and all bound expressions of an IMMUTABLE function that only computes with scalars.
+    fn add_bodies_to_checks(&self, rules: &mut DomainConstraints, count: &mut usize) {
+        rules.checks.iter_mut().for_each(|(_, check)| self.add_bodies(check, count));
+        let of_fields = rules.field_constraints.iter_mut().map(|(_, inner)| inner);
+        for inner in rules.element_constraints.iter_mut().chain(of_fields) {
+            self.add_bodies_to_checks(Arc::make_mut(inner), count);
+        }
+    }
+
+    /// Returns the text and all bound expressions of an IMMUTABLE function that only computes.
     fn computations_of(&self, callee: &Callee) -> Option<Vec<Expr>> {
         let (routine, view) = (&callee.routine, &self.catalog_snapshot);
         if routine.volatility != Volatility::Immutable || routine.definer || !routine.settings.is_empty() {
@@ -163,8 +174,11 @@ impl Binder<'_> {
         let (text, body) = (body_text(routine), parsed_body_for(routine, self.ctx).ok()?);
         let code =
             self.compile_routine(Some(routine), (text, &body), &call_types(callee, None, view)).ok()?;
-        if !matches!(body.kind, BodyKind::Block(_)) || code.variables.iter().any(|variable| variable.is_row())
-        {
+        // Only running the function shows the columns of a `record` variable.
+        let is_record = |(slot, variable): (usize, &Variable)| {
+            slot != code.result && matches!(variable.kind, VariableKind::Record)
+        };
+        if !matches!(body.kind, BodyKind::Block(_)) || code.variables.iter().enumerate().any(is_record) {
             return None;
         }
         let (mut frame, mut all) = (Frame::new(&code), vec![Expr::Const(Datum::text(text))]);
@@ -175,15 +189,26 @@ impl Binder<'_> {
                 _ => return None,
             };
             frame.address = address;
+            frame.slots.fill(Datum::Null);
+            if let Source::Value(slot) = evaluation.source
+                && frame.types[slot].is_row()
+            {
+                // A returned row must have the result's columns. Any other may need unknown casts.
+                let Destination::Result = evaluation.destination else { return None };
+                if let Some(columns) = &code.types.columns {
+                    let shape = Arc::new(RowShape { ty: SqlType::RECORD, fields: columns.fields.clone() });
+                    frame.slots[slot] = Datum::record(shape, vec![Datum::Null; columns.fields.len()]);
+                }
+            }
             let mut binder = Binder::new(self.db?, self.ctx, view.clone(), &[]).ok()?;
             binder.variables = Some(Arc::new(variables_in_frame(&code, &frame, view)));
             let mut value = None;
             if let Source::Expression(source) = &evaluation.source {
                 let query = sextant_parser::parse_query(&format!("SELECT {}", source.text)).ok()?;
-                let bound = binder.bind_simple_value(&query).ok()?.filter(|bound| !bound.ty.is_row())?;
+                let bound = binder.bind_simple_value(&query).ok()??;
                 if let Destination::Temporary(slot) | Destination::CaseOperand(slot) = &evaluation.destination
                 {
-                    frame.types[*slot] = bound.ty;
+                    frame.types[*slot] = portable(bound.ty);
                 }
                 value = Some(bound);
             }

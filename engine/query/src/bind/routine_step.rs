@@ -314,7 +314,7 @@ fn field(row: &TypedExpr, shape: &RowShape, n: usize) -> TypedExpr {
 }
 
 /// Returns a type that means the same to another binder.
-fn portable(ty: SqlType) -> SqlType {
+pub(super) fn portable(ty: SqlType) -> SqlType {
     match ty.oid {
         oids::RECORD => SqlType::RECORD,
         oids::UNKNOWN => SqlType::TEXT,
