@@ -5,7 +5,7 @@
 
 use std::cell::RefCell;
 use std::collections::BTreeMap;
-use std::sync::{Mutex, MutexGuard, PoisonError};
+use std::sync::{LazyLock, Mutex, PoisonError};
 use std::time::{Duration, Instant, SystemTime, UNIX_EPOCH};
 
 use serde::{Deserialize, Serialize};
@@ -84,76 +84,72 @@ impl SelfReport {
     }
 }
 
+#[derive(Debug)]
 struct Entry {
     what: String,
-    since: Instant,
-    until: Option<Instant>,
+    since: Duration,
+    until: Duration,
 }
 
-type Entries = BTreeMap<(Kind, String), Entry>;
-
-fn entries() -> MutexGuard<'static, Entries> {
-    static ENTRIES: Mutex<Entries> = Mutex::new(BTreeMap::new());
-    ENTRIES.lock().unwrap_or_else(PoisonError::into_inner)
-}
-
-/// The conditions of one of several simulated processes. They do not expire, because their time is virtual.
+/// The conditions of one process, real or simulated. Times are those of the process's monotonic clock.
 #[derive(Debug, Default)]
-pub struct Scope(BTreeMap<(Kind, String), String>);
+pub struct Conditions(BTreeMap<(Kind, String), Entry>);
 
 thread_local! {
-    static SCOPE: RefCell<Option<Scope>> = const { RefCell::new(None) };
+    /// The conditions that this thread has entered, and their time.
+    static ENTERED: RefCell<Option<(Conditions, Duration)>> = const { RefCell::new(None) };
 }
 
-impl Scope {
-    /// Runs `work`, which raises and clears conditions here instead of in the real process.
-    pub fn enter(&mut self, work: impl FnOnce()) {
-        SCOPE.set(Some(std::mem::take(self)));
+impl Conditions {
+    /// Runs `work` at the time `now`. It raises and clears conditions here instead of in the real process.
+    pub fn enter(&mut self, now: Duration, work: impl FnOnce()) {
+        ENTERED.set(Some((std::mem::take(self), now)));
         work();
-        *self = SCOPE.take().unwrap_or_default();
+        *self = ENTERED.take().unwrap_or_default().0;
     }
 
+    /// Returns the conditions that hold at `now`, ordered by kind.
     #[must_use]
-    pub fn current(&self) -> Vec<Condition> {
-        self.0
-            .iter()
-            .map(|((kind, _), what)| Condition { kind: *kind, what: what.clone(), for_s: 0 })
-            .collect()
+    pub fn at(&self, now: Duration) -> Vec<Condition> {
+        let mut found: Vec<Condition> = Vec::new();
+        for ((kind, _), entry) in self.0.iter().filter(|(_, entry)| now < entry.until) {
+            if found.iter().rev().take_while(|other| other.kind == *kind).count() < REPORTED_PER_KIND_MAX {
+                let for_s = now.saturating_sub(entry.since).as_secs();
+                found.push(Condition { kind: *kind, what: entry.what.clone(), for_s });
+            }
+        }
+        found
+    }
+
+    fn insert(&mut self, now: Duration, key: (Kind, String), what: String, lasts: Duration) {
+        let since = self.0.get(&key).filter(|entry| now < entry.until).map_or(now, |entry| entry.since);
+        self.0.insert(key, Entry { what, since, until: now.saturating_add(lasts) });
     }
 }
 
-/// Changes the scope that this thread has entered, and returns false if there is none.
-fn change_scope(change: impl FnOnce(&mut Scope)) -> bool {
-    SCOPE.with_borrow_mut(|scope| scope.as_mut().map(change).is_some())
-}
-
-fn insert(kind: Kind, key: &str, what: String, lasts: Option<Duration>) {
-    if change_scope(|scope| _ = scope.0.insert((kind, key.to_owned()), what.clone())) {
-        return;
-    }
-    let (now, key) = (Instant::now(), (kind, key.to_owned()));
-    let mut entries = entries();
-    let held = entries.get(&key).filter(|entry| entry.until.is_none_or(|until| now < until));
-    let since = held.map_or(now, |entry| entry.since);
-    entries.insert(key, Entry { what, since, until: lasts.and_then(|lasts| now.checked_add(lasts)) });
+/// Calls `work` with the conditions and the time of the calling process.
+fn with_own<T>(work: impl FnOnce(&mut Conditions, Duration) -> T) -> T {
+    static REAL: Mutex<Conditions> = Mutex::new(Conditions(BTreeMap::new()));
+    static START: LazyLock<Instant> = LazyLock::new(Instant::now);
+    ENTERED.with_borrow_mut(|entered| match entered {
+        Some((conditions, now)) => work(conditions, *now),
+        None => work(&mut REAL.lock().unwrap_or_else(PoisonError::into_inner), START.elapsed()),
+    })
 }
 
 /// Raises a condition, or updates its text. `key` tells conditions of one kind apart, and may be empty.
 pub fn raise(kind: Kind, key: &str, what: impl Into<String>) {
-    insert(kind, key, what.into(), None);
+    raise_for(kind, key, what, Duration::MAX);
 }
 
 /// Like [`raise`], for a condition that ends unless it is raised again within `lasts`.
 pub fn raise_for(kind: Kind, key: &str, what: impl Into<String>, lasts: Duration) {
-    insert(kind, key, what.into(), Some(lasts));
+    with_own(|own, now| own.insert(now, (kind, key.to_owned()), what.into(), lasts));
 }
 
 /// Ends a condition, if it holds.
 pub fn clear(kind: Kind, key: &str) {
-    let key = (kind, key.to_owned());
-    if !change_scope(|scope| _ = scope.0.remove(&key)) {
-        entries().remove(&key);
-    }
+    with_own(|own, _| own.0.remove(&(kind, key.to_owned())));
 }
 
 /// Raises a condition if there is a symptom, and ends it otherwise.
@@ -167,17 +163,10 @@ pub fn set(kind: Kind, key: &str, what: Option<String>) {
 /// Returns the conditions that hold now, ordered by kind.
 #[must_use]
 pub fn current() -> Vec<Condition> {
-    let now = Instant::now();
-    let mut entries = entries();
-    entries.retain(|_, entry| entry.until.is_none_or(|until| now < until));
-    let mut found: Vec<Condition> = Vec::new();
-    for ((kind, _), entry) in entries.iter() {
-        if found.iter().rev().take_while(|other| other.kind == *kind).count() < REPORTED_PER_KIND_MAX {
-            let for_s = now.duration_since(entry.since).as_secs();
-            found.push(Condition { kind: *kind, what: entry.what.clone(), for_s });
-        }
-    }
-    found
+    with_own(|own, now| {
+        own.0.retain(|_, entry| now < entry.until);
+        own.at(now)
+    })
 }
 
 #[cfg(test)]
@@ -195,6 +184,17 @@ mod tests {
         assert_eq!(held(), ["second"]);
         set(Kind::Quarantine, "a", None);
         assert!(held().is_empty());
+    }
+
+    #[test]
+    fn entered_conditions_age_and_expire_in_their_own_time() {
+        let (mut own, s) = (Conditions::default(), Duration::from_secs);
+        for now in [1, 10, 12] {
+            own.enter(s(now), || raise_for(Kind::Diverged, "", "diverged", s(5)));
+        }
+        assert_eq!(own.at(s(16))[0].for_s, 6);
+        assert!(own.at(s(17)).is_empty());
+        assert!(current().iter().all(|real| real.kind != Kind::Diverged));
     }
 
     #[test]

@@ -10,7 +10,7 @@ pub(crate) mod witness;
 use std::cell::{Cell, RefCell};
 use std::rc::Rc;
 
-use sextant_node::conditions::Scope;
+use sextant_node::conditions::Conditions;
 use sextant_redo::wire::{Reply, Request, SegmentError, SegmentState};
 use sextant_redo::{Lsn, NodeId, PAGE_SIZE, Page, PageId, SegmentId};
 use sextant_segment_store::NodeError;
@@ -122,7 +122,7 @@ pub(crate) struct StorageNode {
     /// Whether the folder went back to a snapshot and is not repaired yet.
     pub(crate) is_rolled_back: bool,
     /// What the process would tell `sextant health`.
-    pub(crate) conditions: Scope,
+    pub(crate) conditions: Conditions,
 }
 
 impl StorageNode {
@@ -175,7 +175,7 @@ impl StorageNode {
             hung: None,
             is_lost: false,
             is_rolled_back: false,
-            conditions: Scope::default(),
+            conditions: Conditions::default(),
         };
         node.start();
         while !node.up {
@@ -195,7 +195,7 @@ impl StorageNode {
         }
         self.host.kill();
         self.peers.kill();
-        self.conditions = Scope::default();
+        self.conditions = Conditions::default();
         self.opened = Opened::default();
         self.failed = Rc::default();
         self.replies = Replies::default();
@@ -352,9 +352,11 @@ impl StorageNode {
 
     /// Runs the node's tasks until all are waiting, and collects their output.
     pub(crate) fn run(&mut self, out: &mut Vec<NodeOut>) {
-        self.conditions.enter(|| self.host.executor.run());
-        self.look_at_opening(out);
-        self.conditions.enter(|| self.host.executor.run());
+        self.conditions.enter(self.host.now(), || self.host.executor.run());
+        if self.opened.borrow().is_some() {
+            self.look_at_opening(out);
+            self.conditions.enter(self.host.now(), || self.host.executor.run());
+        }
         for (ticket, mut reply) in self.replies.take() {
             if let (Some(mutant), Some(node)) = (self.mutant, &self.node) {
                 let reads_page = self.page_reads.remove(&ticket);

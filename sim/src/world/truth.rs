@@ -87,7 +87,7 @@ impl World {
             let states = self.answers(index).then(|| node.with_store(Store::status));
             facts.segments.insert(node.identity.node, states.ok_or_else(|| "no answer".to_owned()));
             if self.answers(index) {
-                let mut conditions = node.conditions.current();
+                let mut conditions = node.conditions.at(Duration::from_micros(now));
                 conditions.retain(|_| self.mutant != Some(Mutant::HealthByReplies));
                 let process = ProcessFacts { conditions, ..ProcessFacts::default() };
                 let archive = self.archive.as_ref().map(|_| ArchiveFacts::default());
