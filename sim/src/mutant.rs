@@ -148,6 +148,10 @@ mutants! {
     ConfirmAtThree = "confirm-at-3-of-6",
     /// The metadata group forgets the generations of folders, so an old folder counts like any other.
     TrustOldFolders = "trust-old-folders",
+    /// A restarted node claims that a writer has vouched for it.
+    TrustRestartedNodes = "trust-restarted-nodes",
+    /// A starting node does not learn the volumes' current epochs.
+    NoEpochFloor = "no-epoch-floor",
     /// The metadata group ignores the storage nodes' objections to its old state.
     TrustOldMetadata = "trust-old-metadata",
     /// Health considers only whether processes reply, not what they report.

@@ -308,6 +308,10 @@ impl Profile {
             (lasts, self.fault_time, self.fault_gap) = (36 * SECOND, 39 * SECOND, self.fault_gap * 5);
             self.scrub_seldom();
         }
+        // These snapshots are mostly too recent to have an older generation.
+        if kind == StaleFolders && rng.chance_percent(40) {
+            lasts /= 20;
+        }
         if self.archive {
             // Replacing a lost archiver takes minutes, in which scrubbing and replicas would cause most events.
             self.scrub_seldom();

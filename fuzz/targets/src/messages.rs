@@ -131,6 +131,8 @@ pub fn message_seeds() -> Vec<Vec<u8>> {
         Request::Status,
         Request::ObsoleteRanges { segment, epochs },
         Request::Archive { segment },
+        Request::IsVouched { volume: segment.volume },
+        Request::Vouch { volume: segment.volume },
     ];
     let state = SegmentState {
         segment,
@@ -164,6 +166,7 @@ pub fn message_seeds() -> Vec<Vec<u8>> {
         Reply::Log { batches: Bytes::from_static(b"batches"), last: Lsn(8) },
         Reply::Status(vec![state.clone(), state]),
         Reply::ObsoleteRanges(vec![VolumeEpoch(2), VolumeEpoch(5)]),
+        Reply::Vouched(true),
     ];
     let what = || "an error".to_owned();
     replies.extend(

@@ -76,6 +76,8 @@ pub enum Reply {
     /// The space that the node has left for new pages, or `u64::MAX` if it is ample. This answers no request: a
     /// node sends it to engines of [`crate::FeatureLevel::DISASTER_RECOVERY`] and later whenever it changes.
     Room { bytes: u64 },
+    /// Whether the node is known to have all log of a volume that it acknowledged before it started.
+    Vouched(bool),
     /// The request was refused or failed.
     Error(SegmentError),
 }
@@ -122,6 +124,7 @@ const PAGE_RESULTS: u8 = 138;
 const EXCERPTS: u8 = 139;
 const PACKED_STATUS: u8 = 140;
 const ROOM: u8 = 141;
+const VOUCHED: u8 = 142;
 
 /// The wire tags of the [`PageResult`] variants.
 const IMAGE: u8 = 0;
@@ -148,6 +151,7 @@ impl Reply {
             Reply::Pages(_) => PAGES,
             Reply::ObsoleteRanges(_) => OBSOLETE_RANGES,
             Reply::Room { .. } => ROOM,
+            Reply::Vouched(_) => VOUCHED,
             Reply::Error(_) => ERROR,
             Reply::PageResults(_) => PAGE_RESULTS,
             Reply::Excerpts(_) => EXCERPTS,
@@ -189,6 +193,7 @@ impl Reply {
             Reply::Pages(pages) => put_pages(&mut out, pages),
             Reply::ObsoleteRanges(epochs) => epochs.iter().for_each(|epoch| put_u64(&mut out, epoch.0)),
             Reply::Room { bytes } => put_u64(&mut out, *bytes),
+            Reply::Vouched(is_vouched) => out.push(u8::from(*is_vouched)),
             Reply::Error(error) => error.encode(&mut out),
         }
         out
@@ -229,6 +234,7 @@ impl Reply {
                 Reply::ObsoleteRanges(epochs.collect::<Result<_, _>>()?)
             }
             ROOM => Reply::Room { bytes: r.u64()? },
+            VOUCHED => Reply::Vouched(r.u8()? != 0),
             ERROR => Reply::Error(SegmentError::decode(r)?),
             tag => {
                 return Err(DecodeError::UnknownTag { what: "reply", tag: u64::from(tag) });
@@ -417,6 +423,8 @@ mod tests {
         round_trip(Reply::ObsoleteRanges(vec![VolumeEpoch(3), VolumeEpoch(9)]));
         round_trip(Reply::ObsoleteRanges(Vec::new()));
         round_trip(Reply::Room { bytes: 1 << 20 });
+        round_trip(Reply::Vouched(true));
+        round_trip(Reply::Vouched(false));
         round_trip(Reply::Error(SegmentError::Fenced { current: VolumeEpoch(8) }));
     }
 

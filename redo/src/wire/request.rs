@@ -9,6 +9,7 @@ use crate::codec::{DecodeError, Reader};
 use crate::excerpt::Selection;
 use crate::{
     ClusterId, Lsn, MembershipEpoch, NodeId, PageId, SegmentId, SegmentKind, TruncationRange, VolumeEpoch,
+    VolumeId,
 };
 
 /// The two epochs that every read, write and gossip message carries.
@@ -198,6 +199,12 @@ pub enum Request {
     /// segment that archives the group does so. The request changes nothing else and needs no epoch. Requires
     /// [`crate::Feature::Branches`]. Reply: `State`, immediately; progress must be read from the archive itself.
     Archive { segment: SegmentId },
+    /// Asks whether the node is known to have all log of the volume that it acknowledged before it started.
+    /// Requires [`crate::FeatureLevel::DISASTER_RECOVERY`], like `Vouch`. Reply: `Vouched`.
+    IsVouched { volume: VolumeId },
+    /// States that it has. The writer sends this once the node's copies have caught up over the same
+    /// connection. Reply: `Vouched`.
+    Vouch { volume: VolumeId },
 }
 
 const HELLO: u8 = 1;
@@ -216,6 +223,8 @@ const OBSOLETE_RANGES: u8 = 13;
 const ARCHIVE: u8 = 14;
 const READ_PAGES: u8 = 15;
 const READ_EXCERPTS: u8 = 16;
+const IS_VOUCHED: u8 = 17;
+const VOUCH: u8 = 18;
 
 /// The byte after the epochs in `CreateSegment` that requests a log-only (tail) segment.
 const TAIL: u8 = 1;
@@ -245,6 +254,8 @@ impl Request {
             Request::Advance { .. } => ADVANCE,
             Request::ObsoleteRanges { .. } => OBSOLETE_RANGES,
             Request::Archive { .. } => ARCHIVE,
+            Request::IsVouched { .. } => IS_VOUCHED,
+            Request::Vouch { .. } => VOUCH,
             Request::ReadPages { selection: None, .. } => READ_PAGES,
             Request::ReadPages { selection: Some(_), .. } => READ_EXCERPTS,
         }
@@ -310,6 +321,7 @@ impl Request {
             }
             Request::Status => {}
             Request::Archive { segment } => put_segment(&mut out, *segment),
+            Request::IsVouched { volume } | Request::Vouch { volume } => put_u64(&mut out, volume.0),
             Request::CopyPages { segment, epochs, at, from, max_bytes } => {
                 put_target(&mut out, *segment, *epochs);
                 put_u64(&mut out, at.0);
@@ -396,6 +408,8 @@ impl Request {
             }
             OBSOLETE_RANGES => Request::ObsoleteRanges { segment: segment(r)?, epochs: epochs(r)? },
             ARCHIVE => Request::Archive { segment: segment(r)? },
+            IS_VOUCHED => Request::IsVouched { volume: VolumeId(r.u64()?) },
+            VOUCH => Request::Vouch { volume: VolumeId(r.u64()?) },
             tag => {
                 return Err(DecodeError::UnknownTag { what: "request", tag: u64::from(tag) });
             }
@@ -441,8 +455,8 @@ mod tests {
     use proptest::prelude::*;
 
     use super::*;
+    use crate::PgId;
     use crate::excerpt::Column;
-    use crate::{PgId, VolumeId};
 
     fn round_trip(request: Request) {
         let payload = Bytes::from(request.payload());
@@ -475,6 +489,8 @@ mod tests {
         round_trip(Request::Advance { segment, epochs, vdl: Lsn(9), pgmrpl: Lsn(8) });
         round_trip(Request::ObsoleteRanges { segment, epochs });
         round_trip(Request::Archive { segment });
+        round_trip(Request::IsVouched { volume: segment.volume });
+        round_trip(Request::Vouch { volume: segment.volume });
     }
 
     #[test]

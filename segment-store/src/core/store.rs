@@ -324,6 +324,15 @@ impl Store {
                 out.push(Action::Reply(ticket, Reply::State(state)));
                 Ok(())
             }
+            Request::IsVouched { volume } => {
+                out.push(Action::Reply(ticket, Reply::Vouched(self.trust.is_vouched(volume))));
+                Ok(())
+            }
+            Request::Vouch { volume } => {
+                self.trust.unvouched.remove(&volume);
+                out.push(Action::Reply(ticket, Reply::Vouched(self.trust.is_vouched(volume))));
+                Ok(())
+            }
             Request::Status => {
                 out.push(Action::Reply(ticket, Reply::Status(self.status())));
                 Ok(())

@@ -5,12 +5,13 @@
 //! - A stale copy cannot be opened. Every writer opens a copy on each connection before it counts it.
 //! - A stale copy counts again once it has the epochs, the truncation list and the log of a read quorum of
 //!   intact copies. That quorum intersects every write quorum to which the copy ever belonged.
-//! - Until the folder has been checked, no copy accepts a new volume epoch, so no opening relies on it.
+//! - Until the folder has been checked, no copy can be opened. Afterwards, none can be opened under an epoch
+//!   that the metadata group had superseded by then, because the folder may have forgotten the newer one.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
 use sextant_redo::wire::{Epochs, Request, SegmentError, SegmentState};
-use sextant_redo::{Lsn, SegmentId, SegmentKind, TruncationRange, VolumeEpoch};
+use sextant_redo::{Lsn, SegmentId, SegmentKind, TruncationRange, VolumeEpoch, VolumeId};
 
 /// The number of copies in a read quorum. One of them must be a full segment.
 const READ_QUORUM: usize = 3;
@@ -20,7 +21,7 @@ const READ_QUORUM: usize = 3;
 pub(crate) enum FolderCheck {
     /// The node has just started, and serves nothing.
     Pending,
-    /// The metadata group does not answer. Each copy serves only the writer that it already knows.
+    /// The metadata group does not answer. Each copy can be read under the epoch that it has.
     Overdue,
     #[default]
     Done,
@@ -43,6 +44,10 @@ pub struct Trust {
     pub(crate) check: FolderCheck,
     /// The stale copies, including those that the folder lacks altogether.
     pub(crate) stale: BTreeMap<SegmentId, Staleness>,
+    /// The epoch of each volume when the folder was checked.
+    pub(crate) epoch_floors: BTreeMap<VolumeId, VolumeEpoch>,
+    /// The volumes whose last log the folder may have forgotten, although its generation is current.
+    pub(crate) unvouched: BTreeSet<VolumeId>,
 }
 
 impl Trust {
@@ -52,10 +57,10 @@ impl Trust {
         self.check == FolderCheck::Done
     }
 
-    /// Whether the copy is known to have everything that it has ever acknowledged.
+    /// Whether the node is known to have all log of the volume that it has ever acknowledged.
     #[must_use]
-    pub fn counts(&self, segment: SegmentId) -> bool {
-        self.is_checked() && !self.is_stale(segment)
+    pub fn is_vouched(&self, volume: VolumeId) -> bool {
+        self.is_checked() && !self.unvouched.contains(&volume)
     }
 
     /// Whether the copy is known to have gone backwards.
@@ -76,16 +81,23 @@ impl Trust {
         request: &Request,
         epoch_of: impl FnOnce(SegmentId) -> Option<VolumeEpoch>,
     ) -> Result<(), SegmentError> {
-        if self.is_checked() && self.stale.is_empty() {
+        let opens = matches!(request, Request::OpenSegment { .. } | Request::CreateSegment { .. });
+        if !opens && self.is_checked() && self.stale.is_empty() {
             return Ok(());
         }
         let Some((segment, epochs)) = addressee(request) else { return Ok(()) };
-        let opens = matches!(request, Request::OpenSegment { .. } | Request::CreateSegment { .. });
+        let own = epoch_of(segment);
         match (self.stale.get(&segment), self.check) {
             (Some(Staleness::CatchingUp), _) if !opens => Ok(()),
             (Some(_), _) => Err(SegmentError::NotComplete { scl: Lsn::ZERO }),
-            (None, FolderCheck::Done) => Ok(()),
-            (None, FolderCheck::Overdue) if epoch_of(segment) == Some(epochs.volume) => Ok(()),
+            (None, FolderCheck::Done) => match self.epoch_floors.get(&segment.volume) {
+                // A copy that is itself ahead of the request replies with its own epoch.
+                Some(&current) if opens && epochs.volume < current && own <= Some(epochs.volume) => {
+                    Err(SegmentError::Fenced { current })
+                }
+                _ => Ok(()),
+            },
+            (None, FolderCheck::Overdue) if !opens && own == Some(epochs.volume) => Ok(()),
             (None, _) => Err(SegmentError::Overloaded),
         }
     }
@@ -199,16 +211,28 @@ mod tests {
     #[test]
     fn a_copy_is_opened_only_as_far_as_it_is_trusted() {
         let admitted = |check, stale: Option<Staleness>| {
-            let trust = Trust { check, stale: stale.map(|stale| (SEGMENT, stale)).into_iter().collect() };
+            let stale = stale.map(|stale| (SEGMENT, stale)).into_iter().collect();
+            let trust = Trust { check, stale, ..Trust::default() };
             let open = |epoch| Request::OpenSegment { segment: SEGMENT, epochs: epochs(epoch) };
-            [open(2), open(3), Request::Gossip { segment: SEGMENT, epochs: epochs(3) }]
+            [open(2), open(3), Request::Gossip { segment: SEGMENT, epochs: epochs(2) }]
                 .map(|request| trust.admit(&request, |_| Some(VolumeEpoch(2))).is_ok())
         };
         assert_eq!(admitted(FolderCheck::Pending, None), [false; 3]);
-        assert_eq!(admitted(FolderCheck::Overdue, None), [true, false, false]);
+        assert_eq!(admitted(FolderCheck::Overdue, None), [false, false, true]);
         assert_eq!(admitted(FolderCheck::Done, None), [true; 3]);
         assert_eq!(admitted(FolderCheck::Done, Some(Staleness::Isolated)), [false; 3]);
         assert_eq!(admitted(FolderCheck::Done, Some(Staleness::CatchingUp)), [false, false, true]);
+    }
+
+    #[test]
+    fn a_writer_that_was_replaced_before_the_start_is_fenced() {
+        let current = VolumeEpoch(3);
+        let trust = Trust { epoch_floors: [(SEGMENT.volume, current)].into(), ..Trust::default() };
+        let open = |epoch| {
+            let request = Request::OpenSegment { segment: SEGMENT, epochs: epochs(epoch) };
+            trust.admit(&request, |_| Some(VolumeEpoch(2)))
+        };
+        assert_eq!([open(2), open(3)], [Err(SegmentError::Fenced { current }), Ok(())]);
     }
 
     #[test]

@@ -26,7 +26,7 @@ use crate::host::timeout;
 /// The file in the data folder that stores the generation.
 pub const GENERATION_FILE: &str = "generation.json";
 
-/// How long a starting node waits for the metadata group before it serves the writers that it knows.
+/// How long a starting node waits for the metadata group before it serves reads.
 const CHECK_TIMEOUT: Duration = Duration::from_secs(2);
 
 /// The interval between looks at the log's position, and the pause after a failed request.
@@ -34,6 +34,9 @@ const POLL: Duration = Duration::from_millis(100);
 
 /// The average time between two generations while the log grows. Each costs a metadata command.
 const INTERVAL: Duration = Duration::from_secs(1);
+
+/// The interval at which an idle node repeats its report, because a rebuilt metadata group may lack it.
+const REPEAT: Duration = Duration::from_secs(2);
 
 /// The number of generations that may follow one another without that interval after a quiet time.
 const BURST: u32 = 5;
@@ -100,9 +103,13 @@ pub(super) async fn own_groups(health: &Health, witness: &dyn FolderWitness) -> 
         let own = pgs.into_iter().filter(move |group| group.members.iter().any(|member| member.node == me));
         own.map(move |group| (SegmentId { volume: id, pg: group.pg }, group))
     };
+    volumes(health, witness).await.into_iter().flat_map(of_volume).collect()
+}
+
+async fn volumes(health: &Health, witness: &dyn FolderWitness) -> Vec<VolumeInfo> {
     loop {
         match witness.volumes().await {
-            Ok(volumes) => return volumes.into_iter().flat_map(of_volume).collect(),
+            Ok(volumes) => return volumes,
             Err(_) => health.context.host.sleep(POLL).await,
         }
     }
@@ -120,15 +127,14 @@ impl Folder {
             match in_time {
                 Some(is_recorded) => is_recorded,
                 None => {
-                    tracing::info!(
-                        "no new writer is accepted until the metadata group has checked the folder"
-                    );
+                    tracing::info!("no writer is accepted until the metadata group has checked the folder");
                     health.segments.borrow_mut().trust_mut().check = FolderCheck::Overdue;
                     check.await
                 }
             }
         };
         health.segments.borrow_mut().trust_mut().check = FolderCheck::Done;
+        let mut reported = host.now();
         while !health.context.has_failed() {
             let is_stale = self.stale_copies() > 0;
             let paced = self.paced_until.saturating_sub(host.now() + INTERVAL * BURST).max(POLL);
@@ -137,8 +143,9 @@ impl Folder {
             if is_recorded && has_moved {
                 self.raise().await;
             }
-            if has_moved || is_stale {
+            if has_moved || is_stale || host.now() >= reported + REPEAT {
                 is_recorded = self.compare().await;
+                reported = host.now();
             }
         }
     }
@@ -148,8 +155,27 @@ impl Folder {
         if !self.compare().await {
             return false;
         }
+        self.doubt_last_writes().await;
         self.raise().await;
         self.compare().await
+    }
+
+    /// Allows for a snapshot that is too recent to have an older generation. It may lack an epoch, the end of
+    /// a log, or a new copy.
+    async fn doubt_last_writes(&self) {
+        let (health, me) = (&*self.health, self.health.context.identity.node);
+        let is_own = |group: &&PgInfo| group.members.iter().any(|member| member.node == me && member.created);
+        for volume in volumes(health, &*self.witness).await {
+            let mut store = health.segments.borrow_mut();
+            store.trust_mut().epoch_floors.insert(volume.id, volume.epoch);
+            for group in volume.pgs.iter().filter(is_own) {
+                let segment = SegmentId { volume: volume.id, pg: group.pg };
+                store.trust_mut().unvouched.insert(volume.id);
+                if !store.segments().contains_key(&segment) {
+                    store.trust_mut().stale.insert(segment, Staleness::Isolated);
+                }
+            }
+        }
     }
 
     fn stale_copies(&self) -> u64 {

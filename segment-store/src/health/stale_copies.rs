@@ -163,12 +163,16 @@ impl Repair {
         join_all(asked).await.into_iter().flatten().collect()
     }
 
-    /// Opens a peer's copy under its own epochs, which changes nothing. The first request has epoch 0, to
-    /// which neither a stale nor an unchecked copy replies with its epoch.
+    /// Asks for a peer's state under its own epochs, which changes nothing. The first request opens the copy
+    /// under epoch 0, to which neither a stale nor an unchecked copy replies with its epoch.
     async fn intact_state(&self, peer: NodeId, segment: SegmentId) -> Option<SegmentState> {
         let mut epochs = Epochs::default();
-        for _ in 0..PROBES {
-            match self.health.call(peer, Request::OpenSegment { segment, epochs }).await {
+        for probe in 0..PROBES {
+            let request = match probe {
+                0 => Request::OpenSegment { segment, epochs },
+                _ => Request::Gossip { segment, epochs },
+            };
+            match self.health.call(peer, request).await {
                 Ok(Reply::State(state)) if state.segment == segment => return Some(state),
                 Err(PeerError::Refused { error: SegmentError::Fenced { current }, .. }) => {
                     epochs.volume = current

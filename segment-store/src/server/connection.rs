@@ -199,5 +199,7 @@ fn kind(request: &Request) -> &'static str {
         Request::Advance { .. } => "advance",
         Request::ObsoleteRanges { .. } => "obsolete_ranges",
         Request::Archive { .. } => "archive",
+        Request::IsVouched { .. } => "is_vouched",
+        Request::Vouch { .. } => "vouch",
     }
 }

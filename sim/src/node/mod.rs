@@ -195,6 +195,7 @@ impl StorageNode {
         }
         self.host.kill();
         self.peers.kill();
+        self.witness.iter().for_each(|witness| witness.questions.borrow_mut().clear());
         self.conditions = Conditions::default();
         self.opened = Opened::default();
         self.failed = Rc::default();

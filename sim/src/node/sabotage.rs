@@ -44,6 +44,7 @@ pub(super) fn reply(mutant: Mutant, store: &Store, reads_page: bool, reply: &mut
             let failed = results.iter_mut().filter(|result| **result == PageResult::Failed);
             failed.for_each(|result| *result = PageResult::Zero);
         }
+        (Mutant::TrustRestartedNodes, Reply::Vouched(is_vouched)) => *is_vouched = true,
         (Mutant::PagesMixedUp, Reply::PageResults(results)) => results.reverse(),
         (Mutant::ServeUnchecked, Reply::Error(SegmentError::Damaged { .. })) if reads_page => {
             let mut made = Page::zero();

@@ -46,9 +46,10 @@ impl Disasters {
 impl World {
     /// Takes the next step of the seed's disaster when it is due.
     pub(super) fn tend_disaster(&mut self) {
+        let volume = self.meta.volume;
         for node in self.nodes.iter_mut().filter(|node| node.is_rolled_back && node.up) {
-            node.is_rolled_back =
-                node.with_store(|store| !store.trust().is_checked() || store.trust().stale_copies() > 0);
+            node.is_rolled_back = node
+                .with_store(|store| !store.trust().is_vouched(volume) || store.trust().stale_copies() > 0);
         }
         let (now, Some((kind, lasts))) = (self.schedule.now(), self.profile.disaster) else { return };
         let may_strike = self.phase == Phase::Faults;
@@ -57,9 +58,7 @@ impl World {
                 self.begin_disaster(kind);
                 Course::Ends(now + lasts)
             }
-            Course::Ends(at)
-                if now >= at && (may_strike || kind == Disaster::Loss) && self.are_snapshots_old() =>
-            {
+            Course::Ends(at) if now >= at && (may_strike || kind == Disaster::Loss) => {
                 self.end_disaster(kind)
             }
             Course::LostNodesReturn(at) if now >= at && may_strike => {
@@ -151,7 +150,7 @@ impl World {
         self.meta.state().folder(self.meta.nodes[node]).generation
     }
 
-    /// Whether a later generation is on record for each snapshot, as the fault model requires of a rollback.
+    /// Whether a later generation is on record for each snapshot, so that its node will notice the rollback.
     pub(crate) fn are_snapshots_old(&self) -> bool {
         self.disasters
             .snapshots

@@ -6,6 +6,7 @@ use std::time::Duration;
 use sextant_meta::VolumeInfo;
 use sextant_meta::replacement::{NodeLiveness, plan_replacements};
 use sextant_meta::state::Command;
+use sextant_redo::VolumeEpoch;
 
 use super::World;
 use crate::invariants::CheckResult;
@@ -44,8 +45,7 @@ impl World {
             if self.answers(node) && !self.nodes[node].is_disk_hung() {
                 self.heartbeats.insert(node, now);
             }
-            // The fault model requires that an old folder reaches the metadata service when it starts.
-            if (self.answers(node) && self.is_meta_reachable()) || self.nodes[node].is_rolled_back {
+            if self.answers(node) && self.is_meta_reachable() {
                 self.answer_questions(node);
             }
         }
@@ -69,10 +69,16 @@ impl World {
         let (node, Some(witness)) = (self.meta.nodes[index], self.nodes[index].witness.clone()) else {
             return;
         };
-        // Sending fails if the process has died since it asked.
+        // Sending fails if the node has stopped waiting.
         for question in witness.questions.take() {
             match question {
-                Question::Volumes(tell) => _ = tell.send(self.volumes()),
+                Question::Volumes(tell) => {
+                    let mut volumes = self.volumes();
+                    if self.mutant == Some(Mutant::NoEpochFloor) {
+                        volumes.iter_mut().for_each(|volume| volume.epoch = VolumeEpoch(0));
+                    }
+                    let _ = tell.send(volumes);
+                }
                 Question::Report(report, tell) => {
                     self.meta.apply(Command::Folder { node, report }).expect("the node is registered");
                     let mut record = self.meta.state().folder(node);

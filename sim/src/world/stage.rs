@@ -323,6 +323,11 @@ impl World {
         self.stage.apart = nodes.to_vec();
     }
 
+    /// Drops all requests between storage nodes, or stops doing so.
+    pub(crate) fn silence_peers(&mut self, is_silent: bool) {
+        self.network.peers_silent = is_silent;
+    }
+
     /// Drops the volume. This is rejected while a lease is valid.
     pub(crate) fn drop_volume(&mut self) {
         self.operate(&MetaRequest::DropVolume);

@@ -40,8 +40,16 @@ fn scenarios_catch_what_they_name() {
 #[test]
 #[ignore = "ci tier"]
 fn disasters_catch_what_they_name() {
-    for name in ["lost-zone", "lost-zone-lives", "stale-folders", "old-metadata", "hung-disks", "archive-gap"]
-    {
+    for name in [
+        "lost-zone",
+        "lost-zone-lives",
+        "stale-folders",
+        "recent-snapshots",
+        "snapshots-and-old-writer",
+        "old-metadata",
+        "hung-disks",
+        "archive-gap",
+    ] {
         let scenario = find_by_name(name).expect("a scenario");
         let found = run_scenario(scenario, Some(scenario.catches[0]), false);
         assert!(found.violated_invariant().is_some(), "{name}: {:?}", found.failure);

@@ -114,6 +114,7 @@ impl Driver {
             let places = self.core.borrow().places_on(node);
             self.spawn_joins(places);
         }
+        self.vouch_for(node).await;
         std::future::pending().await
     }
 
@@ -171,6 +172,7 @@ impl Driver {
             Reply::decode(frame.kind, &frame.payload).map_err(|e| format!("unreadable reply: {e}"))?;
         if let Some(link) = &mut self.core.borrow_mut().nodes[node].link {
             link.level = frame.level;
+            link.is_vouched |= matches!(reply, Reply::Vouched(true));
         }
         if let Reply::Room { bytes } = reply {
             self.on_room(node, bytes);

@@ -6,6 +6,7 @@
 //! | `state` | groups, members, nodes and connections; never waits |
 //! | `opening` | performs the actions that [`crate::recovery`] requests |
 //! | `repair` | restores a write quorum from a read quorum during an opening |
+//! | `vouch` | tracks which restarted nodes are known to have forgotten nothing |
 //! | `send` | rounds of batches and vectored writes |
 //! | `slow` | logs slow rounds |
 //! | `link` | one connection: handshake, frames and reconnection |
@@ -48,6 +49,7 @@ mod segments;
 mod send;
 mod slow;
 mod state;
+mod vouch;
 
 use std::cell::{Cell, OnceCell, RefCell};
 use std::rc::Rc;
@@ -221,6 +223,8 @@ pub(crate) struct Driver {
     pub(crate) outdated: Cell<bool>,
     /// Whether the metadata service lists a newer membership than this opening's lease grant.
     has_newer_members: Cell<bool>,
+    /// When an attempt to open the volume first had a quorum that it could not rely on.
+    doubted_since: OnceCell<Moment>,
     /// Triggers an immediate membership refresh from the metadata service.
     pub(crate) ask_members: Notify,
     /// The copies that are not accepting log, and since when.
@@ -249,6 +253,7 @@ impl Driver {
             granted: RefCell::default(),
             outdated: Cell::new(false),
             has_newer_members: Cell::new(false),
+            doubted_since: OnceCell::new(),
             ask_members: Notify::new(),
             outages: RefCell::default(),
             commit_clock: RefCell::default(),
@@ -333,7 +338,10 @@ impl Driver {
         for at in places {
             let done = recovery.state(at).filter(|s| s.truncations == outcome.ranges);
             let connected = core.nodes[core.node_of(at)].is_ready();
-            let live = connected && done.is_some_and(|state| core.go_live(at, state.scl));
+            // A node that has reconnected since it was opened may run on another folder.
+            let is_open =
+                core.groups[at.group].members[at.member].opened_on == core.nodes[core.node_of(at)].generation;
+            let live = connected && is_open && done.is_some_and(|state| core.go_live(at, state.scl));
             if connected && !live {
                 lagging.push(at);
             }

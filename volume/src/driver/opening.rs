@@ -76,6 +76,7 @@ impl Driver {
                 error = &mut lost => return Err(error),
                 // Handle all events that have arrived, so that the next actions form large batches.
                 first = answers.recv() => for event in first.into_iter().chain(from_fn(|| answers.try_recv().ok())) {
+                    self.core.borrow().weigh_witness(&mut recovery, &event);
                     recovery.handle_event(event).map_err(|e| VolumeError::Protocol(e.to_string()))?;
                 },
                 () = &mut pause => pause = self.host.sleep(PAUSE),
@@ -106,11 +107,12 @@ impl Driver {
                     return Ok(Attempt::Again);
                 }
             }
+            let is_waiting = self.awaits_witnesses(&mut recovery);
             if recovery.remaining_work() < progress.0 {
                 progress = (recovery.remaining_work(), now);
             }
             let max_wait = if is_repairing { max_wait.max(REPAIR_WAIT) } else { max_wait };
-            if now >= deadline.max(progress.1 + max_wait) {
+            if !is_waiting && now >= deadline.max(progress.1 + max_wait) {
                 return Err(self.no_quorum(&recovery));
             }
         }

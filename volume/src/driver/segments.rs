@@ -49,7 +49,7 @@ impl Driver {
 
     /// Records the volume and membership epochs on segments of one node, and creates those that never existed.
     pub(super) async fn open_segments(&self, node: usize, places: &[SegmentIndex]) -> States {
-        let mut new = Vec::new();
+        let (mut new, connection) = (Vec::new(), self.core.borrow().nodes[node].generation);
         let request = |(index, at): (usize, &SegmentIndex)| {
             let core = self.core.borrow();
             let (group, epochs) = (&core.groups[at.group], core.epochs(at.group, self.epoch.get()));
@@ -86,6 +86,7 @@ impl Driver {
             let is_stale = matches!(state, Err(CallError::Refused(SegmentError::NotComplete { .. })));
             self.core.borrow_mut().set_stale(*at, is_stale);
             if let Ok(state) = state {
+                self.core.borrow_mut().member(*at).opened_on = connection;
                 self.core.borrow_mut().on_recorded(*at, node, state.epochs.membership);
             }
         }

@@ -82,6 +82,8 @@ pub(crate) struct Link {
     pub(crate) level: FeatureLevel,
     /// The room for new pages that the node last reported, in bytes.
     pub(crate) room: u64,
+    /// Whether the node has replied that it has all log of the volume that it ever acknowledged.
+    pub(crate) is_vouched: bool,
     pub(crate) broken: bool,
     pub(crate) frames_received: u64,
     pub(crate) frames_seen: u64,
@@ -100,6 +102,7 @@ impl Link {
             ready: false,
             level: FeatureLevel::default(),
             room: u64::MAX,
+            is_vouched: false,
             broken: false,
             frames_received: 0,
             frames_seen: 0,
@@ -210,6 +213,8 @@ pub(crate) struct Member {
     pub(crate) refused: bool,
     /// Whether the segment refused to be opened because its folder was restored from an old copy.
     pub(crate) is_stale: bool,
+    /// The [`Node::generation`] of the connection over which the segment was last opened.
+    pub(crate) opened_on: u64,
     /// The sequence number of the next batch to send.
     pub(crate) next: u64,
     /// One above the highest sequence number ever put on a connection.
@@ -255,6 +260,7 @@ impl Member {
             is_opening: false,
             refused: false,
             is_stale: false,
+            opened_on: 0,
             next: 0,
             sent: 0,
             sent_to: Lsn::ZERO,

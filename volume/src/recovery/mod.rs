@@ -28,6 +28,7 @@
 
 #[cfg(test)]
 mod tests;
+mod witnesses;
 
 use std::cmp::Ordering;
 use std::collections::BTreeSet;
@@ -35,6 +36,7 @@ use std::collections::BTreeSet;
 use sextant_redo::wire::SegmentState;
 use sextant_redo::{Lsn, RecordLinks, TruncationRange, VolumeEpoch};
 
+use self::witnesses::Doubt;
 use crate::quorum::{MemberSet, Quorum, QuorumSet};
 pub use sextant_redo::points::{GroupLog, RecoveryPoints, compute_recovery_points};
 
@@ -143,6 +145,8 @@ struct Group {
     members: Vec<Member>,
     /// The members that answer but cannot be opened until they have caught up with their peers.
     stale: MemberSet,
+    /// The members that may have forgotten their last log; see [`witnesses`].
+    unvouched: MemberSet,
     /// The most complete segment, whose log is used.
     source: usize,
     log: GroupLog,
@@ -189,6 +193,7 @@ pub struct Recovery {
     /// Whether this opening keeps all truncation ranges, because it stopped waiting for members to report which ones they no
     /// longer need.
     keeps_ranges: bool,
+    doubt: Doubt,
     stage: Stage,
     groups: Vec<Group>,
     /// The truncation list that every segment should have at this stage.
@@ -235,6 +240,7 @@ impl Recovery {
             quorums,
             members: (0..members).map(|_| Member::default()).collect(),
             stale: MemberSet::EMPTY,
+            unvouched: MemberSet::EMPTY,
             source: 0,
             log: GroupLog::default(),
             read: false,
@@ -246,6 +252,7 @@ impl Recovery {
             lal,
             ranges_few,
             keeps_ranges: false,
+            doubt: Doubt::None,
             stage: Stage::Collect,
             groups: groups.into_iter().map(group).collect(),
             ranges: Vec::new(),
@@ -355,9 +362,17 @@ impl Recovery {
     /// Updates the per-stage sets after a change in group `index`.
     fn review(&mut self, index: usize) {
         let group = &self.groups[index];
-        let is_aligned = || group.can_decide(group.members_where(|s| s.truncations == self.ranges));
+        let aligned = || group.members_where(|s| s.truncations == self.ranges);
+        let is_aligned = || group.can_decide(aligned());
         let (is_done, is_lost) = match self.stage {
-            Stage::Collect => (is_aligned(), false),
+            Stage::Collect if is_aligned() => {
+                let is_credible = group.is_credible(aligned());
+                if !is_credible || group.may_insist_on_unreadable_log() {
+                    self.doubt = Doubt::Raised;
+                }
+                (is_credible, false)
+            }
+            Stage::Collect => (false, false),
             Stage::Chain => (group.read, false),
             Stage::Finish => {
                 let holders = self.holders(group);
@@ -641,8 +656,8 @@ impl Group {
         limits.sort_unstable();
         let sets =
             limits.iter().map(|limit| aligned.iter().filter(|member| unread(member) <= *limit).collect());
-        let able =
-            sets.into_iter().find(|able: &MemberSet| self.quorums.read.is_met_by(*able)).unwrap_or(aligned);
+        let suffices = |able: &MemberSet| self.quorums.read.is_met_by(*able) && self.is_credible(*able);
+        let able = sets.into_iter().find(suffices).unwrap_or(aligned);
         able.iter().max_by_key(|m| self.members[*m].state.as_ref().map(|s| s.scl)).unwrap_or(0)
     }
 

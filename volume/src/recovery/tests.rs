@@ -622,3 +622,28 @@ fn an_answer_costs_the_same_however_many_groups_there_are() {
     }
     assert!(answers <= 2 * MEMBERS * GROUPS);
 }
+
+#[test]
+fn unvouched_copies_decide_only_with_all_others_or_after_the_wait() {
+    let opening = |unvouched: usize, answers: usize| {
+        let mut recovery = Recovery::new(VolumeEpoch(2), LAL, 16, vec![(QuorumSet::four_of_six(), MEMBERS)]);
+        for member in 0..answers {
+            let place = SegmentIndex { group: 0, member };
+            if member < unvouched {
+                recovery.mark_unvouched(place);
+            }
+            recovery.handle_event(Event::State(place, Segment::default().state(0))).expect("no conflict");
+        }
+        recovery
+    };
+    for (unvouched, answers) in [(0, 4), (1, 4), (2, 5), (3, 6), (6, 6)] {
+        assert!(opening(unvouched, answers).is_finishing(), "{unvouched} of {answers}");
+    }
+    for (unvouched, answers) in [(2, 4), (3, 5), (5, 5)] {
+        let mut recovery = opening(unvouched, answers);
+        assert!(recovery.is_in_doubt(), "{unvouched} of {answers}");
+        recovery.dismiss_doubt();
+        assert!(recovery.is_finishing());
+    }
+    assert!(!opening(3, 3).is_in_doubt(), "the wait begins only with a quorum");
+}

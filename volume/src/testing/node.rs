@@ -307,6 +307,7 @@ fn perform(
             let of = inner.segments.get(&segment).ok_or(unknown(segment))?;
             Reply::ObsoleteRanges(of.obsolete_ranges(epochs)?)
         }
+        Request::IsVouched { .. } | Request::Vouch { .. } => Reply::Vouched(true),
         Request::Status => Reply::Status(inner.segments.values().map(Segment::state).collect()),
     })
 }
