@@ -103,6 +103,7 @@ impl DerivedSettings {
 impl Session {
     /// Recomputes the derived settings if any setting has changed.
     pub(crate) fn refresh(&mut self) {
+        self.context.changed_settings().settle();
         let settings = self.settings.lock();
         if settings.generation() == self.settings_in_context {
             return;

@@ -72,14 +72,23 @@ pub fn tracked_settings() -> impl Iterator<Item = &'static str> {
 #[derive(Debug, Default)]
 pub struct ChangedSettings {
     count: AtomicU64,
+    /// The number of changes before the client's current statement. The session has passed these on itself,
+    /// and may have undone them without an entry in this log.
+    settled: AtomicU64,
     /// For each setting, the sequence number and the value of its latest change.
     last: Mutex<BTreeMap<&'static str, (u64, String)>>,
 }
 
 impl ChangedSettings {
     /// Returns the number of changes so far.
+    #[inline]
     pub fn change_count(&self) -> u64 {
         self.count.load(Ordering::Relaxed)
+    }
+
+    /// Records that the session's context reflects all changes so far.
+    pub fn settle(&self) {
+        self.settled.store(self.change_count(), Ordering::Relaxed);
     }
 
     /// Logs a new value, if the setting is one that running routines must apply.
@@ -92,6 +101,30 @@ impl ChangedSettings {
 
     pub(super) fn has_changed(&self, name: &str, since: u64) -> bool {
         self.change_count() > since && self.last.lock().get(name).is_some_and(|(n, _)| *n > since)
+    }
+}
+
+impl SessionContext {
+    /// Whether a setting has changed during the statement that runs in this context.
+    #[inline]
+    pub fn has_pending_setting_changes(&self) -> bool {
+        let log = self.changed_settings();
+        let count = log.change_count();
+        count != self.applied_setting_changes && count != log.settled.load(Ordering::Relaxed)
+    }
+
+    /// Gives a new call the settings that its calling statement has changed so far.
+    pub(super) fn apply_changes_of_caller(&mut self) -> SqlResult<()> {
+        if self.has_pending_setting_changes()
+            && self.settings().is_some()
+            && let Some(view) = self.catalog_snapshot().cloned()
+        {
+            let settled = self.changed_settings().settled.load(Ordering::Relaxed);
+            self.applied_setting_changes = self.applied_setting_changes.max(settled);
+            return apply_setting_changes(self, &view);
+        }
+        self.applied_setting_changes = self.changed_settings().change_count();
+        Ok(())
     }
 }
 
@@ -108,11 +141,19 @@ pub fn apply_setting_changes(ctx: &mut SessionContext, view: &CatalogSnapshot) -
             PATH => set_path(ctx, &value),
             ROLE => ctx.apply_role_change(view, &value)?,
             READ_ONLY => ctx.update_session_info(|session| session.read_only = value == "on"),
+            // A SET clause that has ended leaves the former value, for which all plans remain valid.
+            name if ctx.session().settings.get(name) == Some(&value) => {}
             name if STATEMENT_SETTINGS.contains(&name) => {
                 ctx.update_session_info(|session| _ = session.settings.insert(name.to_owned(), value));
             }
             name if PLPGSQL_SETTINGS.contains(&name) => {}
-            style => ctx.update_session_info(|session| session.styles.set(style, &value)),
+            style => {
+                let mut styles = ctx.session().styles.clone();
+                styles.set(style, &value);
+                if styles != ctx.session().styles {
+                    ctx.update_session_info(|session| session.styles = styles);
+                }
+            }
         }
     }
     Ok(())

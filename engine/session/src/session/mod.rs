@@ -437,11 +437,10 @@ impl SessionContext {
         let calls = self.calls + 1;
         limits::check_limit(calls as usize, CALL_DEPTH_MAX as usize, "function calls are nested too deeply")?;
         sextant_resources::check_stack_for_call()?;
-        Ok(SessionContext {
-            calls,
-            applied_setting_changes: self.own.changed_settings.change_count(),
-            ..self.clone()
-        })
+        let mut nested = self.clone();
+        nested.calls = calls;
+        nested.apply_changes_of_caller()?;
+        Ok(nested)
     }
 
     /// Returns the context for a nested trigger call.
@@ -488,6 +487,7 @@ impl SessionContext {
         self.triggers
     }
 
+    #[inline]
     pub fn changed_settings(&self) -> &ChangedSettings {
         &self.own.changed_settings
     }
@@ -585,6 +585,9 @@ impl SessionContext {
     pub fn record_transaction_start_time(&mut self) {
         self.statement_start = now_micros();
         self.transaction_start = self.statement_start;
+        if self.calls == 0 {
+            self.changed_settings().settle();
+        }
     }
 
     /// Sets the statement start time to now.

@@ -272,7 +272,10 @@ impl Instance {
     #[inline]
     pub(super) fn ready(&self, ctx: &SessionContext) -> Option<Box<Activation>> {
         let version = ctx.catalog_snapshot()?.version;
-        if self.has_own_context || version != self.progress.catalog_version.load(Relaxed) {
+        if self.has_own_context
+            || ctx.has_pending_setting_changes()
+            || version != self.progress.catalog_version.load(Relaxed)
+        {
             return None;
         }
         let session = ctx.session_info_arc();
