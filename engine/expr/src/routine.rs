@@ -70,6 +70,8 @@ pub struct Callee {
     /// The type of each input parameter.
     pub arg_types: Vec<SqlType>,
     pub input_collation: InputCollation,
+    /// The domains for which `anyelement` and `anycompatible` stand in this call, if any.
+    pub polymorphic_domains: [Option<u32>; 2],
     pub result_type: SqlType,
     /// The row type of the result, if it has several columns.
     pub result_shape: Option<Arc<RowShape>>,
@@ -117,6 +119,7 @@ impl Callee {
     pub(super) fn is_equivalent_to(&self, other: &Callee) -> bool {
         let collation = |ty: &SqlType| if ty.collation.is_default() { 0 } else { ty.collation.oid };
         self.routine.oid == other.routine.oid
+            && self.polymorphic_domains == other.polymorphic_domains
             && (self.arg_types.iter().map(collation).eq(other.arg_types.iter().map(collation))
                 || self.inlined_body.is_some() && self.inlined_body == other.inlined_body)
     }

@@ -27,7 +27,7 @@ use sextant_parser::ast::ObjectName;
 use sextant_parser::plpgsql::{DataType, Function, SqlFragment, VariableConflict};
 use sextant_session::parse::char_position;
 use sextant_session::{VariableScope, find_variable};
-use sextant_values::{Collation, RowShape, SqlError, SqlResult, SqlType};
+use sextant_values::{Collation, RowShape, SqlError, SqlResult, SqlType, oids};
 pub use signature::{SYSTEM_COLUMNS, TRANSITION_VARIABLES};
 
 use self::blocks::{Construct, Enclosing};
@@ -44,6 +44,8 @@ pub struct CallTypes {
     pub arguments: Vec<SqlType>,
     /// The collation that the arguments have in common.
     pub collation: Option<Collation>,
+    /// The OID and type modifier of the domain, if any, for which each polymorphic family stands.
+    pub domains: [Option<(u32, i32)>; 2],
     pub result: SqlType,
     /// The columns that a returned row must have.
     pub columns: Option<Arc<RowShape>>,
@@ -55,7 +57,24 @@ impl CallTypes {
     /// Returns the types of a call without arguments.
     #[must_use]
     pub fn returning(result: SqlType) -> CallTypes {
-        CallTypes { arguments: Vec::new(), collation: None, result, columns: None, trigger_row: None }
+        CallTypes {
+            arguments: Vec::new(),
+            collation: None,
+            domains: [None; 2],
+            result,
+            columns: None,
+            trigger_row: None,
+        }
+    }
+
+    /// Returns the position in [`CallTypes::domains`] for a polymorphic type that can be or contain a domain.
+    #[must_use]
+    pub fn family_of(ty: SqlType) -> Option<usize> {
+        match ty.oid {
+            oids::ANYELEMENT | oids::ANYNONARRAY | oids::ANYARRAY => Some(0),
+            oids::ANYCOMPATIBLE | oids::ANYCOMPATIBLENONARRAY | oids::ANYCOMPATIBLEARRAY => Some(1),
+            _ => None,
+        }
     }
 }
 

@@ -5,7 +5,7 @@ use sextant_parser::plpgsql::SqlFragment;
 use sextant_session::is_polymorphic;
 use sextant_values::{Datum, SqlError, SqlResult, SqlType, oids, sqlstate};
 
-use super::Compiler;
+use super::{CallTypes, Compiler};
 use crate::code::{Destination, Location, Op, Source, Variable, VariableKind};
 
 /// The system columns of NEW and OLD. Each is a variable with a name such as `new.ctid`.
@@ -28,10 +28,6 @@ const TRIGGER_VARIABLES: [(&str, SqlType); 10] = [
     ("tg_nargs", SqlType::INT4),
     ("tg_argv", SqlType::TEXT_ARRAY),
 ];
-
-fn user_type(of: DeclaredType) -> Option<u32> {
-    Some(of.defining_oid()).filter(|oid| *oid >= FIRST_USER_OID)
-}
 
 fn mismatch(message: impl Into<String>) -> SqlError {
     SqlError::new(sqlstate::DATATYPE_MISMATCH, message)
@@ -57,14 +53,23 @@ impl Compiler<'_> {
         Ok(())
     }
 
+    /// Returns the type and [`Variable::user_type`] of a parameter or result that is `ty` in this call.
+    fn in_call(&self, declared: DeclaredType, ty: SqlType) -> (SqlType, Option<u32>) {
+        match CallTypes::family_of(declared.ty).and_then(|family| self.code.types.domains[family]) {
+            Some((domain, typmod)) => (SqlType { typmod, ..ty }, Some(domain)),
+            None => (ty, Some(declared.defining_oid()).filter(|oid| *oid >= FIRST_USER_OID)),
+        }
+    }
+
     pub(super) fn allocate_fixed_slots(&mut self) {
         let found = Variable::new(VariableKind::Scalar(SqlType::BOOL));
         self.code.found = self.allocate(Variable { name: "found".to_owned(), ..found });
+        let ty = self.code.types.result;
+        let (ty, user_type) = self.routine.map_or((ty, None), |routine| self.in_call(routine.result, ty));
         let kind = match &self.code.types.columns {
             Some(columns) => VariableKind::Row(columns.clone()),
-            None => self.kind_of(self.code.types.result),
+            None => self.kind_of(ty),
         };
-        let user_type = self.routine.and_then(|routine| user_type(routine.result));
         self.code.result = self.allocate(Variable { user_type, ..Variable::new(kind) });
         self.code.query_value = self.allocate(Variable::new(VariableKind::Temporary));
     }
@@ -108,7 +113,8 @@ impl Compiler<'_> {
             let (is_input, is_output) = (parameter.way.is_input(), parameter.way.is_output());
             let output = if is_output && has_columns { columns.next() } else { Some(types.result) };
             let ty = if is_input { arguments.next() } else { output }.unwrap_or(parameter.of.ty);
-            let slot = self.declare(&format!("${}", n + 1), self.variable_of(ty, user_type(parameter.of)));
+            let (ty, user_type) = self.in_call(parameter.of, ty);
+            let slot = self.declare(&format!("${}", n + 1), self.variable_of(ty, user_type));
             if let Some(name) = &parameter.name {
                 if self.find_plain(name).is_some_and(|other| other != slot) {
                     let message = format!("parameter name \"{name}\" used more than once");
@@ -122,7 +128,8 @@ impl Compiler<'_> {
         }
         self.code.parameter_count = routine.parameters.len();
         if is_polymorphic(routine.result.ty) && self.code.outputs.is_empty() {
-            self.declare("$0", self.variable_of(types.result, None));
+            let (ty, user_type) = self.in_call(routine.result, types.result);
+            self.declare("$0", self.variable_of(ty, user_type));
         }
         Ok(())
     }

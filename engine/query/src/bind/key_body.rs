@@ -100,7 +100,9 @@ impl Binder<'_> {
             let mut detached = Binder::detached(self.ctx, self.catalog_snapshot.clone());
             (detached.direct, detached.open_routines) = (self.direct, self.open_routines.clone());
             let types = (callee.arg_types.clone(), callee.input_collation);
-            let in_key = detached.bind_callee(&routine, types, callee.result_type).ok();
+            let in_key = detached
+                .bind_callee_over_domains(&routine, types, callee.result_type, callee.polymorphic_domains)
+                .ok();
             // An empty OR equals no stored body.
             callee.body_in_index =
                 Some(in_key.and_then(|other| other.known_body().cloned()).unwrap_or(Expr::Or(Vec::new())));

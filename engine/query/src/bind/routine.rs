@@ -266,9 +266,11 @@ impl Binder<'_> {
             };
             return Err(SqlError::new(sqlstate::WRONG_OBJECT_TYPE, message).hint(hint));
         }
+        let domains = self.polymorphic_domains(&candidate.routine, &candidate.places, &args);
         let placed = self.placed_arguments(candidate, &types, args)?;
         let result = placed.result_type(result);
-        let callee = self.bind_callee(&candidate.routine, (placed.types, placed.input_collation), result)?;
+        let inputs = (placed.types, placed.input_collation);
+        let callee = self.bind_callee_over_domains(&candidate.routine, inputs, result, domains)?;
         if !candidate.routine.is_builtin() {
             self.use_routine(&candidate.routine);
             self.note_routine(&call.name, &candidate.routine);
@@ -335,8 +337,18 @@ impl Binder<'_> {
     pub fn bind_callee(
         &mut self,
         routine: &Arc<RoutineInfo>,
+        inputs: (Vec<SqlType>, InputCollation),
+        result: SqlType,
+    ) -> SqlResult<Arc<Callee>> {
+        self.bind_callee_over_domains(routine, inputs, result, [None; 2])
+    }
+
+    pub(super) fn bind_callee_over_domains(
+        &mut self,
+        routine: &Arc<RoutineInfo>,
         (types, input_collation): (Vec<SqlType>, InputCollation),
         result: SqlType,
+        polymorphic_domains: [Option<u32>; 2],
     ) -> SqlResult<Arc<Callee>> {
         self.catalog_snapshot.require_loaded(DefinitionId::Routine(routine.oid))?;
         if !self.ctx.allows_routine(routine.oid) {
@@ -366,6 +378,7 @@ impl Binder<'_> {
             routine: routine.clone(),
             arg_types: types,
             input_collation,
+            polymorphic_domains,
             result_type: result,
             result_shape: shape,
             inlined_body: direct,

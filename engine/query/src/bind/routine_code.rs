@@ -2,7 +2,7 @@
 
 use std::sync::Arc;
 
-use sextant_catalog::{CatalogSnapshot, NameResolver, RoutineBody, RoutineInfo};
+use sextant_catalog::{CatalogSnapshot, Language, NameResolver, RoutineBody, RoutineInfo};
 use sextant_expr::Callee;
 use sextant_parser::ast::ObjectName;
 use sextant_parser::plpgsql::{DataType, VariableConflict};
@@ -10,9 +10,9 @@ use sextant_plpgsql::code::{Code, Slot, VariableKind};
 use sextant_plpgsql::{CallTypes, Frame, Guard, TypeResolver};
 use sextant_session::routine_body::{BodyKind, ParsedBody};
 use sextant_session::{ValueDomain, VariableType, VariableUse, Variables};
-use sextant_values::{Datum, RowShape, SqlResult, SqlType, TypeCatalog};
+use sextant_values::{Datum, RowShape, SqlResult, SqlType, TypeCatalog, oids};
 
-use super::Binder;
+use super::{Binder, TypedExpr};
 
 pub(super) fn columns_of(ty: SqlType, view: &CatalogSnapshot) -> Option<Arc<RowShape>> {
     if ty.is_composite() { NameResolver::new(Some(view), &[]).row_shape(ty.oid) } else { None }
@@ -24,6 +24,9 @@ pub fn call_types(callee: &Callee, declared: Option<&Arc<RowShape>>, view: &Cata
     CallTypes {
         arguments: callee.arg_types.clone(),
         collation: callee.input_collation.0,
+        domains: callee
+            .polymorphic_domains
+            .map(|oid| view.type_info(oid?).map(|info| (info.oid, info.value_type().typmod))),
         columns: columns.or_else(|| columns_of(callee.result_type, view)),
         ..CallTypes::returning(callee.result_type)
     }
@@ -50,6 +53,35 @@ impl TypeResolver for Binder<'_> {
 }
 
 impl Binder<'_> {
+    /// Returns the domains that the polymorphic arguments of a PL/pgSQL routine have in common. `places` has
+    /// the input parameter of each argument.
+    pub(super) fn polymorphic_domains(
+        &self,
+        routine: &RoutineInfo,
+        places: &[usize],
+        args: &[TypedExpr],
+    ) -> [Option<u32>; 2] {
+        if routine.language != Language::PlPgSql {
+            return [None; 2];
+        }
+        [0, 1].map(|family| {
+            let typed = args.iter().zip(places).filter(|(arg, _)| arg.ty.oid != oids::UNKNOWN);
+            let domains = typed.filter_map(|(arg, place)| {
+                let declared = routine.inputs().nth(*place)?.of.ty;
+                (CallTypes::family_of(declared) == Some(family)).then(|| match declared.oid {
+                    oids::ANYARRAY | oids::ANYCOMPATIBLEARRAY if !arg.ty.is_nested_array() => {
+                        self.element_domain(arg.domain)
+                    }
+                    _ => arg.domain,
+                })
+            });
+            match domains.reduce(ValueDomain::merge) {
+                Some(ValueDomain::Of(oid)) => Some(oid),
+                _ => None,
+            }
+        })
+    }
+
     /// Compiles a routine, or a DO block if there is none. The position of an error refers to `text`.
     pub fn compile_routine(
         &self,
