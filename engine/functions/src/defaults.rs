@@ -23,7 +23,7 @@ pub fn with_literal_type(view: &CatalogSnapshot, text: &str, ty: SqlType) -> Str
             .is_ok_and(|tree| matches!(tree.kind, ExprKind::Literal(Literal::String(_))))
     };
     let is_untyped = text == "NULL" || text.ends_with('\'') && is_string();
-    if !is_untyped || ty.category() == TypeCategory::Pseudo {
+    if !is_untyped || ty.category() == TypeCategory::Pseudo || ty.is_nested_array() {
         return text.to_owned();
     }
     match ty.element() {

@@ -110,6 +110,9 @@ pub fn context(from: SqlType, to: SqlType) -> Option<Context> {
     if let Some(cast) = extensions::cast_between(from, to) {
         return Some(cast.context);
     }
+    if stacks_elements(from, to) {
+        return Some(C::Assignment);
+    }
     if let (Some(from), Some(to)) = (from.element(), to.element()) {
         return context(from, to);
     }
@@ -125,6 +128,12 @@ pub fn context(from: SqlType, to: SqlType) -> Option<Context> {
         (TypeCategory::String, _) => Some(C::Explicit),
         _ => None,
     }
+}
+
+/// Whether a cast makes a nested array multidimensional. Earlier releases built only that form, so their
+/// views, defaults and generated columns have its type.
+fn stacks_elements(from: SqlType, to: SqlType) -> bool {
+    from.is_nested_array() && from.element().is_some_and(|inner| inner.oid == to.oid)
 }
 
 /// Casts a non-NULL value. With `explicit`, strings that are too long are truncated, as CAST does.
@@ -153,6 +162,10 @@ pub fn cast(
         (Datum::Array(array), oids::HSTORE) => return hstore::from_text_array(array),
         (Datum::Text(s), oids::JSON | oids::JSONB) if from.oid == oids::HSTORE => {
             return decode_text(&hstore::json(&hstore::parse(s)?, false), to, f);
+        }
+        (Datum::Array(array), _) if stacks_elements(from, to) => {
+            let stacked = Array::from_subarrays(to.element().unwrap_or(to), &array.items)?;
+            return elements(&stacked, array.element, to, explicit, f);
         }
         (Datum::Array(array), _) if !to.is_string() => return elements(array, from, to, explicit, f),
         (Datum::Int2(_) | Datum::Int4(_) | Datum::Int8(_) | Datum::Oid(_), _) if !to.is_string() => {

@@ -9,7 +9,8 @@
 //! | the OID of a relation + [`ROW_TYPE_OID_OFFSET`] | the relation's row type, or a composite type |
 //! | any of these + [`ARRAY_TYPE_OID_OFFSET`] | the corresponding array type |
 //!
-//! A value of a domain has the domain's base type.
+//! A value of a domain has the domain's base type. An array of a domain over an array is therefore a nested
+//! array, whose OID is that of the inner array type plus [`ARRAY_TYPE_OID_OFFSET`].
 
 use crate::{Collation, IntervalFields, TextOrder, extensions};
 
@@ -412,6 +413,21 @@ impl SqlType {
             _ => return None,
         };
         Some(SqlType { oid, ..self })
+    }
+
+    /// Like [`SqlType::array`], for a domain with this base type, which may itself be an array.
+    #[must_use]
+    pub fn array_of_domain(self) -> Option<SqlType> {
+        if self.is_array() && self.array().is_none() && !self.is_nested_array() {
+            return Some(SqlType { oid: self.oid.checked_add(ARRAY_TYPE_OID_OFFSET)?, ..self });
+        }
+        self.array()
+    }
+
+    /// Whether this is an array of a domain over an array.
+    #[must_use]
+    pub fn is_nested_array(self) -> bool {
+        self.oid >= ARRAY_TYPE_OID_OFFSET && self.element().is_some_and(SqlType::is_array)
     }
 
     /// Returns the element type, or `None` if this is not an array type.

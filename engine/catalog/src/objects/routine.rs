@@ -124,7 +124,7 @@ impl DeclaredType {
     /// Looks up a type by the OID that a signature stores.
     pub(crate) fn from_oid(oid: u32, view: &CatalogSnapshot) -> DeclaredType {
         let of_user = match oid.checked_sub(ARRAY_TYPE_OID_OFFSET) {
-            Some(element) => view.type_info(element).and_then(|info| info.domain()?.base.array()),
+            Some(element) => view.type_info(element).and_then(|info| info.domain()?.base.array_of_domain()),
             None => view.type_info(oid).map(|info| info.value_type()),
         };
         DeclaredType {

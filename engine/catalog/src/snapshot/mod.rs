@@ -197,7 +197,7 @@ impl CatalogSnapshot {
     #[must_use]
     pub fn user_value_type(&self, oid: u32) -> Option<SqlType> {
         let ty = self.type_info(oid & !ARRAY_TYPE_OID_OFFSET)?.value_type();
-        if oid & ARRAY_TYPE_OID_OFFSET == 0 { Some(ty) } else { ty.array() }
+        if oid & ARRAY_TYPE_OID_OFFSET == 0 { Some(ty) } else { ty.array_of_domain() }
     }
 
     /// Looks up a user-defined type by schema OID and name.

@@ -57,7 +57,10 @@ impl Binder<'_> {
             sources.extend(source.ty.is_collatable().then_some((source, *place)));
         }
         if let (Some(element), Some(last)) = (element, placed.last_mut()) {
-            let array = self.array_of(elements, Some(element))?;
+            let array = match inputs[inputs.len() - 1].of.ty {
+                nested if nested.is_nested_array() => self.nested_array(elements, nested)?,
+                _ => self.array_of(elements, Some(element))?,
+            };
             *last = Some(self.coerce_to_parameter(array, inputs[inputs.len() - 1])?);
         }
         let (mut args, mut types) = (Vec::with_capacity(inputs.len()), Vec::with_capacity(inputs.len()));

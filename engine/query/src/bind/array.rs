@@ -5,6 +5,7 @@ use std::sync::Arc;
 use sextant_expr::Expr;
 use sextant_parser::ast;
 use sextant_parser::ast::{ExprKind, Subscript};
+use sextant_session::ValueDomain;
 use sextant_values::cast::Context;
 use sextant_values::functions::resolve::ResolvedBuiltin;
 use sextant_values::{Datum, RowField, RowShape, SqlError, SqlResult, SqlType, oids, sqlstate};
@@ -23,7 +24,29 @@ impl Binder<'_> {
                 .hint("Explicitly cast to the desired type, for example ARRAY[]::integer[]."));
         }
         let items = self.exprs(items, scope)?;
-        self.array_of(items, None)
+        let ty = items[0].ty;
+        match self.nested_array_type(ty, TypedExpr::common_domain(&items)) {
+            Some(nested) if items.iter().all(|item| item.ty.oid == ty.oid) => {
+                self.nested_array(items, nested)
+            }
+            _ => self.array_of(items, None),
+        }
+    }
+
+    /// Returns the type of an array of values of type `ty`, if their domain is over an array.
+    pub(super) fn nested_array_type(&self, ty: SqlType, domain: ValueDomain) -> Option<SqlType> {
+        domain.for_column(ty, &self.catalog_snapshot).filter(|info| !info.is_element_of(ty))?;
+        ty.array_of_domain().filter(|array| array.is_nested_array())
+    }
+
+    /// Builds an array of type `nested`, whose elements are the arrays in `items`.
+    pub(super) fn nested_array(&mut self, items: Vec<TypedExpr>, nested: SqlType) -> SqlResult<TypedExpr> {
+        let mut array = self.array_of(items, nested.element())?;
+        array.ty.oid = nested.oid;
+        if let Expr::Call(call) = &mut array.expr {
+            call.result_type.oid = nested.oid;
+        }
+        Ok(array)
     }
 
     /// Binds `ARRAY[a, b]::t[]` by casting each element to `t`. The array may be empty.
@@ -33,6 +56,13 @@ impl Binder<'_> {
         element: SqlType,
         scope: &Scope,
     ) -> SqlResult<TypedExpr> {
+        if let Some(nested) = element.array_of_domain().filter(|array| array.is_nested_array()) {
+            let values = self.exprs(items, scope)?;
+            return match values.iter().any(|value| value.ty.is_nested_array()) {
+                true => self.array_of(values, Some(nested)),
+                false => self.nested_array(values, nested),
+            };
+        }
         let mut values = Vec::with_capacity(items.len());
         let mut wanted = element;
         for item in items {
@@ -71,8 +101,8 @@ impl Binder<'_> {
             }
             None => self.unify(items, "ARRAY")?,
         };
-        let is_nested = element.is_array() && !element.is_int2vector_or_oidvector();
-        let result = if is_nested { Some(element) } else { element.array() };
+        let adds_dimension = element.is_array() && !element.is_int2vector_or_oidvector();
+        let result = if adds_dimension { Some(element) } else { element.array() };
         let result = result.ok_or_else(|| {
             let message =
                 format!("could not find array type for data type {}", self.type_display_name(element));

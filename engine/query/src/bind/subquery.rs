@@ -68,6 +68,11 @@ impl Binder<'_> {
             return Err(SqlError::syntax("subquery must return only one column"));
         };
         let ty = column.ty;
+        if let Some(nested) = self.nested_array_type(ty, bound.domain(0)) {
+            let domain = bound.domain(0);
+            let elements = Subquery { rel: bound.rel, kind: SubqueryKind::Elements, ty };
+            return Ok(TypedExpr::new(self.subquery_expr(elements, args), nested).with_domain(domain));
+        }
         let result = if ty.is_array() { Some(ty) } else { ty.without_modifier().array() };
         let result = result.ok_or_else(|| {
             let message = format!("could not find array type for data type {}", self.type_display_name(ty));

@@ -47,6 +47,14 @@ pub fn undefined_type(schema: Option<&str>, name: &str) -> SqlError {
     SqlError::new(sqlstate::UNDEFINED_OBJECT, format!("type \"{shown}\" does not exist"))
 }
 
+/// Returns the type of the values of a user-defined type, or of its array type if `name` has brackets.
+fn named_value_type(user: &TypeInfo, name: &TypeName) -> SqlResult<SqlType> {
+    match user.value_type().array_of_domain().filter(|_| !name.array_bounds.is_empty()) {
+        Some(array) => Ok(array),
+        None => identifiers::apply_array_bounds(user.value_type(), name),
+    }
+}
+
 impl Binder<'_> {
     /// Resolves a type name in the statement. Errors carry the name's position.
     pub fn resolve_type_name(&self, name: &TypeName) -> SqlResult<ResolvedType> {
@@ -76,10 +84,7 @@ impl Binder<'_> {
             let user = user.ok_or_else(|| {
                 SqlError::corrupt("a stored definition references a type that no longer exists")
             })?;
-            return Ok(ResolvedType {
-                ty: identifiers::apply_array_bounds(user.value_type(), name)?,
-                user_type: Some(user),
-            });
+            return Ok(ResolvedType { ty: named_value_type(&user, name)?, user_type: Some(user) });
         }
         if let Some(ty) = self.installed_type(name)? {
             return Ok(ResolvedType { ty, user_type: None });
@@ -127,7 +132,8 @@ impl Binder<'_> {
                     };
                     let user = element.ok_or_else(|| undefined_type(schema, bare))?;
                     self.note_type(schema, &user.name, user.oid);
-                    let ty = user.value_type().array().ok_or_else(|| undefined_type(schema, bare))?;
+                    let ty =
+                        user.value_type().array_of_domain().ok_or_else(|| undefined_type(schema, bare))?;
                     return Ok(ResolvedType { ty, user_type: Some(user) });
                 }
             },
@@ -136,10 +142,7 @@ impl Binder<'_> {
             return Err(identifiers::modifier_not_allowed_error(bare));
         }
         self.note_type(schema, bare, user.oid);
-        Ok(ResolvedType {
-            ty: identifiers::apply_array_bounds(user.value_type(), name)?,
-            user_type: Some(user),
-        })
+        Ok(ResolvedType { ty: named_value_type(&user, name)?, user_type: Some(user) })
     }
 
     /// Resolves a type that an expression names, and records it for the deparser.
@@ -178,6 +181,9 @@ impl Binder<'_> {
 
     /// Returns a type's name as error messages spell it.
     pub fn type_display_name(&self, ty: SqlType) -> String {
+        if let Some(inner) = ty.element().filter(|_| ty.is_nested_array()) {
+            return self.type_display_name(inner) + "[]";
+        }
         let of_user = |ty: &SqlType| ty.oid >= FIRST_USER_OID;
         let of = ty.element().filter(of_user).unwrap_or(ty);
         let brackets = if of == ty { "" } else { "[]" };

@@ -14,7 +14,7 @@ use super::{Binder, BoundQuery, TypedExpr, type_key};
 #[derive(Debug)]
 pub(super) struct OperandDomain {
     node: (u32, usize),
-    is_array: bool,
+    ty: SqlType,
     domain: ValueDomain,
 }
 
@@ -25,6 +25,11 @@ fn find_operand<'o>(operands: &'o [OperandDomain], node: &ast::Expr) -> Option<&
 
 fn operand_domain(operands: &[OperandDomain], node: &ast::Expr) -> ValueDomain {
     find_operand(operands, node).map_or(ValueDomain::Base, |one| one.domain)
+}
+
+/// Whether an operand is a nested array. A domain over an array is then that of the elements.
+fn has_nested_array(operands: &[OperandDomain]) -> bool {
+    operands.iter().any(|one| one.ty.is_nested_array())
 }
 
 /// Whether an argument has a type of its own. An untyped literal takes the type of the other arguments.
@@ -72,11 +77,7 @@ impl Binder<'_> {
         let operands = self.take_operand_domains(first_operand);
         let domain = self.domain_of_node(&node.kind, typed, &operands);
         if domain != ValueDomain::Base {
-            self.operand_domains.push(OperandDomain {
-                node: type_key(node),
-                is_array: typed.ty.is_array(),
-                domain,
-            });
+            self.operand_domains.push(OperandDomain { node: type_key(node), ty: typed.ty, domain });
         }
         domain
     }
@@ -93,9 +94,14 @@ impl Binder<'_> {
             (K::Column(_) | K::Parameter(_) | K::Field { .. } | K::Cast { .. } | K::Collate { .. }, _)
             | (K::Subquery(_) | K::ArrayQuery(_), _)
             | (K::Case { .. } | K::Coalesce(_) | K::Greatest(_) | K::Least(_), _) => typed.domain,
-            (K::Subscript { arg, .. }, _) => find_operand(operands, arg)
-                .filter(|one| one.is_array)
-                .map_or(ValueDomain::Base, |array| self.element_domain(array.domain)),
+            (K::Subscript { arg, .. }, _) => match find_operand(operands, arg) {
+                Some(array) if array.ty.is_nested_array() => array.domain,
+                Some(array) if array.ty.is_array() => self.element_domain(array.domain),
+                _ => ValueDomain::Base,
+            },
+            (K::Array(items), _) if typed.ty.is_nested_array() => {
+                items.first().map_or(ValueDomain::Base, |item| operand_domain(operands, item))
+            }
             (K::Array(items), _) => self.common_element_domain(items.iter(), operands),
             (_, Expr::Field(..)) => ValueDomain::Unknown,
             (_, Expr::Routine(call)) => self.domain_of_call(&call.callee.routine, kind, operands),
@@ -147,7 +153,9 @@ impl Binder<'_> {
             }?;
             let domain = operand_domain(operands, &arg.value);
             (polymorphic_family(input.of.ty) == Some(family)).then(|| match input.of.ty.oid {
-                oids::ANYARRAY | oids::ANYCOMPATIBLEARRAY => self.element_domain(domain),
+                oids::ANYARRAY | oids::ANYCOMPATIBLEARRAY if !has_nested_array(operands) => {
+                    self.element_domain(domain)
+                }
                 _ => domain,
             })
         });
@@ -189,7 +197,9 @@ impl Binder<'_> {
         nodes: impl Iterator<Item = &'e ast::Expr>,
         operands: &[OperandDomain],
     ) -> ValueDomain {
-        let domains = nodes.map(|node| self.element_domain(operand_domain(operands, node)));
+        let is_nested = has_nested_array(operands);
+        let domains = nodes.map(|node| operand_domain(operands, node));
+        let domains = domains.map(|domain| if is_nested { domain } else { self.element_domain(domain) });
         domains.reduce(ValueDomain::merge).unwrap_or(ValueDomain::Base)
     }
 

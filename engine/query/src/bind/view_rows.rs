@@ -224,12 +224,14 @@ pub fn view_columns(bound: &[Column], named: &[String]) -> SqlResult<Vec<ColumnI
     Ok(columns)
 }
 
-/// Replaces the row type of a system catalog, which the catalog cannot store, by `record`.
+/// Replaces the types that the catalog cannot store: the row type of a system catalog by `record`, and a nested
+/// array by a multidimensional one.
 fn storable_type(ty: SqlType) -> SqlType {
     let row = ty.element().unwrap_or(ty);
     match sextant_system_views::all().any(|relation| relation.oid + ROW_TYPE_OID_OFFSET == row.oid) {
         true if ty.is_array() => SqlType::RECORD.array().unwrap_or(ty),
         true => SqlType::RECORD,
+        false if ty.is_nested_array() => row,
         false => ty,
     }
 }

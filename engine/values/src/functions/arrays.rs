@@ -12,7 +12,7 @@ use crate::{
 /// The `ARRAY[a, b]` constructor. The arguments are scalars, or arrays of the same shape.
 pub static ARRAY: Function<ScalarBody> = function!("array", variadic [ANY] -> ANYARRAY, |cx, a| {
     let element = cx.result.element().unwrap_or(SqlType::TEXT);
-    if cx.types.first().is_some_and(|ty| ty.is_array() && !ty.is_int2vector_or_oidvector()) {
+    if cx.types.first().is_some_and(|ty| ty.is_array() && ty.oid != element.oid) {
         let parts = if a.iter().all(|part| part.as_array().is_none_or(|array| array.items.is_empty())) { &[] } else { a };
         return Array::from_subarrays(element, parts).map(Datum::array);
     }

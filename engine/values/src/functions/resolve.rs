@@ -220,6 +220,8 @@ pub struct PolymorphicTypes {
     /// The range type of each family's range and multirange arguments. Several range types can have the same subtype.
     exact_range: Option<SqlType>,
     compatible_range: Option<SqlType>,
+    /// Whether an argument is a nested array, so that an array type can be the element type.
+    has_nested_array: bool,
 }
 
 impl PolymorphicTypes {
@@ -229,6 +231,7 @@ impl PolymorphicTypes {
         let exact = element(declared, given, Family::Same)?;
         Some(PolymorphicTypes {
             exact,
+            has_nested_array: given.iter().any(|ty| ty.is_nested_array()),
             compatible: element(declared, given, Family::Compatible)?,
             exact_range: range(declared, given, [oids::ANYRANGE, oids::ANYMULTIRANGE])?,
             compatible_range: range(
@@ -242,13 +245,14 @@ impl PolymorphicTypes {
     /// Returns the actual type for a declared type. A non-polymorphic type is returned unchanged.
     #[must_use]
     pub fn actual_type(self, ty: SqlType) -> Option<SqlType> {
+        let array = |of: SqlType| if self.has_nested_array { of.array_of_domain() } else { of.array() };
         match ty.oid {
             oids::ANYELEMENT | oids::ANYNONARRAY | oids::ANYENUM => self.exact,
-            oids::ANYARRAY => self.exact.and_then(SqlType::array),
+            oids::ANYARRAY => self.exact.and_then(array),
             oids::ANYRANGE => self.exact_range.or_else(|| self.exact?.range_type()),
             oids::ANYMULTIRANGE => Some(self.actual_type(SqlType::ANYRANGE)?.range_family()?.1),
             oids::ANYCOMPATIBLE | oids::ANYCOMPATIBLENONARRAY => self.compatible,
-            oids::ANYCOMPATIBLEARRAY => self.compatible.and_then(SqlType::array),
+            oids::ANYCOMPATIBLEARRAY => self.compatible.and_then(array),
             oids::ANYCOMPATIBLERANGE => self.compatible_range.or_else(|| self.compatible?.range_type()),
             oids::ANYCOMPATIBLEMULTIRANGE => {
                 Some(self.actual_type(SqlType::ANYCOMPATIBLERANGE)?.range_family()?.1)

@@ -242,6 +242,7 @@ impl Ddl<'_> {
     fn is_untracked_domain_array(&mut self, ty: SqlType, user: &TypeInfo) -> bool {
         user.domain().is_some()
             && user.is_element_of(ty)
+            && !ty.is_nested_array()
             && self.view().property(user.oid, 0, Property::ArraysInSignatures).is_none()
     }
 
@@ -447,16 +448,15 @@ impl Ddl<'_> {
             None => new,
         };
         let oid = self.define_routine(new, create.or_replace).await?;
-        self.check_domain_arrays(create, checks_bodies)?;
+        self.warn_about_domain_arrays(create)?;
         if checks_bodies {
             self.check_routine(oid).await?;
         }
         Ok(())
     }
 
-    /// Reports the arrays of domains in a signature for which the catalog stores another type. The restore of
-    /// a dump, which does not check bodies, gets only warnings.
-    fn check_domain_arrays(&mut self, create: &CreateFunction, checks_bodies: bool) -> SqlResult<()> {
+    /// Warns about the arrays of domains in a signature for which the catalog stores another type.
+    fn warn_about_domain_arrays(&mut self, create: &CreateFunction) -> SqlResult<()> {
         let mut types: Vec<&TypeName> = create.parameters.iter().map(|one| &one.ty).collect();
         match &create.returns {
             Some(FunctionResult::Type(ty)) => types.push(ty),
@@ -467,15 +467,7 @@ impl Ddl<'_> {
             let declared =
                 self.binder()?.resolve_type_or_row_type(&TypeName { set_of: false, ..name.clone() })?;
             let Some(domain) = declared.user_type else { continue };
-            if !name.array_bounds.is_empty() && domain.value_type().is_array() {
-                if checks_bodies {
-                    return Err(SqlError::unsupported("an array of a domain over an array")
-                        .hint("Use a multidimensional array."));
-                }
-                let message =
-                    format!("an array of domain \"{}\" is treated as the domain itself", domain.name);
-                self.notices.push(Notice::warning(message));
-            } else if self.is_untracked_domain_array(declared.ty, &domain) {
+            if self.is_untracked_domain_array(declared.ty, &domain) {
                 let message = format!(
                     "domain \"{}\" is not enforced in an array parameter or result; cast the value in the routine's body to check it",
                     domain.name

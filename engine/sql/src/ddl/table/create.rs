@@ -88,6 +88,15 @@ pub(crate) fn refuse_system_column_name(name: &str) -> SqlResult<()> {
     Err(SqlError::new(sqlstate::DUPLICATE_COLUMN, message))
 }
 
+/// Fails with 0A000 for a nested array, which the catalog cannot store as the type of a column or domain.
+pub(crate) fn refuse_nested_array(ty: SqlType) -> SqlResult<()> {
+    match ty.is_nested_array() {
+        true => Err(SqlError::unsupported("storing an array of a domain over an array")
+            .hint("Use a multidimensional array.")),
+        false => Ok(()),
+    }
+}
+
 /// Whether a type is a pseudo-type, such as `record`, or an array of one.
 pub(crate) fn is_pseudo_type(ty: SqlType) -> bool {
     ty.oid == oids::UNKNOWN || ty.element().unwrap_or(ty).category() == TypeCategory::Pseudo
@@ -557,12 +566,7 @@ impl Ddl<'_> {
             let message = format!("column \"{column}\" has pseudo-type {}", declared.ty.name());
             return Err(SqlError::new(sqlstate::INVALID_TABLE_DEFINITION, message));
         }
-        if !name.array_bounds.is_empty()
-            && declared.user_type.as_ref().is_some_and(|user| user.value_type().is_array())
-        {
-            return Err(SqlError::unsupported("an array of a domain over an array")
-                .hint("Use a multidimensional array."));
-        }
+        refuse_nested_array(declared.ty)?;
         Ok(declared)
     }
 

@@ -164,6 +164,7 @@ impl Ddl<'_> {
                 return Err(SqlError::new(sqlstate::INVALID_TABLE_DEFINITION, message));
             }
             self.view().refuse_storing_builtin_rows(column.ty)?;
+            super::create::refuse_nested_array(column.ty)?;
             super::create::refuse_system_column_name(&name)?;
             refuse_indeterminate(&name, column.ty)?;
             let element = column.ty.element().unwrap_or(column.ty);
