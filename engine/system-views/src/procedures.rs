@@ -71,8 +71,10 @@ fn of_user(
     let has_names = every.iter().any(|one| one.name.is_some());
     put("proargnames", if has_names { list(SqlType::TEXT, names) } else { Datum::Null });
     let last = every.iter().rfind(|one| one.way == ParameterMode::Variadic);
-    let element = last.map_or(0, |one| {
-        SqlType::from_oid_unchecked(one.of.oid).element().map_or(one.of.oid, |element| element.oid)
+    let element = last.map_or(0, |one| match SqlType::from_oid_unchecked(one.of.oid) {
+        array if array == SqlType::ANYARRAY => SqlType::ANYELEMENT.oid,
+        array if array == SqlType::ANYCOMPATIBLEARRAY => SqlType::ANYCOMPATIBLE.oid,
+        array => array.element().unwrap_or(array).oid,
     });
     put("provariadic", Datum::Oid(element));
     let settings: Vec<Datum> = routine.settings.iter().map(|one| Datum::text(one.as_str())).collect();

@@ -262,7 +262,7 @@ impl Ddl<'_> {
             };
             if way == ParameterMode::Variadic
                 && !of.ty.is_array()
-                && !matches!(of.ty.oid, oids::ANYARRAY | oids::ANY)
+                && !matches!(of.ty.oid, oids::ANYARRAY | oids::ANYCOMPATIBLEARRAY | oids::ANY)
             {
                 return Err(invalid("VARIADIC parameter must be an array"));
             }
