@@ -6,7 +6,6 @@ use sextant_catalog::{
 };
 use sextant_expr::EvalCx;
 use sextant_parser::quote_literal;
-use sextant_session::is_polymorphic;
 use sextant_values::functions::Volatility;
 use sextant_values::{Datum, SqlError, SqlResult, SqlType, TypeCatalog, function, sqlstate};
 
@@ -47,11 +46,6 @@ fn arguments(cx: &EvalCx<'_>, routine: &RoutineInfo, defaults: bool) -> SqlResul
 }
 
 fn parameter_default(cx: &EvalCx<'_>, parameter: &sextant_catalog::Parameter) -> SqlResult<Option<String>> {
-    // A polymorphic NULL takes its type from each call, so a cast would change its meaning in a dump.
-    let is_null = parameter.default.as_ref().is_some_and(|text| text.eq_ignore_ascii_case("NULL"));
-    if is_null && is_polymorphic(parameter.of.ty) {
-        return Ok(Some("NULL".to_owned()));
-    }
     let view = cx.catalog_snapshot()?;
     parameter
         .default

@@ -6,6 +6,7 @@ use sextant_catalog::{CatalogSnapshot, PolicyCondition, Relation, TableInfo, sto
 use sextant_expr::EvalCx;
 use sextant_functions::{DeparseScope, Style};
 use sextant_parser::ast;
+use sextant_session::is_polymorphic;
 use sextant_values::{Datum, SqlResult, SqlType};
 
 use super::Deparser;
@@ -59,7 +60,20 @@ pub(crate) fn value(
     text: &str,
     ty: SqlType,
 ) -> SqlResult<String> {
-    expression(cx, state, DeparseScope::NONE, &sextant_functions::with_literal_type(state, text, ty), false)
+    let expr = stored_expr::parse_stored_expression(&sextant_functions::with_literal_type(state, text, ty))?;
+    let notes = binder(cx, state)?.notes_of_expression(&expr, &Scope::default())?;
+    let mut deparser = Deparser::new(cx, state, notes, Style { pretty: false, wrap: 0 });
+    deparser.open(&[], Vec::new());
+    let mut term = deparser.term(&expr);
+    // No cast can name these types: a polymorphic NULL takes its type from each call, and the type of a nested
+    // array does not show its domain.
+    if let Kind::Constant(value, true) = &term.kind
+        && (value.is_null() && is_polymorphic(ty) || ty.is_nested_array())
+    {
+        term.ty = SqlType::UNKNOWN;
+    }
+    deparser.write(&term, false);
+    Ok(deparser.text)
 }
 
 /// Deparses the WHEN condition of a trigger on `relation`.
