@@ -9,6 +9,7 @@ use sextant_session::ValueDomain;
 use sextant_values::cast::Context;
 use sextant_values::{Bits, Comparison, Datum, Numeric, SqlError, SqlResult, SqlType, sqlstate};
 
+use super::known_result::test_constant_first;
 use super::operands::NodeKey;
 use super::{Binder, Scope, TypedExpr};
 
@@ -47,6 +48,7 @@ impl Binder<'_> {
                 if self.notes.is_some() {
                     self.note_expr(expr, &mut typed);
                 }
+                typed.skip_if_always_null();
                 Ok(TypedExpr { at: Some(expr.start_position()), ..typed })
             }
             Err(error) => Err(self.with_position(error, expr.at)),
@@ -253,6 +255,7 @@ impl Binder<'_> {
                 other => parts.push(other),
             }
         }
+        test_constant_first(&mut parts, !is_and);
         Ok(TypedExpr::new(if is_and { Expr::And(parts) } else { Expr::Or(parts) }, SqlType::BOOL))
     }
 

@@ -8,6 +8,7 @@
 //! | `coerce` | casts, and the types of literals and parameters |
 //! | `collation` | collations |
 //! | `from`, `select`, `query`, `set`, `with`, `recursive` | queries |
+//! | `known_result` | operations that a constant operand decides |
 //! | `subquery` | subqueries in expressions, and row comparisons |
 //! | `outer_refs` | references to columns of enclosing queries |
 //! | `presence` | whole-row references on the nullable side of outer joins |
@@ -76,6 +77,7 @@ mod insert;
 mod instead_of;
 mod key_body;
 mod key_text;
+mod known_result;
 mod later_columns;
 mod locking;
 mod merge;

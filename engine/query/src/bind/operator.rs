@@ -38,6 +38,9 @@ impl Binder<'_> {
         };
         let at = left.at;
         for InfixOperation { op, at: op_at, right } in rest {
+            if left.skip_if_always_null() {
+                self.tree_depth.add_expression_levels(1)?;
+            }
             let right = self.expr(right, scope)?;
             let result = self.infix_of_two(op, *op_at, left, right);
             self.tree_depth.add_expression_levels(1)?;
@@ -458,10 +461,11 @@ impl Binder<'_> {
         if !is_number(left.ty) || !is_number(right.ty) {
             return self.operator(symbol, vec![left, right]);
         }
-        let none = self.no_operator(symbol, left.ty, right.ty);
+        let given = (left.ty, right.ty);
         let (left, right) = self.resolve_unknown_operand(left, right)?;
-        let Some(ty) = number_type(left.ty, right.ty) else { return Err(none) };
-        let Some(operator) = arith::binary(symbol, ty) else { return Err(none) };
+        let none = || self.no_operator(symbol, given.0, given.1);
+        let ty = number_type(left.ty, right.ty).ok_or_else(none)?;
+        let operator = arith::binary(symbol, ty).ok_or_else(none)?;
         let (left, right) = (convert(left, ty, false).expr, convert(right, ty, false).expr);
         Ok(TypedExpr::new(Expr::Binary(operator, Box::new((left, right))), ty))
     }

@@ -42,14 +42,14 @@ impl Binder<'_> {
             ExprKind::Between { arg, low, high, symmetric, negated }
                 if is_row(arg) && is_row(low) && is_row(high) =>
             {
-                let mut fields = |row| self.row_fields(row, scope).map(Option::unwrap_or_default);
-                let operands = [fields(arg)?, fields(low)?, fields(high)?];
-                self.between(operands, *symmetric, *negated, Self::compare_rows)
+                let fields = |binder: &mut Self, row: &ast::Expr| {
+                    binder.row_fields(row, scope).map(Option::unwrap_or_default)
+                };
+                self.between([&**arg, &**low, &**high], (*symmetric, *negated), fields, Self::compare_rows)
             }
             ExprKind::Between { arg, low, high, symmetric, negated } => {
-                let value = self.expr(arg, scope)?;
-                let (low, high) = (self.expr(low, scope)?, self.expr(high, scope)?);
-                self.between([value, low, high], *symmetric, *negated, |binder, op, a, b| {
+                let value = |binder: &mut Self, node: &ast::Expr| binder.expr(node, scope);
+                self.between([&**arg, &**low, &**high], (*symmetric, *negated), value, |binder, op, a, b| {
                     binder.implied_comparison(op.symbol(), a, b)
                 })
             }
@@ -378,23 +378,46 @@ impl Binder<'_> {
         }
     }
 
+    /// Binds BETWEEN as comparisons of the value with the bounds. As in PostgreSQL, each comparison runs the
+    /// subqueries of its operands, unless no effect can show that.
     fn between<T: Clone>(
         &mut self,
-        [value, low, high]: [T; 3],
-        symmetric: bool,
-        not: bool,
+        nodes: [&ast::Expr; 3],
+        (symmetric, not): (bool, bool),
+        bind: impl Fn(&mut Self, &ast::Expr) -> SqlResult<T>,
         compare: fn(&mut Self, Comparison, T, T) -> SqlResult<TypedExpr>,
     ) -> SqlResult<TypedExpr> {
-        if symmetric {
-            let one = self.between([value.clone(), low.clone(), high.clone()], false, not, compare)?.expr;
-            let other = self.between([value, high, low], false, not, compare)?.expr;
-            return Ok(condition(if not { Expr::And(vec![one, other]) } else { Expr::Or(vec![one, other]) }));
+        let mut shared: [Option<T>; 3] = [None, None, None];
+        let mut operand = |binder: &mut Self, n: usize| -> SqlResult<T> {
+            if let Some(bound) = &shared[n] {
+                return Ok(bound.clone());
+            }
+            let before = binder.subqueries.len();
+            let bound = bind(binder, nodes[n])?;
+            let has_effects = binder.subqueries.iter().skip(before).any(|one| one.rel.is_volatile());
+            // The deparser needs each node to be annotated once.
+            if !has_effects || binder.notes.is_some() {
+                shared[n] = Some(bound.clone());
+            }
+            Ok(bound)
+        };
+        let ops = if not { [Comparison::Lt, Comparison::Gt] } else { [Comparison::Ge, Comparison::Le] };
+        let mut within = |bounds: [usize; 2]| -> SqlResult<Expr> {
+            let mut parts = Vec::with_capacity(2);
+            for (op, bound) in ops.into_iter().zip(bounds) {
+                let (value, bound) = (operand(self, 0)?, operand(self, bound)?);
+                let mut part = compare(self, op, value, bound)?;
+                part.skip_if_always_null();
+                parts.push(part.expr);
+            }
+            Ok(if not { Expr::Or(parts) } else { Expr::And(parts) })
+        };
+        let ascending = within([1, 2])?;
+        if !symmetric {
+            return Ok(condition(ascending));
         }
-        let (above, below) =
-            if not { (Comparison::Lt, Comparison::Gt) } else { (Comparison::Ge, Comparison::Le) };
-        let parts =
-            vec![compare(self, above, value.clone(), low)?.expr, compare(self, below, value, high)?.expr];
-        Ok(condition(if not { Expr::Or(parts) } else { Expr::And(parts) }))
+        let both = vec![ascending, within([2, 1])?];
+        Ok(condition(if not { Expr::And(both) } else { Expr::Or(both) }))
     }
 
     pub(super) fn like_call(
