@@ -20,6 +20,7 @@
 //!
 //! If a directive cannot be met, another alternative is tried. `{{` is a brace.
 
+use std::borrow::Cow;
 use std::collections::BTreeMap;
 
 /// The marks around each expansion of `repeat`.
@@ -78,7 +79,7 @@ struct Expansion<'g> {
     grammar: &'g Grammar,
     random: u64,
     active_rules: Vec<&'g str>,
-    /// Pairs such as `@x` and its text, innermost last.
+    /// The name and the text of each binding such as `@x`, innermost last.
     bindings: Vec<(String, String)>,
     /// The labels of the open scopes.
     labels: Vec<Option<String>>,
@@ -148,29 +149,34 @@ impl Expansion<'_> {
                 continue;
             }
             let (directive, after) = after.split_once('}').expect(template);
-            let line = out.rsplit('\n').next().unwrap_or_default();
-            let line_break = format!("\n{}", &line[..line.len() - line.trim_start().len()]);
-            out += &self.directive(&self.substituted(directive))?.replace('\n', &line_break);
+            let expanded = self.directive(&self.substituted(directive))?;
+            if expanded.contains('\n') {
+                let line = out.rsplit('\n').next().unwrap_or_default();
+                let line_break = format!("\n{}", &line[..line.len() - line.trim_start().len()]);
+                out += &expanded.replace('\n', &line_break);
+            } else {
+                out += &expanded;
+            }
             rest = after;
         }
         Some(out + &self.substituted(rest))
     }
 
-    fn substituted(&self, text: &str) -> String {
-        let mut text = text.to_owned();
-        for (name, value) in self.bindings.iter().rev() {
-            if !text.contains('@') {
-                break;
-            }
-            text = text.replace(name.as_str(), value);
+    fn substituted<'t>(&self, text: &'t str) -> Cow<'t, str> {
+        let mut pieces = text.split('@');
+        let mut out = Cow::Borrowed(pieces.next().unwrap_or_default());
+        for piece in pieces {
+            let (name, value) =
+                self.bindings.iter().rfind(|(name, _)| piece.starts_with(name.as_str())).expect(text);
+            out.to_mut().extend([value.as_str(), &piece[name.len()..]]);
         }
-        text
+        out
     }
 
     fn directive(&mut self, directive: &str) -> Option<String> {
         if let Some((name, directive)) = directive.split_once('=') {
             let value = self.directive(directive)?;
-            self.bindings.push((format!("@{name}"), value));
+            self.bindings.push((name.to_owned(), value));
             return Some(String::new());
         }
         let (words, depth): (Vec<&str>, _) = (directive.split(' ').collect(), self.labels.len());

@@ -35,8 +35,11 @@ pub(crate) const RECORDED_FILE: &str = "routines/generated";
 const RECORDED_SEEDS: Range<u64> = 0..8;
 /// The number of routines in the rule `script`.
 const ROUTINES_PER_SEED: usize = 4;
-/// Only this many failures are reduced, because a reduction runs its script about a hundred times.
+/// By default only this many failures are reduced, because a reduction runs its script many times.
 const REDUCED_MAX: usize = 3;
+/// A PostgreSQL session keeps the plans of dropped functions and visits them at every DDL statement, so both
+/// sessions and the fixture are replaced after this many seeds.
+const SEEDS_PER_SESSION: usize = 40;
 
 /// Reads a file at run time, so that a change of the grammar needs no build.
 fn read(name: &str) -> String {
@@ -62,12 +65,16 @@ pub(crate) fn write_statements(path: &Path) {
     file::write(path, &cases);
 }
 
-fn seeds() -> Range<u64> {
+fn seeds() -> Vec<u64> {
     let Ok(given) = env::var("SEXTANT_ROUTINE_SEEDS") else {
-        return RECORDED_SEEDS.end..RECORDED_SEEDS.end + by_tier(5, 100, 5000);
+        return (RECORDED_SEEDS.end..).take(by_tier(5, 100, 5000)).collect();
     };
-    let range = given.split_once("..").and_then(|(from, to)| Some(from.parse().ok()?..to.parse().ok()?));
-    range.expect("SEXTANT_ROUTINE_SEEDS is FROM..TO")
+    let number = |text: &str| text.parse::<u64>().expect("SEXTANT_ROUTINE_SEEDS is a list such as 7,10..20");
+    let range = |item: &str| match item.split_once("..") {
+        Some((from, to)) => number(from)..number(to),
+        None => number(item)..number(item) + 1,
+    };
+    given.split(',').flat_map(range).collect()
 }
 
 fn connect(address: SocketAddr, database: &str) -> Result<Session<TcpStream>, Failed> {
@@ -78,12 +85,12 @@ fn connect(address: SocketAddr, database: &str) -> Result<Session<TcpStream>, Fa
 
 /// Runs the seeds on a temporary PostgreSQL, and on an engine in this process or at `SEXTANT_ROUTINE_URL`.
 pub(crate) fn compare_with_postgres() -> Result<(), Failed> {
-    let settings = ["timezone=UTC", "jit=off", "log_min_messages=fatal"];
+    let settings = ["timezone=UTC", "jit=off", "log_min_messages=fatal", "autovacuum=off"];
     let Some(server) = PostgresServer::start_if_installed("postgres", &settings) else { return Ok(()) };
-    let postgres = connect(SocketAddr::from(([127, 0, 0, 1], server.port())), "postgres")?;
+    let postgres = SocketAddr::from(([127, 0, 0, 1], server.port()));
     let Ok(url) = env::var("SEXTANT_ROUTINE_URL") else {
         let (_runtime, _, address) = crate::serve(crate::prepared::prepared_store(), FeatureLevel::CURRENT)?;
-        return Servers::new(postgres, connect(address, "postgres")?).compare_seeds();
+        return compare_seeds(|| Servers::new(postgres, (address, "postgres")));
     };
     let config: Config = url.parse()?;
     let ([Host::Tcp(host)], [port], None | Some("postgres"), None) =
@@ -95,7 +102,7 @@ pub(crate) fn compare_with_postgres() -> Result<(), Failed> {
     let mut admin = connect(address, config.get_dbname().unwrap_or("postgres"))?;
     let database = format!("generated_routines_{}", std::process::id());
     admin.run_or_panic(&format!("create database {database}"));
-    let outcome = Servers::new(postgres, connect(address, &database)?).compare_seeds();
+    let outcome = compare_seeds(|| Servers::new(postgres, (address, &database)));
     admin.run_or_panic(&format!("drop database {database} with (force)"));
     outcome
 }
@@ -117,6 +124,17 @@ impl Step {
         self.expected != self.actual
     }
 
+    /// Describes the first line in which the answers differ, or else the error of an invalid statement.
+    fn summary(&self) -> String {
+        if self.is_invalid() {
+            return format!("is invalid: {}", self.expected.error.as_deref().unwrap_or_default());
+        }
+        let (actual, expected) = (self.actual.to_string(), self.expected.to_string());
+        let same = actual.lines().zip(expected.lines()).take_while(|(one, other)| one == other).count();
+        let [actual, expected] = [&actual, &expected].map(|text| text.lines().nth(same).unwrap_or("nothing"));
+        format!("differs: {actual} instead of {expected}")
+    }
+
     /// Whether PostgreSQL reports an error of syntax, names or types, which the grammar must not produce.
     fn is_invalid(&self) -> bool {
         self.expected.sqlstate().is_some_and(|code| code.starts_with("42"))
@@ -124,12 +142,15 @@ impl Step {
 }
 
 impl Servers {
-    fn new(mut postgres: Session<TcpStream>, mut sextant: Session<TcpStream>) -> Servers {
+    fn new(postgres: SocketAddr, (sextant, database): (SocketAddr, &str)) -> Result<Servers, Failed> {
+        let (mut postgres, mut sextant) = (connect(postgres, "postgres")?, connect(sextant, database)?);
+        postgres.run_or_panic("vacuum pg_proc, pg_depend, pg_namespace");
         for session in [&mut postgres, &mut sextant] {
+            session.run_or_panic("drop schema if exists generated, answers cascade");
             session.run_or_panic(file::SETUP);
             fixture().iter().for_each(|sql| session.run_or_panic(sql));
         }
-        Servers { postgres, sextant }
+        Ok(Servers { postgres, sextant })
     }
 
     /// Runs a script up to the first statement that is invalid or has different answers.
@@ -148,9 +169,12 @@ impl Servers {
         steps
     }
 
-    fn print_reduced(&mut self, script: Script) {
+    fn print_reduced(&mut self, script: Script, failure: &Step) {
         let script = script.reduced(|shorter| {
-            self.play(shorter).last().is_some_and(|step| step.differs() && !step.is_invalid())
+            self.play(shorter).last().is_some_and(|step| match failure.is_invalid() {
+                true => step.expected.error == failure.expected.error,
+                false => step.differs() && !step.is_invalid(),
+            })
         });
         for step in self.play(&script) {
             eprint!("{}", step.sql);
@@ -159,39 +183,47 @@ impl Servers {
             }
         }
     }
+}
 
-    fn compare_seeds(mut self) -> Result<(), Failed> {
-        let grammar = read_grammar();
-        let (mut failed, mut calls, mut completed, mut notices) = (Vec::new(), 0, 0, 0);
-        for seed in seeds() {
-            let script = Script(grammar.expand("script", seed));
-            let steps = catch_unwind(AssertUnwindSafe(|| self.play(&script)))
-                .map_err(|_| format!("seed {seed} ended a session:\n{}", script.statements().concat()))?;
+/// Runs every seed, whatever the earlier ones have shown.
+fn compare_seeds(start_sessions: impl Fn() -> Result<Servers, Failed>) -> Result<(), Failed> {
+    let (grammar, seeds) = (read_grammar(), seeds());
+    let reduced_max = env::var("SEXTANT_ROUTINE_REDUCE").map_or(Ok(REDUCED_MAX), |count| count.parse())?;
+    let (mut failed, mut calls, mut completed, mut notices) = (Vec::new(), 0, 0, 0);
+    for batch in seeds.chunks(SEEDS_PER_SESSION) {
+        let mut servers = start_sessions()?;
+        for seed in batch {
+            let script = Script(grammar.expand("script", *seed));
+            let Ok(steps) = catch_unwind(AssertUnwindSafe(|| servers.play(&script))) else {
+                eprintln!("seed {seed} ended a session:\n{}", script.statements().concat());
+                failed.push(seed.to_string());
+                // The other session may hold locks on the fixture.
+                drop(servers);
+                servers = start_sessions()?;
+                continue;
+            };
             // Only the calls of routines raise notices.
-            for step in
-                steps.iter().filter(|step| !step.expected.notes.is_empty() || step.expected.error.is_some())
-            {
+            let answers = steps.iter().map(|step| &step.expected);
+            for answer in answers.filter(|answer| !answer.notes.is_empty() || answer.error.is_some()) {
                 calls += 1;
-                completed += usize::from(step.expected.error.is_none());
-                notices += step.expected.notes.len();
+                completed += usize::from(answer.error.is_none());
+                notices += answer.notes.len();
             }
             if let Some(step) = steps.last().filter(|step| step.differs() || step.is_invalid()) {
-                eprintln!("seed {seed} {}", if step.is_invalid() { "is invalid" } else { "differs" });
-                failed.push(seed);
-                if failed.len() <= REDUCED_MAX {
-                    self.print_reduced(script);
+                eprintln!("seed {seed} {}", step.summary());
+                failed.push(seed.to_string());
+                if failed.len() <= reduced_max {
+                    servers.print_reduced(script, step);
                 }
             }
         }
-        let routines = seeds().count() * ROUTINES_PER_SEED;
-        eprintln!(
-            "{routines} routines: {completed} of {calls} calls ran to their end; {notices} notice lines"
-        );
-        if !failed.is_empty() {
-            return Err(format!("{} seeds failed: {failed:?}", failed.len()).into());
-        }
-        // A few seeds say little about the share.
-        assert!(routines < 100 || completed * 3 > calls * 2, "too many generated calls end with an error");
-        Ok(())
     }
+    let routines = seeds.len() * ROUTINES_PER_SEED;
+    eprintln!("{routines} routines: {completed} of {calls} calls ran to their end; {notices} notice lines");
+    if !failed.is_empty() {
+        return Err(format!("{} seeds failed: {}", failed.len(), failed.join(",")).into());
+    }
+    // A few seeds say little about the share.
+    assert!(routines < 100 || completed * 3 > calls * 2, "too many generated calls end with an error");
+    Ok(())
 }
