@@ -25,5 +25,5 @@ pub use compile::{
 pub use machine::{
     Exit, Frame, Guard, Machine, RECORD_ERROR_ROUTINE, RowLoop, checked_row, unassigned_record_error,
 };
-pub use options::{ExtraCheck, Options};
+pub use options::{ExtraCheck, Options, is_logged};
 pub use step::{Action, Place, Step};

@@ -1,7 +1,17 @@
-//! The settings `plpgsql.*` that apply while a routine runs.
+//! The settings, mostly `plpgsql.*`, that apply while a routine runs.
 
 use sextant_session::{Notice, SessionContext};
 use sextant_values::{SqlError, SqlResult};
+
+/// The levels of `log_min_messages` after those for debugging, in ascending order.
+const LOG_LEVELS: [&str; 7] = ["info", "notice", "warning", "error", "log", "fatal", "panic"];
+
+/// Whether the server's log gets the messages of RAISE with this severity.
+#[must_use]
+pub fn is_logged(severity: &str, ctx: &SessionContext) -> bool {
+    let rank = |level: &str| LOG_LEVELS.iter().position(|known| known.eq_ignore_ascii_case(level));
+    rank(severity) >= rank(ctx.setting("log_min_messages").as_deref().unwrap_or("warning"))
+}
 
 #[derive(Debug, Clone, Copy)]
 pub struct Options {

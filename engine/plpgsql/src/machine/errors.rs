@@ -8,6 +8,7 @@ use sextant_values::{Datum, SqlError, SqlResult, sqlstate};
 use super::{Frame, Machine};
 use crate::code::{Address, Handlers, Op, Raise, Slot};
 use crate::conditions::{catches, code_of};
+use crate::options::is_logged;
 
 impl Machine {
     /// Adds the current instruction to the CONTEXT of an error in its step.
@@ -76,9 +77,27 @@ impl Frame {
         SqlError::new(sqlstate::ASSERT_FAILURE, message.unwrap_or_else(|| "assertion failed".to_owned()))
     }
 
-    /// Runs RAISE, which fails at the level EXCEPTION.
+    /// Runs RAISE, which fails at the level EXCEPTION. Returns a notice if the client or the log wants it.
     #[inline(never)]
-    pub(super) fn raise(&mut self, raise: &Raise, cx: &EvalCx<'_>) -> SqlResult<Notice> {
+    pub(super) fn raise(&mut self, raise: &Raise, cx: &EvalCx<'_>) -> SqlResult<Option<Notice>> {
+        let (severity, usual_code) = match raise.level {
+            Level::Exception => ("ERROR", sqlstate::RAISE_EXCEPTION),
+            Level::Warning => ("WARNING", sqlstate::WARNING),
+            Level::Notice => ("NOTICE", "00000"),
+            Level::Info => ("INFO", "00000"),
+            Level::Log => ("LOG", "00000"),
+            Level::Debug => ("DEBUG", "00000"),
+        };
+        // An option may be invalid, which is an error at any level.
+        if raise.level != Level::Exception
+            && raise.options.is_empty()
+            && !cx.ctx.wants_notice(severity)
+            && !is_logged(severity, cx.ctx)
+        {
+            raise.arguments.iter().for_each(|slot| self.slots[*slot] = Datum::Null);
+            return Ok(None);
+        }
+
         let mut condition = raise.condition.clone();
         let mut message =
             raise.format.as_ref().map(|format| self.formatted(format, &raise.arguments, cx)).transpose()?;
@@ -101,14 +120,6 @@ impl Frame {
                 return Err(SqlError::syntax(format!("RAISE option already specified: {name}")));
             }
         }
-        let (severity, usual_code) = match raise.level {
-            Level::Exception => ("ERROR", sqlstate::RAISE_EXCEPTION),
-            Level::Warning => ("WARNING", sqlstate::WARNING),
-            Level::Notice => ("NOTICE", "00000"),
-            Level::Info => ("INFO", "00000"),
-            Level::Log => ("LOG", "00000"),
-            Level::Debug => ("DEBUG", "00000"),
-        };
         let (code, name) = condition.unzip();
         let code = code.filter(|code| *code != "00000").unwrap_or(usual_code);
         // Clients tell the messages of RAISE from those of the server by this name.
@@ -126,7 +137,11 @@ impl Frame {
                 RaiseOption::ErrCode | RaiseOption::Message => error,
             };
         }
-        if raise.level == Level::Exception { Err(error) } else { Ok(Notice { severity, fields: error }) }
+        if raise.level == Level::Exception {
+            Err(error)
+        } else {
+            Ok(Some(Notice { severity, fields: error }))
+        }
     }
 
     /// Returns the message with each `%` replaced by the next argument.

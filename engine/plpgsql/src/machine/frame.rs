@@ -1,6 +1,7 @@
 //! The variables and the other state of one call.
 
-use std::mem::take;
+use std::borrow::Cow;
+use std::mem::{forget, replace, take};
 use std::sync::Arc;
 
 use sextant_catalog::RowBatch;
@@ -16,7 +17,7 @@ use crate::options::Options;
 use crate::step::{Action, Place};
 
 /// The clock is read once in this many iterations or calls.
-const STEPS_PER_CLOCK_READ: u32 = 32;
+const STEPS_PER_CLOCK_READ: u32 = 64;
 /// RETURN NEXT hands its rows to the driver when they have this many bytes.
 const OUTPUT_BYTES_MAX: usize = 32 << 10;
 
@@ -88,6 +89,37 @@ pub(super) fn subscript(value: &Datum) -> SqlResult<i32> {
     }
 }
 
+/// Assigns a value, without the call of a destructor for the commonest types that need none.
+#[inline(always)]
+pub(super) fn store(place: &mut Datum, value: Datum) {
+    use Datum as D;
+    match place {
+        D::Null | D::Bool(_) | D::Int4(_) | D::Int8(_) | D::Float8(_) | D::Date(_) => {
+            forget(replace(place, value))
+        }
+        _ => *place = value,
+    }
+}
+
+/// Clones a value, without a call for the commonest types.
+#[inline(always)]
+pub(super) fn copied(value: &Datum) -> Datum {
+    match *value {
+        Datum::Int4(n) => Datum::Int4(n),
+        Datum::Int8(n) => Datum::Int8(n),
+        Datum::Float8(n) => Datum::Float8(n),
+        _ => value.clone(),
+    }
+}
+
+#[inline(always)]
+pub(super) fn owned(value: Cow<'_, Datum>) -> Datum {
+    match value {
+        Cow::Owned(value) => value,
+        Cow::Borrowed(value) => copied(value),
+    }
+}
+
 fn wrong_type() -> SqlError {
     SqlError::internal("a PL/pgSQL variable does not have the type for which its statement was bound")
 }
@@ -127,6 +159,18 @@ fn change_array(
     Ok(())
 }
 
+/// Like [`Array::set`], and faster for an existing element of a one-dimensional array.
+fn set_element(array: &mut Array, subscripts: &[i32], value: Datum) -> SqlResult<()> {
+    if let ([dimension], [subscript]) = (&array.dims[..], subscripts)
+        && let Ok(position) = usize::try_from(i64::from(*subscript) - i64::from(dimension.lower))
+        && let Some(item) = array.items.get_mut(position)
+    {
+        store(item, value);
+        return Ok(());
+    }
+    array.set(subscripts, value)
+}
+
 impl Frame {
     #[must_use]
     pub fn new(code: &Code) -> Frame {
@@ -150,24 +194,27 @@ impl Frame {
     }
 
     pub(super) fn reset(&mut self, code: &Code) {
-        self.slots.iter_mut().filter(|value| !value.is_null()).for_each(|value| *value = Datum::Null);
+        self.slots.iter_mut().for_each(|value| store(value, Datum::Null));
         self.set_found(code, false);
-        (self.address, self.row_count, self.savepoint_count, self.output_bytes) = (0, 0, 0, 0);
+        (self.address, self.row_count, self.savepoint_count) = (0, 0, 0);
         self.row_loops.fill_with(RowLoop::default);
         self.blocks.clear();
         self.caught.clear();
         self.subscripts.clear();
-        self.output.truncate(0);
+        if take(&mut self.output_bytes) > 0 {
+            self.output.truncate(0);
+        }
     }
 
     #[inline]
     pub fn set_found(&mut self, code: &Code, is_found: bool) {
-        self.slots[code.found] = Datum::Bool(is_found);
+        store(&mut self.slots[code.found], Datum::Bool(is_found));
     }
 
     #[inline]
     pub fn set_temporary(&mut self, slot: Slot, value: Datum, ty: SqlType) {
-        (self.slots[slot], self.types[slot]) = (value, ty);
+        store(&mut self.slots[slot], value);
+        self.types[slot] = ty;
     }
 
     /// Removes the value of a temporary, and returns its text form.
@@ -215,13 +262,13 @@ impl Frame {
     }
 
     /// Finishes the current instruction with the value of its step.
-    #[inline]
+    #[inline(always)]
     pub(super) fn apply(&mut self, code: &Code, action: &Action, value: Datum) -> SqlResult<()> {
         match action {
             Action::SetNullOrFail(_, error) if !value.is_null() => return Err(error.clone()),
             Action::Set(slot) | Action::SetNullOrFail(slot, _) => {
                 check_null(code, *slot, &value)?;
-                self.slots[*slot] = value;
+                store(&mut self.slots[*slot], value);
             }
             Action::SetTemporary(slot, ty) => self.set_temporary(*slot, value, *ty),
             Action::Move { from, to, shape } => {
@@ -232,7 +279,7 @@ impl Frame {
                 {
                     row.shape.clone_from(shape);
                 }
-                self.slots[*to] = value;
+                store(&mut self.slots[*to], value);
             }
             Action::Branch { when, to } if value.is_true() == *when => {
                 self.address = *to;
@@ -249,15 +296,18 @@ impl Frame {
         Ok(())
     }
 
+    #[inline(never)]
     fn change_in_place(&mut self, code: &Code, action: &Action, value: Datum) -> SqlResult<()> {
         let slots = &mut self.slots[..];
         match action {
             Action::SetField(place) => {
                 let value = if contains_row(&value) { value.checked_size()? } else { value };
-                *value_at(slots, place)? = value;
+                store(value_at(slots, place)?, value);
             }
             Action::SetElement(place, element) => {
-                change_array(value_at(slots, place)?, *element, |array| array.set(&self.subscripts, value))?;
+                change_array(value_at(slots, place)?, *element, |array| {
+                    set_element(array, &self.subscripts, value)
+                })?;
                 self.subscripts.clear();
             }
             Action::AppendElement(place, element) => {
@@ -334,6 +384,6 @@ impl Frame {
     pub fn take_output(&mut self) -> RowBatch {
         self.output_bytes = 0;
         let empty = RowBatch::new(self.output.width());
-        std::mem::replace(&mut self.output, empty)
+        replace(&mut self.output, empty)
     }
 }

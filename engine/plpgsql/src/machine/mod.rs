@@ -70,13 +70,13 @@ impl Machine {
     #[inline]
     pub fn start(&mut self, inputs: impl IntoIterator<Item = Datum>) {
         for (slot, value) in self.code.inputs.iter().zip(inputs) {
-            self.frame.slots[*slot] = value;
+            frame::store(&mut self.frame.slots[*slot], value);
         }
     }
 
     /// Like [`Machine::start`], for the arguments of a function.
     pub fn start_with(&mut self, arguments: &[Datum]) {
-        self.start(arguments.iter().cloned());
+        self.start(arguments.iter().map(frame::copied));
     }
 
     /// Frees the values of the finished call.
@@ -201,16 +201,17 @@ impl Frame {
                     let subscript = frame::subscript(&*subscript.start(&self.slots, cx)?)?;
                     self.subscripts.push(subscript);
                 }
-                step.value.start(&self.slots, cx)?.into_owned()
+                frame::owned(step.value.start(&self.slots, cx)?)
             }
         };
         Ok(self.apply(code, &step.action, value)?)
     }
 
     /// Runs an instruction that does not jump.
+    #[inline(never)]
     fn run_straight(&mut self, code: &Code, op: &Op, cx: &EvalCx<'_>) -> SqlResult<Option<Exit>> {
         match op {
-            Op::Set(slot, value) => self.slots[*slot] = value.clone(),
+            Op::Set(slot, value) => frame::store(&mut self.slots[*slot], frame::copied(value)),
             Op::StartElements(elements) => self.start_elements(elements)?,
             Op::CheckWidth(row, width) => {
                 return Ok(self.check_width(*row, *width, cx.ctx)?.map(Exit::Notice));
@@ -224,7 +225,7 @@ impl Frame {
                 return Ok((self.blocks.len() < self.savepoint_count).then_some(Exit::ReleaseSavepoint));
             }
             Op::EndHandler => _ = self.caught.pop(),
-            Op::Raise(raise) => return self.raise(raise, cx).map(|notice| Some(Exit::Notice(notice))),
+            Op::Raise(raise) => return Ok(self.raise(raise, cx)?.map(Exit::Notice)),
             Op::Reraise => return Ok(Some(Exit::Failed(self.handled("RAISE without parameters")?.clone()))),
             Op::FailAssertion(message) => return Err(self.failed_assertion(*message, cx)),
             Op::Fail(error) => return Err(error.clone()),

@@ -6,13 +6,12 @@ use std::sync::atomic::Ordering::Relaxed;
 
 use parking_lot::Mutex;
 use sextant_plpgsql::code::{Address, Code};
+use sextant_plpgsql::is_logged;
 use sextant_session::Notice;
 use sextant_values::SqlResult;
 
 use super::runner::Runner;
 
-/// The levels of `log_min_messages` after those for debugging, in ascending order.
-const LOG_LEVELS: [&str; 7] = ["info", "notice", "warning", "error", "log", "fatal", "panic"];
 /// A message is cut off at this length in the log.
 const LOGGED_BYTES_MAX: usize = 16 << 10;
 
@@ -71,8 +70,7 @@ impl Runner<'_> {
         if self.ctx.computes_key() {
             return Ok(());
         }
-        let rank = |level: &str| LOG_LEVELS.iter().position(|known| known.eq_ignore_ascii_case(level));
-        if rank(severity) >= rank(self.ctx.setting("log_min_messages").as_deref().unwrap_or("warning")) {
+        if is_logged(severity, &self.ctx) {
             let text = &fields.message[..fields.message.floor_char_boundary(LOGGED_BYTES_MAX)];
             tracing::info!(severity, routine = ?self.code.name, text = ?text, "a routine raised a message");
         }
