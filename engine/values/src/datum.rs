@@ -13,7 +13,7 @@ use super::{
 ///
 /// `==` tests whether two values are identical, so that no function can tell them apart: `0` differs from `-0`, and `1.0` from
 /// `1.00`. SQL equality is [`compare`](crate::compare).
-#[derive(Debug, Clone, Default)]
+#[derive(Debug, Default)]
 pub enum Datum {
     /// NULL of any type.
     #[default]
@@ -76,6 +76,18 @@ pub enum Datum {
     Large(LargeRef),
 }
 
+impl Clone for Datum {
+    /// Copies a plain value without a call. A derived `Clone` is too large to be inlined.
+    #[inline]
+    fn clone(&self) -> Datum {
+        if self.is_plain() {
+            // SAFETY: a plain value consists of fields that are `Copy`.
+            return unsafe { std::ptr::read(self) };
+        }
+        self.clone_by_variant()
+    }
+}
+
 impl PartialEq for Datum {
     fn eq(&self, other: &Datum) -> bool {
         use Datum as D;
@@ -116,6 +128,64 @@ impl PartialEq for Datum {
 }
 
 impl Datum {
+    /// Whether this is one of the common values that own no memory. Such a value need not be dropped.
+    #[inline]
+    #[must_use]
+    pub fn is_plain(&self) -> bool {
+        use Datum as D;
+        match self {
+            D::Null | D::Bool(_) | D::Int2(_) | D::Int4(_) | D::Int8(_) | D::Float4(_) | D::Float8(_) => true,
+            D::Oid(_) | D::Date(_) | D::Timestamp(_) | D::TimestampTz(_) | D::Time(_) | D::Interval(_) => {
+                true
+            }
+            D::Numeric(n) => n.is_small(),
+            _ => false,
+        }
+    }
+
+    #[inline(never)]
+    fn clone_by_variant(&self) -> Datum {
+        use Datum as D;
+        match self {
+            D::Null => D::Null,
+            D::Bool(a) => D::Bool(*a),
+            D::Int2(a) => D::Int2(*a),
+            D::Int4(a) => D::Int4(*a),
+            D::Int8(a) => D::Int8(*a),
+            D::Float4(a) => D::Float4(*a),
+            D::Float8(a) => D::Float8(*a),
+            D::Oid(a) => D::Oid(*a),
+            D::Date(a) => D::Date(*a),
+            D::Timestamp(a) => D::Timestamp(*a),
+            D::TimestampTz(a) => D::TimestampTz(*a),
+            D::Time(a) => D::Time(*a),
+            D::TimeTz(a) => D::TimeTz(*a),
+            D::Interval(a) => D::Interval(*a),
+            D::Money(a) => D::Money(*a),
+            D::Uuid(a) => D::Uuid(*a),
+            D::Inet(a) => D::Inet(*a),
+            D::MacAddr(a) => D::MacAddr(*a),
+            D::MacAddr8(a) => D::MacAddr8(*a),
+            D::Large(a) => D::Large(*a),
+            D::Text(a) => D::Text(a.clone()),
+            D::Enum(a) => D::Enum(a.clone()),
+            D::Bytea(a) => D::Bytea(a.clone()),
+            D::Bits(a) => D::Bits(a.clone()),
+            D::Numeric(a) => D::Numeric(a.clone()),
+            D::Jsonb(a) => D::Jsonb(a.clone()),
+            D::JsonPath(a) => D::JsonPath(a.clone()),
+            D::Shape(a) => D::Shape(a.clone()),
+            D::TsVector(a) => D::TsVector(a.clone()),
+            D::TsQuery(a) => D::TsQuery(a.clone()),
+            D::Custom(a) => D::Custom(a.clone()),
+            D::Range(a) => D::Range(a.clone()),
+            D::Multirange(a) => D::Multirange(a.clone()),
+            D::Array(a) => D::Array(a.clone()),
+            D::Record(a) => D::Record(a.clone()),
+        }
+    }
+
+    #[inline]
     pub fn text(s: impl Into<Text>) -> Datum {
         sextant_resources::checkpoint();
         Datum::Text(s.into())
@@ -156,6 +226,7 @@ impl Datum {
             Datum::Multirange(of) => {
                 of.ranges().iter().map(|range| size_of::<Range>() + in_range(range)).sum()
             }
+            Datum::Array(array) if array.element.is_fixed_length() => size_of_val(&array.items[..]),
             Datum::Array(array) => inside(&array.items),
             Datum::Record(record) => inside(&record.values),
             other => other.described().map_or(0, DescribedValue::size_bytes),
@@ -193,6 +264,15 @@ impl Datum {
     pub fn estimated_bytes(&self) -> usize {
         match self {
             Datum::Text(s) => s.len(),
+            Datum::Numeric(n) => n.memory(),
+            _ if self.is_plain() => 0,
+            _ => self.estimated_shared_bytes(),
+        }
+    }
+
+    #[inline(never)]
+    fn estimated_shared_bytes(&self) -> usize {
+        match self {
             Datum::Array(array) => {
                 let first = array.items.first().map_or(0, Datum::estimated_bytes);
                 array.items.len().saturating_mul(size_of::<Datum>() + first)
@@ -200,9 +280,7 @@ impl Datum {
             Datum::Record(record) => {
                 record.values.iter().map(|value| size_of::<Datum>() + value.estimated_bytes()).sum()
             }
-            Datum::Numeric(n) => n.memory(),
             Datum::Multirange(of) => size_of_val(of.ranges()),
-            Datum::Null | Datum::Bool(_) | Datum::Int4(_) | Datum::Int8(_) | Datum::Float8(_) => 0,
             other => other.heap_bytes(),
         }
     }
@@ -215,17 +293,23 @@ impl Datum {
     #[inline]
     pub fn checked_size(self) -> crate::SqlResult<Datum> {
         if matches!(self, Datum::Array(_) | Datum::Record(_)) {
-            let bytes = self.heap_bytes();
-            if bytes > CHECKED_BYTES_MIN {
-                sextant_resources::check_memory(bytes)?;
-            }
-            if bytes > ROW_DEPTH_MAX * size_of::<Datum>() && self.has_more_row_levels_than(ROW_DEPTH_MAX) {
-                let message = "stack depth limit exceeded: rows are nested too deeply";
-                let error = crate::SqlError::new(crate::sqlstate::STATEMENT_TOO_COMPLEX, message);
-                return Err(error.hint(format!("The limit is {ROW_DEPTH_MAX}.")));
-            }
+            self.check_nested_size()?;
         }
         Ok(self)
+    }
+
+    #[inline(never)]
+    fn check_nested_size(&self) -> crate::SqlResult<()> {
+        let bytes = self.heap_bytes();
+        if bytes > CHECKED_BYTES_MIN {
+            sextant_resources::check_memory(bytes)?;
+        }
+        if bytes > ROW_DEPTH_MAX * size_of::<Datum>() && self.has_more_row_levels_than(ROW_DEPTH_MAX) {
+            let message = "stack depth limit exceeded: rows are nested too deeply";
+            let error = crate::SqlError::new(crate::sqlstate::STATEMENT_TOO_COMPLEX, message);
+            return Err(error.hint(format!("The limit is {ROW_DEPTH_MAX}.")));
+        }
+        Ok(())
     }
 
     fn has_more_row_levels_than(&self, levels: usize) -> bool {
@@ -233,7 +317,7 @@ impl Datum {
             |values: &[Datum], levels| values.iter().any(|value| value.has_more_row_levels_than(levels));
         match self {
             Datum::Record(record) => levels == 0 || any(&record.values, levels - 1),
-            Datum::Array(array) => any(&array.items, levels),
+            Datum::Array(array) => !array.element.is_fixed_length() && any(&array.items, levels),
             _ => false,
         }
     }

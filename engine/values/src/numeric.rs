@@ -118,8 +118,34 @@ impl Numeric {
         }
     }
 
-    /// Computes in 128 bits, if both operands and the result fit.
     #[inline]
+    pub(crate) fn is_small(&self) -> bool {
+        matches!(self.0, Repr::Small { .. })
+    }
+
+    /// Returns the sum, if it and both operands fit in 128 bits.
+    #[inline(always)]
+    #[must_use]
+    pub fn small_sum(&self, other: &Numeric) -> Option<Numeric> {
+        self.with_small(other, |a, b| a.aligned(b, i128::checked_add))
+    }
+
+    /// Returns the difference, if it and both operands fit in 128 bits.
+    #[inline(always)]
+    #[must_use]
+    pub fn small_difference(&self, other: &Numeric) -> Option<Numeric> {
+        self.with_small(other, |a, b| a.aligned(b, i128::checked_sub))
+    }
+
+    /// Returns the product, if it and both operands fit in 128 bits and it needs no rounding.
+    #[inline(always)]
+    #[must_use]
+    pub fn small_product(&self, other: &Numeric) -> Option<Numeric> {
+        self.with_small(other, |a, b| a.times(b).filter(|product| u64::from(product.scale) <= MAX_SCALE))
+    }
+
+    /// Computes in 128 bits, if both operands and the result fit.
+    #[inline(always)]
     fn with_small(&self, other: &Numeric, f: impl FnOnce(Small, Small) -> Option<Small>) -> Option<Numeric> {
         f(self.small()?, other.small()?).map(Numeric::from_small)
     }
@@ -191,6 +217,9 @@ impl Numeric {
 
     /// Parses the same syntax as `numeric_in`, including surrounding whitespace.
     pub fn parse(text: &str) -> SqlResult<Numeric> {
+        if let Some(small) = Small::parse_short(text.as_bytes()) {
+            return Ok(Numeric::from_small(small));
+        }
         let bad = || SqlError::invalid_text("numeric", text);
         let t = text.trim();
         if t.eq_ignore_ascii_case("nan") {
@@ -375,7 +404,7 @@ impl Numeric {
     /// Returns the sum. Adding infinities of opposite signs yields NaN.
     #[must_use]
     pub fn add(&self, other: &Numeric) -> Numeric {
-        if let Some(sum) = self.with_small(other, |a, b| a.aligned(b, i128::checked_add)) {
+        if let Some(sum) = self.small_sum(other) {
             return sum;
         }
         match (&self.0, &other.0) {
@@ -389,7 +418,7 @@ impl Numeric {
 
     #[must_use]
     pub fn sub(&self, other: &Numeric) -> Numeric {
-        match self.with_small(other, |a, b| a.aligned(b, i128::checked_sub)) {
+        match self.small_difference(other) {
             Some(difference) => difference,
             None if self.is_finite() && other.is_finite() => self.aligned(other, |a, b| a - b),
             None => self.add(&other.neg()),
@@ -412,8 +441,8 @@ impl Numeric {
 
     /// Returns the product, or raises 22003 if it exceeds the type's digit limit.
     pub fn mul(&self, other: &Numeric) -> SqlResult<Numeric> {
-        if let Some(product) = self.with_small(other, Small::times) {
-            return product.checked();
+        if let Some(product) = self.small_product(other) {
+            return Ok(product);
         }
         if self.is_infinite() || other.is_infinite() {
             let undefined = self.is_nan() || other.is_nan() || self.is_zero() || other.is_zero();
@@ -498,6 +527,9 @@ impl Numeric {
 
     /// Returns the weight and the value of the first base-10000 digit.
     fn leading(&self) -> (i64, u16) {
+        if let Some(leading) = self.small().and_then(Small::leading) {
+            return leading;
+        }
         let d = self.digits();
         d.groups.first().map_or((0, 0), |first| (i64::from(d.weight), *first))
     }

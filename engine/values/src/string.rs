@@ -96,6 +96,7 @@ impl Borrow<str> for Text {
 }
 
 impl From<&str> for Text {
+    #[inline]
     fn from(text: &str) -> Text {
         // `EcoString::from` copies a long string byte by byte.
         Text::concat(&[text])

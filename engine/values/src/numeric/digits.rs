@@ -122,6 +122,8 @@ mod tests {
         fn words_and_large_numbers_agree(n: i128, cut in 0..127u32, scale in 0..40u32, shift in -25..25i64) {
             let number = Numeric::from_parts(n >> cut, scale);
             let Digits { weight, groups } = number.digits();
+            prop_assert_eq!(number.leading(), (i64::from(weight), groups.first().copied().unwrap_or(0)));
+            prop_assert_eq!(Numeric::parse(&number.to_string()).unwrap(), number.clone());
             prop_assert_eq!(Numeric::from_digits(n < 0, weight, &groups, scale), number);
             if let Some(small) = small_value(&groups, shift) {
                 prop_assert_eq!(BigInt::from(small), large_value(&groups, shift));

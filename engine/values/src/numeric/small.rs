@@ -90,8 +90,39 @@ impl Small {
         Some(Small { unscaled: shifted(unscaled, zeros)?, scale: scale.max(0) as u32 })
     }
 
+    /// Reads a number such as `-12.50` that has at most 18 digits, and no exponent or spaces.
+    pub(super) fn parse_short(text: &[u8]) -> Option<Small> {
+        let digits = text.strip_prefix(b"-").unwrap_or(text);
+        if digits.len() > 18 || !digits.first()?.is_ascii_digit() {
+            return None;
+        }
+        let (mut magnitude, mut scale) = (0i64, None);
+        for (at, &byte) in digits.iter().enumerate() {
+            match byte {
+                b'0'..=b'9' => magnitude = magnitude * 10 + i64::from(byte - b'0'),
+                b'.' if scale.is_none() => scale = Some((digits.len() - at - 1) as u32),
+                _ => return None,
+            }
+        }
+        let unscaled = if digits.len() < text.len() { -magnitude } else { magnitude };
+        Some(Small { unscaled: unscaled.into(), scale: scale.unwrap_or(0) })
+    }
+
+    /// Returns the weight and the value of the first base-10000 digit, which zero does not have.
+    pub(super) fn leading(self) -> Option<(i64, u16)> {
+        let magnitude = self.unscaled.unsigned_abs();
+        // 1233 / 4096 is about log10(2), so this is the decimal exponent or one less.
+        let estimate = (magnitude.checked_ilog2()? * 1233) >> 12;
+        let exponent = estimate + u32::from(magnitude >= power(estimate + 1)?);
+        let weight = (i64::from(exponent) - i64::from(self.scale)).div_euclid(4);
+        let lower_digits = weight * 4 + i64::from(self.scale);
+        let factor = power(lower_digits.unsigned_abs() as u32)?;
+        let first = if lower_digits > 0 { div_rem(magnitude, factor).0 } else { magnitude * factor };
+        Some((weight, first as u16))
+    }
+
     /// Applies `f` to both integers at the greater scale.
-    #[inline]
+    #[inline(always)]
     pub(super) fn aligned(self, other: Small, f: impl FnOnce(i128, i128) -> Option<i128>) -> Option<Small> {
         let scale = self.scale.max(other.scale);
         let a = shifted(self.unscaled, scale - self.scale)?;
