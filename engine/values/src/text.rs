@@ -84,7 +84,10 @@ pub fn to_text(datum: &Datum, ty: SqlType, f: &FormatContext<'_>) -> String {
         Datum::Numeric(n) => s = n.to_string(),
         Datum::Uuid(id) => uuid::write(id, &mut s),
         Datum::Array(items) if ty.is_int2vector_or_oidvector() => array::write_vector(items, f, &mut s),
-        Datum::Jsonb(value) => json::write(value.root(), &mut s),
+        Datum::Jsonb(value) => {
+            s.reserve(value.bytes().len());
+            json::write(value.root(), &mut s);
+        }
         described_datum!() => datum.described().into_iter().for_each(|value| value.write_text(f, &mut s)),
         Datum::Inet(inet) => network::write(*inet, ty.oid == oids::CIDR, &mut s),
         Datum::MacAddr(address) => network::write_mac(address, &mut s),
@@ -370,7 +373,7 @@ pub fn coerce_length(datum: Datum, ty: SqlType, explicit: bool) -> SqlResult<Dat
 }
 
 /// Counts characters, with a fast path for ASCII strings.
-fn characters(s: &str) -> usize {
+pub(crate) fn characters(s: &str) -> usize {
     if s.is_ascii() { s.len() } else { s.chars().count() }
 }
 
@@ -413,8 +416,7 @@ fn parse_integer<T: TryFrom<i64>>(text: &str, type_name: &str) -> SqlResult<T> {
             format!("value \"{text}\" is out of range for type {type_name}"),
         )
     };
-    let t = text.trim();
-    match t.parse::<i64>() {
+    match text.parse::<i64>().or_else(|_| text.trim().parse::<i64>()) {
         Ok(n) => T::try_from(n).map_err(|_| too_big()),
         Err(e) => match e.kind() {
             std::num::IntErrorKind::PosOverflow | std::num::IntErrorKind::NegOverflow => Err(too_big()),
@@ -436,16 +438,9 @@ fn parse_oid(text: &str) -> SqlResult<u32> {
 }
 
 fn float_syntax(text: &str, type_name: &str) -> SqlResult<f64> {
-    let t = text.trim();
-    let lower = t.to_ascii_lowercase();
-    match lower.strip_prefix(['+', '-']).unwrap_or(&lower) {
-        "nan" => return Ok(f64::NAN),
-        "inf" | "infinity" => {
-            return Ok(if lower.starts_with('-') { f64::NEG_INFINITY } else { f64::INFINITY });
-        }
-        _ => {}
-    }
-    t.parse().map_err(|_| SqlError::invalid_text(type_name, text))
+    // The library accepts PostgreSQL's spellings of infinity and NaN, but keeps the sign of NaN.
+    let f: f64 = text.trim().parse().map_err(|_| SqlError::invalid_text(type_name, text))?;
+    Ok(if f.is_nan() { f64::NAN } else { f })
 }
 
 fn float_range(text: &str, type_name: &str) -> SqlError {

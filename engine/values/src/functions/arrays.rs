@@ -243,7 +243,7 @@ fn split(a: &[Datum]) -> Option<Vec<Datum>> {
         _ if text.is_empty() => Vec::new(),
         None => text.chars().map(|c| part(c.encode_utf8(&mut [0; 4]))).collect(),
         Some("") => vec![part(text)],
-        Some(separator) => text.split(separator).map(part).collect(),
+        Some(separator) => super::strings::split(text, separator).map(part).collect(),
     })
 }
 

@@ -64,9 +64,10 @@ impl Arguments<'_, '_> {
 
     fn shown(&mut self, n: Option<usize>) -> SqlResult<Option<Text>> {
         let cx = self.cx;
-        let value = self.take(n)?.clone();
+        self.take(n)?;
+        let value = &self.values[self.last];
         let ty = cx.types.get(self.last).copied().unwrap_or(SqlType::TEXT);
-        Ok((!value.is_null()).then(|| output(&value, ty, cx)))
+        Ok((!value.is_null()).then(|| output(value, ty, cx)))
     }
 }
 
@@ -102,7 +103,7 @@ fn format(cx: &CallContext<'_>, a: &[Datum]) -> SqlResult<Datum> {
         || refused("unterminated format() type specifier").hint("For a single \"%\" use \"%%\".");
     let mut args = Arguments { cx, values: a, last: 0 };
     let (mut out, mut rest) = (String::with_capacity(64), text(&a[0]));
-    while let Some(at) = rest.find('%') {
+    while let Some(at) = rest.bytes().position(|byte| byte == b'%') {
         out.push_str(&rest[..at]);
         rest = &rest[at + 1..];
         if let Some(behind) = rest.strip_prefix('%') {
@@ -138,7 +139,7 @@ fn format(cx: &CallContext<'_>, a: &[Datum]) -> SqlResult<Datum> {
                 return Err(SqlError::new(sqlstate::NULL_NOT_ALLOWED, message));
             }
         };
-        let missing = (width as usize).saturating_sub(shown.chars().count());
+        let missing = if width == 0 { 0 } else { (width as usize).saturating_sub(shown.chars().count()) };
         sextant_resources::checkpoint();
         super::strings::bounded(out.len().saturating_add(missing))?;
         let (before, after) = if at_left { (0, missing) } else { (missing, 0) };

@@ -1,5 +1,7 @@
 //! Functions that build JSON objects and arrays from their arguments.
 
+use std::borrow::Cow;
+
 use super::{CallContext, Function, ScalarBody};
 use crate::json::{Node, append_json, datum_to_node, json_key, quote};
 use crate::{Array, Datum, SqlError, SqlResult, SqlType, function, oids, sqlstate};
@@ -47,11 +49,14 @@ fn build_object(cx: &CallContext<'_>, a: &[Datum]) -> SqlResult<Datum> {
             let message = format!("argument {} cannot be null", n + 1);
             Err(invalid(message).hint("Object keys should be text."))
         }
-        key => json_key(key, type_of(cx, n), cx),
+        Datum::Text(key) if type_of(cx, n).oid == oids::TEXT => Ok(Cow::Borrowed(key.as_str())),
+        key => json_key(key, type_of(cx, n), cx).map(Cow::Owned),
     };
     if is_jsonb(cx) {
-        let member = |n: usize| Ok((key(n)?.into(), datum_to_node(&a[n + 1], type_of(cx, n + 1), cx)?));
-        let members = (0..a.len()).step_by(2).map(member).collect::<SqlResult<_>>()?;
+        let mut members = Vec::with_capacity(a.len() / 2);
+        for n in (0..a.len()).step_by(2) {
+            members.push((key(n)?, datum_to_node(&a[n + 1], type_of(cx, n + 1), cx)?));
+        }
         return Node::Object(members).encode().map(Datum::Jsonb);
     }
     let mut text = "{".to_owned();

@@ -1,5 +1,7 @@
 //! Functions and operators that exist for jsonb but not for json.
 
+use std::borrow::Cow;
+
 use super::{Function, ScalarBody};
 use crate::json::{Change, Json, Jsonb, Node, Step, concatenated, contains, pretty, set_path};
 use crate::{Datum, SqlError, SqlResult, function, sqlstate};
@@ -74,7 +76,9 @@ fn without_names(a: &[Datum], names: &[&str]) -> SqlResult<Datum> {
     made(match json(&a[0])? {
         Json::Object(members) => {
             let kept = members.iter().filter(|(key, _)| !names.contains(key));
-            Node::Object(kept.map(|(key, value)| (key.into(), value.into())).collect()).encode()
+            let mut nodes = Vec::with_capacity(members.len());
+            nodes.extend(kept.map(|(key, value)| (Cow::Borrowed(key), Node::from(value))));
+            Node::Object(nodes).encode()
         }
         Json::Array(items) => {
             let kept =

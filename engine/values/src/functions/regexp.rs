@@ -1,5 +1,7 @@
 //! Regular expression functions. Positions are 1-based and count characters.
 
+use smallvec::SmallVec;
+
 use super::args::{int, int4_from_usize, text};
 use super::{CallContext, Function, Rows, ScalarBody, SetReturningFunction, one_column};
 use crate::regular::{Flags, Regex, RegexMatch, compile, similar_to_regex};
@@ -70,35 +72,26 @@ fn groups(found: &RegexMatch<'_>) -> Datum {
 }
 
 /// A piece of a replacement string: literal text or a back reference.
-enum Piece {
-    Text(String),
+enum Piece<'r> {
+    Text(&'r str),
     Group(usize),
 }
 
 /// Parses a replacement string with `\1` and `\&` references. Any other backslash is literal.
-fn pieces(replacement: &str) -> Vec<Piece> {
-    let (mut pieces, mut plain) = (Vec::new(), String::new());
-    let mut chars = replacement.chars().peekable();
-    while let Some(c) = chars.next() {
-        let group = match (c, chars.peek()) {
-            ('\\', Some('&')) => Some(0),
-            ('\\', Some(digit @ '1'..='9')) => Some(*digit as usize - '0' as usize),
-            ('\\', Some('\\')) => {
-                chars.next();
-                None
-            }
-            _ => None,
+fn pieces(mut rest: &str) -> SmallVec<[Piece<'_>; 8]> {
+    let mut pieces = SmallVec::new();
+    while let Some((plain, escaped)) = rest.split_once('\\') {
+        sextant_resources::checkpoint();
+        let (piece, used) = match escaped.bytes().next() {
+            Some(b'&') => (Piece::Group(0), 1),
+            Some(digit @ b'1'..=b'9') => (Piece::Group(usize::from(digit - b'0')), 1),
+            next => (Piece::Text("\\"), usize::from(next == Some(b'\\'))),
         };
-        match group {
-            Some(group) => {
-                chars.next();
-                pieces.push(Piece::Text(std::mem::take(&mut plain)));
-                pieces.push(Piece::Group(group));
-            }
-            None => plain.push(c),
-        }
+        pieces.push(Piece::Text(plain));
+        pieces.push(piece);
+        rest = &escaped[used..];
     }
-    pieces.push(Piece::Text(plain));
+    pieces.push(Piece::Text(rest));
     pieces
 }
 
@@ -116,9 +109,9 @@ fn replace(a: &[Datum], flags: Flags, start: i64, nth: i64) -> SqlResult<Datum> 
         copied = whole.end;
         for piece in &pieces {
             sextant_resources::checkpoint();
-            out.push_str(match piece {
+            out.push_str(match *piece {
                 Piece::Text(plain) => plain,
-                Piece::Group(n) => found.group_text(*n).unwrap_or_default(),
+                Piece::Group(n) => found.group_text(n).unwrap_or_default(),
             });
         }
         if out.len() > super::strings::BYTES_MAX {

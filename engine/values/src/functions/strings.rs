@@ -4,7 +4,7 @@ use smallvec::SmallVec;
 
 use super::args::{int, int4_from_usize, text};
 use super::{CallContext, Function, ScalarBody};
-use crate::text::output;
+use crate::text::{characters, output};
 use crate::{Datum, SqlError, SqlResult, Text, function, sqlstate, trim_blanks};
 
 /// The maximum size of a string result in bytes, which is PostgreSQL's limit for a value.
@@ -31,7 +31,7 @@ fn with_case(s: &str, ascii: fn(&mut str), unicode: fn(&str) -> String) -> Datum
 fn trimmed(s: &str, set: &str, start: bool, end: bool) -> Datum {
     let in_set = |c: char| {
         sextant_resources::checkpoint_after(set.len());
-        set.contains(c)
+        set.chars().any(|member| member == c)
     };
     let s = if start { s.trim_start_matches(in_set) } else { s };
     let s = if end { s.trim_end_matches(in_set) } else { s };
@@ -53,18 +53,54 @@ fn substring(s: &str, start: i64, len: Option<i64>) -> SqlResult<Datum> {
     Ok(Datum::text(split_after(split_after(s, skip).1, take).0))
 }
 
+/// Returns the byte offset of `what` in `s`. Unlike `str::find`, it prepares no tables for a short search.
+fn find(s: &str, what: &str) -> Option<usize> {
+    match what.as_bytes() {
+        [byte] => memchr::memchr(*byte, s.as_bytes()),
+        bytes => memchr::memmem::find(s.as_bytes(), bytes),
+    }
+}
+
+/// Splits a string like `str::split`. The separator must not be empty.
+pub(super) fn split<'s>(s: &'s str, separator: &'s str) -> impl Iterator<Item = &'s str> {
+    let mut rest = Some(s);
+    std::iter::from_fn(move || {
+        sextant_resources::checkpoint();
+        let s = rest.take()?;
+        let Some(at) = find(s, separator) else { return Some(s) };
+        rest = Some(&s[at + separator.len()..]);
+        Some(&s[..at])
+    })
+}
+
+fn replace(a: &[Datum]) -> SqlResult<Datum> {
+    let (s, from, to) = (text(&a[0]), text(&a[1]), text(&a[2]));
+    let count = if from.is_empty() { 0 } else { split(s, from).count() - 1 };
+    if count == 0 {
+        return Ok(a[0].clone());
+    }
+    let bytes = (s.len() - count * from.len()).saturating_add(count.saturating_mul(to.len()));
+    bounded(bytes)?;
+    let mut replaced = Text::with_capacity(bytes);
+    for (n, part) in split(s, from).enumerate() {
+        replaced.push_str(if n > 0 { to } else { "" });
+        replaced.push_str(part);
+    }
+    Ok(Datum::text(replaced))
+}
+
 /// Returns the 1-based position of `what` in `s`, or 0 if it does not occur.
 pub(super) fn position(s: &str, what: &str) -> usize {
-    s.find(what).map_or(0, |at| s[..at].chars().count() + 1)
+    find(s, what).map_or(0, |at| characters(&s[..at]) + 1)
 }
 
 fn left(s: &str, n: i64) -> Datum {
-    let keep = if n < 0 { (s.chars().count() as i64 + n).max(0) } else { n };
+    let keep = if n < 0 { (characters(s) as i64 + n).max(0) } else { n };
     Datum::text(split_after(s, keep as usize).0)
 }
 
 fn right(s: &str, n: i64) -> Datum {
-    let count = s.chars().count() as i64;
+    let count = characters(s) as i64;
     let skip = if n < 0 { -n } else { (count - n).max(0) };
     Datum::text(split_after(s, skip as usize).1)
 }
@@ -94,7 +130,7 @@ pub(super) fn joined<S: AsRef<str>>(parts: &[S], separator: &str) -> SqlResult<D
 fn pad(s: &str, len: i64, fill: &str, at_left: bool) -> SqlResult<Datum> {
     let len = len.max(0) as usize;
     bounded(len.saturating_mul(4))?;
-    let count = s.chars().count();
+    let count = characters(s);
     if count >= len || fill.is_empty() {
         return Ok(Datum::text(split_after(s, len).0));
     }
@@ -209,12 +245,8 @@ fn split_part(s: &str, by: &str, n: i64) -> SqlResult<Datum> {
     if by.is_empty() {
         return Ok(Datum::text(if n.abs() == 1 { s } else { "" }));
     }
-    let at = if n > 0 { n - 1 } else { s.split(by).count() as i64 + n };
-    let part = usize::try_from(at).ok().and_then(|at| match by.as_bytes() {
-        // A search for one character needs no preparation.
-        [byte] => s.split(char::from(*byte)).nth(at),
-        _ => s.split(by).nth(at),
-    });
+    let at = if n > 0 { n - 1 } else { split(s, by).count() as i64 + n };
+    let part = usize::try_from(at).ok().and_then(|at| split(s, by).nth(at));
     Ok(Datum::text(part.unwrap_or_default()))
 }
 
@@ -239,11 +271,11 @@ pub(super) fn with_backslash_escapes(pattern: &str, escape: &str) -> SqlResult<S
 }
 
 pub(super) static ALL: &[Function<ScalarBody>] = &[
-    function!("length", [TEXT] -> INT4, |_, a| int4_from_usize(text(&a[0]).chars().count())),
+    function!("length", [TEXT] -> INT4, |_, a| int4_from_usize(characters(text(&a[0])))),
     function!("length", [BPCHAR] -> INT4, |_, a| int4_from_usize(trim_blanks(text(&a[0])).chars().count())),
-    function!("char_length", [TEXT] -> INT4, |_, a| int4_from_usize(text(&a[0]).chars().count())),
+    function!("char_length", [TEXT] -> INT4, |_, a| int4_from_usize(characters(text(&a[0])))),
     function!("char_length", [BPCHAR] -> INT4, |_, a| int4_from_usize(trim_blanks(text(&a[0])).chars().count())),
-    function!("character_length", [TEXT] -> INT4, |_, a| int4_from_usize(text(&a[0]).chars().count())),
+    function!("character_length", [TEXT] -> INT4, |_, a| int4_from_usize(characters(text(&a[0])))),
     function!("character_length", [BPCHAR] -> INT4, |_, a| int4_from_usize(trim_blanks(text(&a[0])).chars().count())),
     function!("length", [BYTEA] -> INT4, |_, a| match &a[0] {
         Datum::Bytea(b) => int4_from_usize(b.len()),
@@ -274,14 +306,7 @@ pub(super) static ALL: &[Function<ScalarBody>] = &[
     function!("substr", [TEXT, INT4] -> TEXT, |_, a| substring(text(&a[0]), int(&a[1]), None)),
     function!("substr", [TEXT, INT4, INT4] -> TEXT, |_, a| substring(text(&a[0]), int(&a[1]), Some(int(&a[2])))),
     function!("strpos", [TEXT, TEXT] -> INT4, |_, a| int4_from_usize(position(text(&a[0]), text(&a[1])))),
-    function!("replace", [TEXT, TEXT, TEXT] -> TEXT, |_, a| {
-        let (s, from, to) = (text(&a[0]), text(&a[1]), text(&a[2]));
-        if from.is_empty() {
-            return Ok(Datum::text(s));
-        }
-        bounded(s.len().saturating_add(s.matches(from).count().saturating_mul(to.len())))?;
-        Ok(Datum::text(s.replace(from, to)))
-    }),
+    function!("replace", [TEXT, TEXT, TEXT] -> TEXT, |_, a| replace(a)),
     function!("left", [TEXT, INT4] -> TEXT, |_, a| Ok(left(text(&a[0]), int(&a[1])))),
     function!("right", [TEXT, INT4] -> TEXT, |_, a| Ok(right(text(&a[0]), int(&a[1])))),
     function!("lpad", [TEXT, INT4] -> TEXT, |_, a| pad(text(&a[0]), int(&a[1]), " ", true)),

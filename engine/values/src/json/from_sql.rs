@@ -4,8 +4,8 @@ use std::borrow::Cow;
 
 use super::{Jsonb, Node, quote, write};
 use crate::{
-    Array, Datum, FormatContext, FormatSettings, Record, SqlError, SqlResult, SqlType, hstore, oids,
-    sqlstate, to_text,
+    Array, DateStyle, Datum, FormatContext, FormatSettings, Record, SqlError, SqlResult, SqlType, hstore,
+    oids, sqlstate, to_text,
 };
 
 /// Appends a value as JSON text, like to_json(). SQL NULL becomes JSON null.
@@ -87,8 +87,12 @@ fn scalar_text(datum: &Datum, ty: SqlType, f: &FormatContext<'_>) -> String {
     if !matches!(ty.oid, oids::DATE | oids::TIMESTAMP | oids::TIMESTAMPTZ) {
         return to_text(datum, ty, f);
     }
-    let styles = FormatSettings { timezone: f.timezone().clone(), ..FormatSettings::default() };
-    let text = to_text(datum, ty, &FormatContext { styles: &styles, ..*f });
+    let text = if f.styles.date_style == DateStyle::Iso {
+        to_text(datum, ty, f)
+    } else {
+        let styles = FormatSettings { date_style: DateStyle::Iso, ..f.styles.clone() };
+        to_text(datum, ty, &FormatContext { styles: &styles, ..*f })
+    };
     let Some((date, time)) = text.split_once(' ').filter(|_| ty.oid != oids::DATE) else { return text };
     let (time, era) = time.split_once(' ').unwrap_or((time, ""));
     let zone = time.rfind(['+', '-']).filter(|_| ty.oid == oids::TIMESTAMPTZ);
@@ -118,11 +122,11 @@ pub(crate) fn datum_to_node<'a>(datum: &'a Datum, ty: SqlType, f: &FormatContext
         Datum::Text(text) => Node::String(Cow::Borrowed(text)),
         Datum::Array(array) => array_node(array, &array.items, 0, f)?,
         Datum::Record(record) => {
-            let fields = record.values.iter().zip(&record.shape.fields);
-            let member = |(value, field): (&'a Datum, &'a crate::RowField)| {
-                Ok((Cow::Borrowed(field.name.as_str()), datum_to_node(value, field.ty, f)?))
-            };
-            Node::Object(fields.map(member).collect::<SqlResult<_>>()?)
+            let mut members = Vec::with_capacity(record.values.len());
+            for (value, field) in record.values.iter().zip(&record.shape.fields) {
+                members.push((Cow::Borrowed(field.name.as_str()), datum_to_node(value, field.ty, f)?));
+            }
+            Node::Object(members)
         }
         _ => {
             let text = scalar_text(datum, ty, f);

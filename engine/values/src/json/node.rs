@@ -149,10 +149,12 @@ fn put_integer(n: i64, out: &mut Vec<u8>) {
 fn put_object(members: &[(Cow<'_, str>, Node<'_>)], out: &mut Vec<u8>) -> SqlResult<usize> {
     let by_key = |n: &usize| (members[*n].0.len(), members[*n].0.as_bytes());
     let mut order: SmallVec<[usize; 32]> = (0..members.len()).collect();
-    // Sort in descending order so that deduplication keeps the last of equal keys.
-    order.sort_by(|a, b| by_key(b).cmp(&by_key(a)).then(b.cmp(a)));
-    order.dedup_by(|a, b| members[*a].0 == members[*b].0);
-    order.reverse();
+    // The members of an existing object are in order already.
+    if !(1..members.len()).all(|n| by_key(&(n - 1)) < by_key(&n)) {
+        // Deduplication keeps the first of equal keys, so the last one given must sort first.
+        order.sort_by(|a, b| by_key(a).cmp(&by_key(b)).then(b.cmp(a)));
+        order.dedup_by(|a, b| members[*a].0 == members[*b].0);
+    }
     let (len, parts) = (order.len(), 2 * order.len());
     let start = put_head(OBJECT, len, parts, out);
     for (place, n) in order.iter().enumerate() {

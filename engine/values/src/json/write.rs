@@ -33,8 +33,8 @@ fn write_scalar(json: Json<'_>, out: &mut String) {
     sextant_resources::checkpoint();
     match json {
         Json::Bool(b) => out.push_str(if b { "true" } else { "false" }),
+        Json::Number(Number::Integer(n)) => out.push_str(itoa::Buffer::new().format(n)),
         // Writing to a String cannot fail.
-        Json::Number(Number::Integer(n)) => drop(write!(out, "{n}")),
         Json::Number(n) => drop(write!(out, "{}", n.numeric())),
         Json::String(text) => quote(text, out),
         _ => out.push_str("null"),

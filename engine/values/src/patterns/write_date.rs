@@ -236,16 +236,16 @@ fn shown(field: &Field, at: &BrokenDownTime) -> SqlResult<FieldValue> {
 /// Formats a timestamp or an interval with a template.
 pub(crate) fn write_date(at: &BrokenDownTime, pattern: &str) -> SqlResult<String> {
     let mut out = String::with_capacity(pattern.len() + 8);
-    for node in read(pattern) {
+    for node in read(pattern).iter() {
         let field = match node {
             Node::Field(field) => field,
             Node::Text(c) | Node::Space(c) | Node::Separator(c) => {
-                out.push(c);
+                out.push(*c);
                 continue;
             }
         };
         let unfilled = field.fill_mode || field.translation_mode;
-        match shown(&field, at)? {
+        match shown(field, at)? {
             FieldValue::Nothing => {}
             FieldValue::Text(text) => out.push_str(&text),
             FieldValue::Number(n, width) => {

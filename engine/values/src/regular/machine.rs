@@ -5,9 +5,11 @@ use std::ops::Range;
 use std::sync::OnceLock;
 
 use parking_lot::Mutex;
+use regex_automata::hybrid::dfa::{self, DFA};
 use regex_automata::nfa::thompson::pikevm::{Cache, PikeVM};
 use regex_automata::util::syntax;
 use regex_automata::{Anchored, Input, MatchKind};
+use smallvec::SmallVec;
 
 use super::translate::{Greediness, Translated, invalid};
 use crate::{SqlError, SqlResult, sqlstate};
@@ -57,13 +59,17 @@ struct MatchEndFinder {
     extent: Greediness,
     machine: PikeVM,
     cache: Mutex<Cache>,
+    /// A much faster engine that finds only the end of the match. A very large pattern has none.
+    automaton: Option<(DFA, Mutex<dfa::Cache>)>,
 }
+
+/// The byte ranges of the whole match and then of each capture group.
+type Parts = SmallVec<[Option<Range<usize>>; 4]>;
 
 /// A match with its capture groups.
 pub(crate) struct RegexMatch<'t> {
     text: &'t str,
-    /// The byte ranges of the whole match and then of each capture group.
-    parts: Vec<Option<Range<usize>>>,
+    parts: Parts,
 }
 
 impl<'t> RegexMatch<'t> {
@@ -138,7 +144,11 @@ impl Regex {
             let all = PikeVM::config().match_kind(MatchKind::All);
             let machine =
                 PikeVM::builder().syntax(syntax).configure(all).build(text).map_err(|_| too_complex())?;
+            let all = DFA::config().match_kind(MatchKind::All).unicode_word_boundary(true);
+            let automaton = DFA::builder().configure(all).build_from_nfa(machine.get_nfa().clone()).ok();
+            let cache = automaton.as_ref().map(|automaton| Mutex::new(automaton.create_cache()));
             SqlResult::Ok(Box::new(MatchEndFinder {
+                automaton: automaton.zip(cache),
                 extent,
                 cache: Mutex::new(machine.create_cache()),
                 machine,
@@ -172,12 +182,10 @@ impl Regex {
     /// Returns the first match at or after byte offset `from`.
     pub(crate) fn find<'t>(&self, text: &'t str, from: usize) -> SqlResult<Option<RegexMatch<'t>>> {
         self.announce_search(text);
-        let parts = match &self.0 {
-            Machine::Linear(regex, None) => regex
-                .captures_at(text, from)
-                .map(|all| all.iter().map(|part| part.map(|part| part.range())).collect()),
+        let parts: Option<Parts> = match &self.0 {
+            Machine::Linear(regex, None) => first_match(regex, text, from),
             Machine::Linear(regex, Some(ends)) => {
-                regex.find_at(text, from).map(|first| ends.parts(text, first.start()))
+                first_match(regex, text, from).map(|first| ends.parts(text, first))
             }
             Machine::Backtracking(regex) => {
                 let found = regex.search(|regex| regex.captures_from_pos(text, from))?;
@@ -188,13 +196,30 @@ impl Regex {
     }
 }
 
+/// Returns the match that prefers the first alternative, at or after byte offset `from`.
+fn first_match(regex: &regex::Regex, text: &str, from: usize) -> Option<Parts> {
+    if regex.captures_len() == 1 {
+        return regex.find_at(text, from).map(|whole| std::iter::once(Some(whole.range())).collect());
+    }
+    let mut groups = regex.capture_locations();
+    regex.captures_read_at(&mut groups, text, from)?;
+    Some((0..groups.len()).map(|n| groups.get(n).map(|(start, end)| start..end)).collect())
+}
+
 impl MatchEndFinder {
-    /// Returns the group ranges of the match that starts at byte offset `start`.
-    fn parts(&self, text: &str, start: usize) -> Vec<Option<Range<usize>>> {
+    /// Returns the longest or shortest match that starts where `first` does. It is usually the same one.
+    fn parts(&self, text: &str, first: Parts) -> Parts {
+        let Range { start, end } = first.first().cloned().flatten().unwrap_or_default();
         let input = Input::new(text)
             .range(start..)
             .anchored(Anchored::Yes)
             .earliest(self.extent == Greediness::Shortest);
+        if let Some((automaton, cache)) = &self.automaton {
+            let found = automaton.try_search_fwd(&mut cache.lock(), &input);
+            if matches!(found, Ok(Some(found)) if found.offset() == end) {
+                return first;
+            }
+        }
         let mut captures = self.machine.create_captures();
         self.machine.search(&mut self.cache.lock(), &input, &mut captures);
         captures.iter().map(|part| part.map(|part| part.range())).collect()
