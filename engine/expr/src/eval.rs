@@ -2,21 +2,20 @@
 
 use std::borrow::Cow;
 use std::cmp::Ordering;
+use std::mem::MaybeUninit;
 
-use sextant_values::operators::Binary;
+use sextant_values::operators::{Binary, CONCAT};
 use sextant_values::{Comparison, Datum, SqlError, SqlResult, SqlType, sqlstate};
 
-use crate::operators::{self, arithmetic, try_compare};
+use crate::arguments::{Arguments, FEW_ARGUMENTS};
+use crate::operators::{self, SHORT_OPERAND_BYTES, arithmetic, try_compare};
 use crate::suspend::{Entry, Interrupt, Resume, Start, Step, Suspended};
-use crate::{Cast, EvalCx, Expr, sequence};
+use crate::{Cast, EvalCx, Expr, sequence, subscripts};
 
 pub(crate) type Value<'a> = Cow<'a, Datum>;
 
-/// Up to this many arguments of a call are held on the stack.
-const FEW_OPERANDS: usize = 4;
-
 #[inline(always)]
-fn owned<'a>(datum: Datum) -> Step<Value<'a>> {
+pub(crate) fn owned<'a>(datum: Datum) -> Step<Value<'a>> {
     Ok(Cow::Owned(datum))
 }
 
@@ -28,15 +27,23 @@ fn boolean<'a>(value: Option<bool>) -> Step<Value<'a>> {
     }
 }
 
-/// Drops a value, without the call of a destructor for the commonest types that need none.
+/// Whether a value can be forgotten, which saves the call of its destructor.
 #[inline(always)]
-fn discard(value: Value<'_>) {
-    if matches!(
-        value,
-        Cow::Borrowed(_) | Cow::Owned(Datum::Bool(_) | Datum::Int4(_) | Datum::Int8(_) | Datum::Float8(_))
-    ) {
-        std::mem::forget(value);
+fn needs_no_drop(value: &Step<Value<'_>>) -> bool {
+    match value {
+        Ok(Cow::Borrowed(_)) => true,
+        Ok(Cow::Owned(value)) => value.is_plain(),
+        Err(_) => false,
     }
+}
+
+/// Drops a result. It is a macro because passing the result to a function would copy it.
+macro_rules! discard {
+    ($value:ident) => {
+        if needs_no_drop(&$value) {
+            std::mem::forget($value);
+        }
+    };
 }
 
 impl Expr {
@@ -99,12 +106,24 @@ impl Expr {
     /// Evaluates a boolean expression. `None` stands for NULL.
     #[inline]
     pub(crate) fn truth(&self, row: &[Datum], cx: &EvalCx<'_>, entry: &mut impl Entry) -> Step<Option<bool>> {
-        if let Expr::Compare(op, ty, pair) = self {
-            return comparison(*op, ty, pair, row, cx, entry);
+        match self {
+            Expr::Compare(op, ty, pair) => return comparison(*op, ty, pair, row, cx, entry),
+            Expr::And(parts) => return connective(false, parts, row, cx, entry),
+            Expr::Or(parts) => return connective(true, parts, row, cx, entry),
+            _ => {}
         }
-        let value = self.run(row, cx, entry)?;
-        let truth = if let Datum::Bool(truth) = *value { Some(truth) } else { None };
-        discard(value);
+        let value = self.run(row, cx, entry);
+        let truth = match value {
+            Ok(ref value) => {
+                if let Datum::Bool(truth) = **value {
+                    Some(truth)
+                } else {
+                    None
+                }
+            }
+            Err(stop) => return Err(stop),
+        };
+        discard!(value);
         Ok(truth)
     }
 
@@ -118,7 +137,9 @@ impl Expr {
         match self {
             Expr::Column(n) => Ok(Cow::Borrowed(&row[*n])),
             Expr::Const(value) => Ok(Cow::Borrowed(value)),
-            Expr::Binary(operator, pair) => binary(operator, pair, row, cx, entry),
+            Expr::Binary(operator, pair) if !std::ptr::eq(*operator, &CONCAT) => {
+                binary(operator, pair, row, cx, entry)
+            }
             _ => self.run_node(row, cx, entry),
         }
     }
@@ -133,10 +154,13 @@ impl Expr {
             Expr::And(parts) => boolean(connective(false, parts, row, cx, entry)?),
             Expr::Or(parts) => boolean(connective(true, parts, row, cx, entry)?),
             Expr::Cast(of) => cast(of, row, cx, entry),
+            Expr::Binary(_, pair) => concatenation(pair, row, cx, entry),
+            Expr::Call(call) if call.function.variadic => subscripts::run_variadic(call, row, cx, entry),
             Expr::Call(call) => call.run(row, cx, entry),
             Expr::Routine(call) => call.run(row, cx, entry),
             Expr::Field(of, n) => field(of, *n, row, cx, entry),
             Expr::Case(whens, otherwise) => case(whens, otherwise, row, cx, entry),
+            Expr::MinMax(greatest, ty, args) => extreme(*greatest, *ty, args, row, cx, entry),
             _ => self.run_rare(row, cx, entry),
         }
     }
@@ -185,7 +209,6 @@ impl Expr {
                 }
                 owned(Datum::Null)
             }
-            Expr::MinMax(greatest, ty, args) => extreme(*greatest, *ty, args, row, cx, entry),
             Expr::Domain(arg, rules) => {
                 let (_, value) = first_operand(arg, row, cx, entry)?;
                 rules.run(&value, cx, entry).map_err(|stop| stop.holding(0, &value))?;
@@ -247,32 +270,22 @@ fn with_pair<T>(
     entry: &mut impl Entry,
     apply: impl FnOnce(&Datum, &Datum) -> Step<T>,
 ) -> Step<T> {
-    let (first, second);
-    let a: &Datum = match (entry.restore(), left) {
-        (_, Expr::Column(n)) => &row[*n],
-        (frame, _) => {
-            first = match frame.and_then(|mut frame| frame.values.pop()) {
-                Some(value) => owned(value),
-                None => left.run(row, cx, entry),
-            };
-            match first {
-                Ok(ref value) => value,
-                Err(stop) => return Err(stop.at(0)),
-            }
-        }
+    let first = match entry.restore().and_then(|mut frame| frame.values.pop()) {
+        Some(value) => owned(value),
+        None => left.run(row, cx, entry),
     };
-    let b: &Datum = match right {
-        Expr::Column(n) => &row[*n],
-        Expr::Const(value) => value,
-        _ => {
-            second = right.run(row, cx, entry);
-            match second {
-                Ok(ref value) => value,
-                Err(stop) => return Err(stop.holding(0, a)),
-            }
-        }
+    let a: &Datum = match first {
+        Ok(ref value) => value,
+        Err(stop) => return Err(stop.at(0)),
     };
-    apply(a, b)
+    let second = right.run(row, cx, entry);
+    let result = match second {
+        Ok(ref b) => apply(a, b),
+        Err(stop) => return Err(stop.holding(0, a)),
+    };
+    discard!(first);
+    discard!(second);
+    result
 }
 
 /// Evaluates the arguments of a call for `apply`, which may wait.
@@ -284,33 +297,30 @@ pub(crate) fn with_operands<E: Entry, T>(
     entry: &mut E,
     apply: impl FnOnce(&[Datum], &mut E) -> Step<T>,
 ) -> Step<T> {
-    let (one, two, mut few, many);
-    let values: &[Datum] = match (entry.restore(), exprs) {
-        (None, []) => &[],
-        (None, [only]) => {
-            one = only.run(row, cx, entry).map_err(|stop| stop.at(0))?;
-            std::slice::from_ref(&*one)
-        }
-        (None, [first, second]) => {
-            let first = first.run(row, cx, entry).map_err(|stop| stop.at(0))?;
-            let second = second.run(row, cx, entry).map_err(|stop| stop.holding(0, &first))?;
-            two = [first.into_owned(), second.into_owned()];
-            &two
-        }
-        (None, _) if exprs.len() <= FEW_OPERANDS => {
-            few = [const { Datum::Null }; FEW_OPERANDS];
-            for (n, expr) in exprs.iter().enumerate() {
-                few[n] =
-                    expr.run(row, cx, entry).map_err(|stop| stop.saving(0, few[..n].to_vec()))?.into_owned();
+    let mut space = [const { MaybeUninit::uninit() }; FEW_ARGUMENTS];
+    let mut few = Arguments::new(&mut space);
+    let many;
+    let values: &[Datum] = match entry.restore() {
+        None if exprs.len() <= FEW_ARGUMENTS => {
+            for expr in exprs {
+                match expr.run(row, cx, entry) {
+                    Ok(value) => few.push(value),
+                    Err(stop) => return Err(stop.saving(0, few.as_slice().to_vec())),
+                }
             }
-            &few[..exprs.len()]
+            few.as_slice()
         }
-        (frame, _) => {
+        frame => {
             many = collect(exprs, frame.map(|frame| frame.values).unwrap_or_default(), row, cx, entry)?;
             &many
         }
     };
-    apply(values, entry).map_err(|stop| stop.saving(0, values.to_vec()))
+    // The result is changed in place, because `map_err` would copy a value too.
+    let mut result = apply(values, entry);
+    if let Err(Interrupt::Waiting(suspended)) = &mut result {
+        suspended.save(0, values.to_vec());
+    }
+    result
 }
 
 /// Completes `values`, which holds the values of the first expressions. An interrupt saves them as a frame.
@@ -351,8 +361,27 @@ fn binary<'a>(
         {
             return owned(Datum::Int8(result));
         }
-        owned(operators::apply(operator, a, b, cx)?)
+        operators::apply(operator, a, b, cx)
     })
+}
+
+/// Evaluates `||`. A chain of short strings grows in the first one that was computed.
+#[inline(never)]
+fn concatenation<'a>(
+    pair: &'a (Expr, Expr),
+    row: &'a [Datum],
+    cx: &EvalCx<'a>,
+    entry: &mut impl Entry,
+) -> Step<Value<'a>> {
+    let (_, mut left) = first_operand(&pair.0, row, cx, entry)?;
+    let right = pair.1.run(row, cx, entry).map_err(|stop| stop.holding(0, &left))?;
+    if let (Cow::Owned(Datum::Text(text)), Datum::Text(tail)) = (&mut left, &*right)
+        && text.len() + tail.len() < SHORT_OPERAND_BYTES
+    {
+        text.append(tail)?;
+        return Ok(left);
+    }
+    operators::apply(&CONCAT, &left, &right, cx)
 }
 
 #[inline(never)]
@@ -365,16 +394,19 @@ fn comparison(
     entry: &mut impl Entry,
 ) -> Step<Option<bool>> {
     with_pair((&pair.0, &pair.1), row, cx, entry, |a, b| {
-        Ok(operators::order(a, b, *ty, cx)?.map(|order| op.is_satisfied_by(order)))
+        Ok(operators::order(a, b, ty, cx)?.map(|order| op.is_satisfied_by(order)))
     })
 }
 
 #[inline(never)]
 fn cast<'a>(of: &'a Cast, row: &'a [Datum], cx: &EvalCx<'a>, entry: &mut impl Entry) -> Step<Value<'a>> {
-    match of.expr.run(row, cx, entry) {
-        Ok(ref value) => owned(of.apply(value, cx)?),
-        Err(stop) => Err(stop),
-    }
+    let operand = of.expr.run(row, cx, entry);
+    let result = match operand {
+        Ok(ref value) => of.apply(value, cx),
+        Err(stop) => return Err(stop),
+    };
+    discard!(operand);
+    result
 }
 
 /// Evaluates OR if `decisive` is true, and otherwise AND. The decisive value takes precedence over NULL.
@@ -423,6 +455,12 @@ fn field<'a>(
     cx: &EvalCx<'a>,
     entry: &mut impl Entry,
 ) -> Step<Value<'a>> {
+    if let Expr::Column(column) = of
+        && let Datum::Record(record) = &row[*column]
+        && let Some(value) = record.values.get(n)
+    {
+        return Ok(Cow::Borrowed(value));
+    }
     let whole = match of {
         Expr::SubPlan(plan) => Cow::Owned(plan.run(Some(n), row, cx, entry)?),
         _ => of.run(row, cx, entry)?,
@@ -435,6 +473,7 @@ fn field<'a>(
     }
 }
 
+#[inline(never)]
 fn extreme<'a>(
     greatest: bool,
     ty: SqlType,
@@ -448,7 +487,10 @@ fn extreme<'a>(
     let better = if greatest { Ordering::Greater } else { Ordering::Less };
     for (n, arg) in args.iter().enumerate().skip(position) {
         let value = arg.run(row, cx, entry).map_err(|stop| stop.holding(n, &best))?;
-        if !value.is_null() && try_compare(&value, &best, ty)?.is_none_or(|order| order == better) {
+        if best.is_null()
+            || !value.is_null()
+                && operators::order(&value, &best, &ty, cx)?.is_none_or(|order| order == better)
+        {
             best = value;
         }
     }

@@ -1,13 +1,10 @@
 //! The built-in function that a bound call refers to. The registry of all functions is in `sextant_functions`.
 
-use std::borrow::Cow;
-
 use sextant_values::functions::ScalarBody;
 use sextant_values::{Datum, SqlError, SqlResult, SqlType, functions, sqlstate};
 
-use super::eval::{Value, with_operands};
+use super::eval::{Value, owned, with_operands};
 use super::pure_call::{self, Signature};
-use super::subscripts::Subscripting;
 use super::suspend::{Entry, Interrupt, Step};
 use super::{Call, EvalCx};
 
@@ -32,7 +29,7 @@ impl FunctionImpl {
     }
 
     /// Calls the function. Fails with 0A000 if it would have to wait.
-    #[inline]
+    #[inline(always)]
     pub fn call(
         self,
         cx: &EvalCx<'_>,
@@ -64,19 +61,15 @@ impl Call {
         cx: &EvalCx<'a>,
         entry: &mut impl Entry,
     ) -> Step<Value<'a>> {
-        if let Some(subscripting) = Subscripting::of(self) {
-            return subscripting.run(self, row, cx, entry).map(Cow::Owned);
-        }
-        with_operands(&self.args, row, cx, entry, |args, entry| {
-            Ok(Cow::Owned(match entry.result() {
-                Some(result) => result,
-                None if self.expands_variadic => self.apply_variadic(args, cx)?,
-                None => self.apply(&self.arg_types, args, cx)?,
-            }))
+        with_operands(&self.args, row, cx, entry, |args, entry| match entry.result() {
+            Some(result) => owned(result),
+            None if self.expands_variadic => self.apply_variadic(args, cx),
+            None => self.apply(&self.arg_types, args, cx),
         })
     }
 
-    fn apply_variadic(&self, args: &[Datum], cx: &EvalCx<'_>) -> Step<Datum> {
+    #[cold]
+    fn apply_variadic<'a>(&self, args: &[Datum], cx: &EvalCx<'_>) -> Step<Value<'a>> {
         let (mut values, mut types) = (args.to_vec(), self.arg_types.clone());
         types.truncate(args.len() - 1);
         match values.pop() {
@@ -86,39 +79,41 @@ impl Call {
             }
             // Only `format` treats a NULL VARIADIC array as an empty one.
             _ if self.function.name == "format" => {}
-            _ => return Ok(Datum::Null),
+            _ => return owned(Datum::Null),
         }
         self.apply(&types, &values, cx)
     }
 
-    pub(crate) fn apply(&self, types: &[SqlType], args: &[Datum], cx: &EvalCx<'_>) -> Step<Datum> {
+    pub(crate) fn apply<'a>(&self, types: &[SqlType], args: &[Datum], cx: &EvalCx<'_>) -> Step<Value<'a>> {
         let (function, result) = (self.function, self.result_type);
         if function.strict && args.iter().any(Datum::is_null) {
-            return Ok(Datum::Null);
+            return owned(Datum::Null);
         }
-        let run = || match function.run {
-            FunctionImpl::Waiting(run) => run(cx, args),
+        match function.run {
             FunctionImpl::Values(run) if self.takes_constant_time(args) => {
                 let formatting = cx.format_context();
-                Ok(run(&functions::CallContext { formatting, types, result, declared: None }, args)?)
+                owned(run(&functions::CallContext { formatting, types, result, declared: None }, args)?)
             }
-            other => Ok(other.call(cx, (types, result), args)?),
-        };
-        if function.run.needs_session()
-            && args.iter().any(|arg| arg.estimated_bytes() > SESSION_ARGUMENT_BYTES)
-        {
-            return with_large_argument(function, run);
+            FunctionImpl::Values(_) => owned(function.run.call(cx, (types, result), args)?),
+            FunctionImpl::Session(run) => owned(in_session(function, args, || Ok(run(cx, args)?))?),
+            FunctionImpl::Waiting(run) => owned(in_session(function, args, || run(cx, args))?),
         }
-        run()
     }
 
-    /// Whether the call reads only an array's bounds or one element, and so never needs to be interrupted.
+    /// Whether the call never needs to be interrupted, because it reads only an array's bounds, or computes a
+    /// value of fixed size from others.
+    #[inline(always)]
     fn takes_constant_time(&self, args: &[Datum]) -> bool {
-        matches!(args, [Datum::Array(_), ..])
-            && matches!(
+        match args {
+            [Datum::Array(_), ..] => matches!(
                 self.function.name,
-                "array_length" | "array_lower" | "array_upper" | "array_ndims" | "cardinality" | "subscript"
-            )
+                "array_length" | "array_lower" | "array_upper" | "array_ndims" | "cardinality"
+            ),
+            _ => {
+                args.iter().all(|arg| arg.is_plain() && !matches!(arg, Datum::Numeric(_)))
+                    && self.result_type.len() > 0
+            }
+        }
     }
 }
 
@@ -141,9 +136,13 @@ const WITH_SHORT_ARGUMENTS: [&str; 9] = [
     "to_reg",
 ];
 
-/// Calls a session-dependent function that has a large argument. It cannot run on another thread, but can be interrupted if it has
-/// no side effects.
-fn with_large_argument(function: &Function, run: impl FnOnce() -> Step<Datum>) -> Step<Datum> {
+/// Calls a session-dependent function. With a large argument it cannot run on another thread, but can be
+/// interrupted if it has no side effects.
+#[inline(never)]
+fn in_session(function: &Function, args: &[Datum], run: impl FnOnce() -> Step<Datum>) -> Step<Datum> {
+    if args.iter().all(|arg| arg.estimated_bytes() <= SESSION_ARGUMENT_BYTES) {
+        return run();
+    }
     if WITH_SHORT_ARGUMENTS.iter().any(|prefix| function.name.starts_with(prefix)) {
         let message =
             format!("an argument of {} is longer than {SESSION_ARGUMENT_BYTES} bytes", function.name);

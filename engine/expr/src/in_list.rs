@@ -150,7 +150,7 @@ pub(super) fn is_among(
     let mut has_null = false;
     for (n, value) in values.iter().enumerate() {
         count_element(n)?;
-        match super::operators::order(needle, value, ty, cx)? {
+        match super::operators::order(needle, value, &ty, cx)? {
             Some(order) if order.is_eq() => return Ok(Some(true)),
             order => has_null |= order.is_none(),
         }

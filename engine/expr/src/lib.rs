@@ -5,7 +5,7 @@
 //! | --- | --- |
 //! | `rel` | the logical query tree, which an expression contains as a subquery |
 //! | `aggregates` | built-in aggregates and window functions |
-//! | `function`, `overloads`, `patterns`, `pure_call`, `set_returning` | calls of built-in functions |
+//! | `arguments`, `function`, `overloads`, `patterns`, `pure_call`, `set_returning` | calls of built-in functions |
 //! | `eval`, `context`, `operators` | the evaluator, what it can read, and operators and casts |
 //! | `suspend` | waiting in the middle of an evaluation |
 //! | `routine`, `sequence`, `large_object`, `subquery_result` | calls that may wait |
@@ -16,6 +16,7 @@
 //! | `row_codec`, `sort_key` | the encoding and order of rows |
 
 pub mod aggregates;
+mod arguments;
 mod clone;
 mod context;
 mod deprecated;

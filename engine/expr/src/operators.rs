@@ -4,8 +4,10 @@ use std::cmp::Ordering;
 
 use sextant_values::functions::CallContext;
 use sextant_values::operators::{ADD, Binary, DIV, MUL, REM, SUB};
-use sextant_values::{Datum, SqlResult, SqlType, cast, compare, oids};
+use sextant_values::{Datum, Numeric, SqlResult, SqlType, cast, compare, oids};
 
+use crate::eval::{Value, owned};
+use crate::suspend::Step;
 use crate::{Cast, EvalCx, pure_call};
 
 /// Applies an arithmetic operator to integers. Returns `None` for any other operator, and for an error.
@@ -21,21 +23,58 @@ pub(crate) fn arithmetic(operator: &'static Binary, a: i64, b: i64) -> Option<i6
     }
 }
 
-#[inline]
-pub(crate) fn apply(operator: &'static Binary, a: &Datum, b: &Datum, cx: &EvalCx<'_>) -> SqlResult<Datum> {
+/// Like [`arithmetic`]. It also returns `None` for zero and infinity, which may be an underflow or overflow.
+#[inline(always)]
+fn float_arithmetic(operator: &'static Binary, a: f64, b: f64) -> Option<f64> {
+    let result = match () {
+        () if std::ptr::eq(operator, &ADD) => a + b,
+        () if std::ptr::eq(operator, &SUB) => a - b,
+        () if std::ptr::eq(operator, &MUL) => a * b,
+        () if std::ptr::eq(operator, &DIV) => a / b,
+        () => return None,
+    };
+    result.is_normal().then_some(result)
+}
+
+/// Like [`arithmetic`], for numerics that fit in 128 bits.
+#[inline(always)]
+fn numeric_arithmetic(operator: &'static Binary, a: &Numeric, b: &Numeric) -> Option<Numeric> {
+    match () {
+        () if std::ptr::eq(operator, &ADD) => a.small_sum(b),
+        () if std::ptr::eq(operator, &SUB) => a.small_difference(b),
+        () if std::ptr::eq(operator, &MUL) => a.small_product(b),
+        () => None,
+    }
+}
+
+#[inline(never)]
+pub(crate) fn apply<'a>(operator: &'static Binary, a: &Datum, b: &Datum, cx: &EvalCx<'_>) -> Step<Value<'a>> {
     match (a, b) {
-        (Datum::Null, _) | (_, Datum::Null) => Ok(Datum::Null),
-        (Datum::Float8(_), Datum::Float8(_)) => (operator.run)(a, b),
-        _ if a.estimated_bytes() + b.estimated_bytes() < SHORT_OPERAND_BYTES => (operator.run)(a, b),
-        _ => pure_call::binary(operator, cx, &[a.clone(), b.clone()]),
+        (Datum::Float8(a), Datum::Float8(b)) if let Some(result) = float_arithmetic(operator, *a, *b) => {
+            owned(Datum::Float8(result))
+        }
+        (Datum::Numeric(a), Datum::Numeric(b)) if let Some(result) = numeric_arithmetic(operator, a, b) => {
+            owned(Datum::Numeric(result))
+        }
+        (Datum::Null, _) | (_, Datum::Null) => owned(Datum::Null),
+        _ if a.estimated_bytes() + b.estimated_bytes() < SHORT_OPERAND_BYTES => owned((operator.run)(a, b)?),
+        _ => owned(pure_call::binary(operator, cx, &[a.clone(), b.clone()])?),
     }
 }
 
 /// Compares two values, so that the comparison of large ones can be interrupted.
-#[inline]
-pub(crate) fn order(a: &Datum, b: &Datum, ty: SqlType, cx: &EvalCx<'_>) -> SqlResult<Option<Ordering>> {
+#[inline(always)]
+pub(crate) fn order(a: &Datum, b: &Datum, ty: &SqlType, cx: &EvalCx<'_>) -> SqlResult<Option<Ordering>> {
     match (a, b) {
         (Datum::Int4(a), Datum::Int4(b)) => Ok(Some(a.cmp(b))),
+        (Datum::Int8(a), Datum::Int4(b)) => Ok(Some(a.cmp(&i64::from(*b)))),
+        _ => order_of_any(a, b, *ty, cx),
+    }
+}
+
+#[inline(never)]
+fn order_of_any(a: &Datum, b: &Datum, ty: SqlType, cx: &EvalCx<'_>) -> SqlResult<Option<Ordering>> {
+    match (a, b) {
         (Datum::Jsonb(_) | Datum::Array(_), _) => pure_call::compare(ty, cx, a, b),
         (Datum::Text(left), Datum::Text(right)) if left.len() + right.len() > 64 * SHORT_OPERAND_BYTES => {
             pure_call::compare(ty, cx, a, b)
@@ -64,21 +103,25 @@ fn padded_length(ty: SqlType) -> usize {
 }
 
 impl Cast {
-    #[inline]
-    pub(crate) fn apply(&self, value: &Datum, cx: &EvalCx<'_>) -> SqlResult<Datum> {
-        match (value, self.target_type.oid) {
-            (Datum::Null, _) => Ok(Datum::Null),
-            (Datum::Int4(n), oids::INT8) => Ok(Datum::Int8(i64::from(*n))),
-            (Datum::Int4(n), oids::FLOAT8) => Ok(Datum::Float8(f64::from(*n))),
-            (Datum::Int8(n), oids::INT4) if let Ok(n) = i32::try_from(*n) => Ok(Datum::Int4(n)),
+    #[inline(always)]
+    pub(crate) fn apply<'a>(&self, value: &Datum, cx: &EvalCx<'_>) -> Step<Value<'a>> {
+        let to = &self.target_type;
+        match (value, to.oid) {
+            (Datum::Null, _) => owned(Datum::Null),
+            (Datum::Int4(n), oids::INT8) => owned(Datum::Int8(i64::from(*n))),
+            (Datum::Int4(n), oids::FLOAT8) => owned(Datum::Float8(f64::from(*n))),
+            (Datum::Int4(n), oids::NUMERIC) if to.typmod < 0 => owned(Datum::Numeric(i64::from(*n).into())),
+            (Datum::Int8(n), oids::INT4) if let Ok(n) = i32::try_from(*n) => owned(Datum::Int4(n)),
+            (Datum::Int8(n), oids::NUMERIC) if to.typmod < 0 => owned(Datum::Numeric((*n).into())),
+            (Datum::Bool(truth), oids::INT4) => owned(Datum::Int4(i32::from(*truth))),
             _ => self.convert(value, cx),
         }
     }
 
     #[inline(never)]
-    fn convert(&self, value: &Datum, cx: &EvalCx<'_>) -> SqlResult<Datum> {
+    fn convert<'a>(&self, value: &Datum, cx: &EvalCx<'_>) -> Step<Value<'a>> {
         if let Some(of) = &self.enum_type {
-            return of.parse_value(value.as_str().unwrap_or_default());
+            return owned(of.parse_value(value.as_str().unwrap_or_default())?);
         }
         let (from, to, explicit) = (self.source_type, self.target_type, self.explicit);
         let result = if value.estimated_bytes().max(padded_length(to)) < SHORT_OPERAND_BYTES {
@@ -99,11 +142,11 @@ impl Cast {
         };
         match result {
             // A value beyond the range of timestamps becomes `i64::MAX - 1`, which sorts just before infinity (`i64::MAX`).
-            Err(_) if self.is_compared => Ok(match self.target_type.oid {
+            Err(_) if self.is_compared => owned(match self.target_type.oid {
                 oids::TIMESTAMP => Datum::Timestamp(i64::MAX - 1),
                 _ => Datum::TimestampTz(i64::MAX - 1),
             }),
-            result => result,
+            result => owned(result?),
         }
     }
 }

@@ -66,7 +66,7 @@ impl DetachedCall {
 }
 
 /// Calls `function`, which `id` distinguishes from others.
-#[inline]
+#[inline(always)]
 pub(super) fn call<T: Send + 'static>(
     (id, function): (usize, impl Fn(&CallContext<'_>, &[Datum]) -> SqlResult<T> + Copy + Send + 'static),
     cx: &EvalCx<'_>,

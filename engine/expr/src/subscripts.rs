@@ -1,23 +1,65 @@
 //! Evaluates the operands of subscripts in PostgreSQL's order: the container, the upper bounds, the lower bounds,
 //! and then the value that is assigned. Reading from a NULL array evaluates no subscript.
 
-use sextant_values::Datum;
+use std::borrow::Cow;
 
-use crate::eval::first_operand;
+use sextant_values::{Array, Datum};
+
+use crate::eval::{Value, first_operand, owned, with_operands};
 use crate::suspend::{Entry, Step};
-use crate::{Call, EvalCx};
+use crate::{Call, EvalCx, Expr};
+
+/// Evaluates the call of a variadic function, which may stand for subscripts.
+#[inline(never)]
+pub(crate) fn run_variadic<'a>(
+    call: &'a Call,
+    row: &'a [Datum],
+    cx: &EvalCx<'a>,
+    entry: &mut impl Entry,
+) -> Step<Value<'a>> {
+    let Some(form) = Subscripting::of(call) else { return call.run(row, cx, entry) };
+    match &call.args[..] {
+        [Expr::Column(n), subscripts @ ..]
+            if form.reads_element()
+                && let Datum::Array(array) = &row[*n] =>
+        {
+            element(array, subscripts, row, cx, entry).map(Cow::Borrowed)
+        }
+        _ => form.run(call, row, cx, entry),
+    }
+}
+
+/// Returns the element at the subscripts, or NULL if there is none.
+#[inline(always)]
+fn element<'v>(
+    array: &'v Array,
+    subscripts: &[Expr],
+    row: &[Datum],
+    cx: &EvalCx<'_>,
+    entry: &mut impl Entry,
+) -> Step<&'v Datum> {
+    static NULL: Datum = Datum::Null;
+    let found = match subscripts {
+        [only] => match only.run(row, cx, entry) {
+            Ok(ref at) => array.get_by_values(std::slice::from_ref(&**at)),
+            Err(stop) => return Err(stop),
+        },
+        _ => with_operands(subscripts, row, cx, entry, |at, _| Ok(array.get_by_values(at)))?,
+    };
+    Ok(found.unwrap_or(&NULL))
+}
 
 /// The form of a call that stands for subscripts. Its arguments are the container, the value of an assignment,
 /// and then the subscripts. A slice has a lower and an upper bound for each dimension.
 #[derive(Clone, Copy)]
-pub(crate) struct Subscripting {
+struct Subscripting {
     assigns: bool,
     is_slice: bool,
 }
 
 impl Subscripting {
     #[inline]
-    pub(crate) fn of(call: &Call) -> Option<Subscripting> {
+    fn of(call: &Call) -> Option<Subscripting> {
         let (assigns, is_slice) = match call.function.name {
             _ if !call.function.variadic => return None,
             "subscript" => (false, false),
@@ -29,6 +71,10 @@ impl Subscripting {
         Some(Subscripting { assigns, is_slice })
     }
 
+    fn reads_element(self) -> bool {
+        !self.assigns && !self.is_slice
+    }
+
     /// Returns the positions of all arguments but the container, in the order of their evaluation.
     fn order(self, count: usize) -> impl Iterator<Item = usize> {
         let (first, slice) = (1 + usize::from(self.assigns), usize::from(self.is_slice));
@@ -38,21 +84,12 @@ impl Subscripting {
     }
 
     #[inline(never)]
-    pub(crate) fn run(
-        self,
-        call: &Call,
-        row: &[Datum],
-        cx: &EvalCx<'_>,
-        entry: &mut impl Entry,
-    ) -> Step<Datum> {
+    fn run<'a>(self, call: &Call, row: &[Datum], cx: &EvalCx<'_>, entry: &mut impl Entry) -> Step<Value<'a>> {
         let (_, container) = first_operand(&call.args[0], row, cx, entry)?;
         match (&*container, &call.args[1..]) {
-            (Datum::Null, _) if !self.assigns => Ok(Datum::Null),
-            (Datum::Array(array), [index]) if !self.assigns => match index.run(row, cx, entry) {
-                Ok(ref index) => {
-                    let index = index.as_i64().and_then(|n| i32::try_from(n).ok());
-                    Ok(index.and_then(|n| array.get(&[n])).cloned().unwrap_or_default())
-                }
+            (Datum::Null, _) if !self.assigns => owned(Datum::Null),
+            (Datum::Array(array), at) if self.reads_element() => match element(array, at, row, cx, entry) {
+                Ok(found) => owned(found.clone()),
                 Err(stop) => Err(stop.holding(0, &container)),
             },
             _ => {

@@ -97,7 +97,7 @@ impl Interrupt {
     #[cold]
     pub(crate) fn saving(mut self, position: usize, values: Vec<Datum>) -> Interrupt {
         if let Interrupt::Waiting(suspended) = &mut self {
-            suspended.frames.push(Frame { position, values });
+            suspended.save(position, values);
         }
         self
     }
@@ -125,6 +125,12 @@ pub struct Suspended {
 }
 
 impl Suspended {
+    /// See [`Interrupt::saving`].
+    #[cold]
+    pub(crate) fn save(&mut self, position: usize, values: Vec<Datum>) {
+        self.frames.push(Frame { position, values });
+    }
+
     /// Starts the call for which the evaluation waits.
     pub fn perform<'a>(&mut self, host: &'a mut dyn CallHost) -> CallFuture<'a> {
         match self.call.take() {

@@ -101,6 +101,18 @@ impl Array {
         self.items.get(self.position(subscripts)?)
     }
 
+    /// Like [`Array::get`], for subscripts that are SQL integers. NULL selects no element.
+    #[inline(always)]
+    #[must_use]
+    pub fn get_by_values(&self, subscripts: &[Datum]) -> Option<&Datum> {
+        let mut numbers = [0; DIMENSIONS_MAX];
+        let numbers = numbers.get_mut(..subscripts.len())?;
+        for (number, subscript) in numbers.iter_mut().zip(subscripts) {
+            *number = i32::try_from(subscript.as_i64()?).ok()?;
+        }
+        self.get(numbers)
+    }
+
     /// Returns the index in `items` of the element at the given subscripts.
     #[inline]
     fn position(&self, subscripts: &[i32]) -> Option<usize> {

@@ -1,7 +1,5 @@
 //! Arrays: constructors, subscripts, functions and operators.
 
-use smallvec::SmallVec;
-
 use super::{CallContext, Function, Rows, ScalarBody, SetReturningFunction, one_column};
 use crate::array::Dimension;
 use crate::text::output;
@@ -21,8 +19,7 @@ pub static ARRAY: Function<ScalarBody> = function!("array", variadic [ANY] -> AN
 
 /// The subscript operation `a[1][2]`. The arguments are the array and then the subscripts. An out-of-bounds subscript yields NULL.
 pub static SUBSCRIPT: Function<ScalarBody> = function!("subscript", variadic [ANYARRAY, INT4] -> ANYELEMENT, |_, a| {
-    let subscripts: Option<SmallVec<[i32; 6]>> = a[1..].iter().map(number).collect();
-    let found = a[0].as_array().zip(subscripts).and_then(|(array, at)| array.get(&at));
+    let found = a[0].as_array().and_then(|array| array.get_by_values(&a[1..]));
     Ok(found.cloned().unwrap_or_default())
 });
 
