@@ -32,7 +32,7 @@ mod tools;
 
 pub use connect::{any_engine, connect_to, connect_to_engine, connect_to_writer, try_connect_to_writer};
 pub use cpu::cpu_time;
-pub use polling::{DEADLINE, eventually, eventually_ok, wait_for, wait_for_ok, wait_until};
+pub use polling::{DEADLINE, eventually, eventually_ok, wait_for, wait_for_log, wait_for_ok, wait_until};
 pub use ports::Ports;
 pub use process::{is_running, output, signal, wait, wait_gone};
 pub use scratch::scratch_folder;

@@ -1,6 +1,7 @@
 //! Waits for conditions by polling.
 
 use std::fmt::Display;
+use std::path::Path;
 use std::time::{Duration, Instant};
 
 /// How long a test waits for anything. It only ends a hung test, and says nothing about speed.
@@ -37,6 +38,15 @@ pub fn wait_for<T>(what: &str, mut probe: impl FnMut() -> Option<T>) -> T {
 #[track_caller]
 pub fn wait_until(what: &str, mut is_done: impl FnMut() -> bool) {
     wait_for(what, || is_done().then_some(()));
+}
+
+/// Waits until a log file contains `text`, and returns the log. A server writes its log in the background, so
+/// a line can appear after a client has seen its effect.
+#[track_caller]
+pub fn wait_for_log(path: &Path, text: &str) -> String {
+    wait_for(&format!("{text:?} in {}", path.display()), || {
+        std::fs::read_to_string(path).ok().filter(|log| log.contains(text))
+    })
 }
 
 /// Like [`wait_for_ok`], on Tokio's clock.

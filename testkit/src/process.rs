@@ -7,28 +7,35 @@ use std::time::Instant;
 
 use crate::{DEADLINE, wait_for, wait_until};
 
-/// Sends a signal to a process that this program started.
+/// Sends a signal to a process that this program started. After SIGSTOP, it waits until the process has
+/// stopped, because its other threads run on until one of them is scheduled to take the signal.
 ///
 /// # Panics
 /// If `pid` cannot be a child: 0, 1 and negative numbers address other processes or process groups.
 pub fn signal(pid: u32, signal: i32) {
-    let pid = libc::pid_t::try_from(pid).expect("a process id");
+    let target = libc::pid_t::try_from(pid).expect("a process id");
     assert!(pid > 1, "the process ID cannot belong to a child process");
     // SAFETY: kill touches no memory.
-    unsafe { libc::kill(pid, signal) };
+    unsafe { libc::kill(target, signal) };
+    if signal == libc::SIGSTOP {
+        wait_until("the process stops", || thread_states(pid).any(|state| state == 'T') || !is_running(pid));
+    }
+}
+
+/// Returns the kernel's letter for the state of each thread of a process.
+fn thread_states(pid: u32) -> impl Iterator<Item = char> {
+    let threads = std::fs::read_dir(Path::new("/proc").join(pid.to_string()).join("task"));
+    threads.into_iter().flatten().flatten().filter_map(|thread| {
+        let stat = std::fs::read_to_string(thread.path().join("stat")).ok()?;
+        stat.rsplit(')').next()?.trim_start().chars().next()
+    })
 }
 
 /// Whether a process is running. A zombie does not count as running. A process with a thread that is still
 /// exiting does, because it still holds its files and their locks.
 #[must_use]
 pub fn is_running(pid: u32) -> bool {
-    let threads = std::fs::read_dir(Path::new("/proc").join(pid.to_string()).join("task"));
-    threads.into_iter().flatten().flatten().any(|thread| {
-        let stat = std::fs::read_to_string(thread.path().join("stat"));
-        stat.is_ok_and(|stat| {
-            !stat.rsplit(')').next().unwrap_or_default().trim_start().starts_with(['Z', 'X'])
-        })
-    })
+    thread_states(pid).any(|state| !matches!(state, 'Z' | 'X'))
 }
 
 /// Waits until a process is gone.

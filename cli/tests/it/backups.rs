@@ -1,8 +1,11 @@
 //! Tests backups in combination and under faults: exact times, names across rewinds, a lost zone, an unavailable archive.
 
+use std::path::Path;
 use std::time::Duration;
 
+use sextant_meta::backup::MetadataBackup;
 use sextant_testkit::cluster::{Cluster, ClusterHandle, Volume};
+use sextant_testkit::faults::exchange_paths;
 use sextant_testkit::{connect_to, signal, wait_until};
 use tokio_postgres::Client;
 
@@ -181,7 +184,16 @@ async fn volumes_without_an_engine_are_drained() {
     cluster.stop();
 }
 
+/// Whether the archive has a backup of the metadata with this many protection groups.
+fn has_metadata_backup(archive: &Path, groups: usize) -> bool {
+    let list = |folder: &Path| std::fs::read_dir(folder).into_iter().flatten().flatten();
+    let files = list(archive).flat_map(|cluster| list(&cluster.path()));
+    let mut backups = files.filter_map(|file| MetadataBackup::decode(&std::fs::read(file.path()).ok()?).ok());
+    backups.any(|backup| backup.group_count() == groups)
+}
+
 #[tokio::test(flavor = "multi_thread")]
+#[ignore = "ci tier"]
 async fn an_archive_that_is_unmounted_is_named_and_a_lost_one_is_begun_anew() {
     let mut cluster = Cluster::started();
     let client = cluster.connect().await;
@@ -190,11 +202,12 @@ async fn an_archive_that_is_unmounted_is_named_and_a_lost_one_is_begun_anew() {
     for name in ["old", "older"] {
         cluster.sextant(&["clone", "main", "--to", name]).expect("cloned");
     }
+    let (archive, empty) = (cluster.data().join("archive"), cluster.data().join("empty"));
+    std::fs::create_dir(&empty).expect("an empty mount point");
     // Let writes in progress finish, because a busy file system cannot be unmounted.
+    wait_until("the clones are in the backup of the metadata", || has_metadata_backup(&archive, 3));
     tokio::time::sleep(Duration::from_secs(3)).await;
-    let archive = cluster.data().join("archive");
-    std::fs::rename(&archive, cluster.data().join("unmounted")).expect("moved");
-    std::fs::create_dir(&archive).expect("an empty mount point");
+    exchange_paths(&archive, &empty);
     run(&client, "insert into t values (2)").await;
     let is_named =
         || cluster.sextant(&["health"]).is_err_and(|output_text| output_text.contains("marker is missing"));
@@ -229,15 +242,9 @@ async fn an_undo_while_the_archive_is_away_is_recorded_with_its_time() {
     let client = rewind(&cluster, client, &["--to", &first]).await;
     cluster.sextant(&["history", "keep", "main", "--name", "rewound"]).expect("archived");
     let (archive, away) = (cluster.data().join("archive"), cluster.data().join("away"));
-    let take_away = || {
-        std::fs::rename(&archive, &away).expect("moved");
-        // An upload that is in flight would create the folder again.
-        std::fs::write(&archive, "").expect("a file in its place");
-    };
-    let bring_back = || {
-        std::fs::remove_file(&archive).expect("removed");
-        std::fs::rename(&away, &archive).expect("moved back");
-    };
+    std::fs::write(&away, "").expect("a file, below which no upload can land");
+    let take_away = || exchange_paths(&archive, &away);
+    let bring_back = take_away;
     take_away();
     let client = rewind(&cluster, client, &["--undo"]).await;
     tokio::time::sleep(Duration::from_secs(1)).await;

@@ -4,7 +4,7 @@
 use std::path::Path;
 
 use sextant_testkit::cluster::{Cluster, Process, StandaloneProcess};
-use sextant_testkit::{Ports, wait_until};
+use sextant_testkit::{Ports, wait_for_log, wait_until};
 
 /// Copies a data folder except its lock and `address.json`, which older builds do not write. Starts over if the live process
 /// renames a file during the copy.
@@ -132,9 +132,6 @@ async fn a_copy_of_a_metadata_members_folder_does_not_vote() {
         );
         std::fs::remove_file(&twin_log).expect("removed");
     }
-    assert!(
-        log(&members[0].log).contains("another process was started as this member"),
-        "the one that serves says so"
-    );
+    wait_for_log(&members[0].log, "another process was started as this member");
     cluster.stop();
 }

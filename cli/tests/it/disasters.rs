@@ -6,7 +6,7 @@ use sextant_testkit::cluster::Cluster;
 use sextant_testkit::connect_to;
 use sextant_testkit::manual::{Procedure, command_blocks};
 
-use crate::health::{until_healthy, until_problem};
+use crate::health::{of_kind, until_healthy, until_problem};
 use crate::replicas::{run, text};
 
 /// A `Procedure` fails its test unless all blocks of its section have run.
@@ -26,7 +26,7 @@ async fn a_volume_without_an_engine_is_reported_and_served_again() {
     let mut cluster = Cluster::new();
     cluster.start(&["--no-restart", "--no-archive"]);
     run(&cluster.connect().await, "create table t as select 7 a").await;
-    assert_eq!(until_healthy(&cluster)["notices"][0]["kind"], "no_backups");
+    assert!(of_kind(&until_healthy(&cluster)["notices"], "no_backups").is_some());
     sextant_testkit::signal(cluster.engine().pid.expect("it runs"), libc::SIGTERM);
     assert_eq!(until_problem(&cluster, "no_sql")["runbook"], "docs/operations.md#no-sql");
     let _engine = Procedure::of("All engines are lost")
@@ -72,9 +72,9 @@ async fn a_lost_archive_is_begun_again() {
     let cluster = Cluster::started();
     run(&cluster.connect().await, "create table t as select 7 a").await;
     cluster.sextant(&["history", "keep", "main", "--name", "first"]).expect("archived");
-    let archive = cluster.data().join("archive");
-    std::fs::rename(&archive, cluster.folder().join("lost")).expect("moved");
-    std::fs::create_dir_all(&archive).expect("an empty archive");
+    let empty = cluster.folder().join("empty");
+    std::fs::create_dir(&empty).expect("an empty archive");
+    sextant_testkit::faults::exchange_paths(&cluster.data().join("archive"), &empty);
     until_problem(&cluster, "archive_away");
     Procedure::of("The archive is lost").on(&cluster).run_next();
     sextant_testkit::wait_for_ok("backups work again", || {

@@ -13,6 +13,8 @@ use sextant_testkit::{
 use tokio_postgres::Client;
 use tokio_postgres::error::SqlState;
 
+use crate::health::{until_healthy, until_problem_count};
+
 /// Adds about 2 MiB to the table `big`.
 const LOAD: &str = "INSERT INTO big SELECT repeat(md5(n::text), 31) FROM generate_series(1, 2000) n";
 
@@ -38,12 +40,6 @@ fn start_on_disks(
             std::fs::remove_dir_all(&folder)
                 .and_then(|()| symlink(path.join(name), &folder))
                 .expect("a link");
-            // The log files must own their space, as they did before they were copied.
-            for file in std::fs::read_dir(&folder).expect("a folder").flatten().map(|file| file.path()) {
-                if file.extension().is_some_and(|extension| extension == "sxl") {
-                    std::fs::read(&file).and_then(|bytes| std::fs::write(&file, bytes)).expect("rewritten");
-                }
-            }
         }
     }
     cluster.start(options);
@@ -65,11 +61,6 @@ async fn load_until_full(client: &Client) -> i64 {
         }
     }
     panic!("the volume has outgrown its disks");
-}
-
-fn findings(cluster: &Cluster, kind: &str) -> usize {
-    let report = cluster.json(&["health"]);
-    report["problems"].as_array().into_iter().flatten().filter(|problem| problem["kind"] == kind).count()
 }
 
 #[tokio::test(flavor = "multi_thread")]
@@ -113,7 +104,7 @@ async fn a_cluster_outlives_another_program_that_fills_its_disk() {
     while count(&client).await <= rows + 2000 {
         eventually_ok("growth", async || client.batch_execute(LOAD).await).await;
     }
-    wait_for_ok("health", || cluster.sextant(&["health"]));
+    until_healthy(&cluster);
     cluster.stop();
 }
 
@@ -136,14 +127,14 @@ async fn idle_processes_whose_disk_hangs_count_as_failed_until_it_returns() {
         disk.hang().expect("frozen");
     }
     wait_until("another leader", || cluster.status()["leader"].as_u64().is_some_and(|now| now != leader));
-    wait_until("health names the disks", || findings(&cluster, "disk_hung") == 2);
+    until_problem_count(&cluster, "disk_hung", 2);
     // A node cannot be removed while a metadata member is silent.
     disks[leader as usize].resume().expect("thawed");
     let mut procedure = Procedure::of("A disk hangs").on(&cluster).set("NODE", node.0.to_string());
     wait_for_ok("the node's copies are replaced", || procedure.try_next());
     client.batch_execute("CREATE TABLE big (t text)").await.expect("a commit");
     disks.iter().for_each(|disk| disk.resume().expect("thawed"));
-    wait_for_ok("health", || cluster.sextant(&["health"]));
+    until_healthy(&cluster);
 }
 
 #[tokio::test(flavor = "multi_thread")]
@@ -167,11 +158,13 @@ async fn damage_that_a_read_finds_in_the_active_log_file_is_repaired() {
     let mut procedure = Procedure::of("Stored data is damaged").on(&cluster);
     wait_for_ok("the copies are equal", || procedure.try_next());
     eventually("the damaged file is freed", async || {
+        // A comparison skips a node that answers late, so the damage may not have been read yet.
+        cluster.sextant(&["verify"]).ok()?;
         let health = sextant_node::http_get::health(&node.http.to_string(), DEADLINE).await.ok()?;
         (health["detail"]["log_first_file"].as_u64()? > 1).then_some(())
     })
     .await;
     drop(process);
     let _process = cluster.start_node(&node, &small);
-    wait_for_ok("the node starts again", || cluster.sextant(&["health"]));
+    until_healthy(&cluster);
 }

@@ -4,15 +4,16 @@ use serde_json::Value;
 use sextant_node::http_get;
 use sextant_testkit::cluster::Cluster;
 use sextant_testkit::faults::WrongClock;
-use sextant_testkit::{DEADLINE, connect_to, eventually, wait_for_ok};
+use sextant_testkit::{DEADLINE, connect_to, eventually, wait_for_ok, wait_until};
 
 use crate::replicas::run;
 
-fn health(cluster: &Cluster) -> Value {
+/// Returns the report of `sextant health`, which does not depend on the free space of the host.
+pub(crate) fn health(cluster: &Cluster) -> Value {
     cluster.json(&["health", "--disk-free", "0"])
 }
 
-fn of_kind(findings: &Value, kind: &str) -> Option<Value> {
+pub(crate) fn of_kind(findings: &Value, kind: &str) -> Option<Value> {
     findings.as_array()?.iter().find(|finding| finding["kind"] == kind).cloned()
 }
 
@@ -22,6 +23,16 @@ pub(crate) fn until_problem(cluster: &Cluster, kind: &str) -> Value {
         let health = health(cluster);
         of_kind(&health["problems"], kind).ok_or(health)
     })
+}
+
+/// Waits until `sextant health` reports exactly `count` problems of this kind.
+pub(crate) fn until_problem_count(cluster: &Cluster, kind: &str, count: usize) {
+    wait_for_ok(&format!("{count} times {kind}"), || {
+        let health = health(cluster);
+        let problems = health["problems"].as_array().into_iter().flatten();
+        let found = problems.filter(|problem| problem["kind"] == kind).count();
+        if found == count { Ok(()) } else { Err(health) }
+    });
 }
 
 /// Waits until `sextant health` reports no problem, and returns its report.
@@ -80,10 +91,8 @@ async fn commits_that_wait_for_another_region_are_critical() {
     cluster.sextant(&["region", "bound", "main", "0s"]).expect("bound");
     let load =
         tokio::spawn(async move { while client.batch_execute("insert into t values (1)").await.is_ok() {} });
-    sextant_testkit::wait_until("commits wait", || {
-        until_problem(&cluster, "region_bound")["severity"] == "critical"
-    });
-    assert_eq!(cluster.run(&["status"]).0.code(), Some(1));
+    wait_until("commits wait", || until_problem(&cluster, "region_bound")["severity"] == "critical");
+    wait_until("status fails too", || cluster.run(&["status"]).0.code() == Some(1));
     load.abort();
     sextant_testkit::manual::Procedure::of("The following region is lost").on(&cluster).run_next();
     run(&cluster.connect().await, "insert into t values (2)").await;
@@ -100,9 +109,7 @@ async fn an_idle_volume_that_cannot_be_read_is_reported_and_a_resting_clone_is_n
     let (engine, port) = cluster.engine_for("test", "test", 1, &[]);
     run(&connect_to(port).await, "insert into t values (1)").await;
     engine.stop();
-    sextant_testkit::wait_until("times can be restored", || {
-        until_healthy(&cluster)["restorable"]["main"].is_object()
-    });
+    wait_until("times can be restored", || until_healthy(&cluster)["restorable"]["main"].is_object());
     cluster.role("segment").iter().for_each(|node| node.kill());
     assert_eq!(until_problem(&cluster, "reads_fail")["severity"], "critical");
 }
@@ -118,7 +125,7 @@ async fn a_runner_that_cannot_start_an_engine_is_reported() {
     until_healthy(&cluster);
     sextant_meta::MetaClient::new(cluster.meta_addresses()).wake_endpoint("test").await.expect("asked for");
     until_problem(&cluster, "runner_failing");
-    assert_eq!(until_problem(&cluster, "no_sql")["who"], "volume \"test\"");
+    wait_until("health names the branch", || until_problem(&cluster, "no_sql")["who"] == "volume \"test\"");
     std::fs::remove_dir(&obstacle).expect("removed");
     until_healthy(&cluster);
 }

@@ -9,7 +9,7 @@ use serde_json::{Value, json};
 use sextant_meta::MetaClient;
 use sextant_meta::managed::VolumeChange;
 use sextant_testkit::cluster::{Cluster, StandaloneProcess};
-use sextant_testkit::wait_for;
+use sextant_testkit::{eventually, wait_for};
 use tokio_rustls::rustls::crypto::aws_lc_rs::default_provider;
 use tokio_rustls::rustls::{ServerConfig, ServerConnection, StreamOwned};
 
@@ -85,10 +85,14 @@ async fn a_pod_has_room_for_its_cache_and_is_replaced_when_its_node_dies() {
     let meta = MetaClient::new(cluster.meta_addresses());
     meta.manage_volume("test", VolumeChange::Start).await.expect("started");
 
-    let pod = |nth: usize| wait_for("a pod", || pods.lock().expect("no panic").get(nth).cloned());
-    assert_eq!(pod(0)["spec"]["containers"][0]["resources"]["limits"]["memory"], "6144Mi");
+    let first = wait_for("a pod", || pods.lock().expect("no panic").first().cloned());
+    assert_eq!(first["spec"]["containers"][0]["resources"]["limits"]["memory"], "6144Mi");
     pods.lock().expect("no panic")[0]["metadata"]["deletionTimestamp"] = "2026-01-01T00:00:00Z".into();
-    let successor = pod(1);
-    let volumes = meta.poll_managed_volumes(None, None).await.expect("an answer").volumes.expect("volumes");
-    assert_eq!(successor["metadata"]["labels"]["sextant/engine"], volumes.wanted_engines()[0].name);
+    eventually("the wanted engine has a new pod", async || {
+        let volumes = meta.poll_managed_volumes(None, None).await.ok()?.volumes?;
+        let wanted = volumes.wanted_engines().first()?.name.clone();
+        let pods = pods.lock().expect("no panic");
+        pods[1..].iter().any(|pod| pod["metadata"]["labels"]["sextant/engine"] == wanted).then_some(())
+    })
+    .await;
 }

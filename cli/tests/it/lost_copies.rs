@@ -7,6 +7,8 @@ use sextant_testkit::manual::Procedure;
 use sextant_testkit::{connect_to, eventually, try_connect_to_writer, wait_for_ok, wait_until};
 use tokio_postgres::Client;
 
+use crate::health::until_problem_count;
+
 const ROWS: i64 = 2000;
 
 /// Starts a cluster with a table that spans several protection groups, and returns its nodes in zone order.
@@ -16,6 +18,7 @@ async fn cluster_with_rows(options: &[&str]) -> (Cluster, Vec<Process>) {
     let create =
         format!("CREATE TABLE t AS SELECT g, repeat(md5(g::text), 30) FROM generate_series(1, {ROWS}) g");
     cluster.connect().await.batch_execute(&create).await.expect("a table");
+    cluster.wait_for_equal_copies();
     let mut nodes = cluster.role("segment");
     nodes.sort_by_key(|node| node.az);
     (cluster, nodes)
@@ -67,7 +70,9 @@ fn restart_with_backup(cluster: &Cluster, nodes: &[Process]) -> Vec<StandalonePr
         node.kill();
         copy_folder(&node.data, &cluster.folder().join(&node.name));
     }
-    start(cluster, nodes)
+    let restarted = start(cluster, nodes);
+    cluster.wait_for_equal_copies();
+    restarted
 }
 
 fn start_from_backup(cluster: &Cluster, nodes: &[Process]) -> Vec<StandaloneProcess> {
@@ -76,12 +81,7 @@ fn start_from_backup(cluster: &Cluster, nodes: &[Process]) -> Vec<StandaloneProc
 }
 
 fn wait_for_stale_folders(cluster: &Cluster, count: usize) {
-    wait_for_ok("health reports the stale folders", || {
-        let health = cluster.json(&["health"]);
-        let problems = health["problems"].as_array().into_iter().flatten();
-        let stale = problems.filter(|problem| problem["kind"] == "stale_folder").count();
-        if stale == count { Ok(()) } else { Err(health) }
-    });
+    until_problem_count(cluster, "stale_folder", count);
 }
 
 #[tokio::test(flavor = "multi_thread")]
@@ -97,7 +97,7 @@ async fn a_session_commits_again_after_a_zone_and_a_node_are_lost() {
     procedure.run_next();
     assert_eq!(add_row(&client).await, 1);
     wait_for_six_copies(&cluster, &lost).await;
-    procedure.run_next();
+    wait_for_ok("the lost nodes are removed", || procedure.try_next());
     wait_for_ok("the copies are equal", || cluster.sextant(&["verify"]));
 }
 
@@ -148,6 +148,7 @@ async fn an_operator_accepts_one_of_four_old_folders() {
     let (cluster, nodes) = cluster_with_rows(&["--no-archive"]).await;
     let (client, restarted) = (cluster.connect().await, restart_with_backup(&cluster, &nodes[..4]));
     assert_eq!(add_row(&client).await, 1);
+    cluster.wait_for_equal_copies();
     wait_for_ok("all copies have the commit", || cluster.sextant(&["verify"]));
     cluster.engine().kill();
     drop(restarted);

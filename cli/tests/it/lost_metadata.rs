@@ -55,7 +55,12 @@ impl Site {
     }
 
     fn rebuild(&self, procedure: Procedure, at: usize) -> String {
-        procedure.on(&self.cluster).set("CONFIG", self.config(at)).run_next()
+        let mut procedure = procedure.on(&self.cluster).set("CONFIG", self.config(at));
+        wait_for_ok("all storage nodes report in time", || {
+            procedure
+                .try_next()
+                .inspect_err(|said| assert!(said.contains("--without-silent-nodes"), "{said}"))
+        })
     }
 
     /// Checks that a new writer finds every row and commits.

@@ -5,7 +5,7 @@ use std::collections::BTreeSet;
 
 use sextant_node::http_get;
 use sextant_testkit::cluster::Cluster;
-use sextant_testkit::{DEADLINE, eventually, eventually_ok, wait_until};
+use sextant_testkit::{DEADLINE, eventually, eventually_ok, wait_for_log, wait_for_ok, wait_until};
 
 use crate::panels;
 use crate::prometheus::{self, Prometheus};
@@ -29,11 +29,8 @@ async fn a_healthy_cluster_has_every_metric_panel_and_list() {
     let up = || cluster.status()["volumes"][0]["pgs"][0]["up"].as_u64();
     wait_until("all six copies are there", || up() == Some(6));
 
-    let (healthy, printed) = sextant(&cluster, &["health", "--disk-free", "0"]);
-    assert!(
-        healthy && printed.starts_with("healthy: 3 metadata members, 6 storage nodes, 1 volume"),
-        "{printed}"
-    );
+    let printed = wait_for_ok("health", || cluster.sextant(&["health", "--disk-free", "0"]));
+    assert!(printed.starts_with("healthy: 3 metadata members, 6 storage nodes, 1 volume"), "{printed}");
     assert_eq!(cluster.json(&["node", "list"]).as_array().map(Vec::len), Some(6));
     assert_eq!(cluster.json(&["instance", "list"])[0]["role"], "writer");
     assert_eq!(cluster.json(&["volume", "list"])[0]["name"], "main");
@@ -123,9 +120,9 @@ async fn a_statement_has_one_id_in_all_logs() {
     client.batch_execute("SET log_min_duration_statement = 0").await.expect("set");
     client.batch_execute("SELECT count(a) FROM t").await.expect("counted");
     client.batch_execute("UPDATE t SET a = 'y' WHERE id = 7").await.expect("changed");
-    // Run another statement, because a statement is logged after its response but before the next statement
-    // runs.
-    client.batch_execute("SELECT 1").await.expect("answered");
+    // The lines of a session are in order, so the earlier ones are written by then.
+    client.batch_execute("SELECT 1 AS last_statement").await.expect("answered");
+    wait_for_log(&cluster.engine().log, "last_statement");
 
     let logs = |role: &str| -> Vec<String> {
         let logs = cluster.role(role).into_iter().map(|process| std::fs::read_to_string(process.log));

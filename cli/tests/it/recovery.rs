@@ -147,7 +147,13 @@ async fn health_alerts_and_panels_name_what_is_lost() {
         disk.remove_ballast().expect("space");
         wait_for_ok("the problems end once there is space", || {
             let problems = cluster.status()["problems"].clone();
-            if problems.as_array().is_some_and(Vec::is_empty) { Ok(()) } else { Err(problems) }
+            // The other processes share the host's disk, which may be nearly full.
+            let is_of_host = |problem: &serde_json::Value| {
+                problem["kind"] == "disk_low"
+                    && !problem["who"].to_string().contains(&nodes[5].address.to_string())
+            };
+            let is_over = problems.as_array().is_some_and(|all| all.iter().all(is_of_host));
+            if is_over { Ok(()) } else { Err(problems) }
         });
     }
 

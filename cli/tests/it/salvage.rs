@@ -22,14 +22,7 @@ async fn filled(options: &[&str]) -> (Cluster, Client) {
 /// Stops the engine, and waits until all copies agree. A commit needs only four, which may be the lost ones.
 fn stop_writing(cluster: &Cluster) {
     cluster.engine().kill();
-    wait_for_ok("all copies are equal", || {
-        let status = cluster.volume_status();
-        let is_even = |pg: &serde_json::Value| {
-            let copies = pg["segments"].as_array().expect("copies");
-            copies.iter().all(|copy| !copy["scl"].is_null() && copy["scl"] == copies[0]["scl"])
-        };
-        if status["pgs"].as_array().expect("groups").iter().all(is_even) { Ok(()) } else { Err(status) }
-    });
+    cluster.wait_for_equal_copies();
 }
 
 /// Destroys nodes with their data, and starts empty ones in their places.
@@ -63,11 +56,14 @@ async fn one_copy_is_enough_without_an_archive() {
     run(&client, "begin; delete from t").await;
     stop_writing(&cluster);
     let _new = lose(&cluster, &cluster.role("segment")[1..]);
+    let epoch = cluster.volume_status()["epoch"].as_u64();
     // This engine keeps raising the survivor's epoch, and never completes an opening.
     let _stuck = cluster.engine_for("main", "stuck", 1, &[]);
-    wait_until("an opening is stuck", || cluster.volume_status()["epoch"].as_u64() > Some(1));
-    let said = cluster.sextant(&["salvage", "main", "--to", "saved"]).expect_err("it asks first");
-    assert!(said.contains("MAY BE LOST") && said.contains("--yes"), "{said}");
+    wait_until("an opening is stuck", || cluster.volume_status()["epoch"].as_u64() > epoch);
+    wait_for_ok("it says what may be lost", || {
+        let said = cluster.sextant(&["salvage", "main", "--to", "saved"]).expect_err("it asks first");
+        if said.contains("MAY BE LOST") && said.contains("--yes") { Ok(()) } else { Err(said) }
+    });
     assert_eq!(cluster.status()["volumes"].as_array().map(Vec::len), Some(1));
     let salvage = || cluster.sextant(&["salvage", "main", "--to", "saved", "--yes", "--no-endpoint"]);
     wait_for_ok("it is salvaged", salvage);
@@ -86,7 +82,7 @@ async fn one_zone_has_more_than_the_archive_and_its_salvage_takes_the_name() {
     stop_writing(&cluster);
     let _new = lose(&cluster, &nodes[2..]);
     let mut procedure = Procedure::of("Fewer than three copies survive").on(&cluster);
-    assert!(procedure.run_next().contains("MAY BE LOST"));
+    assert!(wait_for_ok("a plan", || procedure.try_next()).contains("MAY BE LOST"));
     assert!(wait_for_ok("it is salvaged", || procedure.try_next()).contains("main.before-salvage-"));
     assert_salvaged(&cluster, "main", &summary).await;
 }

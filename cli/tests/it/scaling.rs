@@ -142,10 +142,9 @@ async fn load_brings_replicas_and_quiet_lets_them_go() {
         load.push(reads(client, Duration::ZERO, &stop));
     }
     wait_until("another one comes", || replicas(&cluster)[0].len() == 2);
-    assert!(
-        cluster.supervisor_output().contains("above the target of 25 %: starting a second, engine-3"),
-        "{}",
-        cluster.supervisor_output()
+    sextant_testkit::wait_for_log(
+        &cluster.log("supervisor"),
+        "above the target of 25 %: starting a second, engine-3",
     );
     // A transaction in progress on a replica that is being stopped can finish, and so can every statement.
     let end = Arc::new(AtomicBool::new(false));

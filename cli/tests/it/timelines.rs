@@ -1,9 +1,9 @@
 //! Tests backups when time or state goes the wrong way: wrong clocks, a return to a snapshot, and lost log.
 
 use sextant_testkit::cluster::{Cluster, ClusterHandle, StandaloneProcess};
-use sextant_testkit::faults::{WrongClock, copy_folder};
+use sextant_testkit::faults::{WrongClock, copy_folder, exchange_paths};
 use sextant_testkit::manual::Procedure;
-use sextant_testkit::{any_engine, connect_to, wait_for_ok, wait_until};
+use sextant_testkit::{any_engine, by_tier, connect_to, wait_for_ok, wait_until};
 use tokio_postgres::Client;
 
 use crate::replicas::{run, text, until};
@@ -122,7 +122,7 @@ async fn restore_times_stay_true_under_a_writer_with_a_wrong_clock() {
     let _engine = StandaloneProcess::start_with_env(&words, &cluster.log("wrong"), &clock.env());
     let client = connect_to(cluster.port() + 1).await;
     // The agreed time is as exact as a round trip to the metadata members, which a busy host prolongs.
-    let margin = || tokio::time::sleep(std::time::Duration::from_millis(750));
+    let margin = || tokio::time::sleep(std::time::Duration::from_millis(by_tier(1000, 2500, 750)));
     for (word, shift) in [("b", MONTH_S), ("c", -MONTH_S)] {
         clock.set(shift);
         margin().await;
@@ -154,11 +154,12 @@ async fn backups_resume_after_lost_log_and_health_names_the_gap() {
     let client = cluster.connect().await;
     add(&client, "before").await;
     archive_now(&cluster);
-    std::fs::rename(&archive, &away).expect("unmounted");
+    std::fs::write(&away, "").expect("a file, below which no upload can land");
+    exchange_paths(&archive, &away);
     run(&client, "create table big as select repeat(md5(g::text), 31) from generate_series(1, 70000) g")
         .await;
     add(&client, "after").await;
-    std::fs::rename(&away, &archive).expect("mounted");
+    exchange_paths(&archive, &away);
     let mut procedure = Procedure::of("The archive lacks log").on(&cluster);
     wait_for_ok("backups work again", || procedure.try_next());
     until_health_has(&cluster, "past_archive_gap");

@@ -10,7 +10,7 @@ use tokio_postgres::Client;
 
 use super::standalone::sextant_command;
 use super::{ClusterFile, StandaloneProcess};
-use crate::{Ports, connect_to, output, scratch_folder};
+use crate::{Ports, connect_to, output, scratch_folder, wait_for_ok};
 
 /// One test's access to a cluster, with its own folder and ports. The ports have the layout of `sextant dev`.
 pub struct ClusterHandle {
@@ -118,9 +118,31 @@ impl ClusterHandle {
         serde_json::from_str(&printed).unwrap_or_else(|error| panic!("{words:?}: {error}: {printed}"))
     }
 
-    /// Returns the report of `sextant status`.
+    /// Returns the report of `sextant status`. It asks again if a busy host has kept the metadata group or a
+    /// live storage node from answering in time.
     pub fn status(&self) -> Value {
-        self.json(&["status"])
+        let is_late = |node: &Value| {
+            node["alive"] == true
+                && node["error"].as_str().is_some_and(|why| why.contains("no answer within"))
+        };
+        wait_for_ok("a complete status", || {
+            let printed = self.run(&["status", "--output", "json"]).1;
+            let status = serde_json::from_str::<Value>(&printed).ok();
+            status.filter(|status| !elements(&status["nodes"]).any(is_late)).ok_or(printed)
+        })
+    }
+
+    /// Waits until all copies of the test's volume answer and have the same log. A commit needs only four.
+    pub fn wait_for_equal_copies(&self) {
+        let is_even = |pg: &Value| {
+            let first = &pg["segments"][0]["scl"];
+            !first.is_null() && elements(&pg["segments"]).all(|copy| copy["scl"] == *first)
+        };
+        wait_for_ok("all copies are equal", || {
+            let status = self.volume_status();
+            let are_equal = elements(&status["pgs"]).all(is_even);
+            if are_equal { Ok(()) } else { Err(status) }
+        });
     }
 
     /// Returns the part of that report about the test's volume.
@@ -129,6 +151,10 @@ impl ClusterHandle {
         let mut volumes = status["volumes"].as_array().into_iter().flatten();
         volumes.find(|volume| volume["name"] == self.name()).expect("the volume is listed").clone()
     }
+}
+
+fn elements(list: &Value) -> impl Iterator<Item = &Value> {
+    list.as_array().into_iter().flatten()
 }
 
 /// Returns the flag for a page cache of 256 MiB, unless `options` sets a size. The default depends on the host.

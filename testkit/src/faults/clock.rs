@@ -2,10 +2,21 @@
 
 use std::fs::File;
 use std::os::unix::fs::FileExt;
+use std::sync::LazyLock;
 
 use tempfile::TempDir;
 
 use crate::{installed, output, tool_command};
+
+/// The compiled library.
+static LIBRARY: LazyLock<Vec<u8>> = LazyLock::new(|| {
+    let folder = TempDir::with_prefix("sextant-clock-").expect("a temporary folder");
+    std::fs::write(folder.path().join("clock.c"), include_str!("clock.c")).expect("the source");
+    let flags = ["-shared", "-fPIC", "-o", "clock.so", "clock.c", "-ldl"];
+    let (status, printed) = output(tool_command("cc").args(flags).current_dir(folder.path()));
+    assert!(status.success(), "{printed}");
+    std::fs::read(folder.path().join("clock.so")).expect("the library")
+});
 
 /// The wall clock of the processes that are started with [`WrongClock::env`]. It is right at first.
 #[derive(Debug)]
@@ -15,15 +26,12 @@ pub struct WrongClock {
 }
 
 impl WrongClock {
-    /// Compiles the library. Without a C compiler, this calls [`crate::skip`] and returns `None`.
+    /// Creates a clock. Without a C compiler, this calls [`crate::skip`] and returns `None`.
     pub fn new() -> Option<WrongClock> {
         installed("cc").then(|| {
             // Scratch folders may be on a file system that does not allow executable mappings.
             let folder = TempDir::with_prefix("sextant-clock-").expect("a temporary folder");
-            std::fs::write(folder.path().join("clock.c"), include_str!("clock.c")).expect("the source");
-            let flags = ["-shared", "-fPIC", "-o", "clock.so", "clock.c", "-ldl"];
-            let (status, printed) = output(tool_command("cc").args(flags).current_dir(folder.path()));
-            assert!(status.success(), "{printed}");
+            std::fs::write(folder.path().join("clock.so"), &*LIBRARY).expect("the library");
             let offset = File::create(folder.path().join("offset")).expect("the offset's file");
             let clock = WrongClock { folder, offset };
             clock.set(0);
