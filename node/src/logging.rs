@@ -85,7 +85,9 @@ pub fn init_with_format(filter: Option<&str>, format: Format) {
         Ok(parsed) => (parsed, None),
         Err(error) => (EnvFilter::new(without_raft(DEFAULT_FILTER)), Some(error)),
     };
-    let lines = tracing_subscriber::fmt().with_env_filter(parsed).with_writer(|| output::LogOutput);
+    let lines = tracing_subscriber::fmt()
+        .with_env_filter(parsed)
+        .with_writer(output::LogOutput(queue::Class::Ordinary));
     let started = match format {
         Format::Text => {
             let lines = lines.fmt_fields(EscapedFields).with_filter_reloading();

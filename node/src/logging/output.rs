@@ -9,8 +9,9 @@ use std::sync::{Arc, LazyLock, OnceLock};
 use std::time::Duration;
 
 use prometheus::IntCounter;
+use tracing_subscriber::fmt::MakeWriter;
 
-use super::queue::{LineQueue, LossReports};
+use super::queue::{Class, LineQueue, LossReports};
 use crate::conditions::{self, Kind};
 
 /// How long an exit or a panic waits for the queued lines.
@@ -47,29 +48,41 @@ pub fn write_in_background() {
 pub fn print_line(line: &str) {
     let line = format!("{line}\n");
     match STDERR.get().and_then(|_| STDOUT.get_or_init(|| start_queue(libc::STDOUT_FILENO)).as_ref()) {
-        Some(queue) => queue.push(line.into_bytes()),
+        Some(queue) => queue.push(line.into_bytes(), Class::Ordinary),
         None => _ = io::stdout().write_all(line.as_bytes()),
     }
 }
 
 /// Like [`print_line`], for stderr.
 pub fn print_error_line(line: &str) {
-    write_to_stderr(format!("{line}\n").as_bytes());
+    write_to_stderr(format!("{line}\n").as_bytes(), Class::Ordinary);
 }
 
-fn write_to_stderr(line: &[u8]) {
+fn write_to_stderr(line: &[u8], class: Class) {
     match STDERR.get().and_then(Option::as_ref) {
-        Some(queue) => queue.push(line.to_vec()),
+        Some(queue) => queue.push(line.to_vec(), class),
         None => _ = io::stderr().write_all(line),
     }
 }
 
 /// The destination of log events, each of which arrives in one write.
-pub(super) struct LogOutput;
+pub(super) struct LogOutput(pub(super) Class);
+
+impl MakeWriter<'_> for LogOutput {
+    type Writer = LogOutput;
+
+    fn make_writer(&self) -> LogOutput {
+        LogOutput(self.0)
+    }
+
+    fn make_writer_for(&self, event: &tracing::Metadata<'_>) -> LogOutput {
+        LogOutput(if event.target() == "audit" { Class::Audit } else { self.0 })
+    }
+}
 
 impl Write for LogOutput {
     fn write(&mut self, line: &[u8]) -> io::Result<usize> {
-        write_to_stderr(line);
+        write_to_stderr(line, self.0);
         Ok(line.len())
     }
 
@@ -96,7 +109,12 @@ impl Write for Descriptor {
 fn start_queue(descriptor: RawFd) -> Option<Arc<LineQueue>> {
     let resumed =
         |lines: u64| tracing::warn!(lines, "log lines were dropped while the output was stuck or full");
-    LineQueue::start(Descriptor(descriptor), LossReports { dropped: count_dropped_line, resumed }).ok()
+    let delayed = || {
+        let what = "its log output is full or closed, and audit lines wait for it";
+        conditions::raise_for(Kind::LogLinesDropped, "audit", what, REPORTED_FOR);
+    };
+    let reports = LossReports { dropped: count_dropped_line, delayed, resumed };
+    LineQueue::start(Descriptor(descriptor), reports).ok()
 }
 
 fn count_dropped_line() {
