@@ -3,12 +3,13 @@
 
 use std::fs::File;
 use std::io;
-use std::os::unix::fs::FileExt;
+use std::os::unix::fs::{FileExt, MetadataExt};
 use std::path::Path;
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError, Weak};
 use std::time::{Duration, Instant};
 
 use crate::conditions::{self, Kind};
+use crate::identity::LOCK;
 
 /// A disk counts as failed while a write has taken longer than this.
 pub const HUNG_AFTER: Duration = Duration::from_secs(10);
@@ -28,10 +29,10 @@ impl WriteTimer {
     /// The thread cannot be started.
     pub fn probe(dir: &Path) -> io::Result<WriteTimer> {
         let timer = WriteTimer::default();
-        let (path, shared) = (dir.join(PROBE_FILE), Arc::downgrade(&timer.0));
+        let (dir, lock, shared) = (dir.to_owned(), lock_file_id(dir), Arc::downgrade(&timer.0));
         std::thread::Builder::new()
             .name("disk-probe".to_owned())
-            .spawn(move || run_probes(&path, &shared))?;
+            .spawn(move || run_probes(&dir, lock, &shared))?;
         Ok(timer)
     }
 
@@ -56,15 +57,30 @@ impl WriteTimer {
     }
 }
 
-fn run_probes(path: &Path, timer: &Weak<Mutex<Option<Instant>>>) {
+/// Returns the device and the inode of a folder's lock file. They stay unique while the process has it open.
+fn lock_file_id(dir: &Path) -> Option<(u64, u64)> {
+    dir.join(LOCK).metadata().ok().map(|file| (file.dev(), file.ino()))
+}
+
+/// Whether a folder is still the one with the lock file `lock`, and takes a write. Open files accept writes
+/// even after their folder was deleted or replaced, but a restart would not find them.
+fn is_working(dir: &Path, lock: Option<(u64, u64)>) -> bool {
+    if lock.is_some() && lock_file_id(dir) != lock {
+        return false;
+    }
+    let file = File::options().write(true).create(true).truncate(false).open(dir.join(PROBE_FILE));
+    let written = file.and_then(|file| file.write_all_at(&[0; 512], 0).and_then(|()| file.sync_data()));
+    // A shortage does not show that the device has failed.
+    let shortages = [libc::ENOSPC, libc::EDQUOT, libc::EMFILE, libc::ENFILE, libc::ENOMEM].map(Some);
+    written.err().is_none_or(|error| shortages.contains(&error.raw_os_error()))
+}
+
+fn run_probes(dir: &Path, lock: Option<(u64, u64)>, timer: &Weak<Mutex<Option<Instant>>>) {
     loop {
         std::thread::sleep(PROBE_INTERVAL);
         let Some(timer) = timer.upgrade().map(WriteTimer) else { return };
         timer.begin();
-        let file = File::options().write(true).create(true).truncate(false).open(path);
-        let written = file.and_then(|file| file.write_all_at(&[0; 512], 0).and_then(|()| file.sync_data()));
-        // Other errors, such as a lack of space or of file descriptors, do not show that the device has failed.
-        if !written.is_err_and(|error| matches!(error.raw_os_error(), Some(libc::EIO | libc::EROFS))) {
+        if is_working(dir, lock) {
             timer.end();
         }
     }
@@ -80,12 +96,32 @@ pub async fn report(is_hung: impl Fn() -> bool) {
         }
         was_hung = !was_hung;
         if was_hung {
-            let what = format!("a write to its disk has not completed within {} s", HUNG_AFTER.as_secs());
+            let limit_s = HUNG_AFTER.as_secs();
+            let what =
+                format!("a write to its disk has not completed within {limit_s} s, or its folder is gone");
             tracing::error!("this process counts as failed, because {what}. Check or replace the disk");
             conditions::raise(Kind::DiskHung, "", what);
         } else {
             tracing::info!("the disk completes writes again");
             conditions::clear(Kind::DiskHung, "");
         }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_deleted_or_replaced_folder_has_failed() {
+        let folder = tempfile::tempdir().expect("a folder");
+        let dir = folder.path();
+        let _held = File::create(dir.join(LOCK)).expect("a lock file");
+        let lock = lock_file_id(dir);
+        assert!(is_working(dir, lock));
+        std::fs::remove_dir_all(dir).expect("deleted");
+        assert!(!is_working(dir, lock) && !is_working(dir, None));
+        std::fs::create_dir(dir).and_then(|()| File::create(dir.join(LOCK))).expect("replaced");
+        assert!(!is_working(dir, lock));
     }
 }

@@ -13,7 +13,7 @@ use serde::{Deserialize, Serialize};
 use sextant_redo::ids::{ClusterId, NodeId};
 
 const IDENTITY: &str = "identity.json";
-const LOCK: &str = "lock";
+pub(crate) const LOCK: &str = "lock";
 
 /// The role, cluster and node that a folder's data belongs to.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
