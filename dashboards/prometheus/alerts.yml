@@ -15,6 +15,7 @@ groups:
           unless on (kind) label_replace(ALERTS{alertname="SextantNoSql"}, "kind", "no_sql", "", "")
           unless on (kind) label_replace(ALERTS{alertname="SextantNoMetadataLeader"}, "kind", "no_metadata_leader", "", "")
           unless on (kind) label_replace(ALERTS{alertname="SextantLeaseNotRenewed"}, "kind", "lease_not_renewed", "", "")
+          unless on (kind) label_replace(ALERTS{alertname="SextantReplicaLags"}, "kind", "replica_lags", "", "")
           unless on (kind) label_replace(ALERTS{alertname="SextantRegionLags"}, "kind", "region_lags", "", "")
           unless on (kind) label_replace(ALERTS{alertname="SextantStorageNodeDown"}, "kind", "node_silent", "", "")
           unless on (kind) label_replace(ALERTS{alertname="SextantMetadataMemberDown"}, "kind", "member_silent", "", "")

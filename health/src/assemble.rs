@@ -2,12 +2,12 @@
 
 use std::collections::BTreeMap;
 
-use sextant_meta::{MetaMember, NodeInfo, PgInfo, VolumeInfo, WriterInfo, recent_failover_counts};
+use sextant_meta::{MetaMember, NodeInfo, PgInfo, Standby, VolumeInfo, WriterInfo, recent_failover_counts};
 use sextant_node::conditions;
-use sextant_redo::{Lsn, NodeId, PgId, SegmentId, VolumeId};
+use sextant_redo::{FeatureLevel, Lsn, NodeId, PgId, SegmentId, VolumeId};
 use sextant_volume::progress::CopyProgress;
 
-use crate::facts::{Answer, EngineFacts, Facts, NodeFacts, ProcessFacts};
+use crate::facts::{Answer, EngineFacts, Facts, NodeFacts, ProcessFacts, Unanswered};
 use crate::report::{
     Leftover, Member, Node, Observations, Paused, PgStatus, Process, Report, Restorable, Segment, Volume,
     Writer,
@@ -36,11 +36,17 @@ impl Report {
             observations: Observations::default(),
         };
         let has_endpoints = facts.managed.by_name.values().any(|record| record.endpoint.is_some());
+        let is_stale =
+            |id: &NodeId| facts.node(*id).is_some_and(|told| has(told, conditions::Kind::StaleFolder));
+        let has_data = view.volumes.iter().any(|volume| volume.epoch.0 > 0);
         report.observations = Observations {
             processes: processes(&report, facts),
             failovers: recent_failover_counts(&facts.events, facts.now_ms),
             certificates: facts.certificates.clone(),
             controller_silent_s: if has_endpoints { facts.endpoints.controller_silent_s } else { 0 },
+            stale_nodes: facts.nodes.keys().copied().filter(is_stale).collect(),
+            replica_lags_s: view.standbys.iter().filter_map(|standby| replica_lag(standby, facts)).collect(),
+            is_upgrade_unfinished: has_data && view.level < FeatureLevel::DISASTER_RECOVERY,
             now_s: facts.now_ms / 1000,
         };
         report.with_findings(limits)
@@ -76,10 +82,13 @@ fn processes(report: &Report, facts: &Facts) -> Vec<Process> {
     for volume in &report.volumes {
         let Some(writer) = &volume.writer else { continue };
         let who = (volume.name_of(writer), writer.alive);
-        all.extend(one(who, facts.engines.get(&writer.http), |of| &of.process));
+        // Only the writer knows whether commits complete, so its port must not be private.
+        let as_fault = |error: Unanswered| Unanswered { is_fault: true, ..error };
+        let found = one(who, facts.engines.get(&writer.http), |of| &of.process);
+        all.extend(found.map(|Process { who, facts }| Process { who, facts: facts.map_err(as_fault) }));
     }
     for standby in &report.standbys {
-        let who = format!("engine {} at {}", standby.instance, standby.advertise);
+        let who = standby_name(standby);
         all.extend(one((who, true), facts.engines.get(&standby.http), |of| &of.process));
     }
     for (name, conditions) in &facts.endpoints.reported {
@@ -87,6 +96,16 @@ fn processes(report: &Report, facts: &Facts) -> Vec<Process> {
         all.push(Process { who: name.clone(), facts });
     }
     all
+}
+
+fn standby_name(standby: &Standby) -> String {
+    format!("engine {} at {}", standby.instance, standby.advertise)
+}
+
+fn replica_lag(standby: &Standby, facts: &Facts) -> Option<(String, u64)> {
+    let volume = facts.view.volumes.iter().find(|volume| volume.id == standby.volume)?;
+    facts.engine(&volume.writer.as_ref()?.http).filter(|writer| writer.is_serving)?;
+    Some((standby_name(standby), facts.engine(&standby.http)?.replica_lag_s?))
 }
 
 fn member(info: &MetaMember, facts: &Facts) -> Member {
@@ -119,8 +138,12 @@ fn leftovers(facts: &Facts) -> Vec<Leftover> {
     left.map(|(node, segment)| Leftover { node, volume: segment.volume, pg: segment.pg }).collect()
 }
 
+fn has(node: &NodeFacts, kind: conditions::Kind) -> bool {
+    node.process.conditions.iter().any(|condition| condition.kind == kind)
+}
+
 fn is_hung(node: &NodeFacts) -> bool {
-    node.process.conditions.iter().any(|condition| condition.kind == conditions::Kind::DiskHung)
+    has(node, conditions::Kind::DiskHung)
 }
 
 fn takes_log(node: &NodeFacts) -> bool {
@@ -201,6 +224,8 @@ fn writer(volume: &VolumeInfo, info: &WriterInfo, told: &EngineFacts, facts: &Fa
         region_wait_s: told.progress.region_wait_s,
         read_error: told.progress.read_error.clone(),
         lacks_follower: volume.region.rpo_ms.is_some() && told.is_serving && !told.has_follower,
+        follower_gone_s: told.follower_left_s.filter(|_| !told.has_follower),
+        follower_lag_s: told.follower_lag_s,
         connections: told.connections,
         admission: told.admission,
         open_to_all: told.open_to_all.clone(),

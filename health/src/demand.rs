@@ -4,6 +4,7 @@ use sextant_history::catalog::name_before_set_aside;
 use sextant_history::timeline::is_same_cluster;
 use sextant_meta::managed::Phase;
 use sextant_meta::{VolumeInfo, WriterInfo};
+use sextant_redo::BranchCopyMode;
 
 use crate::report::Unserved;
 use crate::{Facts, STALLED_AFTER_S};
@@ -35,9 +36,16 @@ pub(crate) fn unserved(volume: &VolumeInfo, facts: &Facts) -> Option<Unserved> {
     if engine.is_some() || facts.view.standbys.iter().any(|standby| standby.volume == volume.id) {
         return Some(Unserved::NotOpened);
     }
-    let is_branch = record.is_some_and(|record| record.is_branch) || is_clone(volume, facts);
-    let is_needed = volume.region.follows.is_some() || (volume.epoch.0 > 0 && !is_branch);
-    is_needed.then_some(Unserved::NoEngine)
+    if volume.region.follows.is_some() {
+        return Some(Unserved::NoEngine);
+    }
+    if volume.epoch.0 == 0 || record.is_some_and(|record| record.is_branch) {
+        return None;
+    }
+    match volume.origin.as_ref().filter(|_| is_clone(volume, facts)) {
+        Some(origin) => (origin.copying != BranchCopyMode::OnWrite).then_some(Unserved::Resting),
+        None => Some(Unserved::NoEngine),
+    }
 }
 
 /// Whether a volume is a clone beside its source. A volume that has taken the place of its source, by a

@@ -193,6 +193,12 @@ pub struct EngineFacts {
     pub region: Option<RegionFacts>,
     /// Whether another region follows this engine.
     pub has_follower: bool,
+    /// The seconds since a follower in another region last disconnected from this engine.
+    pub follower_left_s: Option<u64>,
+    /// The seconds by which the slowest connected region lags.
+    pub follower_lag_s: Option<u64>,
+    /// The seconds by which this engine lags, if it is a replica.
+    pub replica_lag_s: Option<u64>,
 }
 
 /// The state of replication from another region.
@@ -208,6 +214,8 @@ impl EngineFacts {
     pub fn read(health: &Value) -> EngineFacts {
         let detail = &health["detail"];
         let blocked = |pg: &Value| Some((parse::<PgId>(&pg["pg"])?, pg["problem"].as_str()?.to_owned()));
+        let followers = || elements(&detail["replicas"]).filter(|replica| replica["region"] == true);
+        let lag_s = |of: &Value| of["lag_ms"].as_f64().map(|ms| ms as u64 / 1000);
         EngineFacts {
             process: ProcessFacts::default(),
             is_serving: health["ok"] == true,
@@ -221,7 +229,10 @@ impl EngineFacts {
             blocked: elements(&detail["volume"]["groups"]).filter_map(blocked).collect(),
             progress: parse(&detail["volume"]["progress"]).unwrap_or_default(),
             region: parse(&detail["region"]),
-            has_follower: elements(&detail["replicas"]).any(|replica| replica["region"] == true),
+            has_follower: followers().next().is_some(),
+            follower_left_s: detail["region_left_s"].as_u64(),
+            follower_lag_s: followers().filter_map(lag_s).max(),
+            replica_lag_s: lag_s(detail),
         }
     }
 

@@ -32,6 +32,8 @@ kinds! {
     COMMITS_STALLED "commits_stalled" "commits-wait",
     READS_FAIL "reads_fail" "reads-fail",
     NO_SQL "no_sql" "no-sql",
+    RESTING "resting" "no-sql",
+    REPLICA_LAGS "replica_lags" "a-replica-lags",
     SLOTS_FULL "slots_full" "an-engine-takes-no-clients",
     SESSIONS_STUCK "sessions_stuck" "an-engine-takes-no-clients",
     FEW_ZONES "few_zones" "a-volume-spans-too-few-zones",
@@ -71,6 +73,7 @@ kinds! {
     CLOCK_SKEW "clock_skew" "a-clock-is-wrong",
     LOG_LINES_DROPPED "log_lines_dropped" "log-lines-are-dropped",
     CERTIFICATE "certificate" "a-certificate-ends-soon",
+    UPGRADE_UNFINISHED "upgrade_unfinished" "the-upgrade-is-not-finished",
     UNKNOWN "unknown" "health-has-a-finding",
 }
 
@@ -89,6 +92,10 @@ impl Kind {
         let (who, what) = (printable(who.as_ref()), printable(what.as_ref()));
         let [writes, data, todo] = texts.map(printable);
         Problem { kind: self, severity: Severity::Warning, who, what, for_s: None, writes, data, todo }
+    }
+
+    pub(crate) fn notice(self, who: impl AsRef<str>, what: impl AsRef<str>, texts: [&str; 3]) -> Problem {
+        Problem { severity: Severity::Notice, ..self.warning(who, what, texts) }
     }
 
     pub(crate) fn critical(self, who: impl AsRef<str>, what: impl AsRef<str>, texts: [&str; 3]) -> Problem {

@@ -44,6 +44,12 @@ pub struct Observations {
     pub(crate) certificates: Vec<(String, u64)>,
     /// How long endpoints have been without a controller.
     pub(crate) controller_silent_s: u64,
+    /// The storage nodes whose folder was restored from an old copy.
+    pub(crate) stale_nodes: BTreeSet<NodeId>,
+    /// The name and the lag in seconds of each replica whose writer serves.
+    pub(crate) replica_lags_s: Vec<(String, u64)>,
+    /// Whether the cluster has data, and a feature level that does not detect state that went backwards.
+    pub(crate) is_upgrade_unfinished: bool,
     pub(crate) now_s: u64,
 }
 
@@ -221,6 +227,8 @@ impl Volume {
 #[serde(rename_all = "snake_case")]
 pub enum Unserved {
     NoEngine,
+    /// The volume is a full copy beside its source, and may have been left without an engine on purpose.
+    Resting,
     /// An engine runs, but does not serve the volume as its writer.
     NotOpened,
     /// A client has asked for the endpoint, whose engine does not come up.
@@ -273,6 +281,12 @@ pub struct Writer {
     /// Whether the volume has a bound on loss between regions, but no region follows it.
     #[serde(skip)]
     pub lacks_follower: bool,
+    /// Seconds since the last region that followed this engine disconnected.
+    #[serde(skip)]
+    pub follower_gone_s: Option<u64>,
+    /// Seconds by which the slowest connected region lags.
+    #[serde(skip)]
+    pub follower_lag_s: Option<u64>,
     /// Number of SQL sessions; null if not reported.
     pub connections: Option<u64>,
     pub admission: Admission,

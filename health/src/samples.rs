@@ -122,6 +122,8 @@ pub fn volume(pg: PgStatus) -> Volume {
             region_wait_s: 0,
             read_error: None,
             lacks_follower: false,
+            follower_gone_s: None,
+            follower_lag_s: None,
             error: None,
         }),
         paused: None,

@@ -6,7 +6,8 @@ use sextant_meta::{Origin, VolumeInfo};
 use sextant_node::conditions::{self, Condition};
 use sextant_redo::wire::{Epochs, SegmentState};
 use sextant_redo::{
-    BranchCopyMode, ClusterId, Geometry, Lsn, MembershipEpoch, NodeId, PgId, SegmentId, VolumeEpoch, VolumeId,
+    BranchCopyMode, ClusterId, FeatureLevel, Geometry, Lsn, MembershipEpoch, NodeId, PgId, SegmentId,
+    VolumeEpoch, VolumeId,
 };
 use sextant_volume::progress::CopyProgress;
 
@@ -31,6 +32,7 @@ fn cluster() -> Facts {
     let view =
         json!({ "cluster": ClusterId(7), "term": 1, "members": [], "nodes": nodes, "volumes": [volume] });
     let mut facts = Facts::new(from_value(view).expect("a view"));
+    facts.view.level = FeatureLevel::CURRENT;
     facts.view.writers_silent_ms.insert(SEGMENT.volume, 0);
     facts.engines.insert("e:2".to_owned(), Ok(EngineFacts::read(&json!({ "ok": true }))));
     (1..=6).for_each(|node| set_copy(&mut facts, node, 700, 0));
@@ -60,6 +62,42 @@ fn problems(facts: &Facts) -> Vec<&'static str> {
     Report::new(facts, Limits::default()).problems.iter().map(|problem| problem.kind.name).collect()
 }
 
+fn notices(facts: &Facts) -> Vec<&'static str> {
+    Report::new(facts, Limits::default()).notices.iter().map(|notice| notice.kind.name).collect()
+}
+
+#[test]
+fn an_unfinished_upgrade_is_a_notice() {
+    let mut facts = cluster();
+    facts.view.level = FeatureLevel::ENDPOINTS;
+    assert_eq!((problems(&facts), notices(&facts)), (vec![], vec!["upgrade_unfinished"]));
+}
+
+#[test]
+fn the_writing_region_reports_a_follower_that_lags_or_is_gone() {
+    let with = |left_s: u64, replicas: Value| {
+        let (mut facts, detail) = (cluster(), json!({ "region_left_s": left_s, "replicas": replicas }));
+        *engine(&mut facts) = EngineFacts::read(&json!({ "ok": true, "detail": detail }));
+        problems(&facts)
+    };
+    assert_eq!(with(60, json!([{ "region": true, "lag_ms": 80.5 }])), HEALTHY);
+    assert_eq!(with(60, json!([{ "region": true, "lag_ms": 40_000.5 }])), ["region_lags"]);
+    assert_eq!(with(60, json!([{ "lag_ms": 1.0 }])), ["region_lags"]);
+    assert_eq!([with(2, json!([])), with(4000, json!([]))], [HEALTHY, HEALTHY]);
+}
+
+#[test]
+fn a_replica_that_replies_but_applies_no_log_is_reported() {
+    let mut facts = cluster();
+    let standby = json!({ "volume": 9, "instance": "r", "advertise": "r:1", "http": "r:2" });
+    facts.view.standbys.push(from_value(standby).expect("a standby"));
+    for (lag_ms, expected) in [(900, vec![]), (45_000, vec!["replica_lags"])] {
+        let replica = EngineFacts::read(&json!({ "detail": { "lag_ms": lag_ms } }));
+        facts.engines.insert("r:2".to_owned(), Ok(replica));
+        assert_eq!(problems(&facts), expected);
+    }
+}
+
 #[test]
 fn a_writer_that_replies_but_makes_no_progress_is_reported() {
     let with = |change: fn(&mut EngineFacts)| {
@@ -75,7 +113,7 @@ fn a_writer_that_replies_but_makes_no_progress_is_reported() {
     assert_eq!(with(|engine| engine.admission.slots_full_s = 20), ["slots_full"]);
     assert_eq!(with(|engine| engine.is_serving = false), ["no_sql"]);
     let mut facts = cluster();
-    facts.engines.insert("e:2".to_owned(), Err(Unanswered { why: "it hangs".into(), is_fault: true }));
+    facts.engines.insert("e:2".to_owned(), Err(Unanswered { why: "refused".into(), is_fault: false }));
     assert_eq!(problems(&facts), ["not_answering"]);
 }
 
@@ -126,6 +164,8 @@ fn only_a_volume_that_should_have_an_engine_lacks_one() {
     let clone = VolumeInfo { id, name, origin, paused: None, pgs: Vec::new(), ..main.clone() };
     facts.view.volumes.push(clone);
     assert_eq!(problems(&facts), HEALTHY, "one is paused, and the other is a clone");
+    facts.view.volumes[1].origin.as_mut().expect("an origin").copying = BranchCopyMode::Done;
+    assert_eq!((problems(&facts), notices(&facts)), (vec![], vec!["resting"]), "a finished copy or restore");
     facts.engines.clear();
     assert_eq!(problems(&facts), ["no_sql"], "the paused engine has died");
     facts.view.volumes[0].name = "main.before-rewind-test".to_owned();

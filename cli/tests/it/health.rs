@@ -105,10 +105,12 @@ async fn an_idle_volume_that_cannot_be_read_is_reported_and_a_resting_clone_is_n
     let mut cluster = Cluster::new();
     cluster.start(&["--no-restart"]);
     run(&cluster.connect().await, "create table t (a int)").await;
-    cluster.sextant(&["clone", "main", "--to", "test", "--no-endpoint"]).expect("cloned");
+    cluster.sextant(&["clone", "main", "--to", "test", "--copy", "--no-endpoint"]).expect("cloned");
     let (engine, port) = cluster.engine_for("test", "test", 1, &[]);
     run(&connect_to(port).await, "insert into t values (1)").await;
+    sextant_testkit::wait_for_log(&cluster.log("test"), "no longer depends on the archive");
     engine.stop();
+    assert!(of_kind(&until_healthy(&cluster)["notices"], "resting").is_some());
     wait_until("times can be restored", || until_healthy(&cluster)["restorable"]["main"].is_object());
     cluster.role("segment").iter().for_each(|node| node.kill());
     assert_eq!(until_problem(&cluster, "reads_fail")["severity"], "critical");

@@ -79,6 +79,8 @@ pub(crate) struct ReplicationSource {
     newest: Newest,
     meta: MetaClient,
     replicas: Mutex<BTreeMap<u64, ReplicaStatus>>,
+    /// When a follower in another region last disconnected.
+    region_left: Mutex<Option<Instant>>,
     /// The LSN below which snapshots are invalid, because the upstream region's writer is about to reclaim their row versions.
     void: AtomicU64,
     /// This engine's cache size, CPU allowance and idle time, as reported to replicas.
@@ -121,7 +123,8 @@ impl ReplicationSource {
         meta: &[SocketAddr],
     ) -> Arc<ReplicationSource> {
         let (meta, replicas, void) = (MetaClient::new(meta.to_vec()), Mutex::default(), AtomicU64::new(0));
-        Arc::new(ReplicationSource { feed, followers, newest, meta, replicas, void, state: Mutex::default() })
+        let (state, region_left) = (Mutex::default(), Mutex::default());
+        Arc::new(ReplicationSource { feed, followers, newest, meta, replicas, region_left, void, state })
     }
 
     /// Sets the cache size, CPU allowance and idle time that are reported to replicas.
@@ -141,6 +144,11 @@ impl ReplicationSource {
 
     fn void(&self) -> Lsn {
         Lsn(self.void.load(SeqCst))
+    }
+
+    /// Returns the seconds since a follower in another region last disconnected.
+    pub(crate) fn region_left_s(&self) -> Option<u64> {
+        self.region_left.lock().map(|at| at.elapsed().as_secs())
     }
 
     /// Returns the connected replicas.
@@ -295,7 +303,10 @@ struct Connection<'a> {
 
 impl Drop for Connection<'_> {
     fn drop(&mut self) {
-        self.source.replicas.lock().remove(&self.number);
+        let left = self.source.replicas.lock().remove(&self.number);
+        if left.is_some_and(|replica| replica.region) {
+            *self.source.region_left.lock() = Some(Instant::now());
+        }
     }
 }
 

@@ -3,7 +3,7 @@
 use std::collections::BTreeSet;
 
 use crate::report::{PgStatus, Report};
-use crate::{Kind, Problem, Severity};
+use crate::{Kind, Problem};
 
 /// Each kind of archive problem, with its effect on the data and the recommended action.
 const KINDS: [(Kind, &str, &str, &str); 4] = [
@@ -64,9 +64,7 @@ fn without_backups(report: &Report) -> Vec<Problem> {
     let without = report.nodes.iter().filter(|node| node.has_archive == Some(false));
     let without: BTreeSet<_> = without.map(|node| node.id).collect();
     if !without.is_empty() && report.nodes.iter().all(|node| node.has_archive != Some(true)) {
-        let problem =
-            Kind::NO_BACKUPS.warning("cluster", "it has no archive, so there are no backups", texts);
-        return vec![Problem { severity: Severity::Notice, ..problem }];
+        return vec![Kind::NO_BACKUPS.notice("cluster", "it has no archive, so there are no backups", texts)];
     }
     let is_left_out =
         |pg: &&PgStatus| pg.segments.iter().all(|copy| !copy.kind.is_full() || without.contains(&copy.node));

@@ -83,7 +83,9 @@ fn remedy(raised: Raised) -> &'static str {
         }
         Raised::Damage => "Start any silent storage nodes. If the damage recurs, replace the disk",
         Raised::ClockSkew => "Repair the time synchronisation of the host whose clock is wrong",
-        Raised::StaleFolder => "Keep all storage nodes running: this one catches up from its peers",
+        Raised::StaleFolder => {
+            "Keep all storage nodes running: this one catches up if three copies are intact"
+        }
         Raised::OldMetadata => "Start the members on their newest folders, or run `sextant meta rebuild`",
         Raised::MetadataBackup => "Check that this process can write to its disk and to the archive",
         Raised::Quarantine => "No action is needed",

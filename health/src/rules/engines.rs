@@ -4,11 +4,26 @@ use super::Limits;
 use crate::report::{Admission, Report, Volume};
 use crate::{Kind, Problem, STALLED_AFTER_S};
 
+/// A replica that lags by this many seconds is reported.
+const REPLICA_LAG_MAX_S: u64 = 30;
+
 pub(super) fn find(report: &Report, limits: Limits) -> Vec<Problem> {
     let open = report.volumes.iter().filter_map(open_to_all);
     let transactions = report.volumes.iter().filter_map(|volume| old_transaction(volume, limits));
     let definitions = report.volumes.iter().flat_map(broken_definitions);
-    open.chain(transactions).chain(definitions).chain(report.volumes.iter().filter_map(admission)).collect()
+    let admissions = report.volumes.iter().filter_map(admission);
+    let replicas = report.observations.replica_lags_s.iter().filter_map(|(who, lag_s)| replica(who, *lag_s));
+    open.chain(transactions).chain(definitions).chain(admissions).chain(replicas).collect()
+}
+
+fn replica(who: &str, lag_s: u64) -> Option<Problem> {
+    let texts = [
+        "Writes continue. The clients of this replica read old data",
+        "Nothing is lost",
+        "Check its CPU and its network path to the writer, or restart it",
+    ];
+    (lag_s >= REPLICA_LAG_MAX_S)
+        .then(|| Kind::REPLICA_LAGS.warning(who, format!("it lags by {lag_s} s"), texts))
 }
 
 fn admission(volume: &Volume) -> Option<Problem> {

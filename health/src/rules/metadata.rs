@@ -23,7 +23,17 @@ pub(super) fn find(report: &Report, limits: Limits) -> Vec<Problem> {
         .iter()
         .flat_map(|member| [of_member(member, report), low_space(member)])
         .flatten()
+        .chain(report.observations.is_upgrade_unfinished.then(unfinished_upgrade))
         .collect()
+}
+
+fn unfinished_upgrade() -> Problem {
+    let texts = [
+        "Writes continue",
+        "Nothing is lost, but data folders that are restored from old copies would not be noticed",
+        "Run `sextant finish-upgrade` once all processes run this version",
+    ];
+    Kind::UPGRADE_UNFINISHED.notice("cluster", "it still uses the feature level of an earlier version", texts)
 }
 
 fn of_member(member: &Member, report: &Report) -> Option<Problem> {
@@ -62,10 +72,17 @@ pub fn without_metadata(members: &[(SocketAddr, Answer<MemberFacts>)], error: &M
         }
     }
     let todo = match silent.as_slice() {
+        _ if found.iter().any(|problem| problem.kind == Kind::OLD_METADATA) => {
+            "Start the members on their newest folders, or run `sextant meta rebuild`".to_owned()
+        }
         [] => {
             "Wait a second or two for a leader to be elected. If none is, check the members' logs".to_owned()
         }
-        names => format!("Start these members again, with their data folders: {}", names.join(", ")),
+        names => format!(
+            "Start these members again, with their data folders: {}. If they are lost for good, run \
+             `sextant meta rebuild`",
+            names.join(", ")
+        ),
     };
     let what = format!(
         "{} of the {} members that were contacted respond, and none of them serves as the leader: {error}",
@@ -96,6 +113,6 @@ mod tests {
         let error = MetaError::Unavailable { reason: "no answer".to_owned() };
         let problem = without_metadata(&members, &error).remove(0);
         assert!(problem.what.starts_with("1 of the 3 members"), "{}", problem.what);
-        assert!(problem.todo.ends_with("10.0.0.2:5451, 10.0.0.3:5451"), "{}", problem.todo);
+        assert!(problem.todo.contains(": 10.0.0.2:5451, 10.0.0.3:5451. "), "{}", problem.todo);
     }
 }

@@ -3,7 +3,7 @@
 //! | module | finds |
 //! | --- | --- |
 //! | `volumes` | groups without a quorum, commits that wait, volumes without SQL, regions that lag |
-//! | `engines` | old transactions, broken definitions, missing authentication |
+//! | `engines` | lagging replicas, old transactions, broken definitions, missing authentication |
 //! | `nodes` | silent storage nodes, full disks, damage, copies that do not advance |
 //! | `metadata` | silent and lagging members, and a group without a leader |
 //! | `processes` | processes that do not answer, wrong clocks, a missing controller |
@@ -57,7 +57,9 @@ impl Report {
     }
 
     pub(crate) fn with_findings(self, limits: Limits) -> Report {
-        let mut found: Vec<Problem> = self.volumes.iter().flat_map(volumes::of_volume).collect();
+        let stale = &self.observations.stale_nodes;
+        let mut found: Vec<Problem> =
+            self.volumes.iter().flat_map(|volume| volumes::of_volume(volume, stale)).collect();
         found.extend(nodes::find(&self, limits));
         found.extend(metadata::find(&self, limits));
         found.extend(processes::find(&self.observations));

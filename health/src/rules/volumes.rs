@@ -1,50 +1,50 @@
 //! Finds what keeps a volume from committing, reading or following another region.
 
+use std::collections::BTreeSet;
+
+use sextant_history::catalog::name_before_set_aside;
+use sextant_redo::NodeId;
+
 use crate::finding::GROUP_IN_SUBJECT;
 use crate::report::{PgStatus, Unserved, Volume, Writer};
 use crate::{Kind, Problem, STALLED_AFTER_S};
 
 /// A region that lags by this many seconds is reported.
 const REGION_LAG_MAX_S: u64 = 30;
+/// A follower may have been removed on purpose, so its absence becomes a notice after this many seconds.
+const FOLLOWER_MISSED_S: u64 = 3600;
 const INTACT: &str = "Nothing that was acknowledged is lost";
 
-pub(super) fn of_volume(volume: &Volume) -> Vec<Problem> {
+pub(super) fn of_volume(volume: &Volume, stale: &BTreeSet<NodeId>) -> Vec<Problem> {
     let blocked = volume.pgs.iter().filter(|pg| !pg.writable);
-    let mut problems: Vec<Problem> = blocked.map(|pg| no_quorum(volume, pg)).collect();
+    let mut problems: Vec<Problem> = blocked.map(|pg| no_quorum(volume, pg, stale)).collect();
     if let Some(writer) = volume.writer.as_ref().filter(|writer| !writer.is_caretaker) {
         let who = volume.name_of(writer);
         if problems.is_empty() {
             problems.extend(commits_stalled(&who, writer));
         }
         let others = [lease(&who, writer), reads(&who, writer), bound(&who, writer), region(volume, writer)];
-        problems.extend(others.into_iter().flatten());
+        problems.extend(others.into_iter().flatten().chain(follower(&who, writer)));
     }
     problems.extend(no_sql(volume));
     problems.extend(few_zones(volume));
     problems
 }
 
-fn no_quorum(volume: &Volume, pg: &PgStatus) -> Problem {
+fn no_quorum(volume: &Volume, pg: &PgStatus, stale: &BTreeSet<NodeId>) -> Problem {
     let who = format!("volume \"{}\"{GROUP_IN_SUBJECT}{}", volume.name, pg.pg);
     let what = pg.problem.clone().unwrap_or_else(|| {
         format!("{} of {} copies accept log writes, too few to write", pg.takes_log(), pg.segments.len())
     });
-    let missing = pg.segments.iter().filter(|segment| !segment.takes_log);
-    let missing: Vec<_> = missing.map(|segment| format!("{} in az {}", segment.node, segment.az)).collect();
-    let otherwise = match (pg.recoverable, pg.replacements.is_empty()) {
-        (false, _) => "If they are lost for good, run `sextant salvage`",
-        (true, true) => "If they are lost for good, start empty nodes in their zones",
-        (true, false) => "A replacement is under way",
-    };
-    let todo = match missing.join(", ").as_str() {
-        "" => {
-            "Look at the engine's log: it cannot reach storage nodes that respond to this command".to_owned()
-        }
-        nodes => format!(
-            "Start these storage nodes again, with their data folders, or free disk space on them: {nodes}. \
-             {otherwise}"
-        ),
-    };
+    if !pg.recoverable && name_before_set_aside(&volume.name).is_some() {
+        let texts = [
+            "Another volume has taken its place, and is not affected",
+            "It cannot be opened without its other copies",
+            "If you no longer need it, remove it with `sextant volume drop`",
+        ];
+        return Kind::NO_READ_QUORUM.warning(who, what, texts);
+    }
+    let todo = quorum_advice(pg, stale);
     if pg.recoverable {
         let writes = "Commits wait until more copies accept log; nothing is lost";
         return Kind::NO_WRITE_QUORUM.critical(who, what, [writes, INTACT, &todo]);
@@ -55,6 +55,58 @@ fn no_quorum(volume: &Volume, pg: &PgStatus) -> Problem {
         &todo,
     ];
     Kind::NO_READ_QUORUM.critical(who, what, texts)
+}
+
+fn quorum_advice(pg: &PgStatus, stale: &BTreeSet<NodeId>) -> String {
+    let names = |is_stale: bool| {
+        let missing =
+            pg.segments.iter().filter(|copy| !copy.takes_log && stale.contains(&copy.node) == is_stale);
+        missing.map(|copy| format!("{} in az {}", copy.node, copy.az)).collect::<Vec<_>>().join(", ")
+    };
+    let (down, old) = (names(false), names(true));
+    let accept = format!(
+        "run `sextant segment accept-rollback` for the newest of the old folders, which are on the nodes {old}"
+    );
+    let otherwise = match (pg.recoverable, pg.replacements.is_empty()) {
+        (false, _) if !old.is_empty() => format!("If they are lost for good, {accept}"),
+        (false, _) => "If they are lost for good, run `sextant salvage`".to_owned(),
+        (true, true) => "If they are lost for good, start empty nodes in their zones".to_owned(),
+        (true, false) => "A replacement is under way".to_owned(),
+    };
+    match (down.is_empty(), old.is_empty()) {
+        (false, _) => format!(
+            "Start these storage nodes again, with their data folders, or free disk space on them: {down}. \
+             {otherwise}"
+        ),
+        (true, true) => {
+            "Look at the engine's log: it cannot reach storage nodes that respond to this command".to_owned()
+        }
+        (true, false) if pg.recoverable => format!("Wait until these storage nodes have caught up: {old}"),
+        (true, false) => format!("Too few copies are intact to repair the others. To go on, {accept}"),
+    }
+}
+
+/// Reports the region that follows a volume, because a dead region cannot report itself.
+fn follower(who: &str, writer: &Writer) -> Option<Problem> {
+    let texts = [
+        "Writes continue, unless a bound on loss is set",
+        "The newest commits would be lost with this region",
+        "Run `sextant health` in the other region, and check the network path to it",
+    ];
+    if let Some(lag) = writer.follower_lag_s.filter(|lag| *lag >= REGION_LAG_MAX_S) {
+        return Some(Kind::REGION_LAGS.warning(
+            who,
+            format!("a region that follows it lags by {lag} s"),
+            texts,
+        ));
+    }
+    let gone_s = writer.follower_gone_s.filter(|seconds| *seconds >= STALLED_AFTER_S)?;
+    let what = "the region that followed it is no longer connected";
+    let problem = match gone_s < FOLLOWER_MISSED_S {
+        true => Kind::REGION_LAGS.warning(who, what, texts),
+        false => Kind::REGION_LAGS.notice(who, what, texts),
+    };
+    Some(problem.lasting(Some(gone_s)))
 }
 
 fn commits_stalled(who: &str, writer: &Writer) -> Option<Problem> {
@@ -126,7 +178,12 @@ fn region(volume: &Volume, writer: &Writer) -> Option<Problem> {
 }
 
 fn no_sql(volume: &Volume) -> Option<Problem> {
+    let who = format!("volume \"{}\"", volume.name);
     let (what, todo) = match volume.unserved? {
+        Unserved::Resting => {
+            let texts = ["No SQL until an engine is started", INTACT, "If clients need it, start an engine"];
+            return Some(Kind::RESTING.notice(who, "no engine serves this copy of another volume", texts));
+        }
         Unserved::NoEngine => (
             "no engine serves it",
             "Start an engine for it on any host. If it should run only on demand, give it an endpoint",
@@ -140,7 +197,7 @@ fn no_sql(volume: &Volume) -> Option<Problem> {
         ),
     };
     let texts = ["No SQL until an engine has opened the volume", INTACT, todo];
-    Some(Kind::NO_SQL.critical(format!("volume \"{}\"", volume.name), what, texts))
+    Some(Kind::NO_SQL.critical(who, what, texts))
 }
 
 /// Reminds the operator that a volume spans fewer than three zones.
@@ -167,10 +224,20 @@ mod tests {
             ..samples::pg(if number < 2 { 2 } else { 3 })
         };
         let volume = Volume { pgs: (0..1000).map(group).collect(), ..samples::volume(samples::pg(6)) };
-        let shown = summarise(&of_volume(&volume));
+        let shown = summarise(&of_volume(&volume, &BTreeSet::new()));
         let subjects: Vec<_> =
             shown.iter().filter_map(|problem| problem.who.split("group ").nth(1)).collect();
         assert_eq!(subjects, ["0", "1", "2 and 997 more"]);
+    }
+
+    #[test]
+    fn the_advice_for_too_few_copies_fits_their_state() {
+        let mut volume = samples::volume(samples::pg(2));
+        let all: BTreeSet<NodeId> = volume.pgs[0].segments.iter().map(|copy| copy.node).collect();
+        assert!(of_volume(&volume, &BTreeSet::new())[0].todo.contains("sextant salvage"));
+        assert!(of_volume(&volume, &all)[0].todo.contains("sextant segment accept-rollback"));
+        volume.name = "main.before-salvage-1".to_owned();
+        assert!(of_volume(&volume, &BTreeSet::new())[0].todo.contains("sextant volume drop"));
     }
 
     #[test]
@@ -185,8 +252,8 @@ mod tests {
     #[test]
     fn a_region_that_stands_still_is_named() {
         let mut volume = samples::volume(samples::pg(6));
-        assert_eq!(of_volume(&volume), []);
+        assert_eq!(of_volume(&volume, &BTreeSet::new()), []);
         volume.writer.as_mut().expect("a writer").region_problem = Some("it does not answer".to_owned());
-        assert!(of_volume(&volume)[0].who.contains("follows another region"));
+        assert!(of_volume(&volume, &BTreeSet::new())[0].who.contains("follows another region"));
     }
 }
