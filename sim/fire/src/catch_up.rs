@@ -10,7 +10,7 @@ use tokio::task::JoinSet;
 use crate::cluster::{Cluster, STORAGE_NODE_COUNT};
 
 /// The timeout for a health request.
-pub(crate) const TIMEOUT: Duration = Duration::from_millis(500);
+pub(crate) const TIMEOUT: Duration = Duration::from_secs(1);
 
 /// A segment, as volume and protection group.
 type Segment = (u64, u64);

@@ -12,15 +12,15 @@ use sextant_testkit::faults::{SmallDisk, copy_folder};
 
 use crate::cluster::{META_MEMBER_COUNT, STORAGE_NODE_COUNT};
 use crate::plan::zone_and_one_more;
+use crate::report::Report;
+use crate::run::COMMITS_IN_FLIGHT_MAX;
 use crate::storm::FaultInjector;
-use crate::truth::{self, OUTAGE_TOLD_AFTER};
+use crate::truth;
 
 /// How long commits, or six copies of every group, may take to return.
 const REPAIR_LIMIT: Duration = Duration::from_secs(180);
 /// The time of ordinary faults before and between disasters.
 const PAUSE: Duration = Duration::from_secs(6);
-/// An outage that lasts long enough for health to be asked about it.
-const LONG_OUTAGE: Duration = Duration::from_secs(OUTAGE_TOLD_AFTER.as_secs() + 4);
 const POLL_INTERVAL: Duration = Duration::from_secs(1);
 /// The jumps of a clock in seconds. None goes back a day, because the certificates would not be valid yet.
 const CLOCK_JUMPS_S: [i64; 4] = [-3700, 60, 3700, 30 * 86_400];
@@ -29,12 +29,14 @@ const CLOCK_JUMPS_S: [i64; 4] = [-3700, 60, 3700, 30 * 86_400];
 enum Disaster {
     NodeLost,
     ZoneAndNodeLost,
+    /// The empty nodes come only after health has been asked about the outage.
+    ZoneAndNodeLostForLong,
     StaleFolder,
     /// Two stale folders and two lagging copies are all that a new engine finds at first.
     StaleQuorum,
     HungDisk,
     HungDiskWithoutZone,
-    /// One process's clock stays wrong during the ordinary faults that follow.
+    /// The clocks of three roles jump in turn. The last stays wrong during the ordinary faults that follow.
     ClockJump,
 }
 
@@ -46,9 +48,18 @@ const DISASTERS: [(Disaster, &str); 8] = [
     (Disaster::ZoneAndNodeLost, "zone and one node lost for good"),
     (Disaster::HungDisk, "disk hung"),
     (Disaster::StaleFolder, "stale folder"),
-    (Disaster::ClockJump, "clock jumped"),
+    (Disaster::ZoneAndNodeLostForLong, "zone and one node lost without new nodes at first"),
     (Disaster::HungDiskWithoutZone, "disk hung while a zone is down"),
 ];
+
+fn survived(name: &str) -> String {
+    format!("survived: {name}")
+}
+
+/// Lists every disaster in the report, so that one which the run does not reach shows as 0.
+pub(crate) fn list_disasters(report: &mut Report) {
+    DISASTERS.iter().for_each(|(_, name)| report.events(&survived(name), 0));
+}
 
 /// Draws and injects the disasters of one run.
 pub(crate) struct Disasters {
@@ -70,11 +81,13 @@ impl Disasters {
 
     /// Returns the next disaster for which this host has the tools.
     fn draw(&mut self, storm: &FaultInjector<'_>) -> (Disaster, &'static str) {
+        // A container may allow mounting a disk, but not freezing it.
+        let can_hang = || storm.disk.is_some_and(|disk| disk.hang().and(disk.resume()).is_ok());
         loop {
             let drawn = DISASTERS[self.next];
             self.next = (self.next + 1) % DISASTERS.len();
             match drawn.0 {
-                Disaster::HungDisk | Disaster::HungDiskWithoutZone if storm.disk.is_none() => {}
+                Disaster::HungDisk | Disaster::HungDiskWithoutZone if !can_hang() => {}
                 Disaster::ClockJump if storm.cluster.clocks.is_empty() => {}
                 _ => return drawn,
             }
@@ -85,15 +98,18 @@ impl Disasters {
     pub(crate) async fn strike(&mut self, storm: &mut FaultInjector<'_>) -> io::Result<()> {
         storm.heal_all().await?;
         six_copies(storm).await?;
+        if storm.is_stuck() {
+            return Ok(());
+        }
         let ((disaster, name), node) = (self.draw(storm), self.rng.index(STORAGE_NODE_COUNT));
         storm.report.fault(name.to_owned());
         storm.print_progress(name);
         let began = Instant::now();
         match disaster {
-            Disaster::NodeLost => lose(storm, &[node], Duration::ZERO).await?,
-            Disaster::ZoneAndNodeLost => {
-                let outage = if self.rng.chance_percent(50) { LONG_OUTAGE } else { Duration::ZERO };
-                lose(storm, &zone_and_one_more(node, &mut self.rng), outage).await?;
+            Disaster::NodeLost => lose(storm, &[node], false).await?,
+            Disaster::ZoneAndNodeLost | Disaster::ZoneAndNodeLostForLong => {
+                let is_long = disaster == Disaster::ZoneAndNodeLostForLong;
+                lose(storm, &zone_and_one_more(node, &mut self.rng), is_long).await?;
             }
             Disaster::StaleFolder => stale_folder(storm, node).await?,
             Disaster::StaleQuorum => stale_quorum(storm, node).await?,
@@ -104,9 +120,11 @@ impl Disasters {
         commits(storm).await?;
         storm.is_outage_planned = false;
         let status = six_copies(storm).await?;
-        if matches!(disaster, Disaster::NodeLost | Disaster::ZoneAndNodeLost) {
-            remove_lost_nodes(storm, &status).await?;
+        remove_lost_nodes(storm, &status).await?;
+        if storm.is_stuck() {
+            return Ok(());
         }
+        storm.report.event(&survived(name));
         storm.mark_nodes_recovering();
         storm.print_progress("the clients commit, and every group has six copies");
         (self.due, self.count) = (Instant::now() + PAUSE.max(began.elapsed() / 2), self.count + 1);
@@ -114,16 +132,23 @@ impl Disasters {
     }
 
     async fn jump_clock(&mut self, storm: &mut FaultInjector<'_>) -> io::Result<()> {
-        let process = match self.rng.below(4) {
-            0 => self.rng.index(META_MEMBER_COUNT),
-            1 => META_MEMBER_COUNT + storm.cluster.nodes.len() + storm.cluster.writer,
-            _ => META_MEMBER_COUNT + self.rng.index(STORAGE_NODE_COUNT),
-        };
-        let seconds = CLOCK_JUMPS_S[self.rng.index(CLOCK_JUMPS_S.len())];
-        let (name, clock) = &storm.cluster.clocks[process];
-        clock.set(seconds);
-        storm.print_progress(&format!("the clock of {name} is off by {seconds} s"));
-        truth::expect_problem(storm, "clock_skew").await
+        let mut processes = [
+            self.rng.index(META_MEMBER_COUNT),
+            META_MEMBER_COUNT + storm.cluster.nodes.len() + storm.cluster.writer,
+            META_MEMBER_COUNT + self.rng.index(STORAGE_NODE_COUNT),
+        ];
+        processes.rotate_left(self.rng.index(3));
+        for process in processes {
+            storm.cluster.clocks.iter().for_each(|(_, clock)| clock.set(0));
+            let seconds = CLOCK_JUMPS_S[self.rng.index(CLOCK_JUMPS_S.len())];
+            let (name, clock) = &storm.cluster.clocks[process];
+            clock.set(seconds);
+            storm.print_progress(&format!("the clock of {name} is off by {seconds} s"));
+            truth::expect_problem(storm, "clock_skew").await?;
+            storm.pass(2 * POLL_INTERVAL).await?;
+            commits(storm).await?;
+        }
+        Ok(())
     }
 }
 
@@ -136,12 +161,14 @@ fn start(storm: &mut FaultInjector<'_>, nodes: &[usize]) -> io::Result<()> {
     nodes.iter().try_for_each(|node| storm.cluster.nodes[*node].start())
 }
 
-/// Destroys the nodes' folders. After `outage`, their hosts return as new, empty nodes.
-async fn lose(storm: &mut FaultInjector<'_>, nodes: &[usize], outage: Duration) -> io::Result<()> {
+/// Destroys the nodes' folders. Their hosts return as new, empty nodes, at once unless the loss `is_long`.
+async fn lose(storm: &mut FaultInjector<'_>, nodes: &[usize], is_long: bool) -> io::Result<()> {
     storm.is_outage_planned = nodes.len() > 2;
     kill(storm, nodes);
     nodes.iter().try_for_each(|node| std::fs::remove_dir_all(&storm.cluster.node_folders[*node]))?;
-    storm.pass(outage).await?;
+    if is_long {
+        truth::wait_for_outage_check(storm).await?;
+    }
     start(storm, nodes)
 }
 
@@ -194,13 +221,16 @@ async fn stale_folder(storm: &mut FaultInjector<'_>, node: usize) -> io::Result<
 async fn stale_quorum(storm: &mut FaultInjector<'_>, first: usize) -> io::Result<()> {
     let [stale, lagging, current] =
         [0, 2, 4].map(|at| [at, at + 1].map(|at| (first + at) % STORAGE_NODE_COUNT));
+    // The spare node may hold a third intact copy, from which the stale ones would be repaired at once.
+    let current: Vec<usize> =
+        current.into_iter().chain(STORAGE_NODE_COUNT..storm.cluster.nodes.len()).collect();
     take_snapshots(storm, &stale).await?;
     kill(storm, &lagging);
     commits(storm).await?;
     storm.is_outage_planned = true;
     let writer = storm.cluster.writer;
     storm.report.kills += u64::from(storm.cluster.engines[writer].kill());
-    kill(storm, &[stale, current].concat());
+    kill(storm, &[&stale[..], &current[..]].concat());
     restore_snapshots(storm, &stale)?;
     start(storm, &[stale, lagging].concat())?;
     storm.cluster.engines[writer].start()?;
@@ -224,11 +254,10 @@ async fn hang_disk(storm: &mut FaultInjector<'_>, down: &[usize]) -> io::Result<
     disk.0.hang()?;
     kill(storm, down);
     storm.is_outage_planned = !down.is_empty();
-    let began = Instant::now();
     truth::expect_problem(storm, "disk_hung").await?;
     match down {
         [] => commits(storm).await?,
-        _ => storm.pass(LONG_OUTAGE.saturating_sub(began.elapsed())).await?,
+        _ => truth::wait_for_outage_check(storm).await?,
     }
     disk.0.resume()?;
     start(storm, down)
@@ -236,7 +265,7 @@ async fn hang_disk(storm: &mut FaultInjector<'_>, down: &[usize]) -> io::Result<
 
 /// Waits for more commits than can have been under way.
 async fn commits(storm: &mut FaultInjector<'_>) -> io::Result<()> {
-    let (wanted, began) = (storm.pace.ack_count() + 20, Instant::now());
+    let (wanted, began) = (storm.pace.ack_count() + 2 * COMMITS_IN_FLIGHT_MAX, Instant::now());
     while storm.pace.ack_count() < wanted && !storm.is_stuck() {
         if began.elapsed() > REPAIR_LIMIT {
             storm.give_up(format!("commits have not returned after {REPAIR_LIMIT:?}"));

@@ -26,6 +26,8 @@ const STATEMENT_LIMIT: Duration = Duration::from_secs(5);
 const POLL_INTERVAL: Duration = Duration::from_millis(100);
 /// The number of pages to read while the disk is full.
 const PAGES: u64 = 32;
+/// Another fault may change the epoch or silence the metadata group while the pages are read.
+const READ_RETRIES: usize = 3;
 /// The node's metric that counts [`SegmentError::DeviceFull`] errors.
 const REFUSALS: &str = "sextant_segment_errors_total{kind=\"device_full\"}";
 
@@ -38,7 +40,14 @@ pub(crate) async fn strike(storm: &mut FaultInjector<'_>, lasts: Duration) -> io
         false => storm.report.event("full disk: no write was rejected in time"),
     }
     truth::expect_problem(storm, "disk_full").await?;
-    match read_pages(storm).await {
+    let mut read = read_pages(storm).await;
+    for _ in 0..READ_RETRIES {
+        if read.is_err() {
+            storm.pass(TIMEOUT).await?;
+            read = read_pages(storm).await;
+        }
+    }
+    match read {
         Ok(pages) => storm.report.events("full disk: pages read", pages),
         Err(why) => storm.report.finding(format!("a node whose disk is full does not serve reads: {why}")),
     }
@@ -117,7 +126,7 @@ async fn read_pages(storm: &FaultInjector<'_>) -> Result<u64, String> {
     let node = known.ok_or("the node is not registered")?.id;
     let mut client = AdminClient::connect(address, view.cluster, node, TIMEOUT * 4).await.map_err(text)?;
     let states = client.status().await.map_err(text)?;
-    let state = states.iter().min_by_key(|state| state.segment.pg).ok_or("the node has no segment")?;
+    let state = states.iter().min_by_key(|state| state.segment).ok_or("the node has no segment")?;
     let read_point = state.vdl.min(state.scl);
     let mut pages = 0;
     for id in (0..PAGES).map(PageId) {

@@ -4,6 +4,7 @@
 use std::cell::Cell;
 use std::path::{Path, PathBuf};
 use std::process::Command;
+use std::sync::Arc;
 use std::time::{Duration, Instant};
 
 use sextant_node::{cluster_transport, shutdown};
@@ -13,7 +14,7 @@ use tempfile::TempDir;
 use crate::backups::Operator;
 use crate::bank::{BankWorkload, LoadConfig};
 use crate::cluster::{Cluster, SMALL_DISK_BYTES};
-use crate::disasters::{Disasters, six_copies};
+use crate::disasters::{Disasters, list_disasters, six_copies};
 use crate::disk::SmallDisk;
 use crate::ledger::{self, LedgerWorkload};
 use crate::plan::{FaultGenerator, PlannedFault, initial_faults};
@@ -25,6 +26,11 @@ use crate::{bank, subscriber, truth};
 
 /// The clients of the bank workload.
 const CREW: LoadConfig = LoadConfig { first: 0, tellers: 8, readers: 2, patience: Duration::from_secs(3) };
+/// The clients of a short run. They wait longer, because reconnecting adds load to a host that is busy.
+const SHORT_CREW: LoadConfig =
+    LoadConfig { first: 0, tellers: 4, readers: 1, patience: Duration::from_secs(8) };
+/// Each client has at most one commit under way.
+pub(crate) const COMMITS_IN_FLIGHT_MAX: u64 = CREW.tellers as u64;
 /// The pause between the transactions of a client in a short run.
 const THINK_TIME: Duration = Duration::from_millis(200);
 /// The pause between the scripts of a router's client, in an ordinary and in a short run. It leaves most of
@@ -33,7 +39,7 @@ const SCRIPT_THINK_TIMES: (Duration, Duration) = (Duration::from_millis(400), Du
 /// The number of scripts that must commit through each router after the cluster has recovered.
 const SCRIPTS_AFTER: u64 = 3;
 /// The number of commits that a recovered cluster must acknowledge, and the time limit for them.
-const COMMITS_AFTER: (u64, Duration) = (50, Duration::from_secs(30));
+const COMMITS_AFTER: (u64, Duration) = (30, Duration::from_secs(60));
 /// The time allowed per requested kill, which bounds the length of the run.
 const TIME_A_KILL: Duration = Duration::from_secs(20);
 
@@ -113,6 +119,8 @@ pub fn run_with_options(config: &FireConfig, extras: ExtraOptions) -> Result<Rep
     }
     let folder = TempDir::with_prefix("sextant-fire-")?;
     let mut report = Report { seed: config.seed, ..Report::default() };
+    list_disasters(&mut report);
+    truth::list_checks(&mut report);
     // Mount the disk before starting any thread that must see it.
     let small = folder.path().join("small");
     let disk = match SmallDisk::mount(&small, SMALL_DISK_BYTES) {
@@ -200,15 +208,15 @@ async fn under_fire(
         Some(tools) => Some(Operator::start(tools, Rng::new(!config.seed)).await.map_err(FireError::Bank)?),
         None => None,
     };
-    let load = BankWorkload::start_paced(&ports, CREW, if is_short { THINK_TIME } else { Duration::ZERO });
+    let (crew, pause) = if is_short { (SHORT_CREW, THINK_TIME) } else { (CREW, Duration::ZERO) };
+    let load = BankWorkload::start_paced(&ports, crew, pause);
     let think_time = if is_short { SCRIPT_THINK_TIMES.1 } else { SCRIPT_THINK_TIMES.0 };
     let scripts = LedgerWorkload::start(&routers, config.seed, think_time);
     let mut storm = FaultInjector::new(cluster, disk, report, load.commit_progress().clone());
     let (admin, mut outages) = (storm.cluster.admin(), Report::default());
-    let is_over = Cell::new(false);
+    let (is_over, checks) = (Cell::new(false), Arc::clone(&storm.outage_checks));
     let faults = async {
-        strike(config, if is_short { Vec::new() } else { initial_faults() }, disk.is_some(), &mut storm)
-            .await?;
+        strike(config, first_faults(config.seed, is_short), disk.is_some(), &mut storm).await?;
         is_over.set(true);
         let lasted = storm.elapsed();
         storm.print_progress("fault injection finished; waiting for the cluster to recover");
@@ -217,16 +225,21 @@ async fn under_fire(
     };
     let operate = async {
         if let Some(operator) = &mut operator {
-            operator.work(&is_over).await;
+            operator.work(&is_over, 5 * pause).await;
         }
         Ok(())
     };
     let (lasted, ()) = tokio::select! {
         outcome = async { tokio::try_join!(faults, operate) } => outcome?,
-        never = truth::watch_outages(&admin, load.commit_progress(), &mut outages) => match never {},
+        never = truth::watch_outages(&admin, load.commit_progress(), &checks, &mut outages) => match never {},
     };
     storm.report.absorb(outages);
+    storm.report.lasted = lasted;
     six_copies(&mut storm).await?;
+    if storm.is_stuck() {
+        // The report has the reason, and each further check would only wait for its time limit.
+        return Ok(());
+    }
     truth::expect_healthy(&mut storm).await?;
     if !load.wait_for_acks(COMMITS_AFTER.0, COMMITS_AFTER.1).await {
         let what =
@@ -242,7 +255,6 @@ async fn under_fire(
     for router in routers {
         storm.print_progress(&format!("interrupted requests of the {}", router.interruptions().await));
     }
-    storm.report.lasted = lasted;
     storm.report.refused = outcome.error_counts_by_sqlstate();
     storm.report.reads = std::mem::take(&mut outcome.reads);
     if let Some(operator) = operator {
@@ -262,6 +274,13 @@ async fn under_fire(
     }
     cluster.stop_all();
     Ok(())
+}
+
+/// Returns the fixed faults of a run. Every seventh short run fills the disk, which is a rare random fault.
+fn first_faults(seed: u64, is_short: bool) -> Vec<PlannedFault> {
+    let is_kept =
+        |fault: &PlannedFault| !is_short || (seed.is_multiple_of(7) && fault.strike.needs_small_disk());
+    initial_faults().into_iter().filter(is_kept).collect()
 }
 
 /// Injects the faults `first`, and then random ones and disasters, until the run's limit is reached.

@@ -5,6 +5,7 @@
 
 use std::io;
 use std::sync::Arc;
+use std::sync::atomic::AtomicU64;
 use std::time::{Duration, Instant};
 
 use sextant_node::{exit, http_get};
@@ -26,6 +27,8 @@ const OVERDUE_MAX: Duration = Duration::from_secs(60);
 pub(crate) const START_LIMIT: Duration = Duration::from_secs(60);
 /// How long a process may take to catch up with its peers.
 const RECOVER_LIMIT: Duration = Duration::from_secs(90);
+/// The pause between the questions whether processes have caught up, each of which goes to all nodes.
+const RECOVERY_POLL_INTERVAL: Duration = Duration::from_millis(300);
 /// The interval between progress lines.
 const PROGRESS_INTERVAL: Duration = Duration::from_secs(10);
 
@@ -51,11 +54,14 @@ pub struct FaultInjector<'a> {
     pub(crate) pace: Arc<CommitProgress>,
     /// Whether a disaster has taken the write quorum away.
     pub(crate) is_outage_planned: bool,
+    /// The number of times that health was judged during a long outage.
+    pub(crate) outage_checks: Arc<AtomicU64>,
     impaired: ImpairedProcesses,
     active: Vec<ActiveFault>,
     recovering: Vec<RecoveringFault>,
     started: Instant,
     said: Instant,
+    polled: Instant,
     stuck: bool,
 }
 
@@ -74,11 +80,13 @@ impl<'a> FaultInjector<'a> {
             report,
             pace,
             is_outage_planned: false,
+            outage_checks: Arc::default(),
             impaired: ImpairedProcesses::default(),
             active: Vec::new(),
             recovering: Vec::new(),
             started: now,
             said: now,
+            polled: now,
             stuck: false,
         }
     }
@@ -196,7 +204,10 @@ impl<'a> FaultInjector<'a> {
     pub async fn tick(&mut self) -> io::Result<()> {
         self.end_expired_faults()?;
         self.restart_exited_processes()?;
-        self.recover().await;
+        if self.polled.elapsed() >= RECOVERY_POLL_INTERVAL {
+            self.recover().await;
+            self.polled = Instant::now();
+        }
         self.watch_commits();
         if !self.stuck && self.pace.stall_duration() > OVERDUE_MAX {
             self.stuck = true;
@@ -218,11 +229,11 @@ impl<'a> FaultInjector<'a> {
         let deadline = now + RECOVER_LIMIT;
         loop {
             self.tick().await?;
-            if self.impaired.is_healthy() {
+            if self.impaired.is_healthy() || self.stuck {
                 return Ok(());
             }
             if Instant::now() > deadline {
-                self.report.finding(format!(
+                self.give_up(format!(
                     "processes are still impaired {RECOVER_LIMIT:?} after all faults ended: {:?}",
                     self.impaired
                 ));

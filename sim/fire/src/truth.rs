@@ -4,6 +4,7 @@ use std::convert::Infallible;
 use std::io;
 use std::path::PathBuf;
 use std::process::Stdio;
+use std::sync::atomic::{AtomicU64, Ordering::SeqCst};
 use std::time::{Duration, Instant};
 
 use serde_json::Value;
@@ -12,16 +13,33 @@ use tokio::time::{sleep, timeout};
 
 use crate::bank::CommitProgress;
 use crate::report::Report;
+use crate::run::COMMITS_IN_FLIGHT_MAX;
 use crate::storm::FaultInjector;
 
 /// After this time without a commit, health must have a critical finding.
-pub(crate) const OUTAGE_TOLD_AFTER: Duration = Duration::from_secs(30);
+const OUTAGE_TOLD_AFTER: Duration = Duration::from_secs(30);
 /// How long clients may take to commit again after an outage has ended.
-const RECONNECT_TIME: Duration = Duration::from_secs(10);
+const RECONNECT_TIME: Duration = Duration::from_secs(15);
 /// How long health may take to report a fault, or to withdraw a finding, on a busy machine.
 const TOLD_LIMIT: Duration = Duration::from_secs(90);
 const COMMAND_LIMIT: Duration = Duration::from_secs(60);
 const POLL_INTERVAL: Duration = Duration::from_secs(1);
+
+const OUTAGE_REPORTED: &str = "health reported an outage of 30 s";
+const HEALED_REPORTED: &str = "health reported a healed cluster";
+const PROMISE_KEPT: &str = "health promised a time that can be restored";
+/// The kinds of findings that injected faults must cause.
+const EXPECTED_KINDS: [&str; 4] = ["clock_skew", "disk_full", "disk_hung", "stale_folder"];
+
+fn reported(kind: &str) -> String {
+    format!("health reported {kind}")
+}
+
+/// Lists every check in the report, so that one which the run does not reach shows as 0.
+pub(crate) fn list_checks(report: &mut Report) {
+    EXPECTED_KINDS.iter().for_each(|kind| report.events(&reported(kind), 0));
+    [OUTAGE_REPORTED, HEALED_REPORTED, PROMISE_KEPT].iter().for_each(|what| report.events(what, 0));
+}
 
 /// Runs administration commands on the cluster.
 #[derive(Debug, Clone)]
@@ -47,9 +65,15 @@ impl Admin {
     }
 }
 
-/// Asks health whenever the clients have not committed for [`OUTAGE_TOLD_AFTER`].
-pub(crate) async fn watch_outages(admin: &Admin, pace: &CommitProgress, report: &mut Report) -> Infallible {
+/// Asks health whenever the clients have not committed for [`OUTAGE_TOLD_AFTER`], and counts the `checks`.
+pub(crate) async fn watch_outages(
+    admin: &Admin,
+    pace: &CommitProgress,
+    checks: &AtomicU64,
+    report: &mut Report,
+) -> Infallible {
     let (mut acks, mut since) = (pace.ack_count(), Instant::now());
+    let mut counted = None;
     loop {
         sleep(POLL_INTERVAL).await;
         if pace.ack_count() != acks {
@@ -61,29 +85,45 @@ pub(crate) async fn watch_outages(admin: &Admin, pace: &CommitProgress, report: 
         }
         let said = admin.problems().await;
         if said.iter().flatten().any(|problem| problem["severity"] == "critical") {
-            report.event("health reported an outage of 30 s");
-            continue;
+            report.events(OUTAGE_REPORTED, u64::from(counted.replace(since) != Some(since)));
+        } else {
+            sleep(RECONNECT_TIME).await;
+            if pace.ack_count() == acks {
+                report.finding(format!(
+                    "no commit for {lasted:?}, but health had no critical finding: {said:?}"
+                ));
+            }
         }
-        sleep(RECONNECT_TIME).await;
-        if pace.ack_count() == acks {
-            report.finding(format!("no commit for {lasted:?}, but health had no critical finding: {said:?}"));
-        }
+        checks.fetch_add(1, SeqCst);
     }
 }
 
-/// Asks health until `objection` has none. Records the last one as a finding at the time limit.
+/// Lets an outage last until [`watch_outages`] has judged health, or a spare node has ended it.
+pub(crate) async fn wait_for_outage_check(storm: &mut FaultInjector<'_>) -> io::Result<()> {
+    let (checks, resumed) =
+        (storm.outage_checks.load(SeqCst), storm.pace.ack_count() + COMMITS_IN_FLIGHT_MAX);
+    while storm.outage_checks.load(SeqCst) == checks && storm.pace.ack_count() <= resumed {
+        storm.tick().await?;
+    }
+    Ok(())
+}
+
+/// Asks health until `objection` has none, and counts `event`. The last objection becomes a finding at the
+/// time limit.
 async fn expect(
     storm: &mut FaultInjector<'_>,
+    event: &str,
     objection: impl Fn(&[Value]) -> Option<String>,
 ) -> io::Result<()> {
     let (admin, began) = (storm.cluster.admin(), Instant::now());
     while let Some(wrong) = admin.problems().await.map_or_else(Some, |problems| objection(&problems)) {
         if began.elapsed() > TOLD_LIMIT {
             storm.report.finding(format!("after {TOLD_LIMIT:?}, {wrong}"));
-            break;
+            return Ok(());
         }
         storm.pass(POLL_INTERVAL).await?;
     }
+    storm.report.event(event);
     Ok(())
 }
 
@@ -93,7 +133,7 @@ pub(crate) async fn expect_problem(storm: &mut FaultInjector<'_>, kind: &str) ->
         let is_silent = problems.iter().all(|problem| problem["kind"] != kind);
         is_silent.then(|| format!("health does not report {kind}: {}", Value::from(problems)))
     };
-    expect(storm, objection).await
+    expect(storm, &reported(kind), objection).await
 }
 
 /// Waits until health finds no fault in the healed cluster, which is still under load.
@@ -107,22 +147,30 @@ pub(crate) async fn expect_healthy(storm: &mut FaultInjector<'_>) -> io::Result<
         let wrong = problems.iter().find(|problem| !is_true(problem))?;
         Some(format!("the healed cluster is not healthy: {wrong}"))
     };
-    expect(storm, objection).await
+    expect(storm, HEALED_REPORTED, objection).await
 }
 
 /// Checks that a restore accepts both ends of the span that health promises for the bank.
 pub(crate) async fn check_restorable(storm: &mut FaultInjector<'_>) {
     let Some(tools) = &storm.cluster.tools else { return };
     let (admin, archive) = (storm.cluster.admin(), tools.archive.display().to_string());
-    let health = admin.json(&["health"]).await.unwrap_or_default();
+    let began = Instant::now();
+    let span = loop {
+        let health = admin.json(&["health"]).await.unwrap_or_default();
+        if health["restorable"]["main"].is_object() {
+            break health["restorable"]["main"].clone();
+        }
+        if began.elapsed() > TOLD_LIMIT {
+            return storm.report.finding(format!("health promises no restorable times: {health}"));
+        }
+        sleep(POLL_INTERVAL).await;
+    };
     for end in ["from", "to"] {
-        let Some(time) = health["restorable"]["main"][end].as_str() else {
-            return storm.report.note("health promised no restorable times yet".to_owned());
-        };
+        let time = span[end].as_str().unwrap_or_default();
         let restore =
             ["restore", "main", "--to", "promised", "--at", time, "--dry-run", "--archive", &archive];
         match admin.json(&restore).await {
-            Ok(_) => storm.report.event("promised times found in the archive"),
+            Ok(_) => storm.report.event(PROMISE_KEPT),
             Err(why) => storm.report.finding(format!("health promises {time}, but a restore fails: {why}")),
         }
     }

@@ -18,6 +18,7 @@ use std::collections::BTreeSet;
 use std::time::Duration;
 
 use sextant_sim::rng::Rng;
+use sextant_testkit::faults::exchange_paths;
 use tokio::time::sleep;
 use tokio_postgres::Client;
 
@@ -93,16 +94,19 @@ impl Operator {
                       create table ledger (n bigint, filler text)";
         query(&operator.connect().await?, create).await?;
         operator.write().await?;
+        // This archives the bank at once, so that health has times to promise even in a short run.
+        operator.tools.with_archive(&["history", "keep", "main", "--name", "start"]).await?;
         Ok(operator)
     }
 
-    /// Runs random actions until `is_over` is set.
-    pub(crate) async fn work(&mut self, is_over: &Cell<bool>) {
+    /// Runs random actions until `is_over` is set, and pauses for `think_time` after each.
+    pub(crate) async fn work(&mut self, is_over: &Cell<bool>, think_time: Duration) {
         while !is_over.get() {
             let action = ACTIONS[self.rng.index(ACTIONS.len())];
             if self.attempt(action).await.is_err() {
                 sleep(Duration::from_millis(200)).await;
             }
+            sleep(think_time).await;
         }
     }
 
@@ -297,19 +301,15 @@ impl Operator {
     /// archiving.
     async fn unmount_archive(&mut self) -> Result<(), String> {
         let (archive, away) = (self.tools.archive.clone(), self.tools.archive.with_extension("unmounted"));
-        std::fs::rename(&archive, &away)
-            .and_then(|()| std::fs::create_dir_all(&archive))
-            .map_err(|error| error.to_string())?;
+        std::fs::create_dir_all(&away).map_err(|error| error.to_string())?;
+        exchange_paths(&archive, &away);
         let written = self.write().await;
         let client = self.connect().await;
         if let Ok(client) = client {
             let _ = tokio::time::timeout(Duration::from_secs(3), query(&client, "set sextant.as_of = 'now'"))
                 .await;
         }
-        if let Err(error) = std::fs::remove_dir_all(&archive).and_then(|()| std::fs::rename(&away, &archive))
-        {
-            self.report.finding(format!("cannot restore the archive folder: {error}"));
-        }
+        exchange_paths(&archive, &away);
         written
     }
 }
