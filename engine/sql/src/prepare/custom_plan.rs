@@ -138,7 +138,7 @@ fn is_exact_key(value: &Datum) -> bool {
 }
 
 /// Whether a string literal may hold a time such as `'now'`, to which a custom plan would give a later value than the generic plan.
-fn may_have_relative_time(text: &str) -> bool {
+pub(crate) fn may_have_relative_time(text: &str) -> bool {
     let is_relative = |field: &str| RELATIVE_TIMES.iter().any(|time| field.eq_ignore_ascii_case(time));
     has_token(text, |token| {
         token.class == TokenClass::String && token.value.split(|c: char| !c.is_alphabetic()).any(is_relative)

@@ -15,7 +15,7 @@ use sextant_expr::{CallOutcome, Callee, CompiledRoutine, EvalCx};
 use sextant_plpgsql::code::{Address, Code};
 use sextant_plpgsql::{CallTypes, Exit, Machine};
 use sextant_query::bind::{Binder, body_text, may_mention_system_columns};
-use sextant_session::routine_body::{ParsedBody, parsed_body_for};
+use sextant_session::routine_body::{BodyKind, ParsedBody, parsed_body_for};
 use sextant_session::session::routine_context::RoutineIdentity;
 use sextant_session::{OpenDatabase, SessionContext, SessionInfo};
 use sextant_tables::txn::Transaction;
@@ -25,9 +25,13 @@ use super::check::compilation_error;
 use super::dynamic::DynamicPlan;
 use super::notices::{CallStack, Position};
 use super::plans::Plan;
+use crate::prepare::may_have_relative_time;
 
 /// A session drops its plans whenever it has compiled this many more routines.
 const INSTANCES_MAX: usize = 1000;
+/// The number of search paths for which a routine keeps its code, and of idle activations that a call compares
+/// with its own role and settings.
+const CONTEXTS_MAX: usize = 16;
 
 /// What all routines of a session share.
 #[derive(Default)]
@@ -72,7 +76,8 @@ pub(super) struct Instance {
 
 #[derive(Default)]
 struct Compiled {
-    program: Option<Arc<Program>>,
+    /// The code for each recent search path, oldest first.
+    programs: Vec<Arc<Program>>,
     #[expect(clippy::vec_box, reason = "a call takes its activation without copying it")]
     idle: Vec<Box<Activation>>,
 }
@@ -81,6 +86,8 @@ pub(super) struct Program {
     pub(super) code: Arc<Code>,
     validity: PlanValidity,
     session: Arc<SessionInfo>,
+    /// The start of the only transaction that the plans serve, if an SQL function has a literal like `'now'`.
+    only_transaction: Option<i64>,
     /// The plans of each instruction, which differ in their guards or settings.
     pub(super) plans: Mutex<HashMap<Address, Vec<Arc<Plan>>>>,
 }
@@ -174,10 +181,47 @@ impl Drop for Instances {
 }
 
 impl Program {
+    fn has_search_path_of(&self, session: &Arc<SessionInfo>) -> bool {
+        Arc::ptr_eq(&self.session, session) || self.session.search_path == session.search_path
+    }
+
     fn is_current(&self, db: &OpenDatabase, ctx: &SessionContext, txn: &Transaction) -> bool {
-        let session = ctx.session_info_arc();
-        self.validity.is_current(&db.catalog, Some(txn))
-            && (Arc::ptr_eq(&self.session, session) || self.session.search_path == session.search_path)
+        self.has_search_path_of(ctx.session_info_arc())
+            && self.only_transaction.is_none_or(|start| start == ctx.transaction_start)
+            && self.validity.is_current(&db.catalog, Some(txn))
+    }
+}
+
+impl Compiled {
+    /// Removes the latest of the recently used activations that `fits`.
+    #[inline]
+    fn take_recent(&mut self, fits: impl Fn(&Activation) -> bool) -> Option<Box<Activation>> {
+        if fits(self.idle.last()?) {
+            return self.idle.pop();
+        }
+        let age = self.idle.iter().rev().take(CONTEXTS_MAX).position(|idle| fits(idle))?;
+        Some(self.idle.remove(self.idle.len() - 1 - age))
+    }
+
+    /// Removes an activation of `program`. One with plans for other settings is taken only if there are many.
+    fn take_idle(&mut self, program: &Arc<Program>, session: &Arc<SessionInfo>) -> Option<Box<Activation>> {
+        let is_own = |idle: &Activation| Arc::ptr_eq(&idle.program, program);
+        let alike = self.take_recent(|idle| is_own(idle) && is_same(&idle.session, session));
+        if alike.is_some() || self.idle.len() < CONTEXTS_MAX {
+            return alike;
+        }
+        let oldest = self.idle.iter().position(|idle| is_own(idle))?;
+        Some(self.idle.remove(oldest))
+    }
+
+    /// Adds a program in place of the one for its search path, or else of the oldest if there are too many.
+    fn add(&mut self, program: Arc<Program>) {
+        let stale = self.programs.iter().position(|known| known.has_search_path_of(&program.session));
+        if let Some(position) = stale.or((self.programs.len() >= CONTEXTS_MAX).then_some(0)) {
+            let removed = self.programs.remove(position);
+            self.idle.retain(|idle| !Arc::ptr_eq(&idle.program, &removed));
+        }
+        self.programs.push(program);
     }
 }
 
@@ -206,8 +250,10 @@ impl Instance {
         (db, ctx, txn): (&OpenDatabase, &SessionContext, &Transaction),
     ) -> SqlResult<Box<Activation>> {
         let mut state = self.state.lock();
-        let known = state.program.clone().filter(|program| program.is_current(db, ctx, txn));
-        if let Some(idle) = known.as_ref().and_then(|_| state.idle.pop()) {
+        let known = state.programs.iter().find(|program| program.is_current(db, ctx, txn)).cloned();
+        if let Some(idle) =
+            known.as_ref().and_then(|program| state.take_idle(program, ctx.session_info_arc()))
+        {
             return Ok(idle);
         }
         drop(state);
@@ -241,9 +287,13 @@ impl Instance {
         let code = Arc::new(sextant_resources::interruptible(compile)??);
         self.record_binding(None, &view);
         let (validity, session) = (recorder.finish(view), ctx.session_info_arc().clone());
-        let program = Arc::new(Program { code, validity, session, plans: Mutex::default() });
-        let compiled = Compiled { program: Some(program.clone()), idle: Vec::new() };
-        let _former = std::mem::replace(&mut *self.state.lock(), compiled);
+        // PostgreSQL binds an SQL function for each statement that calls it, and PL/pgSQL only once.
+        let is_dated =
+            matches!(self.body.kind, BodyKind::Sql(_)) && !ctx.computes_key() && may_have_relative_time(text);
+        let only_transaction = is_dated.then_some(ctx.transaction_start);
+        let program =
+            Arc::new(Program { code, validity, session, only_transaction, plans: Mutex::default() });
+        self.state.lock().add(program.clone());
         Ok(program)
     }
 
@@ -263,7 +313,7 @@ impl Instance {
     fn keep(&self, mut call: Box<Activation>) {
         call.machine.reset();
         let mut state = self.state.lock();
-        if state.program.as_ref().is_some_and(|program| Arc::ptr_eq(program, &call.program)) {
+        if state.programs.iter().any(|program| Arc::ptr_eq(program, &call.program)) {
             state.idle.push(call);
         }
     }
@@ -281,8 +331,7 @@ impl Instance {
         let session = ctx.session_info_arc();
         self.state
             .lock()
-            .idle
-            .pop_if(|idle| idle.catalog_version == version && Arc::ptr_eq(&idle.session, session))
+            .take_recent(|idle| idle.catalog_version == version && Arc::ptr_eq(&idle.session, session))
     }
 
     /// Runs a call that has its inputs. Returns the activation instead of a result if it needs a transaction.
