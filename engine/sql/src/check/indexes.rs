@@ -33,7 +33,14 @@ pub(super) async fn check(
         let keys = index
             .encode_key(row.values, &mut key)
             .and_then(|has_null| Ok((has_null, index.method_keys(table, row.values)?)));
-        let (has_null, mut keys) = match violation(keys)? {
+        // The body of a function fails with these classes only when it runs.
+        let is_in_body =
+            |sqlstate: &str| ["0A", "20", "21", "2F", "42"].iter().any(|class| sqlstate.starts_with(class));
+        let keys = match keys {
+            Err(error) if is_in_body(error.sqlstate) => Err(error),
+            keys => violation(keys)?,
+        };
+        let (has_null, mut keys) = match keys {
             Ok(keys) => keys,
             Err(error) => {
                 let problem =
