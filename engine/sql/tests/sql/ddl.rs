@@ -232,6 +232,30 @@ async fn an_indexed_function_cannot_come_to_read_a_table() {
 }
 
 #[tokio::test]
+async fn an_indexed_function_cannot_execute_what_depends_on_the_session() {
+    let mut c = fresh().await;
+    c.run(&[
+        "create function f(q text) returns text immutable language plpgsql as
+            'begin execute q into q; return q; exception when others then return sqlstate; end'",
+        "create table t (q text)",
+        "create unique index on t (f(q))",
+        "insert into t values ('select 1 / 0'), ('select 2')",
+    ])
+    .await;
+    for (query, expected) in [
+        ("select 22012", "23505"),
+        ("select current_user", "0A000"),
+        ("select (select now())", "0A000"),
+        ("set timezone = 3", "0A000"),
+        ("table t", "42P01"),
+    ] {
+        assert_eq!(c.err(&format!("insert into t values ('{query}')")).await.sqlstate, expected, "{query}");
+    }
+    c.ctx.update_session_info(|session| session.styles.set("timezone", "Asia/Tokyo"));
+    assert_eq!(c.err("create index on t (f(q))").await.sqlstate, "0A000");
+}
+
+#[tokio::test]
 async fn definitions_that_postgresql_rejects_draw_one_warning() {
     let mut c = fresh().await;
     c.run(&["create unlogged table u (id int primary key)", "create table t (id int references u)"]).await;

@@ -72,3 +72,20 @@ select kept(*), pg_typeof(kept(*)) from generate_series(1, 3);
 select nothing_there(distinct n) from generate_series(1, 3) n;
 --! 42883 function nothing_there(integer) does not exist
 --. HINT: No function matches the given name and argument types. You might need to add explicit type casts.
+
+-- A polymorphic type may stand for a domain.
+create domain tenths as numeric(3, 1) check (value < 10);
+--> CREATE DOMAIN
+
+create function scaled(x anyelement) returns anyelement language plpgsql as $$
+begin raise notice '%', pg_typeof(x); return x * 1.11; end $$;
+--> CREATE FUNCTION
+
+select scaled(2::tenths), scaled(2.0);
+--> 2.2|2.220
+--. NOTICE: tenths
+--. NOTICE: numeric
+
+select scaled(9.5::tenths);
+--! 23514 value for domain tenths violates check constraint "tenths_check"
+--. NOTICE: tenths
