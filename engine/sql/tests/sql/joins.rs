@@ -24,10 +24,10 @@ fn with_memory(db: &Arc<Database>, kilobytes: usize) -> Client {
     client
 }
 
-/// Reopens the volume with little memory and separate spill counters.
-async fn tight(c: &Client) -> Client {
-    let db = Database::open(c.db.txns.pool().store().clone(), 32 << 20).await.unwrap();
-    with_memory(&db, TINY >> 10)
+/// Returns another session with little memory, and resets the spill counters.
+fn tight(c: &Client) -> Client {
+    c.db.spill.reset_counters();
+    with_memory(&c.db, TINY >> 10)
 }
 
 /// The parameters for generating the rows of one join input.
@@ -77,9 +77,10 @@ async fn compare(left: Rows, right: Rows, queries: &[&str]) -> Result<(), TestCa
     left.fill(&mut roomy, "l").await;
     right.fill(&mut roomy, "r").await;
     for sql in queries {
+        roomy.db.spill.reset_counters();
         let wanted = roomy.sql(sql).await;
         prop_assert_eq!(roomy.db.spill.bytes_written(), 0, "{} fits a gigabyte", sql);
-        let mut tight = tight(&roomy).await;
+        let mut tight = tight(&roomy);
         let found = tight.sql(sql).await;
         let (found, wanted) = (in_order(&found), in_order(&wanted));
         prop_assert!(found == wanted, "{}: {} rows, not {}", sql, found.len(), wanted.len());
@@ -199,7 +200,7 @@ async fn a_list_that_does_not_fit_is_asked_within_memory() {
         ("select count(*) from (select * from l where id in (select id * 2 from l) for update) x", "2500"),
         ("delete from l where id in (select id * 2 from l)", "DELETE 2500"),
     ] {
-        let mut tight = tight(&c).await;
+        let mut tight = tight(&c);
         assert_eq!(tight.sql(sql).await, wanted, "{sql}");
         let spill = &tight.db.spill;
         assert!(spill.bytes_written() > 4 * TINY, "{sql} wrote {} bytes", spill.bytes_written());
@@ -223,7 +224,7 @@ async fn what_fits_in_part_stays_in_part() {
     let mut less = with_memory(&c.db, (held * 9 / 10) >> 10);
     assert_eq!(less.sql(sql).await, "5000");
     let some = c.db.spill.bytes_written();
-    let mut tight = tight(&c).await;
+    let mut tight = tight(&c);
     assert_eq!(tight.sql(sql).await, "5000");
     let all = tight.db.spill.bytes_written();
     assert!(some > 0 && some < all * 2 / 3, "{some} of {all} bytes were written");
@@ -237,7 +238,7 @@ async fn one_key_only_is_joined_in_blocks() {
     ONE_KEY.fill(&mut c, "r").await;
     let sql = "select count(*), sum(r.id) from l left join r on l.k = r.k and r.id > l.id - 2";
     let wanted = c.sql(sql).await;
-    let mut tight = tight(&c).await;
+    let mut tight = tight(&c);
     assert_eq!(tight.sql(sql).await, wanted);
     let once = 2 * 600 * 80;
     assert!(
@@ -251,7 +252,7 @@ async fn one_key_only_is_joined_in_blocks() {
 async fn a_full_disk_ends_the_statement_and_not_the_session() {
     let mut c = fresh().await;
     MANY.fill(&mut c, "l").await;
-    let mut tight = tight(&c).await;
+    let mut tight = tight(&c);
     let queries = [
         "select count(*) from l join l r on l.id = r.id",
         "select count(*) from (select id, s from l intersect select id, s from l) x",
@@ -275,7 +276,7 @@ async fn a_full_disk_ends_the_statement_and_not_the_session() {
 async fn a_statement_that_is_given_up_leaves_no_file() {
     let mut c = fresh().await;
     MANY.fill(&mut c, "l").await;
-    let mut tight = tight(&c).await;
+    let mut tight = tight(&c);
     let db = tight.db.clone();
     for sql in [
         "select count(*) from l join l r on l.id = r.id join l q on q.id = r.id",
@@ -306,7 +307,7 @@ async fn a_statement_that_is_given_up_leaves_no_file() {
 async fn rows_of_returning_are_kept_within_memory() {
     let mut c = fresh().await;
     MANY.fill(&mut c, "l").await;
-    let mut tight = tight(&c).await;
+    let mut tight = tight(&c);
     let wanted = tight.sql("select id, s from l order by id").await;
     let sorted = tight.db.spill.bytes_written();
     let found = tight.sql("update l set v = v + 1 returning id, s").await;

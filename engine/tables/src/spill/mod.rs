@@ -119,6 +119,13 @@ impl Spill {
         self.peak.load(Ordering::Relaxed)
     }
 
+    /// Resets the peak memory use and the number of bytes written.
+    #[cfg(any(test, feature = "testing"))]
+    pub fn reset_counters(&self) {
+        self.peak.store(0, Ordering::Relaxed);
+        self.bytes.store(0, Ordering::Relaxed);
+    }
+
     /// Returns the total number of bytes written so far.
     #[must_use]
     pub fn bytes_written(&self) -> usize {
