@@ -62,7 +62,7 @@ pub async fn end_statement(cx: &mut ExecCx<'_>) -> SqlResult<()> {
         None => return Ok(()),
         Some(deferred) => deferred.take_statement_checks(),
     };
-    run_checks(checks, cx).await
+    if checks.is_empty() { Ok(()) } else { Box::pin(run_checks(checks, cx)).await }
 }
 
 /// Runs checks that have become due.
@@ -89,7 +89,11 @@ pub async fn run_checks(checks: Vec<Arc<dyn PendingCheck>>, cx: &mut ExecCx<'_>)
         match check.downcast_ref().ok_or_else(|| SqlError::internal("unknown kind of deferred check"))? {
             DeferredCheck::KeyExists(link, key) => {
                 let Some(current) = links.get(link, cx)? else { continue };
-                lock_referenced_row_if_used(&current, &current.retyped_key(link, key)?, cx).await?;
+                let retyped = match has_same_key_types(&current, link) {
+                    true => None,
+                    false => Some(current.retyped_key(link, key)?),
+                };
+                lock_referenced_row_if_used(&current, retyped.as_ref().unwrap_or(key), cx).await?;
             }
             DeferredCheck::KeyUnreferenced(link, key) => {
                 let Some(current) = links.get(link, cx)? else { continue };
@@ -99,6 +103,12 @@ pub async fn run_checks(checks: Vec<Arc<dyn PendingCheck>>, cx: &mut ExecCx<'_>)
         }
     }
     Ok(())
+}
+
+/// Whether the keys of one binding of a foreign key need no conversion for the other.
+fn has_same_key_types(one: &ForeignKeyLink, other: &ForeignKeyLink) -> bool {
+    let mut pairs = one.foreign_key.parent_columns.iter().zip(&other.foreign_key.parent_columns);
+    pairs.all(|(a, b)| one.referenced_table.columns[*a].ty == other.referenced_table.columns[*b].ty)
 }
 
 /// Prefetches the pages that the foreign key checks among `checks` will read.
@@ -111,12 +121,8 @@ async fn prefetch(
     for check in checks {
         match (&**check as &dyn Any).downcast_ref() {
             Some(DeferredCheck::KeyExists(link, key)) => {
-                // A key that cannot be converted fails later, in the order of the checks.
-                if let Some(current) = links.get(link, cx)?
-                    && let Ok(key) = current.retyped_key(link, key)
-                {
-                    referenced.push((current, key));
-                }
+                let current = links.get(link, cx)?.filter(|current| has_same_key_types(current, link));
+                referenced.extend(current.map(|current| (current, key)));
             }
             Some(DeferredCheck::KeyUnreferenced(link, key)) => {
                 referencing.extend(links.get(link, cx)?.map(|current| (current, key)));
