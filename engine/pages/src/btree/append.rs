@@ -238,7 +238,7 @@ fn take(node: Node<'_>, run: &[RunEntry<'_>], admit: &mut RunFilter<'_>) -> Leaf
 }
 
 /// Whether no entry next to position `at` can have the same key prefix `stem`, in this node or in a neighbouring one.
-fn is_alone(node: Node<'_>, at: usize, stem: &[u8], len: usize) -> bool {
+pub(super) fn is_alone(node: Node<'_>, at: usize, stem: &[u8], len: usize) -> bool {
     let prefix = node.prefix();
     let is_rival = |n: usize| {
         let suffix = node.suffix(n);

@@ -62,17 +62,20 @@ pub(super) fn insert_all<'e>(
     }
     let node = Node(mtr.bytes(h));
     let (count, garbage, heap) = (node.count(), node.garbage(), node.heap() - cells);
-    let (mut bytes, mut slots) = (mtr.take_scratch(), Vec::with_capacity(SLOT_SIZE * added));
-    for (suffix, value) in entries {
-        slots.extend_from_slice(&u16_bytes(heap + bytes.len()));
+    // The buffer holds the slots, followed by the cells.
+    let (mut bytes, slots) = (mtr.take_scratch(), SLOT_SIZE * added);
+    bytes.resize(slots, 0);
+    for (at, (suffix, value)) in entries.enumerate() {
+        let offset = u16_bytes(heap + bytes.len() - slots);
+        bytes[SLOT_SIZE * at..SLOT_SIZE * (at + 1)].copy_from_slice(&offset);
         put_cell(&mut bytes, suffix, value);
     }
-    mtr.set(h, heap, &bytes);
-    mtr.return_scratch(bytes);
+    mtr.set(h, heap, &bytes[slots..]);
     if n < count {
         mtr.copy_within(h, slot_at(n), slot_at(n + added), SLOT_SIZE * (count - n));
     }
-    mtr.set(h, slot_at(n), &slots);
+    mtr.set(h, slot_at(n), &bytes[..slots]);
+    mtr.return_scratch(bytes);
     set_counts(mtr, h, count + added, heap, garbage);
 }
 

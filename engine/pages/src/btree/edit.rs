@@ -1,5 +1,6 @@
 //! Inserts, updates or removes a single B+tree entry.
 
+use super::append::is_alone;
 use super::build::{NodeHeaderPlan, build};
 use super::change::{entry_size, insert, remove, replace};
 use super::descend::Target;
@@ -49,6 +50,20 @@ impl Tree {
             (Edit::Put(value), found) => self.put_entry(mtr, leaf, key, &value, found)?,
         }
         Ok(answer)
+    }
+
+    /// Inserts a key with an empty value, if its leaf shows that no key of the same length shares its first
+    /// `stem` bytes. Otherwise, or if the key is too long, it changes nothing and returns false.
+    pub fn insert_if_alone(&self, mtr: &mut MiniTxn<'_>, key: &[u8], stem: usize) -> Step<bool> {
+        let Some(stem) = key.get(..stem).filter(|_| key.len() <= MAX_KEY) else { return Ok(false) };
+        let leaf = self.find_to_change(mtr, Target::At(key), 0, true)?;
+        let node = Node(mtr.bytes(leaf));
+        match node.search(key) {
+            Err(at) if is_alone(node, at, stem, key.len()) => {
+                self.put_entry(mtr, leaf, key, &[], Err(at)).map(|()| true)
+            }
+            _ => Ok(false),
+        }
     }
 
     fn put_entry(

@@ -149,7 +149,8 @@ fn show(node: Node<'_>, entries: impl Iterator<Item = usize>, f: &mut ScanCallba
         }
         return ControlFlow::Continue(());
     }
-    let mut key = prefix.to_vec();
+    let mut key = Vec::with_capacity(prefix.len() + 32);
+    key.extend_from_slice(prefix);
     for n in entries {
         key.truncate(prefix.len());
         key.extend_from_slice(node.suffix(n));

@@ -69,11 +69,11 @@ impl BufferPool {
     /// Runs a step in a mini-transaction until it succeeds, and then commits the mini-transaction (MTR).
     /// Returns the MTR's LSN (its consistency point), or `Lsn::ZERO` if nothing was staged. Does not wait for
     /// that LSN to become durable.
-    pub async fn write<T>(
+    pub fn write<T>(
         &self,
         step: impl FnMut(&mut MiniTxn<'_>) -> Step<T> + Send,
-    ) -> Result<(T, Lsn), StorageError> {
-        self.write_with_lsn_callback(step, |_| ()).await
+    ) -> impl Future<Output = Result<(T, Lsn), StorageError>> {
+        self.write_reserving(FIRST_RESERVATION, step, |_| ())
     }
 
     /// Like [`BufferPool::write`], but calls `on_lsn` once with the MTR's LSN if anything was staged. The call happens before any

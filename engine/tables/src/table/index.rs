@@ -149,19 +149,38 @@ impl Index {
     ) -> Result<(), TxnError> {
         let entry = entry_key(key, row);
         if !txn.is_newly_inserted(&table.tree, row.0) {
-            self.note_obsolete(txn, table, key, row).await?;
+            Box::pin(self.note_obsolete(txn, table, key, row)).await?;
         }
         if !(self.unique && unique_check) {
             self.put_entry(table, &entry).await?;
-            return txn.record_write(self.oid, || KeyRange::key(&entry));
+        } else if !self.put_if_alone(table, key, &entry).await? {
+            Box::pin(self.put_when_free(txn, table, key, row)).await?;
         }
+        txn.record_write(self.oid, || KeyRange::key(&entry))
+    }
+
+    /// Inserts the entry of a unique key if the index has none with that key, so that no row must be checked.
+    async fn put_if_alone(&self, table: &Table, key: &[u8], entry: &[u8]) -> Result<bool, TxnError> {
+        // Another insertion of the key may be between its check and its entry.
+        let Ok(_gate) = table.system.unique_key_gate(self.oid, key).try_lock() else { return Ok(false) };
+        Ok(table.system.pool().write(|mtr| self.tree.insert_if_alone(mtr, entry, key.len())).await?.0)
+    }
+
+    /// Inserts the entry of a unique key after checking the rows of the other entries with that key.
+    async fn put_when_free(
+        &self,
+        txn: &mut Transaction,
+        table: &Table,
+        key: &[u8],
+        row: RowId,
+    ) -> Result<(), TxnError> {
         let (gate, before) = self.wait_for_free_key(txn, table, key, row).await?;
-        self.put_entry(table, &entry).await?;
+        self.put_entry(table, &entry_key(key, row)).await?;
         drop(gate);
         if table.system.runs.entered_since(before) {
             Box::pin(self.check_unique(txn, table, key, row)).await?;
         }
-        txn.record_write(self.oid, || KeyRange::key(&entry))
+        Ok(())
     }
 
     /// Like [`Index::insert`], but defers the unique check. Returns true if another row has the key or may
@@ -176,14 +195,14 @@ impl Index {
     ) -> Result<bool, TxnError> {
         let entry = entry_key(key, row);
         if !txn.is_newly_inserted(&table.tree, row.0) {
-            self.note_obsolete(txn, table, key, row).await?;
+            Box::pin(self.note_obsolete(txn, table, key, row)).await?;
         }
         let _gate = table.system.lock_unique_key(self.oid, key).await;
         let before = table.system.runs.mark();
-        let mut conflict = self.unique_conflict(txn, table, key, row).await?;
+        let mut conflict = Box::pin(self.unique_conflict(txn, table, key, row)).await?;
         self.put_entry(table, &entry).await?;
         if conflict.is_none() && table.system.runs.entered_since(before) {
-            conflict = self.unique_conflict(txn, table, key, row).await?;
+            conflict = Box::pin(self.unique_conflict(txn, table, key, row)).await?;
         }
         txn.record_write(self.oid, || KeyRange::key(&entry))?;
         Ok(conflict.is_some())
@@ -218,6 +237,9 @@ impl Index {
         row: RowId,
     ) -> Result<bool, TxnError> {
         let entry = entry_key(key, row);
+        if self.put_if_alone(table, key, &entry).await? {
+            return txn.record_write(self.oid, || KeyRange::key(&entry)).map(|()| true);
+        }
         let _gate = table.system.lock_unique_key(self.oid, key).await;
         let before = table.system.runs.mark();
         if self.unique_conflict(txn, table, key, row).await?.is_some() {
@@ -284,7 +306,7 @@ impl Index {
     ) -> Result<(), TxnError> {
         // Pass an empty key as the new key. It differs from every real key, so the old entry is always queued
         // for cleanup.
-        self.note_obsolete(txn, table, &[], row).await
+        Box::pin(self.note_obsolete(txn, table, &[], row)).await
     }
 
     /// Queues the entry of the row's previous key for cleanup, after an update changed it to `key`.

@@ -23,6 +23,7 @@ mod index_scan;
 mod key_prefetch;
 mod key_share;
 mod leaves;
+mod lookup;
 pub mod method;
 mod modify;
 mod multi_key;

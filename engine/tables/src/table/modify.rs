@@ -131,7 +131,10 @@ impl Table {
     ) -> Result<LockOutcome, TxnError> {
         let seen = txn.snapshot_lsn();
         let outcome = loop {
-            let head = self.head(txn, row, lock, out).await?;
+            let head = match self.cached_head(txn, row, out) {
+                Some(head) => head,
+                None => Box::pin(self.head(txn, row, lock, out)).await?,
+            };
             break match head {
                 Head::None => LockOutcome::Gone,
                 Head::Busy(by) => {
@@ -163,6 +166,21 @@ impl Table {
             txn.release_locks_since(mark);
         }
         Ok(outcome)
+    }
+
+    /// Reads the version in the row's leaf, if that is known to be committed or the transaction's own.
+    fn cached_head(&self, txn: &Transaction, row: RowId, out: &mut Vec<u8>) -> Option<Head> {
+        let own = txn.own_ids();
+        let header = self.tree.lookup(self.system.pool(), &row_key(row.0), |found| {
+            let (header, bytes) = Header::split(found?)?;
+            out.clear();
+            out.extend_from_slice(bytes);
+            Some(header)
+        });
+        let header = header.ok()??;
+        let outcome = self.system.outcome(header.txid).ok()?;
+        (matches!(outcome, Outcome::Committed(_)) || own.contains(header.txid))
+            .then(|| Head::of(&header, outcome, own))
     }
 
     async fn head(
@@ -269,7 +287,7 @@ impl Table {
         let Change { row, new, .. } = change;
         txn.on_row_change(&self.tree, row.0);
         yielding::yield_if_due_amortized().await;
-        let mut undo = Vec::new();
+        let mut undo = Vec::with_capacity(128);
         loop {
             let slot = txn.undo_slot().await?;
             let (changed, _) = self

@@ -37,7 +37,7 @@ impl RowIds {
     /// Initializes the counter from the table's last row, unless it is already initialized.
     pub(crate) async fn seed(&self, pool: &BufferPool, tree: &Tree) -> Result<(), StorageError> {
         if self.0.load(Ordering::Acquire) == 0 {
-            let last = last_row_id(pool, tree).await?;
+            let last = Box::pin(last_row_id(pool, tree)).await?;
             // If another task has initialized the counter meanwhile, keep its value. That value is correct,
             // because no row is inserted before initialization.
             let _ = self.0.compare_exchange(0, last + 1, Ordering::AcqRel, Ordering::Acquire);

@@ -4,6 +4,7 @@ use std::ops::ControlFlow::{Break, Continue};
 use std::ops::Range;
 
 use sextant_pages::btree::{Edit, PositionHint, RunEntry};
+use sextant_pages::buffer::Step;
 use sextant_pages::mtr::MiniTxn;
 
 use super::run::put_run;
@@ -129,43 +130,50 @@ impl Table {
         if let Some(tracked) = &snapshot.tracked {
             tracked.reads(self.oid, &KeyRange::numbers(row.0..row.0 + 1))?;
         }
-        let key = row_key(row.0);
-        let (mut value, mut attempts) = (Vec::new(), 0);
-        let found = self
-            .system
-            .pool()
-            .run(|| {
-                attempts += 1;
-                value.clear();
-                // Visibility can usually be decided under the latch, so that the row is copied only once.
-                let at_once = self.tree.lookup_near(self.system.pool(), &key, near, |found| {
-                    let found = found?;
-                    let known = Header::split(found)
-                        .and_then(|(h, _)| Some((self.system.cached_visibility(snapshot, &h)?, h)));
-                    match known {
-                        Some((true, header)) => {
-                            out.clear();
-                            out.extend_from_slice(&found[HEADER_SIZE..]);
-                            Some(Some((!header.deleted).then_some(header)))
-                        }
-                        _ => {
-                            value.extend_from_slice(found);
-                            Some(None)
-                        }
-                    }
-                })?;
-                match at_once {
-                    None => Ok(VisibilityResult { visible: None, skipped_writer: None }),
-                    Some(Some(seen)) => Ok(VisibilityResult { visible: seen, skipped_writer: None }),
-                    Some(None) => self.system.visible(snapshot, &self.tree, row.0, &value, out),
-                }
-            })
-            .await?;
+        let mut attempts = 0;
+        let step = || {
+            attempts += 1;
+            self.read_visible(snapshot, row, near, out)
+        };
+        let found = self.system.pool().run(step).await?;
         self.stats.table.count_block(attempts == 1);
         if let (Some(tracked), Some(by)) = (&snapshot.tracked, found.skipped_writer) {
             tracked.skipped_version(self.oid, by)?;
         }
         Ok(found.visible.is_some())
+    }
+
+    /// Puts the version of a row that the snapshot sees in `out`, using only cached pages.
+    pub(super) fn read_visible(
+        &self,
+        snapshot: &Snapshot,
+        row: RowId,
+        near: &mut PositionHint,
+        out: &mut Vec<u8>,
+    ) -> Step<VisibilityResult> {
+        let (key, mut value) = (row_key(row.0), Vec::new());
+        // Visibility can usually be decided under the latch, so that the row is copied only once.
+        let at_once = self.tree.lookup_near(self.system.pool(), &key, near, |found| {
+            let found = found?;
+            let known = Header::split(found)
+                .and_then(|(h, _)| Some((self.system.cached_visibility(snapshot, &h)?, h)));
+            match known {
+                Some((true, header)) => {
+                    out.clear();
+                    out.extend_from_slice(&found[HEADER_SIZE..]);
+                    Some(Some((!header.deleted).then_some(header)))
+                }
+                _ => {
+                    value.extend_from_slice(found);
+                    Some(None)
+                }
+            }
+        })?;
+        match at_once {
+            None => Ok(VisibilityResult { visible: None, skipped_writer: None }),
+            Some(Some(seen)) => Ok(VisibilityResult { visible: seen, skipped_writer: None }),
+            Some(None) => self.system.visible(snapshot, &self.tree, row.0, &value, out),
+        }
     }
 
     /// Returns the transaction and command that wrote the row version that a statement is working with. That is the transaction's

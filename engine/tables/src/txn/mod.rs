@@ -20,6 +20,7 @@
 //! | `bulk_inserts` | coordination of unique checks with bulk index insertions |
 //! | `moves` | rows that were deleted by a move to another partition |
 //! | `in_flight` | whether a statement is waiting for its commit to become durable |
+//! | `recent_tables` | the table locks that a transaction need not request again |
 //! | `receipt` | whether a session has committed anything, for a router that lost its engine |
 //! | `advisory` | advisory locks |
 //! | `savepoint`, `own` | subtransactions, and which ids belong to a transaction |
@@ -58,6 +59,7 @@ mod moves;
 mod own;
 mod prepared;
 mod receipt;
+mod recent_tables;
 mod redefined;
 mod running;
 mod savepoint;

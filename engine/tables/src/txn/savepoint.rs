@@ -69,8 +69,8 @@ impl Transaction {
             attached.rollback_to(*mark);
         }
         self.fresh = None;
-        self.last_table = None;
         let locks = self.locks.split_off(to.locks);
+        self.recent_tables.forget(&locks);
         self.system.locks.retract(self.owner, &locks);
         if let Some(session) = &self.session {
             session.rollback_to(to.advisory);

@@ -1,11 +1,12 @@
 //! The transaction system: the state shared by all transactions of an engine, and the state of each database.
 
 use std::collections::{BTreeMap, HashMap};
-use std::hash::{BuildHasher, RandomState};
+use std::hash::BuildHasher;
 use std::ops::Deref;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicU64, Ordering};
 
+use foldhash::quality::RandomState;
 use parking_lot::Mutex;
 use sextant_pages::btree::Tree;
 use sextant_pages::buffer::BufferPool;
@@ -158,7 +159,7 @@ impl TransactionSystem {
             unique_gates: (0..UNIQUE_CHECK_STRIPES).map(|_| tokio::sync::Mutex::new(())).collect(),
             runs: BulkInserts::default(),
             moves: Moves::default(),
-            hasher: RandomState::new(),
+            hasher: RandomState::default(),
             tables: Mutex::default(),
             next_owner,
             all_spill: spill.clone(),
@@ -376,7 +377,11 @@ impl TransactionSystem {
 
     /// Locks the mutex that serializes unique checks of one key in one index. It is held only during the check.
     pub(crate) async fn lock_unique_key(&self, index: u32, key: &[u8]) -> MutexGuard<'_, ()> {
+        self.unique_key_gate(index, key).lock().await
+    }
+
+    pub(crate) fn unique_key_gate(&self, index: u32, key: &[u8]) -> &tokio::sync::Mutex<()> {
         let hash = self.hasher.hash_one((index, key));
-        self.unique_gates[(hash % UNIQUE_CHECK_STRIPES as u64) as usize].lock().await
+        &self.unique_gates[(hash % UNIQUE_CHECK_STRIPES as u64) as usize]
     }
 }

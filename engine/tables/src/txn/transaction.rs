@@ -12,6 +12,7 @@ use sextant_volume_interface::OpenTransaction;
 use super::active::{ActiveTxn, CommitLogStatus};
 use super::in_flight;
 use super::lock::{AcquiredLock, Mode};
+use super::recent_tables::RecentTables;
 use super::savepoint::Savepoint;
 use super::snapshot::Pin;
 use super::undo::UndoSlot;
@@ -58,9 +59,7 @@ pub struct Transaction {
     pub(super) tracked: Option<Arc<SsiHandle>>,
     /// The lock modes acquired, in acquisition order.
     pub(super) locks: Vec<AcquiredLock>,
-    /// The most recently acquired table lock, while it is held. It saves a lock table lookup when planning
-    /// and then execution request the same lock.
-    pub(super) last_table: Option<(u32, TableLock)>,
+    pub(super) recent_tables: RecentTables,
     pub(super) undo: Option<UndoSlot>,
     /// The LSN of the newest commit that this transaction depends on or whose data it returned. That commit
     /// may not be durable yet.
@@ -111,7 +110,7 @@ impl Transaction {
             deferrable: false,
             tracked: None,
             locks: Vec::new(),
-            last_table: None,
+            recent_tables: RecentTables::default(),
             undo: None,
             observed: Lsn::ZERO,
             lock_timeout: None,
@@ -287,7 +286,8 @@ impl Transaction {
     /// Takes a snapshot at the VDL. Locks are released when a commit is logged, so a transaction that holds locks must also see
     /// every commit that has released its locks, durable or not. Its own commit follows those in the log.
     fn take_snapshot(&mut self) -> Arc<Pin> {
-        let pin = self.system.pin();
+        let current = self.pin.take().filter(|pin| pin.lsn == self.system.pool().store().vdl());
+        let pin = current.unwrap_or_else(|| self.system.pin());
         self.visible_lsn =
             if self.sees_logged_commits() { self.system.last_unlocked_commit() } else { Lsn::ZERO };
         self.record_read_dependency(self.visible_lsn);
@@ -395,7 +395,7 @@ impl Transaction {
         };
         match current {
             Some(active) => Ok(active.id),
-            None => self.new_id().await,
+            None => Box::pin(self.new_id()).await,
         }
     }
 
@@ -430,7 +430,7 @@ impl Transaction {
     /// Returns the undo page to append to, and acquires one if necessary.
     pub(crate) async fn undo_slot(&mut self) -> Result<&UndoSlot, TxnError> {
         if self.undo.is_none() {
-            self.undo = Some(self.system.undo.take(self.system.pool()).await?);
+            self.undo = Some(Box::pin(self.system.undo.take(self.system.pool())).await?);
         }
         Ok(self.undo.as_ref().expect("the value was set just above"))
     }
@@ -452,7 +452,7 @@ impl Transaction {
 
     /// Locks a table until the end of the transaction.
     pub async fn lock_table(&mut self, oid: u32, lock: TableLock, wait: LockWait) -> Result<(), TxnError> {
-        if self.last_table == Some((oid, lock)) {
+        if self.recent_tables.contains((oid, lock)) {
             return Ok(());
         }
         let unlocked = self.system.last_unlocked_commit();
@@ -461,8 +461,14 @@ impl Transaction {
         self.has_locked |= lock != TableLock::AccessShare
             || self.system.last_unlocked_commit() != unlocked
             || self.system.redefined.contains(key, self.system.pool().store().vdl());
-        self.last_table = Some((oid, lock));
+        self.recent_tables.add((oid, lock));
         Ok(())
+    }
+
+    /// Whether all these tables are known to be locked. It may be false although they are.
+    #[must_use]
+    pub fn has_recently_locked(&self, tables: &[(u32, TableLock)]) -> bool {
+        tables.iter().all(|lock| self.recent_tables.contains(*lock))
     }
 
     /// Waits until all current holders of locks that conflict with `lock` have released them. Other transactions may take such
@@ -520,8 +526,8 @@ impl Transaction {
 
     /// Releases the locks acquired since [`Transaction::lock_mark`] returned `mark`.
     pub fn release_locks_since(&mut self, mark: usize) {
-        self.last_table = None;
         let since = self.locks.split_off(mark);
+        self.recent_tables.forget(&since);
         self.system.locks.retract(self.owner, &since);
     }
 
