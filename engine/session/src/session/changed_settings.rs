@@ -140,6 +140,7 @@ pub fn apply_setting_changes(ctx: &mut SessionContext, view: &CatalogSnapshot) -
         match name {
             PATH => set_path(ctx, &value),
             ROLE => ctx.apply_role_change(view, &value)?,
+            READ_ONLY if ctx.session().read_only == (value == "on") => {}
             READ_ONLY => ctx.update_session_info(|session| session.read_only = value == "on"),
             // A SET clause that has ended leaves the former value, for which all plans remain valid.
             name if ctx.session().settings.get(name) == Some(&value) => {}
@@ -184,6 +185,9 @@ impl SettingsSavepoint {
         }
         // Running routines apply the logged changes before their next statement, so the old values must be logged last.
         let log = ctx.changed_settings();
+        if log.change_count() == self.change_count {
+            return;
+        }
         for name in tracked_settings().filter(|name| log.has_changed(name, self.change_count)) {
             let own = self.routine_path.clone().filter(|_| name == PATH);
             log.record_change(name, &own.or_else(|| ctx.setting(name)).unwrap_or_default());

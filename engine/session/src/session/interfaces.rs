@@ -58,6 +58,11 @@ pub trait SessionSettings: std::fmt::Debug + Send + Sync {
         name.eq_ignore_ascii_case(roles::REPLICATION_ROLE)
     }
 
+    /// Whether `session_replication_role` is `replica`. Statements on tables with triggers ask each time.
+    fn has_replica_replication_role(&self) -> bool {
+        self.show(roles::REPLICATION_ROLE).is_ok_and(|role| role == "replica")
+    }
+
     /// Returns the current position in the transaction's log of changes.
     fn mark(&self) -> usize {
         0

@@ -48,6 +48,10 @@ use crate::session::debug_switches::ExecutionPaths;
 use crate::session::random::Random;
 use crate::session::sequences::LastValues;
 
+/// PostgreSQL's default for `work_mem`, in bytes.
+const WORK_MEM: usize = 4 << 20;
+/// PostgreSQL's default for `hash_mem_multiplier`.
+const HASH_MEM_MULTIPLIER: f64 = 2.0;
 /// PostgreSQL's default for `maintenance_work_mem`, in bytes.
 const MAINTENANCE_WORK_MEM: usize = 64 << 20;
 
@@ -76,6 +80,8 @@ pub struct SessionContext {
     catalog_at_snapshot: Option<Arc<CatalogSnapshot>>,
     /// The execution paths, parsed from the session's settings.
     execution_paths: ExecutionPaths,
+    /// The parsed values of `work_mem`, in bytes, and of `hash_mem_multiplier`.
+    work_memory: (usize, f64),
     cursors: Arc<[CursorInfo]>,
     /// Whether the running statement may end its transaction and continue in a new one.
     may_end_transaction: bool,
@@ -235,6 +241,7 @@ impl SessionContext {
                 unnamed_cursors: AtomicU32::default(),
             }),
             execution_paths: ExecutionPaths::default(),
+            work_memory: (WORK_MEM, HASH_MEM_MULTIPLIER),
             catalog_snapshot: None,
             catalog_at_snapshot: None,
             cursors: Arc::default(),
@@ -515,6 +522,16 @@ impl SessionContext {
         self.execution_paths
     }
 
+    /// Returns `work_mem` in bytes, the memory limit of one operator.
+    pub fn work_memory(&self) -> usize {
+        self.work_memory.0
+    }
+
+    /// Returns the memory limit of one hash table in bytes.
+    pub fn hash_memory(&self) -> usize {
+        (self.work_memory.0 as f64 * self.work_memory.1) as usize
+    }
+
     /// Returns `maintenance_work_mem` in bytes, the memory limit for building an index.
     pub fn maintenance_memory(&self) -> usize {
         let kilobytes = self.session.memory_setting_kb("maintenance_work_mem");
@@ -526,6 +543,10 @@ impl SessionContext {
         let session = Arc::make_mut(&mut self.session);
         change(session);
         self.execution_paths = ExecutionPaths::from_settings(&session.settings);
+        self.work_memory = (
+            session.memory_setting_kb("work_mem").map_or(WORK_MEM, |kb| kb << 10),
+            session.numeric_setting("hash_mem_multiplier").unwrap_or(HASH_MEM_MULTIPLIER),
+        );
         // The temporary schema is searched first, unless the path lists it explicitly.
         let own = &self.own.temporary.schema;
         session

@@ -269,7 +269,10 @@ impl SessionContext {
 
     /// Whether `session_replication_role` is `replica`.
     pub fn has_replica_replication_role(&self) -> bool {
-        self.setting(REPLICATION_ROLE).is_some_and(|role| role == "replica")
+        match self.settings() {
+            Some(settings) => settings.has_replica_replication_role(),
+            None => self.setting(REPLICATION_ROLE).is_some_and(|role| role == "replica"),
+        }
     }
 
     /// Applies a change of the `role` setting that was made within the current statement.

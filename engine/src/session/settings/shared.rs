@@ -1,10 +1,12 @@
 //! Gives SQL functions access to the session's settings while a statement runs.
 
+use std::sync::LazyLock;
+
 use parking_lot::{Mutex, MutexGuard};
 use sextant_sql::{Identity, SessionSettings, SettingInfo};
 use sextant_values::{SqlError, SqlResult};
 
-use super::{Settings, table};
+use super::{Key, Settings, table};
 use crate::session::travel::AS_OF;
 
 /// A session's settings, shared with its statements.
@@ -64,6 +66,11 @@ impl SessionSettings for SharedSettings {
 
     fn is_superuser_only(&self, name: &str) -> bool {
         table::find(name).is_some_and(|at| table::TABLE[at].is_superuser_only())
+    }
+
+    fn has_replica_replication_role(&self) -> bool {
+        static KEY: LazyLock<Option<Key>> = LazyLock::new(|| super::key("session_replication_role").ok());
+        KEY.iter().any(|key| self.lock().values.get(key).is_some_and(|role| &**role == "replica"))
     }
 
     fn mark(&self) -> usize {
