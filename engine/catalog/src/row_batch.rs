@@ -26,6 +26,24 @@ impl RowBatch {
         RowBatch { width, count: 0, data: Vec::new() }
     }
 
+    /// Creates a batch of one row.
+    #[must_use]
+    #[inline]
+    pub fn from_row(row: Vec<Datum>) -> RowBatch {
+        RowBatch { width: row.len(), count: 1, data: row }
+    }
+
+    /// Returns the first row, and discards the others.
+    #[must_use]
+    #[inline]
+    pub fn into_first_row(mut self) -> Option<Vec<Datum>> {
+        if self.count > 1 {
+            self.data.truncate(self.width);
+            self.data.shrink_to_fit();
+        }
+        (self.count > 0).then_some(self.data)
+    }
+
     /// Allocates memory for `rows` more rows.
     #[inline]
     pub fn reserve(&mut self, rows: usize) {

@@ -76,7 +76,8 @@ impl CursorRows {
         if self.keeping == CursorRetention::Last {
             self.chunks.clear();
         }
-        let bytes: usize = rows.rows().map(row_size).sum();
+        let bytes: usize =
+            if self.keeping == CursorRetention::Last { 0 } else { rows.rows().map(row_size).sum() };
         let (first, len, width) = (self.count, rows.len(), rows.width());
         self.count += len as u64;
         self.chunks.push(Chunk { first, len, width, rows: Place::Memory(rows) });
@@ -100,7 +101,7 @@ impl CursorRows {
         for chunk in &mut self.chunks[self.in_memory..] {
             if let Place::Memory(rows) = &chunk.rows {
                 let bytes: usize = rows.rows().map(row_size).sum();
-                chunk.rows = Place::Disk(store(&file, rows).await?);
+                chunk.rows = Place::Disk(Box::pin(store(&file, rows)).await?);
                 self.budget.release(bytes);
             }
         }
@@ -117,7 +118,7 @@ impl CursorRows {
         if let Place::Disk(stored) = &chunk.rows
             && self.read.as_ref().is_none_or(|(read, _)| *read != at)
         {
-            self.read = Some((at, read(stored, (chunk.width, chunk.len)).await?));
+            self.read = Some((at, Box::pin(read(stored, (chunk.width, chunk.len))).await?));
         }
         Ok(match (&chunk.rows, &self.read) {
             (Place::Memory(rows), _) => Some(rows.row(place)),

@@ -1,7 +1,6 @@
 //! Executes set-returning functions in FROM and in a select list, where they run once for each input row. Several functions run in
 //! lockstep: when one ends, its columns are NULL until all have ended.
 
-use std::collections::VecDeque;
 use std::sync::Arc;
 
 use parking_lot::Mutex;
@@ -23,8 +22,8 @@ struct Running(Vec<Option<Source>>);
 enum Source {
     /// A built-in function. The mutex is never locked; it only makes the node `Sync`, since one thread uses it at a time.
     BuiltIn(Mutex<Rows>),
-    /// A user-defined function: the current batch of its rows, and the remaining rows.
-    UserDefined(VecDeque<Vec<Datum>>, Box<ReturnedRows>),
+    /// A user-defined function: its next row, and the remaining rows.
+    UserDefined(Option<Vec<Datum>>, ReturnedRows),
 }
 
 impl Running {
@@ -50,19 +49,18 @@ impl Running {
                 continue;
             }
             let rows = cx.routines.rows(&call.callee, args, declared.as_ref(), cx).await?;
-            sources.push(Some(Source::UserDefined(VecDeque::new(), Box::new(rows))));
+            sources.push(Some(Source::UserDefined(None, rows)));
         }
         Ok(Running(sources))
     }
 
-    /// Fetches the next batch for each user-defined function whose current batch is used up.
+    /// Fetches the next row of each user-defined function.
     async fn fetch(&mut self) -> SqlResult<()> {
         for source in self.0.iter_mut().flatten() {
             if let Source::UserDefined(at_hand, rows) = source
-                && at_hand.is_empty()
-                && let Some(batch) = rows.next_batch().await?
+                && at_hand.is_none()
             {
-                at_hand.extend(batch.into_rows());
+                *at_hand = rows.next_row().await?;
             }
         }
         Ok(())
@@ -74,7 +72,7 @@ impl Running {
         for (running, item) in self.0.iter_mut().zip(items) {
             let next = match running.as_mut() {
                 Some(Source::BuiltIn(rows)) => rows.get_mut().next().transpose()?,
-                Some(Source::UserDefined(at_hand, _)) => at_hand.pop_front(),
+                Some(Source::UserDefined(at_hand, _)) => at_hand.take(),
                 None => None,
             };
             match next {

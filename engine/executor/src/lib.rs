@@ -11,6 +11,7 @@
 //! | `filter` | conditions above scans and joins; DISTINCT ON |
 //! | `projection`, `limit`, `choice` | select lists; LIMIT and OFFSET; a choice between two plans at run time |
 //! | `scan` | table and index scans |
+//! | `first_row` | queries of which only one row is kept |
 //! | `functions` | set-returning functions in FROM and in select lists |
 //! | `join`, `apply` | joins; LATERAL joins |
 //! | `aggregate`, `window` | aggregation; window functions |
@@ -39,6 +40,7 @@ mod distinct;
 mod eval;
 pub mod explain;
 mod filter;
+mod first_row;
 mod functions;
 mod hashed_exists;
 mod incremental;
@@ -68,6 +70,7 @@ mod window;
 use std::sync::Arc;
 
 pub use cursor_rows::{CursorRetention, CursorRows};
+pub use first_row::FirstRow;
 pub use modify::constraints::{EnforceConstraints, check_not_null, enforce_check_constraints};
 pub use modify::dml::ModifyTable;
 pub use modify::foreign_keys::{ForeignKeyPrefetch, check_key_visible, check_not_referenced, referenced_key};

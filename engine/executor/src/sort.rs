@@ -82,7 +82,9 @@ impl SortNode {
             }
         };
         let mut untold = 0;
-        while let Some(batch) = self.input.next_boxed(cx).await? {
+        while !self.input.is_exhausted()
+            && let Some(batch) = self.input.next_boxed(cx).await?
+        {
             self.width = batch.width();
             untold += batch.len();
             let mut rows = batch.into_rows();
@@ -94,12 +96,12 @@ impl SortNode {
                             let mut sorter = Sorter::new(budget(cx), keep);
                             for (key, row) in few.into_unsorted() {
                                 if sorter.push(key, Row(row)) {
-                                    sorter.prune_or_spill().await?;
+                                    Box::pin(sorter.prune_or_spill()).await?;
                                 }
                             }
                             taking = ActiveSorter::Many(sorter);
                         } else if let ActiveSorter::Many(sorter) = &mut taking {
-                            sorter.prune_or_spill().await?;
+                            Box::pin(sorter.prune_or_spill()).await?;
                             if let Some(Row(last)) = sorter.top_n_cutoff() {
                                 self.input.discard_rows_after(last, &self.keys);
                             }
@@ -117,7 +119,7 @@ impl SortNode {
         }
         match taking {
             ActiveSorter::Few(few) => Ok(InOrder::Few(few.sorted().into_iter())),
-            ActiveSorter::Many(sorter) => sorter.finish().await.map(InOrder::Many),
+            ActiveSorter::Many(sorter) => Box::pin(sorter.finish()).await.map(InOrder::Many),
         }
     }
 }

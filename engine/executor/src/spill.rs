@@ -22,17 +22,9 @@ use super::node::{BATCH, Node};
 pub(super) const PARTITIONS: usize = 8;
 /// The maximum depth of recursive partitioning. Repartitioning cannot split the rows of a single key that exceed memory.
 pub(super) const LEVELS: u32 = 8;
-/// PostgreSQL's default for `work_mem`, used when the session has no setting.
-const WORK_MEM: usize = 4 << 20;
-/// PostgreSQL's default for `hash_mem_multiplier`.
-const HASH_MEM_MULTIPLIER: f64 = 2.0;
 /// The memory limit when spilling is disabled: larger than any machine's memory, but small enough that arithmetic on it does not
 /// overflow.
 const UNLIMITED: usize = usize::MAX >> 16;
-
-fn work_mem(ctx: &SessionContext) -> usize {
-    ctx.session().memory_setting_kb("work_mem").map_or(WORK_MEM, |kb| kb << 10)
-}
 
 /// Returns a memory budget of `work_mem` for one operator of this statement.
 pub(super) fn budget(cx: &ExecCx<'_>) -> Budget {
@@ -41,7 +33,7 @@ pub(super) fn budget(cx: &ExecCx<'_>) -> Budget {
 
 /// Returns a memory budget of the session's `work_mem`.
 pub(super) fn budget_of(spill: &Arc<Spill>, ctx: &SessionContext) -> Budget {
-    switched(spill, ctx, work_mem(ctx), 0)
+    switched(spill, ctx, ctx.work_memory(), 0)
 }
 
 /// Returns the memory budget of a hash operator: `work_mem` times `hash_mem_multiplier`.
@@ -51,8 +43,7 @@ pub(crate) fn hash_budget(cx: &ExecCx<'_>) -> Budget {
 
 /// Returns the hash budget for a pass over rows that have been partitioned `level` times.
 pub(super) fn hash_budget_at(cx: &ExecCx<'_>, level: u32) -> Budget {
-    let multiplier = cx.ctx.session().numeric_setting("hash_mem_multiplier").unwrap_or(HASH_MEM_MULTIPLIER);
-    switched(cx.spill, cx.ctx, (work_mem(cx.ctx) as f64 * multiplier) as usize, level)
+    switched(cx.spill, cx.ctx, cx.ctx.hash_memory(), level)
 }
 
 /// Creates a memory budget that honors `sextant.debug_spill`. Spilling is forced only at the first and the last partitioning

@@ -10,6 +10,7 @@ use sextant_session::session::debug_switches::RewriteMode;
 use sextant_values::{Array, Datum, SqlError, SqlResult, sqlstate};
 
 use super::{ExecCx, ModifyTable, Node, PendingCteEvents, SubplanCache, hash_budget};
+use crate::first_row::SingleRow;
 
 /// The SQLSTATE classes of cardinality violations, data exceptions and the errors that PL/pgSQL raises.
 const VALUE_ERROR_CLASSES: [&str; 3] = ["21", "22", "P0"];
@@ -48,9 +49,16 @@ async fn answer(
     if subquery.kind != SubqueryKind::List {
         return value(subquery, cx, watch).await.map(SubqueryResult::Value);
     }
-    let mut node = Node::instrumented(&subquery.plan, watch);
+    Box::pin(value_list(subquery, Node::instrumented(&subquery.plan, watch), cx)).await
+}
+
+async fn value_list(
+    subquery: &PlannedSubquery,
+    mut node: Node,
+    cx: &mut ExecCx<'_>,
+) -> SqlResult<SubqueryResult> {
     let mut list = SubqueryValueSetBuilder::new(hash_budget(cx));
-    while let Some(batch) = node.next_batch(cx).await? {
+    while let Some(batch) = node.fetch(cx).await? {
         for row in batch.rows() {
             list.add(&row[0], subquery.ty).await?;
         }
@@ -71,6 +79,17 @@ pub(crate) async fn value(
     cx: &mut ExecCx<'_>,
     watch: Option<&Instrumentation>,
 ) -> SqlResult<Datum> {
+    if watch.is_none()
+        && matches!(subquery.kind, SubqueryKind::Exists | SubqueryKind::Scalar)
+        && let Some(single) = SingleRow::read(&subquery.plan, cx)
+    {
+        sextant_resources::check_stack()?;
+        let row = single.project(cx).await?;
+        return Ok(match subquery.kind {
+            SubqueryKind::Exists => Datum::Bool(row.is_some()),
+            _ => row.and_then(|row| row.into_iter().next()).unwrap_or_default(),
+        });
+    }
     let mut node = Node::instrumented(&subquery.plan, watch);
     Ok(match subquery.kind {
         SubqueryKind::Exists => {

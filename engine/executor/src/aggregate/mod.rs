@@ -113,14 +113,16 @@ impl AggregateNode {
                     self.vectorized = Some(Box::new(groups));
                     continue;
                 }
-                while let Some(batch) = input.next_boxed(cx).await? {
+                while !input.is_exhausted()
+                    && let Some(batch) = input.next_boxed(cx).await?
+                {
                     self.width = batch.width();
                     pass.take(&batch, cx).await?;
                 }
             } else if let Some(stored) = self.stored.pop() {
                 pass.level = level;
                 let mut rows: SpilledRowReader = stored.read(self.width, pass.budget.block_size());
-                while let Some(batch) = rows.next().await? {
+                while let Some(batch) = Box::pin(rows.next()).await? {
                     pass.take(&batch, cx).await?;
                 }
             } else {

@@ -1,5 +1,6 @@
 //! Batched index maintenance for multi-row inserts. Rows go into their table at once. Their index keys are buffered and then
 //! inserted in index order, so that adjacent keys reach a leaf together, which saves time and log volume.
+//! Rows that triggers or routines produce one at a time can be buffered too, and are flushed with the keys.
 //!
 //! Invariants:
 //! - Keys are buffered only while nothing can look them up. They are flushed when the statement ends, when it calls a routine, or
@@ -14,10 +15,15 @@ use sextant_catalog::{IndexInfo, RowBatch, TableInfo, relation, stored};
 use sextant_pages::btree::MAX_KEY;
 use sextant_pages::buffer::StorageError;
 use sextant_redo::Lsn;
+use sextant_session::SessionContext;
 use sextant_tables::table::{KeyBuffer, RowId};
 use sextant_tables::txn::{Transaction, TransactionAttachment};
 use sextant_tables::yielding;
-use sextant_values::{SqlError, SqlResult};
+use sextant_values::{Datum, SqlError, SqlResult};
+use sextant_volume_interface::BoxFuture;
+
+use crate::node::{BATCH, BATCH_BYTES};
+use crate::spill::row_size;
 
 /// The size of the row id that follows the key in an index entry, in bytes.
 const ROW: usize = 8;
@@ -26,10 +32,18 @@ const ROW: usize = 8;
 #[derive(Default)]
 pub(crate) struct PendingIndexKeys {
     tables: Vec<Part>,
+    unwritten: Option<UnwrittenRows>,
     /// The number of rows that the statement has inserted so far.
     rows: u64,
     /// The ordinal (position within the statement) of the row that caused the last error.
     failed: Option<u64>,
+}
+
+/// Validated rows that are not yet in their table. They follow all rows whose keys are buffered.
+struct UnwrittenRows {
+    table: Arc<TableInfo>,
+    rows: RowBatch,
+    bytes: usize,
 }
 
 /// The buffered index keys of one table.
@@ -74,6 +88,7 @@ impl TransactionAttachment for PendingIndexKeys {
 
     fn rollback_to(&mut self, _: usize) {
         self.tables.clear();
+        self.unwritten = None;
     }
 }
 
@@ -146,6 +161,47 @@ pub async fn insert(
     numbers: Option<&[u64]>,
     most: usize,
 ) -> SqlResult<()> {
+    write_buffered_rows(txn, most).await?;
+    write_rows(txn, table, rows, numbers, most).await
+}
+
+/// Like [`insert`] for one row, which may get its id and reach its table only with later ones.
+pub(super) async fn insert_later(
+    txn: &mut Transaction,
+    table: &Arc<TableInfo>,
+    row: &[Datum],
+    ctx: &SessionContext,
+) -> SqlResult<()> {
+    let is_closed = |some: &UnwrittenRows| {
+        some.table.oid != table.oid || some.rows.len() >= BATCH || some.bytes >= BATCH_BYTES
+    };
+    if PendingIndexKeys::of(txn).unwritten.as_ref().is_some_and(is_closed) {
+        Box::pin(write_buffered_rows(txn, ctx.maintenance_memory())).await?;
+    }
+    let empty = || UnwrittenRows { table: table.clone(), rows: RowBatch::new(row.len()), bytes: 0 };
+    let unwritten = PendingIndexKeys::of(txn).unwritten.get_or_insert_with(empty);
+    unwritten.bytes += row_size(row);
+    unwritten.rows.push(row.iter().cloned());
+    Ok(())
+}
+
+async fn write_buffered_rows(txn: &mut Transaction, most: usize) -> SqlResult<()> {
+    let Some(UnwrittenRows { table, rows, .. }) = PendingIndexKeys::of(txn).unwritten.take() else {
+        return Ok(());
+    };
+    match rows.len() == 1 && !has_pending_keys(txn) {
+        true => relation::insert(txn, &table, rows.row(0)).await.map(drop),
+        false => Box::pin(write_rows(txn, &table, &rows, None, most)).await,
+    }
+}
+
+async fn write_rows(
+    txn: &mut Transaction,
+    table: &Arc<TableInfo>,
+    rows: &RowBatch,
+    numbers: Option<&[u64]>,
+    most: usize,
+) -> SqlResult<()> {
     let first = relation::insert_unindexed(txn, table, rows).await?;
     let loading = PendingIndexKeys::of(txn);
     let before = loading.rows;
@@ -160,14 +216,26 @@ pub async fn insert(
     if is_much { Box::pin(enter_all(txn)).await } else { Ok(()) }
 }
 
-/// Whether the transaction has buffered index keys.
+/// Whether the transaction has buffered index keys or rows.
 pub(crate) fn has_pending_keys(txn: &Transaction) -> bool {
-    txn.attached::<PendingIndexKeys>().is_some_and(|loading| !loading.tables.is_empty())
+    txn.attached::<PendingIndexKeys>()
+        .is_some_and(|loading| !loading.tables.is_empty() || loading.unwritten.is_some())
 }
 
 /// Inserts all buffered keys into their indexes. Must be called before anything can look them up.
 pub async fn flush_pending_keys(txn: &mut Transaction) -> SqlResult<()> {
-    if has_pending_keys(txn) { Box::pin(enter_all(txn)).await } else { Ok(()) }
+    if has_pending_keys(txn) { flush(txn).await } else { Ok(()) }
+}
+
+#[inline(never)]
+fn flush(txn: &mut Transaction) -> BoxFuture<'_, SqlResult<()>> {
+    Box::pin(async move {
+        let written = write_buffered_rows(txn, usize::MAX).await;
+        if has_pending_keys(txn) && written.as_ref().err().is_none_or(is_about_data) {
+            Box::pin(enter_all(txn)).await?;
+        }
+        written
+    })
 }
 
 /// Flushes the buffered keys at the end of an inserting statement, whose outcome so far is `result`.

@@ -26,20 +26,33 @@ impl ModifyTable {
         changed: &mut ModifyProgress,
     ) -> SqlResult<()> {
         let one_by_one = self.has_before_insert_triggers();
-        while let Some(batch) = node.next_boxed(cx).await? {
+        while !node.is_exhausted()
+            && let Some(batch) = node.next_boxed(cx).await?
+        {
             if !one_by_one && (batch.len() == 1 || !self.sees_earlier_rows()) {
                 self.insert_all_or(batch, conflict, cx, changed).await?;
                 continue;
             }
-            let width = batch.width();
             for row in batch.into_rows() {
-                let mut one = RowBatch::new(width);
-                one.push(row);
-                let one = self.before_insert(one, cx).await?;
-                self.insert_all_or(one, conflict, cx, changed).await?;
+                if let Some((leaf, row)) = self.row_to_insert(row, cx).await? {
+                    self.insert_or(leaf, row, conflict, cx, changed).await?;
+                }
             }
         }
         Ok(())
+    }
+
+    /// Runs the statement for a single row of VALUES.
+    pub(super) async fn insert_values_or(
+        &self,
+        values: &[Expr],
+        conflict: &OnConflictPlan,
+        cx: &mut ExecCx<'_>,
+        changed: &mut ModifyProgress,
+    ) -> SqlResult<()> {
+        let row = cx.values(values, &[]).await?;
+        let Some((leaf, row)) = self.row_to_insert(row, cx).await? else { return Ok(()) };
+        self.insert_or(leaf, row, conflict, cx, changed).await
     }
 
     async fn insert_all_or(
@@ -49,9 +62,6 @@ impl ModifyTable {
         cx: &mut ExecCx<'_>,
         changed: &mut ModifyProgress,
     ) -> SqlResult<()> {
-        if rows.is_empty() {
-            return Ok(());
-        }
         for (leaf, rows) in
             self.leaf_tables.route_and_validate_all(rows, &self.policy_checks.inserted_row_checks, cx).await?
         {
@@ -74,12 +84,10 @@ impl ModifyTable {
             (&self.leaf_tables.get(leaf).table, conflict.arbiters[leaf].as_ref().map_err(Clone::clone)?);
         loop {
             let Some(other) = relation::insert_or_find(cx.txn, table, arbiters, &row).await? else {
-                let mut one = RowBatch::new(row.len());
-                one.push(row);
-                return self.after_insert(leaf, (one, &[]), cx, changed).await;
+                return self.after_insert(leaf, (RowBatch::from_row(row), &[]), cx, changed).await;
             };
             match &conflict.do_update {
-                None => return check_conflict_visible(table, other, cx).await,
+                None => return Box::pin(check_conflict_visible(table, other, cx)).await,
                 Some((sets, filter)) => {
                     let there = self.lock_other((leaf, other), &row, arbiters, (sets, conflict), cx).await?;
                     if let Some(there) = there {
@@ -153,7 +161,7 @@ impl ModifyTable {
         )
         .await?;
         let new = match self.before_row_triggers(other.0, TriggerEventSet::UPDATE).cloned() {
-            Some(triggers) => self.run_update_triggers(&triggers, other, sets, &there, cx).await?,
+            Some(triggers) => Box::pin(self.run_update_triggers(&triggers, other, sets, &there, cx)).await?,
             None => {
                 let new = self.set_row(sets, &there, cx).await?;
                 Some(

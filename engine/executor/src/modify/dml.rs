@@ -1,4 +1,5 @@
-//! Executes INSERT, UPDATE and DELETE. MERGE and ON CONFLICT have their own files.
+//! Executes UPDATE and DELETE, and the work that all changes share. INSERT, MERGE and
+//! ON CONFLICT have their own files.
 //!
 //! UPDATE and DELETE lock each row that is visible to their snapshot and passes the condition. Under READ COMMITTED, a
 //! concurrently updated row is rechecked and modified in its newest version, as in PostgreSQL. Under REPEATABLE READ, the
@@ -6,17 +7,17 @@
 
 use std::sync::Arc;
 
-use sextant_catalog::{RowBatch, TableInfo, TriggerEventSet, relation};
+use sextant_catalog::{RowBatch, TableInfo, TriggerEventSet};
 use sextant_expr::Expr;
 use sextant_logical::RowAction;
 use sextant_planner::{Instrumentation, Plan, Work};
 use sextant_query::bind::{BoundCheck, ForeignKeyGraph, RowSecurityChecks, Triggers};
 use sextant_tables::table::RowId;
 use sextant_tables::txn::RowLock;
-use sextant_tables::yielding;
 use sextant_values::{Datum, SqlResult};
 use sextant_volume_interface::BoxFuture;
 
+use super::capture;
 use super::constraints::check_views;
 use super::foreign_keys::{AfterEventQueue, TriggeringStatement};
 use super::leaves::{LeafTable, TargetLeafTables};
@@ -26,9 +27,9 @@ use super::returned::{ReturnedRows, ReturnedRowsBuilder};
 use super::self_modified::check_unchanged;
 use super::target::{Target, TargetRows, TargetVersion, lock_for};
 use super::triggers::FireTriggers;
-use super::{bulk_insert, capture};
 use crate::node::Node;
 use crate::projection::project;
+use crate::scan::lookup;
 use crate::{ExecCx, PendingCteEvents};
 
 /// The plan of an INSERT, UPDATE, DELETE or MERGE statement.
@@ -86,6 +87,9 @@ pub struct OnConflictPlan {
 /// The index of the leaf table that receives a new row, and the row in that table's column order.
 pub(crate) type RoutedRow = (usize, Vec<Datum>);
 
+/// The newest version of a locked row, unless the snapshot has seen it, and the row that replaces it.
+type LockedUpdate = (Option<Vec<Datum>>, RoutedRow);
+
 /// The result of a data-modifying statement: its row count and its RETURNING rows.
 pub struct ModifyResult {
     pub row_count: u64,
@@ -94,7 +98,7 @@ pub struct ModifyResult {
 
 /// The row count, RETURNING rows and pending foreign key and trigger work that a running statement has accumulated.
 pub struct ModifyProgress {
-    count: u64,
+    pub(super) count: u64,
     returned: ReturnedRowsBuilder,
     pub(crate) keys: AfterEventQueue,
 }
@@ -132,7 +136,10 @@ impl ModifyTable {
         let returned = ReturnedRowsBuilder::new(self.returning.len());
         let mut changed = ModifyProgress { count: 0, returned, keys: AfterEventQueue::default() };
         changed.keys.has_child_tables = self.leaf_tables.has_child_tables();
-        if let Some(triggers) = self.foreign_key_graph.triggers.get(&self.table.oid) {
+        if let Some(triggers) = self.foreign_key_graph.triggers.get(&self.table.oid)
+            && (triggers.uses_transition_tables()
+                || triggers.in_firing_order.iter().any(|one| !one.info.each_row))
+        {
             changed.keys.statement = Some(Box::new(TriggeringStatement {
                 is_action: false,
                 triggers: triggers.clone(),
@@ -175,53 +182,6 @@ impl ModifyTable {
         triggers.has_before_row_triggers(event, None).then_some(triggers)
     }
 
-    /// Fires BEFORE INSERT row triggers, and returns the rows that remain to be inserted.
-    pub(crate) async fn before_insert(&self, rows: RowBatch, cx: &mut ExecCx<'_>) -> SqlResult<RowBatch> {
-        let mut left = RowBatch::new(rows.width());
-        for row in rows.into_rows() {
-            let at = self.leaf_tables.route_row(&row)?;
-            let Some(triggers) = self.before_row_triggers(at, TriggerEventSet::INSERT) else {
-                left.push(row);
-                continue;
-            };
-            let leaf = self.leaf_tables.get(at);
-            let own = leaf.to_leaf_layout(&row).into_owned();
-            if let Some(new) =
-                triggers.fire_before_row(TriggerEventSet::INSERT, None, Some(own), None, cx).await?
-            {
-                self.leaf_tables.check_partition_after_triggers(triggers, at, &row, &new)?;
-                left.push(leaf.to_target_layout(new));
-            }
-        }
-        Ok(left)
-    }
-
-    /// Whether any leaf table has a BEFORE INSERT row trigger. Rows are then inserted one at a time, so that the trigger sees the
-    /// earlier ones.
-    pub(crate) fn has_before_insert_triggers(&self) -> bool {
-        (0..self.leaf_tables.as_slice().len())
-            .any(|leaf| self.before_row_triggers(leaf, TriggerEventSet::INSERT).is_some())
-    }
-
-    /// Whether a function that is evaluated for each new row must see the rows that were inserted before it.
-    pub(crate) fn sees_earlier_rows(&self) -> bool {
-        let checks = self
-            .leaf_tables
-            .as_slice()
-            .iter()
-            .flat_map(|leaf| &leaf.constraints.checks)
-            .chain(&self.view_checks);
-        let triggers =
-            self.foreign_key_graph.triggers.values().flat_map(|triggers| &triggers.in_firing_order);
-        let policies = self.policy_checks.inserted_row_checks.iter().map(|policy| &policy.condition);
-        checks
-            .map(|check| &check.condition)
-            .chain(policies)
-            .chain(triggers.filter_map(|trigger| trigger.condition.as_ref()))
-            .chain(&self.returning)
-            .any(Expr::can_see_earlier_row_changes)
-    }
-
     /// Runs the statement with instrumentation for EXPLAIN ANALYZE.
     pub async fn run_instrumented(
         &self,
@@ -246,6 +206,12 @@ impl ModifyTable {
         changed: &'a mut ModifyProgress,
     ) -> BoxFuture<'a, SqlResult<()>> {
         match &self.kind {
+            ModifyKind::Insert(Plan::Values(rows, _), conflict) if rows.len() == 1 && watch.is_none() => {
+                match conflict {
+                    None => Box::pin(self.insert_values(&rows[0], cx, changed)),
+                    Some(conflict) => Box::pin(self.insert_values_or(&rows[0], conflict, cx, changed)),
+                }
+            }
             ModifyKind::Insert(source, None) => {
                 Box::pin(self.run_insert(Node::instrumented(source, watch), cx, changed))
             }
@@ -253,7 +219,17 @@ impl ModifyTable {
                 Box::pin(self.run_insert_or(Node::instrumented(source, watch), conflict, cx, changed))
             }
             ModifyKind::Update(rows, _) | ModifyKind::Delete(rows) => {
-                Box::pin(self.change_found_rows(rows, cx, watch, changed))
+                let found = match rows {
+                    TargetRows::Scan(scan, _) if watch.is_none() => lookup::unique_row(scan, cx),
+                    _ => None,
+                };
+                match found {
+                    Some(Some((id, seen))) => Box::pin(async move {
+                        self.change_row(rows, ((0, id), &seen[..]), &mut Vec::new(), cx, changed).await
+                    }),
+                    Some(None) => Box::pin(std::future::ready(Ok(()))),
+                    None => Box::pin(self.change_found_rows(rows, cx, watch, changed)),
+                }
             }
             ModifyKind::Merge(merge) => Box::pin(self.run_merge(merge, cx, watch, changed)),
         }
@@ -266,29 +242,37 @@ impl ModifyTable {
         watch: Option<&Instrumentation>,
         changed: &mut ModifyProgress,
     ) -> SqlResult<()> {
-        let (event, verb) = (self.trigger_events()[0], self.verb());
         let mut finder = rows.open_reader(&self.table, watch);
         let (mut ids, mut bytes) = (Vec::new(), Vec::new());
         while let Some(found) = finder.next_batch(&self.leaf_tables, cx, &mut ids).await? {
             for (id, seen) in ids.iter().zip(found.rows()) {
                 let Some(at) = *id else { continue };
-                let target =
-                    Target { at: at.0, leaf: self.leaf_tables.get(at.0), rows, id: at.1, seen, verb };
-                if let Some(triggers) = self.before_row_triggers(at.0, event) {
-                    let triggers = triggers.clone();
-                    Box::pin(self.change_triggered(&triggers, &target, cx, changed)).await?;
-                    continue;
-                }
-                if let ModifyKind::Update(_, sets) = &self.kind {
-                    let Some((old, new)) = self.lock_to_update(&target, sets, &mut bytes, cx).await? else {
-                        continue;
-                    };
-                    self.update_locked_row(at, &old, new, cx, changed).await?;
-                } else if let Some(old) = target.lock(RowLock::Update, &mut bytes, cx).await? {
-                    self.delete_locked_row(at, old, cx, changed).await?;
-                }
+                self.change_row(rows, (at, seen), &mut bytes, cx, changed).await?;
             }
             changed.keys.spill_if_needed(cx.db, cx.ctx).await?;
+        }
+        Ok(())
+    }
+
+    /// Locks and then updates or deletes the row that the snapshot has `seen`.
+    async fn change_row(
+        &self,
+        rows: &TargetRows,
+        (at, seen): ((usize, RowId), &[Datum]),
+        bytes: &mut Vec<u8>,
+        cx: &mut ExecCx<'_>,
+        changed: &mut ModifyProgress,
+    ) -> SqlResult<()> {
+        let target =
+            Target { at: at.0, leaf: self.leaf_tables.get(at.0), rows, id: at.1, seen, verb: self.verb() };
+        if let Some(triggers) = self.before_row_triggers(at.0, self.trigger_events()[0]) {
+            Box::pin(self.change_triggered(triggers, &target, cx, changed)).await?;
+        } else if let ModifyKind::Update(_, sets) = &self.kind {
+            if let Some((old, new)) = self.lock_to_update(&target, sets, bytes, cx).await? {
+                self.update_locked_row(at, old.as_deref().unwrap_or(seen), new, cx, changed).await?;
+            }
+        } else if let Some(old) = target.lock(RowLock::Update, bytes, cx).await? {
+            self.delete_locked_row(at, old, cx, changed).await?;
         }
         Ok(())
     }
@@ -349,7 +333,8 @@ impl ModifyTable {
         if from == to {
             capture::update(&leaf.table, id, &old, &new, cx).await?;
             // Only triggers need the list of assigned columns.
-            if !self.foreign_key_graph.triggers.is_empty() {
+            let is_known = changed.keys.assigned_columns.is_some() && !self.leaf_tables.has_child_tables();
+            if !is_known && !self.foreign_key_graph.triggers.is_empty() {
                 changed.keys.assigned_columns = Some(leaf.to_leaf_columns(&self.set_columns()));
             }
             changed.keys.row_id = Some(id);
@@ -440,6 +425,9 @@ impl ModifyTable {
         new: Option<&[Datum]>,
         cx: &mut ExecCx<'_>,
     ) -> SqlResult<()> {
+        if self.foreign_key_graph.tables.is_empty() && self.foreign_key_graph.triggers.is_empty() {
+            return Ok(());
+        }
         let triggers = self.foreign_key_graph.triggers.get(&self.table.oid);
         changed.keys.record_transition_row(
             triggers,
@@ -451,70 +439,6 @@ impl ModifyTable {
             .keys
             .record_row_change(&self.foreign_key_graph, self.leaf_tables.get(leaf).table.oid, old, new, cx)
             .await
-    }
-
-    async fn run_insert(
-        &self,
-        node: Node,
-        cx: &mut ExecCx<'_>,
-        changed: &mut ModifyProgress,
-    ) -> SqlResult<()> {
-        let result = self.insert_from(node, cx, changed).await;
-        if bulk_insert::has_pending_keys(cx.txn) {
-            Box::pin(bulk_insert::finish(cx.txn, result)).await
-        } else {
-            result
-        }
-    }
-
-    async fn insert_from(
-        &self,
-        mut node: Node,
-        cx: &mut ExecCx<'_>,
-        changed: &mut ModifyProgress,
-    ) -> SqlResult<()> {
-        let one_by_one = self.has_before_insert_triggers();
-        while !node.is_exhausted()
-            && let Some(batch) = node.next_boxed(cx).await?
-        {
-            if !one_by_one && (batch.len() == 1 || !self.sees_earlier_rows()) {
-                Box::pin(self.insert_rows(batch, cx, changed)).await?;
-                continue;
-            }
-            let width = batch.width();
-            for row in batch.into_rows() {
-                yielding::yield_if_due_amortized().await;
-                let mut one = RowBatch::new(width);
-                one.push(row);
-                let one = Box::pin(self.before_insert(one, cx)).await?;
-                Box::pin(self.insert_rows(one, cx, changed)).await?;
-            }
-        }
-        Ok(())
-    }
-
-    async fn insert_rows(
-        &self,
-        rows: RowBatch,
-        cx: &mut ExecCx<'_>,
-        changed: &mut ModifyProgress,
-    ) -> SqlResult<()> {
-        if rows.is_empty() {
-            return Ok(());
-        }
-        for (leaf, rows) in
-            self.leaf_tables.route_and_validate_all(rows, &self.policy_checks.inserted_row_checks, cx).await?
-        {
-            let table = &self.leaf_tables.get(leaf).table;
-            if rows.len() == 1 && !bulk_insert::has_pending_keys(cx.txn) {
-                relation::insert(cx.txn, table, rows.row(0)).await?;
-            } else {
-                let most = cx.ctx.maintenance_memory();
-                Box::pin(bulk_insert::insert(cx.txn, table, &rows, None, most)).await?;
-            }
-            self.after_insert(leaf, (rows, &[]), cx, changed).await?;
-        }
-        Ok(())
     }
 
     /// Does the work that follows an insertion: counts the rows, queues foreign key checks and triggers, checks view options and
@@ -563,16 +487,21 @@ impl ModifyTable {
         sets: &SetClause,
         bytes: &mut Vec<u8>,
         cx: &mut ExecCx<'_>,
-    ) -> SqlResult<Option<(Vec<Datum>, RoutedRow)>> {
+    ) -> SqlResult<Option<LockedUpdate>> {
         if sets.affected_key_columns.is_empty() && !self.leaf_tables.has_child_tables() {
-            let Some(old) = target.lock(RowLock::NoKeyUpdate, bytes, cx).await? else { return Ok(None) };
-            let new = self.new_row((target.at, target.id), sets, &old, cx).await?;
+            let old = match target.lock_version(RowLock::NoKeyUpdate, bytes, cx).await? {
+                TargetVersion::Seen => None,
+                TargetVersion::Newest(row) => Some(row),
+                TargetVersion::SelfModified | TargetVersion::Gone => return Ok(None),
+            };
+            let new =
+                self.new_row((target.at, target.id), sets, old.as_deref().unwrap_or(target.seen), cx).await?;
             return Ok(Some((old, new)));
         }
         let new = self.new_row((target.at, target.id), sets, target.seen, cx).await?;
         let lock = self.lock_for(sets, target.leaf, target.seen, &new);
         match target.lock_version(lock, bytes, cx).await? {
-            TargetVersion::Seen => Ok(Some((target.seen.to_vec(), new))),
+            TargetVersion::Seen => Ok(Some((None, new))),
             TargetVersion::Newest(old) => {
                 Box::pin(self.update_newest(target, sets, (old, lock), bytes, cx)).await
             }
@@ -610,13 +539,13 @@ impl ModifyTable {
         (old, lock): (Vec<Datum>, RowLock),
         bytes: &mut Vec<u8>,
         cx: &mut ExecCx<'_>,
-    ) -> SqlResult<Option<(Vec<Datum>, RoutedRow)>> {
+    ) -> SqlResult<Option<LockedUpdate>> {
         let new = self.new_row((target.at, target.id), sets, &old, cx).await?;
         let stronger = self.lock_for(sets, target.leaf, &old, &new);
         if stronger != lock && target.lock(stronger, bytes, cx).await?.is_none() {
             return Ok(None);
         }
-        Ok(Some((old, new)))
+        Ok(Some((Some(old), new)))
     }
 
     /// Applies SET to the row at `from`, then routes and validates the new row.
@@ -655,9 +584,7 @@ async fn returned_one(
     if returning.is_empty() {
         return Ok(());
     }
-    let mut one = RowBatch::new(row.len());
-    one.push(row);
-    returned(returning, &one, cx, changed).await
+    returned(returning, &RowBatch::from_row(row), cx, changed).await
 }
 
 async fn returned(
@@ -669,7 +596,7 @@ async fn returned(
     let mut done = 0;
     while done < rows.len() {
         let returned = project(rows, &mut done, returning, cx).await?;
-        changed.returned.push_batch(returned, cx).await?;
+        Box::pin(changed.returned.push_batch(returned, cx)).await?;
     }
     Ok(())
 }

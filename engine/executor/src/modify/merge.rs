@@ -289,13 +289,7 @@ impl ModifyTable {
         changed: &mut ModifyProgress,
     ) -> SqlResult<()> {
         let row = cx.values(values, beside).await?;
-        let mut one = RowBatch::new(row.len());
-        one.push(row);
-        let Some(row) = self.before_insert(one, cx).await?.into_rows().next() else { return Ok(()) };
-        let (leaf, row) = self
-            .leaf_tables
-            .route_and_validate(row, None, &self.policy_checks.inserted_row_checks, cx)
-            .await?;
+        let Some((leaf, row)) = self.row_to_insert(row, cx).await? else { return Ok(()) };
         relation::insert(cx.txn, &self.leaf_tables.get(leaf).table, &row).await?;
         let mut one = RowBatch::new(row.len());
         one.push(row);

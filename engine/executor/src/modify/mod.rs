@@ -8,6 +8,7 @@ pub mod constraints;
 pub mod deferred;
 pub(crate) mod dml;
 pub mod foreign_keys;
+mod insert;
 pub(crate) mod instead;
 pub mod leaves;
 pub(crate) mod merge;

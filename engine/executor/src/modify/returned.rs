@@ -14,7 +14,7 @@ pub struct ReturnedRowsBuilder {
     width: usize,
     rows: Vec<Vec<Datum>>,
     budget: Option<Budget>,
-    spool: Option<Spool>,
+    spool: Option<Box<Spool>>,
 }
 
 impl ReturnedRowsBuilder {
@@ -26,16 +26,16 @@ impl ReturnedRowsBuilder {
         let budget = self.budget.get_or_insert_with(|| budget(cx));
         for row in rows.into_rows() {
             if let Some(spool) = &mut self.spool {
-                spool.push(&row).await?;
+                Box::pin(spool.push(&row)).await?;
                 continue;
             }
             budget.charge(row_size(&row));
             self.rows.push(row);
             if budget.is_full() {
-                let spool = self.spool.insert(Spool::new(budget)?);
+                let spool = self.spool.insert(Box::new(Spool::new(budget)?));
                 for row in std::mem::take(&mut self.rows) {
                     budget.release(row_size(&row));
-                    spool.push(&row).await?;
+                    Box::pin(spool.push(&row)).await?;
                 }
             }
         }
@@ -46,7 +46,8 @@ impl ReturnedRowsBuilder {
     pub async fn finish(self) -> SqlResult<ReturnedRows> {
         Ok(match (self.spool, self.budget) {
             (Some(spool), Some(budget)) => {
-                ReturnedRows::Stored(spool.finish().await?.read(self.width, budget.block_size()))
+                let run = Box::pin(spool.finish()).await?;
+                ReturnedRows::Stored(Box::new(run.read(self.width, budget.block_size())))
             }
             _ => ReturnedRows::Memory { width: self.width, rows: self.rows.into_iter() },
         })
@@ -56,13 +57,21 @@ impl ReturnedRowsBuilder {
 /// A reader of buffered result rows, in their original order.
 pub enum ReturnedRows {
     Memory { width: usize, rows: std::vec::IntoIter<Vec<Datum>> },
-    Stored(SpilledRowReader),
+    Stored(Box<SpilledRowReader>),
 }
 
 impl ReturnedRows {
     /// Returns an empty result, for a statement without RETURNING.
     pub fn empty() -> ReturnedRows {
         ReturnedRows::Memory { width: 0, rows: Vec::new().into_iter() }
+    }
+
+    /// Returns the next row, or `None` at the end.
+    pub async fn next_row(&mut self) -> SqlResult<Option<Vec<Datum>>> {
+        match self {
+            ReturnedRows::Memory { rows, .. } => Ok(rows.next()),
+            ReturnedRows::Stored(rows) => Box::pin(rows.next_row()).await,
+        }
     }
 
     /// Returns the next non-empty batch, or `None` at the end.
@@ -73,7 +82,7 @@ impl ReturnedRows {
                 rows.take(BATCH).for_each(|row| batch.push(row));
                 Ok((!batch.is_empty()).then_some(batch))
             }
-            ReturnedRows::Stored(rows) => rows.next().await,
+            ReturnedRows::Stored(rows) => Box::pin(rows.next()).await,
         }
     }
 }

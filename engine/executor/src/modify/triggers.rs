@@ -199,7 +199,7 @@ async fn call(
     let routine = match (&one.action, new) {
         (TriggerAction::Call(routine), _) => routine,
         (TriggerAction::CheckExclusion, Some(new)) => {
-            return exclude(triggers, one.info.oid, old, new, cx).await.map(|()| None);
+            return Box::pin(exclude(triggers, one.info.oid, old, new, cx)).await.map(|()| None);
         }
         (TriggerAction::CheckExclusion, None) => return Ok(None),
         (TriggerAction::Set(column, value), Some(new)) => {
@@ -266,11 +266,12 @@ fn tables(
     event: TriggerEventSet,
     moved: &TransitionTables,
 ) -> Vec<TransitionTable> {
-    let rows = moved.rows.lock().get(&event.0).cloned().unwrap_or_default();
     let names = [&one.info.old_table, &one.info.new_table];
-    if names.iter().any(|name| name.is_some()) {
-        moved.closed.fetch_or(event.0, Ordering::Relaxed);
+    if names.iter().all(|name| name.is_none()) {
+        return Vec::new();
     }
+    moved.closed.fetch_or(event.0, Ordering::Relaxed);
+    let rows = moved.rows.lock().get(&event.0).cloned().unwrap_or_default();
     let table = |(name, rows): (&Option<String>, GivenRows)| {
         Some(TransitionTable { name: name.clone()?, shape: triggers.row_shape.clone(), rows })
     };
@@ -344,6 +345,15 @@ fn fires_before_keys(one: &BoundTrigger) -> bool {
 }
 
 impl AfterRowEvent {
+    /// Whether [`AfterRowEvent::for_row`] has any trigger to consider.
+    pub(crate) fn is_possible(triggers: &Triggers, before_keys: bool) -> bool {
+        triggers.in_firing_order.iter().any(|one| {
+            one.info.each_row
+                && one.info.time == TriggerFiringTime::After
+                && fires_before_keys(one) == before_keys
+        })
+    }
+
     /// Creates the AFTER ROW event of a modified row, or returns `None` if no trigger fires. With
     /// `before_keys` the event has the triggers that fire before the foreign key checks, otherwise the rest.
     /// As in PostgreSQL, WHEN is evaluated now, even for deferred triggers.

@@ -2,6 +2,7 @@
 
 mod btree;
 pub(crate) mod decode;
+pub(crate) mod lookup;
 mod method;
 pub(crate) mod prefetch;
 pub(crate) mod range;
@@ -166,6 +167,18 @@ impl Scanner {
                 State::Start if !cx.epq_rows.is_empty() => {
                     self.state = State::Done;
                     return Box::pin(epq_row(&self.scan, cx)).await;
+                }
+                State::Start
+                    if let Some(rows) = lookup::all_rows(
+                        &self.scan,
+                        self.first_rows.is_some(),
+                        cx,
+                        &mut self.batch_row_ids,
+                    ) =>
+                {
+                    self.state = State::Done;
+                    yielding::yield_if_due_amortized().await;
+                    return Ok((!rows.is_empty()).then_some(rows));
                 }
                 State::Start if let Some(state) = start_plain(&self.scan, self.first_rows, cx) => {
                     self.state = state

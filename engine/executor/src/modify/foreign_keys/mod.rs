@@ -128,7 +128,9 @@ impl AfterEventQueue {
         before_keys: bool,
         cx: &mut ExecCx<'_>,
     ) -> SqlResult<()> {
-        let Some(triggers) = triggers else { return Ok(()) };
+        let Some(triggers) = triggers.filter(|all| AfterRowEvent::is_possible(all, before_keys)) else {
+            return Ok(());
+        };
         let set = self.assigned_columns.as_deref();
         let fired = Box::pin(AfterRowEvent::for_row(triggers, (old, new), set, before_keys, cx)).await?;
         self.waiting.count(fired.as_ref());

@@ -57,7 +57,7 @@ pub(crate) async fn run_queues(
             }
             Step::AfterStatement(group) => {
                 runner.may_be_outdated = true;
-                runner.statements.fire_after(group, cx).await?;
+                Box::pin(runner.statements.fire_after(group, cx)).await?;
             }
         }
     }
@@ -104,9 +104,9 @@ impl<'a> EventRunner<'a> {
                     deferred::defer(DeferredCheck::KeyExists(link, key), timing, cx)?;
                 }
                 AfterEvent::Refers(link, key) if self.may_be_outdated => {
-                    lock_referenced_row_or_check_unused(&link, &key, cx).await?;
+                    Box::pin(lock_referenced_row_or_check_unused(&link, &key, cx)).await?;
                 }
-                AfterEvent::Refers(link, key) => lock_referenced_row(&link, &key, cx).await?,
+                AfterEvent::Refers(link, key) => Box::pin(lock_referenced_row(&link, &key, cx)).await?,
                 AfterEvent::Gone(key) if key.action.modifies_referencing_rows() => {
                     self.may_be_outdated = true;
                     Box::pin(self.run_action(foreign_key_graph, key, cx)).await?;
@@ -118,7 +118,9 @@ impl<'a> EventRunner<'a> {
                     let timing = key.link.foreign_key.timing;
                     deferred::defer(DeferredCheck::KeyUnreferenced(key.link, key.old), timing, cx)?;
                 }
-                AfterEvent::Gone(key) => check_not_referenced(&key.link, &key.old, key.action, cx).await?,
+                AfterEvent::Gone(key) => {
+                    Box::pin(check_not_referenced(&key.link, &key.old, key.action, cx)).await?
+                }
                 AfterEvent::Fire(row) => {
                     self.may_be_outdated = true;
                     row.fire(tables, cx).await?;

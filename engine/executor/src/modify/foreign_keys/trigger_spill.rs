@@ -18,7 +18,7 @@ pub(super) struct TriggerSpill {
     held: usize,
     /// The number of queue entries that earlier spills have already processed.
     seen: usize,
-    spool: Option<Spool>,
+    spool: Option<Box<Spool>>,
 }
 
 impl TriggerSpill {
@@ -30,7 +30,7 @@ impl TriggerSpill {
 
     pub(super) async fn read(self) -> SqlResult<TriggerSpillReader> {
         Ok(TriggerSpillReader(match self.spool {
-            Some(spool) => Some(spool.finish().await?.read(0, 0)),
+            Some(spool) => Some(Box::new(Box::pin(spool.finish()).await?.read(0, 0))),
             None => None,
         }))
     }
@@ -41,14 +41,17 @@ impl AfterEventQueue {
     pub async fn spill_if_needed(&mut self, db: &OpenDatabase, ctx: &SessionContext) -> SqlResult<()> {
         // Less than 1 MiB of events is not worth a file, however small `work_mem` is.
         const LEAST: usize = 1 << 20;
-        let limit = ctx.session().memory_setting_kb("work_mem").map_or(4 << 20, |kb| kb << 10).max(LEAST);
-        if self.waiting.held <= limit {
-            return Ok(());
+        match self.waiting.held > LEAST && self.waiting.held > ctx.work_memory() {
+            true => Box::pin(self.spill(db, ctx)).await,
+            false => Ok(()),
         }
+    }
+
+    async fn spill(&mut self, db: &OpenDatabase, ctx: &SessionContext) -> SqlResult<()> {
         self.waiting.held = 0;
         let spool = match &mut self.waiting.spool {
             Some(spool) => spool,
-            None => self.waiting.spool.insert(Spool::new(&budget_of(&db.spill, ctx))?),
+            None => self.waiting.spool.insert(Box::new(Spool::new(&budget_of(&db.spill, ctx))?)),
         };
         for todo in self.todo.split_off(self.waiting.seen) {
             let AfterEvent::Fire(row) = todo else {
@@ -84,13 +87,13 @@ fn record(row: AfterRowEvent) -> Vec<Datum> {
 }
 
 /// A reader of spilled trigger events.
-pub(super) struct TriggerSpillReader(Option<SpilledRowReader>);
+pub(super) struct TriggerSpillReader(Option<Box<SpilledRowReader>>);
 
 impl TriggerSpillReader {
     pub(super) async fn next(&mut self, foreign_key_graph: &ForeignKeyGraph) -> SqlResult<AfterRowEvent> {
         let lost = || SqlError::internal("could not read a spilled AFTER trigger event");
         let mut row = match &mut self.0 {
-            Some(rows) => rows.next_row().await?.ok_or_else(lost)?,
+            Some(rows) => Box::pin(rows.next_row()).await?.ok_or_else(lost)?,
             None => return Err(lost()),
         };
         let &[Datum::Oid(table), Datum::Int2(event), Datum::Int4(old), ref places, ..] = &row[..] else {

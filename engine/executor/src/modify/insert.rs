@@ -1,0 +1,153 @@
+//! Executes INSERT, in batches unless a trigger or routine must see each row before the next.
+
+use sextant_catalog::{RowBatch, TriggerEventSet, TriggerFiringTime, relation};
+use sextant_expr::Expr;
+use sextant_tables::yielding;
+use sextant_values::{Datum, SqlResult};
+
+use super::bulk_insert;
+use super::dml::{ModifyProgress, ModifyTable, RoutedRow};
+use super::triggers::fire_before;
+use crate::ExecCx;
+use crate::node::Node;
+
+/// Single rows are buffered only after the statement has inserted this many.
+const UNBUFFERED_ROWS: u64 = 16;
+
+impl ModifyTable {
+    /// Whether any leaf table has a BEFORE INSERT row trigger. Rows are then inserted one at a time, so that the trigger sees the
+    /// earlier ones.
+    pub(crate) fn has_before_insert_triggers(&self) -> bool {
+        (0..self.leaf_tables.as_slice().len())
+            .any(|leaf| self.before_row_triggers(leaf, TriggerEventSet::INSERT).is_some())
+    }
+
+    /// Whether a function that is evaluated for each new row must see the rows that were inserted before it.
+    pub(crate) fn sees_earlier_rows(&self) -> bool {
+        let checks = self
+            .leaf_tables
+            .as_slice()
+            .iter()
+            .flat_map(|leaf| &leaf.constraints.checks)
+            .chain(&self.view_checks);
+        let triggers =
+            self.foreign_key_graph.triggers.values().flat_map(|triggers| &triggers.in_firing_order);
+        let policies = self.policy_checks.inserted_row_checks.iter().map(|policy| &policy.condition);
+        checks
+            .map(|check| &check.condition)
+            .chain(policies)
+            .chain(triggers.filter_map(|trigger| trigger.condition.as_ref()))
+            .chain(&self.returning)
+            .any(Expr::can_see_earlier_row_changes)
+    }
+
+    pub(super) async fn run_insert(
+        &self,
+        node: Node,
+        cx: &mut ExecCx<'_>,
+        changed: &mut ModifyProgress,
+    ) -> SqlResult<()> {
+        let result = self.insert_from(node, cx, changed).await;
+        if bulk_insert::has_pending_keys(cx.txn) {
+            Box::pin(bulk_insert::finish(cx.txn, result)).await
+        } else {
+            result
+        }
+    }
+
+    async fn insert_from(
+        &self,
+        mut node: Node,
+        cx: &mut ExecCx<'_>,
+        changed: &mut ModifyProgress,
+    ) -> SqlResult<()> {
+        let (one_by_one, needs_ids) = (self.has_before_insert_triggers(), self.needs_row_ids());
+        while !node.is_exhausted()
+            && let Some(batch) = node.next_boxed(cx).await?
+        {
+            if !one_by_one && batch.len() > 1 && !self.sees_earlier_rows() {
+                Box::pin(self.insert_rows(batch, cx, changed)).await?;
+                continue;
+            }
+            for row in batch.into_rows() {
+                yielding::yield_if_due_amortized().await;
+                let command = cx.txn.command_id();
+                let Some((leaf, row)) = self.row_to_insert(row, cx).await? else { continue };
+                let (table, one) = (&self.leaf_tables.get(leaf).table, RowBatch::from_row(row));
+                // A trigger that has just run a statement will probably flush the buffer for every row.
+                if !needs_ids && changed.count >= UNBUFFERED_ROWS && cx.txn.command_id() == command {
+                    bulk_insert::insert_later(cx.txn, table, one.row(0), cx.ctx).await?;
+                } else {
+                    self.write_rows(leaf, &one, cx).await?;
+                }
+                self.after_insert(leaf, (one, &[]), cx, changed).await?;
+            }
+        }
+        Ok(())
+    }
+
+    /// Whether RETURNING or an AFTER trigger may read the system columns of the new rows.
+    fn needs_row_ids(&self) -> bool {
+        let (time, event) = (TriggerFiringTime::After, TriggerEventSet::INSERT);
+        let mut triggers = self.foreign_key_graph.triggers.values();
+        !self.returning.is_empty()
+            || triggers.any(|all| all.matching_triggers(time, true, event, None).next().is_some())
+    }
+
+    /// Runs the statement for a single row of VALUES.
+    pub(super) async fn insert_values(
+        &self,
+        values: &[Expr],
+        cx: &mut ExecCx<'_>,
+        changed: &mut ModifyProgress,
+    ) -> SqlResult<()> {
+        let row = cx.values(values, &[]).await?;
+        let Some((leaf, row)) = self.row_to_insert(row, cx).await? else { return Ok(()) };
+        relation::insert(cx.txn, &self.leaf_tables.get(leaf).table, &row).await?;
+        self.after_insert(leaf, (RowBatch::from_row(row), &[]), cx, changed).await
+    }
+
+    /// Fires the BEFORE ROW triggers of a proposed row, and then routes and validates it. Returns `None` if a
+    /// trigger skips the row.
+    pub(super) async fn row_to_insert(
+        &self,
+        mut row: Vec<Datum>,
+        cx: &mut ExecCx<'_>,
+    ) -> SqlResult<Option<RoutedRow>> {
+        let (leaves, event) = (&self.leaf_tables, TriggerEventSet::INSERT);
+        if !self.foreign_key_graph.triggers.is_empty() {
+            let at = leaves.route_row(&row)?;
+            if let Some(triggers) = self.before_row_triggers(at, event) {
+                let own = leaves.get(at).to_leaf_layout(&row).into_owned();
+                let Some(new) = fire_before(triggers, event, (None, None), Some(own), None, cx).await? else {
+                    return Ok(None);
+                };
+                leaves.check_partition_after_triggers(triggers, at, &row, &new)?;
+                row = leaves.get(at).to_target_layout(new);
+            }
+        }
+        leaves.route_and_validate(row, None, &self.policy_checks.inserted_row_checks, cx).await.map(Some)
+    }
+
+    async fn insert_rows(
+        &self,
+        rows: RowBatch,
+        cx: &mut ExecCx<'_>,
+        changed: &mut ModifyProgress,
+    ) -> SqlResult<()> {
+        let policies = &self.policy_checks.inserted_row_checks;
+        for (leaf, rows) in self.leaf_tables.route_and_validate_all(rows, policies, cx).await? {
+            self.write_rows(leaf, &rows, cx).await?;
+            self.after_insert(leaf, (rows, &[]), cx, changed).await?;
+        }
+        Ok(())
+    }
+
+    async fn write_rows(&self, leaf: usize, rows: &RowBatch, cx: &mut ExecCx<'_>) -> SqlResult<()> {
+        let table = &self.leaf_tables.get(leaf).table;
+        if rows.len() == 1 && !bulk_insert::has_pending_keys(cx.txn) {
+            return relation::insert(cx.txn, table, rows.row(0)).await.map(drop);
+        }
+        Box::pin(bulk_insert::insert(cx.txn, table, rows, None, cx.ctx.maintenance_memory())).await
+    }
+}
