@@ -55,7 +55,7 @@ pub struct RoutineCursor {
 #[derive(Default)]
 struct OpenCursors {
     // The mutex only makes the contents `Sync`. Code that modifies them has exclusive access to the transaction.
-    all: Mutex<BTreeMap<Box<str>, RoutineCursor>>,
+    all: Mutex<BTreeMap<Box<str>, Box<RoutineCursor>>>,
     opened: usize,
 }
 
@@ -127,6 +127,11 @@ impl RoutineCursor {
     /// Whether the cursor holds the row after its current one.
     pub(crate) fn has_computed_row(&self) -> bool {
         (self.rows.discarded_count()..self.rows.count()).contains(&self.at)
+    }
+
+    /// Whether the query is known to have no row after the current one.
+    pub(crate) fn is_at_end(&self) -> bool {
+        self.at >= self.rows.count() && self.execution.as_ref().is_none_or(Execution::is_exhausted)
     }
 
     /// Moves to the next row if the query has already computed it. WHERE CURRENT OF needs `tracks_source`.
@@ -238,7 +243,7 @@ pub(crate) fn open(txn: &mut Transaction, name: &str, cursor: RoutineCursor) {
     if let Some(open) = attached(txn) {
         let serial = open.opened;
         open.opened += 1;
-        open.all.get_mut().insert(name.into(), RoutineCursor { serial, ..cursor });
+        open.all.get_mut().insert(name.into(), Box::new(RoutineCursor { serial, ..cursor }));
     }
 }
 
@@ -248,13 +253,17 @@ fn take_all(
     is_meant: impl Fn(&RoutineCursor) -> bool,
 ) -> Vec<(Box<str>, RoutineCursor)> {
     let Some(open) = txn.attached_mut::<OpenCursors>() else { return Vec::new() };
-    open.all.get_mut().extract_if(.., |_, cursor| is_meant(cursor)).collect()
+    open.all
+        .get_mut()
+        .extract_if(.., |_, cursor| is_meant(cursor))
+        .map(|(name, cursor)| (name, *cursor))
+        .collect()
 }
 
 /// Lets routines use a cursor of the session until [`reclaim_cursors`].
 pub fn lend_cursor(txn: &mut Transaction, name: &str, cursor: RoutineCursor) {
     if let Some(open) = attached(txn) {
-        open.all.get_mut().insert(name.into(), RoutineCursor { is_lent: true, ..cursor });
+        open.all.get_mut().insert(name.into(), Box::new(RoutineCursor { is_lent: true, ..cursor }));
     }
 }
 
@@ -310,7 +319,7 @@ pub(crate) fn put_back(txn: &mut Transaction, name: &str, cursor: RoutineCursor)
     if let Some(open) = attached(txn) {
         // The transaction is a new one if the cursor's statement is a CALL that has committed.
         open.opened = open.opened.max(cursor.serial + 1);
-        open.all.get_mut().insert(name.into(), cursor);
+        open.all.get_mut().insert(name.into(), Box::new(cursor));
     }
 }
 
@@ -327,7 +336,7 @@ pub fn cursor_query(txn: &Transaction, name: &str) -> Option<Arc<PreparedPlan>> 
 }
 
 pub(crate) fn find<'t>(txn: &'t mut Transaction, name: &str) -> Option<&'t mut RoutineCursor> {
-    txn.attached_mut::<OpenCursors>()?.all.get_mut().get_mut(name)
+    txn.attached_mut::<OpenCursors>()?.all.get_mut().get_mut(name).map(Box::as_mut)
 }
 
 /// Applies [`RoutineCursor::move_to`] to a cursor of the transaction. A cursor that fails is closed.
@@ -368,12 +377,12 @@ pub(crate) fn has_loop_over_changes(txn: &Transaction) -> bool {
         );
         cursor.is_pinned && !cursor.is_held && (is_change || cursor.prepared.has_modifying_cte())
     };
-    txn.attached::<OpenCursors>().is_some_and(|open| open.all.lock().values().any(changes))
+    txn.attached::<OpenCursors>().is_some_and(|open| open.all.lock().values().map(Box::as_ref).any(changes))
 }
 
 /// Removes a routine cursor from the transaction and returns it.
 pub fn take_cursor(txn: &mut Transaction, name: &str) -> Option<RoutineCursor> {
-    txn.attached_mut::<OpenCursors>()?.all.get_mut().remove(name)
+    txn.attached_mut::<OpenCursors>()?.all.get_mut().remove(name).map(|cursor| *cursor)
 }
 
 /// Closes a cursor for a routine, or all cursors if there is no name. Fails with 24000 for a pinned cursor.
@@ -424,9 +433,9 @@ pub(crate) fn assign_variable(txn: &mut Transaction, variable: &str, name: &str)
 
 /// Resolves a name in WHERE CURRENT OF: the cursor with that name, or else the newest cursor opened through a variable with that
 /// name.
-fn resolve<'a>(all: &'a BTreeMap<Box<str>, RoutineCursor>, name: &str) -> Option<&'a RoutineCursor> {
+fn resolve<'a>(all: &'a BTreeMap<Box<str>, Box<RoutineCursor>>, name: &str) -> Option<&'a RoutineCursor> {
     let of_variable = all.values().filter(|cursor| &*cursor.variable == name);
-    all.get(name).or_else(|| of_variable.max_by_key(|cursor| cursor.serial))
+    all.get(name).or_else(|| of_variable.max_by_key(|cursor| cursor.serial)).map(Box::as_ref)
 }
 
 /// Describes the cursor that a name in WHERE CURRENT OF refers to.

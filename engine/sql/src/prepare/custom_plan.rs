@@ -25,6 +25,8 @@ const TRIALS: u32 = 5;
 const SAMPLE_INTERVAL: u32 = 32;
 /// After this many executions with the generic shape, only one in as many is sampled.
 const SETTLED_SAMPLE_INTERVAL: u32 = 256;
+/// The same for a routine's statements, whose executions cost much less in comparison with planning.
+const ROUTINE_SAMPLE_INTERVAL: u32 = 2048;
 /// A custom plan is not kept for a longer text parameter.
 const KEPT_TEXT_BYTES_MAX: usize = 256;
 /// The input values of dates and times whose meaning is fixed when a statement is bound.
@@ -56,8 +58,11 @@ impl PreparedPlan {
             Task::Query(_) | Task::Change(_) if mode == PlanCacheMode::Custom => true,
             Task::Query(_) | Task::Change(_) if self.generic_signature()?.is_some() => {
                 let count = self.custom_plans.executions.fetch_add(1, Ordering::Relaxed);
-                let interval =
-                    if count < SETTLED_SAMPLE_INTERVAL { SAMPLE_INTERVAL } else { SETTLED_SAMPLE_INTERVAL };
+                let interval = match count {
+                    ..SETTLED_SAMPLE_INTERVAL => SAMPLE_INTERVAL,
+                    ROUTINE_SAMPLE_INTERVAL.. if ctx.is_in_routine() => ROUTINE_SAMPLE_INTERVAL,
+                    _ => SETTLED_SAMPLE_INTERVAL,
+                };
                 count < TRIALS || count.is_multiple_of(interval)
             }
             _ => false,

@@ -10,7 +10,7 @@ use sextant_executor::{
 };
 use sextant_expr::SubquerySlot;
 use sextant_session::{Notice, OpenDatabase, SessionContext, StatementKind};
-use sextant_tables::txn::{LockWait, Snapshot, SuspendedStatement, TableLock, Transaction, TxnError};
+use sextant_tables::txn::{LockWait, Snapshot, SuspendedStatement, Transaction, TxnError};
 use sextant_values::{Datum, FormatContext, SqlError, SqlResult, sqlstate};
 use sextant_volume_interface::BoxFuture;
 
@@ -270,14 +270,7 @@ impl Execution {
                 };
                 let batch =
                     batch.map_err(|error| reveal_to_session(&self.db, &self.ctx, Some(txn), error))?;
-                if matches!(task, Task::Change(_)) || prepared.has_modifying_cte() {
-                    let written = prepared.tables.iter().filter(|(_, lock)| *lock >= TableLock::RowExclusive);
-                    self.db.catalog.check_not_altered_in_use(
-                        txn,
-                        &prepared.view,
-                        written.map(|(oid, _)| *oid),
-                    )?;
-                }
+                prepared.check_not_altered(&self.db, txn)?;
                 Ok(batch)
             }
         }
@@ -452,7 +445,9 @@ impl Execution {
         }
         self.lock_tables(txn).await?;
         // The catalog may have changed during a lock wait.
-        while self.prepared.is_stale(&self.db, Some(txn)) || self.is_planned_for_other_role() {
+        while self.prepared.is_stale(&self.db, Some(txn))
+            || self.prepared.is_planned_for_other_role(&self.ctx)
+        {
             self.prepare_again(txn).await?;
             self.lock_tables(txn).await?;
         }
@@ -467,7 +462,7 @@ impl Execution {
     /// Starts a statement on a replica, where the writer's catalog changes do not wait for local locks.
     async fn begin_on_replica(&mut self, txn: &mut Transaction) -> SqlResult<()> {
         self.lock_tables(txn).await?;
-        if self.is_planned_for_other_role() {
+        if self.prepared.is_planned_for_other_role(&self.ctx) {
             self.prepare_again(txn).await?;
         }
         if matches!(self.prepared.task, Task::Lock) {
@@ -484,15 +479,6 @@ impl Execution {
                 });
             }
         }
-    }
-
-    /// Whether the plan was made for another role, `row_security` or `session_replication_role`, which affect privileges and
-    /// triggers.
-    fn is_planned_for_other_role(&self) -> bool {
-        !Arc::ptr_eq(&self.prepared.session, self.ctx.session_info_arc())
-            && (self.prepared.role, self.prepared.secured)
-                != (self.ctx.role(), self.ctx.row_security_enabled())
-            || self.prepared.has_other_replication_role(&self.ctx)
     }
 
     /// Makes the statement use its caller's snapshot, as statements in non-volatile functions do.

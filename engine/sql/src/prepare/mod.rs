@@ -8,6 +8,7 @@
 //! | `copy_to` | the query of COPY TO |
 //! | `lock` | the locks taken before anything is read |
 //! | `execution` | one execution of a prepared statement |
+//! | `nested` | repeated statements of routines |
 //! | `rule_steps` | statements rewritten by rules |
 //! | `own_transaction` | statements that manage their own transactions |
 
@@ -16,6 +17,7 @@ mod copy_to;
 mod custom_plan;
 mod execution;
 mod lock;
+mod nested;
 mod own_transaction;
 pub(crate) mod rule_steps;
 mod task;
@@ -231,6 +233,23 @@ impl PreparedPlan {
     /// A lock timeout or a deadlock.
     pub async fn lock(&self, db: &OpenDatabase, txn: &mut Transaction) -> SqlResult<bool> {
         lock_for_planning(db, txn, &self.kind, &self.tables, &self.validity).await
+    }
+
+    /// Whether the plan was made for another role, `row_security` or `session_replication_role`, which affect
+    /// privileges and triggers.
+    fn is_planned_for_other_role(&self, ctx: &SessionContext) -> bool {
+        !Arc::ptr_eq(&self.session, ctx.session_info_arc())
+            && (self.role, self.secured) != (ctx.role(), ctx.row_security_enabled())
+            || self.has_other_replication_role(ctx)
+    }
+
+    /// Fails with 55006 if a routine has restructured a table while the statement wrote it.
+    fn check_not_altered(&self, db: &OpenDatabase, txn: &mut Transaction) -> SqlResult<()> {
+        if !matches!(self.task, Task::Change(_)) && !self.has_modifying_cte() {
+            return Ok(());
+        }
+        let written = self.tables.iter().filter(|(_, lock)| *lock >= TableLock::RowExclusive);
+        db.catalog.check_not_altered_in_use(txn, &self.view, written.map(|(oid, _)| *oid))
     }
 
     /// Fails with 42804 if another transaction has changed the columns of a row type while the statement ran.

@@ -153,7 +153,9 @@ impl Runner<'_> {
             if state.rows.len() >= least {
                 return Ok(());
             }
-            if !cursors::compute_row(self.txn, &state.cursor, &self.ctx).await? {
+            if cursor.is_at_end()
+                || !Box::pin(cursors::compute_row(self.txn, &state.cursor, &self.ctx)).await?
+            {
                 state.is_exhausted = true;
                 return Ok(());
             }

@@ -2,19 +2,20 @@
 
 use std::sync::Arc;
 
+use sextant_executor::FirstRow;
 use sextant_expr::EvalCx;
 use sextant_plpgsql::code::{Address, DynamicQuery, IntoRow};
 use sextant_session::{ParsedStatement, StatementKind, Variables, parse};
 use sextant_values::{Datum, SqlError, SqlResult, sqlstate};
 
 use super::plans::PlannedQuery;
-use super::queries::{Ran, into_without_rows, too_many_rows, within_statement};
+use super::queries::{into_without_rows, too_many_rows, within_statement};
 use super::runner::Runner;
 use super::utility::{as_query, disallowed_statement_error};
 use crate::prepare::prepare;
 
 /// The number of dynamic statements whose plans a call keeps, and the longest text of one.
-const PLANS_MAX: usize = 8;
+const PLANS_MAX: usize = 32;
 const PLANNED_BYTES_MAX: usize = 4096;
 
 /// A plan with its parameters, or else the first keyword of a statement that has no plan.
@@ -57,7 +58,8 @@ impl Runner<'_> {
                 && *plan.query.prepared.statement().source == *command.text
         });
         let Some(query) = known.map(|plan| plan.query.clone()) else { return Ok(None) };
-        let is_current = query.prepared.lock(self.db, self.txn).await?
+        let is_current = (query.prepared.is_locked(self.txn)
+            || Box::pin(query.prepared.lock(self.db, self.txn)).await?)
             && !query.prepared.is_stale(self.db, Some(self.txn));
         Ok(is_current.then_some(query))
     }
@@ -144,7 +146,7 @@ impl Runner<'_> {
         self.store_row(&query, ran.first, into, Some(&command.values))
     }
 
-    async fn run_command(&mut self, command: &Dynamic) -> SqlResult<Option<(Arc<PlannedQuery>, Ran)>> {
+    async fn run_command(&mut self, command: &Dynamic) -> SqlResult<Option<(Arc<PlannedQuery>, FirstRow)>> {
         let within = |error| within_statement(error, &command.text);
         let statements = parse(&command.text).map_err(within)?;
         let (is_single, mut last) = (statements.len() == 1, None);
@@ -166,7 +168,7 @@ impl Runner<'_> {
         mut statement: ParsedStatement,
         command: &Dynamic,
         is_whole: bool,
-    ) -> SqlResult<Option<(Arc<PlannedQuery>, Ran)>> {
+    ) -> SqlResult<Option<(Arc<PlannedQuery>, FirstRow)>> {
         if let StatementKind::Declare { name, options, query } = &statement.kind {
             if let Ok((query, values)) =
                 self.plan_dynamic(&mut ParsedStatement::clone(query), command, false).await?

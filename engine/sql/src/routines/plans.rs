@@ -137,6 +137,24 @@ fn has_effects(expr: &Expr) -> bool {
 impl Runner<'_> {
     /// Returns the plan of the current instruction, with the tables of its query locked.
     pub(super) async fn plan(&mut self) -> SqlResult<Arc<Plan>> {
+        match self.locked_plan() {
+            Some(plan) => Ok(plan),
+            None => Box::pin(self.lock_plan()).await,
+        }
+    }
+
+    /// Returns the installed plan if it is valid and needs no further lock.
+    fn locked_plan(&mut self) -> Option<Arc<Plan>> {
+        let plan = self.call.plans[self.address()].clone().filter(|_| self.call.machine.passes_guards())?;
+        let Work::Query(query) = &plan.work else { return Some(plan) };
+        let is_ready = query.prepared.is_locked(self.txn)
+            && !query.prepared.has_other_replication_role(&self.ctx)
+            && !self.follow_catalog()
+            && query.prepared.validity.catalog_version() == self.call.catalog_version;
+        is_ready.then_some(plan)
+    }
+
+    async fn lock_plan(&mut self) -> SqlResult<Arc<Plan>> {
         let address = self.address();
         loop {
             let plan = match self.call.plans[address].clone().filter(|_| self.call.machine.passes_guards()) {
@@ -196,11 +214,19 @@ impl Runner<'_> {
 
     /// Makes a trigger's transition tables visible to its statements.
     pub(super) fn set_transition_tables(&mut self, tables: Vec<TransitionTable>) {
+        if tables.is_empty() {
+            return;
+        }
         if passes_transition_rows(&tables) {
             for (table, slot) in tables.iter().zip(&self.code.transition_rows) {
                 let rows = table.rows.iter().map(|row| Datum::record(table.shape.clone(), row.clone()));
                 self.call.machine.frame.slots[*slot] =
                     Datum::array(Array::from_items(SqlType::RECORD, rows.collect()));
+            }
+        } else {
+            // The queries of earlier calls take the rows as parameters.
+            for plan in &mut self.call.plans {
+                plan.take_if(|plan| matches!(plan.work, Work::Query(_)));
             }
         }
         self.transition_tables = tables;

@@ -2,6 +2,7 @@
 
 use std::sync::Arc;
 
+use sextant_executor::FirstRow;
 use sextant_plpgsql::code::{Command, IntoRow, Op, Query};
 use sextant_plpgsql::{ExtraCheck, checked_row};
 use sextant_query::bind::is_record_error;
@@ -13,13 +14,6 @@ use super::plans::{PlannedQuery, Work};
 use super::runner::Runner;
 use crate::prepare::{Execution, execute};
 use crate::{PreparedPlan, cursors};
-
-/// What a statement has returned.
-pub(super) struct Ran {
-    pub(super) first: Option<Vec<Datum>>,
-    /// The number of rows processed.
-    pub(super) count: u64,
-}
 
 /// Returns the record type of a result with these columns.
 pub(crate) fn shape_of(columns: &[Column]) -> Arc<RowShape> {
@@ -45,16 +39,12 @@ pub(super) fn within_statement(error: SqlError, text: &str) -> SqlError {
 }
 
 impl Runner<'_> {
-    /// Starts a planned statement. Rejects writes in a non-volatile function or a read-only transaction.
-    pub(super) fn execution(
-        &mut self,
-        prepared: &Arc<PreparedPlan>,
-        mut params: Vec<Datum>,
-    ) -> SqlResult<Execution> {
+    /// Rejects writes in a non-volatile function or a read-only transaction, and outdated rows.
+    fn check_statement(&mut self, prepared: &PreparedPlan, params: &mut [Datum]) -> SqlResult<()> {
         self.unused_transaction_at = None;
-        self.row_catalogs.refuse_stale(&params)?;
+        self.row_catalogs.refuse_stale(params)?;
         if prepared.used.is_empty() && !params.is_empty() {
-            self.row_catalogs.convert_arguments(&mut params, prepared)?;
+            self.row_catalogs.convert_arguments(params, prepared)?;
         }
         if self.caller_snapshot.is_some()
             && let Some(what) = prepared.write_command_name()
@@ -68,10 +58,24 @@ impl Runner<'_> {
         if let Some(name) = current_of(prepared) {
             cursors::refuse_held(self.txn, name)?;
         }
+        Ok(())
+    }
+
+    /// Whether the current instruction is an EXECUTE.
+    fn is_dynamic(&self) -> bool {
+        matches!(&self.code.instructions[self.address()].op,
+            Op::Command(command) if matches!(**command, Command::Execute { .. }))
+    }
+
+    /// Starts a planned statement.
+    pub(super) fn execution(
+        &mut self,
+        prepared: &Arc<PreparedPlan>,
+        mut params: Vec<Datum>,
+    ) -> SqlResult<Execution> {
+        self.check_statement(prepared, &mut params)?;
         // As in PostgreSQL, a procedure that EXECUTE calls cannot end the transaction.
-        let may_end = self.ctx.may_end_transaction();
-        let is_dynamic = matches!(&self.code.instructions[self.address()].op,
-            Op::Command(command) if matches!(**command, Command::Execute { .. }));
+        let (may_end, is_dynamic) = (self.ctx.may_end_transaction(), self.is_dynamic());
         self.ctx.set_may_end_transaction(may_end && !is_dynamic);
         let execution = execute(self.db, &self.ctx, self.txn, prepared, params);
         self.ctx.set_may_end_transaction(may_end);
@@ -82,10 +86,27 @@ impl Runner<'_> {
     pub(super) async fn run_query(
         &mut self,
         prepared: &Arc<PreparedPlan>,
+        mut params: Vec<Datum>,
+        limit: Option<usize>,
+    ) -> SqlResult<FirstRow> {
+        let limit = limit.filter(|_| matches!(prepared.kind, StatementKind::Query));
+        if matches!(prepared.kind, StatementKind::Call) && self.is_dynamic()
+            || !prepared.can_run_nested(self.db, &self.ctx, self.txn)
+        {
+            return Box::pin(self.run_execution(prepared, params, limit)).await;
+        }
+        self.check_statement(prepared, &mut params)?;
+        prepared
+            .run_nested((self.db, &self.ctx, &mut *self.txn), self.caller_snapshot.as_ref(), &params, limit)
+            .await
+    }
+
+    async fn run_execution(
+        &mut self,
+        prepared: &Arc<PreparedPlan>,
         params: Vec<Datum>,
         limit: Option<usize>,
-    ) -> SqlResult<Ran> {
-        let limit = limit.filter(|_| matches!(prepared.kind, StatementKind::Query));
+    ) -> SqlResult<FirstRow> {
         let mut execution = self.execution(prepared, params)?;
         if let Some(limit) = limit {
             execution.expect_rows(limit);
@@ -96,10 +117,10 @@ impl Runner<'_> {
             && let Some(batch) = execution.next_batch(self.txn).await?
         {
             count += batch.len();
-            first = first.or_else(|| batch.into_rows().next());
+            first = first.or_else(|| batch.into_first_row());
         }
         execution.forward_notices();
-        Ok(Ran {
+        Ok(FirstRow {
             first,
             count: if returns_rows(prepared) { count.min(limit) as u64 } else { execution.count() },
         })

@@ -38,9 +38,7 @@ impl Runner<'_> {
     }
 
     pub(super) async fn append_result_row(&mut self, row: Vec<Datum>) -> SqlResult<()> {
-        let mut one = RowBatch::new(row.len());
-        one.push(row);
-        self.append_result_rows(one).await
+        self.append_result_rows(RowBatch::from_row(row)).await
     }
 
     /// Takes over the rows of RETURN NEXT.
@@ -75,7 +73,9 @@ impl Runner<'_> {
     pub(super) async fn return_rows(&mut self, query: &PlannedQuery, values: Vec<Datum>) -> SqlResult<u64> {
         let conversion = self.conversion(query)?;
         let (mut execution, mut count) = (self.execution(&query.prepared, values)?, 0);
-        while let Some(mut batch) = execution.next_batch(self.txn).await? {
+        while !execution.is_exhausted()
+            && let Some(mut batch) = execution.next_batch(self.txn).await?
+        {
             count += batch.len() as u64;
             if !conversion.has_result_types || !conversion.rules.is_empty() {
                 for row in std::mem::replace(&mut batch, RowBatch::new(self.result_width())).into_rows() {

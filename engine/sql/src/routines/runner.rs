@@ -8,6 +8,7 @@ use sextant_executor::ReturnedRowsBuilder;
 use sextant_expr::EvalCx;
 use sextant_plpgsql::code::{Address, Code, Command, Op};
 use sextant_plpgsql::{Exit, Frame};
+use sextant_query::bind::passes_transition_rows;
 use sextant_session::session::changed_settings::SettingsSavepoint;
 use sextant_session::{NotifyChannels, OpenDatabase, SessionContext, TransitionTable};
 use sextant_tables::txn::{Snapshot, Transaction};
@@ -81,8 +82,10 @@ impl<'a> Runner<'a> {
 
     /// Ends the call, and drops the plans that apply to no other.
     pub(super) fn into_context(self) -> SessionContext {
-        if !self.transition_tables.is_empty() || self.row_catalogs.has_altered_rows() {
+        if !passes_transition_rows(&self.transition_tables) || self.row_catalogs.has_altered_rows() {
             self.call.forget_plans();
+        } else if !self.transition_tables.is_empty() {
+            self.call.dynamic_plans.clear();
         }
         self.ctx
     }
@@ -102,6 +105,7 @@ impl<'a> Runner<'a> {
             let exit = self.call.pending.take().unwrap_or_else(|| self.run_machine());
             let address = self.address();
             self.call.position.set(address);
+            let is_command = matches!(exit, Exit::Command);
             let served = match exit {
                 Exit::Returned => break,
                 Exit::Failed(error) => {
@@ -120,6 +124,8 @@ impl<'a> Runner<'a> {
             };
             if let Err(error) = served {
                 self.catch(error.without_position().with_context_line(self.code.context_line(address)))?;
+            } else if is_command {
+                self.frame().address += 1;
             }
         }
         match wants_rows {
@@ -180,12 +186,7 @@ impl<'a> Runner<'a> {
             (Exit::Waiting(suspended), _) => Box::pin(self.continue_step(suspended)),
             (Exit::NoRows(row_loop), _) => Box::pin(self.fetch_for_loop(row_loop)),
             (_, Op::Evaluate(evaluation)) => Box::pin(self.evaluate(evaluation)),
-            (_, Op::Command(command)) => Box::pin(async move {
-                yielding::yield_if_due_amortized().await;
-                self.command(command).await?;
-                self.frame().address += 1;
-                Ok(())
-            }),
+            (Exit::Command, Op::Command(command)) => self.command(command),
             _ => Box::pin(async { Err(SqlError::internal("a routine stopped for no known reason")) }),
         }
     }

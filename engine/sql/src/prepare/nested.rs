@@ -1,0 +1,120 @@
+//! Runs a statement of a routine in the routine's own context. Unlike an [`Execution`](super::Execution), it
+//! takes no locks, does not replan and cannot be left open, so it copies nothing.
+
+use std::sync::Arc;
+use std::time::Instant;
+
+use sextant_executor::{ExecCx, FirstRow, PendingCteEvents, SubplanCache};
+use sextant_session::{OpenDatabase, SessionContext};
+use sextant_tables::txn::{Snapshot, Transaction};
+use sextant_values::{Datum, SqlError, SqlResult};
+
+use super::PreparedPlan;
+use super::task::Task;
+use crate::routines::plain_cx;
+use crate::row_details::reveal_to_session;
+
+impl PreparedPlan {
+    /// Whether the transaction is known to hold the statement's table locks.
+    pub(crate) fn is_locked(&self, txn: &Transaction) -> bool {
+        txn.has_recently_locked(&self.tables)
+    }
+
+    /// Whether the statement needs no preparation before [`PreparedPlan::run_nested`].
+    pub(crate) fn can_run_nested(
+        &self,
+        db: &OpenDatabase,
+        ctx: &SessionContext,
+        txn: &mut Transaction,
+    ) -> bool {
+        if !matches!(self.task, Task::Query(_) | Task::Change(_) | Task::Call(_)) || db.is_replica() {
+            return false;
+        }
+        txn.accept_durable_catalog(true);
+        let version = db.catalog.version(Some(txn));
+        let has_transaction_snapshot = || {
+            let catalog = db.catalog.snapshot_for_system_relations(txn);
+            txn.current_snapshot_lsn().is_some()
+                && catalog.as_ref().map(Arc::as_ptr) == ctx.catalog_at_snapshot().map(Arc::as_ptr)
+        };
+        self.validity.catalog_version() == version
+            && matches!(ctx.catalog_snapshot(), Some(view) if view.version == version)
+            && self.is_locked(txn)
+            && self.denied.is_none()
+            && !self.has_modifying_cte()
+            && !self.is_planned_for_other_role(ctx)
+            && !matches!(ctx.execution_paths().auto_explain, Some(log) if log.includes_nested)
+            && match txn.isolation().uses_transaction_snapshot() {
+                true => has_transaction_snapshot(),
+                false => ctx.catalog_at_snapshot().is_none(),
+            }
+    }
+
+    /// Runs the statement, with a new snapshot unless it gets its caller's. A query stops after `limit` rows.
+    pub(crate) async fn run_nested(
+        &self,
+        (db, ctx, txn): (&Arc<OpenDatabase>, &SessionContext, &mut Transaction),
+        caller_snapshot: Option<&Snapshot>,
+        params: &[Datum],
+        limit: Option<usize>,
+    ) -> SqlResult<FirstRow> {
+        let (began, version) = (Instant::now(), self.validity.catalog_version());
+        if caller_snapshot.is_none() && !ctx.computes_key() {
+            db.txns.ensure_current_writer().await?;
+        }
+        db.catalog.wait_until_durable_for(txn).await?;
+        let own_snapshot;
+        let snapshot = match caller_snapshot {
+            Some(snapshot) => snapshot,
+            None => {
+                txn.begin_statement();
+                own_snapshot = txn.snapshot();
+                &own_snapshot
+            }
+        };
+        let custom = match self.wants_custom_plan(ctx)? {
+            true => Box::pin(self.custom_plan(db, ctx, txn, params)).await?,
+            false => None,
+        };
+        let (plan, cache) = (custom.as_deref().unwrap_or(self), SubplanCache::default());
+        let subqueries = plan.before.register_subqueries(&cache);
+        let mut cx = plain_cx(db, ctx, txn, snapshot);
+        (cx.params, cx.subquery_results, cx.subplan_cache) = (params, &subqueries[..], Some(&cache));
+        let ran = match plan.first_row(limit, &mut cx).await {
+            Ok(ran) => ran,
+            Err(error) => return Err(reveal_to_session(db, ctx, Some(txn), error)),
+        };
+        if db.catalog.version(Some(txn)) != version {
+            self.check_not_altered(db, txn)?;
+            self.check_row_types(db, txn)?;
+        }
+        if let Some(tally) = &self.tally {
+            tally.record_execution(began.elapsed(), ran.count);
+        }
+        Ok(ran)
+    }
+
+    async fn first_row(&self, limit: Option<usize>, cx: &mut ExecCx<'_>) -> SqlResult<FirstRow> {
+        if let Some(denied) = &self.denied {
+            return Err(denied.clone());
+        }
+        match &self.task {
+            Task::Query(plan) => {
+                let ran = FirstRow::of_query(plan, limit, cx).await;
+                cx.txn.record_read_dependency(cx.ctx.sequence_lsn());
+                ran
+            }
+            Task::Change(change) => {
+                let mut changed = change.run(cx, None, PendingCteEvents::default()).await?;
+                Ok(FirstRow { first: changed.returned_rows.next_row().await?, count: changed.row_count })
+            }
+            Task::Call(call) => {
+                let args = cx.values(&call.args, &[]).await?;
+                let mut rows = cx.routines.rows(&call.callee, args, None, cx).await?;
+                let first = rows.next_row().await?.filter(|_| call.callee.result_shape.is_some());
+                Ok(FirstRow { count: u64::from(first.is_some()), first })
+            }
+            _ => Err(SqlError::internal("a utility statement ran as a query")),
+        }
+    }
+}
