@@ -64,9 +64,7 @@ fn quorum_advice(pg: &PgStatus, stale: &BTreeSet<NodeId>) -> String {
         missing.map(|copy| format!("{} in az {}", copy.node, copy.az)).collect::<Vec<_>>().join(", ")
     };
     let (down, old) = (names(false), names(true));
-    let accept = format!(
-        "run `sextant segment accept-rollback` for the newest of the old folders, which are on the nodes {old}"
-    );
+    let accept = format!("run `sextant segment accept-rollback` for each node with an old folder: {old}");
     let otherwise = match (pg.recoverable, pg.replacements.is_empty()) {
         (false, _) if !old.is_empty() => format!("If they are lost for good, {accept}"),
         (false, _) => "If they are lost for good, run `sextant salvage`".to_owned(),
@@ -91,7 +89,7 @@ fn follower(who: &str, writer: &Writer) -> Option<Problem> {
     let texts = [
         "Writes continue, unless a bound on loss is set",
         "The newest commits would be lost with this region",
-        "Run `sextant health` in the other region, and check the network path to it",
+        "Check the other region and the network path to it. If you have removed it, restart this engine",
     ];
     if let Some(lag) = writer.follower_lag_s.filter(|lag| *lag >= REGION_LAG_MAX_S) {
         return Some(Kind::REGION_LAGS.warning(

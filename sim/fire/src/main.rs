@@ -35,7 +35,8 @@ struct Arguments {
     /// Use TLS between the processes
     #[arg(long)]
     tls: bool,
-    /// For many short runs side by side: skip most fixed first faults, use fewer clients that pause, and compare fewer pages
+    /// For many short runs side by side: skip most fixed first faults, use fewer clients that pause, and
+    /// compare fewer pages
     #[arg(long)]
     short: bool,
     /// The program under test. Default: the one built beside this program
