@@ -26,6 +26,8 @@ pub struct ApplyNode {
     running: Option<Running>,
     /// The number of rows at which the next batch ends.
     batch_rows: usize,
+    /// Whether the right side has effects, and must run only when the consumer asks for its rows.
+    is_stepwise: bool,
     prefetch: PrefetchWindow,
 }
 
@@ -53,6 +55,7 @@ impl ApplyNode {
             row: 0,
             running: None,
             batch_rows: BATCH,
+            is_stepwise: false,
             prefetch: PrefetchWindow::default(),
         }
     }
@@ -61,6 +64,7 @@ impl ApplyNode {
     pub(super) fn hint_early_stop(&mut self) {
         self.left.hint_early_stop(false);
         self.batch_rows = FIRST_ROWS;
+        self.is_stepwise = self.right.has_ordered_effects();
     }
 
     pub(super) fn hint_row_count(&mut self, count: usize) {
@@ -72,7 +76,7 @@ impl ApplyNode {
         let gives_left = self.apply.kind.outputs_left_only();
         let right_width = if gives_left { 0 } else { self.apply.right_width };
         let mut out = RowBatch::new(self.apply.left_width + right_width);
-        let wanted = if self.apply.locks_rows { 1 } else { self.batch_rows };
+        let wanted = if self.apply.locks_rows || self.is_stepwise { 1 } else { self.batch_rows };
         self.batch_rows = (self.batch_rows * 2).min(BATCH);
         while out.len() < wanted {
             if self.row == self.batch.len() {
@@ -94,6 +98,8 @@ impl ApplyNode {
                     let mut node = Node::instrumented(&self.right, self.watch.as_ref());
                     if gives_left {
                         node.hint_one_row();
+                    } else if self.is_stepwise {
+                        node.hint_early_stop(false);
                     }
                     self.running.insert(Running { args, node, matched: false })
                 }

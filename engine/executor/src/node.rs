@@ -104,6 +104,14 @@ impl Node {
     pub fn instrumented(plan: &Plan, watch: Option<&Instrumentation>) -> Node {
         let new = |plan: &Plan| Node::instrumented(plan, watch);
         let boxed = |plan: &Plan| Box::new(new(plan));
+        // An operator that uses the session's state must see the effects of its input row by row.
+        let observed = |input: &Plan, uses_state: bool| {
+            let mut node = new(input);
+            if uses_state && input.has_ordered_effects() {
+                node.hint_early_stop(false);
+            }
+            node
+        };
         let node = match plan {
             Plan::One => Node::One(false),
             Plan::Scan(scan) => Node::Scan(Box::new(Scanner::new(scan.clone()))),
@@ -118,18 +126,23 @@ impl Node {
             Plan::Filter(input, filter) if filter.is_one_time_condition() => {
                 Node::OneTimeFilter(boxed(input), Some(filter.clone()))
             }
-            Plan::Filter(input, filter) if filter.can_see_earlier_row_changes() => {
-                Node::Filter(Box::new(Node::RowAtATime(boxed(input), Vec::new())), filter.clone())
+            Plan::Filter(input, filter) if filter.can_see_earlier_row_changes() => Node::Filter(
+                Box::new(Node::RowAtATime(Box::new(observed(input, true)), Vec::new())),
+                filter.clone(),
+            ),
+            Plan::Filter(input, filter) => {
+                Node::Filter(Box::new(observed(input, filter.uses_session_state())), filter.clone())
             }
-            Plan::Filter(input, filter) => Node::Filter(boxed(input), filter.clone()),
             Plan::Project(input, exprs) => {
-                return Node::Project(Box::new(Projection::new(new(input), exprs.clone())));
+                let input = observed(input, exprs.iter().any(Expr::uses_session_state));
+                return Node::Project(Box::new(Projection::new(input, exprs.clone())));
             }
             Plan::Join(left, right, join) => {
                 Node::Join(Box::new(JoinNode::new(new(left), new(right), join.clone(), watch)))
             }
             Plan::Apply(left, right, apply) => {
-                Node::Apply(Box::new(ApplyNode::new(new(left), right.clone(), apply.clone(), watch)))
+                let left = observed(left, right.has_ordered_effects());
+                Node::Apply(Box::new(ApplyNode::new(left, right.clone(), apply.clone(), watch)))
             }
             Plan::CteScan(query, args) => {
                 Node::CteScan(Box::new(CteScanNode::new(query.clone(), args.clone())))
@@ -142,7 +155,12 @@ impl Node {
                 Node::WorkTableScan(Box::new(WorkTableScanNode::new(table.clone())))
             }
             Plan::Aggregate(input, aggregation) => {
-                Node::Aggregate(Box::new(AggregateNode::new(new(input), aggregation.clone())))
+                let uses_state =
+                    aggregation.calls.iter().any(|call| call.exprs().any(Expr::uses_session_state));
+                Node::Aggregate(Box::new(AggregateNode::new(
+                    observed(input, uses_state),
+                    aggregation.clone(),
+                )))
             }
             Plan::Window(input, windowing) => {
                 Node::Window(Box::new(WindowNode::new(new(input), windowing.clone())))

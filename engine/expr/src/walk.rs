@@ -10,6 +10,10 @@ use super::{Expr, FunctionImpl};
 /// Volatile functions that have no side effects.
 const VOLATILE_WITHOUT_EFFECTS: &[&str] = &["random", "clock_timestamp"];
 
+/// The built-in functions that read or change a value of the session.
+const WITH_SESSION_STATE: &[&str] =
+    &["current_setting", "currval", "lastval", "nextval", "set_config", "setval"];
+
 impl Expr {
     /// Returns the height of the expression tree.
     pub fn depth(&self) -> usize {
@@ -270,6 +274,23 @@ impl Expr {
     /// rows it is evaluated for matters.
     pub fn has_side_effects(&self) -> bool {
         self.is_volatile_except(VOLATILE_WITHOUT_EFFECTS)
+    }
+
+    /// Whether the expression may read or change a sequence, a setting or a table. Its result can then depend on
+    /// how many rows another operator has processed.
+    pub fn uses_session_state(&self) -> bool {
+        self.any_subexpr(&mut |part| match part {
+            Expr::NextVal(_) => true,
+            Expr::SubPlan(plan) => plan.query.is_volatile,
+            Expr::Call(call) => {
+                call.function.run.needs_session() && WITH_SESSION_STATE.contains(&call.function.name)
+            }
+            Expr::Routine(call) => match &call.callee.inlined_body {
+                Some(body) => body.uses_session_state(),
+                None => call.volatility() != Volatility::Immutable,
+            },
+            _ => false,
+        })
     }
 
     /// Whether the expression is volatile, ignoring calls of the listed functions.

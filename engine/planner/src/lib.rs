@@ -14,6 +14,7 @@ mod correlated;
 mod cte;
 mod decorrelate_aggregate;
 mod deprecated;
+mod effects;
 mod estimate;
 pub mod explain;
 mod fallibility;

@@ -113,6 +113,8 @@ impl Binder<'_> {
                 None => sets.push((n, value)),
             }
         }
+        // PostgreSQL evaluates the new values in the order of the table's columns.
+        sets.sort_by_key(|(column, _)| *column);
         Ok(sets)
     }
 

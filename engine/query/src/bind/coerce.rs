@@ -1,6 +1,7 @@
 //! Type coercion: assigns types to untyped literals and parameters, and casts values to the type that their context requires.
 
 use sextant_catalog::{NameResolver, identifiers, row_shape};
+use sextant_expr::rel::{Rel, Subquery, SubqueryKind};
 use sextant_expr::{Cast, Expr, is_printed_with_floats};
 use sextant_functions::common_type;
 use sextant_parser::ast::{self, ExprKind, SourcePosition};
@@ -53,7 +54,8 @@ impl Binder<'_> {
             }
             return self.check_input_fields(settled);
         }
-        if let Some(row) = self.to_ancestor_row(&typed, to) {
+        if let Some(row) = self.ancestor_row_of_call(&typed, to).or_else(|| self.to_ancestor_row(&typed, to))
+        {
             return Ok(row);
         }
         if let (Expr::Row(shape, fields), true) = (&typed.expr, to.is_composite() && typed.ty != to) {
@@ -97,6 +99,19 @@ impl Binder<'_> {
                 ),
             )),
         }
+    }
+
+    /// Like [`Binder::to_ancestor_row`], for a row that must not be computed again for each field. A subquery
+    /// receives it as an outer reference. Stored definitions cannot have one.
+    fn ancestor_row_of_call(&mut self, row: &TypedExpr, to: SqlType) -> Option<TypedExpr> {
+        if !to.is_composite() || self.source.is_none() || self.resolutions.is_some() || !row.expr.is_costly()
+        {
+            return None;
+        }
+        let converted = self.to_ancestor_row(&TypedExpr::new(Expr::Outer(0), row.ty), to)?;
+        let rel = Rel::Project(Box::new(Rel::SingleRow), vec![converted.expr]);
+        let subquery = Subquery { rel, kind: SubqueryKind::Scalar, ty: to };
+        Some(TypedExpr::new(self.subquery_expr(subquery, vec![row.expr.clone()]), to))
     }
 
     /// Converts a table's row to the row type of one of its inheritance or partition ancestors.

@@ -162,6 +162,25 @@ impl<'a> InsertColumns<'a> {
         Ok(row)
     }
 
+    /// Returns the source for several rows of VALUES. Where the order can matter, each row evaluates its values
+    /// as they were written and then the defaults, as in PostgreSQL.
+    fn in_written_order(&self, rows: Vec<Vec<Expr>>) -> InsertSource {
+        if rows.iter().all(|row| row.iter().filter(|value| value.uses_session_state()).count() < 2) {
+            return InsertSource::Values(rows);
+        }
+        let width = self.defaults.len();
+        let written: Vec<_> =
+            self.columns.iter().map(|(place, _)| self.target.row_column(*place).ok()).collect();
+        let mut order: Vec<usize> = (0..width).collect();
+        order.sort_by_cached_key(|n| {
+            written.iter().position(|column| *column == Some(*n)).unwrap_or(usize::MAX)
+        });
+        let mut columns = vec![Expr::Const(Datum::Null); width];
+        order.iter().enumerate().for_each(|(at, n)| columns[*n] = Expr::Column(at));
+        let rows = rows.into_iter().map(|row| order.iter().map(|n| row[*n].clone()).collect()).collect();
+        InsertSource::Query(Rel::Project(Box::new(Rel::Values { rows, width }), columns))
+    }
+
     /// Rejects too many values, or too few for an explicit column list. Without a list, the remaining columns get their defaults.
     fn check_width(&self, given: usize) -> SqlResult<()> {
         let wanted = self.columns.len();
@@ -256,7 +275,7 @@ impl Binder<'_> {
                 }
                 into.row_of(self, (values, given), &nothing)
             });
-            return Ok(InsertSource::Values(rows.collect::<SqlResult<_>>()?));
+            return Ok(into.in_written_order(rows.collect::<SqlResult<_>>()?));
         }
         let bound = self.query_with_unknowns(query)?;
         into.check_width(bound.columns.len())?;
