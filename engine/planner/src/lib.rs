@@ -499,6 +499,10 @@ fn build(rel: Rel, mut request: Request) -> Plan {
             filtered(ordering::incremental_grouping(distinct, keys), above)
         }
         Rel::DistinctOn(input, keys) => {
+            let (input, keys) = match postpone::above_distinct_on(*input, keys) {
+                Rel::DistinctOn(input, keys) => (input, keys),
+                rel => return build(rel, request),
+            };
             let key_type = |n| keys.iter().find(|(key, _)| *key == Expr::Column(n)).map(|(_, ty)| *ty);
             let (filters, above) = request
                 .filters
@@ -668,7 +672,8 @@ fn partitions(of: &Arc<Partitions>, inputs: Vec<Rel>, width: usize, mut request:
     }
 }
 
-fn project(input: Rel, mut exprs: Vec<Expr>, mut request: Request) -> Plan {
+fn project(mut input: Rel, mut exprs: Vec<Expr>, mut request: Request) -> Plan {
+    postpone::into_conditionals(&mut input, &mut exprs);
     // Conditions are pushed below the projection unless that would evaluate a volatile function twice.
     let movable =
         exprs.iter().all(|e| e.is_runtime_constant() || matches!(e, Expr::Column(_)) || has_only_columns(e));

@@ -1,9 +1,10 @@
 //! Postpones select list expressions until after the sort, as PostgreSQL does: volatile ones always, so that they
-//! run in the order of the result, and expensive ones under a LIMIT, so that they run only for its rows.
+//! run in the order of the result, and expensive ones under a LIMIT, so that they run only for its rows. The
+//! costly columns of a view or subquery move to the expression that uses them, for the same reason.
 
-use sextant_expr::rel::Rel;
+use sextant_expr::rel::{JoinKind, Rel};
 use sextant_expr::{Expr, SortKey};
-use sextant_values::Datum;
+use sextant_values::{Datum, SqlType};
 
 /// PostgreSQL postpones a column that costs more than this many operators.
 const CHEAP_COST_MAX: f32 = 10.0;
@@ -55,9 +56,64 @@ fn sorted(input: Rel, keys: Vec<SortKey>, is_late: fn(&Expr) -> bool) -> Rel {
     if late.is_empty() {
         return sorted;
     }
+    Rel::Project(Box::new(sorted), with_late(width, late))
+}
+
+/// Returns the original `width` columns of a projection from which [`take_late`] has taken some.
+fn with_late(width: usize, late: Vec<(usize, Expr)>) -> Vec<Expr> {
     let mut all: Vec<Expr> = (0..width).map(Expr::Column).collect();
     late.into_iter().for_each(|(n, expr)| all[n] = expr);
-    Rel::Project(Box::new(sorted), all)
+    all
+}
+
+/// Moves the late columns of subqueries into the expressions that read them. A column stays if an early
+/// expression reads it, or if it would be computed twice.
+fn merge_subqueries(
+    input: &mut Rel,
+    exprs: &mut [Expr],
+    is_early: &dyn Fn(usize, &Expr) -> bool,
+    is_late: fn(&Expr) -> bool,
+) {
+    let (mut early, mut others) = (Vec::new(), Vec::new());
+    for (n, expr) in exprs.iter().enumerate() {
+        if is_early(n, expr) {
+            expr.collect_columns(&mut early);
+        } else if !matches!(expr, Expr::Column(_)) {
+            expr.collect_columns(&mut others);
+        }
+    }
+    others.sort_unstable();
+    early.extend(others.windows(2).filter(|pair| pair[0] == pair[1]).map(|pair| pair[0]));
+    if let Some(columns) = take_late_of_subquery(input, early, is_late) {
+        exprs.iter_mut().for_each(|expr| expr.substitute_columns(&columns));
+    }
+}
+
+/// Moves the costly columns of subqueries into the conditional expressions of a projection that read them, so
+/// that they run only for the rows that need them.
+pub(super) fn into_conditionals(input: &mut Rel, exprs: &mut [Expr]) {
+    let is_conditional = |expr: &Expr| {
+        expr.any_subexpr(&mut |part| {
+            matches!(part, Expr::Case(..) | Expr::Switch(_) | Expr::Coalesce(_) | Expr::And(_) | Expr::Or(_))
+        })
+    };
+    if exprs.iter().any(is_conditional) {
+        merge_subqueries(input, exprs, &|_, expr| !is_conditional(expr), Expr::is_costly);
+    }
+}
+
+/// Builds DISTINCT ON below the volatile columns of its sorted input.
+pub(super) fn above_distinct_on(input: Rel, on: Vec<(Expr, SqlType)>) -> Rel {
+    let input = match input {
+        Rel::Sort(inner, keys) => above_sort(*inner, keys),
+        other => return Rel::DistinctOn(Box::new(other), on),
+    };
+    match input {
+        Rel::Project(sort, exprs) if matches!(*sort, Rel::Sort(..)) => {
+            Rel::Project(Box::new(Rel::DistinctOn(sort, on)), exprs)
+        }
+        other => Rel::DistinctOn(Box::new(other), on),
+    }
 }
 
 /// Replaces the late columns of a projection by NULL, except those in `early`, and appends the columns that they
@@ -68,18 +124,7 @@ fn take_late(
     early: &[usize],
     is_late: fn(&Expr) -> bool,
 ) -> Vec<(usize, Expr)> {
-    let mut read = Vec::new();
-    for (n, expr) in exprs.iter().enumerate() {
-        if early.contains(&n) || !matches!(expr, Expr::Column(_)) {
-            expr.collect_columns(&mut read);
-        }
-    }
-    for (column, late) in take_late_of_subquery(input, read, is_late) {
-        exprs
-            .iter_mut()
-            .filter(|expr| **expr == Expr::Column(column))
-            .for_each(|expr| expr.clone_from(&late));
-    }
+    merge_subqueries(input, exprs, &|n, _| early.contains(&n), is_late);
     let (mut late, mut looked_at, width) = (Vec::new(), Vec::new(), exprs.len());
     for (n, expr) in exprs.iter_mut().enumerate() {
         if !early.contains(&n) && is_late(expr) {
@@ -96,22 +141,55 @@ fn take_late(
     late
 }
 
-/// Like [`take_late`], for a view or a subquery in FROM, which PostgreSQL merges into the query unless it has
-/// volatile columns.
+/// Like [`take_late`], for the views, subqueries and CTEs in FROM, which PostgreSQL merges into the query unless
+/// they have volatile columns. If that changes `rel`, returns its original columns over its new ones.
 fn take_late_of_subquery(
     rel: &mut Rel,
     mut early: Vec<usize>,
     is_late: fn(&Expr) -> bool,
-) -> Vec<(usize, Expr)> {
+) -> Option<Vec<Expr>> {
     match rel {
         Rel::Filter(input, condition) => {
             condition.collect_columns(&mut early);
-            take_late_of_subquery(input, early, is_late)
+            let columns = take_late_of_subquery(input, early, is_late)?;
+            condition.substitute_columns(&columns);
+            Some(columns)
         }
         Rel::Project(input, exprs) if !exprs.iter().any(Expr::is_volatile) => {
-            take_late(input, exprs, &early, is_late)
+            let width = exprs.len();
+            let late = take_late(input, exprs, &early, is_late);
+            (!late.is_empty()).then(|| with_late(width, late))
         }
-        _ => Vec::new(),
+        Rel::CteScan(cte, args) if args.is_empty() => {
+            let mut query = cte.inlined().filter(|query| query.any_expr(&mut |expr| is_late(expr)))?.clone();
+            let columns = take_late_of_subquery(&mut query, early, is_late)?;
+            *rel = query;
+            Some(columns)
+        }
+        Rel::Join { kind, left, right, on } if matches!(kind, JoinKind::Inner | JoinKind::Left) => {
+            on.iter().for_each(|on| on.collect_columns(&mut early));
+            let (left_width, right_width) = (left.width(), right.width());
+            let early_right: Vec<usize> = early.iter().filter_map(|n| n.checked_sub(left_width)).collect();
+            early.retain(|n| *n < left_width);
+            let of_left = take_late_of_subquery(left, early, is_late);
+            // The columns of an unmatched row must be NULL, whatever their expressions return.
+            let of_right = match kind {
+                JoinKind::Inner => take_late_of_subquery(right, early_right, is_late),
+                _ => None,
+            };
+            if of_left.is_none() && of_right.is_none() {
+                return None;
+            }
+            let mut columns = of_left.unwrap_or_else(|| with_late(left_width, Vec::new()));
+            let offset = left.width();
+            for mut column in of_right.unwrap_or_else(|| with_late(right_width, Vec::new())) {
+                column.shift_columns(&|n| n + offset);
+                columns.push(column);
+            }
+            on.iter_mut().for_each(|on| on.substitute_columns(&columns));
+            Some(columns)
+        }
+        _ => None,
     }
 }
 

@@ -31,7 +31,10 @@ pub(super) fn build(rel: Rel) -> Plan {
         Rel::Lock(input) => super::row_marks::build(*input, Default::default(), |rel, _| build(rel)),
         Rel::RowCopy(input, alias) => Plan::Copied(boxed(input), alias),
         Rel::ProjectSet(input, sets) => Plan::ProjectSet(boxed(input), Arc::new(sets)),
-        Rel::Project(input, exprs) => Plan::Project(boxed(input), Arc::new(exprs)),
+        Rel::Project(mut input, mut exprs) => {
+            postpone::into_conditionals(&mut input, &mut exprs);
+            Plan::Project(boxed(input), Arc::new(exprs))
+        }
         Rel::Join { kind, left, right, on } => joined(kind, *left, *right, on),
         Rel::Apply { kind, left, right, args, on } => lateral(kind, *left, *right, args, on),
         Rel::CteScan(query, args) => Plan::CteScan(query, Arc::new(args)),
@@ -64,7 +67,10 @@ pub(super) fn build(rel: Rel) -> Plan {
             Arc::new(WithTiesParams { keys, limit, offset }),
         ),
         Rel::Distinct(input, types) => Plan::Distinct(boxed(input), Arc::new(types)),
-        Rel::DistinctOn(input, keys) => Plan::DistinctOn(boxed(input), Arc::new(keys)),
+        Rel::DistinctOn(input, keys) => match postpone::above_distinct_on(*input, keys) {
+            Rel::DistinctOn(input, keys) => Plan::DistinctOn(boxed(input), Arc::new(keys)),
+            rel => build(rel),
+        },
         Rel::Append(inputs) | Rel::Partitions { inputs, .. } => {
             Plan::Append(inputs.into_iter().map(build).collect(), None)
         }
