@@ -10,6 +10,7 @@ use parking_lot::Mutex;
 use sextant_values::functions::Volatility;
 use sextant_values::{Datum, SqlResult, SqlType, key};
 
+use super::constant_calls::ConstantCalls;
 use super::eval::{first_operand, with_operands};
 use super::operators::try_compare;
 use super::suspend::{Entry, Interrupt, Step};
@@ -218,9 +219,13 @@ impl ValueSet {
     }
 }
 
-/// The hashed lists of one execution, by list ID. A list that varies from row to row maps to `None`.
+/// What one execution computes once for all rows.
 #[derive(Debug, Default)]
-pub struct HashedInListCache(Mutex<HashMap<InListId, Option<Arc<ValueSet>>>>);
+pub struct HashedInListCache {
+    /// The hashed lists. A list that varies from row to row maps to `None`.
+    lists: Mutex<HashMap<InListId, Option<Arc<ValueSet>>>>,
+    pub(crate) constant_calls: ConstantCalls,
+}
 
 impl EvalCx<'_> {
     pub(super) fn value_set<E>(
@@ -229,11 +234,11 @@ impl EvalCx<'_> {
         make: impl FnOnce() -> Result<Option<ValueSet>, E>,
     ) -> Result<Option<Arc<ValueSet>>, E> {
         let Some(sets) = self.subplan_cache.map(|of| of.value_sets()) else { return Ok(None) };
-        if let Some(known) = sets.0.lock().get(&id) {
+        if let Some(known) = sets.lists.lock().get(&id) {
             return Ok(known.clone());
         }
         let set = make()?.map(Arc::new);
-        sets.0.lock().insert(id, set.clone());
+        sets.lists.lock().insert(id, set.clone());
         Ok(set)
     }
 }

@@ -9,6 +9,7 @@
 //! | `eval`, `context`, `operators` | the evaluator, what it can read, and operators and casts |
 //! | `suspend` | waiting in the middle of an evaluation |
 //! | `routine`, `sequence`, `large_object`, `subquery_result` | calls that may wait |
+//! | `constant_calls` | the results of IMMUTABLE routines with constant arguments |
 //! | `scan_keys` | the values that a scan computes before it starts |
 //! | `domain`, `in_list`, `quantified`, `subscripts`, `switch` | the evaluation of single constructs |
 //! | `walk`, `clone`, `implies`, `index_meaning`, `show` | traversal, analysis and printing |
@@ -18,6 +19,7 @@
 pub mod aggregates;
 mod arguments;
 mod clone;
+mod constant_calls;
 mod context;
 mod deprecated;
 mod domain;

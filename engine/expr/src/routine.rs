@@ -12,6 +12,7 @@ use sextant_catalog::{ObjectAddress, PrivilegeSet, RoutineInfo, is_name_type};
 use sextant_values::functions::Volatility;
 use sextant_values::{Array, Collation, Datum, FormatSettings, RowShape, SqlResult, SqlType};
 
+use super::constant_calls::ConstantCalls;
 use super::eval::{Value, with_operands};
 use super::suspend::{Entry, Step, wait};
 use super::{EvalCx, Expr};
@@ -189,8 +190,31 @@ impl RoutineCall {
     ) -> Step<Value<'a>> {
         with_operands(&self.args, row, cx, entry, |args, entry| match self.callee.for_each_element {
             true => self.call_for_each(args, cx, entry).map(Cow::Owned),
+            false if let Some(known) = self.constant_calls(cx) => {
+                self.call_once(known, args, cx, entry).map(Cow::Owned)
+            }
             false => self.call(args, cx, entry).map(Cow::Owned),
         })
+    }
+
+    #[inline(never)]
+    fn call_once(
+        &self,
+        known: &ConstantCalls,
+        args: &[Datum],
+        cx: &EvalCx<'_>,
+        entry: &mut impl Entry,
+    ) -> Step<Datum> {
+        let result = match entry.result() {
+            Some(result) => result,
+            None if let Some(result) = known.get(&self.callee, args) => {
+                self.callee.check_privilege(cx)?;
+                return Ok(result);
+            }
+            None => self.call(args, cx, entry)?,
+        };
+        known.insert(&self.callee, args, &result);
+        Ok(result)
     }
 
     #[cold]
