@@ -3,7 +3,7 @@
 use std::any::Any;
 use std::sync::Arc;
 
-use sextant_catalog::{RoutineInfo, TriggerEventSet, TriggerInfo};
+use sextant_catalog::{CacheSlot, RoutineInfo, TriggerEventSet, TriggerInfo};
 use sextant_expr::Callee;
 use sextant_session::{CursorInfo, TransitionTable};
 use sextant_tables::table::RowId;
@@ -59,6 +59,8 @@ pub struct TriggerCall<'a> {
     pub relation_identity: &'a (String, String, u32),
     /// The transition tables, under the names from the REFERENCING clause.
     pub transition_tables: Vec<TransitionTable>,
+    /// A place for state that lasts as long as the transition tables.
+    pub statement_cache: Option<&'a CacheSlot>,
     /// The row type of the relation.
     pub row_shape: &'a Arc<RowShape>,
     pub old_row: Option<&'a [Datum]>,

@@ -7,7 +7,7 @@ use std::sync::atomic::{AtomicI16, Ordering};
 
 use parking_lot::Mutex;
 use sextant_catalog::deferred::DeferredChecks;
-use sextant_catalog::{TriggerEventSet, TriggerFiringTime, TriggerInfo, check_exclusion};
+use sextant_catalog::{CacheSlot, TriggerEventSet, TriggerFiringTime, TriggerInfo, check_exclusion};
 use sextant_query::bind::{BoundTrigger, TriggerAction, Triggers};
 use sextant_session::TransitionTable;
 use sextant_tables::table::RowId;
@@ -225,6 +225,7 @@ async fn call(
         event,
         relation_identity: &triggers.relation_identity,
         transition_tables: moved.map(|moved| tables(triggers, one, event, moved)).unwrap_or_default(),
+        statement_cache: moved.map(|moved| &moved.cache),
         row_shape: &triggers.row_shape,
         old_row: old.as_deref(),
         new_row: new.as_deref(),
@@ -287,6 +288,7 @@ pub struct TransitionTables {
     rows: Mutex<BTreeMap<i16, [GivenRows; 2]>>,
     /// The `TriggerEventSet` bits of the events whose transition tables have been passed to a trigger.
     closed: AtomicI16,
+    cache: CacheSlot,
 }
 
 impl TransitionTables {

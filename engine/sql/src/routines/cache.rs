@@ -24,7 +24,7 @@ use sextant_values::{Datum, SqlError, SqlResult};
 use super::check::compilation_error;
 use super::dynamic::DynamicPlan;
 use super::notices::{CallStack, Position};
-use super::plans::Plan;
+use super::plans::{Plan, PlanVariants};
 use crate::prepare::may_have_relative_time;
 
 /// A session drops its plans whenever it has compiled this many more routines.
@@ -89,7 +89,7 @@ pub(super) struct Program {
     /// The start of the only transaction that the plans serve, if an SQL function has a literal like `'now'`.
     only_transaction: Option<i64>,
     /// The plans of each instruction, which differ in their guards or settings.
-    pub(super) plans: Mutex<HashMap<Address, Vec<Arc<Plan>>>>,
+    pub(super) plans: PlanVariants,
 }
 
 pub(super) struct Activation {
@@ -185,9 +185,14 @@ impl Program {
         Arc::ptr_eq(&self.session, session) || self.session.search_path == session.search_path
     }
 
+    #[inline]
+    fn serves_transaction_of(&self, ctx: &SessionContext) -> bool {
+        self.only_transaction.is_none_or(|start| start == ctx.transaction_start)
+    }
+
     fn is_current(&self, db: &OpenDatabase, ctx: &SessionContext, txn: &Transaction) -> bool {
         self.has_search_path_of(ctx.session_info_arc())
-            && self.only_transaction.is_none_or(|start| start == ctx.transaction_start)
+            && self.serves_transaction_of(ctx)
             && self.validity.is_current(&db.catalog, Some(txn))
     }
 }
@@ -329,9 +334,11 @@ impl Instance {
             return None;
         }
         let session = ctx.session_info_arc();
-        self.state
-            .lock()
-            .take_recent(|idle| idle.catalog_version == version && Arc::ptr_eq(&idle.session, session))
+        self.state.lock().take_recent(|idle| {
+            idle.catalog_version == version
+                && Arc::ptr_eq(&idle.session, session)
+                && idle.program.serves_transaction_of(ctx)
+        })
     }
 
     /// Runs a call that has its inputs. Returns the activation instead of a result if it needs a transaction.

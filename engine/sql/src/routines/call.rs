@@ -18,6 +18,7 @@ use sextant_values::{Datum, RowShape, SqlError, SqlResult, SqlType};
 
 use super::cache::{Activation, Instance, SessionRoutines};
 use super::check::{DoBlock, compilation_error, in_statement};
+use super::plans::StatementPlans;
 use super::runner::Runner;
 use crate::{check, replication_functions};
 
@@ -34,17 +35,18 @@ pub(super) enum Start {
     Paused(Box<Activation>),
 }
 
-pub(super) struct Request {
+pub(super) struct Request<'a> {
     pub(super) start: Start,
     /// The routine's context, before its own role and settings apply.
     pub(super) ctx: SessionContext,
     pub(super) wants_rows: bool,
     pub(super) transition_tables: Vec<TransitionTable>,
+    pub(super) statement_plans: Option<&'a StatementPlans>,
 }
 
-impl Request {
-    pub(super) fn new(start: Start, ctx: SessionContext) -> Request {
-        Request { start, ctx, wants_rows: false, transition_tables: Vec::new() }
+impl Request<'_> {
+    pub(super) fn new(start: Start, ctx: SessionContext) -> Self {
+        Request { start, ctx, wants_rows: false, transition_tables: Vec::new(), statement_plans: None }
     }
 }
 
@@ -68,18 +70,39 @@ pub(super) async fn call(
         let outcome = Box::pin(result.into_outcome(callee.result_shape.as_ref(), rows.is_some(), cx));
         return outcome.await.map(|(value, rows)| Outcome { value, rows });
     }
+    let (instance, start) = start_at_call_site(callee, args, rows.flatten(), cx)?;
+    let request = Request::new(start, cx.ctx.for_nested_call()?);
+    run(&instance, Request { wants_rows: rows.is_some() || routine.gives_rows, ..request }, cx).await
+}
+
+/// Finds the instance for a call, which the call site keeps for later ones.
+fn start_at_call_site(
+    callee: &Callee,
+    args: Vec<Datum>,
+    declared: Option<&Arc<RowShape>>,
+    cx: &mut ExecCx<'_>,
+) -> SqlResult<(Arc<Instance>, Start)> {
+    if let Some(known) = callee.compiled.get().filter(|_| declared.is_none()).cloned()
+        && let Ok(instance) = (known as Arc<dyn Any + Send + Sync>).downcast::<Instance>()
+        && let Some(mut call) = instance.ready(cx.ctx)
+    {
+        call.machine.start(args);
+        return Ok((instance, Start::Paused(call)));
+    }
     let view = cx.ctx.catalog_snapshot().cloned().unwrap_or_else(|| cx.db.catalog.view(Some(cx.txn)));
     let instance = SessionRoutines::of(cx.ctx).instance(
-        routine,
+        &callee.routine,
         0,
-        call_types(callee, rows.flatten(), &view),
+        call_types(callee, declared, &view),
         cx.ctx,
     )?;
-    if rows.is_none() && callee.compiled.get().is_none() && matches!(instance.body.kind, BodyKind::Block(_)) {
+    if declared.is_none()
+        && callee.compiled.get().is_none()
+        && super::internal::implementation(&callee.routine).is_none()
+    {
         callee.compiled.set(instance.clone());
     }
-    let request = Request::new(Start::Inputs(args), cx.ctx.for_nested_call()?);
-    run(&instance, Request { wants_rows: rows.is_some() || routine.gives_rows, ..request }, cx).await
+    Ok((instance, Start::Inputs(args)))
 }
 
 /// Continues a call that began without a transaction.
@@ -92,10 +115,10 @@ pub(super) async fn resume(paused: Box<dyn Any + Send + Sync>, cx: &mut ExecCx<'
 
 pub(super) async fn run(
     instance: &Arc<Instance>,
-    request: Request,
+    request: Request<'_>,
     cx: &mut ExecCx<'_>,
 ) -> SqlResult<Outcome> {
-    let Request { start, mut ctx, wants_rows, transition_tables } = request;
+    let Request { start, mut ctx, wants_rows, transition_tables, statement_plans } = request;
     let routine = instance.routine.as_deref().ok_or_else(|| SqlError::internal("a DO block was called"))?;
     // The routine may read rows that a bulk load of the calling statement has inserted.
     bulk_insert::flush_pending_keys(cx.txn).await?;
@@ -123,6 +146,7 @@ pub(super) async fn run(
     if routine.volatility != Volatility::Volatile && !is_trigger {
         runner.caller_snapshot = Some(cx.snapshot.clone());
     }
+    runner.statement_plans = statement_plans.map(|plans| plans.of(&runner.call.program));
     runner.set_transition_tables(transition_tables);
     let outcome = runner.run(wants_rows).await;
     let ctx = runner.into_context();

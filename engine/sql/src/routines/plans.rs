@@ -1,12 +1,14 @@
 //! Binds and plans an instruction when it first runs. The plan serves again while the catalog objects that it
 //! uses, the session's settings and the columns of its records are unchanged.
 
+use std::collections::HashMap;
 use std::sync::{Arc, OnceLock};
 
+use parking_lot::Mutex;
 use sextant_catalog::{CatalogSnapshot, LookupRecorder, PlanValidity};
 use sextant_expr::{Expr, any_evaluated};
 use sextant_parser::ast::Statement;
-use sextant_plpgsql::code::{Command, Destination, Evaluation, Expression, Op, Slot, Source};
+use sextant_plpgsql::code::{Address, Command, Destination, Evaluation, Expression, Op, Slot, Source};
 use sextant_plpgsql::{Guard, Step};
 use sextant_query::bind::{
     Binder, TypedExpr, guards, is_record_error, passes_transition_rows, variables_in_frame,
@@ -15,7 +17,7 @@ use sextant_session::{ParsedStatement, SessionInfo, TransitionTable, VariableUse
 use sextant_values::functions::Volatility;
 use sextant_values::{Array, Datum, RowShape, SqlError, SqlResult, SqlType};
 
-use super::cache::is_same;
+use super::cache::{Program, is_same};
 use super::cursor::current_of;
 use super::queries::{shape_of, within_statement};
 use super::results::ResultConversion;
@@ -39,6 +41,23 @@ const WITHOUT_ROLLBACK: [&str; 8] = [
     "currval",
     "lastval",
 ];
+
+pub(super) type PlanVariants = Mutex<HashMap<Address, Vec<Arc<Plan>>>>;
+
+/// The plans that hold the large transition tables of one statement. Its row triggers share them.
+#[derive(Default)]
+pub(super) struct StatementPlans(Mutex<Vec<(Arc<Program>, Arc<PlanVariants>)>>);
+
+impl StatementPlans {
+    pub(super) fn of(&self, program: &Arc<Program>) -> Arc<PlanVariants> {
+        let mut all = self.0.lock();
+        let at = all.iter().position(|(known, _)| Arc::ptr_eq(known, program)).unwrap_or(all.len());
+        if at == all.len() {
+            all.push((program.clone(), Arc::default()));
+        }
+        all[at].1.clone()
+    }
+}
 
 pub(super) struct Plan {
     validities: Vec<Arc<PlanValidity>>,
@@ -190,8 +209,17 @@ impl Runner<'_> {
         Ok(plan)
     }
 
+    fn variants(&self) -> &PlanVariants {
+        self.statement_plans.as_deref().unwrap_or(&self.call.program.plans)
+    }
+
+    /// Whether the call's queries also suit the other calls that use [`Runner::variants`].
+    fn shares_queries(&self) -> bool {
+        self.statement_plans.is_some() || passes_transition_rows(&self.transition_tables)
+    }
+
     fn shared_plan(&self) -> Option<Arc<Plan>> {
-        let mut all = self.call.program.plans.lock();
+        let mut all = self.variants().lock();
         let variants = all.get_mut(&self.address())?;
         variants.retain(|plan| {
             plan.validities.iter().all(|one| one.is_current(&self.db.catalog, Some(&*self.txn)))
@@ -207,7 +235,7 @@ impl Runner<'_> {
     /// Whether a query was planned for this call's transition tables and replication role.
     fn can_share(&self, prepared: &PreparedPlan) -> bool {
         let planned = prepared.statement().variables.iter().flat_map(|all| &all.transition_tables);
-        passes_transition_rows(&self.transition_tables)
+        self.shares_queries()
             && planned.map(|table| &table.name).eq(self.transition_tables.iter().map(|table| &table.name))
             && !prepared.has_other_replication_role(&self.ctx)
     }
@@ -295,8 +323,8 @@ impl Runner<'_> {
         self.instance.record_binding(Some(address), &view);
         plan.guards = guards(code, &self.call.machine.frame, &variables, &plan.uses);
         let plan = Arc::new(plan);
-        if passes_transition_rows(&self.transition_tables) || !matches!(plan.work, Work::Query(_)) {
-            let mut all = self.call.program.plans.lock();
+        if self.shares_queries() || !matches!(plan.work, Work::Query(_)) {
+            let mut all = self.variants().lock();
             let variants = all.entry(address).or_default();
             variants.drain(..variants.len().saturating_sub(VARIANTS_MAX - 1));
             variants.push(plan.clone());

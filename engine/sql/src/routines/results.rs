@@ -3,7 +3,7 @@
 use std::sync::Arc;
 
 use sextant_catalog::{DeclaredType, FIRST_USER_OID, RowBatch};
-use sextant_executor::ReturnedRows;
+use sextant_executor::{ReturnedRows, ReturnedRowsBuilder};
 use sextant_expr::DomainConstraints;
 use sextant_plpgsql::code::Query;
 use sextant_query::bind::needs_no_conversion;
@@ -32,7 +32,11 @@ impl Runner<'_> {
     }
 
     async fn append_result_rows(&mut self, rows: RowBatch) -> SqlResult<()> {
-        let Some(returned) = self.rows.as_mut().filter(|_| !rows.is_empty()) else { return Ok(()) };
+        if rows.is_empty() {
+            return Ok(());
+        }
+        let width = self.result_width();
+        let returned = self.rows.get_or_insert_with(|| Box::new(ReturnedRowsBuilder::new(width)));
         let snapshot = self.txn.snapshot();
         returned.push_batch(rows, &plain_cx(self.db, &self.ctx, self.txn, &snapshot)).await
     }
@@ -48,15 +52,18 @@ impl Runner<'_> {
     }
 
     /// Returns all rows of the call. The single result of a routine without SETOF becomes one row.
-    pub(super) async fn finish_rows(&mut self) -> SqlResult<Option<ReturnedRows>> {
+    pub(super) async fn finish_rows(&mut self) -> SqlResult<ReturnedRows> {
         if !self.instance.routine.as_ref().is_some_and(|routine| routine.gives_rows) {
             self.call.machine.frame.return_next(self.code)?;
         }
-        self.flush_output().await?;
-        match self.rows.take() {
-            Some(rows) => rows.finish().await.map(Some),
-            None => Ok(None),
+        if self.rows.is_some() {
+            Box::pin(self.flush_output()).await?;
         }
+        if let Some(rows) = self.rows.take() {
+            return Box::pin(rows.finish()).await;
+        }
+        let rows: Vec<_> = self.frame().take_output().into_rows().collect();
+        Ok(ReturnedRows::Memory { width: self.result_width(), rows: rows.into_iter() })
     }
 
     pub(super) async fn return_query(&mut self, query: &Query) -> SqlResult<()> {

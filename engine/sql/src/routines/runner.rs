@@ -19,6 +19,7 @@ use sextant_volume_interface::BoxFuture;
 use super::altered_rows::RowCatalogs;
 use super::cache::{Activation, Instance};
 use super::call::Outcome;
+use super::plans::PlanVariants;
 
 /// One running call with its transaction.
 pub(super) struct Runner<'a> {
@@ -31,6 +32,7 @@ pub(super) struct Runner<'a> {
     /// The calling statement's snapshot, if the routine is not volatile.
     pub(super) caller_snapshot: Option<Snapshot>,
     pub(super) transition_tables: Vec<TransitionTable>,
+    pub(super) statement_plans: Option<Arc<PlanVariants>>,
     pub(super) row_catalogs: RowCatalogs,
     pub(super) rows: Option<Box<ReturnedRowsBuilder>>,
     /// The instruction at which the routine's new transaction has done nothing yet except SET.
@@ -62,6 +64,7 @@ impl<'a> Runner<'a> {
             call,
             caller_snapshot: None,
             transition_tables: Vec::new(),
+            statement_plans: None,
             rows: None,
             unused_transaction_at: None,
             savepoints: Vec::new(),
@@ -94,9 +97,6 @@ impl<'a> Runner<'a> {
     pub(super) async fn run(&mut self, wants_rows: bool) -> SqlResult<Outcome> {
         let instance = self.instance;
         let _entry = instance.progress.call_stack.enter(&self.call.position);
-        if wants_rows {
-            self.rows = Some(Box::new(ReturnedRowsBuilder::new(self.result_width())));
-        }
         if let Some(name) = instance.routine.as_deref().and_then(super::internal::implementation) {
             let args = self.call.machine.frame.slots[..self.code.inputs.len()].to_vec();
             Box::pin(self.run_internal(name, &args)).await?;
@@ -129,7 +129,7 @@ impl<'a> Runner<'a> {
             }
         }
         match wants_rows {
-            true => Ok(Outcome { value: Datum::Null, rows: Box::pin(self.finish_rows()).await? }),
+            true => Ok(Outcome { value: Datum::Null, rows: Some(self.finish_rows().await?) }),
             false => Ok(Outcome { value: self.call.machine.take_result()?, rows: None }),
         }
     }

@@ -7,11 +7,13 @@ use sextant_executor::ExecCx;
 use sextant_executor::routines::TriggerCall;
 use sextant_expr::EvalCx;
 use sextant_plpgsql::CallTypes;
+use sextant_query::bind::passes_transition_rows;
 use sextant_values::{Array, Datum, SqlResult, SqlType};
 use sextant_volume_interface::BoxFuture;
 
 use super::cache::SessionRoutines;
 use super::call::{self, Request, Start};
+use super::plans::StatementPlans;
 
 /// Calls the function of a trigger and returns its row, or `None` for NULL.
 pub(super) async fn run(fired: TriggerCall<'_>, cx: &mut ExecCx<'_>) -> SqlResult<Option<Vec<Datum>>> {
@@ -40,7 +42,14 @@ pub(super) async fn run(fired: TriggerCall<'_>, cx: &mut ExecCx<'_>) -> SqlResul
     let value = match started {
         Ok(result) => result?,
         Err(start) => {
-            let request = Request { transition_tables: fired.transition_tables, ..Request::new(start, ctx) };
+            let holds_rows = fired.trigger.each_row && !passes_transition_rows(&fired.transition_tables);
+            let cache = fired.statement_cache.filter(|_| holds_rows);
+            let statement_plans = cache.map(|cache| cache.get_or_init(StatementPlans::default));
+            let request = Request {
+                transition_tables: fired.transition_tables,
+                statement_plans,
+                ..Request::new(start, ctx)
+            };
             Box::pin(call::run(&instance, request, cx)).await?.value
         }
     };
